@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from case import OwnClusterCase, SwarmCase
 from lab import until
@@ -92,6 +93,24 @@ class SecretTest(_Secrets):
         self.assertFails(self.docker("secret", "rm", "honey"), "rpc error: code = InvalidArgument desc = secret 'honey' is in use by the following service: box")
         self.docker("service", "rm", "box").check()
         self.docker("secret", "rm", "honey").check()
+
+    def test_removed_while_a_service_asks_for_it(self):
+        """Through two managers at once: one of the two requests is refused, and says why."""
+        first, second = self.cluster.host(2), self.cluster.host(3)
+        for turn in range(20):
+            name = f"key{turn}"
+            identity = first.api("POST", "/secrets/create", {"Name": name, "Data": "eA=="}).expect().json["ID"]
+            file = {"SecretID": identity, "SecretName": name, "File": {"Name": name, "UID": "0", "GID": "0", "Mode": 0o400}}
+            spec = {"Name": f"user{turn}", "Mode": {"Replicated": {"Replicas": 0}},
+                    "TaskTemplate": {"ContainerSpec": {"Image": "alpine", "Secrets": [file]}}}
+            with ThreadPoolExecutor(2) as pool:
+                asked = pool.submit(first.api, "POST", "/services/create", spec), pool.submit(second.api, "DELETE", f"/secrets/{identity}")
+            made, removed = (request.result() for request in asked)
+            self.assertIn((made.status, removed.status), [(201, 400), (400, 204)])
+            if made.status == 201:
+                self.assertIn(f"is in use by the following service: user{turn}", removed.json["message"])
+            else:
+                self.assertIn(f"secret {name} not found", made.json["message"])
 
     def test_refusals(self):
         self.secret()

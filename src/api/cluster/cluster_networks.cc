@@ -1,5 +1,6 @@
 #include "api/cluster/cluster_networks.h"
 
+#include "api/cluster/swarm_parts.h"
 #include "base/text.h"
 #include "network/overlay/paired.h"
 #include "network/overlay_options.h"
@@ -130,6 +131,23 @@ static Result<> check_unused(const Store& store, const ClusterNetwork& n) {
   return {};
 }
 
+static Result<Command> removal_of(const Store& store, const std::string& id, WallTime now) {
+  const ClusterNetwork* n = store.network(id);
+  if (!n) return fail(Code::kNotFound, "network " + id + " not found");
+  if (n->network.ingress)
+    for (const auto& [service_id, s] : store.services)
+      if (uses_ingress(s.spec))
+        return fail(Code::kInvalid,
+                    "rpc error: code = FailedPrecondition desc = ingress network cannot be removed because "
+                    "service " +
+                        service_id + " depends on it");
+  TRYV(check_unused(store, *n));
+  Command command;
+  command.time = now;
+  command.remove(Kind::kNetwork, id);
+  return command;
+}
+
 Task<Result<>> remove_cluster_network(ApiParts& p, std::string id, Duration patience) {
   const ManagerPtr m = manager(p);
   if (!m) co_return std::unexpected(p.swarm->not_manager());
@@ -141,21 +159,8 @@ Task<Result<>> remove_cluster_network(ApiParts& p, std::string id, Duration pati
   };
   for (const MonoTime deadline = p.loop.now() + patience; leaving() && p.loop.now() < deadline;)
     (void)co_await m->changed().wait(p.loop, std::min<Duration>(deadline - p.loop.now(), 200ms));
-  const ClusterNetwork* n = m->store().network(id);
-  if (!n) co_return fail(Code::kNotFound, "network " + id + " not found");
-  if (n->network.ingress)
-    for (const auto& [service_id, s] : m->store().services)
-      if (uses_ingress(s.spec))
-        co_return fail(
-            Code::kInvalid,
-            "rpc error: code = FailedPrecondition desc = ingress network cannot be removed because "
-            "service " +
-                service_id + " depends on it");
-  CO_TRYV(check_unused(m->store(), *n));
-  Command command;
-  command.time = p.loop.wall_now();
-  command.remove(Kind::kNetwork, id);
-  CO_TRYV(co_await m->propose(std::move(command)));
+  const auto next = [&] { return removal_of(m->store(), id, p.loop.wall_now()); };
+  CO_TRYV(co_await user_command(*m, next));
   p.networks.retire_cluster_network(id);  // its name is free at once
   co_return Result<>{};
 }

@@ -249,10 +249,14 @@ static Task<Result<>> create(Api& api, Call& call) {
   if (const std::string warning = api.parts().swarm->images().warning_about(s.spec.task.container.image);
       !warning.empty())
     warnings.push_back(Json(warning));
-  Command command;
-  command.time = api.parts().loop.wall_now();
-  command.put(Kind::kService, std::move(s), 0);
-  CO_TRYV(co_await m->propose(std::move(command)));
+  const auto write = [&]() -> Result<Command> {
+    TRYV(check_spec(api.parts(), *m, s.spec, ""));  // what it names may have gone meanwhile
+    Command command;
+    command.time = api.parts().loop.wall_now();
+    command.put(Kind::kService, s, 0);
+    return command;
+  };
+  CO_TRYV(co_await user_command(*m, write));
   co_await call.http.reply(
       201, dump(JsonObject{{"ID", id}, {"Warnings", warnings.empty() ? Json(nullptr) : Json(warnings)}}));
   co_return Result<>{};

@@ -262,21 +262,22 @@ static Task<Result<>> inspect_secret(Api& api, Call& call, const SecretKind& k) 
 
 static Task<Result<>> remove_secret(Api& api, Call& call, const SecretKind& k) {
   CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const SecretObject* s, find(k, m->store(), call.arg()));
-  const std::string id = s->meta.id, name = s->name;
-  std::vector<std::string> users;
-  const Indexes& by = m->store().by;
-  for (const auto& service_id : (k.kind == Kind::kSecret ? by.using_secret : by.using_config)(id))
-    users.push_back(m->store().service(service_id)->spec.name);
-  if (!users.empty())
-    co_return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + k.word + " '" +
-                                       name + "' is in use by the following service" +
-                                       (users.size() > 1 ? "s" : "") + ": " + panal::join(users, ", "));
-  Command command;
-  command.time = api.parts().loop.wall_now();
-  command.remove(k.kind, id);
-  CO_TRYV(co_await m->propose(std::move(command)));
-  co_return Result<>{};
+  const auto removal = [&]() -> Result<Command> {
+    TRY(const SecretObject* s, find(k, m->store(), call.arg()));
+    std::vector<std::string> users;
+    const Indexes& by = m->store().by;
+    for (const auto& service_id : (k.kind == Kind::kSecret ? by.using_secret : by.using_config)(s->meta.id))
+      users.push_back(m->store().service(service_id)->spec.name);
+    if (!users.empty())
+      return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + k.word + " '" +
+                                      s->name + "' is in use by the following service" +
+                                      (users.size() > 1 ? "s" : "") + ": " + panal::join(users, ", "));
+    Command command;
+    command.time = api.parts().loop.wall_now();
+    command.remove(k.kind, s->meta.id);
+    return command;
+  };
+  co_return co_await user_command(*m, removal);
 }
 
 // ?rollback=previous, as for services: what it was before its last change.

@@ -3,13 +3,15 @@
 #include "base/log.h"
 #include "node/networks/attachments.h"
 #include "raft/codec.h"
+#include "store/rules.h"
 #include "swarm/policy/steps.h"
 #include "swarm/update.h"
 
 namespace panal {
 
 static constexpr Duration kDrainLimit = 5s, kPlanLimit = 500ms;
-static constexpr Duration kStepPause = 1s;  // between two looks at what services ask for by labels
+static constexpr Duration kCheckLimit = 5s;  // half of what a follower waits for the leader's answer
+static constexpr Duration kStepPause = 1s;   // between two looks at what services ask for by labels
 static constexpr const char *kProposeMethod = "/panal.Manager/Propose",
                             *kIndexMethod = "/panal.Manager/Index",
                             *kSessionMethod = "/panal.Dispatcher/Session";
@@ -166,6 +168,26 @@ Task<Result<>> Manager::propose_here(Command command) {
   co_return std::unexpected(std::move(error));
 }
 
+// The tables say what the command will meet once the writes that concern it are applied, those of the last
+// leader among them.
+Task<Result<>> Manager::propose_checked(Command command) {
+  const References own = references_of(store_, command);
+  if (own.empty()) co_return co_await propose_here(std::move(command));
+  const auto crosses = [&own](const References& other) { return own.cross(other); };
+  const MonoTime deadline = parts_.loop.now() + kCheckLimit;
+  while (!replica_->ready() || std::ranges::any_of(under_way_, crosses)) {
+    if (!replica_->leader()) co_return out_of_sequence();  // nothing is written: it may be made anew
+    if (stopping_ || parts_.loop.now() >= deadline) co_return fail(Code::kUnavailable, no_quorum_reason());
+    (void)co_await changed_.wait(parts_.loop, deadline - parts_.loop.now());
+  }
+  CO_TRYV(check_references(store_, command));
+  const auto entry = under_way_.insert(under_way_.end(), own);
+  auto done = co_await propose_here(std::move(command));
+  under_way_.erase(entry);
+  changed_.notify(parts_.loop);
+  co_return done;
+}
+
 Task<Result<>> Manager::propose(Command command) {
   if (command.empty()) co_return Result<>{};
   const MonoTime deadline = parts_.loop.now() + 15s;
@@ -173,7 +195,7 @@ Task<Result<>> Manager::propose(Command command) {
     if (stopping_) co_return fail(Code::kUnavailable, "this node is leaving the swarm");
     if (replica_->leader()) {
       co_await let_leader_plan();
-      if (replica_->leader()) co_return co_await propose_here(std::move(command));
+      if (replica_->leader()) co_return co_await propose_checked(std::move(command));
       continue;
     }
     const std::string leader = leader_address();
@@ -207,7 +229,7 @@ Task<Result<std::string>> Manager::on_propose(Peer, std::string bytes) {
   co_await let_leader_plan();
   if (!replica_->leader()) co_return fail(Code::kUnavailable, "not the leader");
   command.time = parts_.loop.wall_now();  // one clock for all: times rise with the index
-  CO_TRYV(co_await propose_here(std::move(command)));
+  CO_TRYV(co_await propose_checked(std::move(command)));
   co_return std::to_string(store_.index);
 }
 

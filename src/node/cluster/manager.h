@@ -7,14 +7,17 @@
 // leader learns them anew, steady state writes nothing to the log.
 #pragma once
 #include <functional>
+#include <list>
 
 #include "node/cluster/leader/agent_message.h"
 #include "node/cluster/leader/confirmed.h"
+#include "node/cluster/leader/outbox.h"
 #include "ports/entropy.h"
 #include "ports/http_client.h"
 #include "ports/loop.h"
 #include "ports/rpc/transport.h"
 #include "raft/replica.h"
+#include "store/references.h"
 #include "store/state.h"
 #include "swarm/board.h"
 #include "swarm/orchestrator.h"
@@ -114,12 +117,6 @@ class Manager final : public raft::StateMachine {
     uint32_t calm = 1;  // as it was told last
     Event wake;
   };
-  struct Outbox {
-    std::vector<raft::Message> messages;
-    std::string address;
-    size_t calls = 0;  // under way
-    bool has_long = false, gathers = false;
-  };
 
   void schedule_tick();
   void send(raft::Message message);
@@ -148,6 +145,7 @@ class Manager final : public raft::StateMachine {
   void tell_concerned();
   Task<void> tell_everyone();
   Task<Result<>> propose_here(Command command);
+  Task<Result<>> propose_checked(Command command);
   Task<void> let_leader_plan();
   Task<void> quieten();
   Task<void> lead();
@@ -222,6 +220,7 @@ class Manager final : public raft::StateMachine {
   bool leading_ = false, tending_ = false, stopping_ = false;
   bool planning_ = false;  // other writes wait, or the plan would be void
   Event planned_;
+  std::list<References> under_way_;  // of users' writes that are in the log and not applied yet
   MonoTime lead_since_;
   std::optional<WallTime> due_;  // when time alone gives the leader something to do
   MonoTime next_steps_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "store/references.h"
 #include "swarm/update.h"
 
 namespace panal {
@@ -60,13 +61,8 @@ static bool refer_to(ServiceSpec& spec, Kind kind, const std::set<std::string>& 
 }
 
 static bool is_used(const Store& store, Kind kind, const std::string& id) {
-  const auto uses = [&](const auto& entry) {
-    if (!entry.second.previous) return false;
-    ServiceSpec before = *entry.second.previous;
-    return std::ranges::any_of(references(before, kind), [&](const auto& r) { return r.id == id; });
-  };
   const Index& users = kind == Kind::kSecret ? store.by.using_secret : store.by.using_config;
-  return !users(id).empty() || std::ranges::any_of(store.services, uses);
+  return !users(id).empty() || is_way_back(store, id);
 }
 
 Result<Command> change_content(const Store& store, Kind kind, const SecretObject& now, SecretObject next,

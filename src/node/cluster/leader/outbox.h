@@ -1,0 +1,17 @@
+// Raft's messages that wait for their way to one other manager.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "raft/core.h"
+
+namespace panal {
+
+struct Outbox {
+  std::vector<raft::Message> messages;
+  std::string address;
+  size_t calls = 0;  // under way
+  bool has_long = false, gathers = false;
+};
+
+}  // namespace panal

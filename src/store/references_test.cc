@@ -1,0 +1,83 @@
+#include "store/references.h"
+
+#include <doctest/doctest.h>
+
+namespace panal {
+namespace {
+
+/// The secret "key", the config "motd" and the network "net", which no service names yet.
+struct Named {
+  Named() {
+    SecretObject file;
+    Command command;
+    file.meta.id = file.name = "key";
+    command.put(Kind::kSecret, file);
+    file.meta.id = file.name = "motd";
+    command.put(Kind::kConfig, file);
+    ClusterNetwork network;
+    network.meta.id = network.network.name = "net";
+    command.put(Kind::kNetwork, network);
+    write(command);
+    web.meta.id = web.spec.name = "web";
+    web.spec.task.container.secrets = {{.id = "key"}};
+    web.spec.task.container.configs = {{.id = "motd"}};
+    web.spec.task.networks = {{"net"}};
+  }
+  void write(const Command& command) { REQUIRE(store.apply(store.index + 1, command).has_value()); }
+  bool admits(const Command& command) const { return check_references(store, command).has_value(); }
+  Command service() const {
+    Command command;
+    command.put(Kind::kService, web);
+    return command;
+  }
+  static Command removal(Kind kind, const std::string& id) {
+    Command command;
+    command.remove(kind, id);
+    return command;
+  }
+
+  Store store;
+  Service web;
+};
+
+}  // namespace
+
+TEST_CASE("a service is made while what it names is removed: whichever comes second is refused") {
+  for (const Command& removal : {Named::removal(Kind::kSecret, "key"), Named::removal(Kind::kConfig, "motd"),
+                                 Named::removal(Kind::kNetwork, "net")}) {
+    Named service_first;
+    const Command service = service_first.service();
+    CHECK(service_first.admits(service));
+    CHECK(service_first.admits(removal));
+    CHECK(references_of(service_first.store, service).cross(references_of(service_first.store, removal)));
+    service_first.write(service);
+    CHECK(!service_first.admits(removal));
+
+    Named removal_first;
+    removal_first.write(removal);
+    CHECK(!removal_first.admits(service));
+  }
+}
+
+TEST_CASE("a service that has lost its secret under an earlier release can still be changed") {
+  Named n;
+  n.write(n.service());
+  n.write(Named::removal(Kind::kSecret, "key"));
+  n.web.spec.replicas = 3;
+  CHECK(references_of(n.store, n.service()).empty());
+  CHECK(n.admits(n.service()));
+}
+
+TEST_CASE("what only a rollback would need may be removed by a user, but not as an old version") {
+  Named n;
+  n.web.previous = std::exchange(n.web.spec, {});
+  n.write(n.service());
+  Command command = Named::removal(Kind::kSecret, "key");
+  CHECK(n.admits(command));
+  SecretObject next;
+  next.meta.id = "key2";
+  command.put(Kind::kSecret, next);
+  CHECK(!n.admits(command));
+}
+
+}  // namespace panal
