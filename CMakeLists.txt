@@ -249,7 +249,7 @@ if(sim_sources)
   target_precompile_headers(sim REUSE_FROM pch)
   panal_batches(sim "${sim_sources}")
   target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
-  target_link_libraries(sim PRIVATE panal_api panal_sys)
+  target_link_libraries(sim PRIVATE panal_apart panal_sys)
 endif()
 
 # Simulated workers for bench/swarm.
