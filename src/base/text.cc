@@ -1,5 +1,6 @@
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -103,7 +104,9 @@ void append_utf8(std::string& out, uint32_t code) {
 }
 
 std::string to_utf8(std::string_view in) {
-  std::string out;
+  const auto other = std::ranges::find_if(in, [](char c) { return static_cast<unsigned char>(c) >= 0x80; });
+  std::string out(in.begin(), other);  // ASCII, which is all of most texts
+  in.remove_prefix(out.size());
   while (!in.empty()) {
     const size_t length = utf8_length(in);
     out += length > 0 ? in.substr(0, length) : "\xef\xbf\xbd";
