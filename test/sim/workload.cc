@@ -237,7 +237,7 @@ void Workload::act(SimNode& at) {
   else if (roll == 0)
     command = change_node(at);
   else if (roll == 1)
-    command = create_network(at);
+    command = random_.chance(0.3) ? remove_unused(at, random_) : create_network(at);
   else if (store.services.size() < kMaxServices && (roll < 5 || store.services.empty()))
     command = create(at);
   else

@@ -1,6 +1,7 @@
 #include "sim/asking/files.h"
 
 #include "api/cluster/own/file_versions.h"
+#include "store/rules.h"
 
 namespace panal::sim {
 
@@ -44,6 +45,22 @@ std::optional<Command> ask_for_file(SimNode& at, Random& random) {
   return changed ? std::optional(std::move(*changed)) : std::nullopt;
 }
 
+std::optional<Command> remove_unused(SimNode& at, Random& random) {
+  const Store& store = at.manager()->store();
+  std::vector<Change> removals;
+  for (const auto& [id, secret] : store.secrets)
+    if (store.by.using_secret(id).empty()) removals.push_back({Kind::kSecret, id});
+  for (const auto& [id, config] : store.configs)
+    if (store.by.using_config(id).empty()) removals.push_back({Kind::kConfig, id});
+  for (const auto& [id, network] : store.networks)
+    if (!network.network.ingress && !service_holding(store, network) && !task_holding(store, network))
+      removals.push_back({Kind::kNetwork, id});
+  if (removals.empty()) return std::nullopt;
+  Command c;
+  c.changes.push_back(random.pick(removals));
+  return c;
+}
+
 void use_files(ServiceSpec& spec, Random& random, const Store& store) {
   for (const Kind kind : {Kind::kSecret, Kind::kConfig})
     for (const SecretObject* file : current(store, kind)) {
@@ -57,6 +74,8 @@ void use_files(ServiceSpec& spec, Random& random, const Store& store) {
 
 void FileChecker::before(const Store& store, const Command& command) {
   written_.clear();
+  if (command.changes.size() == 1 && !command.changes.front().object)
+    removed_by_users_.insert(command.changes.front().id);
   for (const auto& c : command.changes) {
     const auto* file = c.object ? std::get_if<SecretObject>(&*c.object) : nullptr;
     if (file && file->labels.contains(kMadeOf) && !files_of(store, c.kind).contains(c.id))
@@ -65,6 +84,14 @@ void FileChecker::before(const Store& store, const Command& command) {
 }
 
 void FileChecker::after(const Store& store) {
+  for (const auto& [id, s] : store.services) {
+    const std::string lost = "service " + s.spec.name + " has lost its ";
+    for (const Kind kind : {Kind::kSecret, Kind::kConfig})
+      for (const auto& r : named_by(s.spec, kind))
+        if (!files_of(store, kind).contains(r.id)) world_.violate(lost + r.name);
+    for (const auto& n : s.spec.task.networks)
+      if (!find_network(store, n.target)) world_.violate(lost + "network " + n.target);
+  }
   for (const auto& [kind, file] : written_) {
     world_.note("another content of " + file.name);
     look_at(store, kind, file);
@@ -77,14 +104,12 @@ void FileChecker::look_at(const Store& store, Kind kind, const SecretObject& wri
   for (const auto& [id, s] : store.services) {
     if (s.meta.version > seen && s.meta.version < store.index) continue;
     const std::string who = "service " + s.spec.name + " ";
-    for (const auto& r : named_by(s.spec, kind)) {
+    for (const auto& r : named_by(s.spec, kind))
       if (r.name == written.name && r.id != written.meta.id)
         world_.violate(who + "keeps another content of " + r.name + " than the one just written");
-      if (!files_of(store, kind).contains(r.id)) world_.violate(who + "has lost its " + r.name);
-    }
     if (!s.previous) continue;
     for (const auto& r : named_by(*s.previous, kind))
-      if (!files_of(store, kind).contains(r.id))
+      if (!files_of(store, kind).contains(r.id) && !removed_by_users_.contains(r.id))
         world_.violate(who + "cannot go back to its " + r.name + " any more");
   }
 }

@@ -8,6 +8,8 @@ namespace panal::sim {
 
 /// docker config create, panal config update, panal config rollback; the same for secrets.
 std::optional<Command> ask_for_file(SimNode& at, Random& random);
+/// docker secret rm, config rm and network rm of one that is not in use, as far as this manager knows.
+std::optional<Command> remove_unused(SimNode& at, Random& random);
 /// Some of those that there are, by their names.
 void use_files(ServiceSpec& spec, Random& random, const Store& store);
 
@@ -23,6 +25,7 @@ class FileChecker {
 
   SimWorld& world_;
   std::vector<std::pair<Kind, SecretObject>> written_;  // that took another one's name
+  std::set<std::string> removed_by_users_;              // no rollback can count on these
 };
 
 }  // namespace panal::sim
