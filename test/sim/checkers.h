@@ -15,7 +15,7 @@ class TableChecker {
  public:
   explicit TableChecker(SimWorld& world) : world_(world), asking_(world), rollouts_(world) {}
   /// False when the write was refused, as it must then be on every manager.
-  bool apply(raft::Index index, const std::string& bytes);
+  bool apply(raft::Index index, const Command& command);
   const Store& store() const { return store_; }
   const RestChecker& rest() const { return asking_.rest(); }
   /// Each unlock key that the swarm had, by the write that decided it; empty: none is asked for.

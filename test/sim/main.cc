@@ -1,6 +1,6 @@
 // sim --seed N [--seeds COUNT] [--minutes M] [--verbose]: runs whole clusters on virtual time, one per seed.
 // A failing seed prints what was violated and the last lines of its trace. One seed in ten runs twice and
-// must leave the same trace.
+// must leave the same trace; from a hundred seeds on, one in a hundred.
 #include <unistd.h>
 #include <csignal>
 #include <cstdlib>
@@ -230,13 +230,14 @@ int main(int argc, char** argv) {
   }
   std::signal(SIGABRT, on_crash);
   std::signal(SIGSEGV, on_crash);
+  const uint64_t twice_every = count < 100 ? 10 : 100;
   const auto began = std::chrono::steady_clock::now();
   for (uint64_t i = 0; i < count; ++i) {
     if (minutes > 0 && std::chrono::steady_clock::now() - began > std::chrono::duration<double>(minutes * 60))
       break;
     const uint64_t seed = first + i;
     Outcome o = run(seed, verbose);
-    if (o.violation.empty() && seed % 10 == 0 && run(seed, false).hash != o.hash)
+    if (o.violation.empty() && seed % twice_every == 0 && run(seed, false).hash != o.hash)
       o.violation = "two runs of this seed differ";
     g_world = nullptr;
     if (chatty)

@@ -61,9 +61,12 @@ void RaftChecker::observe(SimNode& node, raft::Index index, const raft::Entry& e
     return world_.violate(name(node) + " applied index " + std::to_string(index) +
                           " before anyone knew the one before");
   history_.push_back({entry.term, hash, entry.type});
-  if (entry.type != raft::EntryType::kCommand || !tables_.apply(index, entry.data)) return;
+  if (entry.type != raft::EntryType::kCommand) return;
+  const auto command = decode_command(entry.data);
+  if (!command) return world_.violate("a command in the log is not understood: " + command.error().message);
+  const bool is_plan = command->base_index.has_value();  // the leader's own, which nobody acknowledges
   // Who asks for the same again may be answered by the first.
-  if (const auto command = decode_command(entry.data)) accepted_.try_emplace(wish_of(*command), index);
+  if (tables_.apply(index, *command) && !is_plan) accepted_.try_emplace(wish_of(*command), index);
 }
 
 void RaftChecker::acknowledged(SimNode& node, const Command& command, raft::Index applied) {

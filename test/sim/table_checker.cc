@@ -9,16 +9,11 @@ static constexpr Duration kDrainLimit = 5s;
 
 static bool wanted(const ClusterTask& t) { return t.desired <= TaskState::kRunning; }
 
-bool TableChecker::apply(raft::Index index, const std::string& bytes) {
-  auto command = decode_command(bytes);
-  if (!command) {
-    world_.violate("a command in the log is not understood: " + command.error().message);
-    return false;
-  }
-  if (command->base_index && *command->base_index != store_.index)
-    return store_.apply(index, *command).has_value();  // overtaken: nothing of it happens
+bool TableChecker::apply(raft::Index index, const Command& command) {
+  if (command.base_index && *command.base_index != store_.index)
+    return store_.apply(index, command).has_value();  // overtaken: nothing of it happens
   const Store& old = store_;
-  for (const auto& c : command->changes) {
+  for (const auto& c : command.changes) {
     const auto* object = c.object ? std::get_if<ClusterTask>(&*c.object) : nullptr;
     if (const auto* n = c.object ? std::get_if<Node>(&*c.object) : nullptr)
       if (const auto* was = old.node(c.id);
@@ -30,17 +25,17 @@ bool TableChecker::apply(raft::Index index, const std::string& bytes) {
       continue;
     }
     if (buried_.contains(c.id)) world_.violate("task " + c.id + " was removed and came back");
-    if (const auto* was = old.task(c.id)) task_step(*was, *object, command->time);
+    if (const auto* was = old.task(c.id)) task_step(*was, *object, command.time);
   }
-  rollouts_.before(store_, *command);
-  asking_.before(store_, *command);
+  rollouts_.before(store_, command);
+  asking_.before(store_, command);
   const std::string unlock_key = store_.cluster.unlock_key;
-  if (!store_.apply(index, *command)) return false;
+  if (!store_.apply(index, command)) return false;
   store_.touched.clear();
   if (store_.cluster.unlock_key != unlock_key) unlock_keys_[index] = store_.cluster.unlock_key;
-  rollouts_.after(store_, *command);
+  rollouts_.after(store_, command);
   asking_.after(store_);
-  after(*command);
+  after(command);
   return true;
 }
 

@@ -18,13 +18,13 @@ void RestChecker::before(const Store& store, const Command& command) {
   if (std::ranges::all_of(command.changes, [&](const Change& c) { return is_by_the_clock(store, c); }))
     return;
   since_ = world_.timeline.now;
-  writes_.push_back(encode(command).substr(0, 300));
+  writes_.push_back(command);
   if (writes_.size() > kShown) writes_.pop_front();
 }
 
 std::string RestChecker::last_writes() const {
   std::string out;
-  for (const auto& text : writes_) out += "\n  " + text;
+  for (const auto& command : writes_) out += "\n  " + encode(command).substr(0, 300);
   return out;
 }
 

@@ -17,7 +17,7 @@ class RestChecker {
  private:
   const SimWorld& world_;
   MonoTime since_;
-  std::deque<std::string> writes_;
+  std::deque<Command> writes_;
 };
 
 }  // namespace panal::sim
