@@ -122,13 +122,19 @@ export function onSamePage(name: string, wishes: Wishes): (title: string, run: R
   return (title, run) => void steps.push([title, run]);
 }
 
-/** Waits until something holds, as a person would who looks at the page. */
+/** Waits until something holds, as a person would who looks at the page. A look that finds nothing yet may throw. */
 export async function soon<T>(what: string, look: () => Promise<T>, holds: (seen: T) => boolean, waitMs = patienceMs): Promise<T> {
   const end = Date.now() + waitMs;
   for (;;) {
-    const seen = await look();
-    if (holds(seen)) return seen;
-    if (Date.now() > end) throw new Error(`${what}; it was ${JSON.stringify(seen)}`);
+    let last: string;
+    try {
+      const seen = await look();
+      if (holds(seen)) return seen;
+      last = `it was ${JSON.stringify(seen)}`;
+    } catch (error) {
+      last = String(error);
+    }
+    if (Date.now() > end) throw new Error(`${what}; ${last}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

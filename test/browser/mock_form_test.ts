@@ -155,6 +155,7 @@ inCluster('a place that only some tasks have moves the others', {}, async (page,
   assert.deepEqual(await page.locator('.card.touched .name').allInnerTexts(), ['api\n.2']);
   const staying = tasksOf(world, 'api').filter((id) => world.tasks.get(id)?.node !== 'n-pi-cocina');
   await page.getByRole('button', { name: 'Change api' }).click();
+  await page.locator('.node', { has: page.locator('b', { hasText: 'pi-cocina' }) }).locator('.card.is-run', { hasText: 'api' }).waitFor({ state: 'detached' });
   await soon('four run on managers', () => page.locator('.card.is-run', { hasText: 'api' }).count(), (n) => n === 4);
   assert.equal(staying.every((id) => tasksOf(world, 'api').includes(id)), true);
 });
