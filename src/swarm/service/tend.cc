@@ -73,13 +73,20 @@ const ClusterTask* best_of(const Tasks& tasks) {
   return best;
 }
 
+// By the order of their last writes, which no clock changes. What ends in this very plan ends last.
+bool outlived(const ServiceSlots& s, const ClusterTask& task, const ClusterTask& other) {
+  const ClusterTask* stored = s.draft.base.task(other.meta.id);
+  return stored && terminal(stored->status.state) && task.meta.version > stored->meta.version;
+}
+
 // The slot's first task of the current version. In a turn it is to be judged; where nothing ran before, or
 // while the rollout is paused, it is a task like any other.
 std::optional<ClusterTask> first_of_version(const ServiceSlots& s, const Slot& slot) {
   const ClusterTask* before = nullptr;
   bool stands = false;  // though a version between found no node
   for (const auto* t : slot.tasks) {
-    const bool never_moved = !t->relieves.empty() && in_vain(*t);  // the other one served on
+    // The other one served on.
+    const bool never_moved = in_vain(*t) && (!t->relieves.empty() || (before && outlived(s, *before, *t)));
     if (t->desired == TaskState::kRemove || never_moved) continue;
     before = t;
     stands |= is_wanted(*t) && running_well(*t);
