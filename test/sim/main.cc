@@ -181,7 +181,8 @@ Outcome run(uint64_t seed, bool verbose) {
     const MonoTime healed = world.timeline.now;
     why = story.settle();
     if (why.empty()) why = story.rest();
-    if (why.empty() && shape.few_nodes == 1) why = story.hang();
+    // A certificate lasts an hour at least. A brief one would end while its renewal waits for the leader.
+    if (why.empty() && shape.few_nodes == 1 && !brief) why = story.hang();
     out.settle_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
   }
   if (!why.empty()) world.violate(why);
