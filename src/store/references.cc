@@ -50,14 +50,22 @@ bool is_way_back(const Store& store, const std::string& id) {
   });
 }
 
+static bool is_stored(const Store& store, const std::string& id) {
+  return store.secrets.contains(id) || store.configs.contains(id) || find_network(store, id);
+}
+
+bool has_lost_way_back(const Store& store, const Service& service) {
+  const std::set<std::string> now = named_by(service.spec);
+  const auto is_lost = [&](const std::string& id) { return !now.contains(id) && !is_stored(store, id); };
+  return service.previous && std::ranges::any_of(named_by(*service.previous), is_lost);
+}
+
 Result<> check_references(const Store& store, const Command& command) {
   const References references = references_of(store, command);
   for (const auto& id : references.named) {
-    const bool is_stored =
-        store.secrets.contains(id) || store.configs.contains(id) || find_network(store, id);
     const bool comes_along =
         std::ranges::any_of(command.changes, [&id](const Change& c) { return c.id == id; });
-    if (references.removed.contains(id) || (!is_stored && !comes_along)) return out_of_sequence();
+    if (references.removed.contains(id) || (!is_stored(store, id) && !comes_along)) return out_of_sequence();
   }
   // A user may remove what only a rollback would need. Old versions that go beside another change may not.
   const bool is_tidying = command.changes.size() > 1;

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-/// What a user's command does to secrets, configs and networks, by their ids.
+/// What a command does to secrets, configs and networks, by their ids.
 struct References {
   std::set<std::string> named;  // by services that did not name them before
   std::set<std::string> removed;
@@ -19,6 +19,8 @@ References references_of(const Store& store, const Command& command);
 
 /// Whether a service needs it to go back to its previous spec.
 bool is_way_back(const Store& store, const std::string& id);
+/// Whether something that only its previous spec names has been removed.
+bool has_lost_way_back(const Store& store, const Service& service);
 
 /// Fails with out_of_sequence() where the command would leave a service without what it names. Who makes it
 /// anew finds the reason.

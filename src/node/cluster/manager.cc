@@ -414,7 +414,7 @@ Task<void> Manager::lead() {
     planned_.notify(parts_.loop);  // they go on after this one is in the log
     if (!command.empty()) {
       command.base_index = store_.index;
-      auto done = co_await propose_here(std::move(command));
+      auto done = co_await propose_checked(std::move(command));  // a rollback names secrets again
       if (!done) {  // what was heard is not lost with the plan
         for (const auto& [node, statuses] : news)
           for (const auto& [task, status] : statuses) statuses_[node].try_emplace(task, status);

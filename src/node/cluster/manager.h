@@ -220,7 +220,7 @@ class Manager final : public raft::StateMachine {
   bool leading_ = false, tending_ = false, stopping_ = false;
   bool planning_ = false;  // other writes wait, or the plan would be void
   Event planned_;
-  std::list<References> under_way_;  // of users' writes that are in the log and not applied yet
+  std::list<References> under_way_;  // of writes that are in the log and not applied yet
   MonoTime lead_since_;
   std::optional<WallTime> due_;  // when time alone gives the leader something to do
   MonoTime next_steps_;

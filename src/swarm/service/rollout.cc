@@ -1,5 +1,6 @@
 #include "swarm/service/rollout.h"
 
+#include "store/references.h"
 #include "swarm/service/restart.h"
 #include "swarm/update.h"
 
@@ -100,10 +101,12 @@ bool judge(ServiceSlots& s) {
     return true;
   }
   const std::string why = " due to failure or early termination of task " + culprit;
-  if (rolling_back(s.service) || s.config.failure_action != "rollback" || !s.service.previous) {
-    const bool back = rolling_back(s.service);
+  const bool back = rolling_back(s.service);
+  const bool would_return = !back && s.config.failure_action == "rollback" && s.service.previous;
+  if (!would_return || has_lost_way_back(s.draft.base, s.service)) {
     next.state = back ? "rollback_paused" : "paused";
     next.message = (back ? "rollback paused" : "update paused") + why;
+    if (would_return) next.message += "; no rollback: a secret, config or network that it needs was removed";
     set_update(s, std::move(next));
     return true;
   }

@@ -369,6 +369,27 @@ TEST_CASE("a task that outlived one which was to take its place is updated in a 
   CHECK(fewest == 2);
 }
 
+TEST_CASE("a failed update pauses, and says why, where a rollback would need a secret that was removed") {
+  Cluster c;
+  c.node("a");
+  SecretObject key;
+  key.meta.id = "key";
+  c.put(Kind::kSecret, key);
+  ServiceSpec s = c.spec("web", 3);
+  s.update = UpdateConfig{.failure_action = "rollback"};
+  s.task.container.secrets = {{.id = "key"}};
+  const auto id = c.service(s);
+  c.settle();
+  s.task.container.secrets.clear();
+  c.breaks = is_new;
+  c.update(id, next_image(s));
+  c.remove(Kind::kSecret, "key");
+  c.settle(1min);
+  CHECK(c.update_state(id) == "paused");
+  CHECK(c.store.services.at(id).update->message.ends_with("that it needs was removed"));
+  CHECK(c.running(id).size() == 2);
+}
+
 TEST_CASE("an update that an earlier release began goes on, and one that it paused stays paused") {
   for (const bool breaks : {false, true}) {
     Cluster c;
