@@ -415,7 +415,7 @@ Task<void> Manager::lead() {
     if (!command.empty()) {
       command.base_index = store_.index;
       auto done = co_await propose_checked(std::move(command));  // a rollback names secrets again
-      if (!done) {  // what was heard is not lost with the plan
+      if (!done) {                                               // what was heard is not lost with the plan
         for (const auto& [node, statuses] : news)
           for (const auto& [task, status] : statuses) statuses_[node].try_emplace(task, status);
         for (const auto& [node, hello] : greetings) hellos_.try_emplace(node, hello);

@@ -192,4 +192,35 @@ TEST_CASE("a history of -1 forgets nothing") {
   CHECK(c.tasks(id).size() == 10);
 }
 
+TEST_CASE("a task that outlived one which was to take its place is updated in a turn of its own") {
+  Cluster c;
+  c.node("a");
+  ServiceSpec s = c.spec("web", 3);
+  const auto id = c.service(s);
+  c.settle();
+  ClusterTask unplaced = c.tasks(id, [](const ClusterTask& t) { return t.slot == 1; }).front();
+  unplaced.meta.id = "unplaced";  // as a drain that was called off leaves it
+  unplaced.node_id.clear();
+  unplaced.came_up = {};
+  unplaced.serving = false;
+  unplaced.desired = TaskState::kShutdown;
+  unplaced.status = {.state = TaskState::kShutdown, .error = "no suitable node"};
+  c.put(Kind::kTask, unplaced);
+  size_t fewest = 3;
+  c.check = [&](const Store&) {
+    const auto serves = [](const ClusterTask& t) { return t.serving && Cluster::up(t); };
+    fewest = std::min(fewest, c.tasks(id, serves).size());
+  };
+  s.task.container.image = "image:2";
+  c.update(id, s);
+  for (int i = 0; i < 30; ++i) {
+    c.decide();
+    c.decide();
+    c.act();
+  }
+  c.settle(1min);
+  CHECK(c.update_state(id) == "completed");
+  CHECK(fewest == 2);
+}
+
 }  // namespace panal

@@ -341,34 +341,6 @@ TEST_CASE("an update that no node can take stops one task, not all") {
   CHECK(c.update_state(id) == "updating");
 }
 
-TEST_CASE("a task that outlived one which was to take its place is updated in a turn of its own") {
-  Cluster c;
-  c.node("a");
-  const auto id = started(c, 3, {});
-  ClusterTask unplaced = c.tasks(id, [](const ClusterTask& t) { return t.slot == 1; }).front();
-  unplaced.meta.id = "unplaced";  // as a drain that was called off leaves it
-  unplaced.node_id.clear();
-  unplaced.came_up = {};
-  unplaced.serving = false;
-  unplaced.desired = TaskState::kShutdown;
-  unplaced.status = {.state = TaskState::kShutdown, .error = "no suitable node"};
-  c.put(Kind::kTask, unplaced);
-  size_t fewest = 3;
-  c.check = [&](const Store&) {
-    const auto serves = [](const ClusterTask& t) { return t.serving && Cluster::up(t); };
-    fewest = std::min(fewest, c.tasks(id, serves).size());
-  };
-  update_image(c, id);
-  for (int i = 0; i < 30; ++i) {
-    c.decide();
-    c.decide();
-    c.act();
-  }
-  c.settle(1min);
-  CHECK(c.update_state(id) == "completed");
-  CHECK(fewest == 2);
-}
-
 TEST_CASE("a failed update pauses, and says why, where a rollback would need a secret that was removed") {
   Cluster c;
   c.node("a");
