@@ -114,9 +114,12 @@ Task<Result<>> SwarmNode::move_authority(ManagerPtr manager) {
   if (!begins && next.last_ca_certificate.empty()) co_return Result<>{};
   CO_TRY(const std::string wanted,
          parts_.crypto.fingerprint(begins ? next.next_ca_certificate : next.ca_certificate));
+  // A node names first whom it takes for the one that signs. What it said while another one signed does not
+  // count: on the way back to that one it would pass for news, though the node may have renewed since.
+  CO_TRY(const std::string signs, parts_.crypto.fingerprint(next.ca_certificate));
   const bool all = std::ranges::all_of(manager->store().nodes, [&](const auto& entry) {
     const NodeDescription& d = entry.second.description;
-    return begins ? d.trusts.find(wanted) != std::string::npos : d.issuer == wanted;
+    return d.trusts.starts_with(signs) && (begins ? d.trusts.contains(wanted) : d.issuer == wanted);
   });
   if (!all) co_return Result<>{};
   if (begins)
