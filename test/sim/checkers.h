@@ -25,7 +25,7 @@ class TableChecker {
   void task_step(const ClusterTask& old, const ClusterTask& next, WallTime written);
   void after(const Command& command);
   void fresh_task(const ClusterTask& task);
-  void placed(const ClusterTask& old, const ClusterTask& next, WallTime written);
+  void placed(const ClusterTask& old, const ClusterTask& next, const Command& command);
   void drained(const ClusterTask& old, const ClusterTask& next);
   void paced(const ClusterTask& old, const ClusterTask& next, WallTime written);
   void addresses();

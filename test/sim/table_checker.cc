@@ -25,7 +25,10 @@ bool TableChecker::apply(raft::Index index, const Command& command) {
       continue;
     }
     if (buried_.contains(c.id)) world_.violate("task " + c.id + " was removed and came back");
-    if (const auto* was = old.task(c.id)) task_step(*was, *object, command.time);
+    if (const auto* was = old.task(c.id)) {
+      task_step(*was, *object, command.time);
+      placed(*was, *object, command);
+    }
   }
   rollouts_.before(store_, command);
   asking_.before(store_, command);
@@ -53,20 +56,21 @@ void TableChecker::task_step(const ClusterTask& old, const ClusterTask& next, Wa
     world_.violate(who + "wanted again after it was told to stop");
   if (old.slot != next.slot || old.service_id != next.service_id || next.spec_version < old.spec_version)
     world_.violate(who + "changed its slot or service, or its version went back");
-  placed(old, next, written);
   drained(old, next);
   paced(old, next, written);
 }
 
 // The only replica of a stop-first service gets a node when all others are over, or lost with theirs.
-void TableChecker::placed(const ClusterTask& old, const ClusterTask& next, WallTime written) {
+void TableChecker::placed(const ClusterTask& old, const ClusterTask& next, const Command& command) {
   if (old.status.state >= TaskState::kAssigned || next.status.state != TaskState::kAssigned) return;
   const Service* s = store_.service(next.service_id);
+  for (const auto& c : command.changes)  // a rollback, with its own order, may end in the same write
+    if (c.id == next.service_id && c.object) s = std::get_if<Service>(&*c.object);
   if (!s || !one_copy(*s)) return;
   for (const auto& [id, t] : store_.tasks) {
     const Node* n = store_.node(t.node_id);
     if (id != next.meta.id && t.service_id == next.service_id && t.status.state >= TaskState::kAssigned &&
-        !terminal(t.status.state) && n && (n->state != NodeState::kDown || keeps_singles(*n, written)))
+        !terminal(t.status.state) && n && (n->state != NodeState::kDown || keeps_singles(*n, command.time)))
       world_.violate("task " + next.meta.id + " of " + next.service_name + " got a node while " + id +
                      " is still alive");
   }
