@@ -73,10 +73,12 @@ class SideBySideTest(EngineCase):
         def both(line):
             words = shlex.split(line)
             return [shown(run(program, *words, environment=self.host.environment())) for program in (lab.DOCKER, self.panal_program)]
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            for line, (theirs, ours) in zip(lines, pool.map(both, lines)):
-                with self.subTest(line):
-                    self.assertEqual(ours, theirs)
+        execs = [line for line in lines if line.startswith("exec ")]  # Run apart, because `top` and `stats` would see their processes.
+        for batch in ([line for line in lines if line not in execs], execs):
+            with concurrent.futures.ThreadPoolExecutor(4) as pool:
+                for line, (theirs, ours) in zip(batch, pool.map(both, batch)):
+                    with self.subTest(line):
+                        self.assertEqual(ours, theirs)
 
     def test_a_day(self):
         """What people type, one after the other."""
