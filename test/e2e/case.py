@@ -26,6 +26,7 @@ def _expired(*_):
 
 class _Case(unittest.TestCase):
     deadline = DEADLINE
+    long = False  # True moves the class from `run --ci` to `run --long`
     maxDiff = None
     longMessage = True
 

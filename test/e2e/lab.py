@@ -42,6 +42,9 @@ CURRENT_CLIENTS = os.path.join(REPO, "build", "clients-current", "usr")  # from 
 if os.environ.get("PANAL_E2E_CLIENTS") == "current":
     CLIENTS = CURRENT_CLIENTS
 DOCKER = os.environ.get("PANAL_E2E_CLIENT") or (os.path.join(CLIENTS, "bin", "docker") if os.path.exists(CLIENTS) else shutil.which("docker") or "/usr/local/bin/docker")
+FAST_CLI = os.path.join(REPO, "build", "clients-fast", "bin", "docker")  # see test/clients
+if os.environ.get("PANAL_E2E_CLIENTS") == "fast" and os.path.exists(FAST_CLI):
+    DOCKER = os.environ.get("PANAL_E2E_CLIENT") or FAST_CLI
 # The CLI lives for some milliseconds: a collector and threads for every processor cost it a quarter of its time.
 QUICK_GO = {"GOMAXPROCS": "1", "GOGC": "off", "GOMEMLIMIT": "256MiB"}
 NO_CURRENT_CLIENTS = "the current Docker clients need micromamba"

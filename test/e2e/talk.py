@@ -47,8 +47,9 @@ class Result:
 
 def until(condition, what, timeout=LONGEST_WAIT):
     """The first true value of condition(); it is asked often, and long enough for a slow machine. What takes time to ask, as
-    every docker command does, takes no more than half of a processor from what is waited for."""
-    end = time.monotonic() + timeout * SLOW
+    every docker command does, takes no more than half of a processor from what is waited for. Long waits poll less often."""
+    start = time.monotonic()
+    end = start + timeout * SLOW
     while True:
         begin = time.monotonic()
         value = condition()
@@ -56,8 +57,8 @@ def until(condition, what, timeout=LONGEST_WAIT):
             return value
         asked = time.monotonic()
         if asked > end:
-            raise AssertionError(f"waited {timeout * SLOW:g} s in vain: {what}")
-        time.sleep(max(0.02, asked - begin))
+            raise AssertionError(f"timed out after {timeout * SLOW:g} s waiting for: {what}")
+        time.sleep(max(0.02, asked - begin, min(0.4, (asked - start) / 5)))
 
 
 class Stream:

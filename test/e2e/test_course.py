@@ -235,6 +235,7 @@ def who_types(line):
 
 
 class CourseTest(_ClusterCase):
+    long = True
     images = ("alpine", "hostname", "nginx", "python")
 
     @classmethod

@@ -63,6 +63,7 @@ def scraped(get):
 
 
 class OnASwarm(SwarmCase):
+    long = True
     managers, workers = 1, 2
     images = ("python", "alpine", "registry")
 

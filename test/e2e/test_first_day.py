@@ -95,6 +95,7 @@ volumes:
 
 
 class FirstDayTest(OwnHostCase):
+    long = True
     deadline = 180
     images = ("alpine", "nginx")
 

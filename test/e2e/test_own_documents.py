@@ -161,6 +161,7 @@ docker swarm leave --force => Node left the swarm
 
 
 class OwnDocumentsTest(EngineCase):
+    long = True
     deadline = 150
     images = ("redis", "python")
 
