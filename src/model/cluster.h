@@ -293,6 +293,7 @@ struct ClusterTask {
   std::string relieves;   // a task of its slot that stops once this one runs well: it has a better node
   bool measured = false;  // its node tells what it uses
   bool counted = false;   // and how many requests it answers
+  uint64_t failures = 0;  // consecutive early failures in its slot before it; restarts back off by this count
 };
 
 /// The place of a plain container on an attachable network: a task without a service, on the node that asked

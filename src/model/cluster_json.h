@@ -335,6 +335,7 @@ void fields(A& a, ClusterTask& t) {
   a.opt("Relieves", t.relieves);
   a.opt("Measured", t.measured);
   a.opt("Counted", t.counted);
+  a.opt("Failures", t.failures);
 }
 template <class A>
 void fields(A& a, DataKeys& k) {

@@ -95,6 +95,9 @@ class Manager final : public raft::StateMachine {
   std::function<void(const Store&, const Command*)> on_command;
   /// Why nothing can be written, where nothing can.
   std::string no_quorum_reason() const;
+  /// Why a manager cannot write its Raft log, usually a full disk. Empty if it can, or if this manager has no
+  /// recent response from it.
+  std::string log_error(raft::Id id) const;
 
   // raft::StateMachine
   Result<> apply(raft::Index index, const std::string& command) override;
@@ -171,6 +174,9 @@ class Manager final : public raft::StateMachine {
     bool remove = false;
   };
   bool silent(raft::Id id) const;
+  bool can_vote(raft::Id id) const;
+  std::string manager_name(const raft::Server& server) const;
+  std::string describe_log_errors() const;
   std::string ways_out() const;
   bool can_spare(raft::Id id) const;
   bool caught_up(const raft::Server& server) const;

@@ -63,6 +63,7 @@ class Worker {
   Task<void> clean(TaskPtr t);
   Task<void> end(TaskPtr t);
   Task<void> watch_stop(TaskPtr t);
+  Task<void> wait_until_unrouted(TaskPtr t);
   void assign_attachments(const Assignments& a);
   void note_attachments();
   AgentMessage next_message();
@@ -74,6 +75,9 @@ class Worker {
   std::map<std::string, TaskStatus> unsent_;
   std::map<std::string, TaskStatus> attachments_;  // as last told
   std::optional<Assignments> latest_;              // to be programmed
+  // The local tasks that this node's kernel sends connections to. Unset until a leader's tables are
+  // programmed.
+  std::optional<std::set<std::string>> routed_;
   uint64_t programmed_ = 0, acked_ = 0;
   Event news_, program_work_;
   bool stopping_ = false, runs_on_ = false, connected_ = false, swept_ = false;

@@ -26,9 +26,12 @@ class Records {
   using Edit = std::function<void(Container&)>;
   /// Changes both or neither. Fails for a removed container, whose row must not come back.
   Result<> change(const LivePtr& live, const Edit& edit);
-  /// kSoon: within a moment, or never when the container is removed before.
-  enum class Row { kNow, kSoon };
+  /// When the row is written. kSoon: within two seconds, unless the container is removed first. kEventually:
+  /// with the container's next change or at flush(), so a crash of the daemon loses the edit.
+  enum class Row { kNow, kSoon, kEventually };
   void note(const LivePtr& live, const Edit& edit, Row row = Row::kNow);
+  /// Writes every row that is older than the record in memory.
+  void flush();
 
   /// What somebody wants of it. After a reboot a restart policy goes by that: returns what the answer waits
   /// for.
@@ -51,7 +54,8 @@ class Records {
 
   Loop& loop_;
   Database& db_;
-  std::map<std::string, std::weak_ptr<LiveContainer>> late_;  // whose rows are older than the memory
+  std::map<std::string, std::weak_ptr<LiveContainer>> late_;      // whose rows are older than the memory
+  std::map<std::string, std::weak_ptr<LiveContainer>> deferred_;  // the same, but no timer writes them
   std::optional<TimerId> timer_;
 };
 

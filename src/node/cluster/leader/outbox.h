@@ -12,6 +12,7 @@ struct Outbox {
   std::string address;
   size_t calls = 0;  // under way
   bool has_long = false, gathers = false;
+  std::string log_error;  // from its last response: why that manager cannot write its Raft log
 };
 
 }  // namespace panal
