@@ -21,6 +21,7 @@ class RE2;
 
 namespace panal {
 
+class DiskUsage;
 class Kit;
 class SwarmNode;
 
@@ -68,6 +69,7 @@ struct ApiParts {
   SwarmNode* swarm = nullptr;
   std::function<Task<std::vector<Component>>()> components;
   ServeHttp serve_http;
+  DiskUsage* disk = nullptr;
 };
 
 constexpr const char* kApiVersion = "1.51";

@@ -100,7 +100,7 @@ Result<> prepare_cgroup_view(const std::string& containers_dir) {
   if (::mount(temporary.c_str(), "/sys/fs/cgroup", nullptr, MS_MOVE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/sys/fs/cgroup"));
   ::rmdir(temporary.c_str());
-  log::info("msg=\"hybrid cgroups: using the v1 hierarchies in a mount namespace of our own\"");
+  log::info("msg=\"detected hybrid cgroups; using the v1 hierarchies in a private mount namespace\"");
   return {};
 }
 

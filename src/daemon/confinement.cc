@@ -49,8 +49,8 @@ Task<Result<>> ready_apparmor(AsioLoop& loop, std::string profile) {
   if (loaded && ("\n" + *loaded).find("\n" + profile + " (") != std::string::npos) co_return Result<>{};
   if (profile != kDefaultAppArmorProfile || !apparmor_parser_exists())
     co_return fail(Code::kInvalid, "AppArmor profile " + profile +
-                                       " is not loaded: apparmor_parser can load it, /sys/kernel/security/"
-                                       "apparmor/profiles names those that are");
+                                       " is not loaded: load it with apparmor_parser, or choose one from "
+                                       "/sys/kernel/security/apparmor/profiles");
   const std::string label = read_file("/proc/self/attr/current", 4096).value_or("unconfined");
   const std::string daemon(trim(label.substr(0, label.find(" ("))));  // "panald (enforce)"
   auto done = co_await run_program(loop, {kParser, "-Kr"}, default_apparmor_profile(daemon));

@@ -77,7 +77,7 @@ void Life::reload() {
   if (auto fresh = reread_options(p_.options)) {
     SystemFacts& facts = p_.api.parts().facts;
     take_reloadable(p_.options, *fresh);
-    for (const auto& w : fresh->warnings) log::warn("msg=\"a setting of Docker's\" setting=\"{}\"", w);
+    for (const auto& w : fresh->warnings) log::warn("msg=\"ignoring a setting\" setting=\"{}\"", w);
     take_settings(facts, p_.options);
     p_.reloaded(p_.options);
     log::set_level(p_.options.level());
@@ -86,7 +86,7 @@ void Life::reload() {
     p_.events.publish("daemon", "reload", facts.id, std::move(attributes));
     log::info("msg=\"configuration reloaded\" file={}", p_.options.config_file);
   } else {
-    log::error("msg=\"the configuration is not reloaded\" error=\"{}\"", fresh.error().message);
+    log::error("msg=\"failed to reload the configuration\" error=\"{}\"", fresh.error().message);
   }
   p_.supervisor.notify("READY=1");
 }

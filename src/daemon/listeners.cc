@@ -44,11 +44,13 @@ Result<std::vector<Ready>> activated(const std::string& wanted, Supervisor& supe
     const bool local = address.ss_family == AF_UNIX;
     if (!local && !o.tls && !o.allow_plain_tcp)
       return fail(Code::kInvalid,
-                  "a TCP socket was handed over, and listening without TLS is refused: use --tlsverify");
+                  "systemd passed a TCP socket, but listening without TLS is refused: use --tlsverify");
     if (!local && !o.tlsverify) warnings.push_back(insecure_warning("fd " + std::to_string(i + 3), o.tls));
     out.push_back({std::move(sockets[i].fd), local ? HttpServer::From::kHere : HttpServer::From::kAnywhere});
   }
-  if (out.empty()) return fail(Code::kInvalid, "no socket activated file fits fd://" + wanted);
+  if (out.empty())
+    return fail(Code::kInvalid,
+                "no socket passed by systemd matches fd://" + wanted + ": check the socket unit");
   return out;
 }
 

@@ -89,8 +89,7 @@ void tell_apparmor(const HostLimits& machine, SystemFacts& facts) {
     facts.security_options.push_back("name=apparmor");
   } else if (machine.apparmor) {
     facts.warnings.push_back(
-        "WARNING: containers have no AppArmor profile: install the package apparmor, and start the daemon "
-        "again");
+        "WARNING: containers have no AppArmor profile: install the apparmor package and restart the daemon");
     log::warn("msg=\"containers have no AppArmor profile: apparmor_parser is missing\"");
   }
 }
@@ -168,7 +167,7 @@ void use_proxies(const DaemonOptions& o) {
 
 void apply_to_process(DaemonOptions& o) {
   for (auto& warning : docker_config_warnings(o)) o.warnings.push_back(std::move(warning));
-  for (const auto& warning : o.warnings) log::warn("msg=\"a setting of Docker's\" setting=\"{}\"", warning);
+  for (const auto& warning : o.warnings) log::warn("msg=\"ignoring a setting\" setting=\"{}\"", warning);
   use_proxies(o);
   release_docker_mounts_for(o.data_root);
   o.data_root = panal_data_root(o.data_root);

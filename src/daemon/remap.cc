@@ -31,11 +31,11 @@ static Result<> make_dockremap() {
   for (const auto& [file, flag] :
        {std::pair{"/etc/subuid", "--add-subuids"}, {"/etc/subgid", "--add-subgids"}}) {
     const auto first = free_range(read_file(file).value_or(""));
-    if (!first) return fail(Code::kInvalid, std::string(file) + " has no room for 65536 more ids");
+    if (!first) return fail(Code::kInvalid, std::string(file) + " has no free range of 65536 IDs");
     TRYV(run({"/usr/sbin/usermod", flag,
               std::to_string(*first) + "-" + std::to_string(*first + kNewRange - 1), "dockremap"}));
   }
-  log::info("msg=\"user dockremap made, with subordinate ids\"");
+  log::info("msg=\"created the user dockremap with subordinate IDs\"");
   return {};
 }
 
@@ -51,9 +51,8 @@ static Result<IdMap> read_remap(const std::string& setting) {
   if (!user && user.error().code == Code::kNotFound)
     return fail(Code::kInvalid,
                 user.error().message +
-                    ": useradd --system --user-group --no-create-home --shell /bin/false "
-                    "dockremap, and the line dockremap:100000:65536 (a range that nobody else "
-                    "has) in /etc/subuid and /etc/subgid");
+                    ": run 'useradd --system --user-group --no-create-home --shell /bin/false dockremap', "
+                    "and add an unused range such as dockremap:100000:65536 to /etc/subuid and /etc/subgid");
   if (!user) return std::unexpected(user.error());
   if (user->name == "root") {
     log::warn("msg=\"User namespaces: root cannot be remapped with itself; user namespaces are OFF\"");
@@ -65,7 +64,7 @@ static Result<IdMap> read_remap(const std::string& setting) {
     if (!text && text.error().code != Code::kNotFound) return std::unexpected(text.error());
     TRY(*ranges, subordinate_ids(*user, file, text.value_or("")));
   }
-  log::info("msg=\"containers' users are mapped\" user={} uid={} gid={}", user->name, out.root_uid(),
+  log::info("msg=\"user namespace remapping is enabled\" user={} uid={} gid={}", user->name, out.root_uid(),
             out.root_gid());
   return out;
 }
@@ -76,7 +75,9 @@ Result<IdMap> remap_of(const DaemonOptions& o) {
   int major = 0, minor = 0;
   if (::uname(&kernel) == 0 && std::sscanf(kernel.release, "%d.%d", &major, &minor) == 2 &&
       (major < 5 || (major == 5 && minor < 19)))  // overlays over mapped layers
-    return fail(Code::kUnsupported, std::string("userns-remap needs Linux 5.19; this is ") + kernel.release);
+    return fail(
+        Code::kUnsupported,
+        std::string("userns-remap requires Linux 5.19 or later, but this host runs ") + kernel.release);
   auto out = read_remap(o.userns_remap);
   if (!out) return fail(wrap("userns-remap", out.error()));
   return out;

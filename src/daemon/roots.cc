@@ -11,7 +11,7 @@ std::string panal_data_root(const std::string& configured) {
   const std::string own = configured + "/panal";
   const bool of_docker = exists(configured + "/image") || exists(configured + "/volumes/metadata.db");
   if (!exists(own + "/node.db") && (!of_docker || exists(configured + "/node.db"))) return configured;
-  log::info("msg=\"the data root is Docker's, too: Panal has a folder of its own in it\" folder={}", own);
+  log::info("msg=\"the data root contains Docker's data; using a subdirectory\" directory={}", own);
   return own;
 }
 

@@ -153,7 +153,7 @@ class SignalTest(DaemonCase):
         for times, mistake in enumerate(({"nonsense": 1}, {"registry-mirrors": [""]}, {"registry-mirrors": ["https://"]}, {"insecure-registries": ["a/b"]}), 1):
             self.write_config({"labels": ["a=2"], **mistake})
             self.signal(signal.SIGHUP)
-            until(lambda: self.host.engine_log().count("the configuration is not reloaded") == times, "it is refused")
+            until(lambda: self.host.engine_log().count("failed to reload the configuration") == times, "it is refused")
             self.assertEqual(self.info()["Labels"], ["a=1"])
         self.docker("run", "--rm", "alpine", "true").check()
 

@@ -52,7 +52,7 @@ class ForeignSettingsTest(test_daemon.DaemonCase):
     def test_a_file_in_another_encoding(self):
         with open(self.config, "wb") as file:
             file.write('{\n  "labels": ["ort=Köln"]\n}'.encode("latin-1"))
-        self.assertIn("line 2, column 20: byte 0xf6 is no UTF-8", self.engine("--config-file", self.config, "--validate").err)
+        self.assertIn("line 2, column 20: byte 0xf6 is not valid UTF-8", self.engine("--config-file", self.config, "--validate").err)
         with open(self.config, "wb") as file:
             file.write(json.dumps({"labels": ["ort=Köln"]}).encode("utf-16"))
         self.engine("--config-file", self.config, "--validate").check()

@@ -12,60 +12,65 @@ using enum ForeignSetting::Otherwise;
 constexpr ForeignSetting kForeign[] = {
     // Without them containers or the machine would be open where the configuration closes them.
     {"iptables", "iptables", SettingKind::kSwitch, "true", kRefused,
-     "containers' networks need nftables rules, and published ports would pass the host's own firewall"},
+     "container networks require nftables rules, so published ports would still bypass the host's firewall"},
     {"ip6tables", "ip6tables", SettingKind::kSwitch, "true", kRefused,
-     "containers' networks need nftables rules, and published ports would pass the host's own firewall"},
+     "container networks require nftables rules, so published ports would still bypass the host's firewall"},
     {"ip-forward", "ip-forward", SettingKind::kSwitch, "true", kRefused,
-     "containers' networks need forwarding, so the machine would forward packets all the same"},
+     "container networks require IP forwarding, so Panal would still enable it"},
     {"default-gateway", "default-gateway", SettingKind::kText, "", kRefused,
-     "containers' packets would not pass that gateway"},
+     "container traffic would not be routed through that gateway"},
     {"default-gateway-v6", "default-gateway-v6", SettingKind::kText, "", kRefused,
-     "containers' packets would not pass that gateway"},
+     "container traffic would not be routed through that gateway"},
     {"authorization-plugins", "authorization-plugin", SettingKind::kList, "", kRefused,
-     "there are no plugins, and nobody would check requests"},
+     "Panal does not run plugins, so requests would not be authorized"},
     {"selinux-enabled", "selinux-enabled", SettingKind::kSwitch, "", kRefused,
-     "containers would run without labels"},
-    {"rootless", "rootless", SettingKind::kSwitch, "", kRefused,
-     "containers would run with root's privileges"},
-    // The rest is told.
+     "containers would run without SELinux labels"},
+    {"rootless", "rootless", SettingKind::kSwitch, "", kRefused, "containers would run with root privileges"},
+    // The remaining settings only cause a warning.
     {"restart", "restart", SettingKind::kSwitch, "true", kNoEffect, "restart policies always apply", 'r'},
     {"network-diagnostic-port", "network-diagnostic-port", SettingKind::kNumber, "", kNoEffect,
-     "there is no diagnostic server"},
-    {"min-api-version", "", SettingKind::kFileOnly, "\"1.24\"", kNoEffect, "API 1.24 and newer is served"},
+     "Panal has no diagnostic server; use panal doctor"},
+    {"min-api-version", "", SettingKind::kFileOnly, "\"1.24\"", kNoEffect,
+     "Panal always serves API 1.24 and later"},
     {"storage-driver", "storage-driver", SettingKind::kText, "\"overlay2\"", kNoEffect,
-     "Panal has overlay2 only", 's'},
-    {"storage-opts", "storage-opt", SettingKind::kList, "", kNoEffect, "they concern other storage drivers"},
+     "Panal supports only overlay2", 's'},
+    {"storage-opts", "storage-opt", SettingKind::kList, "", kNoEffect,
+     "these options apply to other storage drivers"},
     {"userland-proxy", "userland-proxy", SettingKind::kSwitch, "false", kNoEffect,
-     "ports are published by nftables, without a proxy"},
-    {"userland-proxy-path", "userland-proxy-path", SettingKind::kText, "", kNoEffect, "there is no proxy"},
+     "Panal publishes ports with nftables and has no userland proxy"},
+    {"userland-proxy-path", "userland-proxy-path", SettingKind::kText, "", kNoEffect,
+     "Panal has no userland proxy"},
     {"firewall-backend", "firewall-backend", SettingKind::kText, "\"nftables\"", kNoEffect,
-     "Panal has nftables only"},
+     "Panal supports only nftables"},
     {"ip-forward-no-drop", "ip-forward-no-drop", SettingKind::kSwitch, "true", kNoEffect,
-     "the policy for forwarded packets is the host's"},
+     "Panal does not change the policy of the host's FORWARD chain"},
     {"bridge-accept-fwmark", "bridge-accept-fwmark", SettingKind::kText, "", kNoEffect,
-     "marks let nothing in"},
+     "Panal does not accept packets by firewall mark"},
     {"allow-direct-routing", "allow-direct-routing", SettingKind::kSwitch, "", kNoEffect,
-     "containers are reached by published ports only"},
+     "containers are reachable only through published ports"},
     {"network-control-plane-mtu", "network-control-plane-mtu", SettingKind::kNumber, "1500", kNoEffect, ""},
     {"exec-opts", "exec-opt", SettingKind::kList, "[\"native.cgroupdriver=cgroupfs\"]", kNoEffect,
      "the cgroup driver is cgroupfs"},
-    {"containerd", "containerd", SettingKind::kText, "", kNoEffect, "there is no containerd"},
+    {"containerd", "containerd", SettingKind::kText, "", kNoEffect, "Panal does not use containerd"},
     {"containerd-namespace", "containerd-namespace", SettingKind::kText, "", kNoEffect,
-     "there is no containerd"},
+     "Panal does not use containerd"},
     {"containerd-plugins-namespace", "containerd-plugins-namespace", SettingKind::kText, "", kNoEffect,
-     "there is no containerd"},
-    {"cri-containerd", "cri-containerd", SettingKind::kSwitch, "", kNoEffect, "there is no containerd"},
-    {"cpu-rt-period", "cpu-rt-period", SettingKind::kNumber, "", kNoEffect, "name it for each container"},
-    {"cpu-rt-runtime", "cpu-rt-runtime", SettingKind::kNumber, "", kNoEffect, "name it for each container"},
+     "Panal does not use containerd"},
+    {"cri-containerd", "cri-containerd", SettingKind::kSwitch, "", kNoEffect,
+     "Panal does not use containerd"},
+    {"cpu-rt-period", "cpu-rt-period", SettingKind::kNumber, "", kNoEffect,
+     "set this option on each container instead"},
+    {"cpu-rt-runtime", "cpu-rt-runtime", SettingKind::kNumber, "", kNoEffect,
+     "set this option on each container instead"},
     {"builder", "", SettingKind::kFileOnly, "", kNoEffect,
-     "the build cache stays until docker builder prune"},
-    {"init-path", "init-path", SettingKind::kText, "", kNoEffect, "the init is tini"},
+     "Panal does not prune the build cache automatically; run panal builder prune"},
+    {"init-path", "init-path", SettingKind::kText, "", kNoEffect, "Panal always uses tini"},
     {"metrics-addr", "metrics-addr", SettingKind::kText, "", kNoEffect, "there are no metrics"},
     {"oom-score-adjust", "oom-score-adjust", SettingKind::kNumber, "", kNoEffect,
-     "the service's unit decides"},
-    {"raw-logs", "raw-logs", SettingKind::kSwitch, "", kNoEffect, "the log has no colours"},
+     "set OOMScoreAdjust in the systemd unit instead"},
+    {"raw-logs", "raw-logs", SettingKind::kSwitch, "", kNoEffect, "the daemon's log is never colored"},
     {"swarm-default-advertise-addr", "swarm-default-advertise-addr", SettingKind::kText, "", kNoEffect,
-     "name it in docker swarm init"},
+     "pass --advertise-addr to swarm init or swarm join instead"},
     {"allow-nondistributable-artifacts", "allow-nondistributable-artifacts", SettingKind::kList, "",
      kNoEffect, ""},
     // Other names of settings that Panal has: nothing is left of them here.
@@ -115,14 +120,16 @@ Result<> Settler::refuse_lost_limits() const {
   if (const Json* options = values_.if_contains("storage-opts"); options && options->is_array())
     for (const auto& option : options->get_array())
       if (option.is_string() && str(option).starts_with("overlay2.size="))
-        return refused("storage-opts=" + str(option), "containers' disks would have no limit");
+        return refused("storage-opts=" + str(option),
+                       "the writable layers of containers would have no size limit");
   const Json* builder = values_.if_contains("builder");
   const Json* rights =
       builder && builder->is_object() ? builder->get_object().if_contains("entitlements") : nullptr;
   const Json* host =
       rights && rights->is_object() ? rights->get_object().if_contains("network-host") : nullptr;
   if (host && host->is_bool() && !host->get_bool())
-    return refused("builder.entitlements.network-host=false", "builds could use the host's network");
+    return refused("builder.entitlements.network-host=false",
+                   "builds would still be able to use the host's network");
   return {};
 }
 
@@ -133,7 +140,7 @@ void Settler::settle_log_driver() {
   if (std::ranges::none_of(std::initializer_list<const char*>{"awslogs", "gcplogs", "splunk"},
                            [&](const char* known) { return name == known; }))
     return;
-  no_effect("log-driver=" + name, "logs stay on this machine, as json-file keeps them");
+  no_effect("log-driver=" + name, "Panal does not support this driver and uses json-file instead");
   values_.erase("log-driver");
   values_.erase("log-opts");  // they are that driver's
 }
@@ -166,7 +173,7 @@ Result<> Settler::spread_gateway() {
   const Json* found = values_.if_contains("host-gateway-ip");
   if (!found) return {};
   if (values_.contains("host-gateway-ips"))
-    return fail(Code::kInvalid, "host-gateway-ip and host-gateway-ips exclude each other");
+    return fail(Code::kInvalid, "host-gateway-ip and host-gateway-ips cannot be used together");
   const Json address = *found;
   if (!is_blank(address)) values_["host-gateway-ips"] = JsonArray{address};
   values_.erase("host-gateway-ip");

@@ -28,6 +28,33 @@ void fields(A& a, RuntimeSetting& r) {
   a("options", r.options);
 }
 template <class A>
+static void network_fields(A& a, DaemonOptions& o) {
+  a("bridge", o.bridge);
+  a("bip", o.bip);
+  a("bip6", o.bip6);
+  a("fixed-cidr", o.fixed_cidr);
+  a("mtu", o.mtu);
+  a("icc", o.icc);
+  a("ip", o.ip);
+  a("ip-masq", o.ip_masq);
+  a("default-address-pools", o.default_address_pools);
+  a("ipv6", o.ipv6);
+  a("fixed-cidr-v6", o.fixed_cidr_v6);
+  a("default-network-opts", o.default_network_opts);
+  a("host-gateway-ips", o.host_gateway_ips);
+}
+template <class A>
+static void registry_fields(A& a, DaemonOptions& o) {
+  a("registry-mirrors", o.registry_mirrors);
+  a("insecure-registries", o.insecure_registries);
+  a("max-concurrent-downloads", o.max_concurrent_downloads);
+  a("max-concurrent-uploads", o.max_concurrent_uploads);
+  a("max-download-attempts", o.max_download_attempts);
+  a("http-proxy", o.http_proxy);
+  a("https-proxy", o.https_proxy);
+  a("no-proxy", o.no_proxy);
+}
+template <class A>
 void fields(A& a, DaemonOptions& o) {
   a("hosts", o.hosts);
   a("group", o.group);
@@ -50,11 +77,7 @@ void fields(A& a, DaemonOptions& o) {
   a("log-format", o.log_format);
   a("live-restore", o.live_restore);
   a("shutdown-timeout", o.shutdown_timeout_seconds);
-  a("registry-mirrors", o.registry_mirrors);
-  a("insecure-registries", o.insecure_registries);
-  a("max-concurrent-downloads", o.max_concurrent_downloads);
-  a("max-concurrent-uploads", o.max_concurrent_uploads);
-  a("max-download-attempts", o.max_download_attempts);
+  a("disk-watermark", o.disk_watermark_percent);
   a("log-driver", o.log_driver);
   a("log-opts", o.log_opts);
   a("dns", o.dns);
@@ -70,25 +93,11 @@ void fields(A& a, DaemonOptions& o) {
   a("cdi-spec-dirs", o.cdi_spec_dirs);
   a("seccomp-profile", o.seccomp_profile);
   a("no-new-privileges", o.no_new_privileges);
-  a("bridge", o.bridge);
-  a("bip", o.bip);
-  a("bip6", o.bip6);
-  a("fixed-cidr", o.fixed_cidr);
-  a("mtu", o.mtu);
-  a("icc", o.icc);
-  a("ip", o.ip);
-  a("ip-masq", o.ip_masq);
   a("features", o.features);
   a("default-shm-size", o.default_shm_size);
-  a("default-address-pools", o.default_address_pools);
-  a("ipv6", o.ipv6);
-  a("fixed-cidr-v6", o.fixed_cidr_v6);
-  a("default-network-opts", o.default_network_opts);
-  a("host-gateway-ips", o.host_gateway_ips);
   a("cgroup-parent", o.cgroup_parent);
-  a("http-proxy", o.http_proxy);
-  a("https-proxy", o.https_proxy);
-  a("no-proxy", o.no_proxy);
+  network_fields(a, o);
+  registry_fields(a, o);
 }
 
 namespace {
@@ -215,7 +224,7 @@ Flag split_flag(const std::string& arg) {
 /// Fills `values` with settings, `o` with what concerns this call only.
 Result<> read_flags(std::vector<std::string> args, JsonObject& values, DaemonOptions& o) {
   for (const auto& arg : args)
-    if (to_utf8(arg) != arg) return fail(Code::kInvalid, "an argument is no UTF-8 text: " + to_utf8(arg));
+    if (to_utf8(arg) != arg) return fail(Code::kInvalid, "argument is not valid UTF-8: " + to_utf8(arg));
   for (size_t i = 0; i < args.size();) {
     Flag flag = split_flag(args[i]);
     if (flag.rest.empty())
@@ -259,8 +268,7 @@ Result<JsonObject> read_config(const DaemonOptions& o, const JsonObject& flags) 
   const std::string_view body = trim(plain);
   if (body.empty()) return JsonObject{};
   if (const std::string place = foreign_byte(plain); !place.empty())
-    return fail(Code::kInvalid,
-                place + " is no UTF-8: the file was saved in another encoding; save it as UTF-8");
+    return fail(Code::kInvalid, place + " is not valid UTF-8: save the file with UTF-8 encoding");
   TRY(Json json, parse_json(body));
   if (!json.is_object()) return fail(Code::kInvalid, "the configuration must be a JSON object");
   std::vector<std::string> unknown, conflicts;

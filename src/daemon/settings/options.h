@@ -33,6 +33,7 @@ struct DaemonOptions {
   std::vector<std::string> labels, node_generic_resources;
   bool debug = false, live_restore = true, experimental = false;
   int shutdown_timeout_seconds = 15;
+  int disk_watermark_percent = 85;
   std::string log_level = "info", log_format = "text";
   // images (registry)
   std::vector<std::string> registry_mirrors, insecure_registries;

@@ -1,4 +1,5 @@
-// What settings may be, with Docker's texts; and what follows from them where they say nothing.
+// Validates the settings and fills in derived defaults. Messages are Docker's where dockerd has the same
+// check.
 #include <arpa/inet.h>
 
 #include <algorithm>
@@ -28,7 +29,8 @@ bool one_of(const T& value, std::initializer_list<const char*> known) {
 
 Result<> check_hosts(DaemonOptions& o) {
   if (o.hosts.empty()) o.hosts.push_back("unix:///var/run/panal.sock");
-  if (o.hosts.size() > 64) return fail(Code::kInvalid, "more than 64 hosts");
+  if (o.hosts.size() > 64)
+    return fail(Code::kInvalid, "too many hosts: the API can listen on at most 64 addresses");
   for (auto& h : o.hosts) {
     if (h.empty() || h == "unix://") h = "unix:///var/run/panal.sock";
     if (h.find("://") == std::string::npos)
@@ -44,7 +46,8 @@ Result<> check_hosts(DaemonOptions& o) {
     const auto port = port_named ? parse_int(at.substr(colon + 1))
                                  : std::optional<int64_t>(o.tls || o.tlsverify ? 2376 : 2375);
     if (!port || *port < 0 || *port > 65535)
-      return fail(Code::kInvalid, "invalid bind address (" + h + "): the port is no number from 0 to 65535");
+      return fail(Code::kInvalid,
+                  "invalid bind address (" + h + "): the port must be a number from 0 to 65535");
     std::string address = at.substr(0, port_named ? colon : std::string::npos);
     if (address == "localhost" || address.empty()) address = "127.0.0.1";
     const std::string bare =
@@ -66,9 +69,9 @@ Result<> check_tls(DaemonOptions& o) {
   for (const auto& h : o.hosts)
     if (h.starts_with("tcp://") && !o.tls && !o.allow_plain_tcp)
       return fail(Code::kInvalid, "listening on " + h +
-                                      " without TLS is refused, since whoever connects is root on this "
-                                      "machine: use --tlsverify with --tlscacert, --tlscert and --tlskey "
-                                      "(or, where nobody but you can reach that address, --allow-plain-tcp)");
+                                      " without TLS is refused, because every client would have root access: "
+                                      "use --tlsverify with --tlscacert, --tlscert and --tlskey, or "
+                                      "--allow-plain-tcp if only trusted clients can reach the address");
   return {};
 }
 
@@ -102,7 +105,9 @@ Result<> check_networks(DaemonOptions& o) {
   if (!o.fixed_cidr_v6.empty()) {
     const auto subnet = parse_subnet(o.fixed_cidr_v6);
     if (!subnet || !subnet->base.six || subnet->prefix > 120)
-      return fail(Code::kInvalid, "fixed-cidr-v6 " + o.fixed_cidr_v6 + " is no IPv6 subnet, as CIDR");
+      return fail(Code::kInvalid,
+                  "fixed-cidr-v6 " + o.fixed_cidr_v6 +
+                      " must be an IPv6 subnet in CIDR notation, with a prefix length of at most 120");
     o.fixed_cidr_v6 = subnet_text(*subnet);
   }
   for (const auto& [driver, options] : o.default_network_opts)
@@ -111,14 +116,15 @@ Result<> check_networks(DaemonOptions& o) {
         return fail(wrap("default-network-opts", good.error()));
   if (!o.bridge.empty() && o.bridge != "none")
     return fail(Code::kUnsupported, "bridge=" + o.bridge +
-                                        " is not supported: the default bridge is Panal's own, and "
-                                        "containers would be on it (\"none\": there is none)");
+                                        " is not supported: Panal always creates its own default bridge; "
+                                        "remove the setting, or set it to \"none\"");
   if (!o.bridge.empty() && !o.bip.empty())
     return fail(Code::kInvalid,
                 "You specified -b & --bip, mutually exclusive options. Please specify only one");
   const auto bip = parse_cidr(o.bip), fixed = parse_cidr(o.fixed_cidr);
   if (!o.bip.empty() && (!bip || bip->prefix > 30 || bip->base == bip->first() || bip->base == bip->last()))
-    return fail(Code::kInvalid, "bip " + o.bip + " is no address of a bridge, as CIDR");
+    return fail(Code::kInvalid,
+                "bip " + o.bip + " must be a host address in CIDR notation, such as 172.17.0.1/16");
   if (!o.fixed_cidr.empty() && !fixed) return fail(Code::kInvalid, "invalid CIDR address: " + o.fixed_cidr);
   if (bip && fixed && (!bip->contains(fixed->first()) || !bip->contains(fixed->last())))
     return fail(Code::kInvalid, "fixed-cidr " + o.fixed_cidr + " is not inside bip " + o.bip);
@@ -127,7 +133,8 @@ Result<> check_networks(DaemonOptions& o) {
     if (!base) return fail(Code::kInvalid, "invalid base pool \"" + p.base + "\": it must be an IPv4 CIDR");
     if (p.size < base->prefix || p.size > 30)
       return fail(Code::kInvalid,
-                  "size " + std::to_string(p.size) + " leaves no networks in the base pool " + p.base);
+                  fmt::format("invalid size {} for the address pool {}: it must be from {} to 30", p.size,
+                              p.base, base->prefix));
   }
   return {};
 }
@@ -154,7 +161,8 @@ Result<> check_defaults(DaemonOptions& o) {
   const auto cdi = o.features.find("cdi");
   if (o.cdi_spec_dirs == std::vector<std::string>{""} || (cdi != o.features.end() && !cdi->second))
     o.cdi_spec_dirs.clear();
-  if (o.cdi_spec_dirs.size() > 64) return fail(Code::kInvalid, "more than 64 folders of CDI specifications");
+  if (o.cdi_spec_dirs.size() > 64)
+    return fail(Code::kInvalid, "too many cdi-spec-dirs: at most 64 directories are supported");
   if (o.seccomp_profile.empty()) o.seccomp_profile = "builtin";
   TRYV(log_plan({o.log_driver, o.log_opts}));
   return {};
@@ -195,6 +203,9 @@ Result<> check_options(DaemonOptions& o) {
     return fail(Code::kInvalid, "invalid max download attempts: " + std::to_string(o.max_download_attempts));
   if (o.shutdown_timeout_seconds < -1)
     return fail(Code::kInvalid, "invalid shutdown timeout: " + std::to_string(o.shutdown_timeout_seconds));
+  if (o.disk_watermark_percent < 1 || o.disk_watermark_percent > 100)
+    return fail(Code::kInvalid, "invalid disk-watermark " + std::to_string(o.disk_watermark_percent) +
+                                    ": it must be a percentage from 1 to 100");
   TRYV(check_registry_options(
       {.registry_mirrors = o.registry_mirrors, .insecure_registries = o.insecure_registries}));
   for (auto& mirror : o.registry_mirrors)

@@ -175,7 +175,7 @@ TEST_CASE("other runtimes by name") {
   CHECK(o->runtime_programs.at("wrapped") == RuntimeProgram{"wrapped", "sh", {"-x"}});
   CHECK(o->default_runtime == "walled");  // containers are refused, not started without its walls
   CHECK(o->warnings ==
-        std::vector<std::string>{"runtimes=walled has no effect: there is no program /no/runsc"});
+        std::vector<std::string>{"runtimes=walled has no effect: the executable /no/runsc was not found"});
   CHECK(with("", {"--add-runtime", "mine=/bin/sh", "--default-runtime=mine"})
             ->runtime_programs.at("mine")
             .path == "/bin/sh");
@@ -189,7 +189,7 @@ TEST_CASE("other runtimes by name") {
 
 TEST_CASE("a file in another encoding") {
   CHECK(error_of(with("{\n \"labels\": [\"ort=K\xf6ln\"]}")) ==
-        "line 2, column 19: byte 0xf6 is no UTF-8: the file was saved in another encoding; save it as UTF-8");
+        "line 2, column 19: byte 0xf6 is not valid UTF-8: save the file with UTF-8 encoding");
   CHECK(with(std::string("\xff\xfe{\0}\0", 6)));
 }
 
@@ -216,10 +216,12 @@ TEST_CASE("values that cannot be") {
   CHECK(error_of(with(R"({"default-runtime": "kata"})")) ==
         "specified default runtime 'kata' does not exist");
   CHECK(error_of(with(R"({"default-address-pools": [{"base": "10.0.0.0/24", "size": 16}]})")) ==
-        "size 16 leaves no networks in the base pool 10.0.0.0/24");
+        "invalid size 16 for the address pool 10.0.0.0/24: it must be from 24 to 30");
   for (const char* bip : {"10.0.0.0/24", "10.0.0.255/24", "10.0.0.1", "fd00::1/64"})
     CHECK(!with("{\"bip\": \"" + std::string(bip) + "\"}"));
   CHECK(error_of(with(R"({"data-root": "var"})")) == "not an absolute path: var");
+  CHECK(error_of(with(R"({"disk-watermark": 0})")) ==
+        "invalid disk-watermark 0: it must be a percentage from 1 to 100");
 }
 
 TEST_CASE("TCP without TLS is refused unless somebody insists") {

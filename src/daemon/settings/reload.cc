@@ -18,6 +18,7 @@ void take_reloadable(DaemonOptions& now, const DaemonOptions& fresh) {
   now.max_concurrent_uploads = fresh.max_concurrent_uploads;
   now.max_download_attempts = fresh.max_download_attempts;
   now.shutdown_timeout_seconds = fresh.shutdown_timeout_seconds;
+  now.disk_watermark_percent = fresh.disk_watermark_percent;
 }
 
 static std::string runtime_list(const RuntimePrograms& named) {

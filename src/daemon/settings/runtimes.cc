@@ -37,16 +37,16 @@ Result<> settle_runtimes(DaemonOptions& o) {
     TRYV(check_runtime(name, setting));
     if (!setting.type.empty() && setting.type != kRuncShim) {
       no_effect("runtimes=" + name,
-                setting.type + " is a shim of containerd; name the runtime's program as path");
+                setting.type + " is a containerd shim; set path to the runtime's executable instead");
       continue;
     }
     const RuntimeProgram program = program_of(name, setting);
     if (!setting.options.root.empty())
-      no_effect("runtimes=" + name + " option Root", "its state is below the exec root");
+      no_effect("runtimes=" + name + " option Root", "Panal keeps runtime state in the exec root");
     if (setting.options.systemd_cgroup)
       no_effect("runtimes=" + name + " option SystemdCgroup", "the cgroup driver is cgroupfs");
     if (find_program(program.path).empty())
-      no_effect("runtimes=" + name, "there is no program " + program.path);
+      no_effect("runtimes=" + name, "the executable " + program.path + " was not found");
     o.runtime_programs[name] = program;
   }
   const std::string& wanted = o.default_runtime;
@@ -59,7 +59,7 @@ Result<> settle_runtimes(DaemonOptions& o) {
   const std::string& path = chosen->second.path;
   if (!path.contains("nvidia-container-runtime") || !find_program(path).empty()) return {};
   no_effect("default-runtime=" + wanted,
-            "there is no program " + path + ", and containers get GPUs by --gpus");
+            "the executable " + path + " was not found; use --gpus to give containers access to GPUs");
   o.default_runtime = "runc";
   return {};
 }
