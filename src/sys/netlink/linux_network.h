@@ -6,6 +6,7 @@
 
 #include "ports/kernel_network.h"
 #include "ports/mutex.h"
+#include "sys/firewall/options.h"
 #include "sys/loop/async_fd.h"
 #include "sys/netlink/docker0_alias.h"
 #include "sys/netlink/host_ports.h"
@@ -15,7 +16,7 @@ namespace panal {
 
 class LinuxNetwork final : public KernelNetwork {
  public:
-  LinuxNetwork(AsioLoop& loop, std::string namespaces_dir);
+  LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall = {});
   ~LinuxNetwork() override;
 
   Task<Result<>> setup() override;
@@ -43,6 +44,11 @@ class LinuxNetwork final : public KernelNetwork {
   Result<std::vector<std::string>> host_routes() override;
   bool has_ipv6() override;
   std::vector<std::string> warnings() override { return warnings_; }
+  FirewallStatus firewall_status() override;
+  Task<void> sync_firewall() override;
+  /// Opens the TCP ports on which this node serves the swarm, and closes the previous ones.
+  void set_swarm_ports(std::set<uint16_t> ports);
+  Task<Result<>> set_vxlan_peers(VxlanPeers peers) override;
   Result<std::vector<std::pair<std::string, std::string>>> host_addresses() override;
   Task<Result<bool>> ensure_overlay(OverlayPlan plan) override;
   Task<Result<>> remove_overlay(OverlayPlan plan) override;

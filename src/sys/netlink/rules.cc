@@ -31,11 +31,17 @@ static constexpr Duration kBetweenRepairs =
 
 static bool is_six(const std::string& address) { return address.find(':') != std::string::npos; }
 
-LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir)
+LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions)
     : loop_(loop), dir_(std::move(namespaces_dir)) {}
 LinuxNetwork::~LinuxNetwork() = default;
 
 bool LinuxNetwork::has_ipv6() { return exists("/proc/net/if_inet6"); }
+
+FirewallStatus LinuxNetwork::firewall_status() { return {}; }
+Task<void> LinuxNetwork::sync_firewall() { co_return; }
+void LinuxNetwork::set_swarm_ports(std::set<uint16_t>) {}
+Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers) { co_return Result<>{}; }
+Result<> remove_firewall_rules(const std::string&) { return {}; }
 
 // ---- loading and guarding
 

@@ -120,11 +120,15 @@ Result<> GrpcTransport::listen(const std::string& address, uint16_t port) {
   TRY(Fd fd, listen_tcp(address, port));
   listeners_.push_back(std::make_shared<AsyncFd>(loop_, std::move(fd)));
   scope_.spawn(accept_loop(listeners_.back()));
+  listening_ports_.insert(port);
+  if (on_listening) on_listening(listening_ports_);
   return {};
 }
 
 void GrpcTransport::stop_listening() {
   for (auto& l : std::exchange(listeners_, {})) l->close();
+  listening_ports_.clear();
+  if (on_listening) on_listening(listening_ports_);
 }
 void GrpcTransport::stop() { clear_identity(); }
 

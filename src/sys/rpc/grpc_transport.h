@@ -3,6 +3,7 @@
 #pragma once
 #include <list>
 #include <map>
+#include <set>
 
 #include "ports/rpc/rpc_methods.h"
 #include "sys/rpc/h2.h"
@@ -34,6 +35,8 @@ class GrpcTransport final : public Transport {
   void look_again() override;
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
+  /// Receives all listening ports whenever they change.
+  std::function<void(std::set<uint16_t>)> on_listening;
   void stop();
   /// After stop(): waits for the last of its tasks.
   auto join() { return scope_.join(); }
@@ -66,6 +69,7 @@ class GrpcTransport final : public Transport {
   // become another. Without one, by address: who comes to join.
   Visitors members_{20000, 32}, strangers_{256, 32};
   std::vector<std::shared_ptr<AsyncFd>> listeners_;
+  std::set<uint16_t> listening_ports_;
   Scope scope_;
 };
 
