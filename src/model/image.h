@@ -51,6 +51,7 @@ struct Image {
   WallTime used_at;
   std::string boot;        // while its blobs may not be on the disk: the boot they were written in
   bool from_peer = false;  // copied from another node; no user built, loaded or tagged it here
+  bool for_tasks = false;  // the swarm fetched it, and no user has pulled, built, tagged or loaded it here
   /// Listed only on request; goes with what was made of it.
   bool hidden() const { return build_step && tags.empty(); }
 };

@@ -18,6 +18,7 @@ void fields(A& a, Image& i) {
   a.opt("PushedDigest", i.pushed_digest);
   a.opt("Annotations", i.annotations);
   a.opt("FromPeer", i.from_peer);
+  a.opt("ForTasks", i.for_tasks);
   a("Architecture", i.architecture), a("Os", i.os), a("Variant", i.variant), a("Author", i.author),
       a("Created", i.created), a("Comment", i.comment);
   a("Config", i.config), a("DiffIds", i.diff_ids), a("ChainIds", i.chain_ids),

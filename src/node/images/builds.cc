@@ -26,7 +26,7 @@ Task<std::string> Images::built(std::string parent, std::string build_key) {
 Task<Result<>> Images::keep(std::string id) {
   const auto it = images_.find(id);
   if (it == images_.end()) co_return fail(Code::kNotFound, "No such image: " + id);
-  if (!it->second.build_step) co_return Result<>{};
+  if (!it->second.build_step) co_return co_await claim_for_user(id);
   it->second.build_step = false;
   co_return co_await store(it->second);
 }

@@ -148,6 +148,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags
     names.insert(it->second.tags.begin(), it->second.tags.end());
     image.created_at = it->second.created_at;
     image.from_peer = image.from_peer && it->second.from_peer;
+    image.for_tasks = image.for_tasks && it->second.for_tasks;
     image.tagged_at = std::max(image.tagged_at, it->second.tagged_at);
     std::set<std::string> digests(image.repo_digests.begin(), image.repo_digests.end());
     digests.insert(it->second.repo_digests.begin(), it->second.repo_digests.end());
@@ -258,6 +259,7 @@ Task<Result<std::string>> Images::adopt(Arrival a) {
   image.manifest_digest = layers_.sha256(image.manifest);
   image.build_step = a.for_builds;
   image.from_peer = a.from_peer;
+  image.for_tasks = a.for_tasks;
   if (!a.pushed.empty()) {
     // The configuration names the layers by what they hold, however they are packed.
     CO_TRY(const ManifestParts pushed, parse_manifest(a.pushed));

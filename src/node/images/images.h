@@ -67,7 +67,12 @@ class Images {
     std::map<std::string, std::string> index_annotations;  // used with several `ids`
   };
   Task<Result<>> pack(std::vector<Saved> what, Sink sink);
-  Task<Result<>> tag(const std::string& name, std::string target);
+  enum class TaggedBy { kUser, kSwarm };
+  Task<Result<>> tag(const std::string& name, std::string target, TaggedBy by = TaggedBy::kUser);
+  /// Records that a user wants the image, so that it is never removed automatically.
+  Task<Result<>> claim_for_user(std::string id);
+  /// Whether a build, pull, push or save holds a Pin on this image ID.
+  bool is_pinned(const std::string& id) const { return pinned_.contains(id); }
   /// `in_use(image id)` names a container that stands against removal ("" for none; `running` tells whether
   /// force helps).
   using InUse = std::function<std::string(const std::string& id, bool& running)>;
@@ -80,6 +85,7 @@ class Images {
     std::string pushed;
     bool for_builds = false;  // it is a part of the build cache
     bool from_peer = false;
+    bool for_tasks = false;
   };
   /// Registers an image whose layer blobs are in the content store, unpacking what is missing.
   Task<Result<std::string>> adopt(Arrival arrival);

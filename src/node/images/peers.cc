@@ -54,7 +54,7 @@ void ImagePeers::serve() {
 }
 
 // Everything that a task may call the image by.
-static ImagePeers::Names names_of(const Image& image, const Layers& layers) {
+ImagePeers::Names ImagePeers::names_of(const Image& image, const Layers& layers) {
   ImagePeers::Names names{{image.id, image.manifest_digest}, image.tags};
   if (!image.pushed.empty()) names.digests.push_back(image.pushed_digest);
   if (!image.index.empty()) names.digests.push_back(layers.sha256(image.index));
@@ -283,6 +283,7 @@ Task<Result<std::string>> ImagePeers::fetch(ImageRef ref, Found found, std::shar
     if (fetched) {
       Images::Arrival arrival{found.manifest, found.config, found.index, {}, {}, found.pushed};
       arrival.from_peer = true;
+      arrival.for_tasks = true;
       // Without a repository digest, the copy would count as an image that was built on this node.
       if (found.from_registry) {
         const std::string digest = ref.digest.empty() ? layers_.sha256(found.top()) : ref.digest;
@@ -315,10 +316,18 @@ Task<Result<std::string>> ImagePeers::ensure(std::string reference, std::string 
   Fetch from_registry;
   if (pull)
     from_registry = [this, reference, registry_auth, halt] { return pull(reference, registry_auth, halt); };
-  return ensure(std::move(reference), std::move(from_registry), std::move(halt));
+  return obtain(std::move(reference), std::move(from_registry), std::move(halt));
 }
 
 Task<Result<std::string>> ImagePeers::ensure(std::string reference, Fetch from_registry,
+                                             std::shared_ptr<Halt> halt) {
+  CO_TRY(const std::string id,
+         co_await obtain(std::move(reference), std::move(from_registry), std::move(halt)));
+  CO_TRYV(co_await images_.claim_for_user(id));
+  co_return id;
+}
+
+Task<Result<std::string>> ImagePeers::obtain(std::string reference, Fetch from_registry,
                                              std::shared_ptr<Halt> halt) {
   const auto here = images_.find_content(reference);
   if (here && is_copy_of_tag(reference, **here)) {

@@ -20,6 +20,7 @@ class ImagePeers {
   struct Names {
     std::vector<std::string> digests, tags;
   };
+  static Names names_of(const Image& image, const Layers& layers);
   /// Set by the node: whether a worker's tasks need an image.
   std::function<Task<Result<>>(std::string node_id, Names names)> needed;
 
@@ -28,7 +29,7 @@ class ImagePeers {
   /// with a warning. "No such image" names who was asked. `registry_auth`: an X-Registry-Auth header.
   Task<Result<std::string>> ensure(std::string reference, std::string registry_auth,
                                    std::shared_ptr<Halt> halt);
-  /// The same, with `from_registry` asking the registry; it may be nothing.
+  /// The same for a user's build, so the image counts as the user's. `from_registry` may be null.
   using Fetch = std::function<Task<Result<std::string>>()>;
   Task<Result<std::string>> ensure(std::string reference, Fetch from_registry, std::shared_ptr<Halt> halt);
   /// Whether there is anybody to ask.
@@ -53,6 +54,7 @@ class ImagePeers {
   std::string warning_about(const std::string& reference) const;
 
  private:
+  Task<Result<std::string>> obtain(std::string reference, Fetch from_registry, std::shared_ptr<Halt> halt);
   Task<Result<std::string>> fetch(ImageRef ref, Found found, std::shared_ptr<Halt> halt);
   Result<> check(const ImageRef& ref, const Found& found) const;
   void note_from_worker(const std::string& reference, const Found& found);

@@ -136,6 +136,7 @@ Task<Result<>> ImagePull::fetch(RegistrySession& session, Job& job) {
                               {job.ref.familiar_name() + "@" + job.top.digest}};
       if (!tag.empty() && !job.options.for_builds) arrival.tags.push_back(tag);
       arrival.for_builds = job.options.for_builds;
+      arrival.for_tasks = job.options.for_tasks;
       auto id = co_await images_.adopt(std::move(arrival));
       if (id)
         job.id = *id;
@@ -340,12 +341,14 @@ Task<Result<std::string>> ImagePull::pull_for_task(std::string reference, std::s
   CO_TRY(ImageRef ref, parse_tagged(reference));
   PullOptions options;
   options.halt = std::move(halt);
+  options.for_tasks = true;
   CO_TRY(options.auth, parse_registry_auth(auth));
   CO_TRY(const std::string id, co_await pull_in_time(ref, std::move(options)));
   if (!ref.tag.empty() && !ref.digest.empty()) {  // pinned: found again under the name that people read
     ref.digest.clear();
     const auto tagged = images_.find(ref.familiar());
-    if (!tagged || (*tagged)->id != id) CO_TRYV(co_await images_.tag(id, ref.familiar()));
+    if (!tagged || (*tagged)->id != id)
+      CO_TRYV(co_await images_.tag(id, ref.familiar(), Images::TaggedBy::kSwarm));
   }
   co_return id;
 }

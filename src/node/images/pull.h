@@ -34,6 +34,7 @@ struct PullOptions {
   RegistryAuth auth;
   std::shared_ptr<Halt> halt = std::make_shared<Halt>();
   bool for_builds = false;  // it gets no name, is not listed, and goes with the build cache
+  bool for_tasks = false;   // see Image::for_tasks
 };
 
 /// What a registry has under a name: /distribution.

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-Task<Result<>> Images::tag(const std::string& name, std::string target) {
+Task<Result<>> Images::tag(const std::string& name, std::string target, TaggedBy by) {
   CO_TRY(const Image* found, find(name));
   CO_TRY(const ImageRef ref, parse_tagged(target));
   if (!ref.digest.empty()) co_return fail(Code::kInvalid, "refusing to create a tag with a digest reference");
@@ -19,12 +19,19 @@ Task<Result<>> Images::tag(const std::string& name, std::string target) {
   std::ranges::sort(named.tags);
   named.tagged_at = loop_.wall_now();
   named.from_peer = false;
+  if (by == TaggedBy::kUser) named.for_tasks = false;
   CO_TRYV(co_await store(named));
   images_[id] = std::move(named);
   for (auto& [other_id, image] : images_)
     if (other_id != id && std::erase(image.tags, tag) != 0) CO_TRYV(co_await store(image));
   told("tag", id, tag);
   co_return Result<>{};
+}
+
+Task<Result<>> Images::claim_for_user(std::string id) {
+  const auto it = images_.find(id);
+  if (it == images_.end() || !std::exchange(it->second.for_tasks, false)) co_return Result<>{};
+  co_return co_await store(it->second);
 }
 
 Task<Result<>> Images::annotate(std::string id, std::map<std::string, std::string> annotations) {
