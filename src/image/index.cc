@@ -22,6 +22,16 @@ ImagePlatform host_platform() {
 #endif
 }
 
+ImagePlatform best_host_platform() {
+  ImagePlatform platform = host_platform();
+#if defined(__x86_64__)
+  if (__builtin_cpu_supports("x86-64-v2")) platform.variant = "v2";
+  if (__builtin_cpu_supports("x86-64-v3")) platform.variant = "v3";
+  if (__builtin_cpu_supports("x86-64-v4")) platform.variant = "v4";
+#endif
+  return platform;
+}
+
 ImagePlatform normal_platform(ImagePlatform p) {
   p.os = lower(p.os), p.architecture = lower(p.architecture), p.variant = lower(p.variant);
   if (p.os == "macos") p.os = "darwin";

@@ -17,6 +17,8 @@ struct ImagePlatform {
 };
 /// This machine's.
 ImagePlatform host_platform();
+/// The same with the newest variant that the CPU can run, such as linux/amd64/v3.
+ImagePlatform best_host_platform();
 /// --platform: "linux/arm64", "arm64", "linux/arm/v7"; what is not said is the host's. Empty: the host.
 Result<ImagePlatform> parse_platform(std::string_view text);
 /// Docker's spelling: x86_64 is amd64, aarch64 arm64, arm64's v8 and arm's v7 are what no variant says.
@@ -32,6 +34,7 @@ struct IndexEntry {
   std::string media_type, digest;
   int64_t size_bytes = 0;
   ImagePlatform platform;
+  bool any_platform = false;  // the entry names no platform; `platform` is then the host's
 };
 IndexEntry index_entry(const std::string& manifest, std::string digest, ImagePlatform platform);
 /// Entries of an index that are images (no attestations); none when the text is a manifest of one image.

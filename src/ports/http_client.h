@@ -56,21 +56,25 @@ struct HttpCall {
   std::shared_ptr<Halt> halt;
   /// PEM: the only CAs to trust, in place of the system's and certs_dir's; certificate and key to show.
   std::string authorities, certificate, key;
+  /// A second directory like certs_dir. Its CAs are trusted too, and its client certificate takes precedence.
+  std::string host_certs_dir;
 };
 
 struct HttpAnswer {
   int status = 0;
-  std::map<std::string, std::string> headers;  // names in lower case; of the last answer when redirected
+  std::map<std::string, std::string> headers;  // names in lower case
   std::string body;    // without save_file; with one what came with another status, at most 64 KiB
   std::string digest;  // of the whole save_file
   int64_t size_bytes = 0;
   std::string sent_digest;  // with gzip_of: what has gone out
   int64_t sent_bytes = 0;
+  std::string url;  // the URL that responded; set by follow_redirects()
 };
 
 class HttpClient {
  public:
   virtual ~HttpClient() = default;
+  /// Does not follow redirects; node/images/redirects.h does.
   /// Any status is an answer. Errors: kUnavailable: no connection came about; kForbidden: the server's
   /// certificate does not do; kTimeout: the connection broke or stood still, what had come stays in
   /// save_file; kTooLarge: more than limit_bytes; kCancelled: halted.

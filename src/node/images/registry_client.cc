@@ -42,8 +42,8 @@ Task<Result<>> RegistryClient::on_endpoints(ImageRef ref, bool push, RegistryAut
   co_return last;
 }
 
-Task<Result<>> RegistryClient::authorize(RegistrySession& session, std::string header, std::string call,
-                                         bool offline, std::string* refresh) {
+static Task<Result<>> authorize(HttpClient& http, RegistrySession& session, std::string header,
+                                std::string call, bool offline, std::string* refresh) {
   const RegistryAuth& auth = session.auth;
   const std::string basic = "Basic " + base64(auth.username + ":" + auth.password);
   if (!auth.registry_token.empty()) {
@@ -61,14 +61,14 @@ Task<Result<>> RegistryClient::authorize(RegistrySession& session, std::string h
     HttpCall ask{.method = wanted.form.empty() ? "GET" : "POST",
                  .url = wanted.url,
                  .body = wanted.form,
-                 .limit_bytes = kMaxToken,
+                 .limit_bytes = RegistryClient::kMaxToken,
                  .skip_verify = session.endpoint.skip_verify,
                  .halt = session.halt};
     if (origin_of(wanted.url) == origin_of(session.endpoint.url)) ask.certs_dir = session.endpoint.certs_dir;
     if (!wanted.form.empty()) ask.headers["Content-Type"] = "application/x-www-form-urlencoded";
     if (wanted.with_basic) ask.headers["Authorization"] = basic;
     const std::string token_call = call_text(ask.method, wanted.url);
-    auto answer = co_await http_.exchange(std::move(ask));
+    auto answer = co_await http.exchange(std::move(ask));
     if (!answer) co_return std::unexpected(wrap(token_call, answer.error()));
     if (answer->status != 200)
       co_return std::unexpected(registry_error(answer->status, answer->body, token_call));
@@ -129,8 +129,8 @@ Task<Result<HttpAnswer>> RegistryClient::call(RegistrySession& session, HttpCall
     if (answer && answer->status == 401 && ours && !proven) {
       proven = true;
       auto header = answer->headers.find("www-authenticate");
-      CO_TRYV(co_await authorize(session, header == answer->headers.end() ? "" : header->second, text, false,
-                                 nullptr));
+      CO_TRYV(co_await authorize(http_, session, header == answer->headers.end() ? "" : header->second, text,
+                                 false, nullptr));
       continue;
     }
     if (answer && answer->status == 401 &&
@@ -265,8 +265,8 @@ Task<Result<RegistryLogin>> RegistryClient::login_at(RegistrySession& session) {
                 .halt = session.halt};
   auto answer = co_await http_.exchange(ping);
   if (answer && answer->status == 401) {
-    auto proven =
-        co_await authorize(session, answer->headers["www-authenticate"], text, true, &out.identity_token);
+    auto proven = co_await authorize(http_, session, answer->headers["www-authenticate"], text, true,
+                                     &out.identity_token);
     if (!proven) co_return std::unexpected(proven.error());
     ping.headers["Authorization"] = session.authorization;
     answer = co_await http_.exchange(ping);

@@ -19,6 +19,10 @@ struct RegistrySession {
   std::string authorization;                    // header, once the registry has asked for one
   bool answered = false;                        // it speaks HTTP here
   std::function<void(const std::string&)> say;  // what a user who waits should know
+  /// Authorization headers of the hosts that the registry redirects to, by origin.
+  std::map<std::string, std::string> redirect_authorizations;
+  /// The origin that serves the registry's /v2/ after redirects. It is looked up on first use.
+  std::optional<std::string> api_origin;
   std::string url(const std::string& rest) const { return endpoint.url + "/v2/" + path + rest; }
 };
 
@@ -69,8 +73,6 @@ class RegistryClient {
   std::function<std::string(std::string_view)> sha256;
 
  private:
-  Task<Result<>> authorize(RegistrySession& session, std::string challenge_header, std::string call,
-                           bool offline, std::string* refresh);
   Task<Result<RegistryLogin>> login_at(RegistrySession& session);
   Task<std::vector<RegistryEndpoint>> endpoints(std::string domain, bool with_mirrors);
 
