@@ -21,6 +21,12 @@ static Result<Fd> lock(const std::string& path, int mode,
               refusal(known ? "process with PID " + std::to_string(holder.l_pid) : "another panald"));
 }
 
+Result<Fd> claim_exec_root(const std::string& exec_root) {
+  return lock(exec_root + "/panald.lock", 0600, [&exec_root](const std::string& holder) {
+    return "the exec root " + exec_root + " is in use by " + holder + ": stop the daemon first";
+  });
+}
+
 Result<Claims> claim(const DaemonOptions& o) {
   Claims out;
   const auto in_use = [](const std::string& what, const std::string& path) {

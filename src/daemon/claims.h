@@ -10,5 +10,7 @@ struct Claims {
   Fd data_root, exec_root, pidfile;
 };
 Result<Claims> claim(const DaemonOptions& o);
+/// Fails while a daemon runs with this exec root, which must exist.
+Result<Fd> claim_exec_root(const std::string& exec_root);
 
 }  // namespace panal

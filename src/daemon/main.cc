@@ -34,6 +34,7 @@
 #include "sys/disk/sqlite_database.h"
 #include "sys/disk/vault/file_vault.h"
 #include "sys/files/confined_files.h"
+#include "sys/firewall/options.h"
 #include "sys/http/fetch_client.h"
 #include "sys/http/server.h"
 #include "sys/layers/disk_layers.h"
@@ -184,6 +185,29 @@ Result<> prepare_mounts(const DaemonOptions& o) {
   return {};
 }
 
+Result<Claims> prepare_process(DaemonOptions& o) {
+  apply_to_process(o);
+  TRYV(make_roots(o.data_root, o.exec_root));
+  TRY(Claims claims, claim(o));
+  TRYV(prepare_mounts(o));
+  return claims;
+}
+
+Result<> open_layers(DiskLayers& layers, const IdMap& ids, const std::string& exec_root) {
+  TRYV(layers.open());
+  TRYV(layers.map_ids(ids, exec_root + "/idmap"));
+  return make_mapped_roots(exec_root + "/roots", ids);
+}
+
+// A running daemon would restore the rules at once.
+Result<> remove_rules_of_stopped_daemon(const DaemonOptions& o) {
+  Fd lock;
+  if (exists(o.exec_root)) {
+    TRY(lock, claim_exec_root(o.exec_root));
+  }
+  return remove_firewall_rules(o.exec_root);
+}
+
 std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
 
 /// docker build: the classic way and BuildKit's, over one builder.
@@ -229,10 +253,7 @@ ServeHttp answer_http(Loop& loop) {
 
 Result<> run(DaemonOptions o) {
   Supervisor supervisor = Supervisor::from_environment();
-  apply_to_process(o);
-  TRYV(make_roots(o.data_root, o.exec_root));
-  TRY(const Claims claims, claim(o));
-  TRYV(prepare_mounts(o));
+  TRY(const Claims claims, prepare_process(o));
 
   AsioLoop loop;
   KernelEntropy entropy;
@@ -241,11 +262,13 @@ Result<> run(DaemonOptions o) {
   TRY(auto db, open_database(loop, o.data_root + "/node.db"));
   link_layer_database(o.data_root);  // after node.db exists, or panal_data_root() would take it for Docker's
   DiskLayers layers(loop, entropy, o.data_root, self + "/panal-unpack");
-  TRYV(layers.open());
-  TRYV(layers.map_ids(ids, o.exec_root + "/idmap"));
-  TRYV(make_mapped_roots(o.exec_root + "/roots", ids));
+  TRYV(open_layers(layers, ids, o.exec_root));
   ConfinedFiles files(loop, self + "/panal-unpack");
-  LinuxNetwork kernel(loop, o.exec_root + "/netns");
+  LinuxNetwork kernel(loop, o.exec_root + "/netns",
+                      {.iptables = o.iptables,
+                       .ip6tables = o.ip6tables,
+                       .ip_forward = o.ip_forward,
+                       .ip_forward_no_drop = o.ip_forward_no_drop});
   CrunRuntime runtime(loop, {o.exec_root + "/crun", o.exec_root + "/exits", o.exec_root + "/runtimes",
                              self + "/panal-slim.so"});
   Events events(loop);
@@ -288,6 +311,7 @@ Result<> run(DaemonOptions o) {
   TRYV(runtime.watch_exits());
 
   GrpcTransport transport(loop);
+  transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
   const std::string secrets = o.exec_root + "/secrets";
@@ -348,10 +372,10 @@ int main(int argc, char** argv) {
     std::fputs("configuration OK\n", stderr);
     return 0;
   }
-  hold_signals();
+  if (!options->remove_firewall_rules) hold_signals();
   log::set_level(options->level());
   log::set_format(options->log_format == "json" ? log::Format::kJson : log::Format::kText);
-  auto done = run(*options);
+  auto done = options->remove_firewall_rules ? remove_rules_of_stopped_daemon(*options) : run(*options);
   if (!done) {
     std::fprintf(stderr, "panald: %s\n", done.error().message.c_str());
     return 1;

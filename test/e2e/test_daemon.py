@@ -114,7 +114,7 @@ class ConfigurationTest(DaemonCase):
         check(0, "configuration OK", debug=True, hosts=["unix:///x"])
         check(1, f"unable to configure the Panal daemon with file {self.config}: the following directives don't match any configuration option: dbug", dbug=True)
         check(1, "the following directives are specified both as a flag and in the configuration file: labels: (from flag: [a=b], from file: [c=d])", flags=["--label", "a=b"], labels=["c=d"])
-        check(1, "iptables=false is not supported", iptables=False)
+        check(1, "selinux-enabled=true is not supported", selinux_enabled=True)
         check(1, "listening on tcp://0.0.0.0:2375 without TLS is refused", hosts=["tcp://0.0.0.0:2375"])
         self.assertIn("no such file or directory", self.engine("--config-file", "/nowhere", "--validate").err)
 

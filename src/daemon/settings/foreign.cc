@@ -11,12 +11,6 @@ using enum ForeignSetting::Otherwise;
 
 constexpr ForeignSetting kForeign[] = {
     // Without them containers or the machine would be open where the configuration closes them.
-    {"iptables", "iptables", SettingKind::kSwitch, "true", kRefused,
-     "container networks require nftables rules, so published ports would still bypass the host's firewall"},
-    {"ip6tables", "ip6tables", SettingKind::kSwitch, "true", kRefused,
-     "container networks require nftables rules, so published ports would still bypass the host's firewall"},
-    {"ip-forward", "ip-forward", SettingKind::kSwitch, "true", kRefused,
-     "container networks require IP forwarding, so Panal would still enable it"},
     {"default-gateway", "default-gateway", SettingKind::kText, "", kRefused,
      "container traffic would not be routed through that gateway"},
     {"default-gateway-v6", "default-gateway-v6", SettingKind::kText, "", kRefused,
@@ -42,8 +36,6 @@ constexpr ForeignSetting kForeign[] = {
      "Panal has no userland proxy"},
     {"firewall-backend", "firewall-backend", SettingKind::kText, "\"nftables\"", kNoEffect,
      "Panal supports only nftables"},
-    {"ip-forward-no-drop", "ip-forward-no-drop", SettingKind::kSwitch, "true", kNoEffect,
-     "Panal does not change the policy of the host's FORWARD chain"},
     {"bridge-accept-fwmark", "bridge-accept-fwmark", SettingKind::kText, "", kNoEffect,
      "Panal does not accept packets by firewall mark"},
     {"allow-direct-routing", "allow-direct-routing", SettingKind::kSwitch, "", kNoEffect,

@@ -121,6 +121,14 @@ constexpr Described kSettings[] = {
      "Host address on which the default bridge publishes ports (default 0.0.0.0)"},
     {"ip-masq", "ip-masq", 0, SettingKind::kSwitch, "",
      "Masquerade outbound traffic from the default bridge (default true)"},
+    {"iptables", "iptables", 0, SettingKind::kSwitch, "",
+     "Allow container and swarm traffic in iptables and firewalld (default true)"},
+    {"ip6tables", "ip6tables", 0, SettingKind::kSwitch, "",
+     "Allow container and swarm traffic in ip6tables (default true)"},
+    {"ip-forward", "ip-forward", 0, SettingKind::kSwitch, "",
+     "Enable IP forwarding on the host (default true)"},
+    {"ip-forward-no-drop", "ip-forward-no-drop", 0, SettingKind::kSwitch, "",
+     "Do not drop other forwarded traffic after enabling IP forwarding (default false)"},
     {"ipv6", "ipv6", 0, SettingKind::kSwitch, "", "Enable IPv6 on the default bridge (default false)"},
     {"fixed-cidr-v6", "fixed-cidr-v6", 0, SettingKind::kText, "string",
      "IPv6 subnet of the default bridge in CIDR notation (default: chosen automatically)"},
@@ -168,6 +176,8 @@ std::string options_help() {
       "Settings can also be given in the configuration file, with the same keys as for dockerd.\n\nOptions:\n"
       "      --config-file string            Path of the configuration file (default "
       "\"/etc/panal/daemon.json\")\n"
+      "      --remove-firewall-rules         Remove Panal's firewall rules and exit; the daemon must be "
+      "stopped\n"
       "      --validate                      Validate the configuration and exit\n"
       "  -v, --version                       Print the version and exit\n";
   for (const auto& s : kSettings) {

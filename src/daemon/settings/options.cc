@@ -37,6 +37,10 @@ static void network_fields(A& a, DaemonOptions& o) {
   a("icc", o.icc);
   a("ip", o.ip);
   a("ip-masq", o.ip_masq);
+  a("iptables", o.iptables);
+  a("ip6tables", o.ip6tables);
+  a("ip-forward", o.ip_forward);
+  a("ip-forward-no-drop", o.ip_forward_no_drop);
   a("default-address-pools", o.default_address_pools);
   a("ipv6", o.ipv6);
   a("fixed-cidr-v6", o.fixed_cidr_v6);
@@ -221,6 +225,15 @@ Flag split_flag(const std::string& arg) {
   return {name, std::nullopt, "-" + arg.substr(2)};
 }
 
+// Returns the member for a flag that selects an action instead of a setting, or null.
+bool* action_flag(const std::string& name, DaemonOptions& o) {
+  if (name == "--help" || name == "-h") return &o.help;
+  if (name == "--version" || name == "-v") return &o.version;
+  if (name == "--validate") return &o.validate;
+  if (name == "--remove-firewall-rules") return &o.remove_firewall_rules;
+  return nullptr;
+}
+
 /// Fills `values` with settings, `o` with what concerns this call only.
 Result<> read_flags(std::vector<std::string> args, JsonObject& values, DaemonOptions& o) {
   for (const auto& arg : args)
@@ -231,12 +244,8 @@ Result<> read_flags(std::vector<std::string> args, JsonObject& values, DaemonOpt
       ++i;
     else
       args[i] = flag.rest;
-    bool* const word = flag.name == "--help" || flag.name == "-h"      ? &o.help
-                       : flag.name == "--version" || flag.name == "-v" ? &o.version
-                       : flag.name == "--validate"                     ? &o.validate
-                                                                       : nullptr;
-    if (word) {
-      *word = true;
+    if (bool* const action = action_flag(flag.name, o)) {
+      *action = true;
       continue;
     }
     const bool file = flag.name == "--config-file";
@@ -316,6 +325,7 @@ Result<DaemonOptions> with_file(const DaemonOptions& call, JsonObject flags) {
   o.config_file = call.config_file;
   o.config_file_named = call.config_file_named;
   o.validate = call.validate;
+  o.remove_firewall_rules = call.remove_firewall_rules;
   o.flags = dump(flags);
   o.warnings = std::move(warnings);
   TRYV(check_options(o));

@@ -57,6 +57,7 @@ struct DaemonOptions {
   std::string bip, fixed_cidr, ip = "0.0.0.0";
   int mtu = 1500;
   bool icc = true, ip_masq = true, ipv6 = false;
+  bool iptables = true, ip6tables = true, ip_forward = true, ip_forward_no_drop = false;
   std::string bip6, fixed_cidr_v6;
   std::map<std::string, std::map<std::string, std::string>> default_network_opts;  // by driver
   std::vector<std::string> host_gateway_ips;
@@ -67,6 +68,7 @@ struct DaemonOptions {
   // of this call
   std::string config_file = "/etc/panal/daemon.json";
   bool config_file_named = false, validate = false, help = false, version = false;
+  bool remove_firewall_rules = false;
   std::string flags;  // what was given as flags, as JSON: a reload reads the file again beside them
   std::map<std::string, bool> features;
   std::vector<std::string> warnings;  // what of Docker's settings has no effect

@@ -88,6 +88,14 @@ Result<> apply_bip6(DaemonOptions& o) {
   return {};
 }
 
+void warn_about_unmanaged_firewall(DaemonOptions& o) {
+  for (const auto& [name, enabled] : {std::pair{"iptables", o.iptables}, {"ip6tables", o.ip6tables}})
+    if (!enabled)
+      o.warnings.push_back(std::string(name) +
+                           "=false: Panal does not change the host's firewall, but it still publishes ports "
+                           "with its own nftables rules, which bypass the INPUT chain");
+}
+
 Result<> check_networks(DaemonOptions& o) {
   for (const auto& server : o.dns)
     if (!is_ip(server)) return fail(Code::kInvalid, server + " is not an ip address");
@@ -175,6 +183,7 @@ Result<> check_options(DaemonOptions& o) {
   TRYV(check_tls(o));
   TRYV(apply_bip6(o));
   TRYV(check_networks(o));
+  warn_about_unmanaged_firewall(o);
   TRYV(check_defaults(o));
   std::map<std::string, std::string> labels;
   for (const auto& label : o.labels) {

@@ -94,8 +94,7 @@ TEST_CASE("what stands in two places or nowhere is an error in Docker's words") 
 
 TEST_CASE("what would leave containers or the machine open is refused by name") {
   for (const auto& [config, name] :
-       {std::pair{R"({"iptables": false})", "iptables=false"},
-        {R"({"ip-forward": false})", "ip-forward=false"},
+       {std::pair{R"({"default-gateway": "192.0.2.1"})", "default-gateway=192.0.2.1"},
         {R"({"bridge": "br0"})", "bridge=br0"},
         {R"({"selinux-enabled": true})", "selinux-enabled=true"},
         {R"({"authorization-plugins": ["opa"]})", "authorization-plugins=[opa]"},
@@ -111,6 +110,14 @@ TEST_CASE("what would leave containers or the machine open is refused by name") 
       error_of(with(
           R"({"runtimes": {"kata": {"runtimeType": "io.containerd.kata.v2"}}, "default-runtime": "kata"})")) ==
       "specified default runtime 'kata' does not exist");
+}
+
+TEST_CASE("the firewall settings are accepted, and iptables=false warns that ports are still published") {
+  const auto o = with(R"({"iptables": false, "ip-forward": false})", {"--ip-forward-no-drop"});
+  REQUIRE_MESSAGE(o, error_of(o));
+  CHECK((!o->iptables && o->ip6tables && !o->ip_forward && o->ip_forward_no_drop));
+  REQUIRE(o->warnings.size() == 1);
+  CHECK(o->warnings[0].starts_with("iptables=false: Panal does not change the host's firewall"));
 }
 
 TEST_CASE("what else Docker has is told") {
