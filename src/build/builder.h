@@ -35,6 +35,7 @@ struct BuildRequest {
   bool keep_image = true;                 // false: its files are all that is wanted
   std::optional<ImagePlatform> platform;
   std::string network = "default";
+  bool allow_host_network = false;            // the client granted the network.host entitlement
   HostConfig host;                            // limits and options of RUN's containers
   std::map<std::string, RegistryAuth> auths;  // by registry, as X-Registry-Config has them
 };
