@@ -1,5 +1,6 @@
 #include "base/log.h"
 
+#include <algorithm>
 #include <atomic>
 #include <vector>
 
@@ -25,8 +26,7 @@ static bool is_key(std::string_view text) {
              std::string_view::npos;
 }
 
-// Messages of others stand in values as they came, quotes included: a quote ends a value when the next key or
-// nothing follows.
+// Splits a format string into its fields. A value ends where the next key begins.
 static Pairs pairs_of(std::string_view text) {
   Pairs out;
   while (is_key(text)) {
@@ -53,50 +53,84 @@ static Pairs pairs_of(std::string_view text) {
   return out;
 }
 
+// Gives each placeholder its explicit index, so that each field can be formatted by itself.
+static std::string number_placeholders(std::string_view fields) {
+  std::string out;
+  int next = 0;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    out += fields[i];
+    if (fields[i] != '{' || i + 1 == fields.size()) continue;
+    if (fields[i + 1] == '{')
+      out += fields[++i];
+    else if (fields[i + 1] == '}' || fields[i + 1] == ':')
+      out += std::to_string(next++);
+  }
+  return out;
+}
+
+static bool is_control(unsigned char c) { return c < 0x20 || c == 0x7f; }
+
+static bool needs_quotes(std::string_view value) {
+  return value.empty() || std::ranges::any_of(value, [](unsigned char c) {
+           return is_control(c) || c >= 0x80 || c == ' ' || c == '"' || c == '=' || c == '\\';
+         });
+}
+
 static void quote(std::string& out, std::string_view value) {
   out += '"';
-  for (const char c : value) {
+  for (size_t i = 0; i < value.size(); ++i) {
+    const auto c = static_cast<unsigned char>(value[i]);
+    // Terminals also act on the C1 controls, U+0080 to U+009F.
+    const bool is_c1 =
+        c == 0xc2 && i + 1 < value.size() && (static_cast<unsigned char>(value[i + 1]) & 0xe0U) == 0x80;
     if (c == '"' || c == '\\')
-      out += '\\', out += c;
+      out += {'\\', value[i]};
     else if (c == '\n')
       out += "\\n";
     else if (c == '\t')
       out += "\\t";
-    else if (static_cast<unsigned char>(c) < 0x20)
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+    else if (is_control(c))
+      out += fmt::format("\\u{:04x}", c);
+    else if (is_c1)
+      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(value[++i]));
     else
-      out += c;
+      out += value[i];
   }
   out += '"';
 }
 
-std::string line_of(Format format, std::string_view time, Level level, std::string_view text) {
-  static constexpr std::string_view kNames[] = {"debug", "info", "warning", "error"};
-  Pairs pairs = {{"time", time}, {"level", kNames[static_cast<int>(level)]}};
-  for (const auto& pair : pairs_of(text)) pairs.push_back(pair);
-  std::string out = format == Format::kJson ? "{" : "";
-  for (const auto& [key, value] : pairs) {
-    if (format == Format::kJson) {
-      if (out.size() > 1) out += ',';
-      quote(out, key), out += ':', quote(out, value);
-      continue;
-    }
-    if (!out.empty()) out += ' ';
-    out.append(key) += '=';
-    const bool bare = key != "time" && key != "msg" && !value.empty() &&
-                      value.find_first_of(" \"=\\\n\t") == std::string_view::npos;
-    if (bare)
-      out += value;
-    else
-      quote(out, value);
+static void append_field(std::string& out, Format format, std::string_view key, std::string_view value) {
+  if (format == Format::kJson) {
+    out += out.empty() ? '{' : ',';
+    quote(out, key);
+    out += ':';
+    quote(out, value);
+    return;
   }
+  if (!out.empty()) out += ' ';
+  out.append(key) += '=';
+  if (key == "time" || key == "msg" || needs_quotes(value))
+    quote(out, value);
+  else
+    out += value;
+}
+
+std::string line_of(Format format, std::string_view time, Level level, std::string_view fields,
+                    fmt::format_args args) {
+  static constexpr std::string_view kNames[] = {"debug", "info", "warning", "error"};
+  std::string out;
+  append_field(out, format, "time", time);
+  append_field(out, format, "level", kNames[static_cast<int>(level)]);
+  const std::string numbered = number_placeholders(fields);
+  for (const auto& [key, value] : pairs_of(numbered))
+    append_field(out, format, key, fmt::vformat(value, args));
   return out += format == Format::kJson ? "}\n" : "\n";
 }
 
-void write(Level level, std::string_view text) {
-  if (sink_fn) return sink_fn(level, text);
+void write(Level level, fmt::string_view fields, fmt::format_args args) {
+  if (sink_fn) return sink_fn(level, fmt::vformat(fields, args));
   const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
-  const std::string line = line_of(format_, rfc3339(now), level, text);
+  const std::string line = line_of(format_, rfc3339(now), level, {fields.data(), fields.size()}, args);
   std::fwrite(line.data(), 1, line.size(), stderr);
 }
 

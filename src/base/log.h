@@ -16,26 +16,28 @@ void set_sink(Sink sink);
 void set_level(Level level);
 enum class Format { kText, kJson };
 void set_format(Format format);
-/// One line for a text of key=value pairs: logfmt or JSON, with values quoted where they must be.
-std::string line_of(Format format, std::string_view time, Level level, std::string_view text);
+/// Formats one line as logfmt or JSON. `fields` is a format string of key=value pairs. It alone defines the
+/// fields of the line: an argument is always part of a value, whatever it contains.
+std::string line_of(Format format, std::string_view time, Level level, std::string_view fields,
+                    fmt::format_args args = {});
 bool enabled(Level level);
-void write(Level level, std::string_view text);
+void write(Level level, fmt::string_view fields, fmt::format_args args);
 
 template <class... Args>
 void debug(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kDebug)) write(Level::kDebug, fmt::format(f, std::forward<Args>(args)...));
+  if (enabled(Level::kDebug)) write(Level::kDebug, f, fmt::make_format_args(args...));
 }
 template <class... Args>
 void info(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kInfo)) write(Level::kInfo, fmt::format(f, std::forward<Args>(args)...));
+  if (enabled(Level::kInfo)) write(Level::kInfo, f, fmt::make_format_args(args...));
 }
 template <class... Args>
 void warn(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kWarn)) write(Level::kWarn, fmt::format(f, std::forward<Args>(args)...));
+  if (enabled(Level::kWarn)) write(Level::kWarn, f, fmt::make_format_args(args...));
 }
 template <class... Args>
 void error(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kError)) write(Level::kError, fmt::format(f, std::forward<Args>(args)...));
+  if (enabled(Level::kError)) write(Level::kError, f, fmt::make_format_args(args...));
 }
 
 }  // namespace panal::log

@@ -26,4 +26,24 @@ TEST_CASE("what somebody else said cannot break a line") {
   CHECK(text("msg=\"unfinished") == "time=\"T\" level=info msg=\"unfinished\"\n");
 }
 
+template <class... Args>
+static std::string with_arguments(Format format, std::string_view fields, const Args&... args) {
+  return line_of(format, "T", Level::kInfo, fields, fmt::make_format_args(args...));
+}
+
+TEST_CASE("log: an argument cannot add a field") {
+  CHECK(with_arguments(Format::kText, "msg=\"failed\" error=\"{}\" id={}", "x\" user=root", 7) ==
+        "time=\"T\" level=info msg=\"failed\" error=\"x\\\" user=root\" id=7\n");
+  CHECK(with_arguments(Format::kJson, "msg=\"a\" name={}", "x level=error {}") ==
+        R"({"time":"T","level":"info","msg":"a","name":"x level=error {}"})"
+        "\n");
+  CHECK(with_arguments(Format::kText, "msg=\"{{{}}}\" mask={:x} of={}/{}", "a", 255, 1, 2) ==
+        "time=\"T\" level=info msg=\"{a}\" mask=ff of=1/2\n");
+}
+
+TEST_CASE("log: control characters are escaped in values without spaces") {
+  CHECK(with_arguments(Format::kText, "name={}", "a\x1b[2J\r\x7f\xc2\x9b") ==
+        "time=\"T\" level=info name=\"a\\u001b[2J\\u000d\\u007f\\u009b\"\n");
+}
+
 }  // namespace panal::log
