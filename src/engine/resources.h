@@ -17,6 +17,8 @@ struct HostLimits {
   bool apparmor = false;             // the kernel has it
   bool apparmor_default = false;     // and the daemon can load its own profile
   bool recursive_read_only = false;  // mounts can be made so with all below them (Linux 5.12)
+  // The cgroup controllers that the kernel has enabled.
+  bool memory = true, swap = true, cpu_shares = true, cpu_quota = true, cpuset = true, pids = true;
 };
 
 /// Numbers of a kernel list: "0-2,7". nullopt: not such a list.
