@@ -2,7 +2,6 @@
 // profiles for Docker").
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "base/json.h"
 #include "base/text.h"
@@ -76,6 +75,13 @@ Result<> check_action(const std::string& action) {
   return one_of(kKnown, action, "action");
 }
 
+std::optional<std::pair<int64_t, int64_t>> parse_kernel_version(const std::string& text) {
+  const auto parts = split(text, '.');
+  const auto major = parse_int(parts[0]), minor = parts.size() > 1 ? parse_int(parts[1]) : 0;
+  if (!major || !minor) return std::nullopt;
+  return std::pair{*major, *minor};
+}
+
 // Names are checked for what they look like only: which of them exist, the runtime's libseccomp knows.
 Result<> check_profile(const Profile& p) {
   static constexpr std::array<std::string_view, 7> kOperators = {
@@ -96,14 +102,19 @@ Result<> check_profile(const Profile& p) {
           Code::kInvalid,
           "both 'name' and 'names' are specified in the seccomp profile, use either 'name' or 'names'");
     TRYV(check_action(r.action));
+    for (const Condition* condition : {&r.includes, &r.excludes})
+      if (!condition->min_kernel.empty() && !parse_kernel_version(condition->min_kernel))
+        return fail(Code::kInvalid, "invalid minKernel \"" + condition->min_kernel.substr(0, 64) +
+                                        "\": expected MAJOR.MINOR, such as 4.8");
     for (const auto& arg : r.args) {
       TRYV(one_of(kOperators, arg.op, "operator"));
       if (arg.index > 5)
-        return fail(Code::kInvalid, "a system call has no argument " + std::to_string(arg.index));
+        return fail(Code::kInvalid, "argument index " + std::to_string(arg.index) + " is out of range 0-5");
     }
     names += r.names.size();
   }
-  if (p.rules.size() > kMostRules || names > kMostNames) return fail(Code::kInvalid, "too many rules");
+  if (p.rules.size() > kMostRules || names > kMostNames)
+    return fail(Code::kInvalid, "a profile can have at most 4096 rules and 65536 system call names");
   return {};
 }
 
@@ -112,10 +123,8 @@ bool any_in(const std::vector<std::string>& wanted, const std::vector<std::strin
                              [&](const std::string& w) { return std::ranges::find(have, w) != have.end(); });
 }
 bool kernel_at_least(const std::string& text, const SeccompMachine& m) {
-  const auto parts = split(text, '.');
-  const auto major = parse_int(parts[0]), minor = parts.size() > 1 ? parse_int(parts[1]) : 0;
-  return major && minor &&
-         std::pair<int64_t, int64_t>{m.kernel_major, m.kernel_minor} >= std::pair{*major, *minor};
+  const auto wanted = parse_kernel_version(text);
+  return wanted && std::pair<int64_t, int64_t>{m.kernel_major, m.kernel_minor} >= *wanted;
 }
 bool applies(const Rule& r, const std::vector<std::string>& caps, const SeccompMachine& m) {
   const std::vector<std::string> arch = {m.architecture};
@@ -128,76 +137,6 @@ bool applies(const Rule& r, const std::vector<std::string>& caps, const SeccompM
           in.caps, [&](const std::string& cap) { return std::ranges::find(caps, cap) != caps.end(); }))
     return false;
   return in.min_kernel.empty() || kernel_at_least(in.min_kernel, m);
-}
-
-// Docker's documentation, "Significant syscalls blocked by the default profile", against Podman's file: what
-// the latter lets through and Docker gives only to containers with a capability ("": to none).
-struct Gate {
-  std::string_view name, cap;
-};
-constexpr std::array<Gate, 28> kGates = {{{"fsconfig", "CAP_SYS_ADMIN"},
-                                          {"fsmount", "CAP_SYS_ADMIN"},
-                                          {"fsopen", "CAP_SYS_ADMIN"},
-                                          {"fspick", "CAP_SYS_ADMIN"},
-                                          {"mount", "CAP_SYS_ADMIN"},
-                                          {"mount_setattr", "CAP_SYS_ADMIN"},
-                                          {"move_mount", "CAP_SYS_ADMIN"},
-                                          {"open_tree", "CAP_SYS_ADMIN"},
-                                          {"setns", "CAP_SYS_ADMIN"},
-                                          {"umount", "CAP_SYS_ADMIN"},
-                                          {"umount2", "CAP_SYS_ADMIN"},
-                                          {"unshare", "CAP_SYS_ADMIN"},
-                                          {"clone", "CAP_SYS_ADMIN"},
-                                          {"clone3", "CAP_SYS_ADMIN"},
-                                          {"get_mempolicy", "CAP_SYS_NICE"},
-                                          {"mbind", "CAP_SYS_NICE"},
-                                          {"set_mempolicy", "CAP_SYS_NICE"},
-                                          {"set_mempolicy_home_node", "CAP_SYS_NICE"},
-                                          {"reboot", "CAP_SYS_BOOT"},
-                                          {"syslog", "CAP_SYSLOG"},
-                                          {"pidfd_getfd", "CAP_SYS_PTRACE"},
-                                          {"keyctl", ""},
-                                          {"add_key", ""},
-                                          {"request_key", ""},
-                                          {"pivot_root", ""},
-                                          {"io_uring_setup", ""},
-                                          {"io_uring_enter", ""},
-                                          {"io_uring_register", ""}}};
-constexpr std::array<uint64_t, 7> kNamespaceFlags = {
-    0x00020000, 0x02000000, 0x04000000, 0x08000000,
-    0x10000000, 0x20000000, 0x40000000};  // CLONE_NEW* of sched.h
-
-std::vector<Rule> narrowed(std::vector<Rule> rules, const std::vector<std::string>& caps,
-                           const SeccompMachine& machine) {
-  std::set<std::string> closed;
-  for (const auto& [name, cap] : kGates)
-    if (cap.empty() || std::ranges::find(caps, cap) == caps.end()) closed.emplace(name);
-  Rule denied;
-  denied.action = "SCMP_ACT_ERRNO", denied.errno_ret = 1;
-  for (auto& r : rules)
-    if (r.action == "SCMP_ACT_ALLOW")
-      std::erase_if(r.names, [&](const std::string& name) {
-        if (!closed.contains(name)) return false;
-        if (name != "clone" && name != "clone3") denied.names.push_back(name);
-        return true;
-      });
-  std::erase_if(rules, [](const Rule& r) { return r.names.empty() && r.name.empty(); });
-  if (!denied.names.empty()) rules.push_back(denied);
-  if (!closed.contains("clone")) return rules;
-  const auto clone = [&](std::string action, uint64_t mask, uint64_t value) {
-    Rule r;
-    r.names = {"clone"}, r.action = std::move(action),
-    r.args = {{machine.architecture == "s390x" ? 1u : 0u, mask, value, "SCMP_CMP_MASKED_EQ"}};
-    if (r.action == "SCMP_ACT_ERRNO") r.errno_ret = 1;
-    rules.push_back(std::move(r));
-  };
-  uint64_t all = 0;
-  for (const uint64_t flag : kNamespaceFlags) all |= flag, clone("SCMP_ACT_ERRNO", flag, flag);
-  clone("SCMP_ACT_ALLOW", all, 0);
-  Rule clone3;  // its flags lie in memory, out of a filter's reach: the C library falls back to clone
-  clone3.names = {"clone3"}, clone3.action = "SCMP_ACT_ERRNO", clone3.errno_ret = 38;
-  rules.push_back(std::move(clone3));
-  return rules;
 }
 
 std::string_view native_architecture(const std::string& docker) {
@@ -229,8 +168,8 @@ JsonObject rule_json(const Rule& r) {
 
 }  // namespace
 
-Result<std::string> seccomp_config(const std::string& profile, SeccompKind kind,
-                                   const std::vector<std::string>& caps, const SeccompMachine& machine) {
+Result<std::string> seccomp_config(const std::string& profile, const std::vector<std::string>& caps,
+                                   const SeccompMachine& machine) {
   auto parsed = from_text<Profile>(profile);
   if (!parsed) return fail(wrap("Decoding seccomp profile failed", parsed.error()));
   if (auto good = check_profile(*parsed); !good) return fail(wrap("invalid seccomp profile", good.error()));
@@ -242,7 +181,6 @@ Result<std::string> seccomp_config(const std::string& profile, SeccompKind kind,
       architectures.insert(architectures.end(), m.subs.begin(), m.subs.end());
     }
   std::erase_if(p.rules, [&](const Rule& r) { return !applies(r, caps, machine); });
-  if (kind == SeccompKind::kDebian) p.rules = narrowed(std::move(p.rules), caps, machine);
   JsonArray rules;
   for (const auto& r : p.rules) rules.push_back(rule_json(r));
   JsonObject out{{"defaultAction", p.default_action}};

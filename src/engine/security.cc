@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "base/text.h"
+#include "engine/seccomp_profile.h"
 
 namespace panal {
 
@@ -45,8 +46,7 @@ Result<SecurityOptions> parse_security_options(const std::vector<std::string>& o
     if (key == "no-new-privileges" || key == "writable-cgroups") {
       if (value && !parse_bool(*value)) return fail(Code::kInvalid, "invalid --security-opt 2" + shown);
     } else if (key == "seccomp" && value) {
-      if (*value != "unconfined" && *value != "builtin")
-        TRYV(seccomp_config(*value, SeccompKind::kAsWritten, {}, {}));
+      if (*value != "unconfined" && *value != "builtin") TRYV(seccomp_config(*value, {}, {}));
       out.seccomp = *value;
     } else if (key == "apparmor" && value) {
       out.apparmor = *value;
@@ -60,19 +60,12 @@ Result<SecurityOptions> parse_security_options(const std::vector<std::string>& o
   return out;
 }
 
-SeccompDefault::SeccompDefault(std::string setting, Result<std::string> builtin, Result<std::string> text,
-                               SeccompMachine machine)
-    : setting_(std::move(setting)),
-      builtin_(std::move(builtin)),
-      text_(std::move(text)),
-      machine_(std::move(machine)) {}
+SeccompDefault::SeccompDefault(std::string setting, std::string text, SeccompMachine machine)
+    : setting_(std::move(setting)), text_(std::move(text)), machine_(std::move(machine)) {}
 
 Result<> SeccompDefault::check() const {
-  if (setting_ == "unconfined") return {};
-  const auto& text = setting_ == "builtin" ? builtin_ : text_;
-  if (!text) return std::unexpected(text.error());
-  TRYV(seccomp_config(*text, setting_ == "builtin" ? SeccompKind::kDebian : SeccompKind::kAsWritten, {},
-                      machine_));
+  if (setting_ == "unconfined" || setting_ == "builtin") return {};
+  TRYV(seccomp_config(text_, {}, machine_));
   return {};
 }
 
@@ -81,14 +74,11 @@ Result<std::string> SeccompDefault::config(const SecurityOptions& options, bool 
   const std::string wish = !options.seccomp.empty() ? options.seccomp : privileged ? "unconfined" : setting_;
   if (wish == "unconfined") return std::string();
   if (!options.seccomp.empty() && wish != "builtin")
-    return seccomp_config(options.seccomp, SeccompKind::kAsWritten, capabilities, machine_);
+    return seccomp_config(options.seccomp, capabilities, machine_);
   const bool builtin = wish == "builtin";
-  const auto& text = builtin ? builtin_ : text_;
-  if (!text) return std::unexpected(text.error());
   const std::pair key{builtin, capabilities};
   if (auto it = translated_.find(key); it != translated_.end()) return it->second;
-  TRY(std::string made, seccomp_config(*text, builtin ? SeccompKind::kDebian : SeccompKind::kAsWritten,
-                                       capabilities, machine_));
+  TRY(std::string made, seccomp_config(builtin ? builtin_seccomp_profile() : text_, capabilities, machine_));
   if (translated_.size() >= 64) translated_.clear();
   return translated_[key] = std::move(made);
 }

@@ -26,32 +26,27 @@ struct SeccompMachine {
   std::string architecture = "amd64";  // as Docker names it
   int kernel_major = 0, kernel_minor = 0;
 };
-enum class SeccompKind { kAsWritten, kDebian };
-/// A profile in Docker's format -> text of the OCI configuration's "linux.seccomp" for a container with these
-/// capabilities. kDebian: the file of Debian's containers-common is Podman's, which lets unprivileged
-/// containers make namespaces, mount and use the kernel's keyrings; it is narrowed to what Docker documents
-/// as its default.
-Result<std::string> seccomp_config(const std::string& profile, SeccompKind kind,
-                                   const std::vector<std::string>& capabilities,
+/// Translates a profile in Docker's format into the "linux.seccomp" value of the OCI configuration, for a
+/// container with these capabilities.
+Result<std::string> seccomp_config(const std::string& profile, const std::vector<std::string>& capabilities,
                                    const SeccompMachine& machine);
 
 /// The profile of containers that name none, read once; its translations are kept per capability set.
 class SeccompDefault {
  public:
-  /// `setting`: "builtin" (then `text` is Debian's file), "unconfined", or the path that `text` was read
-  /// from.
-  SeccompDefault(std::string setting, Result<std::string> builtin, Result<std::string> text,
-                 SeccompMachine machine);
-  SeccompDefault() : SeccompDefault("unconfined", std::string(), std::string(), {}) {}
-  /// What is wrong with the profile that plain containers get; for a warning at start.
+  /// `setting` is "builtin", "unconfined", or the path that `text` was read from.
+  SeccompDefault(std::string setting, std::string text, SeccompMachine machine);
+  SeccompDefault(std::string setting, const Result<std::string>&, std::string text, SeccompMachine machine)
+      : SeccompDefault(std::move(setting), std::move(text), std::move(machine)) {}
+  SeccompDefault() : SeccompDefault("unconfined", std::string(), {}) {}
+  /// Validates the profile that was read from a file.
   Result<> check() const;
   /// Text for a container; empty: no filter.
   Result<std::string> config(const SecurityOptions& options, bool privileged,
                              const std::vector<std::string>& capabilities);
 
  private:
-  std::string setting_;
-  Result<std::string> builtin_, text_;
+  std::string setting_, text_;
   SeccompMachine machine_;
   std::map<std::pair<bool, std::vector<std::string>>, std::string> translated_;
 };

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/json.h"
+#include "engine/seccomp_profile.h"
 
 namespace panal {
 namespace {
@@ -11,10 +12,10 @@ using Words = std::vector<std::string>;
 const SeccompMachine kAmd{"amd64", 6, 1};
 
 // name -> {action, errno, arguments as text}, one entry per rule
-std::multimap<std::string, std::string> rules(const std::string& profile, SeccompKind kind, const Words& caps,
+std::multimap<std::string, std::string> rules(const std::string& profile, const Words& caps,
                                               const SeccompMachine& machine = kAmd) {
   std::multimap<std::string, std::string> out;
-  const Json j = parse_json(seccomp_config(profile, kind, caps, machine).value()).value();
+  const Json j = parse_json(seccomp_config(profile, caps, machine).value()).value();
   for (const auto& rule : j.at("syscalls").get_array())
     for (const auto& name : rule.at("names").get_array()) {
       const auto& r = rule.get_object();
@@ -25,7 +26,7 @@ std::multimap<std::string, std::string> rules(const std::string& profile, Seccom
   return out;
 }
 std::string refusal(const std::string& profile) {
-  const auto made = seccomp_config(profile, SeccompKind::kAsWritten, {}, kAmd);
+  const auto made = seccomp_config(profile, {}, kAmd);
   return made ? "" : made.error().message;
 }
 
@@ -44,7 +45,7 @@ constexpr const char* kConditional =
 }  // namespace
 
 TEST_CASE("rules hold for architecture, kernel and capabilities") {
-  auto plain = rules(kConditional, SeccompKind::kAsWritten, {"CAP_KILL"});
+  auto plain = rules(kConditional, {"CAP_KILL"});
   CHECK(plain.find("bpf")->second == "ERRNO1");
   CHECK(plain.find("mount")->second == "ALLOW");
   CHECK(!plain.contains("both"));
@@ -53,18 +54,18 @@ TEST_CASE("rules hold for architecture, kernel and capabilities") {
   CHECK(!plain.contains("newer"));
   CHECK(plain.find("one")->second ==
         R"(TRACE[{"index":1,"value":4294967295,"valueTwo":0,"op":"SCMP_CMP_EQ"}])");
-  auto admin = rules(kConditional, SeccompKind::kAsWritten, {"CAP_KILL", "CAP_SYS_ADMIN"});
+  auto admin = rules(kConditional, {"CAP_KILL", "CAP_SYS_ADMIN"});
   CHECK(admin.find("bpf")->second == "ALLOW");
   CHECK(admin.contains("both"));
-  CHECK(rules(kConditional, SeccompKind::kAsWritten, {}, {"arm64", 6, 2}).contains("arm_only"));
-  CHECK(rules(kConditional, SeccompKind::kAsWritten, {}, {"arm64", 6, 2}).contains("newer"));
-  const Json j = parse_json(seccomp_config(kConditional, SeccompKind::kAsWritten, {}, kAmd).value()).value();
+  CHECK(rules(kConditional, {}, {"arm64", 6, 2}).contains("arm_only"));
+  CHECK(rules(kConditional, {}, {"arm64", 6, 2}).contains("newer"));
+  const Json j = parse_json(seccomp_config(kConditional, {}, kAmd).value()).value();
   CHECK(j.at("architectures") == Json{"SCMP_ARCH_X86_64", "SCMP_ARCH_X86", "SCMP_ARCH_X32"});
   CHECK(j.at("defaultErrnoRet") == 38);
 }
 
-TEST_CASE("Debian's profile is narrowed to Docker's") {
-  auto plain = rules(kConditional, SeccompKind::kDebian, {"CAP_CHOWN"});
+TEST_CASE("seccomp: the built-in profile depends on the container's capabilities") {
+  auto plain = rules(builtin_seccomp_profile(), {"CAP_CHOWN"});
   CHECK(plain.find("read")->second == "ALLOW");
   for (const auto* name : {"mount", "keyctl", "reboot"})
     CHECK_MESSAGE(plain.find(name)->second == "ERRNO1", std::string(name));
@@ -75,7 +76,7 @@ TEST_CASE("Debian's profile is narrowed to Docker's") {
     threads |=
         it->second == R"(ALLOW[{"index":0,"value":2114060288,"valueTwo":0,"op":"SCMP_CMP_MASKED_EQ"}])";
   CHECK(threads);
-  auto admin = rules(kConditional, SeccompKind::kDebian, {"CAP_SYS_ADMIN", "CAP_SYS_BOOT"});
+  auto admin = rules(builtin_seccomp_profile(), {"CAP_SYS_ADMIN", "CAP_SYS_BOOT"});
   for (const auto* name : {"mount", "clone", "clone3", "reboot"})
     CHECK_MESSAGE(admin.find(name)->second == "ALLOW", std::string(name));
   CHECK(admin.find("keyctl")->second == "ERRNO1");
@@ -99,6 +100,9 @@ TEST_CASE("profiles that cannot be used are refused with their fault") {
       refusal(
           R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"SCMP_ACT_LOG","args":[{"index":6,"op":"SCMP_CMP_EQ"}]}]})") !=
       "");
+  CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"SCMP_ACT_ERRNO",)"
+                R"("includes":{"minKernel":"five"}}]})")
+            .contains("invalid minKernel"));
   CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","flags":["X"]})") != "");
   CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","listenerPath":"/x"})").find("listenerPath") !=
         std::string::npos);
@@ -130,7 +134,7 @@ TEST_CASE("which profile a container gets") {
   const std::string mine = R"({"defaultAction":"SCMP_ACT_LOG"})",
                     file = R"({"defaultAction":"SCMP_ACT_TRAP"})";
   const auto with = [](std::string seccomp) { return SecurityOptions{false, std::move(seccomp)}; };
-  SeccompDefault builtin("builtin", std::string(kConditional), std::string(), kAmd);
+  SeccompDefault builtin("builtin", "", kAmd);
   CHECK(builtin.check());
   CHECK(builtin.config({}, false, {}).value().find("keyctl") != std::string::npos);
   CHECK(builtin.config({}, false, {}).value() == builtin.config({}, false, {}).value());
@@ -139,15 +143,11 @@ TEST_CASE("which profile a container gets") {
   CHECK(builtin.config(with("unconfined"), false, {}).value().empty());
   CHECK(builtin.config(with(mine), false, {}).value().find("ACT_LOG") != std::string::npos);
   CHECK(builtin.config(with(mine), true, {}).value().find("ACT_LOG") != std::string::npos);
-  SeccompDefault custom("/a/file", std::string(kConditional), file, kAmd);
+  SeccompDefault custom("/a/file", file, kAmd);
   CHECK(custom.config({}, false, {}).value().find("ACT_TRAP") != std::string::npos);
   CHECK(custom.config(with("builtin"), false, {}).value().find("keyctl") != std::string::npos);
-  SeccompDefault missing("builtin", fail(Code::kInternal, "missing"), std::string(), kAmd);
-  CHECK(!missing.check());
-  CHECK(missing.config({}, false, {}).error().message == "missing");
-  CHECK(missing.config({}, true, {}).value().empty());
-  CHECK(missing.config(with("unconfined"), false, {}).value().empty());
-  SeccompDefault off("unconfined", fail(Code::kInternal, "missing"), std::string(), kAmd);
+  CHECK(!SeccompDefault("/a/file", "{}", kAmd).check());
+  SeccompDefault off("unconfined", "", kAmd);
   CHECK(off.check());
   CHECK(off.config({}, false, {}).value().empty());
 }
