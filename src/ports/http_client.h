@@ -56,7 +56,7 @@ struct HttpCall {
   std::shared_ptr<Halt> halt;
   /// PEM: the only CAs to trust, in place of the system's and certs_dir's; certificate and key to show.
   std::string authorities, certificate, key;
-  /// A second directory like certs_dir. Its CAs are trusted too, and its client certificate takes precedence.
+  /// A second directory like certs_dir, of which only the CAs are used.
   std::string host_certs_dir;
 };
 
