@@ -6,10 +6,7 @@
 
 namespace panal {
 
-/// `setting`: --seccomp-profile. The built-in profile is the file of Debian's containers-common, which is
-/// kept up as data, narrowed to what Docker documents; programs fall back from calls that it does not know.
-/// Fails when a file that was named cannot be used; that the built-in one is missing is found out by check(),
-/// and by each container that needs it.
+/// `setting` is --seccomp-profile. Fails if it names a file that cannot be read or is not a valid profile.
 Result<SeccompDefault> read_seccomp_default(const std::string& setting, const std::string& architecture,
                                             const std::string& kernel_version);
 

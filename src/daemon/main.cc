@@ -76,13 +76,18 @@ Result<SeccompDefault> prepare_seccomp(const DaemonOptions& o, SystemFacts& fact
   TRY(SeccompDefault seccomp,
       read_seccomp_default(o.seccomp_profile, facts.architecture, facts.kernel_version));
   facts.security_options.push_back("name=seccomp,profile=" + o.seccomp_profile);
-  if (auto good = seccomp.check(); !good) {
-    facts.warnings.push_back("WARNING: containers that are neither privileged nor unconfined are refused: " +
-                             good.error().message);
-    log::warn("msg=\"containers that are neither privileged nor unconfined are refused\" error=\"{}\"",
-              good.error().message);
-  }
   return seccomp;
+}
+
+HostLimits supported_limits(const SystemFacts& facts) {
+  HostLimits limits = host_limits(facts.cpus);
+  limits.memory = facts.memory_limit;
+  limits.swap = facts.swap_limit;
+  limits.cpu_shares = facts.cpu_shares;
+  limits.cpu_quota = facts.cpu_quota;
+  limits.cpuset = facts.cpu_set;
+  limits.pids = facts.pids_limit;
+  return limits;
 }
 
 void tell_apparmor(const HostLimits& machine, SystemFacts& facts) {
@@ -279,7 +284,7 @@ Result<> run(DaemonOptions o) {
   Volumes volumes(loop, entropy, *db, events, layers, o.data_root + "/volumes", ids, limit_folder);
   TRYV(volumes.load());
   SystemFacts facts = gather_facts(o, entropy);
-  const HostLimits machine = host_limits(facts.cpus);
+  const HostLimits machine = supported_limits(facts);
   const ContainerDefaults defaults = container_defaults(o, facts.cgroup_v2);
   tell_apparmor(machine, facts);
   TRY(SeccompDefault seccomp, prepare_seccomp(o, facts));
