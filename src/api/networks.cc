@@ -204,7 +204,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   CO_TRY(wish.network.enable_ipv6,
          read_family(wish, "com.docker.network.enable_ipv6", wish.enable_ipv6, false));
   if (wish.network.ingress && wish.network.driver != "overlay")
-    co_return fail(Code::kInvalid, "an ingress network is one of the driver overlay");
+    co_return fail(Code::kInvalid, "an ingress network must use the overlay driver");
   std::string id;
   if (!wish.network.config_only && (wish.network.driver == "overlay" || wish.scope == "swarm")) {
     CO_TRY(id, co_await create_cluster_network(p, std::move(wish)));

@@ -29,7 +29,7 @@ Result<std::string> read_all(int fd, size_t limit_bytes) {
     if (n < 0) return fail(sys_error(errno, "read"));
     if (n == 0) return out;
     if (out.size() + static_cast<size_t>(n) > limit_bytes)
-      return fail(Code::kTooLarge, "read: more than the limit");
+      return fail(Code::kTooLarge, "read: the data exceeds the size limit");
     out.append(buf, static_cast<size_t>(n));
   }
 }

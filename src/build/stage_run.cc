@@ -145,7 +145,8 @@ Task<Result<bool>> StageRun::cached_elsewhere(const std::string& created_by, con
     if (layer && other.chain_ids.size() == layers) continue;
     if (const auto bring = known.bring; layer && bring) {  // another stage may be bringing it, too
       if (const auto brought = co_await bring(); !brought) {
-        log::warn("msg=\"bring a cache\" image={} error=\"{}\"", other.id, brought.error().message);
+        log::warn("msg=\"failed to import build cache\" image={} error=\"{}\"", other.id,
+                  brought.error().message);
         continue;
       }
       known.bring = nullptr;

@@ -77,7 +77,8 @@ class Expander {
         split_or_put(c);
         ++i_;
       }
-      if (whole_.size() > kMostExpanded) return fail(bad("a word becomes longer than 1 MiB"));
+      if (whole_.size() > kMostExpanded)
+        return fail(bad("variable expansion produces a word longer than the limit of 1 MiB"));
     }
     return {};
   }

@@ -31,7 +31,7 @@ static Result<uint32_t> number(const std::string& key, const std::string& value,
       return bad("invalid value for " + key + ": " + value.substr(0, 64));
     out = out * static_cast<uint64_t>(base) + static_cast<uint64_t>(c - '0');
   }
-  if (value.empty()) return bad("invalid value for " + key + ": it is empty");
+  if (value.empty()) return bad("invalid value for " + key + ": it must not be empty");
   return static_cast<uint32_t>(out);
 }
 

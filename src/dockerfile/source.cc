@@ -201,7 +201,7 @@ static Result<> read_heredocs(const std::vector<std::string_view>& raw, size_t& 
     auto doc = heredoc_word(word, strip);
     if (!doc) continue;
     if (line.heredocs.size() >= kMostHeredocs)
-      return fail(at(name, static_cast<size_t>(line.line), "more than 64 heredocs"));
+      return fail(at(name, static_cast<size_t>(line.line), "an instruction can have at most 64 heredocs"));
     size_t end = i;
     if (!read_heredoc(raw, end, strip, *doc)) {
       if (word.contains(' ')) continue;  // the shell's arithmetic: 1 << 2

@@ -48,9 +48,11 @@ Result<IdRange> range_of(const std::string& line, const std::vector<std::string>
   if (!start || !count || *start < 0 || *count < 0 || *start > kMostIds || *count > kMostIds)
     return fail(Code::kInvalid, "String to int conversion failed during subuid/gid parsing of " + line);
   if (*count == 0) return IdRange{};
-  if (*start == 0) return fail(Code::kInvalid, line + " would hand out the host's root");
+  if (*start == 0)
+    return fail(Code::kInvalid,
+                "the ID range " + line + " includes the host's root ID (0): start it at a higher ID");
   if (*start + *count > kMostIds || inside + *count > kMostIds)
-    return fail(Code::kInvalid, line + " goes beyond the largest id");
+    return fail(Code::kInvalid, "the ID range " + line + " exceeds the largest valid ID");
   return IdRange{inside, static_cast<uint32_t>(*start), static_cast<uint32_t>(*count)};
 }
 
@@ -66,7 +68,9 @@ Result<RemapUser> remap_user(const std::string& setting, const std::string& pass
   const auto user = uid ? by_id(passwd, *uid) : by_name(passwd, wanted);
   if (!user && uid) return fail(Code::kInvalid, "Uid " + parts[0] + " has no entry in /etc/passwd");
   if (!user && parts[0] == "default")
-    return fail(Code::kNotFound, "userns-remap=default needs the user dockremap, which this machine has not");
+    return fail(Code::kNotFound,
+                "userns-remap=default requires the user \"dockremap\", which does not exist on this host: "
+                "create it first");
   if (!user) return fail(Code::kInvalid, "Error during uid lookup for \"" + wanted + "\": no such user");
   RemapUser out{user->name, "", user->id};
   TRY(out.group, group_named(group, parts.size() == 2 ? parts[1] : uid ? parts[0] : wanted));
@@ -98,10 +102,10 @@ Result<std::vector<IdRange>> subordinate_ids(const RemapUser& user, const std::s
   }
   if (out.empty())
     return fail(Code::kInvalid, "no " + file.substr(file.rfind('/') + 1) + " ranges found for user \"" +
-                                    user.name + "\"; a line of " + file + " gives some: " + user.name +
-                                    ":100000:65536");
+                                    user.name + "\"; add a line such as " + user.name + ":100000:65536 to " +
+                                    file);
   if (id_map_text(out).size() >= kMostText)
-    return fail(Code::kInvalid, file + ": more ranges of " + user.name + " than the kernel takes");
+    return fail(Code::kInvalid, file + ": user " + user.name + " has more ID ranges than the kernel allows");
   return out;
 }
 

@@ -74,14 +74,15 @@ TEST_CASE("subordinate ids that cannot be") {
   CHECK(range_error("ann:x:2\n") == "String to int conversion failed during subuid/gid parsing of ann:x:2");
   CHECK(range_error("ann:-1:2\n") == "String to int conversion failed during subuid/gid parsing of ann:-1:2");
   CHECK(range_error("ann:4294967296:1\n").starts_with("String to int conversion failed"));
-  CHECK(range_error("ann:0:65536\n") == "ann:0:65536 would hand out the host's root");
-  CHECK(range_error("ann:4294967295:1\n") == "ann:4294967295:1 goes beyond the largest id");
-  CHECK(range_error("ann:1:4294967294\nann:4294967295:1\n").ends_with("goes beyond the largest id"));
+  CHECK(range_error("ann:0:65536\n") ==
+        "the ID range ann:0:65536 includes the host's root ID (0): start it at a higher ID");
+  CHECK(range_error("ann:4294967295:1\n") == "the ID range ann:4294967295:1 exceeds the largest valid ID");
+  CHECK(range_error("ann:1:4294967294\nann:4294967295:1\n").ends_with("exceeds the largest valid ID"));
   CHECK(range_error("ann:100:10\nann:109:1\n") ==
         "/etc/subuid: ann:109:1 overlaps another range of the same user");
   std::string many;
   for (int i = 1; i < 400; ++i) many += "ann:" + std::to_string(i * 1000000) + ":10\n";
-  CHECK(range_error(many) == "/etc/subuid: more ranges of ann than the kernel takes");
+  CHECK(range_error(many) == "/etc/subuid: user ann has more ID ranges than the kernel allows");
 }
 
 }  // namespace panal

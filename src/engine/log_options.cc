@@ -146,7 +146,7 @@ Result<> check_common(const LogConfig& config) {
     if (const auto* text = option(config.config, key); text && !text->empty() && !Pattern(*text).good())
       return fail(Code::kInvalid,
                   "log opt " + std::string(key) +
-                      ": not a regular expression, or too long: " + text->substr(0, kMaxPattern));
+                      ": the regular expression is invalid or too long: " + text->substr(0, kMaxPattern));
   if (const auto* tag = option(config.config, "tag")) TRYV(log_tag(*tag, Container{}));
   return {};
 }
@@ -200,7 +200,7 @@ Result<LogPlan> log_plan(const LogConfig& config) {
   if (const auto* off = option(config.config, "cache-disabled"))
     if (*off != "false" && *off != "0")
       return fail(Code::kUnsupported,
-                  "log opt cache-disabled is not supported: entries are forwarded from that cache");
+                  "log opt cache-disabled is not supported: Panal forwards log entries from the local cache");
   TRY(plan.limits, read_limits(driver, config.config, plan.forward.empty() ? "" : "cache-"));
   if (driver == "json-file") {
     plan.json = plan.limits;
@@ -217,11 +217,11 @@ Result<LogAddress> parse_syslog_address(const std::string& text) {
   if (scheme != "unix" && scheme != "unixgram" && scheme != "udp" && scheme != "tcp" && scheme != "tcp+tls")
     return fail(Code::kInvalid, "unsupported scheme: '" + scheme + "'");
   if (target.empty() || target.size() > 255)
-    return fail(Code::kInvalid, "log opt syslog-address: no address: '" + text + "'");
+    return fail(Code::kInvalid, "log opt syslog-address: '" + text + "' does not contain an address");
   if (scheme.starts_with("unix")) {
     if (target[0] != '/' || target.size() > 100)
       return fail(Code::kInvalid,
-                  "log opt syslog-address: not an absolute path of a socket: '" + target + "'");
+                  "log opt syslog-address: the socket path must be absolute: '" + target + "'");
     return LogAddress{scheme, target};
   }
   const size_t port = target.rfind(':');
@@ -239,11 +239,12 @@ Result<LogAddress> syslog_address(const std::map<std::string, std::string>& opti
   TRY(LogAddress out, parse_syslog_address(value("syslog-address")));
   for (const auto& [key, text] : options)
     if (key.starts_with("syslog-tls-") && out.scheme != "tcp+tls")
-      return fail(Code::kInvalid, "log opt " + key + " needs a syslog-address that begins with tcp+tls://");
+      return fail(Code::kInvalid,
+                  "log opt " + key + " requires a syslog-address that begins with tcp+tls://");
   out.ca_file = value("syslog-tls-ca-cert"), out.certificate_file = value("syslog-tls-cert"),
   out.key_file = value("syslog-tls-key");
   if (out.certificate_file.empty() != out.key_file.empty())
-    return fail(Code::kInvalid, "log opt syslog-tls-cert and syslog-tls-key go together");
+    return fail(Code::kInvalid, "log opts syslog-tls-cert and syslog-tls-key must be set together");
   if (const auto* skip = option(options, "syslog-tls-skip-verify")) {
     TRY(out.skip_verify, skip->empty() ? true : parse_flag(*skip));
   }
@@ -264,7 +265,8 @@ Result<int> parse_syslog_facility(const std::string& text) {
 }
 
 Result<std::string> log_tag(const std::string& text, const Container& c) {
-  if (text.size() > 1024) return fail(Code::kInvalid, "log opt tag: longer than 1024 bytes");
+  if (text.size() > 1024)
+    return fail(Code::kInvalid, "log opt tag: the value exceeds the limit of 1024 bytes");
   const std::string image = c.image_id.starts_with("sha256:") ? c.image_id.substr(7) : c.image_id;
   std::string command = c.path;
   for (const auto& a : c.args) command += " " + a;
@@ -282,7 +284,7 @@ Result<std::string> log_tag(const std::string& text, const Container& c) {
     out += text.substr(at, open == std::string::npos ? open : open - at);
     if (open == std::string::npos) return out;
     if (close == std::string::npos)
-      return fail(Code::kInvalid, "log opt tag: a template is not closed: '" + text + "'");
+      return fail(Code::kInvalid, "log opt tag: missing closing braces in template '" + text + "'");
     const std::string field(trim(text.substr(open + 2, close - open - 2)));
     const auto value = values.find(field);
     if (value == values.end())

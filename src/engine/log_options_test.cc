@@ -68,7 +68,7 @@ TEST_CASE("log options: refused with Docker's words") {
   for (const char* bad : {"(", "a++", "a+++++++++++++++++++++++++++++++",
                           "((((((((((((((a+)+)+)+)+)+)+)+)+)+)+)+)+)+", "(a{1000}){1000}", "a{,5000}"})
     CHECK_MESSAGE(refusal("json-file", {{"labels-regex", bad}})
-                      .starts_with("log opt labels-regex: not a regular expression"),
+                      .starts_with("log opt labels-regex: the regular expression is invalid"),
                   std::string(bad));
   CHECK(refusal("json-file", {{"labels-regex", "^(prod|test)[a-z]+-[0-9]{1,3}\\.?.*$"}}) == "");
   CHECK(refusal("json-file", {{"tag", "{{.Nope}}"}}).starts_with("log opt tag: {{.Nope}} is not supported"));
@@ -118,9 +118,9 @@ TEST_CASE("syslog over TLS") {
   const std::string at = "tcp+tls://logs.example:6514";
   CHECK(refusal("syslog", {{"syslog-address", at}}) == "");
   CHECK(refusal("syslog", {{"syslog-address", "tcp://x"}, {"syslog-tls-ca-cert", "/ca"}}) ==
-        "log opt syslog-tls-ca-cert needs a syslog-address that begins with tcp+tls://");
+        "log opt syslog-tls-ca-cert requires a syslog-address that begins with tcp+tls://");
   CHECK(refusal("syslog", {{"syslog-address", at}, {"syslog-tls-cert", "/c"}}) ==
-        "log opt syslog-tls-cert and syslog-tls-key go together");
+        "log opts syslog-tls-cert and syslog-tls-key must be set together");
   CHECK(refusal("syslog", {{"syslog-address", at}, {"syslog-tls-skip-verify", "perhaps"}}) ==
         "strconv.ParseBool: parsing \"perhaps\": invalid syntax");
   CHECK(refusal("syslog", {{"syslog-address", at}, {"syslog-tls-nothing", ""}}) ==

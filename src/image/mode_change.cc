@@ -39,7 +39,7 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
     return fail(Code::kInvalid,
                 "invalid chmod parameter: '" + std::string(text.substr(0, 64)) + "': " + std::string(why));
   };
-  if (text.size() > 1024) return wrong("it is too long");
+  if (text.size() > 1024) return wrong("the mode is too long");
   for (const auto& part : split(text, ',')) {
     std::string_view clause = part;
     mode_t who = 0;
@@ -49,11 +49,12 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
     while (!clause.empty()) {
       Step step{.operation = clause[0]};
       if (step.operation != '+' && step.operation != '-' && step.operation != '=')
-        return wrong("'" + std::string(1, clause[0]) + "' is none of +, -, =, r, w, x, X, s and t");
+        return wrong("unexpected character '" + std::string(1, clause[0]) +
+                     "': expected one of +, -, =, r, w, x, X, s or t");
       clause.remove_prefix(1);
       const auto copied = take(clause, "ugo"), letters = take(clause, "rwxXst");
       if (copied.size() > 1 || (!copied.empty() && !letters.empty()))
-        return wrong("u, g or o after +, - or = stands by itself");
+        return wrong("u, g or o after +, - or = cannot be combined with other letters");
       step.like = copied.empty() ? 0 : copied[0];
       const auto has = [&letters](char c) { return letters.contains(c); };
       step.bits = (has('r') ? 0444 : 0) | (has('w') ? 0222 : 0) | (has('x') ? 0111 : 0) |

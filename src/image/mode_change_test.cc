@@ -64,12 +64,17 @@ TEST_CASE("chmod: symbolic changes") {
 }
 
 TEST_CASE("chmod: what is no mode is refused by name") {
-  CHECK(refused("u+z") == "invalid chmod parameter: 'u+z': 'z' is none of +, -, =, r, w, x, X, s and t");
-  CHECK(refused("rw") == "invalid chmod parameter: 'rw': 'r' is none of +, -, =, r, w, x, X, s and t");
+  CHECK(refused("u+z") ==
+        "invalid chmod parameter: 'u+z': unexpected character 'z': expected one of +, -, =, r, w, x, X, s or "
+        "t");
+  CHECK(
+      refused("rw") ==
+      "invalid chmod parameter: 'rw': unexpected character 'r': expected one of +, -, =, r, w, x, X, s or t");
   for (const char* text : {"", "u", "u+x,", ",", "u+x,,g+x"})
     CHECK(refused(text).find(": +, - or = is missing in '") != std::string::npos);
-  for (const char* text : {"u=go", "u=gr"}) CHECK(refused(text).ends_with("stands by itself"));
-  CHECK(refused(std::string(2000, 'u') + "+x").ends_with("it is too long"));
+  for (const char* text : {"u=go", "u=gr"})
+    CHECK(refused(text).ends_with("cannot be combined with other letters"));
+  CHECK(refused(std::string(2000, 'u') + "+x").ends_with("the mode is too long"));
 }
 
 }  // namespace panal

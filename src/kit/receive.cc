@@ -32,11 +32,11 @@ class Exchange {
     for (;;) {
       CO_TRY(kit::Packet packet, co_await next());
       if (packet.type() != kit::Packet::STAT)
-        co_return fail(Code::kInvalid, "the other side sent no list of files");
+        co_return fail(Code::kInvalid, "file transfer failed: the client did not send a file list");
       if (!packet.has_stat()) break;
       if (out.size() >= kMostEntries)
-        co_return fail(Code::kTooLarge,
-                       "the folder has more than " + std::to_string(kMostEntries) + " files");
+        co_return fail(Code::kTooLarge, "the directory exceeds the limit of " + std::to_string(kMostEntries) +
+                                            " files: exclude some with .dockerignore");
       out.push_back(std::move(*packet.mutable_stat()));
     }
     CO_TRYV(check_entries(out));
@@ -75,7 +75,7 @@ class Exchange {
     while (!open.empty()) {
       CO_TRY(kit::Packet packet, co_await next());
       if (packet.type() != kit::Packet::DATA || !open.contains(packet.id()))
-        co_return fail(Code::kInvalid, "the other side sent a file that nobody asked for");
+        co_return fail(Code::kInvalid, "file transfer failed: the client sent a file that was not requested");
       if (packet.data().empty()) open.erase(packet.id());
       CO_TRYV(co_await take(packet.id(), std::move(*packet.mutable_data())));
     }
@@ -84,11 +84,12 @@ class Exchange {
 
   Task<Result<kit::Packet>> next() {
     CO_TRY(const auto message, co_await stream_.read());
-    if (!message) co_return fail(Code::kInvalid, "the other side's files ended in the middle");
+    if (!message) co_return fail(Code::kInvalid, "file transfer failed: the stream ended unexpectedly");
     kit::Packet packet;
-    if (!packet.ParseFromString(*message)) co_return fail(Code::kInvalid, "a packet that is none");
+    if (!packet.ParseFromString(*message))
+      co_return fail(Code::kInvalid, "file transfer failed: malformed packet");
     if (packet.type() == kit::Packet::ERROR)
-      co_return fail(Code::kInvalid, "the other side: " + packet.data().substr(0, 1024));
+      co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
     if (came_) came_(bytes_ += static_cast<int64_t>(message->size()));
     co_return packet;
   }
@@ -260,7 +261,7 @@ Result<> check_links(const std::vector<kit::Stat>& entries) {
   for (const auto& e : entries) {
     if (!S_ISREG(unix_mode(e.mode()))) continue;
     if (!e.link().empty() && !files.contains(e.link()))
-      return fail(Code::kInvalid, "\"" + e.path() + "\" is a link to what is no file of the folder");
+      return fail(Code::kInvalid, "\"" + e.path() + "\" is a link to a file that is not in the directory");
     files.insert(e.path());
   }
   return {};

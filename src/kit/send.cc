@@ -66,13 +66,14 @@ Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, B
     CO_TRY(const auto message, co_await stream.read());
     kit::Packet packet;
     if (!message || !packet.ParseFromString(*message))
-      co_return fail(Code::kInvalid, "the other side has not taken the files");
+      co_return fail(Code::kInvalid,
+                     "file transfer failed: the receiver did not confirm that it received the files");
     if (packet.type() == kit::Packet::ERROR)
-      co_return fail(Code::kInvalid, "the other side: " + packet.data().substr(0, 1024));
+      co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
     if (packet.type() == kit::Packet::END) break;
     if (packet.type() != kit::Packet::REQUEST || packet.id() >= list.entries.size() ||
         !S_ISREG(unix_mode(list.entries[packet.id()].mode())))
-      co_return fail(Code::kInvalid, "the other side asked for a file that is not there");
+      co_return fail(Code::kInvalid, "file transfer failed: the receiver requested an unknown file");
     CO_TRYV(co_await send_file(loop, stream, list.files[packet.id()], packet.id(), bytes));
     if (sent) sent(bytes);
   }

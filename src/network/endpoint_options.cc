@@ -38,8 +38,8 @@ Result<EndpointOptions> read_endpoint_options(const std::map<std::string, std::s
     } else if (key == "com.docker.network.endpoint.ifname") {
       if (value.empty() || value.size() > 15 || value == "." || value == ".." || value == "lo" ||
           std::ranges::any_of(value, [](char c) { return c <= ' ' || c == '/' || c == ':' || c == 127; }))
-        return fail(Code::kInvalid,
-                    "invalid endpoint settings:\n'" + value.substr(0, 64) + "' is no name of an interface");
+        return fail(Code::kInvalid, "invalid endpoint settings:\n'" + value.substr(0, 64) +
+                                        "' is not a valid interface name");
       out.interface = value;
     } else if (key.starts_with("com.docker.network.")) {  // others are labels to a bridge
       return fail(Code::kUnsupported, "endpoint option " + key.substr(0, 256) + " is not supported yet");

@@ -28,7 +28,7 @@ static Result<> read_parent(const std::string& driver, const std::string& text, 
   if (text == "lo")
     return fail(Code::kInvalid, "loopback interface is not a valid " + driver + " parent link");
   if (text.size() > kLongestInterface || text.find_first_of("/: \t\n") != std::string::npos)
-    return fail(Code::kInvalid, "parent " + text.substr(0, 64) + " is no name of an interface");
+    return fail(Code::kInvalid, "parent " + text.substr(0, 64) + " is not a valid interface name");
   out.parent = text;
   return {};
 }

@@ -29,7 +29,7 @@ TEST_CASE("options of macvlan and ipvlan that mean nothing are refused") {
   CHECK(refused("ipvlan", "ipvlan_mode", "bridge") ==
         "requested ipvlan mode 'bridge' is not valid, 'l2' mode is the ipvlan driver default");
   CHECK(refused("ipvlan", "parent", "lo") == "loopback interface is not a valid ipvlan parent link");
-  CHECK(refused("macvlan", "parent", "../eth0").contains("no name of an interface"));
+  CHECK(refused("macvlan", "parent", "../eth0").contains("not a valid interface name"));
   CHECK(refused("macvlan", "ipvlan_mode", "l2").contains("ipvlan_mode is not supported by macvlan"));
   CHECK(refused("macvlan", "com.docker.network.bridge.name", "b").contains("not supported"));
 }

@@ -65,7 +65,8 @@ void follow_bridge(std::vector<IpamPool>& pools, const std::vector<std::string>&
 Result<IpAddress> free_gateway(const IpamPool& pool) {
   const IpSubnet subnet = *parse_subnet(pool.subnet);
   const auto first = free_ip(subnet, subnet, reserved(pool, subnet), {});
-  if (!first) return fail(Code::kInvalid, "no address for a gateway in " + pool.subnet);
+  if (!first)
+    return fail(Code::kInvalid, "subnet " + pool.subnet + " is too small: it has no address for the gateway");
   return *first;
 }
 

@@ -34,7 +34,7 @@ Result<const EngineEvent*> Events::Reader::next() {
   const EngineEvent* first = nullptr;
   for (const auto& [scope, m] : events_.memory_) {
     if (m.forgotten >= next_ && m.forgotten > forgotten_[scope])
-      return fail(Code::kCancelled, "the reader is too slow: events were lost");
+      return fail(Code::kCancelled, "events were dropped because the client reads too slowly");
     const auto it = std::ranges::lower_bound(m.events, next_, {}, &EngineEvent::number);
     if (it != m.events.end() && (!first || it->number < first->number)) first = &*it;
   }

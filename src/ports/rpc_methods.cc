@@ -15,7 +15,7 @@ void RpcMethods::serve_stream(std::string method, std::vector<std::string> roles
 
 static Task<Result<>> run_unary(Transport::UnaryHandler handler, Peer peer, RpcStream& stream) {
   CO_TRY(auto request, co_await stream.read());
-  if (!request) co_return fail(Code::kInvalid, "a request without a message");
+  if (!request) co_return fail(Code::kInvalid, "invalid request: the message is missing");
   CO_TRY(std::string reply, co_await handler(std::move(peer), std::move(*request)));
   co_return co_await stream.write(std::move(reply));
 }
@@ -49,7 +49,7 @@ void RpcMethods::look_again() {
 
 static std::unexpected<Error> refused(const std::string& role, const std::string& method) {
   const std::string who = role.empty() ? "node without a certificate" : role;
-  return fail(Code::kForbidden, "a " + who + " may not call " + method);
+  return fail(Code::kForbidden, "a " + who + " is not allowed to call " + method);
 }
 
 // The role that the peer has now. Who has just come, or was just promoted, may call before this node has

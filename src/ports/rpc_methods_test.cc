@@ -132,7 +132,7 @@ TEST_CASE("a certificate says what its node may do only as long as it is so") {
   Call demoted(loop, methods, "/managers"), still(loop, methods, "/nodes");
   loop.pass(5s);
   REQUIRE(demoted.result.has_value());
-  CHECK(demoted.result->error().message == "a worker may not call /managers");
+  CHECK(demoted.result->error().message == "a worker is not allowed to call /managers");
   CHECK(!still.result.has_value());
   roster->role = "";
   Call removed(loop, methods, "/nodes");
@@ -173,9 +173,9 @@ TEST_CASE("who may not call does not reach the handler") {
   Call worker(loop, methods, "/closed", "worker"), nobody(loop, methods, "/closed", ""),
       open(loop, methods, "/open", "");
   REQUIRE(worker.result.has_value());
-  CHECK(worker.result->error().message == "a worker may not call /closed");
+  CHECK(worker.result->error().message == "a worker is not allowed to call /closed");
   REQUIRE(nobody.result.has_value());
-  CHECK(nobody.result->error().message == "a node without a certificate may not call /closed");
+  CHECK(nobody.result->error().message == "a node without a certificate is not allowed to call /closed");
   CHECK(!open.result.has_value());
   open.stream.cancel();
   loop.run();

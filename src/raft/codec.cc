@@ -117,7 +117,7 @@ std::string encode_piece(uint64_t number, const std::optional<std::string>& data
 Result<std::optional<std::string>> decode_piece(uint64_t number, const std::string& bytes) {
   RaftPiece in;
   if (!in.ParseFromString(bytes) || in.number() != number)
-    return fail(Code::kInvalid, "raft: malformed piece of a snapshot");
+    return fail(Code::kInvalid, "raft: malformed snapshot chunk");
   if (in.last()) return std::nullopt;
   return std::move(*in.mutable_data());
 }

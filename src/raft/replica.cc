@@ -23,7 +23,7 @@ void Replica::fail_stop(std::string why) {
   if (failed_) return;
   failed_ = true;
   failure_ = std::move(why);
-  log::error("msg=\"replicated log stopped\" error=\"{}\"", failure_);
+  log::error("msg=\"the Raft log stopped after an unrecoverable error\" error=\"{}\"", failure_);
   lose_pending();
 }
 
@@ -98,7 +98,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
 Result<> Replica::start_alone(uint64_t now_ms, const std::string& address) {
   TRY(Persistent p, disk_.load());
   if (p.entries.empty() && !p.snapshot)
-    return fail(Code::kInvalid, "there is no cluster state on this node to start from");
+    return fail(Code::kInvalid, "this node has no saved swarm state to start from");
   Entry change{p.term + 1, EntryType::kChange, core_->encode({{id_, address, Role::kVoter}})};
   TRYV(disk_.save_vote(p.term + 1, id_));
   Result<> written;
@@ -142,7 +142,8 @@ void Replica::run(uint64_t now_ms, const std::function<Result<>(Effects&)>& even
 
 void Replica::hold(Effects effects, const Error& why) {
   if (failed_) return;
-  if (next_try_ms_ == 0) log::error("msg=\"replicated log waits for its disk\" error=\"{}\"", why.message);
+  if (next_try_ms_ == 0)
+    log::error("msg=\"failed to write the Raft log to disk; retrying\" error=\"{}\"", why.message);
   held_ = std::move(effects);
   trouble_ = why.message;
   next_try_ms_ = now_ms_ + kTryMs;
@@ -326,9 +327,11 @@ uint64_t Replica::next_tick_ms(uint64_t now_ms) const {
 }
 
 void Replica::propose(uint64_t now_ms, std::string command, Done done) {
-  if (failed_) return done(fail(Code::kUnavailable, "the replicated log has stopped: " + failure_));
-  if (held_) return done(fail(Code::kUnavailable, "the replicated log waits for its disk: " + trouble_));
-  if (pending_.size() >= kMaxPending) return done(fail(Code::kUnavailable, "too many writes are waiting"));
+  if (failed_)
+    return done(fail(Code::kUnavailable, "the Raft log stopped after an unrecoverable error: " + failure_));
+  if (held_) return done(fail(Code::kUnavailable, "the Raft log cannot be written to disk: " + trouble_));
+  if (pending_.size() >= kMaxPending)
+    return done(fail(Code::kUnavailable, "too many swarm updates are pending: try again later"));
   run(now_ms, [this, command = std::move(command), done = std::move(done)](Effects& out) -> Result<> {
     const Index index = core_->last_index() + 1;
     auto submitted = core_->submit(now_ms_, {core_->term(), EntryType::kCommand, command}, out);
@@ -342,7 +345,7 @@ void Replica::propose(uint64_t now_ms, std::string command, Done done) {
 }
 
 void Replica::barrier(uint64_t now_ms, Done done) {
-  if (held_) return done(fail(Code::kUnavailable, "the replicated log waits for its disk: " + trouble_));
+  if (held_) return done(fail(Code::kUnavailable, "the Raft log cannot be written to disk: " + trouble_));
   run(now_ms, [this, done = std::move(done)](Effects& out) -> Result<> {
     const Index index = core_->last_index() + 1;
     auto submitted = core_->submit(now_ms_, {core_->term(), EntryType::kBarrier, std::string(8, '\0')}, out);
@@ -396,7 +399,8 @@ void Replica::finish(Index index, Term term, Result<> result) {
   Pending pending = std::move(it->second);
   pending_.erase(it);
   if (pending.term != term)
-    pending.done(fail(Code::kUnavailable, "raft: the write was lost in a change of leader"));
+    pending.done(
+        fail(Code::kUnavailable, "raft: the write was dropped because the leader changed: try again"));
   else if (!result)
     pending.done(std::unexpected(result.error()));
   else

@@ -65,7 +65,7 @@ void Replica::write_piece() {
 }
 
 void Replica::give_up_snapshot(const Error& why) {
-  log::warn("msg=\"no snapshot of the swarm's state\" error=\"{}\"", why.message);
+  log::warn("msg=\"failed to create a Raft snapshot\" error=\"{}\"", why.message);
   taking_.reset();
   no_snapshot_before_ = applied_ + retention().snapshot_every / 8 + 1;
 }
@@ -143,7 +143,8 @@ void Replica::send_whole(Message message) {
   next_whole_[message.to] = now_ms_ + 1000 + state->bytes() / 10'000;
   if (state->bytes() > kMostWholeBytes) {
     log::warn(
-        "msg=\"this manager's release takes no swarm state of this size: upgrade it\" address={} bytes={}",
+        "msg=\"the Raft snapshot is too large for a manager that runs an older release; upgrade that "
+        "manager\" address={} bytes={}",
         message.address, state->bytes());
     return;
   }

@@ -77,7 +77,7 @@ static Result<Object> decode_object(Kind kind, const Json& json) {
       return o;
     }
   }
-  return fail(Code::kInvalid, "unknown kind of object");
+  return fail(Code::kInvalid, "unknown object type");
 }
 
 struct ChangeFields {
@@ -151,7 +151,7 @@ Result<> Store::apply(uint64_t at, const Command& command) {
   const uint64_t before = std::exchange(index, at);
   replaced.clear();
   if (command.base_index && *command.base_index != before)
-    return fail(Code::kConflict, "the plan was overtaken by another write");
+    return fail(Code::kConflict, "the change conflicts with a concurrent update");
   for (const auto& c : command.changes) {
     if (!c.base_version) continue;
     const Meta* now = meta_of(c.kind, c.id);
@@ -268,7 +268,7 @@ static void index_all(Store& s) {
 
 Result<> Store::restore(const std::string& data) {
   TRY(const Json json, parse_json(data));
-  if (!json.is_object()) return fail(Code::kInternal, "snapshot is damaged");
+  if (!json.is_object()) return fail(Code::kInternal, "the Raft snapshot is damaged");
   Store fresh;
   std::optional<Error> error;
   JsonReader reader(json.get_object(), "", error);

@@ -84,7 +84,7 @@ Result<> AssignmentView::put(const std::string& scope, const std::string& key, c
     }
     const auto table = std::ranges::find(now_.networks, owner, kById);
     if (table == now_.networks.end())
-      return fail(Code::kInvalid, "assignments: rows of an unknown network " + owner);
+      return fail(Code::kInvalid, "invalid assignments: entries refer to unknown network " + owner);
     if (kind == "vip") return set_from<std::string>(table->vips, id, json);
     if (kind == "stack-service") return set(table->stack_services, id, json);
     if (kind != "task") return {};
@@ -113,8 +113,7 @@ Result<> AssignmentView::take(const std::string& bytes) {
   AssignmentNews news;
   if (!news.ParseFromString(bytes) || news.index() == 0) return fail(Code::kInvalid, "malformed assignments");
   if (news.base() == 0) now_ = {};
-  if (news.base() != now_.index)
-    return fail(Code::kConflict, "assignments do not follow on those that are here");
+  if (news.base() != now_.index) return fail(Code::kConflict, "assignments arrived out of sequence");
   for (const auto& scope : news.dropped()) drop(scope);
   for (const auto& row : news.rows()) TRYV(put(row.scope(), row.key(), row.json()));
   now_.index = news.index();

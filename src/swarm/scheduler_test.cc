@@ -78,7 +78,7 @@ TEST_CASE("reservations are never overdrawn, and what does not fit says so") {
   const auto id = c.service(s);
   c.settle();
   CHECK(spread(c, id) == std::map<std::string, size_t>{{"a", 2}, {"b", 2}});
-  CHECK(why(c, id) == "no suitable node: 2 lack 1.5 free processors (insufficient resources on 2 nodes)");
+  CHECK(why(c, id) == "no suitable node: 2 nodes lack 1.5 free CPUs (insufficient resources on 2 nodes)");
   c.scale(id, 4);
   c.settle();
   ServiceSpec memory = c.spec("big", 3);
@@ -97,8 +97,8 @@ TEST_CASE("max replicas per node") {
   c.settle();
   CHECK(spread(c, id) == std::map<std::string, size_t>{{"a", 2}, {"b", 2}});
   CHECK(why(c, id) ==
-        "no suitable node: 2 have 2 of its tasks, the most allowed (max replicas per node limit exceed on 2 "
-        "nodes)");
+        "no suitable node: 2 nodes have 2 of its tasks, the most allowed (max replicas per node limit exceed "
+        "on 2 nodes)");
 }
 
 TEST_CASE("a host port is free once its task has ended, and one task has it at a time") {
@@ -110,7 +110,7 @@ TEST_CASE("a host port is free once its task has ended, and one task has it at a
   c.settle();
   CHECK(spread(c, id) == std::map<std::string, size_t>{{"a", 1}, {"b", 1}});
   CHECK(why(c, id) ==
-        "no suitable node: 2 have port 8080/tcp in use (host-mode port already in use on 2 nodes)");
+        "no suitable node: 2 nodes have port 8080/tcp in use (host-mode port already in use on 2 nodes)");
   c.scale(id, 2);
   c.settle();
   s.replicas = 2, s.task.container.image = "image:2";
@@ -148,10 +148,11 @@ TEST_CASE("a refusal counts the nodes of each reason") {
   s.task.reservations.nano_cpus = 64'000'000'000;
   const auto id = c.service(s);
   c.settle();
-  CHECK(why(c, id) ==
-        "no suitable node: 1 is drained, 1 lacks 64 free processors, 1 lacks label zone=x (1 node not "
-        "available for new tasks; scheduling constraints not satisfied on 1 "
-        "node; insufficient resources on 1 node)");
+  CHECK(
+      why(c, id) ==
+      "no suitable node: 1 node is drained, 1 node lacks 64 free CPUs, 1 node lacks label zone=x (1 node not "
+      "available for new tasks; scheduling constraints not satisfied on 1 "
+      "node; insufficient resources on 1 node)");
   Cluster empty;
   const auto lonely = empty.service(empty.spec("web", 1));
   empty.settle();

@@ -28,7 +28,7 @@ static Json data_of(const TemplateScope& s) {
 
 static Result<std::string> text_of(const Arguments& a, size_t at) {
   if (at < a.size() && a[at].is_string()) return str(a[at]);
-  return fail(Code::kInvalid, "wrong arguments: texts are wanted");
+  return fail(Code::kInvalid, "invalid arguments: expected strings");
 }
 
 // join SEPARATOR TEXT...

@@ -19,14 +19,16 @@ static constexpr int kPackedOnce = 2;       // libarchive counts the file itself
 Result<> check_expansion(archive* reader, int fd, int64_t plain, int64_t packed) {
   if (plain <= kFreeExpansion || plain / kUsual <= packed) return {};
   if (archive_filter_count(reader) > kPackedOnce && plain / kMaxExpansion > packed)
-    return fail(Code::kInvalid, "expands more than " + std::to_string(kMaxExpansion) + " times");
+    return fail(Code::kInvalid, "the archive expands to more than " + std::to_string(kMaxExpansion) +
+                                    " times its compressed size");
   struct statvfs disk;
   if (::fstatvfs(fd, &disk) != 0) return fail(sys_error(errno, "statvfs"));
   const auto free = static_cast<int64_t>(disk.f_bavail * disk.f_frsize);
   const bool has_end = disk.f_blocks > 0;  // a file system in memory may have none
   if (has_end && plain / (kLeftOfFree - 1) > free)
-    return fail(Code::kInvalid, "expands more than " + std::to_string(kUsual) +
-                                    " times and would fill the disk: no space left on device");
+    return fail(Code::kInvalid,
+                "the archive expands to more than " + std::to_string(kUsual) +
+                    " times its compressed size and would fill the disk: no space left on device");
   return {};
 }
 
@@ -48,7 +50,7 @@ Result<> write_content(archive* reader, archive_entry* entry, int fd, const std:
       at += n, offset += n, length -= static_cast<size_t>(n), bytes += n;
     }
     end = offset;
-    if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "larger than the limit");
+    if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "the content exceeds the size limit");
     TRYV(check_expansion(reader, fd, archive_filter_bytes(reader, 0), archive_filter_bytes(reader, -1)));
   }
   if (end == archive_entry_size(entry)) return {};

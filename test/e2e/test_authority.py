@@ -47,7 +47,7 @@ class AuthorityTest(OwnClusterCase):
         ca.becomes("refuses")
         self.assertFails(self.join(3), f"the external CA {ca.url}: no such profile")
         ca.becomes("stranger")
-        self.assertFails(self.join(3), "it signs with another authority than the swarm's")
+        self.assertFails(self.join(3), "with a CA that is not the swarm's root CA")
         ca.becomes("silent")
         waiting = threading.Thread(target=self.join, args=(3,))
         waiting.start()

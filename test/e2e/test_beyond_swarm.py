@@ -34,18 +34,18 @@ class AskingTest(SwarmCase):
 
     def test_what_makes_no_sense_is_refused(self):
         for label, text in (("panal.autoscal=1..3 cpu=70%", "did you mean panal.autoscale?"),
-                            ("panal.autoscale=3..1 cpu=70%", "it begins with the fewest and the most tasks"),
-                            ("panal.autoscale=banana", "it begins with the fewest and the most tasks"),
-                            ("panal.rebalance=now", "say yes or no"),
-                            ("panal.schedule=0 3 * * *", "only jobs run by a schedule")):
+                            ("panal.autoscale=3..1 cpu=70%", "the value must begin with the minimum and maximum number of replicas"),
+                            ("panal.autoscale=banana", "the value must begin with the minimum and maximum number of replicas"),
+                            ("panal.rebalance=now", "the value must be yes or no"),
+                            ("panal.schedule=0 3 * * *", "only jobs can run on a schedule")):
             self.assertFails(self.docker("service", "create", "-d", "--label", label, "hostname"), text)
         self.assertFails(self.docker("node", "update", "--label-add", "panal.managr=yes", "node4"), "did you mean panal.manager?")
-        self.assertFails(self.docker("node", "update", "--label-add", "panal.manager=perhaps", "node4"), "say yes or no")
-        self.assertFails(panal(self.cluster.host(1), "swarm", "managers", "2"), "say 1, 3, 5 or 7")
+        self.assertFails(self.docker("node", "update", "--label-add", "panal.manager=perhaps", "node4"), "the value must be yes or no")
+        self.assertFails(panal(self.cluster.host(1), "swarm", "managers", "2"), "must be 1, 3, 5 or 7")
         self.assertFails(self.docker("config", "create", "--label", "panal.version=2", "motd", "-", input="x"), "did you mean panal.versions?")
-        self.assertFails(self.docker("secret", "create", "--label", "panal.versions=many", "key", "-", input="x"), "say how many earlier versions stay, from 1 to 100")
+        self.assertFails(self.docker("secret", "create", "--label", "panal.versions=many", "key", "-", input="x"), "the number of previous versions to keep must be from 1 to 100")
         stack = "{version: '3.8', services: {web: {image: hostname, deploy: {labels: {panal.follow-tag: 'every=1s'}}}}}"
-        self.assertFails(self.docker("stack", "deploy", "-c", "-", "shop", input=stack), "every= is at least 1m")
+        self.assertFails(self.docker("stack", "deploy", "-c", "-", "shop", input=stack), "every= must be at least 1m")
 
     def test_a_job_with_a_timetable(self):
         self.asking("backup", "panal.schedule=0 3 1 1 * zone=Europe/Madrid", options=("--mode", "replicated-job"), image="alpine", command=("true",))
@@ -75,7 +75,7 @@ class AskingTest(SwarmCase):
         self.assertEqual(self.places("api"), ["node4"] * 4)
         update = panal(self.cluster.host(1), "service", "update", "--rebalance", "--wait", "api").check()
         self.assertEqual(self.places("api"), ["node4", "node4", "node5", "node5"], update)
-        self.assertFails(panal(self.cluster.host(1), "service", "update", "--rebalance", "db"), "the only task of service db stays where it is, with the files it mounts")
+        self.assertFails(panal(self.cluster.host(1), "service", "update", "--rebalance", "db"), "the only task of service db is not moved, because it mounts files on its node")
 
     def test_it_grows_with_its_requests_and_shrinks(self):
         self.asking("shop", "panal.autoscale=2..10 requests=1 up=1s down=2s", options=("-p", "8080:3000"))
@@ -97,14 +97,14 @@ class AskingTest(SwarmCase):
         def update(*words):
             return panal(host, "service", "update", "--wait", *words, "web")
         panal(host, "service", "create", "--wait", "--name", "web", *quick, "alpine", *BUSY[:2], "trap 'exit 0' TERM; sleep 1000 & wait").check()
-        self.assertFails(update("--constraint-add", "node.hostname==nowhere"), "no suitable node: 5 are not called nowhere")
+        self.assertFails(update("--constraint-add", "node.hostname==nowhere"), "no suitable node: 5 nodes do not have hostname nowhere")
         self.assertCode(update("--constraint-rm", "node.hostname==nowhere"), 0)
         self.assertFails(update("--update-failure-action", "rollback", "--args", "false"), "rolled back", code=2)
         self.assertCode(panal(host, "service", "rollback", "--wait", "web"), 1)  # there is nothing to go back to
         self.assertCode(update("--env-add", "A=1"), 0)
         self.assertCode(panal(host, "service", "rollback", "--wait", "web"), 0)
         stack = "{version: '3.8', services: {%s: {image: alpine, command: top, deploy: {placement: {constraints: [node.labels.zone==%s]}, update_config: {monitor: 1s}}, stop_grace_period: 1s}}}"
-        self.assertFails(panal(host, "stack", "deploy", "--wait", "-c", "-", "shop", input=(stack % ("front", "a")).encode()), "no suitable node: 5 lack label zone=a")
+        self.assertFails(panal(host, "stack", "deploy", "--wait", "-c", "-", "shop", input=(stack % ("front", "a")).encode()), "no suitable node: 5 nodes lack label zone=a")
         self.docker("node", "update", "--label-add", "zone=a", "node2").check()
         self.assertCode(panal(host, "stack", "deploy", "--wait", "-c", "-", "shop", input=(stack % ("front", "a")).encode()), 0)
         never = panal(host, "service", "create", "--wait", *quick, "--restart-condition", "none", "alpine", "sh", "-c", "exit 7")

@@ -338,7 +338,7 @@ class InTest(CopyCase):
         self.box()
         data = gzip.compress(gzip.compress(tar(("zeros", FILE, bytes(400 << 20))), 9), 9)
         self.assertLess(len(data), 10000)
-        self.assertRefused(self.archive("PUT", "/tmp", data), 400, "expands more than 2000 times")
+        self.assertRefused(self.archive("PUT", "/tmp", data), 400, "expands to more than 2000 times")
 
     def test_refused_while_much_is_sent(self):
         """The reason reaches the client although it is still sending."""

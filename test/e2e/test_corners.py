@@ -315,7 +315,7 @@ class NotOneBlockTest(OwnHostCase):
         self.fill()
         with ThreadPoolExecutor() as pool:
             written = pool.submit(self.docker, "config", "create", "meanwhile", "-", input="x" * 100_000)
-            until(lambda: "raft log: not written" in self.host.engine_log(200), "the manager's log is in trouble")
+            until(lambda: "failed to write the Raft log; retrying" in self.host.engine_log(200), "the manager's log is in trouble")
             self.docker("volume", "rm", "fill").check()
             written.result().check()
         self.docker("volume", "create", "fill").check()

@@ -80,7 +80,7 @@ class CreateOptionsTest(EngineCase):
         if result.code == 0:
             self.assertEqual(self.docker("port", "box").check().lines, ["80/sctp -> 0.0.0.0:7000"])
         else:
-            self.assertFails(result, "this kernel has no sctp", code=125)
+            self.assertFails(result, "this kernel does not support sctp", code=125)
         self.docker("run", "-d", "--name", "shown", "--expose", "81/sctp", "alpine", "sleep", "100").check()
         self.assertIn("81/sctp", self.host.inspect("shown")["Config"]["ExposedPorts"])
 

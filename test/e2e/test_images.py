@@ -192,7 +192,7 @@ class LoadTest(EngineCase):
                 tar.addfile(member, io.BytesIO(bytes(member.size)))
             bomb = pack(archive.getvalue())
             self.assertLess(len(bomb), 20000)
-            self.assertFails(self.docker("load", input=bomb), "expands more than 2000 times")
+            self.assertFails(self.docker("load", input=bomb), "expands to more than 2000 times")
 
     def test_import_of_a_file_tree(self):
         tree = io.BytesIO()

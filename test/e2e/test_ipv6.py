@@ -70,11 +70,11 @@ class WithoutIpv4Test(Ipv6Case):
         self.assertEqual(self.docker("port", "web").check().lines, ["3000/tcp -> [::]:8099"])
         for address, netns in ((HOST6, "client"), ("::1", "host")):
             self.assertEqual(net.get_when_up(self.host, address, 8099, netns=netns), "Saludos desde web!")
-        self.assertFails(self.docker("run", "--rm", "--network", "only", "-p", "127.0.0.1:8098:80", "alpine"), "of a container without IPv4", code=125)
+        self.assertFails(self.docker("run", "--rm", "--network", "only", "-p", "127.0.0.1:8098:80", "alpine"), "for a container without IPv4", code=125)
 
     def test_refused(self):
         self.assertFails(self.docker("network", "create", "--ipv4=false", "none6"), "IPv4 or IPv6 must be enabled")
-        self.assertFails(self.docker("network", "create", "--ipv4=false", "--ipv6", "--subnet", "10.1.0.0/24", "odd"), "is of IPv4, which is not enabled")
+        self.assertFails(self.docker("network", "create", "--ipv4=false", "--ipv6", "--subnet", "10.1.0.0/24", "odd"), "is an IPv4 subnet, but that IP version is not enabled")
         self.assertFails(self.docker("run", "--rm", "--network", "only", "--ip", "10.1.0.5", "alpine"), "no configured subnet contains IP address 10.1.0.5", code=125)
 
 

@@ -178,7 +178,7 @@ class HostModeTest(_Mesh):
     def test_one_per_node(self):
         self.create("web", "--replicas", "6", "-p", "published=8080,target=3000,mode=host")
         self.assertEqual(len({row["Node"] for row in self.cluster.wait_tasks("web", 5)}), 5)
-        self.cluster.wait_task_error("web", "no suitable node: 5 have port 8080/tcp in use (host-mode port already in use on 5 nodes)")
+        self.cluster.wait_task_error("web", "no suitable node: 5 nodes have port 8080/tcp in use (host-mode port already in use on 5 nodes)")
         for number in self.cluster.numbers:
             self.assertIn("Saludos", self.cluster.get_when_up(number, 8080))
 

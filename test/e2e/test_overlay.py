@@ -215,7 +215,7 @@ class EncryptedTest(OwnClusterCase):
                                             "aead", "rfc4106(gcm(aes))", key, "128")
         if cipher.code != 0:
             self.create("web", "--network", "hive")
-            self.cluster.wait_task_error("web", "network hive is encrypted: the kernel of this node does not encrypt packets")
+            self.cluster.wait_task_error("web", "network hive is encrypted: this node's kernel cannot encrypt overlay traffic")
             return
         for name, image, command in (("web", "hostname", ()), ("box", "alpine", FOREVER)):
             self.create(name, "--network", "hive", "--constraint", f"node.hostname==node{1 + (name == 'web')}", image=image, command=command)

@@ -229,7 +229,7 @@ class TaskTest(SwarmCase):
         first = self.one("web")
         self.docker("restart", "-t", "0", first).check()
         until(lambda: any(identity != first for _, identity in self.cluster.containers("web")), "another task takes its place")
-        self.cluster.wait_task_error("web", "restarted by hand")
+        self.cluster.wait_task_error("web", "restarted manually")
         self.assertIn("not started again", self.docker("start", first).err)
         self.assertIn("not started again", self.docker("restart", first).err)
         self.assertEqual(len(self.cluster.containers("web")), 1)

@@ -83,7 +83,7 @@ class Specs(_Habits, SwarmCase):
         for name, task, fields, warning in (
             ("preference", {"Placement": {"Preferences": [{"Spread": {"SpreadDescriptor": "zone"}}, {}]}}, {}, "spread=zone has no effect"),
             ("alias", {"Networks": [{"Target": "bridge", "Aliases": ["a"]}]}, {}, "aliases have no effect"),
-            ("port", {"Networks": [{"Target": "host"}]}, {"EndpointSpec": {"Ports": [port]}}, "clients connect to port 3000"),
+            ("port", {"Networks": [{"Target": "host"}]}, {"EndpointSpec": {"Ports": [port]}}, "clients must connect to port 3000"),
         ):
             with self.subTest(name):
                 created = self.api("POST", "/services/create", spec(name, task=task, replicas=1, **fields)).expect(201)
@@ -177,7 +177,7 @@ class Tasks(_Habits, SwarmCase):
         self.docker("secret", "rm", "old").check()
         self.cluster.wait_tasks("web", 1, where=lambda row: row["ID"] != first["ID"])
         self.docker("kill", self.cluster.containers("web")[0][1]).check()
-        until(lambda: "no rollback" in self.inspect("web")["UpdateStatus"]["Message"], "the update pauses")
+        until(lambda: "cannot roll back" in self.inspect("web")["UpdateStatus"]["Message"], "the update pauses")
 
     def test_start_first_with_a_host_port(self):
         self.create("agent", "--mode", "global", "-p", "mode=host,target=3000,published=8179", "--update-order", "start-first", "--update-monitor", "100ms")

@@ -122,7 +122,7 @@ class ResourceTest(SwarmCase):
         self.assertEqual(sorted(row["Node"] for row in rows), ["node1", "node1", "node2", "node2"])
         given = sorted(self.cluster.host(number).exec(box, "sh", "-c", "echo $DOCKER_RESOURCE_GPU").line for number, box in self.cluster.containers("train"))
         self.assertEqual(given, ["A", "A", "B", "B"])
-        self.cluster.wait_task_error("train", "no suitable node: 2 lack 1 free gpu (insufficient resources on 2 nodes)")
+        self.cluster.wait_task_error("train", "no suitable node: 2 nodes lack 1 free gpu (insufficient resources on 2 nodes)")
         resources = self.inspect("node1", "node")["Description"]["Resources"]["GenericResources"]
         self.assertEqual(resources, [{"NamedResourceSpec": {"Kind": "gpu", "Value": name}} for name in "AB"])
         self.assertEqual(self.cluster.host(1).api("GET", "/info").json["GenericResources"], resources)

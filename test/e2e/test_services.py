@@ -457,7 +457,7 @@ class PlacementTest(SwarmCase):
         self.docker("node", "update", "--availability", "drain", "node1").check()
         self.docker("node", "update", "--availability", "drain", "node2").check()
         self.create("web", "--constraint", "node.labels.disk==ssd")
-        self.cluster.wait_task_error("web", "no suitable node: 3 lack label disk=ssd, 2 are drained (scheduling constraints not satisfied on 3 nodes; 2 nodes not available for new tasks)")
+        self.cluster.wait_task_error("web", "no suitable node: 3 nodes lack label disk=ssd, 2 nodes are drained (scheduling constraints not satisfied on 3 nodes; 2 nodes not available for new tasks)")
         self.assertEqual(self.docker("service", "ls", "--format", "{{.Replicas}}").line, "0/1")
         row = self.cluster.tasks("web", running=False)[0]
         self.assertTrue(row["CurrentState"].startswith("Pending"), row)
@@ -467,11 +467,11 @@ class PlacementTest(SwarmCase):
 
     def test_refusal_on_all(self):
         self.create("web", "--constraint", "node.hostname==node99")
-        self.cluster.wait_task_error("web", "no suitable node: 5 are not called node99 (scheduling constraints not satisfied on 5 nodes)")
+        self.cluster.wait_task_error("web", "no suitable node: 5 nodes do not have hostname node99 (scheduling constraints not satisfied on 5 nodes)")
 
     def test_attached_command_tells_it(self):
         stream = self.cluster.host(1).stream("service", "create", "--name", "web", "--constraint", "node.hostname==node99", "hostname")
-        stream.read_until("no suitable node: 5 are not called node99 ")
+        stream.read_until("no suitable node: 5 nodes do not have hostname node99 ")
         stream.stop()
 
     def test_tasks_that_no_longer_fit_are_moved(self):
@@ -516,7 +516,7 @@ class PlacementTest(SwarmCase):
         self.assertEqual(len(set(self.nodes_of("web", 5))), 5, "each node has room for one")
         self.cluster.wait_task_error("web", "(insufficient resources on 5 nodes)")
         self.create("cpu", "--reserve-cpu", "1000")
-        self.cluster.wait_task_error("cpu", "no suitable node: 5 lack 1000 free processors (insufficient resources on 5 nodes)")
+        self.cluster.wait_task_error("cpu", "no suitable node: 5 nodes lack 1000 free CPUs (insufficient resources on 5 nodes)")
 
     def test_generic_resources(self):
         self.docker("service", "create", "-d", "--name", "web", "--generic-resource", "GPU=1", "hostname").check()

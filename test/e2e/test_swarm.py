@@ -152,7 +152,7 @@ class InitTest(_Bare):
         self.cluster.host(1).restart()
         self.cluster.wait_manager(1)
         self.assertIn("   Snapshot Interval: 5000\n", self.docker("info").check().out)
-        self.assertFails(self.docker("swarm", "update", "--snapshot-interval", "2000000"), "Spec.Raft.SnapshotInterval is a number from 1 to 1000000")
+        self.assertFails(self.docker("swarm", "update", "--snapshot-interval", "2000000"), "Spec.Raft.SnapshotInterval must be a number from 1 to 1000000")
 
     def test_leave_does_not_wait_for_stubborn_programs(self):
         self.cluster.host(1).load("alpine")
@@ -622,7 +622,7 @@ class NodeTest(SwarmCase):
         for number in self.cluster.numbers:
             self.docker("node", "update", "--availability", "drain", f"node{number}").check()
         self.create("web")
-        self.cluster.wait_task_error("web", "no suitable node: 5 are drained (5 nodes not available for new tasks)")
+        self.cluster.wait_task_error("web", "no suitable node: 5 nodes are drained (5 nodes not available for new tasks)")
         self.docker("node", "update", "--availability", "active", "node3").check()
         self.cluster.wait_tasks("web", 1, where=lambda row: row["Node"] == "node3")
 

@@ -16,7 +16,7 @@ from sealed import certificate_with_key
 
 PAGE = os.path.join(lab.REPO, "docs/reference/swarm-security.md")
 ROLES = ("no certificate", "removed", "worker", "manager")
-REFUSALS = ("may not call", "is not part of this swarm")
+REFUSALS = ("is not allowed to call", "is not part of this swarm")
 PORTS = {"Images": 7946, "Node": 7946}  # the others: a manager's
 
 

@@ -62,12 +62,12 @@ TEST_CASE("a CA that cannot sign for the swarm is refused, and why") {
   CHECK(refusal({ca.certificate + authority().certificate, ca.key}) ==
         "the desired CA certificate cannot contain multiple certificates");
   const WallTime end = kCrypto->subject(ca.certificate)->expires;
-  CHECK(refusal(ca, end + 24h).starts_with("the CA certificate has expired on "));
+  CHECK(refusal(ca, end + 24h).starts_with("the CA certificate expired on "));
   CHECK(refusal(ca, end - 300 * 24h) == "CA certificate expires too soon");
   CHECK(refusal(ca, end - 400 * 24h).empty());
   const KeyPair request = *kCrypto->make_request("");
   const std::string leaf = *kCrypto->sign(request.certificate, ca, "n", "worker", "c", kNow, 10'000 * 24h);
-  CHECK(refusal({leaf, request.key}).starts_with("the certificate is not that of a CA"));
+  CHECK(refusal({leaf, request.key}).starts_with("the certificate is not a CA certificate"));
 }
 
 TEST_CASE("an external CA is named by protocol and URL") {

@@ -113,7 +113,8 @@ TEST_CASE("a peer without a certificate may say no more than a request to join t
   CHECK(!replies[1]);
   CHECK(heard == 10000);
   REQUIRE(!replies[2]);
-  CHECK(replies[2].error().message == "a node without a certificate may not call /panal.Test/Nodes");
+  CHECK(replies[2].error().message ==
+        "a node without a certificate is not allowed to call /panal.Test/Nodes");
 }
 
 namespace {

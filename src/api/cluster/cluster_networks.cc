@@ -49,10 +49,11 @@ static Result<> check_ingress(const Store& store, const Network& n) {
     return fail(Code::kConflict, "rpc error: code = AlreadyExists desc = ingress network (" + other->meta.id +
                                      ") is already present");
   if (n.attachable || n.internal)
-    return fail(Code::kInvalid,
-                "an ingress network is neither attachable nor internal: it is for published ports");
+    return fail(
+        Code::kInvalid,
+        "an ingress network cannot be attachable or internal: it only carries traffic to published ports");
   if (n.pools.size() > 1)
-    return fail(Code::kUnsupported, "an ingress network of several subnets is not supported yet");
+    return fail(Code::kUnsupported, "an ingress network with more than one subnet is not supported yet");
   if (n.options.contains("com.docker.network.driver.mtu"))
     return fail(Code::kUnsupported,
                 "network option com.docker.network.driver.mtu is not supported yet for an ingress network");

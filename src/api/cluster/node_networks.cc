@@ -38,7 +38,7 @@ Task<Result<std::string>> create_node_network(ApiParts& p, ManagerPtr m, Network
                    "--config-from for " + n.network.driver + " networks is not supported yet");
   CO_TRYV(check_new_name(p, n.network.name));
   CO_TRYV(check_settings(n.network));
-  CO_TRYV(check_managers_know(m->store(), n.network.driver + " networks of the swarm"));
+  CO_TRYV(check_managers_know(m->store(), "swarm-scoped " + n.network.driver + " networks"));
   n.meta.id = p.entropy.swarm_id();
   n.network.scope = "swarm";
   n.network.created = p.loop.wall_now();

@@ -54,10 +54,12 @@ static Result<> check_alone(const ServiceSpec& s, const std::string& network) {
   for (const auto& p : s.ports) {
     const std::string port = std::to_string(p.target);
     if (network == "none")
-      return invalid("port " + port + " cannot be published: the service has no network");
+      return invalid("cannot publish port " + port + ": the service uses the \"none\" network");
     if (p.mode != "host")
-      return invalid("port " + port + " of a task on the network host is port " + port +
-                     " of its node: it can only be published as that, with mode=host");
+      return invalid(
+          "cannot remap port " + port +
+          " on the \"host\" network, where tasks use the node's ports directly: publish it as port " + port +
+          " with mode=host");
   }
   return {};
 }
@@ -68,7 +70,8 @@ Result<> check_networks(const ApiParts& parts, const Manager& m, const ServiceSp
     TRYV(read_endpoint_options(n.driver_opts));
     if (!is_predefined_network(n.target)) continue;
     if (n.target == "bridge") continue;
-    if (!n.driver_opts.empty()) return invalid("the network " + n.target + " has no options");
+    if (!n.driver_opts.empty())
+      return invalid("the \"" + n.target + "\" network does not accept driver options");
     TRYV(check_alone(s, n.target));
   }
   return {};
@@ -79,7 +82,8 @@ Result<> check_networks(const ApiParts& parts, const Manager& m, const ServiceSp
 Result<> check_templating(const Store& store, const std::string& driver, const std::string& data) {
   if (driver.empty()) return {};
   if (driver != "golang")
-    return fail(Code::kUnsupported, "the template driver " + driver + " is not supported yet: only golang");
+    return fail(Code::kUnsupported,
+                "template driver \"" + driver + "\" is not supported yet: use \"golang\"");
   TRYV(check_managers_know(store, "templated secrets and configs"));
   if (const auto known = check_file_template(data); !known) return invalid(known.error().message);
   return {};
@@ -115,13 +119,13 @@ Result<> check_files(const Store& store, const ServiceSpec& s) {
 static Result<> check_privileges(const Privileges& p) {
   const std::string& seccomp = p.seccomp.mode;
   if (!seccomp.empty() && seccomp != "default" && seccomp != "unconfined" && seccomp != "custom")
-    return invalid("unknown seccomp mode \"" + seccomp + "\": it is default, unconfined or custom");
+    return invalid("unknown seccomp mode \"" + seccomp + "\": use default, unconfined or custom");
   if ((seccomp == "custom") == p.seccomp.profile.empty())
-    return invalid(seccomp == "custom" ? "the seccomp mode custom needs a profile"
-                                       : "a seccomp profile needs the mode custom");
+    return invalid(seccomp == "custom" ? "seccomp mode \"custom\" requires a profile"
+                                       : "a seccomp profile requires seccomp mode \"custom\"");
   const std::string& apparmor = p.apparmor.mode;
   if (!apparmor.empty() && apparmor != "default" && apparmor != "disabled")
-    return invalid("unknown AppArmor mode \"" + apparmor + "\": it is default or disabled");
+    return invalid("unknown AppArmor mode \"" + apparmor + "\": use default or disabled");
   return {};
 }
 
@@ -132,7 +136,7 @@ static Result<> check_reserved(const std::vector<GenericResource>& wanted) {
     };
     if (r.kind.empty() || r.count < 0 || std::ranges::count_if(wanted, overlaps) > 1)
       return invalid("invalid argument for resource " + r.kind +
-                     ": reserve it either by one number or by different names");
+                     ": reserve either a single count or a list of distinct names");
   }
   return {};
 }
@@ -144,7 +148,8 @@ Result<> check_task_options(const TaskSpec& t) {
     return invalid("Invalid value " + std::to_string(t.container.oom_score_adj) +
                    ", range for oom score adj is [-1000, 1000].");
   if (t.swap_bytes && (*t.swap_bytes < -1 || t.limits.memory_bytes == 0))
-    return invalid(t.limits.memory_bytes == 0 ? "SwapBytes needs a memory limit" : "invalid SwapBytes");
+    return invalid(t.limits.memory_bytes == 0 ? "SwapBytes requires a memory limit"
+                                              : "invalid SwapBytes: it must be -1 (unlimited) or greater");
   return {};
 }
 
@@ -175,13 +180,12 @@ std::vector<std::string> ignored_options(const ServiceSpec& s) {
                          " has no effect: use node.labels.NAME or engine.labels.NAME");
   for (const auto& n : s.task.networks) {
     if (is_predefined_network(n.target) && !n.aliases.empty())
-      warnings.push_back("aliases have no effect on the network " + n.target);
+      warnings.push_back("aliases have no effect on the \"" + n.target + "\" network");
     for (const auto& p : s.ports)
       if (n.target == "host" && p.published != 0 && p.published != p.target)
-        warnings.push_back(
-            fmt::format("the published port {} has no effect on the network host: "
-                        "clients connect to port {}",
-                        p.published, p.target));
+        warnings.push_back(fmt::format(
+            "published port {} has no effect on the \"host\" network: clients must connect to port {}",
+            p.published, p.target));
   }
   return warnings;
 }

@@ -40,14 +40,14 @@ void fields(A& a, LogRecord& r) {
 static Task<Result<>> serve_log(Api& api, RpcStream& stream) {
   ApiParts& p = api.parts();
   CO_TRY(auto first, co_await stream.read());
-  if (!first) co_return fail(Code::kInvalid, "a log request without a message");
+  if (!first) co_return fail(Code::kInvalid, "invalid log request: the message is missing");
   CO_TRY(const auto request, from_text<LogRequest>(*first));
   LivePtr live;
   for (const auto& [id, candidate] : p.containers.all())
     if (auto label = candidate->c.config.labels.find("com.docker.swarm.task.id");
         label != candidate->c.config.labels.end() && label->second == request.task)
       live = candidate;
-  if (!live) co_return fail(Code::kNotFound, "no container of task " + request.task + " on this node");
+  if (!live) co_return fail(Code::kNotFound, "task " + request.task + " has no container on this node");
   CO_TRYV(readable_log(live->c));
   LogQuery q;
   q.out = request.out, q.err = request.err, q.follow = request.follow;

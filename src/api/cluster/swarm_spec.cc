@@ -99,7 +99,7 @@ static Result<> take_raft(const RaftPart& raft, ClusterSettings& settings) {
     if (value == 0 && setting.value != 0) continue;
     if (value < 0 || value > kLongestLog)
       return fail(Code::kInvalid,
-                  "Spec.Raft." + name + " is a number from 1 to " + std::to_string(kLongestLog));
+                  "Spec.Raft." + name + " must be a number from 1 to " + std::to_string(kLongestLog));
     if (setting.wished)
       settings.*setting.wished = value == setting.value ? 0 : static_cast<uint32_t>(value);
     else if (value == setting.value)

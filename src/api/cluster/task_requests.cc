@@ -91,7 +91,7 @@ static Result<Place> container_place(const Store& store, const std::string& want
 static Result<Place> exec_place(const Store& store, const std::string& wanted) {
   const size_t dot = wanted.find('.');
   if (dot == std::string::npos) return fail(Code::kNotFound, "");
-  return place_on(store, wanted.substr(0, dot), "the exec", wanted.substr(dot + 1));
+  return place_on(store, wanted.substr(0, dot), "the exec instance", wanted.substr(dot + 1));
 }
 
 static bool is_here(Api& api, const Call& call, const std::vector<std::string>& pattern) {
@@ -165,7 +165,7 @@ class Passage {
     for (bool first = true;; first = false) {
       const auto n = co_await node_.read(chunk);
       if (first && !n) co_return std::unexpected(n.error());
-      if (first && *n == 0) co_return fail(Code::kUnavailable, "no answer");
+      if (first && *n == 0) co_return fail(Code::kUnavailable, "no response");
       if (!n || *n == 0) co_return Result<>{};
       if (!co_await client_.write(std::string_view(chunk).substr(0, *n))) co_return Result<>{};
     }
@@ -185,10 +185,12 @@ class Passage {
 
 static Error without_node(const Place& place, const Error& why) {
   if (why.code == Code::kUnsupported)
-    return {why.code, place.node + " runs Panal " + place.release +
-                          ", which does not answer for its tasks yet: upgrade it"};
+    return {
+        why.code,
+        "node " + place.node + " runs Panal " + place.release +
+            ", which does not accept forwarded task requests: upgrade it, or run the command on that node"};
   return {Code::kUnavailable,
-          place.name + " is on " + place.node + ", which does not answer: " + why.message};
+          place.name + " is on node " + place.node + ", which is not responding: " + why.message};
 }
 
 static Task<Result<>> pass_on(Api& api, Call& call, Place place, std::string head) {
@@ -216,7 +218,7 @@ Task<Result<bool>> pass_to_task(Api& api, Call& call, const std::vector<std::str
     co_return false;
   }
   if (!place->is_up)
-    co_return fail(Code::kUnavailable, place->name + " is on " + place->node + ", which is down");
+    co_return fail(Code::kUnavailable, place->name + " is on node " + place->node + ", which is down");
   CO_TRYV(co_await pass_on(api, call, *place, head_of(call.request(), path_of(pattern, place->id))));
   co_return true;
 }
@@ -226,7 +228,7 @@ Task<Result<bool>> pass_to_task(Api& api, Call& call, const std::vector<std::str
 static Result<> is_of_task(const Containers& containers, const std::string& id) {
   TRY(const LivePtr live, containers.find(id));
   if (live->c.config.labels.contains("com.docker.swarm.task.id")) return {};
-  return fail(Code::kForbidden, "container " + id + " is not a task's");
+  return fail(Code::kForbidden, "container " + id + " does not belong to a swarm task");
 }
 
 Result<> check_of_task(Api& api, const Call& call, const std::vector<std::string>& pattern) {
@@ -237,7 +239,8 @@ Result<> check_of_task(Api& api, const Call& call, const std::vector<std::string
 }
 
 Result<> not_of_tasks(const Call& call) {
-  return fail(Code::kForbidden, call.request().path + " is not answered for other nodes");
+  return fail(Code::kForbidden,
+              "requests for " + call.request().path + " cannot be forwarded from another node");
 }
 
 static Task<Result<>> serve(Api& api, std::string remote, RpcStream& call) {

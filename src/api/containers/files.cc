@@ -10,7 +10,7 @@ static Result<std::string> path_of(const Call& call) {
   const std::string path = call.request().param("path");
   if (path.empty()) return fail(Code::kInvalid, "bad parameter: path cannot be empty");
   if (path.find('\0') != std::string::npos)
-    return fail(Code::kInvalid, "bad parameter: path holds a zero byte");
+    return fail(Code::kInvalid, "bad parameter: path contains a NUL byte");
   return path;
 }
 

@@ -42,7 +42,7 @@ Result<std::map<std::string, RegistryAuth>> registry_config(const std::string& h
   const auto json = text ? parse_json(*text) : fail(Code::kInvalid, "");
   if (json && json->is_null()) return out;  // Docker's own Go client, without a login
   if (!json || !json->is_object())
-    return fail(Code::kInvalid, "X-Registry-Config is no base64 of a JSON object");
+    return fail(Code::kInvalid, "invalid X-Registry-Config header: expected a base64-encoded JSON object");
   for (const auto& [registry, auth] : json->get_object()) {
     TRY(out[registry], auth_from_json(dump(auth)));
   }
@@ -57,7 +57,8 @@ Result<std::map<std::string, std::optional<std::string>>> build_args(const HttpR
   if (!json || !json->is_object()) return fail(Code::kInvalid, "error reading build args: not a JSON object");
   for (const auto& [name, value] : json->get_object()) {
     if (!value.is_null() && !value.is_string())
-      return fail(Code::kInvalid, "error reading build args: " + std::string(name) + " is no string");
+      return fail(Code::kInvalid,
+                  "error reading build args: the value of " + std::string(name) + " is not a string");
     out[name] = value.is_null() ? std::nullopt : std::optional(str(value));
   }
   return out;

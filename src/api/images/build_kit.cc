@@ -6,7 +6,7 @@ namespace panal {
 
 static Task<Result<Stream*>> take_over(Call& call) {
   if (call.request().header("upgrade") != "h2c")
-    co_return fail(Code::kInvalid, "no upgrade to h2c is asked for");
+    co_return fail(Code::kInvalid, "invalid request: the \"Upgrade: h2c\" header is missing");
   // dockerode sends an empty chunked body, which is not part of the HTTP/2 connection.
   CO_TRYV(co_await call.http.body(kMaxJsonBody));
   co_return co_await call.http.upgrade("h2c");
@@ -20,7 +20,7 @@ static Task<Result<>> calls(Api& api, Call& call) {
 
 static Task<Result<>> session(Api& api, Call& call) {
   const std::string id = call.request().header("x-docker-expose-session-uuid");
-  if (id.empty()) co_return fail(Code::kInvalid, "a session without an id");
+  if (id.empty()) co_return fail(Code::kInvalid, "invalid build session: the session ID is missing");
   CO_TRY(Stream* const stream, co_await take_over(call));
   co_await api.parts().kit.attach(*stream, id, call.request().header("x-docker-expose-session-sharedkey"));
   co_return Result<>{};

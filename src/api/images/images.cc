@@ -215,7 +215,7 @@ static Task<Result<>> save(Api& api, Call& call, std::vector<std::string> names)
     if (!check_platform(name, *image, platform))
       co_return fail(Code::kInternal, "no suitable export target found for platform " + platform->text());
   }
-  if (names.empty()) co_return fail(Code::kInvalid, "no image named");
+  if (names.empty()) co_return fail(Code::kInvalid, "no image specified: give at least one image name");
   CO_TRYV(co_await call.http.begin(200, "application/x-tar"));
   const Sink sink = [&call](std::string_view data) { return call.http.write(data); };
   CO_TRYV(co_await api.parts().images.save(std::move(names), sink));

@@ -25,7 +25,10 @@ void ClusterFeed::end() {
 }
 
 Result<ClusterFeed::Line> ClusterFeed::Listener::next() {
-  if (next_ < feed_.forgotten_) return fail(Code::kCancelled, "the listener is too slow: changes were lost");
+  if (next_ < feed_.forgotten_)
+    return fail(
+        Code::kCancelled,
+        "updates were dropped because the client reads too slowly: reconnect to get the current state");
   const size_t at = next_ - feed_.forgotten_;
   if (at == feed_.lines_.size()) return Line();
   ++next_;

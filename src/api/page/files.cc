@@ -11,20 +11,23 @@ namespace panal {
 Result<std::string> unpacked(const PageFile& file) {
   std::string out(file.size_bytes, '\0');
   z_stream stream{};
-  if (::inflateInit2(&stream, 16 + MAX_WBITS) != Z_OK) return fail(Code::kInternal, "inflate: no memory");
+  if (::inflateInit2(&stream, 16 + MAX_WBITS) != Z_OK)
+    return fail(Code::kInternal, "failed to decompress a web UI file: out of memory");
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(file.packed.data()));
   stream.avail_in = static_cast<uInt>(file.packed.size());
   stream.next_out = reinterpret_cast<Bytef*>(out.data());
   stream.avail_out = static_cast<uInt>(out.size());
   const int end = ::inflate(&stream, Z_FINISH);
   ::inflateEnd(&stream);
-  if (end != Z_STREAM_END) return fail(Code::kInternal, "inflate " + std::string(file.name) + ": damaged");
+  if (end != Z_STREAM_END)
+    return fail(Code::kInternal,
+                "failed to decompress web UI file " + std::string(file.name) + ": the data is corrupt");
   return out;
 }
 
 static Task<Result<>> send_file(Call& call) {
   const auto file = std::ranges::find(page_files(), call.arg(), &PageFile::name);
-  if (file == page_files().end()) co_return fail(Code::kNotFound, "the page has no file " + call.arg());
+  if (file == page_files().end()) co_return fail(Code::kNotFound, "web UI file " + call.arg() + " not found");
   const std::string tag = "\"" + std::string(file->tag) + "\"";
   call.http.add_header("ETag", tag);
   call.http.add_header("Vary", "Accept-Encoding");

@@ -67,12 +67,12 @@ class Reader {
     do {
       TRYV(next(e));
     } while (e.event.type == YAML_STREAM_START_EVENT || e.event.type == YAML_DOCUMENT_START_EVENT);
-    if (e.event.type == YAML_STREAM_END_EVENT) return fail(Code::kInvalid, "yaml: there is nothing in it");
+    if (e.event.type == YAML_STREAM_END_EVENT) return fail(Code::kInvalid, "yaml: the document is empty");
     TRY(Json out, node(e.event, 0));
     do {
       TRYV(next(e));
     } while (e.event.type == YAML_DOCUMENT_END_EVENT);
-    if (e.event.type != YAML_STREAM_END_EVENT) return bad(e.event, "one document is all there may be");
+    if (e.event.type != YAML_STREAM_END_EVENT) return bad(e.event, "multiple documents are not supported");
     return out;
   }
 
@@ -85,11 +85,11 @@ class Reader {
     yaml_event_delete(&e.event);
     if (ready_ && yaml_parser_parse(&parser_, &e.event)) return {};
     return fail(Code::kInvalid, "yaml: line " + std::to_string(parser_.problem_mark.line + 1) + ": " +
-                                    (parser_.problem ? parser_.problem : "no memory"));
+                                    (parser_.problem ? parser_.problem : "out of memory"));
   }
 
   Result<Json> node(const yaml_event_t& e, int depth) {
-    if (depth > kMostDepth) return bad(e, "nested too deeply");
+    if (depth > kMostDepth) return bad(e, "the document is nested too deeply");
     switch (e.type) {
       case YAML_SCALAR_EVENT: {
         const auto& s = e.data.scalar;
@@ -126,7 +126,7 @@ class Reader {
     for (Event e;;) {
       TRYV(next(e));
       if (e.event.type == YAML_MAPPING_END_EVENT) return out;
-      if (e.event.type != YAML_SCALAR_EVENT) return bad(e.event, "a key must be text");
+      if (e.event.type != YAML_SCALAR_EVENT) return bad(e.event, "a key must be a string");
       const std::string key(text_of(e.event.data.scalar.value, e.event.data.scalar.length));
       if (out.contains(key)) return bad(e.event, "key \"" + key + "\" already set in map");
       TRYV(next(e));

@@ -24,10 +24,10 @@ TEST_CASE("YAML that is not taken says where") {
   };
   CHECK(why("a: &x 1\nb: *x\n") == "yaml: line 2: aliases are not supported");
   CHECK(why("a: 1\na: 2\n") == "yaml: line 2: key \"a\" already set in map");
-  CHECK(why("a: 1\n---\nb: 2\n") == "yaml: line 2: one document is all there may be");
+  CHECK(why("a: 1\n---\nb: 2\n") == "yaml: line 2: multiple documents are not supported");
   CHECK(why("a: !!int 3\n") == "yaml: line 1: tags are not supported");
-  CHECK(why("? [a]\n: 1\n") == "yaml: line 1: a key must be text");
-  CHECK(why("") == "yaml: there is nothing in it");
+  CHECK(why("? [a]\n: 1\n") == "yaml: line 1: a key must be a string");
+  CHECK(why("") == "yaml: the document is empty");
   CHECK(why(std::string(100, '[')).find("nested too deeply") != std::string::npos);
   CHECK(why("a: [1\n").starts_with("yaml: line "));
   CHECK(why("\tx: 1").starts_with("yaml: line "));

@@ -142,11 +142,12 @@ class Reader {
   Result<> next(Event& e) {
     yaml_event_delete(&e.event);
     if (ready_ && yaml_parser_parse(&parser_, &e.event)) return {};
-    std::string why = parser_.problem ? parser_.problem : "no memory";
+    std::string why = parser_.problem ? parser_.problem : "out of memory";
     if (why == "found character that cannot start any token")
-      why += " (a tab? YAML is indented with spaces; text that begins with @, ` or % needs quotes)";
+      why += " (indent with spaces, not tabs, and quote values that begin with @, ` or %)";
     if (const size_t line = hard_space_before(parser_.problem_mark.line))
-      why += " (there is a no-break space in line " + std::to_string(line) + ")";
+      why += " (line " + std::to_string(line) +
+             " contains a non-breaking space: replace it with a normal space)";
     if (parser_.context) why += std::string(", ") + parser_.context;
     return bad(parser_.problem_mark, why);
   }
@@ -174,7 +175,7 @@ class Reader {
   }
 
   Result<YamlNode> node(const yaml_event_t& e, int depth) {
-    if (depth > kMostDepth) return bad(e.start_mark, "nested too deeply");
+    if (depth > kMostDepth) return bad(e.start_mark, "the document is nested too deeply");
     if (++values_ > kMaxValues)
       return bad(e.start_mark, "the file has more than " + std::to_string(kMaxValues) + " values");
     if (e.type == YAML_ALIAS_EVENT) return alias(e);
@@ -224,7 +225,9 @@ class Reader {
   Result<YamlNode> alias(const yaml_event_t& e) {
     const std::string name = text_of(e.data.alias.anchor);
     const auto there = anchors_.find(name);
-    if (there == anchors_.end()) return bad(e.start_mark, "there is no anchor &" + name + " above *" + name);
+    if (there == anchors_.end())
+      return bad(e.start_mark,
+                 "alias *" + name + " refers to anchor &" + name + ", which is not defined before it");
     TRYV(count(there->second, e.start_mark));
     return there->second.node;
   }
@@ -233,7 +236,7 @@ class Reader {
     repeated_ += repeated.values;
     repeated_bytes_ += repeated.bytes;
     if (repeated_ > kMostRepeated || repeated_bytes_ > kMostRepeatedBytes)
-      return bad(at, "aliases repeat too much: more than 100000 values or 16 MB");
+      return bad(at, "aliases expand to more than the limit of 100000 values or 16 MB");
     return {};
   }
 
@@ -255,7 +258,7 @@ class Reader {
       TRYV(next(e));
       if (e.event.type == YAML_MAPPING_END_EVENT) break;
       const yaml_mark_t at = e.event.start_mark;
-      if (e.event.type != YAML_SCALAR_EVENT) return bad(at, "a key must be text");
+      if (e.event.type != YAML_SCALAR_EVENT) return bad(at, "a key must be a string");
       const auto& scalar = e.event.data.scalar;
       const std::string key(reinterpret_cast<const char*>(scalar.value), scalar.length);
       const bool merges = key == "<<" && scalar.style == YAML_PLAIN_SCALAR_STYLE;
@@ -285,7 +288,7 @@ class Reader {
       return {};
     }
     const bool is_maps = value.is_list() && std::ranges::all_of(value.items, &YamlNode::is_map);
-    if (!is_maps) return bad(at, "\"<<\" needs a map or a list of maps");
+    if (!is_maps) return bad(at, "the value of \"<<\" must be a mapping or a list of mappings");
     for (YamlNode& item : value.items) merged.push_back(std::move(item));
     return {};
   }

@@ -37,9 +37,9 @@ TEST_CASE("YAML aliases and merges repeat what was said, own keys first") {
   CHECK(tree("x: &x {a: 1, b: 2}\ny: {<<: *x, b: 3}\nz: {<<: [{c: 4}, *x]}\n") ==
         "{ x={ a=1 b=2 } y={ b=3 a=1 } z={ c=4 a=1 b=2 } }");
   CHECK(tree("a: 1\n---\nb: 2\n") == "{ a=1 }{ b=2 }");
-  CHECK(tree("a:\u00a0\n  b: 1\n").find("there is a no-break space in line 1") != std::string::npos);
-  CHECK(tree("a: *b") == "1:4: there is no anchor &b above *b");
-  CHECK(tree("a: {<<: 1}").starts_with("1:9: \"<<\" needs a map"));
+  CHECK(tree("a:\u00a0\n  b: 1\n").find("line 1 contains a non-breaking space") != std::string::npos);
+  CHECK(tree("a: *b") == "1:4: alias *b refers to anchor &b, which is not defined before it");
+  CHECK(tree("a: {<<: 1}").starts_with("1:9: the value of \"<<\" must be a mapping"));
 }
 
 TEST_CASE("YAML that repeats itself without end, or goes too deep, is refused") {
@@ -49,7 +49,7 @@ TEST_CASE("YAML that repeats itself without end, or goes too deep, is refused") 
     for (int i = 0; i < 10; ++i) bomb += std::string("*") + static_cast<char>(c - 1) + ", ";
     bomb += "]\n";
   }
-  CHECK(tree(bomb).find("aliases repeat too much") != std::string::npos);
+  CHECK(tree(bomb).find("aliases expand to more than the limit") != std::string::npos);
   CHECK(tree("- &a \"" + std::string(1 << 20, 'x') +
              "\"\n- [*a, *a, *a, *a, *a, *a, *a, *a, *a, *a, *a, *a, *a, *a, *a, *a]")
             .find("16 MB") != std::string::npos);

@@ -138,7 +138,7 @@ Task<Result<BuildContext>> KitSolve::context(std::optional<std::vector<std::stri
 // Waits for another build of the same bake, and returns its image for the platform that is being built.
 Task<Result<std::string>> KitSolve::result_of(std::string input) {
   const auto it = inputs_.find(input);
-  if (it == inputs_.end()) co_return fail(Code::kInvalid, "the build " + input + " is not known");
+  if (it == inputs_.end()) co_return fail(Code::kInvalid, "unknown build input " + input);
   const auto other = it->second;
   while (!other->ended && !halted_) (void)co_await other->changed.wait(p_.loop, 1s);
   if (halted_) co_return fail(Code::kCancelled, "the build was cancelled");
@@ -146,7 +146,7 @@ Task<Result<std::string>> KitSolve::result_of(std::string input) {
   const ImagePlatform& wanted = targets_[at_].platform;
   for (const auto& image : other->images)
     if (other->images.size() == 1 || image.platform.text() == wanted.text()) co_return image.id;
-  co_return fail(Code::kNotFound, "the build " + input + " has no result for " + wanted.text());
+  co_return fail(Code::kNotFound, "build input " + input + " has no result for platform " + wanted.text());
 }
 
 // Clients and BuildKit name a context like an image, without the default registry and tag.
@@ -195,7 +195,7 @@ Task<Result<std::optional<std::string>>> KitSolve::secret(std::string id) {
   if (!reply && reply.error().code == Code::kNotFound) co_return std::nullopt;
   CO_TRYV(reply);
   kit::Bytes data;
-  if (!data.ParseFromString(*reply)) co_return fail(Code::kInvalid, "the client's secret is not one");
+  if (!data.ParseFromString(*reply)) co_return fail(Code::kInvalid, "the client sent a malformed secret");
   co_return std::move(*data.mutable_data());
 }
 
@@ -207,7 +207,8 @@ Task<Result<RegistryAuth>> KitSolve::credentials(std::string registry) {
   CO_TRY(const std::string reply,
          co_await session_->call("/moby.filesync.v1.Auth/Credentials", request.SerializeAsString()));
   kit::Credentials found;
-  if (!found.ParseFromString(reply)) co_return fail(Code::kInvalid, "the client's credentials are none");
+  if (!found.ParseFromString(reply))
+    co_return fail(Code::kInvalid, "the client sent malformed registry credentials");
   RegistryAuth out;
   out.server_address = registry;
   out.username = found.username();

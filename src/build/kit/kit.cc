@@ -19,7 +19,7 @@ Task<Result<M>> read_message(IncomingCall& call) {
   CO_TRY(const auto bytes, co_await call.stream.read());
   M out;
   if (!bytes || !out.ParseFromString(*bytes))
-    co_return fail(Code::kInvalid, call.method + ": the request is none");
+    co_return fail(Code::kInvalid, call.method + ": malformed request");
   co_return out;
 }
 
@@ -255,7 +255,7 @@ Kit::SolvePtr Kit::solve_of(const std::string& ref) {
 
 Result<Kit::SolvePtr> Kit::begin(kit::SolveRequest request) {
   const SolvePtr s = solve_of(request.ref());
-  if (s->request) return fail(Code::kConflict, "the build " + request.ref() + " has begun already");
+  if (s->request) return fail(Code::kConflict, "build " + request.ref() + " has already started");
   s->request = std::move(request);
   s->changed.notify(parts_.loop);
   s->record = record_of(*s->request);
@@ -366,7 +366,7 @@ Task<RpcEnd> Kit::ping(IncomingCall& call) { co_return co_await reply(call, buil
 
 Task<Result<Kit::SolvePtr>> Kit::begun(const IncomingCall& call) {
   const std::string ref = call.header("buildkit-controlapi-buildid");
-  if (ref.empty()) co_return fail(Code::kInvalid, call.method + " names no build");
+  if (ref.empty()) co_return fail(Code::kInvalid, call.method + ": the request has no build ID");
   const SolvePtr s = solve_of(ref);
   const MonoTime deadline = parts_.loop.now() + kBegin;
   while (!s->request && parts_.loop.now() < deadline)
@@ -407,7 +407,7 @@ Task<RpcEnd> Kit::read_dockerfile(IncomingCall& call) {
   if (const auto known = check_frontend(request->frontend(), options); !known)
     co_return refused(known.error());
   if ((*s)->has_build())
-    co_return refused({Code::kUnsupported, "a second Dockerfile in one build is not supported yet"});
+    co_return refused({Code::kUnsupported, "using more than one Dockerfile in a build is not supported yet"});
   call.halt->on_halt(this, [s] { (*s)->halt(); });
   const auto opened = co_await (*s)->open(options, inputs_of(*request));
   call.halt->forget(this);

@@ -134,7 +134,8 @@ Result<KitRequests> kit_build_requests(const KitOptions& options, BuildRequest b
     if (name.empty()) continue;
     TRY(const ImagePlatform platform, parse_platform(name));
     if (!names.insert(platform.text()).second) continue;
-    if (names.size() > kMostPlatforms) return fail(Code::kInvalid, "too many platforms");
+    if (names.size() > kMostPlatforms)
+      return fail(Code::kInvalid, "too many platforms in one build: split it into several builds");
     out.builds.push_back(base);
     out.builds.back().platform = platform;
   }

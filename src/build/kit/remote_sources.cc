@@ -3,7 +3,7 @@
 namespace panal {
 
 Error unsupported_definition() {
-  return {Code::kUnsupported, "LLB definitions are not supported: the builder builds Dockerfiles only"};
+  return {Code::kUnsupported, "LLB definitions are not supported: only Dockerfiles can be built"};
 }
 
 // A definition is accepted if it has one remote source and runs no command. buildx adds a file operation

@@ -28,7 +28,7 @@ Result<Words> ids_of(const DeviceRequest& r) {
   if (r.count != 0 && !r.device_ids.empty())
     return fail(Code::kInvalid, "cannot set both Count and DeviceIDs on device request");
   if (r.count > kMostCounted)
-    return fail(Code::kInvalid, "count " + std::to_string(r.count) + " of a device request is more than " +
+    return fail(Code::kInvalid, "device request count " + std::to_string(r.count) + " exceeds the limit of " +
                                     std::to_string(kMostCounted));
   if (!r.device_ids.empty()) return r.device_ids;
   if (r.count < 0) return Words{"all"};

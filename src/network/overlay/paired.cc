@@ -39,8 +39,8 @@ Result<> check_paired(const std::vector<IpamPool>& pools) {
     const bool fits = pair(*six, *subnet, subnet->last()).has_value() && (six->prefix <= 96 || others == 1);
     if (!fits)
       return fail(Code::kInvalid, "the IPv6 subnet " + subnet_text(*six) +
-                                      " is too small for an overlay network: it needs an address for each of "
-                                      "IPv4, as a /96 has for sure");
+                                      " is too small for an overlay network: it must have at least as many "
+                                      "addresses as the IPv4 subnet (a /96 is always large enough)");
   }
   return {};
 }

@@ -27,7 +27,7 @@ NodeDescription SwarmNode::describe() const {
 Task<Result<AuthorityWish>> SwarmNode::check_authority(AuthorityWish given, ClusterSettings settings) {
   CO_TRY(AuthorityWish wish, check_wish(parts_.crypto, std::move(given), parts_.loop.wall_now()));
   for (const KeyElsewhere& needed : must_answer(settings, wish)) {
-    Result<HttpAnswer> answer = fail(Code::kInvalid, "none is named");
+    Result<HttpAnswer> answer = fail(Code::kInvalid, "no external CA is configured for it");
     for (const auto& url : urls_for(wish.external, needed.certificate, settings)) {
       answer = co_await ask_outside({.method = "GET", .url = url, .authorities = needed.certificate});
       if (answer) break;
@@ -43,17 +43,16 @@ Task<Result<AuthorityWish>> SwarmNode::check_authority(AuthorityWish given, Clus
 
 Result<> SwarmNode::change_authority(ClusterSettings& settings, const AuthorityWish& wish) const {
   const Store& store = manager_->store();
-  if (!wish.external.empty()) TRYV(check_managers_know(store, "external certificate authorities", kRelease5));
+  if (!wish.external.empty()) TRYV(check_managers_know(store, "external CAs", kRelease5));
   const bool own = !wish.own.certificate.empty();
-  if (own) TRYV(check_nodes_know(store, "certificate authorities of users", kRelease5));
+  if (own) TRYV(check_nodes_know(store, "custom root CAs", kRelease5));
   // Also of a newer node while an older one leads, which does not write down what it says.
   if (own || wish.fresh)
     for (const auto& [id, node] : store.nodes)
       if (const auto& d = node.description; d.trusts.empty() && !d.engine_version.empty())
-        return fail(Code::kUnsupported,
-                    "node " + d.hostname +
-                        " is not known to follow to another certificate authority: upgrade all "
-                        "nodes first");
+        return fail(
+            Code::kUnsupported,
+            "node " + d.hostname + " has not reported support for CA rotation: upgrade all nodes first");
   return take_wish(parts_.crypto, wish, parts_.entropy.swarm_id(), settings);
 }
 
@@ -89,7 +88,7 @@ Task<void> SwarmNode::tend_authorities() {
   const bool free = !busy_ && !changing_role_;
   if (free && !told_authorities_.empty() && told_authorities_ != ca_) {
     const auto taken = trust_authorities(told_authorities_);
-    if (!taken) log::warn("msg=\"the swarm's authorities\" error=\"{}\"", taken.error().message);
+    if (!taken) log::warn("msg=\"failed to update trusted CAs\" error=\"{}\"", taken.error().message);
     pace_authorities(taken.has_value());
   }
   if (const auto issuer = parts_.crypto.issuer(certificate_, ca_);
@@ -102,7 +101,7 @@ Task<void> SwarmNode::tend_authorities() {
   }
   if (const ManagerPtr manager = manager_; manager && manager->leads())
     if (auto moved = co_await move_authority(manager); !moved)
-      log::warn("msg=\"change of the swarm's authority\" error=\"{}\"", moved.error().message);
+      log::warn("msg=\"failed to advance the root CA rotation\" error=\"{}\"", moved.error().message);
   watch_authorities();
 }
 
@@ -131,7 +130,8 @@ Task<Result<>> SwarmNode::move_authority(ManagerPtr manager) {
   const uint64_t version = next.meta.version;
   command.put(Kind::kCluster, std::move(next), version);
   CO_TRYV(co_await manager->propose(std::move(command)));
-  log::info("msg=\"{}\"", begins ? "another authority signs" : "the old authority is trusted no more");
+  log::info("msg=\"{}\"", begins ? "root CA rotation: the new CA now signs certificates"
+                                 : "root CA rotation complete: the old CA is no longer trusted");
   co_return Result<>{};
 }
 

@@ -57,7 +57,7 @@ Result<> SwarmNode::read_own_certificate() {
   if (!manages) identity_.raft_id = 0;
   if (is_sealed_anew(*parts_.vault, stored)) return {};
   if (auto saved = save_identity(); !saved)
-    log::warn("msg=\"the node's key is not sealed yet\" error=\"{}\"", saved.error().message);
+    log::warn("msg=\"failed to encrypt the node's private key\" error=\"{}\"", saved.error().message);
   return {};
 }
 

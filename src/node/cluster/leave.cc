@@ -28,7 +28,9 @@ Task<Result<>> SwarmNode::leave(bool force) {
                    "message.");
   if (force && !busy_) co_await give_up_change();
   if (busy_ || changing_role_)
-    co_return fail(Code::kUnavailable, "another change of this node's membership is under way");
+    co_return fail(Code::kUnavailable,
+                   "another swarm init, join, leave or restore is in progress on this node: try again when "
+                   "it has finished");
   if (manager_ && !force) {
     size_t voters = 0;
     for (const auto& s : manager_->replica().configuration()) voters += s.role == raft::Role::kVoter;
@@ -59,7 +61,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
       asking.spawn(ask());
       co_await asking.join();
     }
-    if (!answered) log::warn("msg=\"left without telling the other managers\"");
+    if (!answered) log::warn("msg=\"left the swarm without notifying the other managers\"");
   }
   co_await parts_.executor.retire();
   co_await stop_parts();

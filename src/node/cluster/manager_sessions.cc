@@ -60,8 +60,9 @@ Task<Result<>> Manager::on_session(Peer peer, RpcStream& stream) {
   if (!store_.node(peer.node_id))
     co_return fail(Code::kForbidden, "node " + peer.node_id + " is not part of this swarm");
   CO_TRY(auto first, co_await stream.read());
-  if (!first) co_return fail(Code::kInvalid, "a session without a greeting");
-  if (first->size() > kMostHello) co_return fail(Code::kTooLarge, "the node's description is too long");
+  if (!first) co_return fail(Code::kInvalid, "invalid session: the node did not send a hello message");
+  if (first->size() > kMostHello)
+    co_return fail(Code::kTooLarge, "the node description exceeds the size limit");
   CO_TRY(auto hello, decode_agent_message(*first));
   if (!replica_->ready() || stopping_)
     co_return fail(Code::kUnavailable,

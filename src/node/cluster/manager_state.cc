@@ -10,9 +10,9 @@ Task<Result<std::string>> Manager::on_state(std::string wish) {
   const auto words = split(wish, ' ');
   const auto index = parse_int(words[0]), piece = parse_int(words.size() == 2 ? words[1] : "");
   if (!index || !piece || *piece < 0)
-    co_return fail(Code::kInvalid, "malformed request for a snapshot's piece");
+    co_return fail(Code::kInvalid, "malformed request for a snapshot chunk");
   const auto state = replica_->state_at(static_cast<raft::Index>(*index));
-  if (!state) co_return fail(Code::kNotFound, "this snapshot is gone");
+  if (!state) co_return fail(Code::kNotFound, "the requested snapshot is no longer available");
   const auto number = static_cast<size_t>(*piece);
   if (number >= state->pieces()) co_return std::string();
   co_return co_await blocking(parts_.loop, [state, number] { return state->read(number); }, Lane::kLong);
@@ -21,7 +21,7 @@ Task<Result<std::string>> Manager::on_state(std::string wish) {
 Task<void> Manager::fetch_state(std::shared_ptr<raft::Incoming> incoming) {
   const auto wanted = [&] { return !stopping_ && replica_->incoming() == incoming; };
   const std::string index = std::to_string(incoming->snapshot.index);
-  log::info("msg=\"fetching the swarm's state\" from={} index={}", incoming->address, index);
+  log::info("msg=\"downloading the Raft snapshot\" from={} index={}", incoming->address, index);
   while (wanted()) {
     auto piece = co_await parts_.transport.call(incoming->address, kStateMethod,
                                                 index + " " + std::to_string(incoming->next), 10s);
@@ -36,7 +36,7 @@ Task<void> Manager::fetch_state(std::shared_ptr<raft::Incoming> incoming) {
     };
     const auto taken = co_await blocking(parts_.loop, take, Lane::kLong);
     if (!taken) {
-      log::warn("msg=\"the swarm's state was not taken\" error=\"{}\"", taken.error().message);
+      log::warn("msg=\"failed to install the Raft snapshot\" error=\"{}\"", taken.error().message);
       co_await parts_.loop.sleep(5s);
       break;
     }

@@ -25,7 +25,7 @@ Result<> SwarmNode::choose_addresses(const SwarmInit& wish) {
 Result<> SwarmNode::may_begin_anew() const {
   if (const auto locked = lock_error()) return std::unexpected(*locked);
   if (active() && identity_.raft_id != 0) return {};
-  return fail(Code::kInvalid, "--force-new-cluster needs a node that was a manager");
+  return fail(Code::kInvalid, "--force-new-cluster can only be used on a node that is or was a manager");
 }
 
 // The ingress network of a new swarm. Its subnet avoids the routes of the first node.
@@ -47,7 +47,9 @@ static Result<ClusterNetwork> make_ingress(const ClusterSettings& settings, cons
 
 Task<Result<std::string>> SwarmNode::init(SwarmInit wish) {
   if (busy_ || changing_role_)
-    co_return fail(Code::kUnavailable, "another change of this node's membership is under way");
+    co_return fail(Code::kUnavailable,
+                   "another swarm init, join, leave or restore is in progress on this node: try again when "
+                   "it has finished");
   if ((active() || joining_) && !wish.force_new_cluster)
     co_return fail(Code::kUnavailable,
                    "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and "
@@ -79,7 +81,8 @@ Task<Result<std::string>> SwarmNode::init(SwarmInit wish) {
     }
     for (int tries = 0; !manager_->leads() && tries < 100; ++tries)
       (void)co_await manager_->changed().wait(parts_.loop, 100ms);
-    if (!manager_->leads()) co_return fail(Code::kTimeout, "the new swarm did not come up");
+    if (!manager_->leads())
+      co_return fail(Code::kTimeout, "the new swarm failed to start: check the daemon log");
     Command command;
     command.time = parts_.loop.wall_now();
     if (wish.force_new_cluster) {
@@ -205,7 +208,7 @@ Task<void> SwarmNode::say_goodbye() {
 }
 
 Task<Result<std::string>> SwarmNode::ask_leader(std::string method, std::string request) {
-  Error last{Code::kUnavailable, "no manager answered"};
+  Error last{Code::kUnavailable, "no manager responded"};
   std::string hint;
   for (int tries = 0; tries < 20 && !gives_up_; ++tries) {
     auto addresses = manager_addresses();

@@ -122,7 +122,7 @@ void SwarmNode::start_worker() {
       know_nodes(*last);
       parts.last = std::move(*last);
     } else {
-      log::warn("msg=\"the last network tables are lost\" error=\"{}\"", last.error().message);
+      log::warn("msg=\"failed to load the saved network assignments\" error=\"{}\"", last.error().message);
     }
   }
   worker_ = std::make_unique<Worker>(std::move(parts));
@@ -133,7 +133,7 @@ Task<Result<>> SwarmNode::resume() {
   CO_TRYV(read_identity());
   if (!active()) co_return Result<>{};
   if (!lock_error()) co_return take_up_part();
-  log::warn("msg=\"this manager waits for docker swarm unlock\"");
+  log::warn("msg=\"the swarm is locked; run docker swarm unlock to start this manager\"");
   start_worker();  // the last tables serve what runs
   co_return Result<>{};
 }
@@ -145,7 +145,7 @@ Result<> SwarmNode::take_up_part() {
   if (identity_.role == NodeRole::kManager)
     if (auto started = start_manager(Manager::Start::kRestart); !started) {
       manager_error_ = started.error().message;
-      log::error("msg=\"this manager does not start, and is tried again\" error=\"{}\"", manager_error_);
+      log::error("msg=\"failed to start the swarm manager; retrying\" error=\"{}\"", manager_error_);
       scope_.spawn(start_manager_later());
     }
   TRYV(start_listening());
@@ -163,7 +163,7 @@ Task<void> SwarmNode::start_manager_later() {
       continue;
     }
     manager_error_.clear();
-    log::info("msg=\"this manager takes part again\"");
+    log::info("msg=\"the swarm manager has started\"");
   }
 }
 
@@ -171,7 +171,7 @@ Error SwarmNode::not_manager() const {
   if (const auto locked = lock_error()) return *locked;
   if (!manager_error_.empty())
     return {Code::kUnavailable,
-            "This node's part in managing the swarm does not start, and is tried again: " + manager_error_};
+            "The swarm manager on this node failed to start and is retrying: " + manager_error_};
   if (!active())
     return {Code::kUnavailable,
             "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "

@@ -37,7 +37,7 @@ Task<void> Containers::adopt(std::optional<int> stop_within_seconds) {
   for (const auto& live : all)
     if (live->c.of_build && !live->removed)
       if (auto gone = co_await remove(live, true, true); !gone)
-        log::warn("msg=\"remove a build's container\" container={} error=\"{}\"", live->c.id,
+        log::warn("msg=\"failed to remove a leftover build container\" container={} error=\"{}\"", live->c.id,
                   gone.error().message);
   if (stop_within_seconds) co_await stop_adopted(*stop_within_seconds);
   if (!damaged_) scope_.spawn(collect());
@@ -91,8 +91,9 @@ Task<void> Containers::adopt_running(LivePtr live) {
   for (auto& [name, e] : draft.networks) {
     const auto again = co_await networks_.restore(draft, name, e);
     if (!again)
-      log::warn("msg=\"plug in again\" container={} network={} error=\"{}\"", c.id, name,
-                again.error().message);
+      log::warn(
+          "msg=\"failed to reconnect the container to its network\" container={} network={} error=\"{}\"",
+          c.id, name, again.error().message);
     plugged |= again && *again;
   }
   if (plugged) {
@@ -106,7 +107,8 @@ Task<void> Containers::adopt_running(LivePtr live) {
     records_.note(live, [](Container& r) { r.state.health = "starting"; });
   if (!c.ports.empty())  // rules may have been flushed meanwhile
     if (auto again = co_await networks_.kernel().publish(c.ports); !again)
-      log::warn("msg=\"publish again\" container={} error=\"{}\"", c.id, again.error().message);
+      log::warn("msg=\"failed to restore the container's published ports\" container={} error=\"{}\"", c.id,
+                again.error().message);
   // The daemon may have died between "running" on record and the start itself.
   if (c.state.phase == Phase::kRunning) (void)co_await runtime_.start(c.id);
   runtime_.watch(c.id, dir(c), c.state.pid);
@@ -119,7 +121,7 @@ Task<void> Containers::adopt_running(LivePtr live) {
     (void)co_await networks_.serve_names(c);
   if (has_health_check(c)) scope_.spawn(health_loop(live, live->exits));
   adopt_pause(live);
-  log::info("msg=\"adopted\" container={} pid={}", c.id, c.state.pid);
+  log::info("msg=\"reattached to a running container\" container={} pid={}", c.id, c.state.pid);
 }
 
 // Folders of a creation that was cut short and of execs whose daemon has died; and of images what nobody has.

@@ -29,7 +29,8 @@ Task<void> Containers::unmount_unused(LivePtr live) {
     if (is_up(live->c.state.phase) || live->removed || !live->tree_uses.empty()) co_return;
     co_await take_down_mounts(live->c);
     if (auto gone = co_await layers_.unmount_rootfs(rootfs(live->c)); !gone)
-      log::warn("msg=\"unmount\" container={} error=\"{}\"", live->c.id, gone.error().message);
+      log::warn("msg=\"failed to unmount the container's filesystem\" container={} error=\"{}\"", live->c.id,
+                gone.error().message);
   }
   live->changed.notify(loop_);  // who waits for the container at rest looks at the mutex, too
 }
@@ -91,7 +92,7 @@ Task<Result<Tree>> Containers::open_tree(LivePtr live, Mounts mounts) {
     tree.use = std::make_shared<RootUse>(*this, live);
   } else {
     auto held = co_await live->mutex.lock(loop_);
-    if (live->removed) co_return fail(Code::kConflict, "container " + c.id + " is gone");
+    if (live->removed) co_return fail(Code::kConflict, "container " + c.id + " has been removed");
     if (c.state.phase == Phase::kRemoving || c.state.phase == Phase::kDead)
       co_return fail(Code::kConflict,
                      "container " + c.id + " is marked for removal and its files cannot be used");

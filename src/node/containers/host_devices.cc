@@ -135,8 +135,8 @@ CdiDevices read_cdi_devices(const std::vector<std::string>& dirs) {
       const std::string path = dirs[i] + "/" + name;
       if ((!name.ends_with(".json") && !name.ends_with(".yaml")) || exists(path + "/.")) continue;
       if (++files > kMostFiles) {
-        out.problems[dirs[i]].push_back("more than " + std::to_string(kMostFiles) +
-                                        " files: the rest is not read");
+        out.problems[dirs[i]].push_back("found more than " + std::to_string(kMostFiles) +
+                                        " CDI spec files: the rest are ignored");
         break;
       }
       out.add(path, static_cast<int>(i), read_file(path, kMostBytes));
@@ -153,7 +153,8 @@ Task<Result<>> Containers::add_requested_devices(const Container& c, OciInputs& 
   auto edits = requested_devices(c.host.device_requests, paths_.device_drivers, cdi);
   if (!edits) {
     for (const auto& [file, problems] : cdi.problems)
-      for (const auto& problem : problems) log::warn("msg=\"CDI\" file={} error=\"{}\"", file, problem);
+      for (const auto& problem : problems)
+        log::warn("msg=\"failed to load a CDI spec\" file={} error=\"{}\"", file, problem);
     co_return std::unexpected(edits.error());
   }
   for (const auto& wish : edits->nodes) {

@@ -124,8 +124,10 @@ void Containers::refresh_linking(const Container& changed) {
     for (const auto& link : linked(live->c))
       if (link.live->c.id == changed.id) {
         if (auto written = write_files(live->c); !written)
-          log::warn("msg=\"tell of a linked container\" container={} error=\"{}\"", id,
-                    written.error().message);
+          log::warn(
+              "msg=\"failed to update the hosts file with a linked container's address\" container={} "
+              "error=\"{}\"",
+              id, written.error().message);
         break;
       }
   }

@@ -138,7 +138,8 @@ Task<void> Containers::take_down_mounts(const Container& c) {
     if (!m.subpath.empty()) layers_.unmount_shm(subpath_mount(c, m));
     if (m.type == "image")
       if (auto done = co_await layers_.unmount_rootfs(m.source.substr(0, m.source.rfind('/'))); !done)
-        log::warn("msg=\"unmount image\" container={} error=\"{}\"", c.id, done.error().message);
+        log::warn("msg=\"failed to unmount an image mount\" container={} error=\"{}\"", c.id,
+                  done.error().message);
     if (m.type != "volume") continue;
     if (told_mounts_.erase(c.id + m.destination) > 0)
       events_.publish("volume", "unmount", m.name, {{"container", c.id}, {"driver", m.driver}});
@@ -151,7 +152,7 @@ Task<void> Containers::take_down_mounts(const Container& c) {
     });
     if (used) continue;
     if (auto done = co_await volumes_.unmount(m.name); !done)
-      log::warn("msg=\"unmount volume\" volume={} error=\"{}\"", m.name, done.error().message);
+      log::warn("msg=\"failed to unmount a volume\" volume={} error=\"{}\"", m.name, done.error().message);
   }
 }
 

@@ -128,7 +128,8 @@ Task<void> Containers::tear_down_network(Container& c) {
   for (auto& [name, e] : c.networks) (void)co_await networks_.disconnect(c, name, e, index++, true);
   if (!c.managed_by_swarm && c.host.network_mode != kEgressBridge) c.networks.erase(kEgressBridge);
   if (auto gone = co_await networks_.kernel().remove_namespace(networks_.namespace_path(c.id)); !gone)
-    log::warn("msg=\"remove network namespace\" container={} error=\"{}\"", c.id, gone.error().message);
+    log::warn("msg=\"failed to remove the network namespace\" container={} error=\"{}\"", c.id,
+              gone.error().message);
 }
 
 // After a network came or went: default routes and published ports follow, with their numbers.
@@ -234,7 +235,10 @@ Task<Result<>> Containers::disconnect(LivePtr live, std::string network, bool fo
   } else {
     (void)co_await networks_.disconnect(draft, name, gone, gone.index, false);
     if (auto settled = co_await settle_network(live, draft); !settled)
-      log::warn("msg=\"after a disconnect\" container={} error=\"{}\"", c.id, settled.error().message);
+      log::warn(
+          "msg=\"failed to update the container's network configuration after a disconnect\" container={} "
+          "error=\"{}\"",
+          c.id, settled.error().message);
     records_.note(live, [&](Container& r) { take_network(r, draft); });
   }
   changed(live);

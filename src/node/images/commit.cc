@@ -18,7 +18,7 @@ class Handover {
   explicit Handover(Loop& loop) : loop_(loop) {}
   Task<Result<>> put(std::string_view piece) {
     while (full_ && !abandoned_) (void)co_await changed_.wait(loop_);
-    if (abandoned_) co_return fail(Code::kCancelled, "nobody takes it any more");
+    if (abandoned_) co_return fail(Code::kCancelled, "the receiver closed the stream");
     piece_ = piece, full_ = true;
     changed_.notify(loop_);
     co_return Result<>{};
@@ -134,7 +134,7 @@ Result<CommitParts> Images::inherited_parts(const Commit& commit, std::vector<Pa
   for (const auto& id : commit.chain_ids) {
     const Layer* row = layer(id);
     if (!row || !layers_.has_blob(row->blob_digest))
-      return fail(Code::kInternal, "a layer of the container's image is gone");
+      return fail(Code::kInternal, "a layer of the container's image is missing");
     std::error_code error;
     const std::string file = layers_.blob_path(row->blob_digest);
     const auto size = static_cast<int64_t>(std::filesystem::file_size(file, error));

@@ -34,7 +34,10 @@ Task<void> Images::sync() {
     co_await loop_.sleep(kGathering);
     const auto layers = std::exchange(unsynced_layers_, {}), images = std::exchange(unsynced_images_, {});
     if (auto done = co_await layers_.sync(); !done) {  // the rows keep their boot, which is the truth
-      log::error("msg=\"images may not outlast a crash of this machine\" error=\"{}\"", done.error().message);
+      log::error(
+          "msg=\"failed to sync image data to disk; recent images may be lost if the host crashes\" "
+          "error=\"{}\"",
+          done.error().message);
       continue;
     }
     for (const auto& chain : layers)
@@ -50,12 +53,12 @@ Task<void> Images::sync() {
 
 /// Whether the layer can be used, or may be when it is looked at again.
 Task<bool> Images::recover_layer(Layer row) {
-  Result<> done = fail(Code::kInvalid, "its blob is gone");
+  Result<> done = fail(Code::kInvalid, "its blob is missing");
   const int64_t number = next_layer_++, before = row.number;
   if (layers_.has_blob(row.blob_digest)) {
     auto unpacked = co_await layers_.unpack(layers_.blob_path(row.blob_digest), row.blob_digest, number, {});
     done = !unpacked                          ? fail(unpacked.error())
-           : unpacked->diff_id != row.diff_id ? fail(Code::kInvalid, "its content is another")
+           : unpacked->diff_id != row.diff_id ? fail(Code::kInvalid, "its content does not match its digest")
                                               : Result<>();
   }
   if (done) {
@@ -67,7 +70,7 @@ Task<bool> Images::recover_layer(Layer row) {
     co_return true;
   }
   (void)co_await layers_.remove_layer(number);
-  log::warn("msg=\"a layer that a crash of the machine may have torn\" layer={} error=\"{}\"", row.chain_id,
+  log::warn("msg=\"failed to recover an image layer after a host crash\" layer={} error=\"{}\"", row.chain_id,
             done.error().message);
   if (done.error().code != Code::kInvalid) co_return true;  // no room, say: nothing is known of it yet
   layer_rows_.erase(row.chain_id);
@@ -107,8 +110,10 @@ Task<void> Images::recover() {
       written(unsynced_images_, image.id);
       continue;
     }
-    log::error("msg=\"image removed: a crash of the machine has torn its files\" image={} tags={}", image.id,
-               join(image.tags, ","));
+    log::error(
+        "msg=\"removed an image that was corrupted by a host crash; pull or build it again\" image={} "
+        "tags={}",
+        image.id, join(image.tags, ","));
     (void)co_await erase(image.id);
   }
 }

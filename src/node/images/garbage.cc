@@ -69,7 +69,7 @@ Task<void> Images::collect() {
   for (const int64_t number : folders)
     if (!known.contains(number)) (void)co_await layers_.remove_layer(number), ++removed;
   if (removed)
-    log::info("msg=\"layers that an interrupted load or removal left are gone\" count={}", removed);
+    log::info("msg=\"removed layers left over from an interrupted image load or removal\" count={}", removed);
 }
 
 }  // namespace panal

@@ -9,7 +9,8 @@ Task<Result<>> take_blob(Layers& layers, Source data, std::string digest, std::s
   if (!saved)
     done = fail(saved.error());
   else if (saved->digest != digest)
-    done = fail(Code::kInvalid, "blob from " + from + ": want " + digest + ", got " + saved->digest);
+    done = fail(Code::kInvalid,
+                "digest mismatch in a blob from " + from + ": expected " + digest + ", got " + saved->digest);
   else
     done = layers.adopt_blob(saved->file, digest);
   co_await layers.drop_ingest(dir);

@@ -57,7 +57,7 @@ Task<void> ContainerLogs::pack(LivePtr live) {
     if (!next) break;
     const auto work = [&next] { return pack_log(*next); };
     if (auto packed = co_await blocking(loop_, work, Lane::kLong); !packed) {
-      log::warn("msg=\"a log file stays unpacked\" container={} error=\"{}\"", live->c.id,
+      log::warn("msg=\"failed to compress a rotated log file\" container={} error=\"{}\"", live->c.id,
                 packed.error().message);
       break;
     }
@@ -94,7 +94,7 @@ Task<Result<>> ContainerLogs::move_all(LivePtr live, JsonLog& log) {
     const auto work = [&] { return log.step(attributes, ended); };
     CO_TRY(const auto next, co_await blocking(loop_, work));
     if (next == JsonLog::Next::kNumber) {
-      if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "a log file could not be numbered");
+      if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "failed to rotate the log file");
       log_turned(path(live->c), {1, 1000, false}, Hole::kKeepOlder);
       continue;
     }
@@ -136,8 +136,8 @@ Task<void> ContainerLogs::keep_moving(LivePtr live) {
     ring_when_it_grows(live);
     if (const auto moved = (co_await move(live)).done; !moved && !is_gone(live)) {
       if (trouble == 1s)
-        log::warn("msg=\"the log waits to be written\" container={} file={} error=\"{}\"", live->c.id,
-                  log->path(), moved.error().message);
+        log::warn("msg=\"failed to write the container log; retrying\" container={} file={} error=\"{}\"",
+                  live->c.id, log->path(), moved.error().message);
       co_await loop_.sleep(trouble);
       trouble = std::min<Duration>(trouble * 2, kLongest);
       continue;

@@ -23,7 +23,7 @@ constexpr size_t kLongestLine = 256 << 10;  // of JSON: LineJoiner's, with each 
 
 Result<size_t> size_of(int file) {
   struct stat s{};
-  if (::fstat(file, &s) != 0) return fail(sys_error(errno, "fstat", "a log"));
+  if (::fstat(file, &s) != 0) return fail(sys_error(errno, "fstat", "the log file"));
   return static_cast<size_t>(s.st_size);
 }
 
@@ -35,7 +35,8 @@ std::string read_at(int file, size_t offset, size_t size) {
 }
 
 Result<> shorten(int file, size_t size) {
-  if (::ftruncate(file, static_cast<off_t>(size)) != 0) return fail(sys_error(errno, "ftruncate", "a log"));
+  if (::ftruncate(file, static_cast<off_t>(size)) != 0)
+    return fail(sys_error(errno, "ftruncate", "the log file"));
   return {};
 }
 
@@ -179,7 +180,7 @@ Result<> JsonLog::count_gained(int file) {
   size_t whole = place.size;
   for (size_t at = place.size; at < size;) {
     const std::string block = read_at(file, at, kBatch);
-    if (block.empty()) return fail(Code::kInternal, "read " + path_ + " failed");
+    if (block.empty()) return fail(Code::kInternal, "failed to read " + path_);
     for (size_t end = 0; (end = block.find('\n', end)) != std::string::npos; ++end) {
       ++place.given;
       whole = at + end + 1;

@@ -149,7 +149,7 @@ void log_turned(const std::string& path, const LogLimits& limits, Hole hole) {
     const bool plain = live.path == path;
     if (plain) {
       if (::link(path.c_str(), numbered(path, live.number).c_str()) != 0) {
-        log::warn("msg=\"a log file could not be numbered\" file={} error=\"{}\"", path,
+        log::warn("msg=\"failed to rotate the log file\" file={} error=\"{}\"", path,
                   sys_error(errno, "link", path).message);
         return;
       }
@@ -161,7 +161,7 @@ void log_turned(const std::string& path, const LogLimits& limits, Hole hole) {
     // One that is there is never taken away: conmon may have it open and end itself when it cannot rename it.
     // A link leads to `next`, as a turn uses it up; a plain file is a turn on its way, of which we are told.
     if (::symlink(file_name(next).c_str(), (path + ".tmp").c_str()) != 0 && errno != EEXIST)
-      log::warn("msg=\"prepare the next log file\" error=\"{}\"",
+      log::warn("msg=\"failed to prepare the next log file\" error=\"{}\"",
                 sys_error(errno, "symlink", path + ".tmp").message);
     const auto again = log_segments(path);
     if (!again.empty() && again.back().number == live.number && again.back().path != path)
@@ -195,7 +195,7 @@ Result<> pack_log(const LogSegment& segment) {
     good = exists(segment.path) && ::fsync(out.get()) == 0 &&
            ::rename(part.c_str(), (segment.path + ".gz").c_str()) == 0;
   ::unlink(good ? segment.path.c_str() : part.c_str());
-  return good ? Result<>{} : fail(Code::kInternal, "pack " + segment.path + " failed");
+  return good ? Result<>{} : fail(Code::kInternal, "failed to compress " + segment.path);
 }
 
 Result<Fd> open_segment(const LogSegment& segment) {

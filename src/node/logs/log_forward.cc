@@ -178,8 +178,9 @@ class Forwarding {
       }
       sink_.reset();
       if (!std::exchange(away_, true))
-        log::warn("msg=\"the log daemon is not there\" driver={} container={} address={} error=\"{}\"",
-                  driver_, live_->c.id, target_.address.target, sent.error().message);
+        log::warn(
+            "msg=\"failed to send logs to the log server\" driver={} container={} address={} error=\"{}\"",
+            driver_, live_->c.id, target_.address.target, sent.error().message);
       if (target_.most_retries && tries >= *target_.most_retries) co_return;
       co_await wait(pause);
       pause = std::min<Duration>(std::max<Duration>(pause * 2, 1ms), std::max<Duration>(60s, target_.pause));

@@ -19,7 +19,7 @@ static constexpr std::ptrdiff_t kMostAttachments = 4096;  // of one node
 Task<Result<std::string>> Manager::on_attach(Peer peer, std::string bytes) {
   if (!replica_->ready() || stopping_)
     co_return fail(Code::kUnavailable, "not the leader: " + leader_address());
-  if (bytes.size() > kMostRequest) co_return fail(Code::kTooLarge, "malformed wish for an attachment");
+  if (bytes.size() > kMostRequest) co_return fail(Code::kTooLarge, "invalid network attachment request");
   CO_TRY(const auto wish, from_text<AttachRequest>(bytes));
   const ClusterNetwork* n = find_network(store_, wish.network);
   if (!n) co_return fail(Code::kNotFound, "network " + wish.network + " not found");
@@ -30,14 +30,15 @@ Task<Result<std::string>> Manager::on_attach(Peer peer, std::string bytes) {
   if (!store_.node(peer.node_id))
     co_return fail(Code::kForbidden, "node " + peer.node_id + " is not part of this swarm");
   if (wish.id.size() != 25 || wish.name.size() > 255 || wish.aliases.size() > 256)
-    co_return fail(Code::kInvalid, "malformed wish for an attachment");
+    co_return fail(Code::kInvalid, "invalid network attachment request");
   const std::string network_id = n->meta.id;
   if (const ClusterTask* known = store_.task(wish.id); known && known->node_id != peer.node_id)
-    co_return fail(Code::kForbidden, "the attachment is another node's");
+    co_return fail(Code::kForbidden, "the network attachment belongs to another node");
   const auto is_one = [&](const std::string& id) { return is_attachment(*store_.task(id)); };
   if (!store_.task(wish.id) &&
       std::ranges::count_if(store_.by.tasks_on(peer.node_id), is_one) >= kMostAttachments)
-    co_return fail(Code::kForbidden, "this node has too many containers on networks of the swarm");
+    co_return fail(Code::kForbidden,
+                   "this node has reached the limit of standalone containers attached to swarm networks");
   if (!store_.task(wish.id)) {
     ClusterTask t;
     t.meta.id = wish.id, t.meta.created = parts_.loop.wall_now();

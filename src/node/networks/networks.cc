@@ -46,8 +46,8 @@ Result<> Networks::load() {
       if (row)
         networks_[id] = std::move(*row);
       else  // must not take the others along
-        log::error("msg=\"network not understood, left alone\" network={} error=\"{}\"", id,
-                   row.error().message);
+        log::error("msg=\"ignoring a network whose stored record cannot be read\" network={} error=\"{}\"",
+                   id, row.error().message);
     }
   }
   return {};
@@ -75,7 +75,9 @@ Task<Result<>> Networks::settle_default_bridge(Network& n, bool containers_run) 
   if (!d.bip.empty()) {
     const auto bip = parse_subnet(d.bip);
     if (!bip || bip->base.six)
-      co_return fail(Code::kInvalid, "invalid bip: " + d.bip + ": it must be an IPv4 address with a prefix");
+      co_return fail(Code::kInvalid,
+                     "invalid bip: " + d.bip +
+                         ": it must be an IPv4 address with a prefix length, such as 172.17.0.1/16");
     wanted = {.subnet = subnet_text(*bip), .gateway = ip_text(bip->base)};
   }
   if (const auto fixed = parse_subnet(d.fixed_cidr); fixed && d.bip.empty())
@@ -88,19 +90,20 @@ Task<Result<>> Networks::settle_default_bridge(Network& n, bool containers_run) 
            std::ranges::any_of(host_routes(), [&](const IpSubnet& r) { return r.overlaps(*subnet); });
   };
   if (!n.pools.empty() && in_way()) {
-    log::warn("msg=\"the host routes to the default bridge's subnet: it takes another\" subnet={}",
+    log::warn("msg=\"the default bridge's subnet overlaps a host route; choosing another subnet\" subnet={}",
               wanted.subnet);
     wanted = {};
   }
   const bool six = d.ipv6 && kernel_.has_ipv6();
-  if (d.ipv6 && !six) log::warn("msg=\"the default bridge has no IPv6: this kernel has none\"");
+  if (d.ipv6 && !six)
+    log::warn("msg=\"IPv6 is disabled on the default bridge because the kernel does not support it\"");
   const IpamPool* const pool6 = pool_of(n, true);
   const bool same6 = six ? pool6 && (d.fixed_cidr6.empty() || pool6->subnet == d.fixed_cidr6) : !pool6;
   const bool same = !n.pools.empty() && wanted.subnet == n.pools[0].subnet &&
                     wanted.gateway == n.pools[0].gateway && wanted.ip_range == n.pools[0].ip_range;
   if (same && same6) co_return Result<>{};
   if (containers_run && !n.pools.empty()) {
-    log::warn("msg=\"the default bridge keeps its subnet while containers run\" subnet={}",
+    log::warn("msg=\"cannot change the default bridge's subnet while containers are running\" subnet={}",
               n.pools.at(0).subnet);
     co_return Result<>{};
   }
@@ -153,7 +156,7 @@ Task<Result<>> Networks::setup(bool containers_run) {
     co_return Result<>{};
   };
   const bool stays = !paths_.defaults.bridge && containers_run && !is_off("bridge");
-  if (stays) log::warn("msg=\"the default bridge stays while containers run\"");
+  if (stays) log::warn("msg=\"cannot remove the default bridge while containers are running\"");
   if (paths_.defaults.bridge || stays) {
     CO_TRYV(co_await predefined("bridge", "bridge"));
   } else {
@@ -165,7 +168,8 @@ Task<Result<>> Networks::setup(bool containers_run) {
     auto made = co_await ensure_kernel(n);
     if (!made && n.name == "bridge") co_return made;
     if (!made)  // IPv6 has been switched off, say: the others work, and this one can be removed
-      log::error("msg=\"network cannot be made\" network={} error=\"{}\"", n.name, made.error().message);
+      log::error("msg=\"failed to create the network\" network={} error=\"{}\"", n.name,
+                 made.error().message);
   }
   update_docker0_alias();
   co_return Result<>{};

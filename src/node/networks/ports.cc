@@ -75,12 +75,12 @@ Result<std::vector<PublishedPort>> Networks::take_ports(const PortWish& wish, co
   }
   for (const auto& p : bound)
     if (is_six(p.host_ip) && !is_six(p.to) && p.protocol == "sctp")
-      return fail(Code::kUnsupported, "publishing " + p.protocol + " on " + p.host_ip +
-                                          " of a container without IPv6 is not supported yet");
+      return fail(Code::kUnsupported, "publishing a " + p.protocol + " port on " + p.host_ip +
+                                          " is not supported yet for a container without IPv6");
   for (const auto& p : bound)
     if (!is_six(p.host_ip) && to.four.empty())
       return fail(Code::kUnsupported,
-                  "publishing on " + p.host_ip + " of a container without IPv4 is not supported yet");
+                  "publishing a port on " + p.host_ip + " is not supported yet for a container without IPv4");
   const auto take = [&](uint16_t port) -> Result<> {
     for (size_t i = 0; i < bound.size(); ++i) {
       bound[i].host_port = port;
@@ -92,7 +92,8 @@ Result<std::vector<PublishedPort>> Networks::take_ports(const PortWish& wish, co
     return {};
   };
   const auto choose = [&](uint16_t port) -> Result<> {
-    if (fixed.contains({wish.protocol, port})) return fail(Code::kInternal, "another container asked for it");
+    if (fixed.contains({wish.protocol, port}))
+      return fail(Code::kInternal, "the port is reserved by another container");
     return take(port);
   };
   Result<> taken = fail(Code::kInternal, "all ports are allocated");
@@ -143,7 +144,7 @@ Result<std::vector<PublishedPort>> Networks::reserve(const Container& c, const P
 Task<void> Networks::unpublish(std::vector<PublishedPort> ports) {
   if (ports.empty()) co_return;
   if (auto done = co_await kernel_.unpublish(ports); !done)
-    log::warn("msg=\"unpublish\" error=\"{}\"", done.error().message);
+    log::warn("msg=\"failed to remove the rules for published ports\" error=\"{}\"", done.error().message);
   for (const auto& p : ports) give_back(p);
 }
 
@@ -153,8 +154,8 @@ void Networks::readopt_ports(const std::vector<PublishedPort>& ports) {
     ports_.insert({p.protocol, p.host_port, p.host_ip});
     if (auto held = kernel_.hold_port(p); !held)
       log::warn(
-          "msg=\"a program of the host took a published port while no engine held it; its clients reach the "
-          "container\" port={}:{}/{} error=\"{}\"",
+          "msg=\"a host process bound a published port while the daemon was stopped; traffic to the port "
+          "still goes to the container\" port={}:{}/{} error=\"{}\"",
           p.host_ip, p.host_port, p.protocol, held.error().message);
   }
 }

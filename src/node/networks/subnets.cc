@@ -67,9 +67,10 @@ Result<> Networks::choose_subnets(Network& n) const {
   if (!enabled[0] && !enabled[1]) return fail(Code::kInvalid, "IPv4 or IPv6 must be enabled");
   for (const bool six : {false, true})
     if (!enabled[six] && !wishes[six].empty())
-      return fail(Code::kInvalid, "invalid network config:\nsubnet " + wishes[six][0].subnet + " is of IPv" +
-                                      (six ? "6" : "4") + ", which is not enabled for this network (--ipv" +
-                                      (six ? "6" : "4") + ")");
+      return fail(
+          Code::kInvalid,
+          "invalid network config:\nsubnet " + wishes[six][0].subnet + " is an IPv" + (six ? "6" : "4") +
+              " subnet, but that IP version is not enabled for this network: add --ipv" + (six ? "6" : "4"));
   const bool on_parent = shares_parent(n.driver);
   const auto needs_gateway = [&](bool six) {
     if (!on_parent) return options_of(n).mode(six) != GatewayMode::kIsolated;

@@ -152,8 +152,8 @@ Result<> check_runnable(const ServiceSpec& spec) {
     TRYV(check_mount(mount));
     if (mount.type == "volume" && !mount.driver_name.empty() && mount.driver_name != "local")
       return fail(Code::kUnsupported,
-                  "the volume driver " + mount.driver_name +
-                      " is not supported yet: only local, which also mounts NFS and CIFS");
+                  "volume driver " + mount.driver_name +
+                      " is not supported yet: use the local driver, which can also mount NFS and CIFS");
   }
   return {};
 }

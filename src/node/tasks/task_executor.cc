@@ -67,7 +67,7 @@ NodeDescription TaskExecutor::describe() {
 Task<Result<std::string>> TaskExecutor::prepare(ClusterTask t) {
   const auto before = existing();
   if (auto it = before.find(t.meta.id); it != before.end()) co_return it->second;
-  if (interrupted_) co_return fail(Code::kCancelled, "the worker ends");
+  if (interrupted_) co_return fail(Code::kCancelled, "the swarm agent is shutting down");
   const auto halt = fetching_[t.meta.id] = std::make_shared<Halt>();
   const auto image_id = co_await parts_.images.ensure(t.spec.container.image, t.registry_auth, halt);
   fetching_.erase(t.meta.id);
@@ -158,7 +158,7 @@ Task<Result<>> TaskExecutor::stop(std::string id) {
   const auto done = std::make_shared<std::optional<Result<>>>();
   stops_.spawn(stop_container(live, done));
   while (!*done && !interrupted_) (void)co_await live->changed.wait(parts_.loop);
-  co_return *done ? **done : fail(Code::kCancelled, "the worker ends");
+  co_return *done ? **done : fail(Code::kCancelled, "the swarm agent is shutting down");
 }
 
 Task<Result<>> TaskExecutor::remove(std::string id) {

@@ -83,16 +83,17 @@ Task<void> TaskExecutor::watch_neighbours() {
 Task<void> TaskExecutor::avoid(std::set<std::string> silent) {
   for (const auto& id : silent)
     if (!silent_.contains(id))
-      log::warn("msg=\"a node does not answer: no new connections go there\" node={}", id);
+      log::warn("msg=\"node is not responding; no longer sending it new connections\" node={}", id);
   for (const auto& id : silent_)
-    if (!silent.contains(id)) log::info("msg=\"a node answers again, or has no tasks any more\" node={}", id);
+    if (!silent.contains(id))
+      log::info("msg=\"node is responding again or no longer has tasks\" node={}", id);
   silent_ = std::move(silent);
   auto held = co_await mutex_.lock(parts_.loop);
   if (remembers_only()) co_return;
   auto done = co_await program_mesh(now_);
   auto names = co_await program_vips();
   if (!done || !names)
-    log::warn("msg=\"lead connections past silent nodes\" error=\"{}\"",
+    log::warn("msg=\"failed to route connections away from unresponsive nodes\" error=\"{}\"",
               (done ? names : done).error().message);
 }
 

@@ -76,8 +76,10 @@ Task<Result<>> TaskExecutor::reach(const Container& c) {
   while (!tables_name(c) && !interrupted_ && parts_.loop.now() < deadline)
     (void)co_await programmed_.wait(parts_.loop, deadline - parts_.loop.now());
   if (!tables_name(c))
-    log::warn("msg=\"a container starts before the managers told who is on its networks\" container={}",
-              c.id);
+    log::warn(
+        "msg=\"starting a container before the managers have sent the endpoints of its networks\" "
+        "container={}",
+        c.id);
   co_return co_await program_vips_of(c.id);
 }
 

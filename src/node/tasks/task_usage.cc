@@ -53,7 +53,8 @@ Task<void> TaskExecutor::count_requests(std::string container_id) {
   if (count)
     known->second.answered = *count;
   else
-    log::warn("msg=\"count requests\" container={} error=\"{}\"", container_id, count.error().message);
+    log::warn("msg=\"failed to count the container's requests\" container={} error=\"{}\"", container_id,
+              count.error().message);
 }
 
 }  // namespace panal

@@ -50,7 +50,7 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string id, std::function<vo
   const MonoTime began = parts_.loop.now();
   std::optional<Duration> pause = kFirstLook;  // until it listens
   while (live->exits == life && live->c.state.phase != Phase::kExited && !live->removed) {
-    if (interrupted_) co_return fail(Code::kCancelled, "the worker ends");
+    if (interrupted_) co_return fail(Code::kCancelled, "the swarm agent is shutting down");
     const std::string& health = live->c.state.health;
     if (health == "unhealthy") {  // Swarm replaces a task that fails its check
       if (const auto stopped = co_await stop(id); !stopped && interrupted_)
@@ -67,7 +67,8 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string id, std::function<vo
     if (pause) pause = std::min<Duration>(*pause * 2, kLongestPause);
   }
   // "docker restart": the swarm starts another in its place.
-  if (live->c.wish == Wish::kAgain) co_return Exit{live->c.state.exit_code, "task: restarted by hand"};
+  if (live->c.wish == Wish::kAgain)
+    co_return Exit{live->c.state.exit_code, "task: the container was restarted manually"};
   std::string error =
       live->c.state.oom_killed && live->c.state.exit_code != 0
           ? "task: non-zero exit (" + std::to_string(live->c.state.exit_code) + "): out of memory"

@@ -48,7 +48,7 @@ Result<> Volumes::load() {
     if (auto row = from_text<Volume>(json))
       volumes_[name] = std::move(*row);
     else  // must not take the others along; what is in it stays
-      log::error("msg=\"volume not understood, left alone\" volume={} error=\"{}\"", name,
+      log::error("msg=\"ignoring a volume whose stored record cannot be read\" volume={} error=\"{}\"", name,
                  row.error().message);
   }
   std::set<std::string> leaving;
@@ -58,7 +58,8 @@ Result<> Volumes::load() {
   for (const auto& [name, v] : volumes_)
     if (!leaving.contains(name) && list_dir(dir_ + "/" + name).empty())
       if (auto made = make_folder(v); !made)
-        log::error("msg=\"a volume has no folder\" volume={} error=\"{}\"", name, made.error().message);
+        log::error("msg=\"failed to create the volume's directory\" volume={} error=\"{}\"", name,
+                   made.error().message);
   return {};
 }
 
@@ -164,7 +165,7 @@ Result<> check_volume_options(const std::map<std::string, std::string>& options)
 Task<Result<>> Volumes::mount(std::string name) {
   CO_TRY(const Volume* found, find(name));
   if (!exists(found->mountpoint)) {
-    log::warn("msg=\"the directory of a volume is missing and is created again\" volume={}", name);
+    log::warn("msg=\"recreating the missing directory of a volume\" volume={}", name);
     CO_TRYV(make_folder(*found));
   }
   if (!is_mounted(*found)) co_return Result<>{};

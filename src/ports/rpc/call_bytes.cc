@@ -24,7 +24,7 @@ Task<Result<size_t>> CallBytes::read(std::span<char> into) {
 }
 
 Task<Result<>> CallBytes::write(std::string_view data) {
-  if (has_ended_) co_return fail(Code::kCancelled, "this side has ended");
+  if (has_ended_) co_return fail(Code::kCancelled, "the stream is already closed");
   for (; !data.empty(); data.remove_prefix(std::min(data.size(), kLongestMessage)))
     CO_TRYV(co_await call_.write(std::string(data.substr(0, kLongestMessage))));
   co_return Result<>{};

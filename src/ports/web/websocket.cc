@@ -48,13 +48,13 @@ Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   if (buffer_.size() < 2) return std::nullopt;
   const int opcode = byte(0) & 15;
   if (byte(0) & 0x70 || !(byte(1) & 0x80))
-    return fail(Code::kInvalid, "websocket: a frame that is not masked or uses an extension");
+    return fail(Code::kInvalid, "websocket: the frame is unmasked or uses an unsupported extension");
   uint64_t size = byte(1) & 0x7f;
   const size_t extra = size < 126 ? 0 : size == 126 ? 2 : 8, head = 2 + extra + 4;
   if (buffer_.size() < head) return std::nullopt;
   if (extra) size = 0;
   for (size_t i = 0; i < extra; ++i) size = size << 8 | byte(2 + i);
-  if (size > kMaxPayload) return fail(Code::kTooLarge, "websocket: a frame of more than 1 MiB");
+  if (size > kMaxPayload) return fail(Code::kTooLarge, "websocket: the frame exceeds the limit of 1 MiB");
   if (buffer_.size() < head + size) return std::nullopt;
   Message message{Kind::kData, buffer_.substr(head, size)};
   for (size_t i = 0; i < message.payload.size(); ++i)
@@ -69,7 +69,7 @@ Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   else if (opcode == kText)
     message.kind = Kind::kText;
   else if (opcode > 2)
-    return fail(Code::kInvalid, "websocket: unknown kind of frame");
+    return fail(Code::kInvalid, "websocket: unknown frame type");
   return message;
 }
 

@@ -12,8 +12,8 @@ Result<DataKeys> first_data_keys(const Store& store, uint16_t data_port, WallTim
   DataKeys out{.port = kFirstEncryptedPort, .number = 1, .changed = now};
   while (taken.contains(out.port)) ++out.port;
   if (out.port >= kFirstEncryptedPort + kEncryptedPorts)
-    return fail(Code::kUnavailable, "there are " + std::to_string(kEncryptedPorts) +
-                                        " encrypted networks already, which is the most a swarm has");
+    return fail(Code::kUnavailable, "the swarm has reached the limit of " + std::to_string(kEncryptedPorts) +
+                                        " encrypted networks");
   while (out.keys.size() < 3) out.keys.push_back(new_key(entropy));
   return out;
 }

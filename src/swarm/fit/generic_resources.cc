@@ -23,7 +23,7 @@ Result<std::vector<GenericResource>> parse_generic_resources(const std::vector<s
     for (const auto& other : out) {
       if (other.kind != kind) continue;
       if (count || other.name.empty()) return bad("mixed discrete and named resources: " + kind);
-      if (other.name == value) return bad(kind + "=" + value + " stands there twice");
+      if (other.name == value) return bad(kind + "=" + value + " is listed twice");
     }
     out.push_back(one);
   }

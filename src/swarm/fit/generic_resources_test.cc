@@ -73,7 +73,7 @@ TEST_CASE("a node of an earlier release gets nothing that it does not know") {
   CHECK(check_managers_know(c.store, spec).has_value());
   spec.task.container.oom_score_adj = 5;
   CHECK(check_managers_know(c.store, spec).error().message ==
-        "old runs Panal 0.2.0, which knows no OomScoreAdj: upgrade it first");
+        "old runs Panal 0.2.0, which does not support OomScoreAdj: upgrade it first");
 }
 
 TEST_CASE("a generic resource can be reserved by its name") {

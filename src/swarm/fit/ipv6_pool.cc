@@ -25,19 +25,21 @@ Result<> choose_ipv6_pool(const Store& store, ClusterNetwork& n, Entropy& entrop
   std::ranges::copy_if(n.network.pools, std::back_inserter(n.pools6), is_six);
   std::erase_if(n.network.pools, is_six);
   if (!n.network.enable_ipv6 && !n.pools6.empty())
-    return fail(Code::kInvalid, "invalid network config:\nsubnet " + n.pools6[0].subnet +
-                                    " is of IPv6, which is not enabled for this network (--ipv6)");
+    return fail(Code::kInvalid,
+                "invalid network config:\nsubnet " + n.pools6[0].subnet +
+                    " is an IPv6 subnet, but IPv6 is not enabled for this network: add --ipv6");
   if (!n.network.enable_ipv6) return {};
   if (n.network.ingress)
-    return fail(Code::kUnsupported, "an ingress network takes IPv6 by itself: leave out --ipv6");
+    return fail(Code::kUnsupported, "the ingress network handles IPv6 automatically: omit --ipv6");
   if (n.pools6.size() > 1)
-    return fail(Code::kUnsupported, "an overlay network of several IPv6 subnets is not supported yet");
+    return fail(Code::kUnsupported, "an overlay network with more than one IPv6 subnet is not supported yet");
   if (n.pools6.empty()) n.pools6.emplace_back();
   IpamPool& pool = n.pools6[0];
   if (pool.subnet.empty()) pool.subnet = local_subnet(entropy);
   if (!pool.ip_range.empty())
     return fail(Code::kUnsupported,
-                "--ip-range of IPv6 is not supported for overlay networks: addresses follow from IPv4's");
+                "an IPv6 --ip-range is not supported on overlay networks: IPv6 addresses are derived from "
+                "the IPv4 addresses");
   TRYV(check_pool(pool));
   const IpSubnet subnet = *parse_subnet(pool.subnet);
   pool.subnet = subnet_text(subnet);

@@ -30,8 +30,8 @@ static std::string new_field(const TaskSpec& t) {
   if (t.swap_bytes) return "SwapBytes";
   if (t.memory_swappiness) return "MemorySwappiness";
   for (const auto& n : t.networks) {
-    if (!n.driver_opts.empty()) return "DriverOpts of networks";
-    if (is_predefined_network(n.target)) return "services on the network " + n.target;
+    if (!n.driver_opts.empty()) return "network driver options (DriverOpts)";
+    if (is_predefined_network(n.target)) return "services on the \"" + n.target + "\" network";
   }
   return {};
 }
@@ -51,7 +51,7 @@ bool knows(const Node& node, const ClusterTask& task) {
 static std::unexpected<Error> too_old(const std::string& who, const std::string& version,
                                       const std::string& what) {
   return fail(Code::kUnsupported,
-              who + " runs Panal " + version + ", which knows no " + what + ": upgrade it first");
+              who + " runs Panal " + version + ", which does not support " + what + ": upgrade it first");
 }
 
 static Result<> check_know(const Store& store, const std::string& what, const Release& since,
@@ -82,10 +82,10 @@ static std::string had_since(const Store& store, const Release& release) {
     return {};
   }
   if (release == kRelease5) {
-    if (!store.cluster.external_cas.empty()) return "external certificate authorities";
+    if (!store.cluster.external_cas.empty()) return "external CAs";
     if (!store.cluster.unlock_key.empty()) return "autolock";
-    if (store.cluster.log_driver) return "log driver for all tasks";
-    if (store.cluster.snapshot_every || store.cluster.trailing) return "settings of Raft's log";
+    if (store.cluster.log_driver) return "a default log driver for tasks";
+    if (store.cluster.snapshot_every || store.cluster.trailing) return "Raft log settings";
     for (const auto& label : policy_labels())
       if (!store.by.asking(label).empty()) return "label " + label;
     const auto is_encrypted = [](const auto& entry) { return entry.second.data_keys.port != 0; };
@@ -96,7 +96,7 @@ static std::string had_since(const Store& store, const Release& release) {
     if (std::string field = new_field(s.spec.task); !field.empty()) return field;
   }
   for (const auto& [id, n] : store.networks)
-    if (n.network.driver != "overlay") return n.network.driver + " networks of the swarm";
+    if (n.network.driver != "overlay") return "swarm-scoped " + n.network.driver + " networks";
   return {};
 }
 

@@ -22,7 +22,7 @@ TEST_CASE("what is new waits until those that need it know it") {
   const auto refused = check_nodes_know(c.store, "encrypted networks", kRelease5);
   REQUIRE(!refused);
   CHECK(refused.error().message ==
-        "worker runs Panal 0.4.0, which knows no encrypted networks: upgrade it first");
+        "worker runs Panal 0.4.0, which does not support encrypted networks: upgrade it first");
   add(c, "old", NodeRole::kManager, "0.4.0");
   CHECK(!check_managers_know(c.store, "autolock", kRelease5));
   CHECK(check_managers_know(c.store, "jobs"));
@@ -35,7 +35,7 @@ TEST_CASE("who manages a swarm knows all that it has") {
   CHECK(check_may_manage(c.store, "new", "0.5.0"));
   const auto refused = check_may_manage(c.store, "old", "0.4.0");
   REQUIRE(!refused);
-  CHECK(refused.error().message == "old runs Panal 0.4.0, which knows no autolock: upgrade it first");
+  CHECK(refused.error().message == "old runs Panal 0.4.0, which does not support autolock: upgrade it first");
   c.store.cluster.unlock_key.clear();
   CHECK(check_may_manage(c.store, "old", "0.4.0"));
   c.store.cluster.snapshot_every = 5000;

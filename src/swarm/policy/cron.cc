@@ -69,8 +69,8 @@ Result<uint64_t> bits_of(const Field& f, const std::string& text) {
   for (const auto& part : split(text, ',')) {
     const auto some = part_of(f, part);
     if (!some)
-      return fail(Code::kInvalid, "\"" + text + "\" is no " + f.name + " (" + std::to_string(f.least) +
-                                      " to " + std::to_string(f.most) + ")");
+      return fail(Code::kInvalid, "\"" + text + "\" is not a valid " + f.name + " (" +
+                                      std::to_string(f.least) + " to " + std::to_string(f.most) + ")");
     bits |= *some;
   }
   return bits;
@@ -111,10 +111,9 @@ Result<Cron> Cron::parse(const std::string& given, const std::string& zone) {
   for (auto& word : split(text, ' '))
     if (!word.empty()) words.push_back(std::move(word));
   if (words.size() != kFields.size())
-    return fail(Code::kInvalid,
-                "\"" + given +
-                    "\" is no schedule: it has a minute, an hour, a day of the month, a month and "
-                    "a weekday, as in \"0 3 * * *\"");
+    return fail(Code::kInvalid, "\"" + given +
+                                    "\" is not a valid cron schedule: expected five fields (minute, hour, "
+                                    "day of month, month, weekday), as in \"0 3 * * *\"");
   Cron out;
   for (size_t i = 0; i < kFields.size(); ++i) {
     TRY(out.fields_[i], bits_of(kFields[i], words[i]));
@@ -125,10 +124,11 @@ Result<Cron> Cron::parse(const std::string& given, const std::string& zone) {
   out.every_hour_ = words[kHour].starts_with('*');
   if (!zone.empty() && !zone_called(zone))
     return fail(Code::kInvalid,
-                "\"" + zone + "\" is no time zone that this machine knows, such as Europe/Madrid");
+                "unknown time zone \"" + zone +
+                    "\": use a name such as Europe/Madrid, and check that tzdata is installed");
   out.zone_ = zone;
   if (!out.next(WallTime{}))
-    return fail(Code::kInvalid, "\"" + given + "\" never comes: there is no such day");
+    return fail(Code::kInvalid, "the schedule \"" + given + "\" would never run: that date does not exist");
   return out;
 }
 

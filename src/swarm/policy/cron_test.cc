@@ -42,13 +42,13 @@ TEST_CASE("what is no schedule says why") {
   const auto why = [](const char* words, const char* zone = "") {
     return Cron::parse(words, zone).error().message;
   };
-  CHECK(why("0 3 * *").starts_with("\"0 3 * *\" is no schedule: it has a minute"));
-  CHECK(why("60 3 * * *") == "\"60\" is no minute (0 to 59)");
-  CHECK(why("0 3 * * mun") == "\"mun\" is no weekday (0 to 7)");
-  CHECK(why("0 5-3 * * *") == "\"5-3\" is no hour (0 to 23)");
-  CHECK(why("*/0 * * * *") == "\"*/0\" is no minute (0 to 59)");
-  CHECK(why("0 0 31 2 *") == "\"0 0 31 2 *\" never comes: there is no such day");
-  CHECK(why("0 0 * * *", "Mars/Olympus").starts_with("\"Mars/Olympus\" is no time zone"));
+  CHECK(why("0 3 * *").starts_with("\"0 3 * *\" is not a valid cron schedule: expected five fields"));
+  CHECK(why("60 3 * * *") == "\"60\" is not a valid minute (0 to 59)");
+  CHECK(why("0 3 * * mun") == "\"mun\" is not a valid weekday (0 to 7)");
+  CHECK(why("0 5-3 * * *") == "\"5-3\" is not a valid hour (0 to 23)");
+  CHECK(why("*/0 * * * *") == "\"*/0\" is not a valid minute (0 to 59)");
+  CHECK(why("0 0 31 2 *") == "the schedule \"0 0 31 2 *\" would never run: that date does not exist");
+  CHECK(why("0 0 * * *", "Mars/Olympus").starts_with("unknown time zone \"Mars/Olympus\""));
 }
 
 }  // namespace panal

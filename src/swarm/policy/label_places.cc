@@ -37,9 +37,9 @@ std::string why_idle(const std::string& label, LabelOf object) {
   const bool is_own = std::ranges::find(own, plain) != own.end();
   for (const auto& [other, place] : places())
     if (!is_own && std::ranges::find(place.labels, plain) != place.labels.end())
-      return "label " + label + " is one of " + place.title + ", and means nothing here";
+      return "label " + label + " has no effect here: it applies only to " + place.title;
   const std::string meant = is_own ? plain : nearest_word(plain, own);
-  return meant.empty() ? "" : "label " + label + " means nothing to the swarm: did you mean " + meant + "?";
+  return meant.empty() ? "" : "unknown label " + label + ": did you mean " + meant + "?";
 }
 
 Result<> check_places(const Labels& labels, const Labels& before, LabelOf object) {

@@ -15,8 +15,10 @@ Result<uint64_t> wished_managers(const Labels& labels) {
   const auto n = parse_int(trim(label->second));
   const bool makes_sense = n && *n >= 1 && *n <= 7 && *n % 2 == 1;
   if (!makes_sense)
-    return fail(Code::kInvalid, "label " + std::string(kManagersLabel) + "=" + label->second +
-                                    ": say 1, 3, 5 or 7; with an even number no more of them may fail");
+    return fail(
+        Code::kInvalid,
+        "invalid label " + std::string(kManagersLabel) + "=" + label->second +
+            ": the number of managers must be 1, 3, 5 or 7, because an even number adds no fault tolerance");
   return static_cast<uint64_t>(*n);
 }
 
@@ -25,8 +27,9 @@ Result<bool> allows_promotion(const Labels& of_node) {
   const std::string word = label == of_node.end() ? "no" : lower(trim(label->second));
   if (word == "yes" || word == "on" || word == "true") return true;
   if (word == "no" || word == "off" || word == "false") return false;
-  return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = label " +
-                                  std::string(kMayManageLabel) + "=" + label->second + ": say yes or no");
+  return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = invalid label " +
+                                  std::string(kMayManageLabel) + "=" + label->second +
+                                  ": the value must be yes or no");
 }
 
 static bool may_manage(const Store& store, const Node& n) {

@@ -25,7 +25,7 @@ class LabelWords {
         out.words_.emplace_back(trim(word));
       else if (!out.options_.emplace(lower(trim(word.substr(0, equals))), trim(word.substr(equals + 1)))
                     .second)
-        return out.refuse(word.substr(0, equals) + " is said twice");
+        return out.refuse("option " + word.substr(0, equals) + " is given twice");
     }
     return out;
   }
@@ -39,13 +39,13 @@ class LabelWords {
     const auto text = take(name);
     if (!text) return {};
     const auto d = parse_duration(*text);
-    if (!d || *d < 1s || *d > 240h) return refuse(name + "=" + *text + " is no time between 1s and 240h");
+    if (!d || *d < 1s || *d > 240h) return refuse(name + "=" + *text + " must be a duration from 1s to 240h");
     out = *d;
     return {};
   }
   Result<> check_all_taken() const {
     if (options_.empty()) return {};
-    return refuse("there is no option " + options_.begin()->first);
+    return refuse("unknown option " + options_.begin()->first);
   }
   std::unexpected<Error> refuse(const std::string& why) const {
     return fail(Code::kInvalid, "label " + label_ + ": " + why);
@@ -64,7 +64,7 @@ static Result<bool> read_switch(const LabelWords& label) {
   if (word == "yes" || word == "on") return true;
   if (word == "no" || word == "off") return false;
   const auto value = parse_bool(word);
-  return value ? Result<bool>(*value) : label.refuse("say yes or no");
+  return value ? Result<bool>(*value) : label.refuse("the value must be yes or no");
 }
 
 static Result<std::optional<Rebalance>> read_rebalance(const ServiceSpec& spec, const std::string& value) {
@@ -75,7 +75,7 @@ static Result<std::optional<Rebalance>> read_rebalance(const ServiceSpec& spec, 
   TRYV(label.check_all_taken());
   if (!wanted) return std::nullopt;
   if (spec.mode != ServiceMode::kReplicated)
-    return label.refuse("only the tasks of replicated services can be moved");
+    return label.refuse("only replicated services can be rebalanced");
   return out;
 }
 
@@ -87,7 +87,8 @@ static Result<std::optional<double>> take_share(LabelWords& label, const std::st
   const auto text = label.take(name);
   if (!text) return std::optional<double>();
   const auto n = parse_int(text->ends_with('%') ? std::string_view(*text).substr(0, text->size() - 1) : "");
-  if (!n || *n < 1 || *n > 100) return label.refuse(name + "=" + *text + " is no share from 1% to 100%");
+  if (!n || *n < 1 || *n > 100)
+    return label.refuse(name + "=" + *text + " must be a percentage from 1% to 100%");
   return std::optional(static_cast<double>(*n) / 100);
 }
 
@@ -98,22 +99,25 @@ static Result<std::optional<double>> take_rate(LabelWords& label, const std::str
   if (!text) return std::optional<double>();
   const auto n = parse_int(*text);
   if (!n || *n < 1)
-    return label.refuse(name + "=" + *text + " is no number of " + what + " a second for each task");
+    return label.refuse(name + "=" + *text + " must be a positive number of " + what +
+                        " per second per task");
   return std::optional(static_cast<double>(*n));
 }
 
 static Result<Autoscale> read_autoscale(const ServiceSpec& spec, const std::string& value) {
   TRY(LabelWords label, LabelWords::read(kAutoscale, value));
-  if (spec.mode != ServiceMode::kReplicated) return label.refuse("only replicated services can be scaled");
+  if (spec.mode != ServiceMode::kReplicated)
+    return label.refuse("only replicated services can be autoscaled");
   const std::string range = label.words().size() == 1 ? label.words()[0] : "";
   const size_t dots = range.find("..");
   const auto least = parse_int(range.substr(0, dots));
   const auto most = dots == std::string::npos ? std::nullopt : parse_int(range.substr(dots + 2));
   if (!least || !most || *least < 1 || *most < *least)
-    return label.refuse("it begins with the fewest and the most tasks, as in 2..10 cpu=70%");
+    return label.refuse(
+        "the value must begin with the minimum and maximum number of replicas, as in 2..10 cpu=70%");
   if (*most > kMostTasks)
-    return label.refuse(range + " are more tasks than a swarm has: " + std::to_string(kMostTasks) +
-                        " at most");
+    return label.refuse("the range " + range + " exceeds the limit of " + std::to_string(kMostTasks) +
+                        " replicas");
   Autoscale out;
   out.least = static_cast<uint64_t>(*least);
   out.most = static_cast<uint64_t>(*most);
@@ -125,12 +129,14 @@ static Result<Autoscale> read_autoscale(const ServiceSpec& spec, const std::stri
   TRYV(label.take_duration("down", out.down));
   TRYV(label.check_all_taken());
   if (!out.cpu && !out.memory && !out.requests && !out.connections)
-    return label.refuse("say by what, as in cpu=70%, memory=80% or requests=50");
+    return label.refuse("a scaling target is required, such as cpu=70%, memory=80% or requests=50");
   const auto is_host = [](const NetworkAttachment& n) { return n.target == "host"; };
   if (out.requests && std::ranges::any_of(spec.task.networks, is_host))
-    return label.refuse("requests= counts on a network of the task's own, and it has the host's");
+    return label.refuse(
+        "traffic cannot be measured for a service on the \"host\" network: scale by cpu= or memory= instead");
   if (out.memory && spec.task.limits.memory_bytes == 0)
-    return label.refuse("memory= is a share of the service's memory limit, and it has none");
+    return label.refuse(
+        "memory= is a percentage of the memory limit, but the service has no limit: set --limit-memory");
   return out;
 }
 
@@ -139,14 +145,14 @@ static Result<Autoscale> read_autoscale(const ServiceSpec& spec, const std::stri
 static Result<Timetable> read_timetable(const ServiceSpec& spec, const std::string& value) {
   TRY(LabelWords label, LabelWords::read(kSchedule, value));
   if (!is_job(spec.mode))
-    return label.refuse("only jobs run by a schedule: --mode replicated-job or global-job");
+    return label.refuse("only jobs can run on a schedule: use --mode replicated-job or global-job");
   auto cron = Cron::parse(join(label.words(), " "), label.take("zone").value_or(""));
   if (!cron) return label.refuse(cron.error().message);
   Timetable out{std::move(*cron)};
   if (const auto running = label.take("running")) {
     const std::string word = lower(*running);
     if (word != "skip" && word != "wait" && word != "replace")
-      return label.refuse("running=" + *running + " is none of skip, wait and replace");
+      return label.refuse("running=" + *running + " must be skip, wait or replace");
     out.running = word == "skip"   ? StillRunning::kSkip
                   : word == "wait" ? StillRunning::kWait
                                    : StillRunning::kReplace;
@@ -170,26 +176,27 @@ static Result<std::optional<FollowTag>> read_follow_tag(const ServiceSpec& spec,
     TRY(const bool wanted, read_switch(label));
     if (!wanted) return std::nullopt;
   }
-  if (is_job(spec.mode)) return label.refuse("a job looks its image up at each run");
+  if (is_job(spec.mode))
+    return label.refuse("jobs do not need automatic updates, because each run resolves the image tag again");
   const auto image = std::string_view(spec.task.container.image);
   if (image.contains('@') && !image.substr(0, image.find('@')).substr(image.rfind('/') + 1).contains(':'))
-    return label.refuse("the service's image is named by its digest alone, which never changes");
+    return label.refuse("the service's image has a digest but no tag, so it can never change: add a tag");
   FollowTag out;
   TRYV(label.take_duration("every", out.every));
-  if (out.every < 1min) return label.refuse("every= is at least 1m");
+  if (out.every < 1min) return label.refuse("every= must be at least 1m");
   const std::string zone = label.take("zone").value_or("");
   if (const auto window = label.take("window")) {
     const size_t dash = window->find('-');
     const auto from = minute_of_day(window->substr(0, dash));
     const auto to = dash == std::string::npos ? std::nullopt : minute_of_day(window->substr(dash + 1));
     if (!from || !to || *from == *to)
-      return label.refuse("window=" + *window + " is no time such as 02:00-04:00");
+      return label.refuse("window=" + *window + " must be a time range such as 02:00-04:00");
     auto opens = Cron::parse(std::to_string(*from % 60) + " " + std::to_string(*from / 60) + " * * *", zone);
     if (!opens) return label.refuse(opens.error().message);
     out.opens = std::move(*opens);
     out.open_for = std::chrono::minutes((*to - *from + 24 * 60) % (24 * 60));
   } else if (!zone.empty()) {
-    return label.refuse("zone= is that of the window, and there is none");
+    return label.refuse("zone= sets the time zone of window=, which is missing");
   }
   TRYV(label.check_all_taken());
   return out;
@@ -225,7 +232,7 @@ static Result<> check_names(const ServiceSpec& spec) {
   for (const auto& [label, value] : spec.task.container.labels)
     if (is_known(label))
       return fail(Code::kInvalid, "label " + label +
-                                      " is one of the service, not of its containers: --label, or "
+                                      " must be a service label, not a container label: use --label, or "
                                       "deploy.labels in a stack file");
   for (const auto& [label, value] : spec.labels)
     if (const std::string why = why_idle(label, LabelOf::kService); !why.empty())

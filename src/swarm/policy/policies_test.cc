@@ -31,10 +31,10 @@ TEST_CASE("rebalance") {
   CHECK(policies_of(service("panal.rebalance", " Yes "))->rebalance->after == 30s);
   CHECK(policies_of(service("panal.rebalance", "yes after=2m"))->rebalance->after == 2min);
   CHECK(!policies_of(service("panal.rebalance", "off"))->rebalance);
-  CHECK(why("panal.rebalance", "sometimes") == "label panal.rebalance: say yes or no");
+  CHECK(why("panal.rebalance", "sometimes") == "label panal.rebalance: the value must be yes or no");
   auto everywhere = service("panal.rebalance", "yes");
   everywhere.mode = ServiceMode::kGlobal;
-  CHECK(why(everywhere) == "label panal.rebalance: only the tasks of replicated services can be moved");
+  CHECK(why(everywhere) == "label panal.rebalance: only replicated services can be rebalanced");
 }
 
 TEST_CASE("autoscale") {
@@ -45,24 +45,28 @@ TEST_CASE("autoscale") {
   auto busy = service("panal.autoscale", "2..10 requests=50");
   CHECK(policies_of(busy)->autoscale->requests == 50);
   busy.task.networks.emplace_back().target = "host";
-  CHECK(why(busy).contains("a network of the task's own"));
+  CHECK(why(busy).contains("traffic cannot be measured"));
   for (const auto& [value, message] : std::map<const char*, const char*>{
-           {"cpu=70%", "it begins with the fewest and the most tasks, as in 2..10 cpu=70%"},
-           {"10..2 cpu=70%", "it begins with the fewest and the most tasks, as in 2..10 cpu=70%"},
-           {"2..10", "say by what, as in cpu=70%, memory=80% or requests=50"},
-           {"2..10 requests=many", "requests=many is no number of requests a second for each task"},
-           {"2..1000000 cpu=70%", "2..1000000 are more tasks than a swarm has: 100000 at most"},
-           {"2..10 cpu=0.7", "cpu=0.7 is no share from 1% to 100%"},
-           {"2..10 cpu=70% cpu=80%", "cpu is said twice"},
-           {"2..10 cpu=70% disk=3", "there is no option disk"},
-           {"2..10 cpu=70% up=never", "up=never is no time between 1s and 240h"},
-           {"2..10 memory=80%", "memory= is a share of the service's memory limit, and it has none"}})
+           {"cpu=70%",
+            "the value must begin with the minimum and maximum number of replicas, as in 2..10 cpu=70%"},
+           {"10..2 cpu=70%",
+            "the value must begin with the minimum and maximum number of replicas, as in 2..10 cpu=70%"},
+           {"2..10", "a scaling target is required, such as cpu=70%, memory=80% or requests=50"},
+           {"2..10 requests=many", "requests=many must be a positive number of requests per second per task"},
+           {"2..1000000 cpu=70%", "the range 2..1000000 exceeds the limit of 100000 replicas"},
+           {"2..10 cpu=0.7", "cpu=0.7 must be a percentage from 1% to 100%"},
+           {"2..10 cpu=70% cpu=80%", "option cpu is given twice"},
+           {"2..10 cpu=70% disk=3", "unknown option disk"},
+           {"2..10 cpu=70% up=never", "up=never must be a duration from 1s to 240h"},
+           {"2..10 memory=80%",
+            "memory= is a percentage of the memory limit, but the service has no limit: set --limit-memory"}})
     CHECK(why("panal.autoscale", value) == std::string("label panal.autoscale: ") + message);
 }
 
 TEST_CASE("schedule") {
   auto job = service("panal.schedule", "0 3 * * * zone=Europe/Madrid running=replace");
-  CHECK(why(job) == "label panal.schedule: only jobs run by a schedule: --mode replicated-job or global-job");
+  CHECK(why(job) ==
+        "label panal.schedule: only jobs can run on a schedule: use --mode replicated-job or global-job");
   job.mode = ServiceMode::kReplicatedJob;
   const auto t = policies_of(job)->timetable;
   REQUIRE(t.has_value());
@@ -77,12 +81,12 @@ TEST_CASE("follow-tag") {
   REQUIRE(f.has_value());
   CHECK((f->every == 1h && f->opens && f->open_for == 210min));
   CHECK(policies_of(service("panal.follow-tag", "yes"))->follow_tag->every == 10min);
-  CHECK(why("panal.follow-tag", "every=5s") == "label panal.follow-tag: every= is at least 1m");
+  CHECK(why("panal.follow-tag", "every=5s") == "label panal.follow-tag: every= must be at least 1m");
   CHECK(why("panal.follow-tag", "window=22-23") ==
-        "label panal.follow-tag: window=22-23 is no time such as 02:00-04:00");
+        "label panal.follow-tag: window=22-23 must be a time range such as 02:00-04:00");
   auto fixed = service("panal.follow-tag", "yes");
   fixed.task.container.image = "registry:5000/nginx@sha256:00";
-  CHECK(why(fixed).contains("by its digest alone"));
+  CHECK(why(fixed).contains("has a digest but no tag"));
 }
 
 static std::string refusal(const Labels& labels, const Labels& of_containers = {}, bool had_them = false) {
@@ -95,13 +99,12 @@ static std::string refusal(const Labels& labels, const Labels& of_containers = {
 }
 
 TEST_CASE("labels that are nearly ours, or stand in the wrong place") {
-  CHECK(refusal({{"panal.autoscal", ""}}) ==
-        "label panal.autoscal means nothing to the swarm: did you mean panal.autoscale?");
+  CHECK(refusal({{"panal.autoscal", ""}}) == "unknown label panal.autoscal: did you mean panal.autoscale?");
   CHECK(refusal({{"Panal.Schedule", ""}}).ends_with("did you mean panal.schedule?"));
   CHECK(refusal({{"panal.color", ""}, {"com.example", ""}}).empty());
   CHECK(refusal({}, {{"panal.rebalance", "yes"}}).contains("deploy.labels in a stack file"));
   CHECK(refusal({{"panal.versions", "3"}}) ==
-        "label panal.versions is one of secrets and configs, and means nothing here");
+        "label panal.versions has no effect here: it applies only to secrets and configs");
   CHECK(why_idle("panal.managr", LabelOf::kNode).ends_with("did you mean panal.manager?"));
   CHECK(why_idle("panal.manager", LabelOf::kNode).empty());
   CHECK(!check_places({{"panal.version", "3"}}, {}, LabelOf::kFile));
@@ -121,7 +124,7 @@ TEST_CASE("a label of ours waits until every manager knows it") {
   const auto checked = check_policies(store, service("panal.rebalance", "yes"), nullptr);
   REQUIRE(!checked);
   CHECK(checked.error().message ==
-        "node1 runs Panal 0.4.0, which knows no label panal.rebalance: upgrade it first");
+        "node1 runs Panal 0.4.0, which does not support label panal.rebalance: upgrade it first");
 }
 
 }  // namespace panal

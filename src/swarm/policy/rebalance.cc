@@ -12,16 +12,16 @@ static constexpr Duration kAfterFailure = 5min;
 
 Result<> check_movable(const Service& s) {
   if (s.spec.mode != ServiceMode::kReplicated)
-    return fail(Code::kInvalid, "only the tasks of replicated services can be moved");
+    return fail(Code::kInvalid, "only replicated services can be rebalanced");
   if (replicas_of(s) != 1) return {};
   const auto keeps_files = [](const Mount& m) { return m.type != "tmpfs"; };
   if (std::ranges::any_of(s.spec.task.container.mounts, keeps_files))
-    return fail(Code::kInvalid,
-                "the only task of service " + s.spec.name + " stays where it is, with the files it mounts");
+    return fail(Code::kInvalid, "the only task of service " + s.spec.name +
+                                    " is not moved, because it mounts files on its node");
   if (one_copy(s))
     return fail(Code::kInvalid, "the only task of service " + s.spec.name +
-                                    " stays where it is: another one may run beside it only with "
-                                    "--update-order start-first");
+                                    " is not moved, because that would interrupt the service: set "
+                                    "--update-order start-first to allow it");
   return {};
 }
 
@@ -85,7 +85,7 @@ static const ClusterTask* failed_on(const Draft& draft, const Service& s, const 
 // Nothing is changed while an update or a task that does not run well is waited for.
 static void spread(Draft& draft, const Situation& situation, const Service& s) {
   if (const auto movable = check_movable(s); !movable) return end(draft, s, movable.error().message);
-  if (has_open_update(s) && is_paused(s)) return end(draft, s, "its update is paused");
+  if (has_open_update(s) && is_paused(s)) return end(draft, s, "the service's update is paused");
   if (!is_at_rest(draft, s)) return;
   const auto place = better_place(draft, s);
   if (!place) return end(draft, s, "");

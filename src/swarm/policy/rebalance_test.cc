@@ -196,7 +196,7 @@ TEST_CASE("by hand: the only task of a service that may be a database stays, and
   db.spec.update = UpdateConfig{.order = "start-first"};
   CHECK(check_movable(db).has_value());
   db.spec.task.container.mounts.emplace_back().type = "volume";
-  CHECK(check_movable(db).error().message.contains("with the files it mounts"));
+  CHECK(check_movable(db).error().message.contains("it mounts files on its node"));
   db.spec.replicas = 2;
   CHECK(check_movable(db).has_value());
   db.spec.mode = ServiceMode::kGlobal;

@@ -10,7 +10,7 @@
 namespace panal {
 
 static constexpr std::array<const char*, kRefusals> kDockersWords = {
-    "not available for new tasks",  "Panal too old for this service",
+    "not available for new tasks",  "Panal release too old for this service",
     "unsupported platform",         "scheduling constraints not satisfied",
     "insufficient resources",       "max replicas per node limit exceed",
     "host-mode port already in use"};
@@ -19,8 +19,10 @@ static constexpr std::array<const char*, kRefusals> kDockersWords = {
 static std::string singular(const std::string& detail) {
   const size_t space = detail.find(' ');
   const std::string verb = detail.substr(0, space);
-  const std::string one = verb == "are" ? "is" : verb == "have" ? "has" : verb + "s";
-  return one + detail.substr(space);
+  const std::string rest = detail.substr(space);
+  if (verb == "are") return "is" + rest;
+  if (verb == "have") return "has" + rest;
+  return (verb == "do" ? "does" : verb + "s") + rest;
 }
 
 void Refusals::add(Refusal why, const std::string& detail) {
@@ -34,7 +36,7 @@ std::string Refusals::text() const {
   std::ranges::stable_sort(details, std::greater(), &std::pair<std::string, int>::second);
   std::vector<std::string> ours;
   for (const auto& [detail, nodes] : details)
-    ours.push_back(std::to_string(nodes) + " " + (nodes == 1 ? singular(detail) : detail));
+    ours.push_back(std::to_string(nodes) + (nodes == 1 ? " node " + singular(detail) : " nodes " + detail));
   std::array<size_t, kRefusals> order{};
   std::iota(order.begin(), order.end(), 0);
   std::ranges::stable_sort(order, std::greater(), [&](size_t i) { return counts_.at(i); });
@@ -62,17 +64,14 @@ static std::string without_prefix(const std::string& key, const std::string& val
 
 std::string why_unfit(const std::vector<Constraint>& constraints, const Node& n) {
   const auto broken = std::ranges::find_if(constraints, [&](const Constraint& c) { return !matches(c, n); });
-  if (broken == constraints.end()) return "are not wanted";
+  if (broken == constraints.end()) return "do not match the constraints";
   const std::string key = lower(broken->key);
   const std::string& value = broken->value;
   if (key.starts_with("node.labels."))
     return (broken->equal ? "lack label " : "have label ") + without_prefix(broken->key, value);
   if (key.starts_with("engine.labels."))
     return (broken->equal ? "lack engine label " : "have engine label ") + without_prefix(broken->key, value);
-  const std::string is = broken->equal ? "are not " : "are ";
-  if (key == "node.role") return is + "of role " + value;
-  if (key == "node.hostname") return is + "called " + value;
-  return is + key.substr(key.find('.') + 1) + " " + value;
+  return (broken->equal ? "do not have " : "have ") + key.substr(key.find('.') + 1) + " " + value;
 }
 
 static std::string memory_text(int64_t bytes) {
@@ -85,7 +84,7 @@ static std::string processors_text(int64_t nano) {
   std::string part = std::to_string(1000 + nano / 1'000'000 % 1000).substr(1);
   while (part.ends_with('0')) part.pop_back();
   if (!part.empty()) text += "." + part;
-  return text + (text == "1" ? " free processor" : " free processors");
+  return text + (text == "1" ? " free CPU" : " free CPUs");
 }
 
 std::string why_too_full(const ResourceLimits& want, const Node& n, const Needs& taken) {
@@ -98,14 +97,14 @@ std::string why_too_full(const ResourceLimits& want, const Node& n, const Needs&
     if (!take_resources(free, {r}))
       return r.name.empty() ? "lack " + std::to_string(r.count) + " free " + r.kind
                             : "lack a free " + r.kind + "=" + r.name;
-  return "lack resources";
+  return "lack the reserved resources";
 }
 
 std::string why_port(const std::vector<PortConfig>& ports, const Needs& taken) {
   for (const auto& p : ports)
     if (p.mode == "host" && p.published && taken.host_ports.contains({p.protocol, p.published}))
       return "have port " + std::to_string(p.published) + "/" + p.protocol + " in use";
-  return "have a port in use";
+  return "have a published port in use";
 }
 
 }  // namespace panal

@@ -20,7 +20,8 @@ TEST_CASE("no node: what most lack comes first, and Docker's words follow") {
   some.add(kConstraints, "lack label zone=a");
   some.add(kConstraints, "lack label zone=a");
   CHECK(some.text() ==
-        "no suitable node: 2 lack label zone=a, 1 is drained (scheduling constraints not satisfied on 2 "
+        "no suitable node: 2 nodes lack label zone=a, 1 node is drained (scheduling constraints not "
+        "satisfied on 2 "
         "nodes; 1 node not available for new tasks)");
 }
 
@@ -28,9 +29,9 @@ TEST_CASE("no node: a constraint is told as what the node has or lacks") {
   CHECK(unfit("node.labels.zone==a") == "lack label zone=a");
   CHECK(unfit("node.labels.zone != b") == "have label zone=b");
   CHECK(unfit("engine.labels.disk==ssd") == "lack engine label disk=ssd");
-  CHECK(unfit("node.role==manager") == "are not of role manager");
-  CHECK(unfit("node.hostname!=node1") == "are called node1");
-  CHECK(unfit("node.platform.arch==arm64") == "are not platform.arch arm64");
+  CHECK(unfit("node.role==manager") == "do not have role manager");
+  CHECK(unfit("node.hostname!=node1") == "have hostname node1");
+  CHECK(unfit("node.platform.arch==arm64") == "do not have platform.arch arm64");
 }
 
 TEST_CASE("no node: what is too little there") {
@@ -47,7 +48,7 @@ TEST_CASE("no node: what is too little there") {
   want.memory_bytes = 9ll << 30;
   CHECK(why_too_full(want, n, taken) == "lack 9 GiB of free memory");
   want.nano_cpus = 1'500'000'000;
-  CHECK(why_too_full(want, n, taken) == "lack 1.5 free processors");
+  CHECK(why_too_full(want, n, taken) == "lack 1.5 free CPUs");
   CHECK(why_port({{.mode = "host", .target = 80, .published = 8080}}, taken) == "have port 8080/tcp in use");
 }
 

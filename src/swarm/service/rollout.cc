@@ -106,7 +106,9 @@ bool judge(ServiceSlots& s) {
   if (!would_return || has_lost_way_back(s.draft.base, s.service)) {
     next.state = back ? "rollback_paused" : "paused";
     next.message = (back ? "rollback paused" : "update paused") + why;
-    if (would_return) next.message += "; no rollback: a secret, config or network that it needs was removed";
+    if (would_return)
+      next.message +=
+          "; cannot roll back: a secret, config or network that the previous version needs was removed";
     set_update(s, std::move(next));
     return true;
   }

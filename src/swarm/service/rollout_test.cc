@@ -358,7 +358,7 @@ TEST_CASE("a failed update pauses, and says why, where a rollback would need a s
   c.remove(Kind::kSecret, "key");
   c.settle(1min);
   CHECK(c.update_state(id) == "paused");
-  CHECK(c.store.services.at(id).update->message.ends_with("that it needs was removed"));
+  CHECK(c.store.services.at(id).update->message.ends_with("that the previous version needs was removed"));
   CHECK(c.running(id).size() == 2);
 }
 

@@ -79,7 +79,7 @@ Task<Result<std::string>> LineReader::line() {
 }
 
 Result<ConmonAnswer> parse_conmon_line(const std::string& line) {
-  if (line.empty()) return fail(Code::kInternal, "the container monitor ended without an answer");
+  if (line.empty()) return fail(Code::kInternal, "conmon exited without reporting a result");
   TRY(Json json, parse_json(line));
   ConmonAnswer answer;
   if (const auto* object = json.if_object()) {

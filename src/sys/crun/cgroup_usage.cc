@@ -128,7 +128,8 @@ uint64_t memory_kills(const std::string& path) { return counter(counters_in(path
 
 Result<Usage> CrunRuntime::usage(const std::string& cgroup) {
   Usage u;
-  if (!read_cgroup(kMount, cgroup, u)) return fail(Code::kNotFound, "no usage of control group " + cgroup);
+  if (!read_cgroup(kMount, cgroup, u))
+    return fail(Code::kNotFound, "failed to read the resource usage of cgroup " + cgroup);
   uint64_t host_memory = 0;
   for (const auto& line : split(text_of("/proc/meminfo"), '\n'))
     if (line.starts_with("MemTotal:")) host_memory = std::strtoull(line.c_str() + 9, nullptr, 10) * 1024;

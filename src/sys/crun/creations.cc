@@ -36,8 +36,9 @@ Task<void> CrunRuntime::settle_creations() {
   const auto look = [this] { return being_made(paths_.state, others_); };
   for (auto left = look(); !left.empty(); left = look()) {
     if (loop_.now() > end) {
-      log::warn("msg=\"a container that an earlier daemon began to make is not done\" container={}",
-                *left.begin());
+      log::warn(
+          "msg=\"timed out waiting for a container that the previous daemon was creating\" container={}",
+          *left.begin());
       co_return;
     }
     co_await loop_.sleep(5ms);

@@ -142,7 +142,7 @@ void CrunRuntime::watch(const std::string& id, const std::string& bundle, int pi
     if (watch >= 0)
       bundle_watches_[watch] = id;
     else
-      log::warn("msg=\"turns of the log are not seen\" container={} error=\"{}\"", id,
+      log::warn("msg=\"failed to watch for log rotation\" container={} error=\"{}\"", id,
                 sys_error(errno, "inotify_add_watch", bundle).message);
   }
   lives_[id] = next_life_;
@@ -163,9 +163,10 @@ Task<void> CrunRuntime::watch_end(std::string id, std::string bundle, int pid, i
   if (!untold()) co_return;
   lives_.erase(id);
   if (recorded_exit(id)) co_return;  // on its way
-  log::warn("msg=\"the container's monitor was killed, its exit code is lost\" container={}", id);
+  log::warn("msg=\"conmon was killed; the container's exit code is unknown\" container={}", id);
   if (auto written = write_file_atomic(paths_.exits + "/" + id, "137"); !written)
-    log::warn("msg=\"record exit\" container={} error=\"{}\"", id, written.error().message);
+    log::warn("msg=\"failed to record the container's exit\" container={} error=\"{}\"", id,
+              written.error().message);
 }
 
 }  // namespace panal

@@ -42,7 +42,8 @@ Task<void> SlimLibrary::try_all() {
   bool all = !files.empty();
   for (size_t i = 0; all && i < programs_.size(); ++i) {
     all = co_await loads(programs_[i]);
-    if (!all) log::info("msg=\"started without {}\" program={}", path_, programs_[i]);
+    if (!all)
+      log::info("msg=\"cannot preload {}; starting the program without it\" program={}", path_, programs_[i]);
   }
   tried_ = std::move(files), usable_ = all, trying_ = false;
 }

@@ -36,17 +36,17 @@ static Result<uint32_t> free_project(const Fd& folder, const std::string& path) 
     fs_disk_quota now{};
     if (id != 0 && (quota(folder, Q_XGETQUOTA, id, &now) != 0 || now.d_blk_hardlimit == 0)) return id;
   }
-  return fail(Code::kInternal, "no free project for a quota of " + path);
+  return fail(Code::kInternal, "cannot set a quota for " + path + ": no project ID is free");
 }
 
 Result<> limit_folder(const std::string& path, int64_t size_bytes) {
   const Fd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!folder) return fail(sys_error(errno, "open", path));
   if (!has_quotas(folder))
-    return fail(Code::kUnsupported, path + " is on a file system without project quotas");
+    return fail(Code::kUnsupported, path + " is on a filesystem that does not have project quotas enabled");
   fsxattr attributes{};
   if (::ioctl(folder.get(), FS_IOC_FSGETXATTR, &attributes) != 0)
-    return fail(sys_error(errno, "read the project of", path));
+    return fail(sys_error(errno, "read the quota project ID of", path));
   if (attributes.fsx_projid == 0) {
     if (size_bytes == 0) return {};
     TRY(attributes.fsx_projid, free_project(folder, path));
@@ -62,7 +62,7 @@ Result<> limit_folder(const std::string& path, int64_t size_bytes) {
     return fail(sys_error(errno, "set a quota for", path));
   attributes.fsx_xflags |= FS_XFLAG_PROJINHERIT;
   if (::ioctl(folder.get(), FS_IOC_FSSETXATTR, &attributes) != 0)
-    return fail(sys_error(errno, "set the project of", path));
+    return fail(sys_error(errno, "set the quota project ID of", path));
   return {};
 }
 

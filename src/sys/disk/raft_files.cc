@@ -30,7 +30,8 @@ class RaftFiles final : public raft::Disk {
   // anew before it is believed.
   Result<raft::Persistent> load() override {
     if (vault_) TRYV(vault_->open());
-    if (vault_ && vault_->locked()) return fail(Code::kUnavailable, "raft: " + dir_ + " is locked");
+    if (vault_ && vault_->locked())
+      return fail(Code::kUnavailable, "raft: " + dir_ + " is locked by another process");
     TRYV(files_->make_dirs(dir_));
     TRYV(files_->sync_dir(dir_.substr(0, dir_.rfind('/') + 1)));
     TRYV(files_->sync_dir(dir_));
@@ -173,7 +174,7 @@ class RaftFiles final : public raft::Disk {
     if (auto state = write())
       snapshot.state = std::move(*state);
     else
-      log::warn("msg=\"the swarm's last snapshot is not sealed yet\" error=\"{}\"", state.error().message);
+      log::warn("msg=\"failed to encrypt the latest Raft snapshot\" error=\"{}\"", state.error().message);
   }
 
   // What nothing came of: what comes next may not be what it was named for.
@@ -207,7 +208,8 @@ class RaftFiles final : public raft::Disk {
         const uint32_t size = body_size(std::string_view(data).substr(at));
         size_t next = at + kRecordHead + size;
         if (!last || (size > 0 && next < data.size() && unframe(data, next))) return damaged_log(path);
-        log::warn("msg=\"raft log: torn tail cut off\" file={} bytes={}", path, data.size() - at);
+        log::warn("msg=\"truncated an incomplete record at the end of the Raft log\" file={} bytes={}", path,
+                  data.size() - at);
         break;
       }
       if (seal) {
@@ -233,7 +235,8 @@ class RaftFiles final : public raft::Disk {
     const auto written = replace_durably(*files_, path, anew);
     if (!last) {
       if (!written)
-        log::warn("msg=\"raft log: not sealed yet\" file={} error=\"{}\"", path, written.error().message);
+        log::warn("msg=\"failed to encrypt a Raft log segment\" file={} error=\"{}\"", path,
+                  written.error().message);
       return {};
     }
     TRYV(written);
@@ -303,7 +306,7 @@ class RaftFiles final : public raft::Disk {
           size_ += write->size;
           previous_bytes_.reset();
           if (std::exchange(trouble_, std::nullopt))
-            log::info("msg=\"raft log: written again\" folder={}", dir_);
+            log::info("msg=\"writes to the Raft log have resumed\" dir={}", dir_);
           for (auto& call : write->calls) call({});
           flush();
         },
@@ -403,7 +406,7 @@ class RaftFiles final : public raft::Disk {
   // A full disk, mostly: what could not be written is kept until it can.
   void wait_for_room(const Error& why) {
     if (!trouble_)
-      log::warn("msg=\"raft log: not written, tried again each second\" error=\"{}\"", why.message);
+      log::warn("msg=\"failed to write the Raft log; retrying every second\" error=\"{}\"", why.message);
     trouble_ = why;
     retry_ = true;
     if (buffer_.size() > kMostWaiting) {  // for good

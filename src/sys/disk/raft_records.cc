@@ -49,7 +49,7 @@ Result<SealPtr> find_seal(Vault* vault, std::string_view data, size_t& at) {
   size_t behind = 0;
   const auto name = unframe(data, behind);
   if (!name || !key_named(*name)) return SealPtr();
-  if (!vault) return fail(Code::kInternal, "sealed, and there are no keys");
+  if (!vault) return fail(Code::kInternal, "the data is encrypted, but no keys are available");
   at = behind;
   return vault->find_seal(*name);
 }

@@ -100,7 +100,7 @@ class SqliteDatabase final : public Database {
   Task<Result<>> synced(Written until) override {
     while (syncing_ && attempted_ < until) co_await turn_.wait(loop_);
     if (synced_ >= until) co_return Result<>{};
-    co_return fail(wrap("the change is in effect, but may not survive a crash of this machine", *failure_));
+    co_return fail(wrap("the change was applied, but may be lost if the host crashes", *failure_));
   }
 
  private:

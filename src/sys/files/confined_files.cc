@@ -34,7 +34,8 @@ static std::function<void(int)> holding(std::shared_ptr<TreeUse> use) {
 static Sink line_into(std::string& text, const char* verb) {
   return [&text, verb](std::string_view data) -> Task<Result<>> {
     if (text.size() + data.size() > kMaxStat)
-      co_return fail(Code::kInternal, std::string("panal-unpack ") + verb + " says too much");
+      co_return fail(Code::kInternal,
+                     std::string("panal-unpack ") + verb + ": the output exceeds the size limit");
     text.append(data);
     co_return Result<>{};
   };
@@ -56,7 +57,8 @@ Task<Result<>> ConfinedFiles::read(Tree tree, std::string path,
     if (begun) co_return co_await sink(data);
     const size_t end = data.find('\n');
     head.append(data.substr(0, end));
-    if (head.size() > kMaxStat) co_return fail(Code::kInternal, "panal-unpack get says too much");
+    if (head.size() > kMaxStat)
+      co_return fail(Code::kInternal, "panal-unpack get: the output exceeds the size limit");
     if (end == std::string_view::npos) co_return Result<>{};
     begun = true;
     CO_TRYV(co_await begin(head));

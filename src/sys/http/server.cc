@@ -195,7 +195,7 @@ class Exchange final : public HttpExchange {
 
   Task<Result<>> write(std::string_view data) override {
     if (data.empty()) co_return Result<>{};
-    if (closed()) co_return fail(Code::kCancelled, "client is gone");
+    if (closed()) co_return fail(Code::kCancelled, "the client disconnected");
     char size[24];
     std::snprintf(size, sizeof size, "%zx\r\n", data.size());
     std::string out = size;
@@ -375,7 +375,8 @@ Task<void> serve_http(Stream& stream, std::string remote,
     const bool watched = co_await exchange.end_watch();
     if (watched) co_return;
     if (!exchange.started_)
-      co_await exchange.reply(500, error_body("the handler gave no answer"), "application/json");
+      co_await exchange.reply(500, error_body("internal error: the request handler sent no response"),
+                              "application/json");
     if (exchange.hijacked_ || exchange.broken_ || exchange.closed_) co_return;
     if (exchange.chunked_ && !exchange.ended_) co_return;  // cut in the middle: the client must see it
     exchange.expects_continue_ = false;                    // who still waits for leave to send has its answer
@@ -402,7 +403,7 @@ Task<void> HttpServer::accept_loop(Listener& listener) {
     auto fd = co_await accept_fd(listener.fd, &peer);
     if (!fd) {
       if (fd.error().code == Code::kCancelled) co_return;
-      log::warn("msg=\"accept failed\" error=\"{}\"", fd.error().message);
+      log::warn("msg=\"failed to accept a connection\" error=\"{}\"", fd.error().message);
       co_await loop_.sleep(100ms);  // out of descriptors: wait for some to come back
       continue;
     }

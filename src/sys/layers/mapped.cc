@@ -20,11 +20,10 @@ static Result<> mount_mapped(const std::string& source, const std::string& user_
   mount_attr attributes{
       .attr_set = MOUNT_ATTR_IDMAP, .propagation = MS_PRIVATE, .userns_fd = static_cast<uint64_t>(ns.get())};
   if (::mount_setattr(tree.get(), "", AT_EMPTY_PATH, &attributes, sizeof attributes) != 0)
-    return fail(
-        Code::kUnsupported,
-        "userns-remap needs Linux 5.19 and a data root on a file system whose owners it can map (ext4, "
-        "xfs, btrfs): " +
-            sys_error(errno, "mount_setattr", source).message);
+    return fail(Code::kUnsupported,
+                "userns-remap requires Linux 5.19 or later and a data root on a filesystem that supports "
+                "ID-mapped mounts (ext4, xfs, btrfs): " +
+                    sys_error(errno, "mount_setattr", source).message);
   if (::move_mount(tree.get(), "", AT_FDCWD, target.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0)
     return fail(sys_error(errno, "move_mount", target));
   return {};

@@ -22,7 +22,8 @@ class SocketSink final : public LogSink {
   Task<Result<>> send(std::string_view entry, std::string_view answer) override {
     std::string data(entry);
     if (char next; end_ && ::recv(fd_.get(), &next, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
-      co_return fail(Code::kUnavailable, "send: the log daemon has hung up");  // what is sent now is lost
+      co_return fail(Code::kUnavailable,
+                     "send: the log server closed the connection");  // what is sent now is lost
     data += end_.value_or("");
     for (std::string_view left = data; !left.empty();) {
       const ssize_t n = ::send(fd_.get(), left.data(), left.size(), MSG_NOSIGNAL);
@@ -35,7 +36,7 @@ class SocketSink final : public LogSink {
         co_return Result<>{};  // no datagram carries it: it stays in the container's own log
       if (errno != EAGAIN && errno != ENOBUFS) co_return fail(sys_error(errno, "send"));
       if (co_await fd_.writable(patience_) != AsyncFd::Ready::kYes)
-        co_return fail(Code::kTimeout, "send: the log daemon takes nothing");
+        co_return fail(Code::kTimeout, "send: the log server is not accepting data");
     }
     if (answer.empty()) co_return Result<>{};
     co_return co_await hear(answer);
@@ -49,11 +50,11 @@ class SocketSink final : public LogSink {
       if (n > 0) {
         heard.append(block, static_cast<size_t>(n));
         if (heard.size() > kLongestAnswer)
-          co_return fail(Code::kUnavailable, "the log daemon answers something else");
+          co_return fail(Code::kUnavailable, "the log server sent an unexpected response");
       } else if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
-        co_return fail(Code::kUnavailable, "the log daemon has hung up without an answer");
+        co_return fail(Code::kUnavailable, "the log server closed the connection without responding");
       } else if (co_await fd_.readable(patience_) != AsyncFd::Ready::kYes) {
-        co_return fail(Code::kTimeout, "the log daemon does not answer");
+        co_return fail(Code::kTimeout, "the log server is not responding");
       }
     }
     co_return Result<>{};
@@ -70,7 +71,7 @@ class TlsSink final : public LogSink {
       : loop_(loop), stream_(std::move(stream)), address_(std::move(address)) {}
   Task<Result<>> send(std::string_view entry, std::string_view answer) override {
     if (answer.empty() && stream_->has_ended())
-      co_return fail(Code::kUnavailable, "send: the log daemon has hung up");
+      co_return fail(Code::kUnavailable, "send: the log server closed the connection");
     std::string data(entry);
     data += address_.end;
     if (address_.counted) data.insert(0, std::to_string(data.size()) + " ");
@@ -81,7 +82,7 @@ class TlsSink final : public LogSink {
       char block[512];
       const auto n = co_await stream_->read(block);
       if (!n || *n == 0 || all.size() > kLongestAnswer)
-        heard = fail(Code::kUnavailable, "the log daemon has not answered");
+        heard = fail(Code::kUnavailable, "the log server has not responded");
       else
         all.append(block, *n);
     }
@@ -111,7 +112,7 @@ Result<Fd> connect_udp(const std::string& host, const std::string& port) {
 Task<Result<Fd>> connect_by_name(AsioLoop& loop, std::string host, uint16_t port, Duration patience) {
   const auto work = [&host] { return addresses_of(host); };
   CO_TRY(const auto addresses, co_await blocking(loop, work, Lane::kRemote));
-  Result<Fd> fd = fail(Code::kUnavailable, "lookup " + host + ": no address");
+  Result<Fd> fd = fail(Code::kUnavailable, "lookup " + host + ": no addresses found");
   for (const auto& address : addresses)
     if ((fd = co_await connect_tcp(loop, address, port, patience))) break;
   co_return fd;

@@ -186,7 +186,7 @@ Result<Fd> connect_unix(const std::string& path, int type) {
 
 Result<Fd> listen_unix(const std::string& path, int mode, const std::string& group) {
   if (auto alive = connect_unix(path, SOCK_STREAM))
-    return fail(Code::kConflict, "listen " + path + ": another daemon answers there");
+    return fail(Code::kConflict, "listen " + path + ": another daemon is already listening on this socket");
   ::unlink(path.c_str());
   Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) return fail(sys_error(errno, "socket"));
@@ -294,7 +294,7 @@ Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Du
   const auto ready = co_await waiting.writable(timeout);
   if (ready == AsyncFd::Ready::kTimeout) co_return fail(Code::kTimeout, "dial tcp " + name + ": i/o timeout");
   if (ready == AsyncFd::Ready::kClosed)
-    co_return fail(Code::kUnavailable, "dial tcp " + name + ": cannot be watched");
+    co_return fail(Code::kUnavailable, "dial tcp " + name + ": failed to poll the socket");
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
@@ -311,9 +311,9 @@ Task<Result<>> wait_pid(AsioLoop& loop, int pid, std::optional<Duration> timeout
   AsyncFd watched(loop, std::move(fd));
   const auto ready = co_await watched.readable(timeout);
   if (ready == AsyncFd::Ready::kTimeout)
-    co_return fail(Code::kTimeout, "process " + std::to_string(pid) + " still runs");
+    co_return fail(Code::kTimeout, "process " + std::to_string(pid) + " is still running");
   if (ready == AsyncFd::Ready::kClosed)
-    co_return fail(Code::kInternal, "process " + std::to_string(pid) + " cannot be watched");
+    co_return fail(Code::kInternal, "failed to wait for process " + std::to_string(pid));
   co_return Result<>{};
 }
 

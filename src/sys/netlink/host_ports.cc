@@ -85,7 +85,7 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
     Fd fd(::socket(six ? AF_INET6 : AF_INET, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC,
                    port.protocol == "sctp" ? IPPROTO_SCTP : 0));
     if (!fd && errno == EPROTONOSUPPORT)
-      return fail(Code::kUnsupported, "this kernel has no " + port.protocol);
+      return fail(Code::kUnsupported, "this kernel does not support " + port.protocol);
     if (!fd) return fail(sys_error(errno, "socket"));
     const int none = 0, one = 1;
     if (six)

@@ -152,7 +152,7 @@ Result<bool> create_vip_table() {
   const auto done = batch.commit();
   if (done) return true;
   if (done.error().message == 0) return false;
-  return fail(wrap("rules for services' addresses", done.error().error));
+  return fail(wrap("failed to set up the nftables rules for service virtual IPs", done.error().error));
 }
 
 }  // namespace panal::nft

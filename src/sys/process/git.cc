@@ -63,7 +63,9 @@ static Task<Result<std::string>> git(AsioLoop& loop, std::vector<std::string> en
   argv.insert(argv.end(), words.begin(), words.end());
   CO_TRY(const Output done, co_await run_program(loop, std::move(argv), {}, 600s));
   if (done.status == 127)
-    co_return fail(Code::kInvalid, "a git repository needs the program git on this machine");
+    co_return fail(
+        Code::kInvalid,
+        "building from a Git repository requires git on the daemon's host: install it and try again");
   if (done.status != 0)
     co_return fail(Code::kInvalid, "git " + words[0] + ": " + std::string(trim(done.err)).substr(0, 1000));
   co_return std::string(trim(done.out));

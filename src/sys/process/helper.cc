@@ -92,7 +92,7 @@ Task<Result<>> run_helper(AsioLoop& loop, std::vector<std::string> argv, Source 
   if (*status == 0) co_return Result<>{};
   const std::string text(trim(errors));
   co_return fail(code_of(*status),
-                 text.empty() ? "panal-unpack ended with status " + std::to_string(*status) : text);
+                 text.empty() ? "panal-unpack exited with code " + std::to_string(*status) : text);
 }
 
 }  // namespace panal

@@ -51,7 +51,7 @@ class Member {
   Result<> hear(const char* what) {
     int error = 0;
     if (::read(end_.get(), &error, sizeof error) != sizeof error)
-      return fail(Code::kInternal, std::string(what) + ": the process that tried it ended");
+      return fail(Code::kInternal, std::string(what) + ": the helper process exited unexpectedly");
     if (error) return fail(sys_error(error, what));
     return {};
   }
@@ -82,13 +82,13 @@ Result<> make_user_namespace(const IdMap& ids, const std::string& joined, const 
     if (!other) return fail(sys_error(errno, "open", joined));
   }
   TRY(Member member, Member::start(other.get(), !net_path.empty()));
-  TRYV(member.hear("make a user namespace"));
+  TRYV(member.hear("create a user namespace"));
   if (!other) {
     TRYV(write_file(member.proc() + "/uid_map", id_map_text(ids.uids)));
     TRYV(write_file(member.proc() + "/gid_map", id_map_text(ids.gids)));
   }
   TRYV(member.go_on());
-  TRYV(member.hear("make a network namespace"));
+  TRYV(member.hear("create a network namespace"));
   TRYV(keep(member.proc() + "/ns/user", user_path));
   return net_path.empty() ? Result<>{} : keep(member.proc() + "/ns/net", net_path);
 }

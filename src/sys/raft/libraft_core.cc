@@ -48,8 +48,8 @@ class LibraftCore final : public Core {
     if (m.type == MessageType::kAppendResult && m.rejected != 0 && m.term == term()) {
       if (const auto match = match_index(m.from); match && m.last_index < *match) {
         log::error(
-            "msg=\"a manager lost its log: remove it and let it join again\" raft_id={} has={} "
-            "acknowledged={}",
+            "msg=\"a manager has lost its Raft log; remove it from the swarm and join it again\" raft_id={} "
+            "last_index={} acknowledged={}",
             m.from, m.last_index, *match);
         return {};
       }
@@ -136,7 +136,8 @@ class LibraftCore final : public Core {
  private:
   // What another manager, or the disk, says may be anything.
   static std::unexpected<Error> refused(const Message& m, const Error& why) {
-    log::warn("msg=\"a manager's message is not taken\" raft_id={} error=\"{}\"", m.from, why.message);
+    log::warn("msg=\"rejected a Raft message from another manager\" raft_id={} error=\"{}\"", m.from,
+              why.message);
     return fail(Code::kInvalid, why.message);
   }
   Result<> check_changes(const std::vector<Entry>& entries) const {
@@ -188,7 +189,7 @@ class LibraftCore final : public Core {
     if (code == 0) return {};
     if (code == kNotLeader) return fail(Code::kUnavailable, "raft: not the leader");
     if (code == kCantChange)
-      return fail(Code::kConflict, "raft: another change of the managers is in progress");
+      return fail(Code::kConflict, "raft: another change to the set of managers is in progress");
     return fail(Code::kInternal, std::string("raft: ") + praft_error(code));
   }
 

@@ -341,7 +341,7 @@ void H2Connection::let_go(H2Stream& s, size_t bytes) {
 Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2Stream> s) {
   auto keep = shared_from_this();
   for (;;) {
-    if (s->unheard) co_return fail(Code::kCancelled, "no more is read");
+    if (s->unheard) co_return fail(Code::kCancelled, "the stream is closed for reading");
     if (!s->inbox.empty()) {
       std::string message = std::move(s->inbox.front());
       s->inbox.pop_front();

@@ -106,7 +106,7 @@ class OpensslCrypto final : public Crypto {
   Result<KeyPair> make_ca(const std::string& number) override {
     const Key key = new_key();
     const Cert c(X509_new());
-    if (!key || !c) return broken("make CA");
+    if (!key || !c) return broken("create CA");
     X509_set_version(c.get(), 2);
     set_serial(c.get());
     X509_gmtime_adj(X509_getm_notBefore(c.get()), -3600);
@@ -127,7 +127,7 @@ class OpensslCrypto final : public Crypto {
                         ? new_key()
                         : Key(PEM_read_bio_PrivateKey(memory(given).get(), nullptr, nullptr, nullptr));
     const Request request(X509_REQ_new());
-    if (!key || !request) return broken("make certificate request");
+    if (!key || !request) return broken("create certificate request");
     X509_REQ_set_pubkey(request.get(), key.get());
     if (!X509_REQ_sign(request.get(), key.get(), EVP_sha256())) return broken("sign certificate request");
     Bio out(BIO_new(BIO_s_mem()));
@@ -198,7 +198,7 @@ class OpensslCrypto final : public Crypto {
       if (X509_verify(leaf.get(), X509_get0_pubkey(next.get())) == 1) return pem(next.get());
     }
     ERR_clear_error();
-    return fail(Code::kInvalid, "the node's certificate is from none of the swarm's authorities");
+    return fail(Code::kInvalid, "the node's certificate was not issued by any of the swarm's CAs");
   }
 
   Result<Names> names(const std::string& certificate) override {
@@ -224,7 +224,7 @@ class OpensslCrypto final : public Crypto {
       return unfit("the desired CA certificate cannot contain multiple certificates");
     ERR_clear_error();  // of the one that is not there
     if (X509_check_ca(c.get()) == 0 || !(X509_get_key_usage(c.get()) & KU_KEY_CERT_SIGN))
-      return unfit("the certificate is not that of a CA: it may not sign others");
+      return unfit("the certificate is not a CA certificate, so it cannot sign other certificates");
     if (key.empty()) return KeyPair{pem(c.get()), ""};
     bool locked = false;
     const auto ask = [](char*, int, int, void* asked) {

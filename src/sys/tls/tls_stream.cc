@@ -95,7 +95,7 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
       SSL_CTX_add1_chain_cert(context.get(), root.get());  // a joiner pins the CA it is shown
   }
   ERR_clear_error();
-  if (count == 0) return fail(Code::kInvalid, "node certificate: no authority to trust");
+  if (count == 0) return fail(Code::kInvalid, "node certificate: no trusted CA is configured");
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, pass_by_time);
   static constexpr unsigned char kId[] = "panal";
   SSL_CTX_set_session_id_context(context.get(), kId, sizeof kId);
@@ -267,7 +267,7 @@ Task<Result<>> TlsStream::write(std::string_view data) {
     }
     if (SSL_get_error(ssl_, done) != SSL_ERROR_WANT_WRITE) co_return std::unexpected(tls_error("tls write"));
     const auto ready = co_await fd_.writable(longest_write_);
-    if (ready != AsyncFd::Ready::kYes) co_return fail(Code::kUnavailable, "write: the peer does not read");
+    if (ready != AsyncFd::Ready::kYes) co_return fail(Code::kUnavailable, "write: the peer is not reading");
   }
   co_return Result<>{};
 }

@@ -45,7 +45,7 @@ Result<> GzipReader::fill() {
   if (size > 0) return {};
   read_all_ = true;
   if (const std::string found = unpacked_->text(); found != plain_digest_)
-    return fail(Code::kInvalid, "layer " + plain_digest_ + " is damaged: its content is " + found);
+    return fail(Code::kInvalid, "layer " + plain_digest_ + " is damaged: its content has digest " + found);
   return {};
 }
 
@@ -56,7 +56,7 @@ Result<size_t> GzipReader::read(char* into, size_t room) {
     if (packer_.avail_in == 0 && !read_all_) TRYV(fill());
     const int code = ::deflate(&packer_, read_all_ ? Z_FINISH : Z_NO_FLUSH);
     if (code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR)
-      return fail(Code::kInternal, "gzip: deflate ended with " + std::to_string(code));
+      return fail(Code::kInternal, "gzip: deflate failed with code " + std::to_string(code));
     packed_all_ = code == Z_STREAM_END;
   }
   const size_t size = room - packer_.avail_out;

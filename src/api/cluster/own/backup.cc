@@ -45,17 +45,20 @@ static Task<Result<>> backup(Api& api, Call& call) {
 }
 
 static Result<BackupHead> read_head(const std::string& text, size_t line) {
-  if (line == std::string::npos) return fail(Code::kInvalid, "this is no backup of a swarm");
+  if (line == std::string::npos)
+    return fail(Code::kInvalid,
+                "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
   const auto head = from_text<BackupHead>(text.substr(0, line));
-  if (!head || head->cluster_id.empty()) return fail(Code::kInvalid, "this is no backup of a swarm");
+  if (!head || head->cluster_id.empty())
+    return fail(Code::kInvalid,
+                "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
   if (head->format != 1 || is_newer(head->version))
-    return fail(Code::kUnsupported, "this backup was made by Panal " + head->version +
-                                        ", which is newer: upgrade "
-                                        "this node first");
+    return fail(Code::kUnsupported, "this backup was created by a newer release (Panal " + head->version +
+                                        "): upgrade this node first");
   const uint64_t bytes = text.size() - line - 1;
   if (bytes != head->bytes)
     return fail(Code::kInvalid, "the backup is damaged: it has " + std::to_string(bytes) +
-                                    " bytes instead of " + std::to_string(head->bytes));
+                                    " bytes, expected " + std::to_string(head->bytes));
   return *head;
 }
 

@@ -15,9 +15,9 @@ Result<std::optional<uint64_t>> kept_versions(const Labels& labels) {
   if (label == labels.end()) return std::nullopt;
   const auto n = parse_int(trim(label->second));
   if (!n || *n < 1 || *n > kMostVersions)
-    return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = label " +
+    return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = invalid label " +
                                     std::string(kVersionsLabel) + "=" + label->second +
-                                    ": say how many earlier versions stay, from 1 to " +
+                                    ": the number of previous versions to keep must be from 1 to " +
                                     std::to_string(kMostVersions));
   return static_cast<uint64_t>(*n);
 }
@@ -87,9 +87,9 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
   TRY(const auto kept, kept_versions(next.labels));
   if (!kept)
     return fail(Code::kInvalid,
-                "rpc error: code = InvalidArgument desc = only updates to Labels are allowed, unless one of "
-                "them is " +
-                    std::string(kVersionsLabel) + "=5: then its content may change, and 5 earlier ones stay");
+                "rpc error: code = InvalidArgument desc = only updates to Labels are allowed; to update the "
+                "content, add the label " +
+                    std::string(kVersionsLabel) + "=5, which keeps 5 previous versions");
   Command command;
   command.time = time;
   next.meta = Meta{.id = entropy.swarm_id()};

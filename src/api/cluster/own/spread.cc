@@ -27,7 +27,7 @@ static Task<Result<>> spread(Api& api, Call& call) {
   const auto next = [&]() -> Result<Command> {
     TRY(const Service* found, find_service(*m, call.arg()));
     TRYV(check_movable(*found));
-    TRYV(check_managers_know(m->store(), "spreading of tasks", kRelease5));
+    TRYV(check_managers_know(m->store(), "task rebalancing", kRelease5));
     id = found->meta.id;
     Service s = *found;
     s.spreading = Spreading{.started = api.parts().loop.wall_now()};

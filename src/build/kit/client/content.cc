@@ -23,7 +23,7 @@ Task<Result<>> KitContent::put(std::string digest, int64_t size_bytes, Source da
     CO_TRY(const auto reply, co_await stream->read());
     kit::BlobWritten written;
     if (!reply || !written.ParseFromString(*reply))
-      co_return fail(Code::kInvalid, "the client does not take " + digest);
+      co_return fail(Code::kInvalid, "the client did not accept blob " + digest);
     co_return written;
   };
   const auto begun = co_await send();  // what was cut off before is written anew
@@ -71,7 +71,8 @@ Task<Result<std::string>> KitContent::text(std::string digest) const {
     CO_TRY(const std::string piece, co_await source());
     if (piece.empty()) co_return out;
     out += piece;
-    if (out.size() > kMostText) co_return fail(Code::kInvalid, digest + " is too long for a document");
+    if (out.size() > kMostText)
+      co_return fail(Code::kInvalid, "blob " + digest + " is too large to be a manifest or an image config");
   }
 }
 

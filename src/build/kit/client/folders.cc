@@ -93,7 +93,7 @@ Task<void> KitFolders::give(Taken folder, std::optional<std::vector<kit::Stat>> 
     return {};
   };
   if (auto done = co_await blocking(loop_, work, Lane::kLong); !done)
-    log::warn("msg=\"keep a build's context\" error=\"{}\"", done.error().message);
+    log::warn("msg=\"failed to save the build context for reuse\" error=\"{}\"", done.error().message);
   in_use_.erase(folder.name);
 }
 

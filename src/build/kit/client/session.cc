@@ -9,7 +9,7 @@ Task<Result<std::string>> KitSession::call(std::string method, std::string reque
   CO_TRYV(co_await stream->write(std::move(request)));
   stream->finish();
   CO_TRY(auto reply, co_await stream->read());
-  if (!reply) co_return fail(Code::kInternal, "the client's answer is empty");
+  if (!reply) co_return fail(Code::kInternal, "the client sent an empty response");
   CO_TRYV(co_await stream->read());  // its end says whether the answer counts
   co_return std::move(*reply);
 }

@@ -38,7 +38,8 @@ Task<Result<std::string>> next_data(RpcStream& stream, std::string what) {
     CO_TRY(const auto message, co_await stream.read());
     if (!message) co_return std::string();
     M piece;
-    if (!piece.ParseFromString(*message)) co_return fail(Code::kInvalid, "the client's " + what + " is none");
+    if (!piece.ParseFromString(*message))
+      co_return fail(Code::kInvalid, "the client sent a malformed " + what);
     if (!piece.data().empty()) co_return std::move(*piece.mutable_data());
   }
 }

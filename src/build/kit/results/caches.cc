@@ -112,7 +112,8 @@ Task<Result<std::vector<CacheImage>>> KitCaches::in_folder(const KitCacheWish& w
   const ClientLayout directory = layout(wish);
   CO_TRY(const auto entries, co_await directory.read_index(wish.digest));
   if (!entries || entries->size() > kMostImages)
-    co_return fail(Code::kUnsupported, "this cache was written by another builder");
+    co_return fail(Code::kUnsupported,
+                   "this cache was exported by a different builder and cannot be imported");
   std::vector<CacheImage> out;
   for (const auto& entry : *entries) {
     CO_TRY(out.emplace_back(), co_await directory.read_image(entry.digest));

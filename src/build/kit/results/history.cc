@@ -72,12 +72,12 @@ Task<void> KitHistory::ended(kit::BuildRecord record, std::vector<std::string> t
   records_[record.ref()] = record;
   changed_.notify(loop_);
   if (const auto kept = co_await store(std::move(record), std::move(told)); !kept)
-    log::warn("msg=\"keep a build's record\" error=\"{}\"", kept.error().message);
+    log::warn("msg=\"failed to save the build history record\" error=\"{}\"", kept.error().message);
   drop_old();
 }
 
 static std::unexpected<Error> no_such(const std::string& ref) {
-  return fail(Code::kNotFound, "no build record " + ref.substr(0, 64));
+  return fail(Code::kNotFound, "build record " + ref.substr(0, 64) + " not found");
 }
 
 Task<Result<std::vector<std::string>>> KitHistory::told(std::string ref) {
@@ -104,7 +104,7 @@ Task<Result<>> KitHistory::pin(std::string ref, bool pinned) {
 Task<Result<>> KitHistory::remove(std::string ref) {
   const auto it = all().find(ref);
   if (it == all().end()) co_return no_such(ref);
-  if (!it->second.has_completed()) co_return fail(Code::kConflict, "the build " + ref + " still runs");
+  if (!it->second.has_completed()) co_return fail(Code::kConflict, "build " + ref + " is still running");
   drop(ref);
   changed_.notify(loop_);
   co_return Result<>{};

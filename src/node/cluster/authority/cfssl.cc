@@ -65,9 +65,9 @@ Result<std::string> cfssl_certificate(const HttpAnswer& answer) {
   const auto read = from_text<Answer>(answer.body);
   if (read && !read->errors.empty()) return fail(Code::kInvalid, in_a_line(read->errors[0].message));
   if (answer.status != 200)
-    return fail(Code::kInvalid, "it answers with status " + std::to_string(answer.status));
+    return fail(Code::kInvalid, "it responded with HTTP status " + std::to_string(answer.status));
   if (!read || !read->success || read->result.certificate.empty())
-    return fail(Code::kInvalid, "its answer holds no certificate");
+    return fail(Code::kInvalid, "its response contains no certificate");
   return read->result.certificate;
 }
 

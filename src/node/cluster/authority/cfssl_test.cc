@@ -22,9 +22,9 @@ TEST_CASE("what an external CA answers is its certificate, or its own reason") {
         "certificate PEM");
   CHECK(said(400, R"({"success":false,"result":null,"errors":[{"code":1,"message":"policy\nviolation"}]})") ==
         "policy violation");
-  CHECK(said(502, "<html>") == "it answers with status 502");
-  CHECK(said(200, "<html>") == "its answer holds no certificate");
-  CHECK(said(200, R"({"success":true,"result":{}})") == "its answer holds no certificate");
+  CHECK(said(502, "<html>") == "it responded with HTTP status 502");
+  CHECK(said(200, "<html>") == "its response contains no certificate");
+  CHECK(said(200, R"({"success":true,"result":{}})") == "its response contains no certificate");
 }
 
 }  // namespace panal

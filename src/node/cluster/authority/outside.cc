@@ -18,10 +18,11 @@ Task<Result<HttpAnswer>> SwarmNode::ask_outside(HttpCall call) {
     halt->halt();
   });
   auto answer = co_await parts_.http.exchange(std::move(call));
-  if (*late) co_return fail(Code::kTimeout, "the external CA " + url + " does not answer");
+  if (*late) co_return fail(Code::kTimeout, "the external CA " + url + " is not responding");
   parts_.loop.cancel(timer);
   if (!answer)
-    co_return fail(Code::kTimeout, "the external CA " + url + " does not answer: " + answer.error().message);
+    co_return fail(Code::kTimeout,
+                   "the external CA " + url + " is not responding: " + answer.error().message);
   co_return answer;
 }
 
@@ -29,12 +30,13 @@ Result<std::string> SwarmNode::check_outside(const HttpAnswer& answer, const Cry
                                              const std::string& authority) const {
   TRY(const std::string certificate, cfssl_certificate(answer));
   const auto given = parts_.crypto.subject(certificate);
-  if (!given) return fail(Code::kInvalid, "its answer holds no certificate that can be read");
+  if (!given) return fail(Code::kInvalid, "its response contains no valid certificate");
   if (!parts_.crypto.issuer(certificate, authority))
-    return fail(Code::kInvalid, "it signs with another authority than the swarm's");
+    return fail(Code::kInvalid, "it signed the certificate with a CA that is not the swarm's root CA");
   if (given->node_id != wanted.node_id || given->role != wanted.role || given->cluster != wanted.cluster)
-    return fail(Code::kInvalid, "its certificate is not for the names that were asked for");
-  if (given->expires <= parts_.loop.wall_now()) return fail(Code::kInvalid, "its certificate has expired");
+    return fail(Code::kInvalid, "it issued a certificate for different names than requested");
+  if (given->expires <= parts_.loop.wall_now())
+    return fail(Code::kInvalid, "it issued a certificate that has already expired");
   return certificate;
 }
 
@@ -56,7 +58,8 @@ Task<Result<std::string>> SwarmNode::certify_outside(ClusterSettings cluster, st
     } else {
       last = answer.error();
     }
-    log::warn("msg=\"no certificate for a node\" node={} error=\"{}\"", subject.node_id, last.message);
+    log::warn("msg=\"failed to issue a node certificate\" node={} error=\"{}\"", subject.node_id,
+              last.message);
     ++outside_turn_;
   }
   co_return std::unexpected(last);

@@ -83,7 +83,7 @@ Task<void> SwarmNode::renew_in_time() {
   if (renewed) {
     log::info("msg=\"certificate renewed\" node={}", identity_.node_id);
   } else {
-    log::warn("msg=\"the certificate is not renewed yet\" error=\"{}\"", renewed.error().message);
+    log::warn("msg=\"failed to renew the node certificate; retrying\" error=\"{}\"", renewed.error().message);
     watch_certificate(retry_pause(parts_.crypto, certificate_, parts_.loop.wall_now()));
   }
   follow_wanted_role();
@@ -112,8 +112,8 @@ Task<Result<std::string>> SwarmNode::certify(ClusterSettings cluster, std::strin
     co_return co_await certify_outside(cluster, urls, request, {node_id, part, cluster.meta.id, {}, {}});
   if (cluster.ca_key.empty())
     co_return fail(Code::kTimeout,
-                   "the swarm's certificates come from an external CA, and none is named: see \"docker swarm "
-                   "update --external-ca\"");
+                   "the swarm requires an external CA to issue certificates, but none is configured: set one "
+                   "with \"docker swarm update --external-ca\"");
   co_return parts_.crypto.sign(request, {cluster.ca_certificate, cluster.ca_key}, node_id, part,
                                cluster.meta.id, parts_.loop.wall_now(), Duration(cluster.cert_expiry_ns));
 }
@@ -155,13 +155,13 @@ Task<Result<JoinReply>> SwarmNode::ask_to_renew(std::string request, NodeRole ro
     co_return reply;
   }
   const JoinRequest ask{.request = request};
-  Result<JoinReply> reply = fail(Code::kUnavailable, "no manager answered");
+  Result<JoinReply> reply = fail(Code::kUnavailable, "no manager responded");
   for (const auto& address : manager_addresses()) {
     auto said = co_await parts_.transport.call(address, "/panal.Join/Renew", to_text(ask), kRenewal);
     reply = said ? from_text<JoinReply>(*said) : std::unexpected(said.error());
     if (reply && reply->role != role)
-      reply = fail(Code::kConflict,
-                   address + " does not see this node as a " + std::string(name_of(role)) + " yet");
+      reply = fail(Code::kConflict, "manager " + address + " has not yet seen this node's role change to " +
+                                        std::string(name_of(role)));
     if (reply) break;
   }
   co_return reply;
@@ -182,8 +182,8 @@ Task<Result<>> SwarmNode::renew_certificate(NodeRole role) {
   auto taken = take_certificate(renewed->certificate, key, renewed->ca);
   if (!taken) identity_.role = before;
   if (taken && renewed->role != role)
-    co_return fail(Code::kConflict,
-                   "this node has a certificate again, and is no " + std::string(name_of(role)) + " yet");
+    co_return fail(Code::kConflict, "this node's certificate was renewed, but its role is not " +
+                                        std::string(name_of(role)) + " yet");
   co_return taken;
 }
 
@@ -192,10 +192,11 @@ Task<Result<>> SwarmNode::renew_certificate(NodeRole role) {
 
 Task<Result<JoinReply>> SwarmNode::come_back() {
   CO_TRY(const Crypto::Subject own, parts_.crypto.subject(certificate_));
-  if (own.expires > parts_.loop.wall_now()) co_return fail(Code::kInvalid, "the certificate lasts still");
+  if (own.expires > parts_.loop.wall_now())
+    co_return fail(Code::kInvalid, "the node certificate has not expired");
   CO_TRY(const KeyPair request, parts_.crypto.make_request(key_));
   const JoinRequest ask{.request = request.certificate, .certificate = certificate_};
-  Result<JoinReply> reply = fail(Code::kUnavailable, "no manager answered");
+  Result<JoinReply> reply = fail(Code::kUnavailable, "no manager responded");
   for (const auto& authority : single_certificates(ca_)) {
     CO_TRY(const std::string pin, parts_.crypto.fingerprint(authority));
     for (const auto& address : manager_addresses()) {
@@ -214,7 +215,8 @@ Task<Result<std::string>> SwarmNode::on_return(ManagerPtr manager, std::string c
   CO_TRY(const auto subject, parts_.crypto.subject(certificate));
   if (subject.cluster != cluster.meta.id || !parts_.crypto.issuer(certificate, authorities(cluster)) ||
       !parts_.crypto.proves(request, certificate))
-    co_return fail(Code::kForbidden, "the certificate is none of this swarm's, or another's");
+    co_return fail(Code::kForbidden,
+                   "the certificate was not issued by this swarm, or belongs to another node");
   co_return co_await give_certificate(manager, subject.node_id, request);
 }
 

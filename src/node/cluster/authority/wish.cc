@@ -44,7 +44,7 @@ Result<AuthorityWish> check_wish(Crypto& crypto, AuthorityWish wish, WallTime no
   if (!read) return invalid(read.error().message);
   wish.own = std::move(*read);
   TRY(const auto life, crypto.subject(wish.own.certificate));
-  if (life.expires < now) return invalid("the CA certificate has expired on " + rfc3339(life.expires));
+  if (life.expires < now) return invalid("the CA certificate expired on " + rfc3339(life.expires));
   if (life.expires < now + kShortestLife) return invalid("CA certificate expires too soon");
   return wish;
 }

@@ -7,13 +7,15 @@ namespace panal {
 
 Task<Result<std::string>> SwarmNode::restore(SwarmInit wish, std::string tables) {
   if (busy_ || changing_role_)
-    co_return fail(Code::kUnavailable, "another change of this node's membership is under way");
+    co_return fail(Code::kUnavailable,
+                   "another swarm init, join, leave or restore is in progress on this node: try again when "
+                   "it has finished");
   if (active() || joining_)
     co_return fail(Code::kUnavailable,
                    "This node is already part of a swarm. Use \"docker swarm leave\" to leave it first.");
   Store saved;
   if (auto read = saved.restore(tables); !read || saved.cluster.meta.id.empty() || saved.index == 0)
-    co_return fail(Code::kInvalid, "this is no whole backup of a swarm");
+    co_return fail(Code::kInvalid, "the swarm backup is incomplete or damaged");
   busy_ = true;
   auto done = co_await begin_from(std::move(wish), std::move(saved), std::move(tables));
   busy_ = false;
@@ -54,7 +56,8 @@ Task<Result<>> SwarmNode::begin_from(SwarmInit wish, Store saved, std::string ta
   CO_TRYV(start_listening());
   for (int tries = 0; !manager_->leads() && tries < 100; ++tries)
     (void)co_await manager_->changed().wait(parts_.loop, 100ms);
-  if (!manager_->leads()) co_return fail(Code::kTimeout, "the restored swarm did not come up");
+  if (!manager_->leads())
+    co_return fail(Code::kTimeout, "the restored swarm failed to start: check the daemon log");
 
   Command command;
   command.time = parts_.loop.wall_now();

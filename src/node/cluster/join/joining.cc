@@ -44,7 +44,7 @@ Task<Result<JoinReply>> SwarmNode::ask_to_join(std::shared_ptr<Joining> attempt)
   attempt->key = request.key;
   const JoinRequest ask{attempt->token.secret, request.certificate,
                         std::string(name_of(attempt->wish.availability)), "", std::string(kVersion)};
-  Result<std::string> reply = fail(Code::kUnavailable, "no remote given");
+  Result<std::string> reply = fail(Code::kUnavailable, "no manager address was given");
   for (const auto& remote : attempt->wish.remotes) {
     reply = co_await parts_.transport.call_pinned(remote, "/panal.Join/Certificate", to_text(ask),
                                                   attempt->token.fingerprint, 15s);
@@ -56,18 +56,21 @@ Task<Result<JoinReply>> SwarmNode::ask_to_join(std::shared_ptr<Joining> attempt)
   CO_TRY(auto joined, from_text<JoinReply>(*reply));
   CO_TRY(const std::string fingerprint, parts_.crypto.fingerprint(joined.ca));
   if (fingerprint != attempt->token.fingerprint)
-    co_return fail(Code::kForbidden, "the CA that the manager sent does not match the join token");
+    co_return fail(Code::kForbidden,
+                   "the manager's root CA does not match the join token: check that the token belongs to "
+                   "this swarm and is current");
   co_return joined;
 }
 
 Task<void> SwarmNode::keep_joining(std::shared_ptr<Joining> attempt) {
   Result<JoinReply> joined = co_await ask_to_join(attempt);
   while (!joined && joining_ == attempt && may_answer_later(joined.error(), attempt->alone)) {
-    log::info("msg=\"no manager answers yet\" error=\"{}\"", joined.error().message);
+    log::info("msg=\"no manager has responded to the join request; retrying\" error=\"{}\"",
+              joined.error().message);
     co_await parts_.loop.sleep(kPause);
     if (joining_ == attempt) joined = co_await ask_to_join(attempt);
   }
-  Result<> done = fail(Code::kCancelled, "the attempt to join was given up");
+  Result<> done = fail(Code::kCancelled, "the attempt to join the swarm was canceled");
   if (joining_ == attempt) {
     joining_.reset();
     const auto own = joined ? own_address(attempt->wish, joined->address) : std::unexpected(joined.error());
@@ -80,7 +83,10 @@ Task<void> SwarmNode::keep_joining(std::shared_ptr<Joining> attempt) {
 }
 
 Task<Result<>> SwarmNode::join(SwarmJoin wish) {
-  if (busy_) co_return fail(Code::kUnavailable, "another change of this node's membership is under way");
+  if (busy_)
+    co_return fail(Code::kUnavailable,
+                   "another swarm init, join, leave or restore is in progress on this node: try again when "
+                   "it has finished");
   if (active() || joining_)
     co_return fail(Code::kUnavailable,
                    "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and "

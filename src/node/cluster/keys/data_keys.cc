@@ -15,7 +15,7 @@ Task<void> tend_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm) {
     Command command = next_data_keys(manager->store(), loop.wall_now(), entropy);
     if (command.empty()) continue;
     if (auto done = co_await manager->propose(std::move(command)); !done)
-      log::warn("msg=\"another key for encrypted networks\" error=\"{}\"", done.error().message);
+      log::warn("msg=\"failed to rotate the keys of encrypted networks\" error=\"{}\"", done.error().message);
   }
 }
 

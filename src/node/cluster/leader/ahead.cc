@@ -33,7 +33,7 @@ Task<void> Manager::fetch_ahead(std::string task_id, MonoTime since, std::string
     if (it == fetches_.end() || !is_this(it->second) || !store_.task(task_id)) break;
     if (reply && *reply == kStillFetching && parts_.loop.now() - since < kLongestFetch) continue;
     if (!reply)
-      log::info("msg=\"a task's next node has not fetched its image ahead\" task={} node={} error=\"{}\"",
+      log::info("msg=\"failed to pre-pull the image on the task's next node\" task={} node={} error=\"{}\"",
                 task_id, it->second.node_id, reply.error().message);
     it->second.over = true;
     work_.notify(parts_.loop);

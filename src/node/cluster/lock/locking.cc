@@ -25,10 +25,10 @@ Result<> SwarmNode::follow_lock(const ClusterSettings& wanted) {
   if (!parts_.vault->is_news(wanted.unlock_key, wanted.meta.version)) return {};
   const bool locked_before = parts_.vault->locks(), locks = !wanted.unlock_key.empty();
   TRYV(parts_.vault->lock_with(wanted.unlock_key, wanted.meta.version));
-  log::info("msg=\"{}\"", locks ? "this manager asks for the unlock key when it starts again"
-                                : "this manager starts without an unlock key");
+  log::info("msg=\"{}\"", locks ? "autolock enabled: this manager will require the unlock key after a restart"
+                                : "autolock disabled: this manager will start without an unlock key");
   if (auto saved = save_identity(); !saved)
-    log::warn("msg=\"the node's key is sealed as before\" error=\"{}\"", saved.error().message);
+    log::warn("msg=\"failed to re-encrypt the node's private key\" error=\"{}\"", saved.error().message);
   if (locks && !locked_before) {  // whoever could read the disk may have the certificate's key
     renew_at_ = parts_.loop.wall_now();
     watch_certificate(kRenewSoon);
@@ -40,8 +40,7 @@ void SwarmNode::keep_lock(const ClusterSettings& wanted) {
   if (!manager_) return;  // not for long any more
   const auto followed = follow_lock(wanted);
   if (followed || stopping_ || std::exchange(locking_later_, true)) return;
-  log::error("msg=\"the unlock key does not count yet, and is tried again\" error=\"{}\"",
-             followed.error().message);
+  log::error("msg=\"failed to apply the new unlock key; retrying\" error=\"{}\"", followed.error().message);
   scope_.spawn(lock_later());
 }
 
@@ -58,7 +57,10 @@ Task<Result<>> SwarmNode::unlock(std::string given) {
     if (!manager_) co_return std::unexpected(not_manager());
     co_return fail(Code::kConflict, "swarm is not locked");
   }
-  if (busy_) co_return fail(Code::kUnavailable, "another change of this node's membership is under way");
+  if (busy_)
+    co_return fail(Code::kUnavailable,
+                   "another swarm init, join, leave or restore is in progress on this node: try again when "
+                   "it has finished");
   CO_TRY(const std::string key, read_unlock_key(given));
   if (auto unlocked = parts_.vault->unlock(key); !unlocked) {
     if (unlocked.error().code != Code::kForbidden) co_return unlocked;
@@ -67,7 +69,7 @@ Task<Result<>> SwarmNode::unlock(std::string given) {
   busy_ = true;
   co_await stop_parts();
   busy_ = false;
-  if (stopping_) co_return fail(Code::kUnavailable, "the daemon ends");
+  if (stopping_) co_return fail(Code::kUnavailable, "the daemon is shutting down");
   auto taken = take_up_part();
   if (!taken) {  // to be tried again
     parts_.vault->forget();

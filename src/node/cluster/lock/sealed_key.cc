@@ -39,7 +39,7 @@ Result<KeyPair> read_certificate(Vault& vault, const std::string& text) {
   }
   const size_t key = text.find(kPlain);
   if (key == std::string::npos)
-    return fail(Code::kInternal, "the node's certificate lies there without its key");
+    return fail(Code::kInternal, "the node certificate exists, but its private key is missing");
   return KeyPair{text.substr(0, key), text.substr(key)};
 }
 

@@ -120,7 +120,7 @@ static Result<> check_bind(const Mount& m) {
   if (m.ro_non_recursive && m.ro_force_recursive)
     return fail(Code::kInvalid, "mount options conflict: ReadOnlyNonRecursive && ReadOnlyForceRecursive");
   if ((m.ro_non_recursive || m.ro_force_recursive) && !m.read_only)
-    return fail(Code::kInvalid, bad + "a read-only mode of what lies below needs ReadOnly");
+    return fail(Code::kInvalid, bad + "ReadOnlyNonRecursive and ReadOnlyForceRecursive require ReadOnly");
   return {};
 }
 
@@ -170,7 +170,7 @@ Result<> Containers::resolve_bind(const Mount& m, bool strict, MountPoint& p) co
     TRYV(make_dirs(m.source, 0755));
   }
   if (m.ro_force_recursive && !paths_.machine.recursive_read_only)
-    return fail(Code::kInvalid, "mounts cannot be made read-only recursively: this needs Linux 5.12");
+    return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
   p.source = m.source, p.recursive = !m.non_recursive,
   p.ro_recursive = m.read_only && !m.ro_non_recursive && paths_.machine.recursive_read_only &&
                    exists(m.source + "/.");  // crun 1.8: of folders only

@@ -34,7 +34,8 @@ Task<Result<>> Containers::unpause(LivePtr live) {
 // The copy for which the container was paused ended with the daemon.
 static Task<void> thaw(Containers& containers, LivePtr live) {
   if (auto goes_on = co_await containers.unpause(live); !goes_on)
-    log::warn("msg=\"unpause after a copy\" container={} error=\"{}\"", live->c.id, goes_on.error().message);
+    log::warn("msg=\"failed to unpause the container after copying files\" container={} error=\"{}\"",
+              live->c.id, goes_on.error().message);
 }
 
 // The kernel knows whether it stands still; the daemon may have died between that and its record.

@@ -39,7 +39,8 @@ Task<void> Containers::restart_later(LivePtr live) {
   if (live->removed || live->c.state.phase != Phase::kRestarting || stopping_) co_return;
   auto started = co_await start_locked(live);
   if (!started && !live->removed)
-    log::warn("msg=\"restart failed\" container={} error=\"{}\"", live->c.id, started.error().message);
+    log::warn("msg=\"failed to restart the container\" container={} error=\"{}\"", live->c.id,
+              started.error().message);
 }
 
 // A new life of `c` has begun. Who waits for it need not wait for its own next try, and who lives in
@@ -73,8 +74,10 @@ Task<void> Containers::join_anew(LivePtr live) {
   if (!follows(cut, Moment::kEnd)) co_return;  // without a policy it stays as it is, as in Docker
   live->cut_short = true;
   if (auto ended = co_await stop_locked(live, std::nullopt, "", std::nullopt, held); !ended)
-    log::warn("msg=\"lives on in a namespace that has ended\" container={} error=\"{}\"", live->c.id,
-              ended.error().message);
+    log::warn(
+        "msg=\"failed to stop a container that shares a namespace with a stopped container\" container={} "
+        "error=\"{}\"",
+        live->c.id, ended.error().message);
 }
 
 }  // namespace panal

@@ -65,7 +65,9 @@ class AesSeal final : public Seal {
   }
 
   Result<std::string> open(uint64_t at, std::string_view sealed) const override {
-    const auto broken = [] { return fail(Code::kInternal, "what is sealed there was changed"); };
+    const auto broken = [] {
+      return fail(Code::kInternal, "failed to decrypt: the data was modified or is corrupt");
+    };
     if (sealed.size() < kSealBytes) return broken();
     const std::string_view text = sealed.substr(kNonce, sealed.size() - kSealBytes);
     std::string tag(sealed.substr(sealed.size() - kTag)), out(text.size(), '\0');

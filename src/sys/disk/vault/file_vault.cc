@@ -73,7 +73,7 @@ class FileVault final : public Vault {
     const std::string sealed = unbase64(locked_.sealed).value_or("");
     if (!key_named(name)) return damaged();
     const auto text = seal_of_name(key_of_text(unlock_key), name)->open(0, sealed);
-    if (!text) return fail(Code::kForbidden, "this is not the key");
+    if (!text) return fail(Code::kForbidden, "the unlock key is incorrect");
     TRY(const auto file, from_text<KeysFile>(*text));
     TRYV(take(file));
     unlock_key_ = unlock_key;
@@ -111,7 +111,8 @@ class FileVault final : public Vault {
     const auto id = key_named(name);
     for (const auto& key : keys_)
       if (key.id == id) return seal_of_name(key, name);
-    return fail(Code::kInternal, "sealed with the key " + id.value_or("?") + ", which " + path() + " lacks");
+    return fail(Code::kInternal,
+                "the data is encrypted with key " + id.value_or("?") + ", which is missing from " + path());
   }
 
   bool is_newest(const Seal& seal) const override {
@@ -130,7 +131,7 @@ class FileVault final : public Vault {
     if (keys_.size() == before.size()) return;
     if (auto written = write(); !written) {
       keys_ = before;
-      log::warn("msg=\"an old key stays\" error=\"{}\"", written.error().message);
+      log::warn("msg=\"failed to delete an old encryption key\" error=\"{}\"", written.error().message);
     }
   }
 

@@ -25,7 +25,7 @@ class Xfrm {
  public:
   static Result<Xfrm> open() {
     Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM));
-    if (!socket) return fail(sys_error(errno, "IPsec socket"));
+    if (!socket) return fail(sys_error(errno, "open an IPsec socket"));
     return Xfrm(std::move(socket));
   }
 
@@ -47,12 +47,13 @@ class Xfrm {
     TRYV(send(message.header));
     for (;;) {
       const ssize_t size = ::recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
-      if (size < 0) return fail(sys_error(errno, "list IPsec"));
+      if (size < 0) return fail(sys_error(errno, "list IPsec state"));
       int left = static_cast<int>(size);
       for (const auto* h = reinterpret_cast<const nlmsghdr*>(buffer_.data()); mnl_nlmsg_ok(h, left);
            h = mnl_nlmsg_next(h, &left)) {
         if (h->nlmsg_type == NLMSG_DONE) return {};
-        if (h->nlmsg_type == NLMSG_ERROR) return fail(Code::kInternal, "list IPsec: refused");
+        if (h->nlmsg_type == NLMSG_ERROR)
+          return fail(Code::kInternal, "list IPsec state: the kernel rejected the request");
         each(h);
       }
     }
@@ -115,7 +116,7 @@ Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
   std::memcpy(cipher.data(), &head, sizeof head);
   std::memcpy(cipher.data() + sizeof head, a.key.data(), kKeyBytes);
   mnl_attr_put(m.header, XFRMA_ALG_AEAD, cipher.size(), cipher.data());
-  return xfrm.talk(m.header, "IPsec association", {EEXIST});
+  return xfrm.talk(m.header, "add an IPsec association", {EEXIST});
 }
 
 Result<> remove(Xfrm& xfrm, const Association& a) {
@@ -192,7 +193,7 @@ Result<> put(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t
     way.aalgos = way.ealgos = way.calgos = ~0u;
     mnl_attr_put(m.header, XFRMA_TMPL, sizeof way, &way);
   }
-  return xfrm.talk(m.header, "IPsec policy");
+  return xfrm.talk(m.header, "add an IPsec policy");
 }
 
 Result<> remove(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port) {
@@ -253,7 +254,7 @@ Result<> try_cipher(Xfrm& xfrm, uint16_t port) {
   auto added = add(xfrm, probe, port);
   if (added) return remove(xfrm, probe);
   return fail(Code::kUnsupported,
-              "the kernel of this node does not encrypt packets (IPsec's ESP with AES-GCM is missing): " +
+              "this node's kernel cannot encrypt overlay traffic (it lacks IPsec ESP with AES-GCM): " +
                   added.error().message);
 }
 
@@ -263,7 +264,7 @@ Result<> try_cipher(Xfrm& xfrm, uint16_t port) {
 Result<bool> secure(const OverlaySecurity& s) {
   auto opened = Xfrm::open();
   if (!opened)
-    return fail(Code::kUnsupported, "the kernel of this node has no IPsec: " + opened.error().message);
+    return fail(Code::kUnsupported, "this node's kernel does not support IPsec: " + opened.error().message);
   Xfrm& xfrm = *opened;
   TRY(const auto policies_before, policies_there(xfrm, s.port));
   if (policies_before.empty()) TRYV(try_cipher(xfrm, s.port));

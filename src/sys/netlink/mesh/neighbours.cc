@@ -45,11 +45,11 @@ in_addr address_of(const std::string& text) {
 Result<Fd> open_questions(const std::string& sandbox) {
   TRY(auto inside, InNamespace::enter(sandbox));
   Fd socket(::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(ETH_P_ARP)));
-  if (!socket) return fail(sys_error(errno, "packet socket"));
+  if (!socket) return fail(sys_error(errno, "open a packet socket"));
   const sockaddr_ll device{.sll_family = AF_PACKET,
                            .sll_protocol = htons(ETH_P_ARP),
                            .sll_ifindex = static_cast<int>(::if_nametoindex("mesh0"))};
-  if (device.sll_ifindex == 0) return fail(Code::kNotFound, "there is no mesh on this node");
+  if (device.sll_ifindex == 0) return fail(Code::kNotFound, "the routing mesh is not set up on this node");
   if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&device), sizeof device) != 0)
     return fail(sys_error(errno, "bind", "mesh0"));
   return socket;
@@ -63,7 +63,7 @@ Result<> ask(const Fd& socket, const std::string& self, const std::vector<std::s
     frame.to = netlink::parse_mac(netlink::mesh_mac(node));
     frame.target = address_of(node);
     if (::send(socket.get(), &frame, sizeof frame, 0) < 0 && errno != ENOBUFS && errno != EAGAIN)
-      return fail(sys_error(errno, "ask neighbours in the mesh"));
+      return fail(sys_error(errno, "send ARP probes to other nodes"));
   }
   return {};
 }
@@ -74,7 +74,7 @@ Result<std::set<std::string>> read_answers(const Fd& socket) {
     ArpFrame frame;
     const ssize_t size = ::recv(socket.get(), &frame, sizeof frame, 0);
     if (size < 0 && errno == EAGAIN) return out;
-    if (size < 0) return fail(sys_error(errno, "hear neighbours in the mesh"));
+    if (size < 0) return fail(sys_error(errno, "receive ARP replies from other nodes"));
     if (size < static_cast<ssize_t>(sizeof frame) || frame.operation != htons(kReply)) continue;
     const in_addr sender = frame.sender;
     std::array<char, INET_ADDRSTRLEN> text;
@@ -87,7 +87,7 @@ Result<std::set<std::string>> read_answers(const Fd& socket) {
 Task<Result<std::set<std::string>>> LinuxNetwork::ask_neighbours(std::vector<std::string> nodes,
                                                                  Duration patience) {
   const std::string self = mesh_.self.mesh_address;
-  if (self.empty()) co_return fail(Code::kNotFound, "this node is not in the mesh yet");
+  if (self.empty()) co_return fail(Code::kNotFound, "this node has not joined the routing mesh yet");
   if (!questions_) {
     CO_TRY(Fd socket,
            co_await blocking(loop_, [sandbox = dir_ + "/ingress"] { return open_questions(sandbox); }));
