@@ -21,7 +21,7 @@ class Page(http.server.BaseHTTPRequestHandler):
 
 def main() -> None:
     if not GREETING:
-        sys.exit("GREETING is empty")
+        sys.exit("GREETING must not be empty")
     # The first process of a container gets no default for SIGTERM. Requests that have begun are answered before it ends.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     http.server.ThreadingHTTPServer.daemon_threads = False

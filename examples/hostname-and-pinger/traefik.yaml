@@ -1,5 +1,5 @@
-# Traefik in front, on a swarm:  panal stack deploy -c compose.yaml -c traefik.yaml hello
-# It reads the labels of services from the engine's socket, which knows them on managers only.
+# To deploy behind Traefik on a swarm:  panal stack deploy -c compose.yaml -c traefik.yaml hello
+# Traefik reads service labels from the daemon's socket, so it must run on a manager.
 services:
   hostname:
     ports: !reset []
@@ -15,7 +15,7 @@ services:
       - --providers.docker.swarmMode=true
       - --providers.docker.exposedByDefault=false
       - --providers.docker.network=traefik-public
-      - --api.insecure=true # the dashboard, without a password
+      - --api.insecure=true # serve the dashboard without authentication
     ports: ["80:80", "8080:8080"]
     volumes: ["/var/run/docker.sock:/var/run/docker.sock"]
     deploy: {placement: {constraints: [node.role == manager]}}

@@ -6,15 +6,15 @@ services:
     command: redis-server --appendonly yes
     volumes: [redis_data:/data]
     healthcheck: {test: ["CMD", "redis-cli", "ping"], interval: 10s, start_period: 30s, start_interval: 250ms}
-    # Its volume is on one node, and managers are those that stay.
+    # Its volume is local to one node, so keep it on the long-lived manager nodes.
     deploy: {placement: {constraints: [node.role == manager]}}
 
   worker:
     build: .
     image: image-worker:1
     environment:
-      NODE: "{{.Node.Hostname}}" # a swarm fills it in
-      PAUSE_MS: # between two pictures; empty is none
+      NODE: "{{.Node.Hostname}}" # the swarm expands this template
+      PAUSE_MS: # delay after each picture; empty means no delay
     depends_on: {redis: {condition: service_healthy}}
     restart: unless-stopped
     stop_grace_period: 5s
@@ -24,11 +24,11 @@ services:
   demo:
     image: image-worker:1
     profiles: [demo]
-    user: root # ./output belongs to whoever made it
+    user: root # ./output may be owned by any user
     volumes: [./images:/app/images:ro, ./output:/app/output]
     depends_on: [redis]
 
-  # The same work by Python and Pillow: panal compose --profile python up -d --build
+  # The same worker in Python with Pillow: panal compose --profile python up -d --build
   python:
     build: python
     image: image-worker-python:1
@@ -41,6 +41,6 @@ services:
 volumes:
   redis_data:
 
-# So that `panal run --network` can join it on a swarm.
+# The network is attachable so that `panal run --network` can join it on a swarm.
 networks:
   default: {attachable: true}

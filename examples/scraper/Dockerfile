@@ -1,4 +1,4 @@
-# One file, an image for each stage: --target server, client, site.
+# Each stage builds one image. Select it with --target server, client or site.
 FROM python:3.11-slim AS base
 USER nobody
 

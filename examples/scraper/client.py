@@ -61,7 +61,7 @@ def main() -> None:
                 print(url, found.get("title") or found.get("error"), flush=True)
                 continue
         except (OSError, ValueError) as error:
-            print(f"the server does not answer: {error}", flush=True)
+            print(f"failed to reach the server: {error}", flush=True)
         time.sleep(0.5)
 
 

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Runs the scraper on a swarm of several machines, with one of four ways to bring its images to all of them. Run it on a manager.
-#   ./deploy_multi_node.sh [1|2|3|4]     without a number it asks
+# Deploys the scraper on a multi-node swarm, using one of four methods to distribute its images. Run it on a manager.
+#   ./deploy_multi_node.sh [1|2|3|4]     prompts for the method if none is given
 #     1  build here, export to .tar files, load them on the other nodes
 #     2  build on every node
-#     3  build here, push to a registry, from which the nodes pull
-#     4  nothing special (default): Panal's nodes fetch images from each other
-# WORKERS   engines of the other nodes as --host takes them, such as "ssh://pi@raspberry ssh://me@laptop": 1 and 2 are done there from
-#           here. Without it you are told what to type on those nodes.
-# REGISTRY  its address. Without it one is started as a service, which is localhost:5000 on every node.
-# CLIENTS   how many scrape; 3
+#     3  build here and push to a registry that the nodes pull from
+#     4  only build here (default): Panal nodes fetch images from each other
+# WORKERS   --host addresses of the other nodes for methods 1 and 2, such as "ssh://pi@raspberry ssh://me@laptop".
+#           If it is unset, the script prints the commands to run on those nodes.
+# REGISTRY  registry address for method 3. If it is unset, the script starts a registry service at localhost:5000.
+# CLIENTS   number of client replicas (default 3)
 set -euo pipefail
 cd "$(dirname "$0")"
 engine=${DOCKER:-$(command -v panal || echo docker)}
@@ -23,8 +23,8 @@ build() { # with the options of the command before its verb, such as --host
 }
 
 by_hand() {
-  printf '\nOn each other node:\n%s\n' "$1"
-  [ ! -t 0 ] || read -r -p "Press Enter when that is done. "
+  printf '\nOn each of the other nodes:\n%s\n' "$1"
+  [ ! -t 0 ] || read -r -p "Press Enter when you have finished. "
 }
 
 export_images() {
@@ -34,14 +34,14 @@ export_images() {
   for worker in $workers; do
     for image in $images; do "$engine" --host "$worker" load -i "scrapper-$image.tar"; done
   done
-  [ -n "$workers" ] || by_hand "  copy scrapper-*.tar there, then: for file in scrapper-*.tar; do docker load -i \$file; done"
+  [ -n "$workers" ] || by_hand "  copy scrapper-*.tar to the node, then run: for file in scrapper-*.tar; do docker load -i \$file; done"
 }
 
 build_everywhere() {
   local worker
   build
   for worker in $workers; do build --host "$worker"; done
-  [ -n "$workers" ] || by_hand "  copy this folder there, then: for i in $images; do docker build -t scrapper-\$i:1 --target \$i .; done"
+  [ -n "$workers" ] || by_hand "  copy this directory to the node, then run: for i in $images; do docker build -t scrapper-\$i:1 --target \$i .; done"
 }
 
 push_to_registry() {
@@ -74,18 +74,18 @@ deploy() {
 way=${1:-}
 if [ -z "$way" ] && [ -t 0 ]; then
   sed -n 's/^#     \([1-4]  \)/\1/p' "$0"
-  read -r -p "Which way for the images? [4] " way
+  read -r -p "Choose a method to distribute the images [4]: " way
 fi
 case ${way:-4} in
   1) export_images ;;
   2) build_everywhere ;;
   3) push_to_registry ;;
   4) build ;;
-  *) echo "deploy_multi_node.sh: '$way' is none of 1, 2, 3 and 4" >&2; exit 2 ;;
+  *) echo "deploy_multi_node.sh: invalid method '$way': use 1, 2, 3 or 4" >&2; exit 2 ;;
 esac
 "$engine" network inspect scrapper > /dev/null 2>&1 || "$engine" network create --driver overlay scrapper
 deploy site
 deploy server --publish 8000:8000 --env START="${START:-http://scrapper-site:8000/}"
 deploy client --replicas "${CLIENTS:-3}" --env SERVER=http://scrapper-server:8000
 "$engine" service ps scrapper-server scrapper-client
-echo "What it has found: curl localhost:8000"
+echo "To see the results, run: curl localhost:8000"

@@ -94,9 +94,9 @@ class Api(http.server.BaseHTTPRequestHandler):
                 frontier.take(body)
                 self.answer(200, {})
             else:
-                self.answer(404, {"error": "POST /next or /page"})
+                self.answer(404, {"error": "unknown path: use POST /next or POST /page"})
         except (ValueError, KeyError, TypeError) as error:
-            self.answer(400, {"error": f"not understood: {error!r}"})
+            self.answer(400, {"error": f"invalid request: {error!r}"})
 
     def log_message(self, format: str, *args: object) -> None:
         pass

@@ -95,4 +95,4 @@ class OnASwarm(SwarmCase):
                 run(host, "scraper", "./deploy_multi_node.sh", way, DOCKER=client, WORKERS="unix://" + worker.socket, CLIENTS="1").check()
                 self.cluster.wait_tasks("scrapper-client", 1, where=lambda row: row["Image"].partition("@")[0] == image)
         until(lambda: scraped(lambda: self.cluster.get(3, 8000)) == 63, "every page of the site has been read")
-        self.assertFails(run(host, "scraper", "./deploy_multi_node.sh", "5"), "'5' is none of 1, 2, 3 and 4", code=2)
+        self.assertFails(run(host, "scraper", "./deploy_multi_node.sh", "5"), "invalid method '5': use 1, 2, 3 or 4", code=2)

@@ -1,5 +1,4 @@
-"""The same filters with Pillow, as a first version of such a system has them: to compare with, not to rely on. A worker that dies takes
-its picture with it."""
+"""The same filters with Pillow, for comparison only. If this worker dies, its current task is lost."""
 
 import io
 import os
@@ -31,7 +30,7 @@ def apply_filter(name: str, data: bytes) -> bytes:
 def main() -> None:
     queue = redis.Redis(os.environ.get("REDIS_HOST", "redis"))
     worker = os.environ.get("WORKER_ID") or socket.gethostname()
-    print(f"{worker} waits for pictures", flush=True)
+    print(f"{worker} is waiting for tasks", flush=True)
     while True:
         queue.set("python:workers", "", ex=10)
         found = queue.brpop("python:tasks", 5)

@@ -60,11 +60,11 @@ void Batch::send_again_what_is_lost() {
   const QueueState now = queue_.state();
   const auto is_alive = [](const WorkerState& worker) { return worker.seconds_silent <= kSilentSeconds; };
   if (std::ranges::none_of(now.workers, is_alive)) {
-    std::printf("  no worker gives a sign of life: `compose up -d worker` starts some\n");
+    std::printf("  no workers are sending heartbeats; start them with `panal compose up -d worker`\n");
     std::fflush(stdout);
   }
   if (now.waiting > 0 || now.doing > 0) return;
-  std::printf("  %zu tasks are nowhere: sent again\n", open_.size());
+  std::printf("  %zu tasks were lost and have been queued again\n", open_.size());
   std::fflush(stdout);
   for (const auto& [id, open] : open_) {
     if (!queue_.has_picture(open.task)) upload(open);

@@ -118,7 +118,7 @@ std::string fault_of(const std::string& filter, const Size& before, const Size& 
   const int parts = filter == "resize" ? 2 : 1;
   if (!is_near(after.width, before.width / parts) || !is_near(after.height, before.height / parts))
     return "wrong size";
-  if (filter == "grayscale" && after.bands != 1) return "not gray";
+  if (filter == "grayscale" && after.bands != 1) return "not grayscale";
   return "";
 }
 

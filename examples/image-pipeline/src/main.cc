@@ -12,14 +12,14 @@ using namespace pipeline;
 
 static int usage() {
   std::fputs(
-      "usage: image-pipeline worker\n"
-      "       image-pipeline send [FOLDER]                    a task for each filter\n"
-      "       image-pipeline send FOLDER OUT [--count N]      every photograph, every filter; waits and "
-      "checks\n"
-      "       image-pipeline monitor [--once]\n"
-      "       image-pipeline test [FOLDER [OUT]]              ten pictures, timed\n"
-      "       image-pipeline health                           of the worker in this container\n"
-      "REDIS=HOST:PORT says where Redis is (redis:6379)\n",
+      "Usage: image-pipeline COMMAND\n\n"
+      "  worker                     Process tasks from the queue\n"
+      "  send [DIR]                 Queue one task for each filter\n"
+      "  send DIR OUT [--count N]   Apply every filter to the pictures in DIR and verify the results\n"
+      "  monitor [--once]           Show the queue, the workers and the failures\n"
+      "  test [DIR [OUT]]           Process ten pictures and report the time\n"
+      "  health                     Check the health of the worker in this container\n\n"
+      "Set REDIS=HOST:PORT to the address of Redis (default redis:6379).\n",
       stderr);
   return 2;
 }
@@ -33,7 +33,7 @@ int main(int argc, char** argv) {
   if (role == "health") return check_health();
   if (role == "monitor") return monitor(word(1, "") == "--once");
   if (!start_vips(argv[0])) {
-    std::fputs("libvips does not start\n", stderr);
+    std::fputs("failed to initialize libvips\n", stderr);
     return 1;
   }
   if (role == "worker") return work();

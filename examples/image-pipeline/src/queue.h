@@ -27,7 +27,7 @@ struct Done {
   std::string error;   // empty: there is a result
 };
 /// An error after which the sender sends the picture again: Redis has lost it.
-inline const std::string kPictureIsGone = "its picture is gone";
+inline const std::string kPictureIsGone = "the picture is missing from Redis";
 
 /// A worker gives a sign each second; after so many without one it counts as dead.
 inline constexpr int kSilentSeconds = 6;

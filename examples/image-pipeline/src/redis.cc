@@ -74,7 +74,7 @@ Reply Redis::command(const Words& words) {
       }
     }
     if (stop_is_asked() || std::chrono::steady_clock::now() > deadline) {
-      std::fprintf(stderr, "redis at %s:%d cannot be reached\n", host_.c_str(), port_);
+      std::fprintf(stderr, "cannot connect to Redis at %s:%d\n", host_.c_str(), port_);
       std::_Exit(1);
     }
     std::this_thread::sleep_for(200ms);

@@ -82,8 +82,8 @@ int send_some(const std::string& folder) {
     std::printf("  %d. %s\n", ++number, filter.c_str());
   }
   const QueueState now = queue.state();
-  std::printf("the queue: %lld wait, %lld are worked on, %lld done, %lld failed\n", now.waiting, now.doing,
-              now.done, now.failed);
+  std::printf("tasks: %lld queued, %lld running, %lld done, %lld failed\n", now.waiting, now.doing, now.done,
+              now.failed);
   return 0;
 }
 
@@ -91,14 +91,14 @@ int send_all(const std::string& folder, const std::string& out, int count) {
   std::vector<fs::path> files = photographs_in(folder);
   if (count > 0 && files.size() > static_cast<size_t>(count)) files.resize(static_cast<size_t>(count));
   if (files.empty()) {
-    std::fprintf(stderr, "no photographs in %s\n", folder.c_str());
+    std::fprintf(stderr, "no JPEG or PNG files found in %s\n", folder.c_str());
     return 1;
   }
   fs::create_directories(out);
   std::vector<Picture> pictures;
   for (const fs::path& file : files) pictures.push_back({plain(file.stem()), file, "", filters()});
   const size_t wanted = pictures.size() * filters().size();
-  std::printf("%zu photographs, %zu tasks\n", files.size(), wanted);
+  std::printf("%zu pictures, %zu tasks\n", files.size(), wanted);
   std::fflush(stdout);
 
   Queue queue;
@@ -119,12 +119,13 @@ int send_all(const std::string& folder, const std::string& out, int count) {
       if (!sizes.contains(task.picture)) sizes[task.picture] = size_of(read(file));
       wrong = result.empty() ? "missing" : fault_of(task.filter, sizes[task.picture], size_of(result));
     }
-    if (wrong.empty() && !write(fs::path(out) / (name + ".jpg"), result)) wrong = "not written";
+    if (wrong.empty() && !write(fs::path(out) / (name + ".jpg"), result))
+      wrong = "failed to write the result";
     if (wrong.empty()) {
       ++good;
       ++shares[task.worker];
     } else {
-      std::printf("  WRONG %s: %s\n", name.c_str(), wrong.c_str());
+      std::printf("  ERROR %s: %s\n", name.c_str(), wrong.c_str());
     }
     if (++ended * 10 / wanted != shown) {
       shown = ended * 10 / wanted;
@@ -132,12 +133,11 @@ int send_all(const std::string& folder, const std::string& out, int count) {
       std::fflush(stdout);
     }
   });
-  if (missing) std::printf("  WRONG: %zu photographs or tasks without an answer\n", missing);
+  if (missing) std::printf("  ERROR: %zu pictures or tasks produced no result\n", missing);
   print_shares(shares);
   std::printf(
-      "%zu of %zu results right (size and format checked), %zu nodes took part, %lld tasks rescued from dead "
-      "workers, "
-      "%.2f s\n",
+      "%zu of %zu results correct (size and format verified), %zu nodes used, %lld tasks requeued from "
+      "failed workers, %.2f s\n",
       good, wanted, nodes_of(shares), std::max(0LL, queue.state().rescued - rescued),
       batch.seconds().count());
   return good == wanted ? 0 : 1;
@@ -199,8 +199,7 @@ int test_all(const std::string& folder, const std::string& out) {
   if (Redis().number({"EXISTS", "python:workers"}) == 1) {
     Queue python("python:");
     const Trial other = try_out(python, picture);
-    std::printf("the same by Python and Pillow: %zu of %zu done, %.3f s\n", other.good, kTestPictures,
-                other.seconds);
+    std::printf("Python with Pillow: %zu of %zu done, %.3f s\n", other.good, kTestPictures, other.seconds);
     print_shares(other.shares);
   }
   return trial.good == kTestPictures && written == kTestPictures ? 0 : 1;
