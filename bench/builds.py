@@ -72,7 +72,7 @@ def both_ways(engines: list[Engine], what: str, goal: Goal, rounds: int, root: s
 
     unit = "ms" if rounds > 3 else "s"
     return [row(f"docker build, {what}", unit, goal, engines, rounds, by_client),
-            row("   of it the engine's part, without the client", unit, goal, engines, rounds, alone)]
+            row("   daemon only", unit, goal, engines, rounds, alone)]
 
 
 def nothing(engine: Engine) -> None:
@@ -86,7 +86,7 @@ def steps(engines: list[Engine], rounds: int) -> list[Row]:
         write(root, {"Dockerfile": DOCKERFILE, "small": "small\n"})
         for engine in engines:
             engine.must("build", "-q", "-t", "built", root)
-        return [row("docker buildx version (the client's start)", "ms", None, engines, rounds, lambda engine: timed(engine.must, "buildx", "version")),
+        return [row("docker buildx version (client startup time)", "ms", None, engines, rounds, lambda engine: timed(engine.must, "buildx", "version")),
                 *both_ways(engines, "ten steps in two stages, no cache", COLD, rounds, root, nothing, "no-cache"),
                 *both_ways(engines, "the same, all cached", UNCHANGED, rounds, root, nothing)]
 

@@ -75,7 +75,7 @@ def commands(engines, rounds):
     for engine in engines:
         engine.must("run", "-d", "--name", "target", "alpine", "sleep", "900")
     rows.append(row("docker exec ... true", Goal("under half of Docker's", of_docker=0.5), "exec", "target", "true"))
-    rows.append(row("docker ps (mostly the CLI itself)", None, "ps", "-q"))
+    rows.append(row("docker ps", None, "ps", "-q"))
     for engine in engines:
         engine.remove_containers()
     return rows
@@ -103,9 +103,9 @@ def phases(engines, rounds):
     cells = interleave(engines, rounds, run_by_api)
     def part(pick):
         return [Cell([pick(sample) for sample in cell.samples], cell.word) for cell in cells]
-    rows = [Row("the same by the API alone, bridge", "ms", *part(sum))]
+    rows = [Row("run and remove a container through the API", "ms", *part(sum))]
     rows[0].docker.note, rows[0].panal.note = cells[0].note, cells[1].note
-    return rows + [Row(f"   of it: {name}", "ms", *part(lambda sample, at=at: sample[at])) for at, name in enumerate(PHASES)]
+    return rows + [Row(f"   phase: {name}", "ms", *part(lambda sample, at=at: sample[at])) for at, name in enumerate(PHASES)]
 
 
 # --- memory
@@ -130,9 +130,9 @@ def container_memory(engines, _):
     cells = interleave(engines, 1, measure)
     def part(at):
         return [Cell([sample[at] for sample in cell.samples], cell.word, cell.note if at == 2 else "") for cell in cells]
-    return [Row("per running container, all of the engine (RSS)", "MB", *part(2), Goal("under 1.5 MB", 1.5e6)),
-            Row("   its shim or conmon alone (RSS)", "MB", *part(0)),
-            Row("   its shim or conmon alone (PSS)", "MB", *part(1))]
+    return [Row("memory overhead per running container (RSS)", "MB", *part(2), Goal("under 1.5 MB", 1.5e6)),
+            Row("   shim or conmon only (RSS)", "MB", *part(0)),
+            Row("   shim or conmon only (PSS)", "MB", *part(1))]
 
 
 # --- many
@@ -202,8 +202,8 @@ def parallel(engines, rounds):
     rounds = max(1, min(3, rounds))
     started, removed = pair_of(interleave(engines, rounds, parallel_by_api))
     return [Row(f"{PARALLEL} containers started in parallel, API", "s", *started, Goal("under a quarter of Docker's", of_docker=0.25)),
-            Row(f"   the {PARALLEL} removed in parallel (force)", "s", *removed),
-            Row(f"   started by {PARALLEL} docker run -d at once", "s", *interleave(engines, rounds, parallel_by_cli))]
+            Row(f"{PARALLEL} containers removed in parallel, API", "s", *removed),
+            Row(f"{PARALLEL} containers started in parallel, docker run -d", "s", *interleave(engines, rounds, parallel_by_cli))]
 
 
 # --- images
@@ -226,7 +226,7 @@ def load(engines, rounds):
     loaded, synced = pair_of(interleave(engines, max(1, min(3, rounds)), lambda engine: load_once(engine, path)))
     size = os.path.getsize(path) / 1e6
     return [Row(f"docker load of a {size:.0f} MB image", "s", *loaded, Goal("no slower", of_docker=1.0)),
-            Row("   and until it is on the disk (sync)", "s", *synced)]
+            Row("   including sync", "s", *synced)]
 
 
 REGISTRY_CONFIG = """version: 0.1
@@ -250,7 +250,7 @@ def pull(engines, _):
     """One registry per host, on its loopback, over the same storage; Docker has put the image there."""
     title, goal = "docker pull of it, registry on loopback", Goal("no slower", of_docker=1.0)
     if not os.access("/usr/bin/docker-registry", os.X_OK):
-        return [Row(title, "s", *[Cell(word="no docker-registry here") for _ in engines], goal)]
+        return [Row(title, "s", *[Cell(word="docker-registry is not installed") for _ in engines], goal)]
     reference = f"localhost:{REGISTRY_PORT}/{BIG}:latest"
     storage = os.path.join(engines[0].scratch, "registry")
 
@@ -362,7 +362,7 @@ def swarm(engines, rounds):
 
     created, removed = pair_of(both(service_once, max(1, min(3, rounds))))
     rows = [Row(f"service of {REPLICAS} replicas, created to running", "s", *created, Goal("under a quarter of Docker's", of_docker=0.25)),
-            Row(f"   the {REPLICAS} removed", "s", *removed)]
+            Row(f"service of {REPLICAS} replicas, removed", "s", *removed)]
     for name, publish, port, title in (
             ("mesh", f"published={MESH_PORT},target=3000", MESH_PORT, "routing mesh"),
             ("direct", f"published={HOST_MODE_PORT},target=3000,mode=host", HOST_MODE_PORT, "mode=host")):
