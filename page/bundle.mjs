@@ -21,7 +21,7 @@ const styleWithoutInline = {
       let text = readFileSync(path, 'utf8');
       const replace = (from, to, times) => {
         const found = text.split(from).length - 1;
-        if (found !== times) throw new Error(`xterm has ${found} times ${from}, not ${times}: look at it again`);
+        if (found !== times) throw new Error(`expected ${times} occurrences of ${from} in xterm, found ${found}: update the patch in page/bundle.mjs`);
         text = text.replaceAll(from, to);
       };
       replace('createElement("style")', 'createElement("panal-sheet")', 3);
@@ -67,16 +67,16 @@ for (const name of files) {
   bytes += size;
   if (!check) console.log(`${(size / 1000).toFixed(1).padStart(7)} KB  ${name}`);
 }
-console.log(`${(bytes / 1000).toFixed(1).padStart(7)} KB packed, of ${mostBytes / 1000}`);
-if (bytes > mostBytes) throw new Error('the page has grown too large');
+console.log(`${(bytes / 1000).toFixed(1).padStart(7)} KB compressed (limit ${mostBytes / 1000} KB)`);
+if (bytes > mostBytes) throw new Error('the web UI exceeds its size limit');
 
 if (check) {
   const same = (name) => existsSync(join('built', name)) && readFileSync(join('built', name)).equals(readFileSync(join(out, name)));
   const wrong = [...new Set([...files, ...readdirSync('built')])].filter((name) => !files.includes(name) || !same(name));
   rmSync(out, { recursive: true });
   if (wrong.length) {
-    console.error(`page/built/ is not what page/src/ gives: ${wrong.join(', ')}. Run page/build and commit.`);
+    console.error(`page/built/ is out of date: ${wrong.join(', ')}. Run page/build and commit the result.`);
     process.exit(1);
   }
-  console.log('page/built/ is what page/src/ gives');
+  console.log('page/built/ is up to date');
 }

@@ -24,7 +24,7 @@ const port = Number(values.port);
 async function start(): Promise<void> {
   if (values.behind) {
     const { url } = await serveBehind(values.behind, built, port);
-    return console.log(`${url}  in front of ${values.behind}`);
+    return console.log(`${url}  proxying to ${values.behind}`);
   }
   const nodes = Number(values.nodes ?? 0);
   const small = values.alone ? alone() : household(values.well, values.still);

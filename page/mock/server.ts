@@ -42,7 +42,7 @@ export function sendFile(response: ServerResponse, built: string, path: string, 
     response.writeHead(200, { ...headers, 'Content-Type': types[name.split('.').pop() ?? ''] ?? 'text/plain' });
     response.end(content);
   } catch {
-    send(response, 404, { message: `the page has no file ${name}` });
+    send(response, 404, { message: `web UI file ${name} not found` });
   }
   return undefined;
 }

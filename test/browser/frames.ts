@@ -27,6 +27,6 @@ const times = await page.evaluate((count) => new Promise<number[]>((resolve) => 
   requestAnimationFrame(next);
 }), frames);
 const part = (share: number) => (times[Math.floor(share * (times.length - 1))] ?? 0).toFixed(1);
-console.log(`500 nodes, 5,000 tasks, ${failuresPerSecond} failures a second: a frame takes ${part(0.5)} ms, 95 of 100 at most ${part(0.95)} ms, 99 at most ${part(0.99)} ms, the longest of ${frames} ${part(1)} ms`);
+console.log(`500 nodes, 5,000 tasks, ${failuresPerSecond} failures per second. Frame time over ${frames} frames: median ${part(0.5)} ms, p95 ${part(0.95)} ms, p99 ${part(0.99)} ms, maximum ${part(1)} ms`);
 await browser.close();
 process.exit(0);

@@ -54,7 +54,7 @@ try {
     withPage.push(await share(pid));
   }
   const text = (all: readonly number[]) => all.map((one) => one.toFixed(2)).join(', ');
-  console.log(`processor share of the manager's daemon, in percent of one processor, a minute each: without the page ${text(without)}; with it ${text(withPage)}`);
+  console.log(`CPU use of the manager's daemon, in percent of one CPU, one minute per sample: without the web UI ${text(without)}; with it ${text(withPage)}`);
 } finally {
   await browser.close();
   opened.close?.();

@@ -15,18 +15,18 @@ onPage('the code from the terminal opens the page, another does not', { serve: (
   await page.keyboard.press('Enter');
   await page.getByRole('alert').waitFor();
   await enter(page);
-  assert.equal(await headline(page).textContent(), 'All is well');
+  assert.equal(await headline(page).textContent(), 'Healthy');
   await page.reload();
   await headline(page).waitFor(); // without asking again
 });
 
 inCluster('one look tells what is wrong, and why', { world: () => household(false, true) }, async (page) => {
-  assert.equal(await headline(page).textContent(), '2 things to look at');
+  assert.equal(await headline(page).textContent(), '2 problems');
   const notices = await page.locator('.verdict .notice').allInnerTexts();
-  assert.match(notices[0] ?? '', /pi-cocina does not answer\n+For \d+ s\. 3 tasks moved away\./);
-  assert.match(notices[1] ?? '', /informes\.2 has no place\n+No node has disk=ssd and 2 GB free\./);
+  assert.match(notices[0] ?? '', /pi-cocina is down\n+Down for \d+ s\. 3 tasks were rescheduled\./);
+  assert.match(notices[1] ?? '', /informes\.2 is pending\n+No node has disk=ssd and 2 GB of free memory\./);
   assert.match(notices[2] ?? '', /tienda is updating to 1\.8\.0/);
-  assert.match(await node(page, 'pi-cocina').innerText(), /no answer, \d+ s/);
+  assert.match(await node(page, 'pi-cocina').innerText(), /down, \d+ s/);
 });
 
 inCluster('a service called <img onerror=...> is text', {}, async (page) => {
@@ -41,11 +41,11 @@ inCluster('tasks of a node that dies start elsewhere, and the page says so', {},
   const lost = world.nodes.get('n-pi-cocina');
   assert.ok(lost);
   world.power(lost, false);
-  await page.locator('.notice', { hasText: 'pi-cocina does not answer' }).waitFor();
+  await page.locator('.notice', { hasText: 'pi-cocina is down' }).waitFor();
   await soon('api.2 runs elsewhere', () => cards(page, 'api').allInnerTexts(), (all) => all.some((text) => text.includes('← pi-cocina')));
   await node(page, 'pi-cocina').locator('.card.is-gone').first().waitFor();
   world.power(lost, true);
-  await soon('all is well again', () => headline(page).innerText(), (text) => text === 'All is well');
+  await soon('all is well again', () => headline(page).innerText(), (text) => text === 'Healthy');
 });
 
 inCluster('the filter takes the colour from the rest, by the keyboard too', {}, async (page) => {
@@ -72,7 +72,7 @@ inCluster('language, theme and place outlive a reload', {}, async (page) => {
   await page.getByRole('button', { name: /^Tema/ }).click();
   await page.locator('.services').getByText('redis').click();
   await page.reload();
-  assert.equal(await headline(page).innerText(), 'Todo está bien');
+  assert.equal(await headline(page).innerText(), 'Todo en orden');
   assert.equal(await page.locator('html').getAttribute('data-theme'), 'light');
   assert.equal(await page.locator('.detail h2').innerText(), 'redis');
   await page.goBack();
@@ -97,7 +97,7 @@ inCluster('five hundred nodes with five thousand tasks', { world: () => crowd(50
   });
   world.fail(first, 1);
   await page.locator('.notice', { hasText: 'pagos' }).waitFor();
-  await soon('the next one runs', () => page.locator('.notice', { hasText: 'It runs again' }).count(), (n) => n === 1);
+  await soon('the next one runs', () => page.locator('.notice', { hasText: 'Running again' }).count(), (n) => n === 1);
   const touched = await page.evaluate(() => (globalThis as unknown as { changed: Set<Element> }).changed.size);
   assert.ok(touched <= 2, `${touched} nodes were drawn again`);
 });

@@ -14,9 +14,9 @@ onPage('the tour of the playground, in Spanish', { serve: start, locale: 'es' },
   await page.locator('.tour').waitFor();
   assert.equal(await page.locator('[data-key="tour-next"]').isEnabled(), false);
   await takeTour(page);
-  await page.getByRole('heading', { name: 'Fin del recorrido' }).waitFor();
+  await page.getByRole('heading', { name: 'Recorrido completado' }).waitFor();
   await page.reload(); // who loads it again goes on where they were
-  await page.getByRole('heading', { name: 'Fin del recorrido' }).waitFor();
+  await page.getByRole('heading', { name: 'Recorrido completado' }).waitFor();
 });
 
 onPage('an image is brought into the playground, in Spanish', { serve: start, locale: 'es' }, async (page) => {
@@ -27,7 +27,7 @@ onPage('an image is brought into the playground, in Spanish', { serve: start, lo
   await name.fill('nginx:1.29');
   await page.locator('[data-key="lab-bring"]:enabled').waitFor();
   await name.press('Enter');
-  await page.getByText('nginx:1.29 está en el laboratorio').waitFor();
+  await page.getByText('Se importó nginx:1.29 al laboratorio').waitFor();
   await page.getByText('panal lab load nginx:1.29').waitFor();
   await name.fill('nobody');
   await button(page, 'lab-bring').click();
@@ -36,13 +36,13 @@ onPage('an image is brought into the playground, in Spanish', { serve: start, lo
 
 onPage('files are sent to a machine, and replace none without a word', { serve: start, mayComplain: /409/ }, async (page) => {
   await enter(page);
-  await startPlayground(page, 'Playground', '1 manager, 2 workers');
+  await startPlayground(page, 'Lab', '1 manager, 2 workers');
   await button(page, 'send-files').waitFor();
   await dropFile(page, '.one-terminal', 'notes.txt', 'one');
-  await page.getByText('notes.txt (3 B) is in /root on node1.').waitFor();
+  await page.getByText('Uploaded notes.txt (3 B) to /root on node1.').waitFor();
   await page.locator('.sending input').setInputFiles([{ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('other') }, { name: 'b.txt', mimeType: 'text/plain', buffer: Buffer.from('b') }]);
-  await page.getByText('b.txt (1 B) is in /root on node1.').waitFor();
-  await page.getByText('notes.txt is there already.').waitFor();
-  await page.getByRole('button', { name: 'Replace it' }).click();
-  await page.getByText('notes.txt (5 B) is in /root on node1.').waitFor();
+  await page.getByText('Uploaded b.txt (1 B) to /root on node1.').waitFor();
+  await page.getByText('notes.txt already exists.').waitFor();
+  await page.getByRole('button', { name: 'Replace' }).click();
+  await page.getByText('Uploaded notes.txt (5 B) to /root on node1.').waitFor();
 });

@@ -15,7 +15,7 @@ inCluster('scaling says what will happen, and then it does', {}, async (page) =>
   await open(page, 'api');
   await act(page, 'Scale');
   await page.getByLabel('Replicas').fill('6');
-  assert.match(await question(page).innerText(), /2 new tasks start where there is most room\. The present 4 stay as they are\./);
+  assert.match(await question(page).innerText(), /2 new tasks will start on the least busy nodes\. Existing tasks \(4\) keep running\./);
   assert.match(await question(page).innerText(), /docker service scale api=6/);
   await page.getByRole('button', { name: 'Scale to 6' }).click();
   await question(page).waitFor({ state: 'detached' });
@@ -24,18 +24,18 @@ inCluster('scaling says what will happen, and then it does', {}, async (page) =>
 
 inCluster('how a service was asked for stands behind its settings', {}, async (page) => {
   await open(page, 'redis');
-  await page.getByText('Settings').click();
+  await page.getByText('Settings', { exact: true }).click();
   await page.locator('.settings dd').getByText('SALUDO=<b>hola</b>').waitFor();
-  await page.getByRole('button', { name: 'Change them' }).click();
+  await page.getByRole('button', { name: 'Edit settings' }).click();
   await group(page, 'Environment').click();
-  await page.getByLabel('Variables, one a line').fill('MODO=prueba 1');
+  await page.getByLabel('Variables, one per line').fill('MODO=prueba 1');
   await question(page).getByText("docker service update --env-add 'MODO=prueba 1' --env-rm SALUDO redis").waitFor();
-  await page.getByRole('button', { name: 'Change redis' }).click();
+  await page.getByRole('button', { name: 'Save redis' }).click();
   await page.locator('.settings dd').getByText('MODO=prueba 1').waitFor();
 });
 
 inCluster('a private image: nodes get the login if one wants it, for that image alone', {}, async (page, world) => {
-  const login = page.getByLabel('Nodes log in at the registry as you do here');
+  const login = page.getByLabel('Send my registry credentials to the nodes');
   await open(page, 'api');
   await act(page, 'Update');
   await page.getByRole('textbox', { name: 'Image' }).fill('nginx:1.27');
@@ -85,7 +85,7 @@ inCluster('scaling down marks the tasks that will stop', {}, async (page, world)
   const marked = await page.locator('.card.touched .name').allInnerTexts();
   assert.equal(marked.length, 1);
   await page.getByLabel('Replicas').fill('0');
-  await question(page).getByText('api no longer answers.').waitFor();
+  await question(page).getByText('api will be unavailable.').waitFor();
   await page.keyboard.press('Escape');
   assert.equal(await page.locator('.card.touched').count(), 0);
   assert.equal(world.of('s-api').length, 4);
@@ -97,10 +97,10 @@ inCluster('a bad update stops, the page says why, and brings back what was', {},
   await page.keyboard.type('broken'); // over the tag, which is selected
   assert.match(await question(page).innerText(), /docker service update --image registro\.casa:5000\/api:broken api/);
   await page.getByRole('button', { name: 'Update to broken' }).click();
-  await page.locator('.reason', { hasText: 'The update has stopped' }).waitFor();
-  await page.locator('.notice', { hasText: 'api: the update has stopped' }).waitFor();
+  await page.locator('.reason', { hasText: 'The update is paused' }).waitFor();
+  await page.locator('.notice', { hasText: 'api: update paused' }).waitFor();
   await act(page, 'Roll back');
-  await page.getByRole('button', { name: 'Back to 3.2' }).click();
+  await page.getByRole('button', { name: 'Roll back to 3.2' }).click();
   await soon('all four run the old version', () => page.locator('.task').allInnerTexts(), (rows) => rows.filter((row) => !/exit/.test(row)).length === 4);
   await page.locator('.reason:not(.is-over)').first().waitFor({ state: 'detached' });
 });
@@ -109,7 +109,7 @@ inCluster('a task without a place: every node with its reason, and what would he
   await page.locator('.homeless .card').click();
   const reasons = await page.locator('.reason li').allInnerTexts();
   assert.deepEqual(reasons.map((text) => text.replace(/\s+/g, ' ')), [
-    'laptop-ana lacks disk=ssd', 'laptop-luis lacks disk=ssd', 'oficina lacks disk=ssd', 'nas 1.1 GB free, 2 GB needed', 'pi-cocina does not answer',
+    'laptop-ana lacks label disk=ssd', 'laptop-luis lacks label disk=ssd', 'oficina lacks label disk=ssd', 'nas 1.1 GB free, 2 GB needed', 'pi-cocina is down',
   ]);
   await page.locator('.reason .command', { hasText: 'docker node update --label-add disk=ssd laptop-ana' }).waitFor();
 });
@@ -117,18 +117,18 @@ inCluster('a task without a place: every node with its reason, and what would he
 inCluster('draining a node names what stops answering', {}, async (page) => {
   await page.locator('.node .head', { hasText: 'laptop-ana' }).click();
   await act(page, 'Drain');
-  assert.match(await question(page).innerText(), /postgres runs only here: it does not answer until it has moved\./);
+  assert.match(await question(page).innerText(), /postgres runs only on this node and will be unavailable until it has moved\./);
   await question(page).getByRole('button', { name: 'Drain' }).click();
   await page.locator('.node .head', { hasText: 'laptop-ana' }).getByText('drained').waitFor();
   await soon('postgres runs elsewhere', () => page.locator('.card.is-run', { hasText: 'postgres' }).count(), (n) => n === 1);
-  await page.getByRole('button', { name: 'Give tasks again' }).waitFor();
+  await page.getByRole('button', { name: 'Activate' }).waitFor();
 });
 
 inCluster('the log of all tasks can be searched', {}, async (page) => {
   await open(page, 'tienda');
-  await page.getByRole('button', { name: 'Search, and more lines' }).click();
+  await page.getByRole('button', { name: 'Open and search the logs' }).click();
   await page.locator('.whole-log li').first().waitFor();
-  await page.getByRole('searchbox', { name: 'Search this log' }).fill('slow query');
+  await page.getByRole('searchbox', { name: 'Search the logs' }).fill('slow query');
   const lines = await soon('only those', () => page.locator('.whole-log li').allInnerTexts(), (all) => all.every((line) => line.includes('slow query')));
   assert.ok(lines.length > 3 && lines.every((line) => /tienda\.\d/.test(line) && !line.includes('\u001b')));
 });
@@ -136,7 +136,7 @@ inCluster('the log of all tasks can be searched', {}, async (page) => {
 inCluster('a terminal into a task', {}, async (page) => {
   await open(page, 'tienda');
   await page.locator('.task').first().click();
-  await page.getByRole('button', { name: 'Terminal into tienda.1' }).click();
+  await page.getByRole('button', { name: 'Terminal in tienda.1' }).click();
   const screen = page.locator('.xterm-rows');
   await screen.getByText('/ #').first().waitFor();
   await page.keyboard.type('echo hola');
@@ -145,7 +145,7 @@ inCluster('a terminal into a task', {}, async (page) => {
   await page.keyboard.type('size\n');
   await soon('it knows its size', () => screen.innerText(), (text) => /\d{2} \d{2,3}/.test(text));
   await page.keyboard.type('exit\n');
-  await page.getByRole('button', { name: 'Open again' }).click();
+  await page.getByRole('button', { name: 'Reconnect' }).click();
   await screen.getByText('/ #').first().waitFor();
 });
 
@@ -161,7 +161,7 @@ inCluster('a new service by a few words', {}, async (page) => {
   await page.getByRole('button', { name: 'New service' }).click();
   await page.keyboard.type('registro.casa:5000/blog:2.1');
   await page.getByRole('textbox', { name: 'Port' }).fill('8088:80');
-  await page.getByRole('button', { name: 'One more' }).click();
+  await page.getByRole('button', { name: 'Increase' }).click();
   await question(page).getByText('docker service create --name blog --replicas 2 --publish 8088:80 registro.casa:5000/blog:2.1').waitFor();
   await page.getByRole('button', { name: 'Create blog' }).click();
   await soon('two run', () => count(page), (text) => text === 'Tasks 2 of 2');
@@ -169,7 +169,7 @@ inCluster('a new service by a few words', {}, async (page) => {
 });
 
 inCluster('an engine without a swarm shows its containers, and stops and starts them', { world: alone }, async (page) => {
-  await page.locator('.verdict', { hasText: 'This engine, in no swarm' }).waitFor();
+  await page.locator('.verdict', { hasText: 'This node is not in a swarm' }).waitFor();
   const names = await page.locator('.node .card .name').allInnerTexts();
   assert.deepEqual(names.map((name) => name.replace('\n', '')), ['db.1', 'pruebas', 'web.1', 'web.2']);
   await open(page, 'web');

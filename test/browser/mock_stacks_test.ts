@@ -25,7 +25,7 @@ inCluster('a stack from pasted text: a typo is marked in its line, and mended', 
   const at = await editor(page).evaluate((area: HTMLTextAreaElement) => area.value.slice(area.selectionStart, area.selectionStart + 6));
   assert.equal(at, 'imagee');
   await editor(page).fill(file);
-  await page.getByRole('heading', { name: 'Will be made' }).waitFor();
+  await page.getByRole('heading', { name: 'Will be created' }).waitFor();
   assert.match(await beside(page).innerText(), /web service saludos:1/);
   await page.getByText('panal stack deploy --compose-file compose.yaml tienda').waitFor();
   await deploy(page).click();
@@ -47,7 +47,7 @@ inCluster('a changed file: it says what changes and what stays, and removes only
   await page.getByRole('button', { name: 'Update tienda' }).click();
   await beside(page).getByText('Updating service tienda_web').waitFor();
   assert.deepEqual(names(), ['tienda_cola', 'tienda_web']);
-  await page.getByRole('checkbox', { name: 'Remove them, too' }).check();
+  await page.getByRole('checkbox', { name: 'Remove these services' }).check();
   await page.getByText('--prune tienda').waitFor();
   await page.getByRole('button', { name: 'Update tienda' }).click();
   await soon('one is left', () => Promise.resolve(names()), (all) => all.join() === 'tienda_web');
@@ -59,13 +59,13 @@ inCluster('after a reload the page has no file, and says so; the stack can be re
   await deploy(page).click();
   await page.getByRole('heading', { name: 'tienda', exact: true }).waitFor();
   await page.reload();
-  await page.getByText('A swarm does not keep the file').waitFor();
+  await page.getByText('The swarm does not store Compose files').waitFor();
   assert.equal(await editor(page).inputValue(), '');
   await beside(page).locator('.service', { hasText: 'web' }).waitFor();
   await page.getByRole('button', { name: 'Remove the stack' }).click();
-  await page.locator('.question', { hasText: 'tienda_default' }).getByText('Volumes stay').waitFor();
-  await page.getByRole('button', { name: 'Remove it' }).click();
-  await page.getByText('None yet.').waitFor();
+  await page.locator('.question', { hasText: 'tienda_default' }).getByText('Volumes and their data are kept').waitFor();
+  await page.getByRole('button', { name: 'Remove stack' }).click();
+  await page.getByText('No stacks yet.').waitFor();
   assert.equal([...world.services.values()].filter((service) => service.stack).length, 0);
 });
 
@@ -79,7 +79,7 @@ inCluster('a file that is chosen or dropped gives its text and its name; one tha
     return data;
   }, `${file}    env_file: .env\n`);
   await page.locator('.editor').dispatchEvent('drop', { dataTransfer: dropped });
-  await page.getByText('Where the other files are, a terminal can do it').waitFor();
+  await page.getByText('Deploy it from a terminal instead').waitFor();
   assert.ok(await deploy(page).isDisabled());
 });
 

@@ -42,7 +42,7 @@ inCluster('a config from a file, and a network with its options', { at: '#/stock
   const form = page.getByRole('form', { name: 'New network' });
   await form.getByRole('textbox', { name: 'Name' }).fill('cofre');
   await form.getByRole('textbox', { name: 'Subnet' }).fill('10.7.0.0/24');
-  await form.getByRole('checkbox', { name: 'Encrypted between nodes' }).check();
+  await form.getByRole('checkbox', { name: 'Encrypt traffic between nodes' }).check();
   await form.getByText('docker network create --driver overlay --opt encrypted --subnet 10.7.0.0/24 cofre').waitFor();
   await form.getByRole('button', { name: 'Create cofre' }).click();
   await row(page, 'Networks', 'cofre').getByText('10.7.0.0/24').waitFor();
@@ -51,7 +51,7 @@ inCluster('a config from a file, and a network with its options', { at: '#/stock
 inCluster('a volume is made on the engine that the page talks to; a refusal is said in its words', { at: '#/stock', mayComplain: /404/ }, async (page) => {
   await page.getByRole('button', { name: 'New volume' }).click();
   const form = page.getByRole('form', { name: 'New volume' });
-  await form.getByText('It is made on laptop-ana').waitFor();
+  await form.getByText('The volume will be created on laptop-ana').waitFor();
   await form.getByRole('textbox', { name: 'Name' }).fill('fotos');
   await form.getByRole('textbox', { name: 'Driver', exact: true }).fill('rclone');
   await form.getByRole('button', { name: 'Create fotos' }).click();
@@ -60,25 +60,25 @@ inCluster('a volume is made on the engine that the page talks to; a refusal is s
   await form.getByRole('button', { name: 'Create fotos' }).click();
   await row(page, 'Volumes', 'fotos').waitFor();
   await row(page, 'Volumes', 'oficina').getByRole('button', { name: /^Remove/ }).click();
-  await page.getByText('On oficina, in a terminal:').waitFor();
+  await page.getByText('Run this command on oficina:').waitFor();
   assert.equal(await page.locator('.question .go').count(), 0);
 });
 
 inCluster('an image is fetched, with how far it is; what the registry says stands there', { at: '#/stock' }, async (page) => {
   const fetch = async (name: string) => {
-    await page.getByRole('button', { name: 'Fetch an image' }).click();
-    const form = page.getByRole('form', { name: 'Fetch an image' });
-    await form.getByText('It comes to laptop-ana').waitFor();
+    await page.getByRole('button', { name: 'Pull an image' }).click();
+    const form = page.getByRole('form', { name: 'Pull an image' });
+    await form.getByText('The image will be pulled to laptop-ana').waitFor();
     await form.getByRole('textbox', { name: 'Image' }).fill(name);
     await form.getByText(`docker pull ${name}`, { exact: true }).waitFor();
-    await form.getByRole('button', { name: 'Fetch', exact: true }).click();
+    await form.getByRole('button', { name: 'Pull', exact: true }).click();
   };
   await fetch('caddy');
   await page.locator('.pulls li', { hasText: 'caddy' }).getByText(/ of 92 MB$/).waitFor();
   await fetch('nobody/x:1');
   await row(page, 'Images', 'caddy:latest').getByText('laptop-ana').waitFor();
   await page.getByRole('alert').getByText('manifest for nobody/x:1 not found').waitFor();
-  await page.getByRole('status').getByText('It is on laptop-ana.').waitFor();
+  await page.getByRole('status').getByText('The image is now on laptop-ana.').waitFor();
   await fetch('big:1');
   await page.getByRole('button', { name: 'Stop big:1' }).click();
   for (const name of ['nobody/x:1', 'caddy']) await page.getByRole('button', { name: `Close ${name}` }).click();
@@ -90,7 +90,7 @@ inCluster('an image is removed here, named for elsewhere, kept where a container
   await row(page, 'Images', 'postgres:16.4').getByText('postgres', { exact: true }).waitFor();
   assert.equal(await remove('postgres:16.4').getAttribute('title'), 'In use by postgres');
   await remove('redis:7.2').click();
-  await page.getByText('On oficina, in a terminal:').waitFor();
+  await page.getByText('Run this command on oficina:').waitFor();
   assert.equal(await page.locator('.question .go').count(), 0);
   await page.getByRole('button', { name: 'Cancel' }).click();
   await remove('tienda:1.7.0').click();
@@ -101,8 +101,8 @@ inCluster('an image is removed here, named for elsewhere, kept where a container
   await page.getByRole('button', { name: 'Remove unused' }).click();
   const form = page.getByRole('form', { name: 'Remove unused' });
   await form.getByText('No container on laptop-ana uses this image: postgres:15.8').waitFor();
-  await form.getByText('This frees 431 MB or more.').waitFor();
-  await form.getByRole('button', { name: 'Remove it' }).click();
+  await form.getByText('This frees at least 431 MB.').waitFor();
+  await form.getByRole('button', { name: 'Remove 1 image' }).click();
   await page.getByRole('status').getByText('431 MB freed on laptop-ana.').waitFor();
   await row(page, 'Images', 'postgres:15.8').waitFor({ state: 'detached' });
 });

@@ -9,7 +9,7 @@ toViewer('a viewer sees why something does not run, and no button that acts', {}
     assert.equal(await page.locator('.acts, .log, .settings, .command, .tabs a, .stock, .lab-start, [data-key^=do-], [data-key=join]').count(), 0, place);
   }
   await page.evaluate(() => { location.hash = '#/service/s-informes'; });
-  await page.locator('.reason', { hasText: 'has waited' }).getByText('disk=ssd').first().waitFor();
+  await page.locator('.reason', { hasText: 'has been pending' }).getByText('disk=ssd').first().waitFor();
 });
 
 toViewer('who lacks the key is told where it stands, and a new address opens over the old one', { locale: 'es' }, async (page) => {
@@ -17,7 +17,7 @@ toViewer('who lacks the key is told where it stands, and a new address opens ove
   await page.evaluate(() => sessionStorage.clear());
   await page.goto(page.url().replace(/#.*/, '#/'));
   await page.reload();
-  await page.getByRole('heading', { name: 'Abre la dirección completa' }).waitFor();
+  await page.getByRole('heading', { name: 'Abre la URL completa' }).waitFor();
   await page.evaluate((key) => { location.hash = key; }, hash);
   await page.locator('.verdict').waitFor();
 });

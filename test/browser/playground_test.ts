@@ -20,14 +20,14 @@ const serve = async () => {
 onPage('the tour through a real playground, by clicks', { serve, mayComplain: /status of (400|409)/ }, async (page) => {
   page.setDefaultTimeout(longestMs);
   await enterCode(page, opened?.code ?? '');
-  await startPlayground(page, 'Playground', '1 manager, 2 workers');
-  await page.getByRole('textbox', { name: 'Image of this computer or of a registry' }).fill('own:1');
+  await startPlayground(page, 'Lab', '1 manager, 2 workers');
+  await page.getByRole('textbox', { name: 'Image on this computer or in a registry' }).fill('own:1');
   await button(page, 'lab-bring').click();
-  await page.getByText('own:1 is in the playground').waitFor();
+  await page.getByText('Imported own:1 into the lab').waitFor();
   assert.match(lab(pageLab, 'exec', 'node1', 'docker', 'run', '--rm', 'own:1', 'hostname'), /^\w{12}$/m);
 
   await takeTour(page);
-  await page.getByRole('heading', { name: 'That was the tour' }).waitFor();
+  await page.getByRole('heading', { name: 'Tour complete' }).waitFor();
   const screen = page.locator('.one-terminal:not(.behind) .xterm-rows');
   await soon('the last command has its answer', () => screen.innerText(), (text) => /Saludos desde \w{12}, version 2/.test(text));
 
@@ -37,12 +37,12 @@ onPage('the tour through a real playground, by clicks', { serve, mayComplain: /s
   await page.keyboard.type(`cd ${folder} && pwd\n`);
   await soon('it is there', () => screen.innerText(), (text) => text.includes(`\n${folder}`));
   await dropFile(page, '.one-terminal:not(.behind)', 'a b.txt', 'one');
-  await page.getByText(`a b.txt (3 B) is in ${folder} on`).waitFor();
+  await page.getByText(`Uploaded a b.txt (3 B) to ${folder} on`).waitFor();
   await dropFile(page, '.one-terminal:not(.behind)', 'a b.txt', 'two');
-  await page.getByText('a b.txt is there already.').waitFor();
+  await page.getByText('a b.txt already exists.').waitFor();
   assert.equal(readFileSync(join(folder, 'a b.txt'), 'utf8'), 'one');
-  await page.getByRole('button', { name: 'Replace it' }).click();
-  await page.getByText(`a b.txt (3 B) is in ${folder} on`).waitFor();
+  await page.getByRole('button', { name: 'Replace' }).click();
+  await page.getByText(`Uploaded a b.txt (3 B) to ${folder} on`).waitFor();
   assert.equal(readFileSync(join(folder, 'a b.txt'), 'utf8'), 'two');
   const refused = await page.evaluate(async () => {
     const headers = { 'X-Panal-Session': sessionStorage.getItem('panal-session') ?? '' };
@@ -61,7 +61,7 @@ onPage('the tour through a real playground, by clicks', { serve, mayComplain: /s
   const machine = page.locator('.machine', { hasText: name });
   const stateNow = () => lab(pageLab, 'exec', 'node1', 'docker', 'node', 'ls', '--filter', `name=${name}`, '--format', '{{.Status}}').trim();
   await button(page, `cable-${name}`).click();
-  await machine.getByText('down: no network').waitFor();
+  await machine.getByText('down: disconnected').waitFor();
   assert.equal(stateNow(), 'Down');
   await button(page, `cable-${name}`).click();
   await machine.getByText('worker').waitFor();

@@ -41,7 +41,7 @@ then('corrected, it asks for what is missing, and runs', async (page) => {
   await soon('it runs', () => page.locator('.beside .service .count').innerText(), (text) => text === '1/1', longestMs);
   assert.match(ask(), /Saludos/);
   assert.equal(docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Env}}', 'tienda_web').trim(), '[PASSWORD SALUDO=hola]');
-  await page.getByText('Nothing changes, unless').waitFor();
+  await page.getByText('No changes, unless').waitFor();
 });
 
 then('a changed file says what changes, and changes it', async (page) => {
@@ -54,8 +54,8 @@ then('a changed file says what changes, and changes it', async (page) => {
 then('it is removed with its network', async (page) => {
   await page.getByRole('button', { name: 'Remove the stack' }).click();
   await page.locator('.question').getByText('tienda_default').waitFor();
-  await page.getByRole('button', { name: 'Remove it' }).click();
-  await page.getByText('None yet.').waitFor();
+  await page.getByRole('button', { name: 'Remove stack' }).click();
+  await page.getByText('No stacks yet.').waitFor();
   assert.equal(docker('service', 'ls', '--quiet').trim(), '');
   assert.ok(!docker('network', 'ls').includes('tienda'));
 });

@@ -42,12 +42,12 @@ const question = (page: Page) => page.locator('.ask');
 const openGroup = (page: Page, name: string) => page.locator(`[data-group=${name}] summary`).click();
 const running = (page: Page) => page.locator('.detail h3', { hasText: 'Tasks' }).innerText();
 const headline = (page: Page) => page.locator('.verdict h1').innerText();
-const wellAgain = (page: Page) => soon('all is well', () => headline(page), (text) => text === 'All is well', longestMs);
+const wellAgain = (page: Page) => soon('all is well', () => headline(page), (text) => text === 'Healthy', longestMs);
 
 then('the code from the terminal opens a real cluster', async (page) => {
   await enterCode(page, opened?.code ?? '');
   await soon('four nodes', () => page.locator('.node').count(), (n) => n === 4);
-  assert.equal(await headline(page), 'All is well');
+  assert.equal(await headline(page), 'Healthy');
   shifts = await watchShifts(page);
 });
 
@@ -109,7 +109,7 @@ then('a bad update stops, the page says why, and brings back what ran', async (p
   await act(page, 'Update');
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:3');
   await page.getByRole('button', { name: 'Update to 3' }).click();
-  await page.locator('.reason', { hasText: 'The update has stopped' }).waitFor({ timeout: longestMs });
+  await page.locator('.reason', { hasText: 'The update is paused' }).waitFor({ timeout: longestMs });
   await act(page, 'Roll back');
   await question(page).locator('.go').click();
   await soon('four run again', () => running(page), (text) => text === 'Tasks 4 of 4', longestMs);
@@ -121,7 +121,7 @@ then('a node dies: its tasks start elsewhere, and it returns', async (page) => {
   const beside = await openBeside(page);
   const shiftsBeside = await watchShifts(beside);
   lab(engineLab, 'kill', 'node4');
-  await page.locator('.notice', { hasText: 'node4 does not answer' }).waitFor({ timeout: longestMs });
+  await page.locator('.notice', { hasText: 'node4 is down' }).waitFor({ timeout: longestMs });
   await soon('four run elsewhere', () => page.locator('.node:not(.silent) .card.is-run').count(), (n) => n === 4, longestMs);
   await page.locator('.node.silent .card.is-gone').first().waitFor();
   lab(engineLab, 'start', 'node4');
@@ -137,7 +137,7 @@ then('a drained node gives its tasks away', async (page) => {
   await question(page).getByRole('button', { name: 'Drain' }).click();
   const tasks = page.locator('.node', { has: page.locator('b', { hasText: 'node2' }) }).locator('.card.is-run');
   await soon('none runs there', () => tasks.count(), (n) => n === 0, longestMs);
-  await act(page, 'Give tasks again');
+  await act(page, 'Activate');
   await question(page).locator('.go').click();
   await page.locator('.acts').getByRole('button', { name: 'Drain' }).waitFor();
 });
@@ -158,7 +158,7 @@ then('a service with a volume, a limit and a place, in half a screen', async (pa
   await page.locator('[id="mounts.0.source"]').fill('notes');
   await page.locator('[id="mounts.0.target"]').fill('/notes');
   await openGroup(page, 'resources');
-  await page.getByLabel('Memory, max.').fill('64M');
+  await page.getByLabel('Memory limit').fill('64M');
   await openGroup(page, 'placement');
   await page.locator('#placement').fill('node.hostname==node3');
   await page.getByRole('button', { name: 'Create notes' }).click();
@@ -175,17 +175,17 @@ then('a label leaves its task alone, another limit replaces it, and the volume s
   await act(page, 'Edit');
   await openGroup(page, 'labels');
   await page.locator('#labels').fill('team=notes');
-  await question(page).getByText('No task is replaced for: Labels.').waitFor();
-  await page.getByRole('button', { name: 'Change notes' }).click();
+  await question(page).getByText('These changes apply without replacing tasks: Labels.').waitFor();
+  await page.getByRole('button', { name: 'Save notes' }).click();
   await question(page).waitFor({ state: 'detached' });
   assert.equal(inNode('node1', "panal service inspect --format '{{.Spec.Labels}}' notes"), 'map[team:notes]');
   assert.deepEqual(tasksNow(), before);
 
   await act(page, 'Edit');
   await openGroup(page, 'resources');
-  await page.getByLabel('Memory, max.').fill('96M');
-  await question(page).getByText('Tasks are replaced for: Limits. The only task is replaced.').waitFor();
-  await page.getByRole('button', { name: 'Change notes' }).click();
+  await page.getByLabel('Memory limit').fill('96M');
+  await question(page).getByText('These changes replace the tasks: Resources. The only task will be replaced.').waitFor();
+  await page.getByRole('button', { name: 'Save notes' }).click();
   await question(page).waitFor({ state: 'detached' });
   await soon('another task', () => Promise.resolve(tasksNow()), (now) => now.length === 1 && now[0] !== before[0], longestMs);
   await soon('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', longestMs);
@@ -199,7 +199,7 @@ then('restarted it has another task, removed it has none', async (page) => {
   await question(page).getByRole('button', { name: 'Restart' }).click();
   await soon('another task', () => Promise.resolve(tasksNow()), (now) => now.length === 1 && now[0] !== before[0], longestMs);
   await act(page, 'Remove');
-  await question(page).getByRole('button', { name: 'Remove it' }).click();
+  await question(page).getByRole('button', { name: 'Remove service' }).click();
   await page.locator('.services').getByText('notes', { exact: true }).waitFor({ state: 'detached' });
   assert.doesNotMatch(inNode('node1', 'panal service ls'), /notes/);
 });
@@ -243,7 +243,7 @@ then('the command that the form shows does the same', async (page) => {
   await add('port');
   await fill('ports.1.target', '53');
   await choose('ports.1.protocol', 'UDP');
-  await choose('ports.1.mode', "its task's node");
+  await choose('ports.1.mode', "the task's node");
   await fill('environment', `QUOTE=it's "so"\nSPACE=a b $HOME`);
   await add('mount');
   await fill('mounts.0.source', 'typed');
@@ -260,8 +260,8 @@ then('the command that the form shows does the same', async (page) => {
   await fill('resources.reserveMemory', '16M');
   await fill('placement', 'node.role!=manager');
   await fill('updates.delay', '1m30s');
-  await choose('updates.order', 'start the new one first');
-  await choose('restart.condition', 'after a failure');
+  await choose('updates.order', 'start the new task first');
+  await choose('restart.condition', 'on failure');
   await fill('restart.attempts', '3');
   await fill('labels', 'team=a & b');
   typed(await shown());
@@ -271,20 +271,20 @@ then('the command that the form shows does the same', async (page) => {
 
   await act(page, 'Edit');
   await openGroups(page);
-  await page.getByRole('button', { name: 'Take port 2 away' }).click();
+  await page.getByRole('button', { name: 'Remove port 2' }).click();
   await fill('command', '');
   await fill('environment', 'SPACE=none');
   await fill('mounts.0.target', '/data');
   await page.getByLabel('inner').uncheck();
   await fill('secrets.0.target', '');
-  await page.getByRole('button', { name: 'Take config 1 away' }).click();
+  await page.getByRole('button', { name: 'Remove config 1' }).click();
   await fill('resources.limitCpus', '');
   await fill('placement', 'node.platform.os==linux');
   await fill('updates.parallelism', '2');
   await fill('restart.attempts', '');
   await fill('labels', '');
   typed(await shown());
-  await page.getByRole('button', { name: 'Change form' }).click();
+  await page.getByRole('button', { name: 'Save form' }).click();
   await question(page).waitFor({ state: 'detached' });
   assert.deepEqual(wishesOf('form'), wishesOf('typed'));
   inNode('node1', 'docker service rm form typed');
@@ -295,9 +295,9 @@ then('a job ends, and a service on every node has one there', async (page) => {
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('count');
-  await page.getByLabel('Runs as').selectOption({ label: 'a job' });
-  await page.getByLabel('To complete').fill('3');
-  await page.getByLabel('At a time').fill('2');
+  await page.getByLabel('Mode').selectOption({ label: 'replicated job' });
+  await page.getByLabel('Completions').fill('3');
+  await page.getByLabel('Max concurrent').fill('2');
   await page.getByText('More settings').click();
   await openGroup(page, 'command');
   await page.locator('#command').fill("sh -c 'echo counted'");
@@ -309,7 +309,7 @@ then('a job ends, and a service on every node has one there', async (page) => {
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('each');
-  await page.getByLabel('Runs as').selectOption({ label: 'one on every node' });
+  await page.getByLabel('Mode').selectOption({ label: 'global (one per node)' });
   await page.getByRole('button', { name: 'Create each' }).click();
   await soon('one on each', () => page.locator('.detail .task').count(), (n) => n === 4, longestMs);
   inNode('node1', 'docker service rm each');
@@ -318,7 +318,7 @@ then('a job ends, and a service on every node has one there', async (page) => {
 then('a node is promoted and demoted, and what it is called by stays', async (page) => {
   await page.locator('.node .head', { hasText: 'node4' }).click();
   await act(page, 'Labels');
-  await page.getByLabel('Labels, one a line').fill('disk=ssd');
+  await page.getByLabel('Labels, one per line').fill('disk=ssd');
   await question(page).locator('.go').click();
   await page.locator('.detail .pairs', { hasText: 'disk=ssd' }).waitFor();
   await act(page, 'Promote');
@@ -331,14 +331,14 @@ then('a node is promoted and demoted, and what it is called by stays', async (pa
   await question(page).locator('.go').click();
   await page.locator('.node .head', { hasText: 'node4' }).getByText('paused').waitFor();
   assert.match(inNode('node1', "panal node inspect --format '{{.Spec.Availability}} {{.Spec.Labels}}' node4"), /pause map\[disk:ssd\]/);
-  await act(page, 'Give tasks again');
+  await act(page, 'Activate');
   await question(page).locator('.go').click();
   await page.locator('.acts').getByRole('button', { name: 'Pause' }).waitFor();
 });
 
 then('images with their nodes, and the networks', async (page) => {
   await page.getByRole('link', { name: 'Resources' }).click();
-  const nodes = page.locator('tr', { hasText: 'saludos:1' }).locator('td[data-head=On]');
+  const nodes = page.locator('tr', { hasText: 'saludos:1' }).locator('td[data-head=Nodes]');
   await soon('who has it', () => nodes.allInnerTexts(), (all) => /every node|node1.*node2.*node3.*node4/s.test(all.sort().join(' ')));
   await page.locator('tr', { hasText: 'ingress' }).first().waitFor();
 });
@@ -348,7 +348,7 @@ then('an image is removed from the engine of the page, then all that nobody uses
   inNode('node1', 'docker commit $(docker create saludos:1) spare:1 && docker tag spare:1 spare:2');
   await page.getByRole('link', { name: 'Cluster' }).click();
   await page.getByRole('link', { name: 'Resources' }).click();
-  await page.getByRole('button', { name: 'Fetch an image' }).click();
+  await page.getByRole('button', { name: 'Pull an image' }).click();
   await page.locator('.question input').fill('127.0.0.1:1/spare'); // no registry is there, and the page says so
   await page.locator('.question .go').click();
   await page.locator('.pulls').getByRole('alert').getByText(/refused/).waitFor();
@@ -358,7 +358,7 @@ then('an image is removed from the engine of the page, then all that nobody uses
   await page.locator('.question').waitFor({ state: 'detached' });
   assert.ok(!names().join().includes('spare'));
   await page.getByRole('button', { name: 'Remove unused' }).click();
-  await page.locator('.question', { hasText: 'saludos:2' }).getByText(/^This frees .* or more/).waitFor();
+  await page.locator('.question', { hasText: 'saludos:2' }).getByText(/^This frees at least \d/).waitFor();
   await page.locator('.question .go').click();
   await page.getByRole('status').getByText(/freed on node1/).waitFor();
   assert.deepEqual(names().filter((name) => name !== 'saludos:3'), ['saludos:1']); // where its task failed, the container is still there

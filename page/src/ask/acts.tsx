@@ -20,15 +20,15 @@ const say = speak({
   discard: ['Remove', 'Borrar'],
   drain: ['Drain', 'Drenar'],
   pause: ['Pause', 'Pausar'],
-  activate: ['Give tasks again', 'Volver a dar tareas'],
+  activate: ['Activate', 'Activar'],
   promote: ['Promote', 'Promover'],
   demote: ['Demote', 'Degradar'],
   labels: ['Labels', 'Etiquetas'],
-  forget: ['Forget', 'Olvidar'],
-  noPrevious: ['There is no earlier version', 'No hay una versión anterior'],
-  global: ['It runs once on every node', 'Corre una vez en cada nodo'],
-  lastManager: ['It is the only manager', 'Es el único manager'],
-  stillManager: ['It is a manager: demote it first', 'Es un manager: degrádalo primero'],
+  forget: ['Remove', 'Quitar'],
+  noPrevious: ['The service has no previous version', 'El servicio no tiene una versión anterior'],
+  global: ['A global service runs one task on every node', 'Un servicio global ejecuta una tarea en cada nodo'],
+  lastManager: ['This node is the only manager', 'Este nodo es el único manager'],
+  stillManager: ['Demote this manager before you remove it', 'Degrada este manager antes de quitarlo'],
 });
 
 interface Act {

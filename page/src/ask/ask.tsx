@@ -20,11 +20,11 @@ import { outlookOf } from './words';
 
 const say = speak({
   replicas: ['Replicas', 'Réplicas'],
-  completions: ['To complete', 'Por completar'],
-  labels: ['Labels, one a line', 'Etiquetas, una por línea'],
-  meanwhile: ['Somebody else has changed this in the meantime, so nothing was sent.', 'Alguien más cambió esto mientras tanto, así que no se envió nada.'],
-  marked: ['Marked in the cluster: {n}', 'Marcadas en el clúster: {n}'],
-  same: ['The same in a terminal', 'Lo mismo en la terminal'],
+  completions: ['Completions', 'Ejecuciones'],
+  labels: ['Labels, one per line', 'Etiquetas, una por línea'],
+  meanwhile: ['Another user changed this in the meantime, so your change was not applied.', 'Otro usuario modificó esto mientras tanto, así que tu cambio no se aplicó.'],
+  marked: ['Affected tasks (highlighted): {n}', 'Tareas afectadas (resaltadas): {n}'],
+  same: ['Equivalent command', 'Comando equivalente'],
   cancel: ['Cancel', 'Cancelar'],
 });
 

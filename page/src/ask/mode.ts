@@ -7,14 +7,14 @@ export const modes = ['replicated', 'global', 'replicated-job', 'global-job'] as
 export type Mode = (typeof modes)[number];
 
 const say = speak<Mode | 'inAll' | 'atOnce' | 'everywhere' | 'everywhereOnce'>({
-  'replicated': ['replicas', 'réplicas'],
-  'global': ['one on every node', 'una en cada nodo'],
-  'replicated-job': ['a job', 'un trabajo'],
-  'global-job': ['a job on every node', 'un trabajo en cada nodo'],
-  'inAll': ['{n} task runs until it has ended well.|Tasks start until {n} have ended well, {m} at a time.', '{n} tarea corre hasta terminar bien.|Arrancan tareas hasta que {n} terminen bien, de a {m}.'],
-  'atOnce': ['Tasks start at once until {n} have ended well.', 'Arrancan a la vez tareas hasta que {n} terminen bien.'],
-  'everywhere': ['A task starts on every node, also on those that join later.', 'Arranca una tarea en cada nodo, también en los que se unan después.'],
-  'everywhereOnce': ['A task runs on every node until it has ended well.', 'En cada nodo corre una tarea hasta terminar bien.'],
+  'replicated': ['replicated', 'replicado'],
+  'global': ['global (one per node)', 'global (una por nodo)'],
+  'replicated-job': ['replicated job', 'trabajo replicado'],
+  'global-job': ['global job', 'trabajo global'],
+  'inAll': ['{n} task will run until it completes successfully.|Tasks will run, {m} at a time, until {n} have completed successfully.', 'Se ejecutará {n} tarea hasta que termine correctamente.|Se ejecutarán tareas, de {m} en {m}, hasta que {n} terminen correctamente.'],
+  'atOnce': ['Tasks will run in parallel until {n} have completed successfully.', 'Se ejecutarán tareas en paralelo hasta que {n} terminen correctamente.'],
+  'everywhere': ['One task will run on every node, including nodes that join later.', 'Se ejecutará una tarea en cada nodo, incluidos los que se unan después.'],
+  'everywhereOnce': ['One task will run on every node until it completes successfully.', 'Se ejecutará una tarea en cada nodo hasta que termine correctamente.'],
 });
 
 export const modeName = (mode: Mode): string => say(mode);

@@ -12,11 +12,11 @@ const say = speak({
   image: ['Image', 'Imagen'],
   name: ['Name', 'Nombre'],
   port: ['Port', 'Puerto'],
-  portHint: ['none, or 8080:80', 'ninguno, u 8080:80'],
-  mode: ['Runs as', 'Corre como'],
+  portHint: ['e.g. 8080:80', 'p. ej. 8080:80'],
+  mode: ['Mode', 'Modo'],
   replicas: ['Replicas', 'Réplicas'],
-  completions: ['To complete', 'Por completar'],
-  atOnce: ['At a time', 'A la vez'],
+  completions: ['Completions', 'Ejecuciones'],
+  atOnce: ['Max concurrent', 'Máx. simultáneas'],
 });
 
 interface Asking {

@@ -16,10 +16,10 @@ import { bytesInWords, cardInWords, noteOf, roleWord, roleWords, silentWord } fr
 const say = speak({
   title: ['Nodes', 'Nodos'],
   join: ['Add a node', 'Agregar un nodo'],
-  noPlace: ['No place', 'Sin lugar'],
-  cards: ['Cards', 'Fichas'],
-  cells: ['Cells', 'Celdas'],
-  form: ['Form of the nodes', 'Forma de los nodos'],
+  noPlace: ['Pending', 'Pendientes'],
+  cards: ['Cards', 'Tarjetas'],
+  cells: ['Compact', 'Compacta'],
+  form: ['Node layout', 'Vista de los nodos'],
   tasks: ['{n} task|{n} tasks', '{n} tarea|{n} tareas'],
 });
 

@@ -9,8 +9,8 @@ import { speak } from '../text/speak';
 import { onNode } from './words';
 
 const say = speak({
-  log: ['Log of {name}', 'Registro de {name}'],
-  terminal: ['Terminal into {name}', 'Terminal en {name}'],
+  log: ['Logs of {name}', 'Logs de {name}'],
+  terminal: ['Terminal in {name}', 'Terminal en {name}'],
   close: ['Close', 'Cerrar'],
 });
 

@@ -4,10 +4,10 @@ import { speak } from '../text/speak';
 
 const say = speak({
   title: ['Add a node', 'Agregar un nodo'],
-  what: ['On a node that is a manager, this shows a line with a token:', 'En un nodo que sea manager, esto muestra una línea con un token:'],
-  then: ['Type that line on the new machine, where Panal runs. It appears here by itself.', 'Escribe esa línea en la máquina nueva, donde ya corra Panal. Aparece aquí sola.'],
-  manager: ['For one more manager', 'Para un manager más'],
-  odd: ['Three or five managers are best: more than half of them must answer.', 'Lo mejor son tres o cinco managers: más de la mitad tiene que responder.'],
+  what: ['Run this on a manager to print the join command:', 'Ejecuta esto en un manager para obtener el comando de unión:'],
+  then: ['Run the printed command on the new machine, with Panal already running. The node then appears here.', 'Ejecuta ese comando en la máquina nueva, con Panal ya en marcha. El nodo aparecerá aquí.'],
+  manager: ['To add a manager', 'Para agregar un manager'],
+  odd: ['Use three or five managers: more than half of them must be reachable.', 'Usa tres o cinco managers: más de la mitad debe estar accesible.'],
 });
 
 export function JoinPanel() {

@@ -10,10 +10,10 @@ import { speak } from '../text/speak';
 const say = speak({
   driver: ['Driver', 'Controlador'],
   subnet: ['Subnet', 'Subred'],
-  services: ['Services on it', 'Servicios en ella'],
+  services: ['Attached services', 'Servicios conectados'],
   none: ['None.', 'Ninguno.'],
-  ingress: ['It leads published ports from every node to the tasks.', 'Lleva los puertos publicados desde cada nodo hasta las tareas.'],
-  more: ['All about it in a terminal', 'Todo sobre ella en la terminal'],
+  ingress: ['The ingress network routes traffic from published ports on every node to the tasks.', 'La red ingress lleva el tráfico de los puertos publicados en cada nodo hasta las tareas.'],
+  more: ['Show all details in a terminal', 'Ver todos los detalles en una terminal'],
 });
 
 export function NetworkPanel({ network }: { network: NetworkRow }) {

@@ -14,16 +14,16 @@ import { roleWords, silentWord } from './words';
 
 const say = speak({
   address: ['Address', 'Dirección'],
-  machine: ['Machine', 'Máquina'],
+  machine: ['CPU', 'CPU'],
   cores: ['{arch}, {n} core|{arch}, {n} cores', '{arch}, {n} núcleo|{arch}, {n} núcleos'],
   memory: ['Memory', 'Memoria'],
-  engine: ['Panal', 'Panal'],
+  engine: ['Panal version', 'Versión de Panal'],
   labels: ['Labels', 'Etiquetas'],
   tasks: ['Tasks', 'Tareas'],
   none: ['None.', 'Ninguna.'],
-  silent: ['{silent} for {t}', '{silent} hace {t}'],
-  silentWhat: ['Its tasks move to other nodes. Look at its power and its network; once it is back, it joins without your help.', 'Sus tareas se mudan a otros nodos. Revisa su corriente y su red; cuando vuelva, se une sin tu ayuda.'],
-  ifGone: ['If it will not return', 'Si no va a volver'],
+  silent: ['{silent} for {t}', '{silent} desde hace {t}'],
+  silentWhat: ['Its tasks are rescheduled on other nodes. Check its power and network connection. It rejoins automatically when it is back.', 'Sus tareas se reasignan a otros nodos. Revisa su alimentación y su conexión de red. Se reincorpora automáticamente cuando vuelve.'],
+  ifGone: ['If the node will not come back', 'Si el nodo no va a volver'],
 });
 
 export function NodePanel({ node }: { node: NodeRow }) {

@@ -16,8 +16,8 @@ import { NoticeButton } from './verdict';
 
 const say = speak({
   back: ['Services', 'Servicios'],
-  all: ['Everything going on', 'Todo lo que pasa'],
-  gone: ['It is no longer there.', 'Ya no está.'],
+  all: ['All notifications', 'Todos los avisos'],
+  gone: ['This item no longer exists.', 'Este elemento ya no existe.'],
 });
 
 function News() {

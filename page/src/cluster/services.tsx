@@ -12,10 +12,10 @@ const say = speak({
   title: ['Services', 'Servicios'],
   stack: ['Stack {stack}', 'Stack {stack}'],
   create: ['New service', 'Servicio nuevo'],
-  none: ['Nothing runs here yet.', 'Aquí no corre nada todavía.'],
-  tour: ['A tour shows how it goes', 'Un recorrido muestra cómo se hace'],
-  legend: ['What each shape means', 'Qué significa cada forma'],
-  noMatch: ['No service matches.', 'Ningún servicio coincide.'],
+  none: ['No services are running yet.', 'Todavía no hay servicios en ejecución.'],
+  tour: ['Take the guided tour', 'Hacer el recorrido guiado'],
+  legend: ['Legend of task states', 'Leyenda de los estados de las tareas'],
+  noMatch: ['No services match the filter.', 'Ningún servicio coincide con el filtro.'],
 });
 
 /** Services of a stack stand together, under its name; the rest before them. */

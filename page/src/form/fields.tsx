@@ -4,8 +4,8 @@ import { useContext } from 'preact/hooks';
 import { speak } from '../text/speak';
 
 const say = speak({
-  remove: ['Take away', 'Quitar'],
-  removeWhat: ['Take {what} away', 'Quitar {what}'],
+  remove: ['Remove', 'Quitar'],
+  removeWhat: ['Remove {what}', 'Quitar {what}'],
 });
 
 /** What is wrong, by the fields' ids. */

@@ -9,18 +9,18 @@ import { faultInWords, partName } from './words';
 
 const say = speak({
   more: ['More settings', 'Más opciones'],
-  none: ['none', 'nada'],
-  look: ['look here', 'revisa aquí'],
-  changed: ['changed', 'cambió'],
+  none: ['none', 'ninguno'],
+  look: ['check this section', 'revisa esta sección'],
+  changed: ['changed', 'modificado'],
   noLimit: ['no limit', 'sin límite'],
-  anyNode: ['any', 'cualquiera'],
+  anyNode: ['any node', 'cualquier nodo'],
   atATime: ['{n} at a time', 'de a {n}'],
   atOnce: ['all at once', 'todas a la vez'],
   any: ['always', 'siempre'],
-  onFailure: ['after a failure', 'si falla'],
+  onFailure: ['on failure', 'si falla'],
   never: ['never', 'nunca'],
-  meanwhile: ['Meanwhile this has changed: {parts}. What you have changed yourself is as you left it; look at it again.', 'Mientras tanto cambió esto: {parts}. Lo que cambiaste tú sigue como lo dejaste; revísalo de nuevo.'],
-  rest: ['image, replicas or others', 'imagen, réplicas u otras'],
+  meanwhile: ['Another user changed these settings while you were editing: {parts}. Your edits are kept; review them before you save.', 'Otro usuario cambió esto mientras editabas: {parts}. Tus cambios se conservan; revísalos antes de guardar.'],
+  rest: ['image, replicas or other settings', 'imagen, réplicas u otras opciones'],
 });
 
 const conditions: Record<string, 'any' | 'onFailure' | 'never'> = { 'any': 'any', 'on-failure': 'onFailure', 'none': 'never' };

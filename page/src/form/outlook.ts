@@ -14,17 +14,17 @@ import { flagInWords, partName } from './words';
 
 const say = speak({
   title: ['Settings of {name}', 'Configuración de {name}'],
-  reading: ['Reading how it is now.', 'Leyendo cómo está ahora.'],
-  same: ['Nothing changes yet.', 'Todavía no cambia nada.'],
-  replaced: ['Tasks are replaced for: {parts}.', 'Se reemplazan tareas por: {parts}.'],
-  kept: ['No task is replaced for: {parts}.', 'No se reemplaza ninguna tarea por: {parts}.'],
-  moved: ['{n} task moves: its node no longer fits.|{n} tasks move: their nodes no longer fit.', 'Se muda {n} tarea: su nodo ya no cumple.|Se mudan {n} tareas: sus nodos ya no cumplen.'],
-  stay: ['All tasks stay where they are.', 'Todas las tareas se quedan donde están.'],
-  nowhere: ['No node fulfils {what}: tasks will wait for a place.', 'Ningún nodo cumple {what}: las tareas esperarán un lugar.'],
-  tooLarge: ['No node has as much as each task asks for: tasks will wait for a place.', 'Ningún nodo tiene tanto como pide cada tarea: las tareas esperarán un lugar.'],
-  stack: ['It belongs to the stack {stack}: the next deploy of its file undoes this.', 'Es parte del stack {stack}: el próximo despliegue de su archivo deshace esto.'],
-  closed: ['Port {port} no longer answers.', 'El puerto {port} deja de responder.'],
-  go: ['Change {name}', 'Cambiar {name}'],
+  reading: ['Loading the current settings.', 'Cargando la configuración actual.'],
+  same: ['No changes yet.', 'Todavía no hay cambios.'],
+  replaced: ['These changes replace the tasks: {parts}.', 'Estos cambios reemplazan las tareas: {parts}.'],
+  kept: ['These changes apply without replacing tasks: {parts}.', 'Estos cambios se aplican sin reemplazar tareas: {parts}.'],
+  moved: ['{n} task will move, because its node no longer satisfies the constraints.|{n} tasks will move, because their nodes no longer satisfy the constraints.', 'Se moverá {n} tarea, porque su nodo ya no cumple las restricciones.|Se moverán {n} tareas, porque sus nodos ya no cumplen las restricciones.'],
+  stay: ['No tasks will move.', 'No se moverá ninguna tarea.'],
+  nowhere: ['No node satisfies {what}, so tasks will stay pending.', 'Ningún nodo cumple {what}, así que las tareas quedarán pendientes.'],
+  tooLarge: ['No node has enough resources for this reservation, so tasks will stay pending.', 'Ningún nodo tiene recursos suficientes para esta reserva, así que las tareas quedarán pendientes.'],
+  stack: ['This service belongs to the stack {stack}. Deploying the stack again will overwrite this change.', 'Este servicio pertenece al stack {stack}. Al desplegarlo de nuevo se sobrescribirá este cambio.'],
+  closed: ['Port {port} will no longer be published.', 'El puerto {port} dejará de publicarse.'],
+  go: ['Save {name}', 'Guardar {name}'],
 });
 
 /** Whether any node could take a task at all. */

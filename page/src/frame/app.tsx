@@ -20,15 +20,15 @@ const say = speak({
   cluster: ['Cluster', 'Clúster'],
   stacks: ['Stacks', 'Stacks'],
   stock: ['Resources', 'Recursos'],
-  playground: ['Playground', 'Laboratorio'],
+  playground: ['Lab', 'Laboratorio'],
   filter: ['Filter', 'Filtrar'],
-  filterHint: ['Filter by service, node or image (key /)', 'Filtrar por servicio, nodo o imagen (tecla /)'],
+  filterHint: ['Filter by service, node or image (press /)', 'Filtrar por servicio, nodo o imagen (tecla /)'],
   language: ['Español', 'English'],
-  auto: ['Theme: as the system', 'Tema: el del sistema'],
+  auto: ['Theme: system', 'Tema: del sistema'],
   light: ['Theme: light', 'Tema: claro'],
   dark: ['Theme: dark', 'Tema: oscuro'],
-  connecting: ['Connecting with the engine', 'Conectando con el motor'],
-  cutOff: ['No connection with the engine', 'Sin conexión con el motor'],
+  connecting: ['Connecting to the daemon', 'Conectando con el daemon'],
+  cutOff: ['Cannot connect to the daemon', 'No se puede conectar con el daemon'],
 });
 
 /** On a phone the filter takes a row of its own, and only then. */

@@ -4,18 +4,18 @@ import { type Entry, enter } from '../connect/session';
 import { speak } from '../text/speak';
 
 const say = speak({
-  title: ['Your code, please', 'Escribe tu código'],
-  where: ['It stands in the terminal where panal ui runs.', 'Está en la terminal donde corre panal ui.'],
-  label: ['Code of 8 letters and digits', 'Código de 8 letras y cifras'],
-  open: ['Open', 'Entrar'],
-  wrong: ['That is not the code. Press Enter in the terminal for another one.', 'Ese no es el código. Presiona Enter en la terminal para obtener otro.'],
-  void: ['This code no longer counts. Press Enter in the terminal for another one.', 'Este código ya no sirve. Presiona Enter en la terminal para obtener otro.'],
-  needsKey: ['Open the whole address', 'Abre la dirección completa'],
+  title: ['Enter your access code', 'Escribe tu código de acceso'],
+  where: ['The code is shown in the terminal where panal ui is running.', 'El código aparece en la terminal donde se ejecuta panal ui.'],
+  label: ['Access code (8 characters)', 'Código de acceso (8 caracteres)'],
+  open: ['Sign in', 'Entrar'],
+  wrong: ['Incorrect code. Press Enter in the terminal to get a new one.', 'Código incorrecto. Presiona Enter en la terminal para obtener otro.'],
+  void: ['This code has expired. Press Enter in the terminal to get a new one.', 'Este código caducó. Presiona Enter en la terminal para obtener otro.'],
+  needsKey: ['Open the full URL', 'Abre la URL completa'],
   whereKey: [
-    'It ends in # and a key. It stands in the terminal where panal ui --show runs, and may be another one since that was started again.',
-    'Termina en # y una clave. Está en la terminal donde corre panal ui --show, y puede ser otra desde que este arrancó de nuevo.',
+    'The URL ends with # and a key. Copy it from the terminal where panal ui --show is running. The key may change when that command restarts.',
+    'La URL termina en # y una clave. Cópiala de la terminal donde se ejecuta panal ui --show. La clave puede cambiar al reiniciar ese comando.',
   ],
-  away: ['Nobody answers: does panal ui still run?', 'Nadie responde: ¿sigue corriendo panal ui?'],
+  away: ['Cannot reach the server. Check that panal ui is still running.', 'No se puede conectar con el servidor. Comprueba que panal ui siga en ejecución.'],
 });
 
 export function NeedsKey() {

@@ -2,8 +2,8 @@
 import { speak } from '../text/speak';
 
 const say = speak({
-  fewer: ['One fewer', 'Una menos'],
-  more: ['One more', 'Una más'],
+  fewer: ['Decrease', 'Reducir'],
+  more: ['Increase', 'Aumentar'],
 });
 
 interface Props {

@@ -2,7 +2,7 @@
 import { speak } from '../text/speak';
 
 const say = speak({
-  login: ['Nodes log in at the registry as you do here', 'Los nodos entran al registro con tu sesión de aquí'],
+  login: ['Send my registry credentials to the nodes', 'Enviar mis credenciales del registro a los nodos'],
 });
 
 export const loginFlag = '--with-registry-auth';

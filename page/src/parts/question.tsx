@@ -6,7 +6,7 @@ import { speak } from '../text/speak';
 import { Command } from './command';
 
 const say = speak({
-  same: ['The same in a terminal', 'Lo mismo en la terminal'],
+  same: ['Equivalent command', 'Comando equivalente'],
   cancel: ['Cancel', 'Cancelar'],
 });
 

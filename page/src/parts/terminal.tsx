@@ -5,9 +5,9 @@ import type { Session } from '../terminal/terminal';
 import { speak } from '../text/speak';
 
 const say = speak({
-  ended: ['The terminal has ended.', 'La terminal terminó.'],
-  failed: ['The terminal has ended: {why}', 'La terminal terminó: {why}'],
-  again: ['Open again', 'Abrir de nuevo'],
+  ended: ['The terminal session has ended.', 'La sesión de terminal terminó.'],
+  failed: ['The terminal session has ended: {why}', 'La sesión de terminal terminó: {why}'],
+  again: ['Reconnect', 'Reconectar'],
 });
 
 function theme() {

@@ -6,11 +6,11 @@ import { useDesk } from '../state/desk';
 import { number, speak } from '../text/speak';
 
 const say = speak({
-  cpu: ['Processor', 'Procesador'],
+  cpu: ['CPU', 'CPU'],
   memory: ['Memory', 'Memoria'],
-  answered: ['Requests a second', 'Solicitudes por segundo'],
-  connections: ['New connections a second', 'Conexiones nuevas por segundo'],
-  why: ['Requests are counted for services that scale by them: label panal.autoscale=1..10 requests=50', 'Las solicitudes se cuentan en servicios que escalan según ellas: etiqueta panal.autoscale=1..10 requests=50'],
+  answered: ['Requests per second', 'Solicitudes por segundo'],
+  connections: ['New connections per second', 'Conexiones nuevas por segundo'],
+  why: ['Requests are counted only for services that autoscale on them, for example with the label panal.autoscale=1..10 requests=50', 'Las solicitudes solo se cuentan en servicios que escalan según ellas, por ejemplo con la etiqueta panal.autoscale=1..10 requests=50'],
 });
 
 export interface TaskFigures {

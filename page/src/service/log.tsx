@@ -8,13 +8,13 @@ import { speak } from '../text/speak';
 import { type LogLine, LogReader, merged } from './log_lines';
 
 const say = speak({
-  search: ['Search this log', 'Buscar en este registro'],
+  search: ['Search the logs', 'Buscar en los logs'],
   found: ['{a} of {b} lines', '{a} de {b} líneas'],
-  earlier: ['Earlier lines', 'Líneas anteriores'],
-  empty: ['Nothing yet.', 'Nada todavía.'],
-  nothing: ['No line has this.', 'Ninguna línea tiene esto.'],
-  unreadable: ['The log cannot be read: {why}', 'No se puede leer el registro: {why}'],
-  log: ['Log of {service}', 'Registro de {service}'],
+  earlier: ['Load earlier lines', 'Cargar líneas anteriores'],
+  empty: ['No log output yet.', 'Todavía no hay logs.'],
+  nothing: ['No lines match.', 'Ninguna línea coincide.'],
+  unreadable: ['Cannot read the logs: {why}', 'No se pueden leer los logs: {why}'],
+  log: ['Logs of {service}', 'Logs de {service}'],
 });
 
 const mostKept = 20_000;

@@ -11,11 +11,11 @@ import { speak } from '../text/speak';
 import { wantedTasks } from '../ask/question';
 
 const say = speak({
-  updating: ['From {a} to {b}', 'De {a} a {b}'],
-  same: ['Update of the settings', 'Actualización de la configuración'],
-  returning: ['Back to {b}', 'De vuelta a {b}'],
-  done: ['{a} of {b} done, began {t} ago.', '{a} de {b} listas, empezó hace {t}.'],
-  doneFailed: ['{a} of {b} done, {n} failed, began {t} ago.', '{a} de {b} listas, {n} fallaron, empezó hace {t}.'],
+  updating: ['Updating from {a} to {b}', 'Actualizando de {a} a {b}'],
+  same: ['Updating the settings', 'Actualizando la configuración'],
+  returning: ['Rolling back to {b}', 'Revirtiendo a {b}'],
+  done: ['{a} of {b} done, started {t} ago.', '{a} de {b} listas, empezó hace {t}.'],
+  doneFailed: ['{a} of {b} done, {n} failed, started {t} ago.', '{a} de {b} listas, {n} fallaron, empezó hace {t}.'],
 });
 
 type Turn = 'done' | 'now' | 'before';

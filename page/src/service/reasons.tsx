@@ -13,21 +13,21 @@ import { quoted } from '../text/quoted';
 import { speak } from '../text/speak';
 
 const say = speak({
-  waits: ['{task} has waited {t} for a place', '{task} espera un lugar hace {t}'],
-  others: ['So do {n} more.', 'Y {n} más.'],
+  waits: ['{task} has been pending for {t}', '{task} está pendiente desde hace {t}'],
+  others: ['{n} more task is pending.|{n} more tasks are pending.', 'Hay {n} tarea pendiente más.|Hay {n} tareas pendientes más.'],
   moreNodes: ['and {n} more node|and {n} more nodes', 'y {n} nodo más|y {n} nodos más'],
-  helps: ['What would help', 'Qué ayudaría'],
+  helps: ['Possible fixes', 'Posibles soluciones'],
 
   failed: ['{task} failed {t} ago', '{task} falló hace {t}'],
   failedOn: ['On {node}: {why}.', 'En {node}: {why}.'],
-  again: ['{n} times in the last minutes; it is tried again each time.', '{n} veces en los últimos minutos; cada vez se intenta de nuevo.'],
-  over: ['It runs again.', 'Ya corre de nuevo.'],
-  seeLog: ['Its last words stand in the log below.', 'Sus últimas palabras están en el registro, más abajo.'],
-  goBack: ['If it began with the last update, go back:', 'Si empezó con la última actualización, vuelve atrás:'],
-  moreMemory: ['Give it more memory:', 'Dale más memoria:'],
+  again: ['It has failed {n} times in the last few minutes and is restarted each time.', 'Falló {n} veces en los últimos minutos y se reinicia cada vez.'],
+  over: ['It is running again.', 'Ya está de nuevo en ejecución.'],
+  seeLog: ['Check the logs below for the cause.', 'Busca la causa en los logs, más abajo.'],
+  goBack: ['If the failures began with the last update, roll it back:', 'Si los fallos empezaron con la última actualización, reviértela:'],
+  moreMemory: ['Raise the memory limit:', 'Aumenta el límite de memoria:'],
 
-  halted: ['The update has stopped', 'La actualización se detuvo'],
-  haltedWhat: ['{done} of {total} tasks have {tag}; the others stay as they were.', '{done} de {total} tareas tienen {tag}; las demás siguen como estaban.'],
+  halted: ['The update is paused', 'La actualización está en pausa'],
+  haltedWhat: ['{done} of {total} tasks run {tag}; the others are unchanged.', '{done} de {total} tareas ejecutan {tag}; las demás no cambiaron.'],
 });
 
 const mostNodes = 8;

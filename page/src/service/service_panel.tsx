@@ -19,11 +19,11 @@ const say = speak({
   of: ['{a} of {b}', '{a} de {b}'],
   completed: ['{a} of {b} completed', '{a} de {b} completadas'],
   everywhere: ['on every node', 'en cada nodo'],
-  log: ['Log', 'Registro'],
-  openLog: ['Search, and more lines', 'Buscar, y más líneas'],
+  log: ['Logs', 'Logs'],
+  openLog: ['Open and search the logs', 'Abrir los logs y buscar'],
   networks: ['Networks', 'Redes'],
-  asks: ['By its labels', 'Por sus etiquetas'],
-  history: ['History', 'Historia'],
+  asks: ['Policies (set by labels)', 'Políticas (según sus etiquetas)'],
+  history: ['History', 'Historial'],
   stack: ['Stack {name}', 'Stack {name}'],
 });
 

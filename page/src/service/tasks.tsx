@@ -12,14 +12,14 @@ import { speakerOf } from './log';
 
 const say = speak({
   terminal: ['Terminal', 'Terminal'],
-  log: ['Log', 'Registro'],
-  logOf: ['Log of {task}', 'Registro de {task}'],
-  terminalIn: ['Terminal into {task}', 'Terminal en {task}'],
-  service: ['Its service', 'Su servicio'],
+  log: ['Logs', 'Logs'],
+  logOf: ['Logs of {task}', 'Logs de {task}'],
+  terminalIn: ['Terminal in {task}', 'Terminal en {task}'],
+  service: ['View service', 'Ver el servicio'],
   rest: ['and {n} more', 'y {n} más'],
   container: ['Container', 'Contenedor'],
   image: ['Image', 'Imagen'],
-  uses: ['Uses', 'Usa'],
+  uses: ['Usage', 'Uso'],
 });
 
 const mostShown = 40;

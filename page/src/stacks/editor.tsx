@@ -9,7 +9,7 @@ const say = speak({
   choose: ['Choose a file', 'Elegir un archivo'],
   drop: ['or paste it, or drop it here', 'o pégalo, o suéltalo aquí'],
   hint: ['services:\n  web:\n    image: nginx', 'services:\n  web:\n    image: nginx'],
-  large: ['This file is larger than 1 MB: is it a compose file?', 'Este archivo pesa más de 1 MB: ¿es un archivo Compose?'],
+  large: ['This file exceeds the limit of 1 MB. Check that it is a Compose file.', 'Este archivo supera el límite de 1 MB. Comprueba que sea un archivo Compose.'],
 });
 
 const lineHeight = 20;

@@ -3,22 +3,22 @@ import { speak } from '../text/speak';
 import type { Draft, Planned, Variable } from './deploying';
 
 const say = speak({
-  create: ['Will be made', 'Se crea'],
-  update: ['Will change', 'Cambia'],
-  keep: ['Stays as it is', 'Queda igual'],
+  create: ['Will be created', 'Se creará'],
+  update: ['Will be updated', 'Se actualizará'],
+  keep: ['Unchanged', 'Sin cambios'],
   remove: ['No longer in the file', 'Ya no está en el archivo'],
-  stuck: ['Cannot change', 'No puede cambiar'],
+  stuck: ['Cannot be updated', 'No se puede actualizar'],
   service: ['service', 'servicio'],
   network: ['network', 'red'],
   secret: ['secret', 'secreto'],
   config: ['config', 'configuración'],
-  turns: ['The tasks of services that change are replaced in turn.', 'Las tareas de los servicios que cambian se reemplazan por turnos.'],
-  prune: ['Remove them, too', 'Borrarlos también'],
-  removed: ['Their tasks stop.', 'Sus tareas se detienen.'],
-  stays: ['They go on running.', 'Siguen corriendo.'],
-  newName: ['The content of a config never changes. Give it a new one with "name:", and the services take it.', 'El contenido de una configuración no cambia nunca. Dale un nombre nuevo con "name:" y los servicios la toman.'],
+  turns: ['Changed services get a rolling update that replaces their tasks.', 'Los servicios modificados reciben una actualización gradual que reemplaza sus tareas.'],
+  prune: ['Remove these services', 'Borrar estos servicios'],
+  removed: ['Their tasks will stop.', 'Sus tareas se detendrán.'],
+  stays: ['They will keep running.', 'Seguirán en ejecución.'],
+  newName: ['The content of an existing config cannot be changed. Give the config a new name with "name:", and the services will switch to it.', 'El contenido de una configuración existente no se puede cambiar. Dale un nombre nuevo con "name:" y los servicios pasarán a usarla.'],
   variables: ['Variables', 'Variables'],
-  needed: ['needed', 'hace falta'],
+  needed: ['required', 'obligatoria'],
 });
 
 const groups = ['stuck', 'create', 'update', 'remove', 'keep'] as const;

@@ -9,10 +9,10 @@ import { remove } from './deploying';
 
 const say = speak({
   title: ['Remove {stack}', 'Borrar {stack}'],
-  services: ['{n} service goes, and its tasks stop: {names}.|{n} services go, and their tasks stop: {names}.', 'Se va {n} servicio y se detienen sus tareas: {names}.|Se van {n} servicios y se detienen sus tareas: {names}.'],
-  rest: ['So do its networks, secrets and configs: {names}.', 'También sus redes, secretos y configuraciones: {names}.'],
-  volumes: ['Volumes stay, with what is in them.', 'Los volúmenes quedan, con lo que tienen.'],
-  go: ['Remove it', 'Borrarlo'],
+  services: ['{n} service will be removed and its tasks will stop: {names}.|{n} services will be removed and their tasks will stop: {names}.', 'Se borrará {n} servicio y se detendrán sus tareas: {names}.|Se borrarán {n} servicios y se detendrán sus tareas: {names}.'],
+  rest: ["The stack's networks, secrets and configs will also be removed: {names}.", 'También se borrarán las redes, los secretos y las configuraciones del stack: {names}.'],
+  volumes: ['Volumes and their data are kept.', 'Los volúmenes y sus datos se conservan.'],
+  go: ['Remove stack', 'Borrar el stack'],
 });
 
 interface Named {

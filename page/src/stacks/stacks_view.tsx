@@ -14,11 +14,11 @@ const say = speak({
   title: ['Stacks', 'Stacks'],
   create: ['New stack', 'Stack nuevo'],
   services: ['{n} service|{n} services', '{n} servicio|{n} servicios'],
-  none: ['None yet. A stack is some services from one file.', 'Todavía ninguno. Un stack son varios servicios de un mismo archivo.'],
-  needsSwarm: ['Stacks need a swarm', 'Los stacks necesitan un swarm'],
-  needsSwarmWhy: ['This engine is in none. One command begins it:', 'Este motor no está en ninguno. Un comando lo empieza:'],
-  worker: ['Managers deploy stacks', 'Los stacks los despliega un manager'],
-  workerWhy: ['This engine is a worker. Open the page on a manager: {managers}.', 'Este motor es un worker. Abre la página en un manager: {managers}.'],
+  none: ['No stacks yet. A stack is a group of services defined in a Compose file.', 'Todavía no hay stacks. Un stack es un grupo de servicios definidos en un archivo Compose.'],
+  needsSwarm: ['Stacks require a swarm', 'Los stacks requieren un swarm'],
+  needsSwarmWhy: ['This node is not in a swarm. To create one, run:', 'Este nodo no está en un swarm. Para crear uno, ejecuta:'],
+  worker: ['Only managers can deploy stacks', 'Solo los managers pueden desplegar stacks'],
+  workerWhy: ['This node is a worker. Open the web UI on a manager: {managers}.', 'Este nodo es un worker. Abre la interfaz en un manager: {managers}.'],
 });
 
 export function stacksOf(services: readonly ServiceRow[]): Map<string, ServiceRow[]> {

@@ -7,11 +7,11 @@ import { changed } from './asked';
 import type { Kind } from './uses';
 
 const say = speak({
-  volume: ['What is in it on {node} is deleted, and cannot come back.', 'Se borra lo que tiene en {node}, y no puede volver.'],
-  elsewhere: ['A volume belongs to its node, and this page talks to the engine of {me}. On {node}, in a terminal:', 'Un volumen es de su nodo, y esta página habla con el motor de {me}. En {node}, en una terminal:'],
-  network: ['Containers can no longer reach each other through it.', 'Los contenedores ya no se alcanzan por ella.'],
-  secret: ['Its content is deleted. Nobody can read it back.', 'Se borra su contenido. Nadie lo puede recuperar.'],
-  config: ['Its content is deleted.', 'Se borra su contenido.'],
+  volume: ["The volume's data on {node} will be permanently deleted.", 'Los datos del volumen en {node} se borrarán de forma permanente.'],
+  elsewhere: ['This volume is on another node, and the web UI is connected to {me}. Run this command on {node}:', 'Este volumen está en otro nodo, y la interfaz está conectada a {me}. Ejecuta este comando en {node}:'],
+  network: ['Containers will no longer be able to use this network.', 'Los contenedores ya no podrán usar esta red.'],
+  secret: ['The secret will be permanently deleted.', 'El secreto se borrará de forma permanente.'],
+  config: ['The config will be permanently deleted.', 'La configuración se borrará de forma permanente.'],
   go: ['Remove {name}', 'Borrar {name}'],
 });
 

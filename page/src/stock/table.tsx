@@ -7,7 +7,7 @@ import { speak } from '../text/speak';
 
 const say = speak({
   none: ['None.', 'Ninguno.'],
-  noMatch: ['None matches the filter.', 'Nada coincide con el filtro.'],
+  noMatch: ['Nothing matches the filter.', 'Nada coincide con el filtro.'],
   remove: ['Remove', 'Borrar'],
   inUse: ['In use by {users}', 'En uso por {users}'],
 });
