@@ -23,10 +23,10 @@ onPage('the code from the terminal opens the page, another does not', { serve: (
 inCluster('one look tells what is wrong, and why', { world: () => household(false, true) }, async (page) => {
   assert.equal(await headline(page).textContent(), '2 problems');
   const notices = await page.locator('.verdict .notice').allInnerTexts();
-  assert.match(notices[0] ?? '', /pi-cocina is down\n+Down for \d+ s\. 3 tasks were rescheduled\./);
+  assert.match(notices[0] ?? '', /pi-cocina is down\n+Down for \d+ (s|min)\. 3 tasks were rescheduled\./);
   assert.match(notices[1] ?? '', /informes\.2 is pending\n+No node has disk=ssd and 2 GB of free memory\./);
   assert.match(notices[2] ?? '', /tienda is updating to 1\.8\.0/);
-  assert.match(await node(page, 'pi-cocina').innerText(), /down, \d+ s/);
+  assert.match(await node(page, 'pi-cocina').innerText(), /down, \d+ (s|min)/);
 });
 
 inCluster('a service called <img onerror=...> is text', {}, async (page) => {

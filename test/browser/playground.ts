@@ -38,7 +38,7 @@ function codeOf(ui: ChildProcess): Promise<{ url: string; code: string; viewers:
       said += String(piece);
       const [url] = /http:\/\/127\.0\.0\.1:\d+/.exec(said) ?? [];
       const [, code] = /^Code: +(\w+)$/m.exec(said) ?? [];
-      const [, viewers] = /to look only: +(\S+)\n/.exec(said) ?? [];
+      const [, viewers] = /Read-only view: +(\S+)\n/.exec(said) ?? [];
       if (url && code && viewers) resolve({ url, code, viewers });
     };
     ui.stdout?.on('data', hear);
