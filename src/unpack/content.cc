@@ -35,7 +35,7 @@ Result<> check_expansion(archive* reader, int fd, int64_t plain, int64_t packed)
 Result<> write_content(archive* reader, archive_entry* entry, int fd, const std::string& path,
                        int64_t& bytes) {
   int64_t end = 0;
-  for (;;) {
+  while (end < archive_entry_size(entry)) {  // see TarHeaders::next()
     const void* data;
     size_t length;
     la_int64_t offset;

@@ -40,6 +40,7 @@ Task<void> Images::sync() {
           done.error().message);
       continue;
     }
+    // A record that cannot be stored keeps its boot ID, so its files are verified after a reboot.
     for (const auto& chain : layers)
       if (const auto it = layer_rows_.find(chain);
           it != layer_rows_.end() && !unsynced_layers_.contains(chain))
@@ -64,9 +65,10 @@ Task<bool> Images::recover_layer(Layer row) {
   if (done) {
     row.number = number, row.boot = boot_;
     layer_rows_[row.chain_id] = row;
-    (void)co_await store(row);
+    const auto stored = co_await store(row);
     written(unsynced_layers_, row.chain_id);
-    (void)co_await layers_.remove_layer(before);
+    // Until the record is stored, it refers to the old directory. The next startup removes what is unused.
+    if (stored) (void)co_await layers_.remove_layer(before);
     co_return true;
   }
   (void)co_await layers_.remove_layer(number);
