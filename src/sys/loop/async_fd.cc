@@ -194,15 +194,20 @@ Result<Fd> listen_unix(const std::string& path, int mode, const std::string& gro
   const sockaddr_un address = unix_address(at.first);
   const struct group* named = group.empty() ? nullptr : ::getgrnam(group.c_str());
   const auto number = parse_int(group);
-  if (!group.empty() && !named && !number && group != "docker")
+  const bool is_group_id = number && *number >= 0 && *number < int64_t{UINT32_MAX};
+  if (!group.empty() && !named && !is_group_id && group != "docker")
     return fail(Code::kInvalid, "can't create unix socket " + path + ": group " + group + " not found");
   const mode_t old = ::umask(0177);
   const int bound = ::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
   const int error = errno;
   ::umask(old);
   if (bound != 0) return fail(sys_error(error, "bind", path));
-  ::chmod(path.c_str(), static_cast<mode_t>(mode));
-  if (named || number) (void)!::chown(path.c_str(), 0, named ? named->gr_gid : static_cast<gid_t>(*number));
+  if (::chmod(path.c_str(), static_cast<mode_t>(mode)) != 0) return fail(sys_error(errno, "chmod", path));
+  if (named || is_group_id) {
+    const gid_t id = named ? named->gr_gid : static_cast<gid_t>(*number);
+    // The user did not ask for the default group, so the socket stays usable by its owner if that fails.
+    if (::chown(path.c_str(), 0, id) != 0 && group != "docker") return fail(sys_error(errno, "chown", path));
+  }
   if (::listen(fd.get(), SOMAXCONN) != 0) return fail(sys_error(errno, "listen", path));
   return fd;
 }
