@@ -97,7 +97,8 @@ TEST_CASE("max replicas per node") {
   c.settle();
   CHECK(spread(c, id) == std::map<std::string, size_t>{{"a", 2}, {"b", 2}});
   CHECK(why(c, id) ==
-        "no suitable node: 2 nodes have 2 of its tasks, the most allowed (max replicas per node limit exceed "
+        "no suitable node: 2 nodes have reached the limit of 2 replicas per node (max replicas per node "
+        "limit exceed "
         "on 2 nodes)");
 }
 

@@ -159,7 +159,7 @@ class ImageTest(EngineCase):
                     member = tarfile.TarInfo(name)
                     member.size = len(data)
                     new.addfile(member, io.BytesIO(data))
-            self.assertFails(self.docker("load", input=out.getvalue()), "invalid archive: the content of sha256:", "is that of")
+            self.assertFails(self.docker("load", input=out.getvalue()), "invalid archive: the content of sha256:", "has a different digest")
 
 
 class NetworkTest(EngineCase):
