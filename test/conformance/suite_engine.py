@@ -15,9 +15,9 @@ RUN_OPTIONS = (
     "--network none --read-only --tmpfs /run --tmpfs /scratch:size=1m,mode=1777,exec --shm-size 8m",
     "--network front --hostname web --domainname example.test --add-host db:192.0.2.9 --add-host gw:host-gateway --network-alias shop --mac-address 02:11:22:33:44:55",
     "--dns 192.0.2.53 --dns-search example.test --dns-option ndots:2 -p 8080:80 -p 127.0.0.1::53/udp --expose 90",
-    "-u guest --group-add daemon -w /new/directory -e A=1 -e B= --cap-drop ALL --cap-add NET_RAW --security-opt no-new-privileges",
+    "-u guest --group-add daemon -w /new/directory -e B= --cap-drop ALL --cap-add NET_RAW --security-opt no-new-privileges",
     "-v data:/data -v /anonymous --mount type=volume,src=other,dst=/etc/other,readonly --mount type=tmpfs,dst=/t,tmpfs-size=2m -v ./:/bound:ro",
-    "-m 64m --cpus 0.5 --pids-limit 50 --ulimit nofile=100:200 --oom-score-adj 100 --sysctl net.core.somaxconn=77 --restart unless-stopped -l a=b --stop-signal SIGUSR1 -t",
+    "-m 64m --cpus 0.5 --pids-limit 50 --ulimit nofile=200 --ulimit sigpending=100:200 -e A=1 --oom-score-adj 100 --sysctl net.core.somaxconn=77 --restart unless-stopped -l a=b --stop-signal SIGUSR1 -t",
     "--network host --uts host --ipc none",
     "--network container:c0 --ipc private --pid container:c0",
 )
