@@ -49,7 +49,7 @@ class Side:
 
     def begin(self):
         self.transcript, self.normalizer = [], Normalizer()
-        self._events_since = time.time()
+        self._events_since, self._created = time.time(), set()
 
     def get(self, path, node=1):
         """Reads from the API without recording."""
@@ -146,6 +146,10 @@ class Side:
         """Records, for each object, its events since the last call in their order."""
         by_object = {}
         for event in self.take_events():
+            if event["Type"] == "container" and event["Action"] == "create":
+                self._created.add(event["Actor"]["ID"])
+            elif event["Type"] == "container" and event["Action"] == "destroy" and event["Actor"]["ID"] not in self._created:
+                continue  # See "failed-create-event" in differences.toml.
             name = event["Actor"]["Attributes"].get("name") or event["Actor"]["ID"]
             actions = by_object.setdefault(f"{event['Type']} {name}", [])
             actions.append(event["Action"])
