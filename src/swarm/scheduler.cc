@@ -110,7 +110,7 @@ class Scheduler {
     if (const ClusterTask* other = in_the_way(task)) {
       const Node* n = draft_.node(other->node_id);
       return wait(std::move(task),
-                  "waits until the task before it has stopped on " +
+                  "waiting for the previous task to stop on " +
                       (n->description.hostname.empty() ? n->meta.id : n->description.hostname));
     }
     note_wish(task);
@@ -378,13 +378,15 @@ class Scheduler {
       case kRelease:
         return "run Panal " + n.description.engine_version + ", which is too old for this service";
       case kPlatform:
-        return "are " + n.description.os + "/" + n.description.architecture + ", which the image is not for";
+        return "are " + n.description.os + "/" + n.description.architecture +
+               ", which the image does not support";
       case kConstraints:
         return why_unfit(wish_->constraints.value_or(std::vector<Constraint>{}), n);
       case kResources:
         return why_too_full(t.spec.reservations, n, draft_.inventory.needs_on(n.meta.id));
       case kMaxReplicas:
-        return "have " + std::to_string(t.spec.placement.max_replicas) + " of its tasks, the most allowed";
+        return "have reached the limit of " + std::to_string(t.spec.placement.max_replicas) +
+               " replicas per node";
       case kHostPorts:
         return why_port(t.ports, draft_.inventory.needs_on(n.meta.id));
       default:
@@ -439,7 +441,7 @@ static std::array<std::vector<std::string>, 2> pending(Draft& draft) {
   draft.each_task([&](const ClusterTask& t) {
     const bool unplaced = t.status.state == TaskState::kPending;  // a new task has no addresses yet
     if (!unplaced || t.desired > TaskState::kRunning) return;
-    const Duration delay = span(t.spec.restart.delay);
+    const Duration delay = std::max(span(t.spec.restart.delay), restart_backoff(t.spec.restart, t.failures));
     if (draft.passed(t.service_id, t.not_before - delay, delay))
       out[t.verdict == Verdict::kOpen ? 0 : 1].push_back(t.meta.id);
   });

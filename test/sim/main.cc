@@ -9,6 +9,7 @@
 
 #include "sim/lock/key_holders.h"
 #include "sim/workload.h"
+#include "swarm/service/restart.h"
 
 using namespace panal;
 using namespace panal::sim;
@@ -119,7 +120,12 @@ std::string Story::settle() {
     if (why.empty()) why = locks.lacks();
     return why.empty();
   };
-  const bool done = world.run_until(is_settled, kSettleLimit);
+  const auto backs_off = [](const auto& entry) {
+    return restart_backoff(entry.second.spec.restart, entry.second.failures) > 0s;
+  };
+  bool done = world.run_until(is_settled, kSettleLimit);
+  if (!done && std::ranges::any_of(raft.tables().store().tasks, backs_off))
+    done = world.run_until(is_settled, kMaxBackoff);
   raft.compare_logs();
   raft.compare_tables();
   return done ? "" : "not settled: " + why;

@@ -8,7 +8,17 @@ struct NextLife {
   WallTime not_before;
   uint64_t attempt = 0;
   std::vector<int64_t> restarts;
+  uint64_t failures = 0;
 };
+
+/// The longest time between two starts of a task that keeps failing. A restart writes over 1 MB to an ext4
+/// disk, so this keeps a crash loop below 200 MB a day.
+constexpr Duration kMaxBackoff = 15min;
+
+/// The minimum time from one start to the next after `failures` consecutive failures. It is zero for the
+/// first five, and for as many as the policy's `max_attempts` allows. Then it doubles up to five minutes,
+/// stays there for an hour, in which most outages end, and rises to kMaxBackoff.
+Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures);
 
 /// Nothing when the policy is done with the slot.
 std::optional<NextLife> next_life(const TaskRestartPolicy& policy, const ClusterTask& last);

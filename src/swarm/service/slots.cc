@@ -2,6 +2,7 @@
 
 #include "swarm/policy/autoscaler.h"
 #include "swarm/scheduler.h"
+#include "swarm/service/restart.h"
 #include "swarm/update.h"
 
 namespace panal {
@@ -50,6 +51,9 @@ void ServiceSlots::take_over(const ClusterTask& given) {
   t.spec_version = service.spec_version;
   t.verdict = Verdict::kPassed;
   t.turn = {};
+  // The new placement may be the fix for a task that keeps failing.
+  if (restart_backoff(t.spec.restart, t.failures) > 0s) t.not_before = std::min(t.not_before, draft.now);
+  t.failures = 0;
   draft.put(std::move(t));
 }
 

@@ -98,9 +98,9 @@ std::optional<ClusterTask> first_of_version(const ServiceSlots& s, const Slot& s
   next.verdict =
       ran && !is_paused(s.service) && !is_job(s.service.spec.mode) ? Verdict::kOpen : Verdict::kPassed;
   if (!is_paused(s.service) || !before || !ended_itself(*before)) return next;
-  const auto life = next_life(s.service.spec.task.restart, *before);
-  if (!life) return std::nullopt;
-  next.not_before = life->not_before;
+  const TaskRestartPolicy& policy = s.service.spec.task.restart;
+  if (!next_life(policy, *before)) return std::nullopt;
+  next.not_before = before->status.time + span(policy.delay);  // a new version inherits no backoff
   return next;
 }
 
@@ -118,6 +118,7 @@ std::optional<ClusterTask> next_of_version(const ServiceSlots& s, const Slot& sl
     if (ended_itself(*t))
       next.not_before = std::max(next.not_before, t->status.time + span(s.service.spec.task.restart.delay));
   next.attempt = life->attempt;
+  next.failures = life->failures;
   next.restarts = std::move(life->restarts);
   return next;
 }
