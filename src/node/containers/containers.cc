@@ -262,14 +262,15 @@ Task<Result<>> Containers::remove(LivePtr live, bool force, bool volumes) {
     if (live->removed) co_return Result<>{};
     if (!busy()) co_return co_await remove_locked(live, volumes);
     if (!force || tries == 5)
-      co_return fail(Code::kConflict,
-                     "cannot remove container \"/" + live->c.name + "\": it was started again");
+      co_return fail(Code::kConflict, "cannot remove container \"/" + live->c.name +
+                                          "\": it was restarted during the removal; stop it first");
   }
 }
 
 Task<Result<>> Containers::remove_files(std::string folder) {
   if (auto gone = co_await layers_.remove_rootfs(folder + "/rootfs"); !gone)
-    log::warn("msg=\"remove root file system\" folder={} error=\"{}\"", folder, gone.error().message);
+    log::warn("msg=\"failed to remove a root file system\" directory={} error=\"{}\"", folder,
+              gone.error().message);
   auto work = [folder] { return remove_tree(folder); };
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
@@ -278,8 +279,10 @@ Task<Result<>> Containers::remove_files(std::string folder) {
 Task<void> Containers::scrap(std::string id) {
   scraps_.insert(id);
   if (auto removed = co_await remove_files(paths_.data + "/" + id); !removed)
-    log::warn("msg=\"files of a removed container stay until the next start\" error=\"{}\"",
-              removed.error().message);
+    log::warn(
+        "msg=\"failed to delete the files of a removed container; the next daemon start retries\" "
+        "error=\"{}\"",
+        removed.error().message);
   scraps_.erase(id);
 }
 
@@ -348,7 +351,7 @@ Task<Result<int>> Containers::wait(LivePtr live, std::string condition, std::fun
     if (condition == "next-exit" && live->exits != life) break;
     if ((condition.empty() || condition == "not-running") && at_rest && !live->mutex.locked()) break;
     if ((condition.empty() || condition == "not-running") && live->exits != life) break;
-    if (gone && gone()) co_return fail(Code::kCancelled, "client is gone");
+    if (gone && gone()) co_return fail(Code::kCancelled, "the client disconnected");
     (void)co_await live->changed.wait(loop_, gone ? std::optional<Duration>(30s) : std::nullopt);
   }
   co_return live->c.state.exit_code;

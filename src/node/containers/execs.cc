@@ -39,7 +39,8 @@ Task<Result<std::string>> Containers::exec_create(LivePtr live, ExecConfig confi
         return over;
       });
   if (live->execs.size() >= 4096)
-    co_return fail(Code::kConflict, "too many exec instances in this container");
+    co_return fail(Code::kConflict,
+                   "too many exec instances in this container (4096); wait until some have exited");
   runtime_.expect_start();
   auto exec = std::make_shared<ExecSession>();
   exec->id = early_.new_exec_id(live->c.id, config.tty, in, in || out || err),
@@ -210,7 +211,8 @@ Task<void> Containers::health_loop(LivePtr live, uint64_t life) {
     Container after = c;
     take_health(after, result);
     const bool news = after.state.health != c.state.health;
-    const auto row = news ? Records::Row::kNow : Records::Row::kSoon;
+    // Only a new status is written. A row for every probe would wear out flash storage.
+    const auto row = news ? Records::Row::kNow : Records::Row::kEventually;
     records_.note(live, [&result](Container& r) { take_health(r, result); }, row);
     if (!news) continue;
     event(c, "health_status: " + c.state.health);

@@ -109,8 +109,8 @@ inline bool is_over(const Container& c) {
 inline Error task_is_over(const Container& c) {
   return {Code::kConflict,
           "container " + c.name +
-              " was a task of a service and is not started again: the swarm makes another one "
-              "in its place (docker service update --force)"};
+              " belonged to a service task and is not started again: the swarm replaces stopped tasks; to "
+              "restart the service, run \"docker service update --force\""};
 }
 
 inline Error not_running(const Container& c) {

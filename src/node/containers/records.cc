@@ -44,6 +44,7 @@ Result<> Records::change(const LivePtr& live, const Edit& edit) {
   TRYV(put(db_, after));
   edit(live->record_);
   late_.erase(live->c.id);
+  deferred_.erase(live->c.id);
   return {};
 }
 
@@ -51,12 +52,23 @@ void Records::note(const LivePtr& live, const Edit& edit, Row row) {
   edit(live->record_);
   if (live->removed) return;
   if (row == Row::kSoon) return write_soon(live);
+  if (row == Row::kEventually) {
+    deferred_[live->c.id] = live;
+    return;
+  }
   if (auto written = put(db_, live->c); !written) {
-    log::warn("msg=\"a container's record is written later\" container={} error=\"{}\"", live->c.id,
+    log::warn("msg=\"failed to write a container record; retrying\" container={} error=\"{}\"", live->c.id,
               written.error().message);
     return write_soon(live);
   }
   late_.erase(live->c.id);
+  deferred_.erase(live->c.id);
+}
+
+void Records::flush() {
+  late_.merge(std::exchange(deferred_, {}));
+  if (timer_) loop_.cancel(*timer_);
+  write_late_ones();
 }
 
 // Of a release whose records did not say where a port leads.
@@ -77,8 +89,10 @@ Result<std::vector<LivePtr>> Records::load(bool& damaged) {
       continue;
     }
     damaged = true;
-    log::error("msg=\"container not understood, left alone\" container={} error=\"{}\"", id,
-               record.error().message);
+    log::error(
+        "msg=\"failed to decode a container record; ignoring the container and keeping its files\" "
+        "container={} error=\"{}\"",
+        id, record.error().message);
   }
   return out;
 }
@@ -98,6 +112,7 @@ Result<> Records::add(const LivePtr& live) { return put(db_, live->c); }
 Result<> Records::erase(const LivePtr& live) {
   TRYV(db_.erase("container", live->c.id, lasting(live->c)));
   late_.erase(live->c.id);
+  deferred_.erase(live->c.id);
   return {};
 }
 
@@ -111,7 +126,6 @@ void Records::write_late_ones() {
   for (const auto& [id, weak] : std::exchange(late_, {})) {
     const LivePtr live = weak.lock();
     if (!live || live->removed) continue;
-    // Mostly what health checks found once more: not worth the disk's work.
     if (!put(db_, live->c, Database::Lasts::kUntilCrash)) write_soon(live);
   }
 }

@@ -88,13 +88,16 @@ Task<Remains> Containers::tear_down(LivePtr live, Container& c) {
   early_.container_ended(c.id);
   const auto runtime_gone = co_await runtime_.remove(c.id, cgroup(c));
   if (!runtime_gone)
-    log::warn("msg=\"remove from runtime\" container={} error=\"{}\"", c.id, runtime_gone.error().message);
+    log::warn("msg=\"failed to delete the container from the runtime\" container={} error=\"{}\"", c.id,
+              runtime_gone.error().message);
   co_await tear_down_network(c);
   if (c.host.ipc_mode == "shareable") layers_.unmount_shm(shm(c));
   if (!live->tree_uses.empty()) co_return Remains::kAll;  // the last of them unmounts
   co_await take_down_mounts(c);
   const auto unmounted = co_await layers_.unmount_rootfs(rootfs(c));
-  if (!unmounted) log::warn("msg=\"unmount\" container={} error=\"{}\"", c.id, unmounted.error().message);
+  if (!unmounted)
+    log::warn("msg=\"failed to unmount the root file system\" container={} error=\"{}\"", c.id,
+              unmounted.error().message);
   const bool clean = runtime_gone && unmounted;
   co_return clean ? Remains::kFiles : Remains::kAll;
 }
@@ -155,12 +158,20 @@ static Task<Result<>> create_process(Runtime& runtime, std::unique_ptr<Monitor> 
   co_return Result<>{};
 }
 
+// Changes the draft's HostConfig, which is not stored. The daemon's defaults and the host's cgroup
+// controllers may have changed since the container was created.
+static void adapt_to_host(Container& c, const ContainerPaths& paths) {
+  c.host.init = c.host.init.value_or(paths.defaults.init);
+  for (const auto& warning : fit_resources(c.host, paths.machine, paths.cgroup_v2))
+    log::warn("msg=\"{}\" container={}", warning, c.id);
+}
+
 Task<Result<>> Containers::start_steps(LivePtr live, Container& c) {
   const bool mapped = has_mapped_users(c);
   if (mapped) CO_TRYV(check_mapped_users(c.host, paths_.ids));
   if (c.state.root_uid && !mapped) forget_name_files(dir(c));  // they belong to a root that is no more
   place(c, mapped ? paths_.ids : IdMap{});
-  c.host.init = c.host.init.value_or(paths_.defaults.init);  // the draft's HostConfig is not stored
+  adapt_to_host(c, paths_);
   CO_TRYV(check_links(c));
   CO_TRYV(co_await logs_.check(c));
   co_await logs_.rename_legacy_files(live);

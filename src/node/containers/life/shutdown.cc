@@ -49,6 +49,7 @@ void Containers::shutdown() {
   stopping_ = true;
   early_.shutdown();
   logs_.shutdown();
+  records_.flush();
 }
 
 Task<void> Containers::end_builds() {
