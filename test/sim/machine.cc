@@ -4,6 +4,8 @@
 
 namespace panal::sim {
 
+static constexpr Duration kExcuse = 10s;
+
 static std::unexpected<Error> gone() { return fail(Code::kCancelled, "the process is gone"); }
 
 bool starts(const std::string& image) {
@@ -103,12 +105,24 @@ Task<Result<Executor::Exit>> FakeExecutor::wait(std::string id, std::function<vo
   }
 }
 
+// A worker waits a few seconds for its tables, so it may give up only if programming them failed or was slow,
+// or if its process hung.
+void FakeExecutor::check_unrouted(const Container& c) {
+  if (!machine_.tables || loop_.now() < std::max(excused_until_, loop_.stalled_until() + kExcuse)) return;
+  const auto routes = [&](const auto& row) { return row.serving && row.task_id == c.task_id; };
+  const auto has_route = [&](const NetworkTable& table) { return std::ranges::any_of(table.rows, routes); };
+  if (std::ranges::any_of(machine_.tables->mesh_rows, routes) ||
+      std::ranges::any_of(machine_.tables->networks, has_route))
+    machine_.violate("task " + c.task_id + " is stopped while its own node still routes to it");
+}
+
 Task<Result<>> FakeExecutor::stop(std::string id) {
   if (dead_) co_return gone();
   auto& random = machine_.random_;
   auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
   if (!it->second.running) co_return fail(Code::kNotModified, "already stopped");
+  check_unrouted(it->second);
   machine_.end_later(it->second,
                      random.chance(0.1) ? Duration(10s) : random.between(Duration(1ms), Duration(1s)),
                      random.chance(0.5) ? 0 : 143);
@@ -158,10 +172,15 @@ Task<Result<>> FakeExecutor::program(const Assignments& a) {
   if (dead_) co_return gone();
   auto& random = machine_.random_;
   const Assignments wanted = a;
-  co_await loop_.sleep(random.chance(0.02) ? random.between(Duration(100ms), Duration(3s))
-                                           : random.between(Duration(1ms), Duration(30ms)));
+  const bool slow = random.chance(0.02);
+  if (slow) excused_until_ = loop_.now() + kExcuse;
+  co_await loop_.sleep(slow ? random.between(Duration(100ms), Duration(3s))
+                            : random.between(Duration(1ms), Duration(30ms)));
   if (dead_) co_return gone();
-  if (random.chance(machine_.trouble)) co_return fail(Code::kInternal, "netlink: device or resource busy");
+  if (random.chance(machine_.trouble)) {
+    excused_until_ = loop_.now() + kExcuse;
+    co_return fail(Code::kInternal, "netlink: device or resource busy");
+  }
   machine_.tables = wanted;
   co_return Result<>{};
 }

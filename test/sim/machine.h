@@ -89,9 +89,12 @@ class FakeExecutor final : public Executor {
 
  private:
   friend class Machine;
+  void check_unrouted(const Container& c);
+
   Machine& machine_;
   SimLoop& loop_;
   Event changed_;
+  MonoTime excused_until_;  // from check_unrouted()
   bool dead_ = false, interrupted_ = false;
 };
 

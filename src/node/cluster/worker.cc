@@ -8,6 +8,7 @@
 namespace panal {
 
 static constexpr Duration kSilentManager = 10s;
+static constexpr Duration kUnrouteTimeout = 5s;
 static constexpr Duration kFarewell = 200ms;  // the daemon ends soon after
 
 void Worker::start() {
@@ -134,7 +135,8 @@ Task<Result<>> Worker::session(std::string address) {
       if ((*message)->empty()) continue;
       const uint32_t calm = view.calm();
       if (auto taken = view.take(**message); !taken) {
-        log::error("msg=\"assignments not understood\" error=\"{}\"", taken.error().message);
+        log::error("msg=\"failed to decode assignments; reconnecting to the leader\" error=\"{}\"",
+                   taken.error().message);
         break;
       }
       if (view.calm() != calm) stream->ask_after(asked_after(view.calm()));
@@ -192,6 +194,16 @@ void Worker::tell_usage(AgentMessage& message) {
   measures_ = !message.usage.empty();
 }
 
+static std::set<std::string> routed_tasks(const Assignments& a, const std::string& node_id) {
+  std::set<std::string> tasks;
+  for (const auto& row : a.mesh_rows)
+    if (row.serving && row.node_id == node_id) tasks.insert(row.task_id);
+  for (const auto& table : a.networks)
+    for (const auto& row : table.rows)
+      if (row.serving && row.local) tasks.insert(row.task_id);
+  return tasks;
+}
+
 // Tables are programmed one set after the other, always the newest; what was skipped needs no acknowledgement
 // of its own.
 Task<void> Worker::programmer() {
@@ -203,12 +215,13 @@ Task<void> Worker::programmer() {
     const Assignments a = std::move(*std::exchange(latest_, std::nullopt));
     auto done = co_await parts_.executor.program(a);
     if (!done) {
-      log::warn("msg=\"programming the network failed\" error=\"{}\"", done.error().message);
+      log::warn("msg=\"failed to apply the network tables; retrying\" error=\"{}\"", done.error().message);
       if (!latest_) latest_ = a;
       (void)co_await program_work_.wait(parts_.loop, 1s);
       continue;
     }
     programmed_ = a.index;
+    if (a.index != 0) routed_ = routed_tasks(a, parts_.node_id);
     parts_.on_programmed(a);
     news_.notify(parts_.loop);
   }
@@ -273,21 +286,34 @@ void Worker::assign(const Assignments& a) {
   }
 }
 
+// The leader stops waiting for a node that does not acknowledge its tables. When that node is back, the
+// request to stop a task arrives together with the tables that no longer name it.
+Task<void> Worker::wait_until_unrouted(TaskPtr t) {
+  const MonoTime deadline = parts_.loop.now() + kUnrouteTimeout;
+  while (!stopping_ && (!routed_ || routed_->contains(t->task.meta.id)) && parts_.loop.now() < deadline)
+    (void)co_await news_.wait(parts_.loop, deadline - parts_.loop.now());
+}
+
 // Said to have ended, and it runs: the machine lost its power and the container with it, and a leader that
 // did not know of the end yet had the task begin anew.
 Task<void> Worker::end(TaskPtr t) {
+  co_await wait_until_unrouted(t);
+  if (stopping_) co_return;
   auto stopped = co_await parts_.executor.stop(t->container_id);
   if (!stopped && stopped.error().code != Code::kNotModified)
-    log::warn("msg=\"stop task\" task={} error=\"{}\"", t->task.meta.id, stopped.error().message);
+    log::warn("msg=\"failed to stop a task\" task={} error=\"{}\"", t->task.meta.id, stopped.error().message);
 }
 
 Task<void> Worker::clean(TaskPtr t) {
   if (t->container_id.empty()) co_return;
-  if (parts_.executor.stage(t->container_id) == Executor::Stage::kRunning)
-    (void)co_await parts_.executor.stop(t->container_id);
+  if (parts_.executor.stage(t->container_id) == Executor::Stage::kRunning) {
+    co_await end(t);
+    if (stopping_) co_return;  // the next start of the daemon, or leaving the swarm, removes the container
+  }
   auto removed = co_await parts_.executor.remove(t->container_id);
   if (!removed && removed.error().code != Code::kNotFound)
-    log::warn("msg=\"remove task container\" task={} error=\"{}\"", t->task.meta.id, removed.error().message);
+    log::warn("msg=\"failed to remove the container of a task\" task={} error=\"{}\"", t->task.meta.id,
+              removed.error().message);
 }
 
 // One task from accepted to its end. Each wait looks again whether it is still wanted. Its container runs
