@@ -5,34 +5,70 @@
 #include "api/body.h"
 #include "api/containers/view.h"
 #include "base/json.h"
+#include "node/disk/disk_usage.h"
 
 namespace panal {
 
-static Json image_usage(ApiParts& p, const Image& image) {
+namespace {
+
+struct LayerUsage {
+  int64_t size_bytes = 0;  // unpacked, plus its archive
+  int images = 0;          // that have it, including the steps of builds
+};
+using LayerUsages = std::map<std::string, LayerUsage>;  // by chain ID
+
+}  // namespace
+
+static LayerUsages layer_usages(ApiParts& p) {
+  LayerUsages layers;
+  for (const auto& [id, image] : p.images.all())
+    for (const auto& chain : image.chain_ids) {
+      LayerUsage& usage = layers[chain];
+      if (const Layer* layer = p.images.layer(chain); ++usage.images == 1 && layer)
+        usage.size_bytes = layer->size_bytes + archive_bytes(p.layers, *layer);
+    }
+  return layers;
+}
+
+static Json image_usage(ApiParts& p, const Image& image, const LayerUsages& layers) {
   int64_t users = 0;
   for (const auto& [id, live] : p.containers.all()) users += live->c.image_id == image.id;
+  int64_t size = 0;
+  int64_t shared_size = 0;
+  for (const auto& chain : image.chain_ids) {
+    const LayerUsage& layer = layers.at(chain);
+    size += layer.size_bytes;
+    if (layer.images > 1) shared_size += layer.size_bytes;
+  }
   return JsonObject{{"Id", image.id},
                     {"ParentId", ""},
                     {"RepoTags", to_json(image.tags)},
                     {"RepoDigests", to_json(image.repo_digests)},
                     {"Created", image.created_at.time_since_epoch() / 1s},
-                    {"Size", image.size_bytes},
-                    {"SharedSize", p.images.shared_size(image)},
+                    {"Size", size},
+                    {"SharedSize", shared_size},
                     {"Labels", image.config.labels.empty() ? Json(nullptr) : to_json(image.config.labels)},
                     {"Containers", users}};
 }
 
 static Json image_usages(ApiParts& p, int64_t& layers_size) {
   JsonArray out;
+  const LayerUsages layers = layer_usages(p);
   std::set<std::string> counted;
   for (const auto& [id, image] : p.images.all()) {
     if (image.hidden()) continue;
     for (const auto& chain : image.chain_ids)
-      if (const Layer* l = p.images.layer(chain); l && counted.insert(chain).second)
-        layers_size += l->size_bytes;
-    out.push_back(image_usage(p, image));
+      if (counted.insert(chain).second) layers_size += layers.at(chain).size_bytes;
+    out.push_back(image_usage(p, image, layers));
   }
   return out;
+}
+
+// Clients add up SizeRw, so logs must be part of it to be counted.
+static Task<void> add_log_size(ApiParts& p, LivePtr live, Json& summary) {
+  const int64_t bytes = co_await log_bytes(p.loop, p.containers, live->c);
+  for (const char* name : {"SizeRw", "SizeRootFs"})
+    summary.get_object()[name] = summary.at(name).as_int64() + bytes;
 }
 
 static Task<Json> container_usages(ApiParts& p) {
@@ -43,6 +79,7 @@ static Task<Json> container_usages(ApiParts& p) {
   for (const auto& live : all) {
     Json summary = container_summary(p, live->c, links);
     co_await add_sizes(p, live, summary);
+    co_await add_log_size(p, live, summary);
     if (!live->removed) out.push_back(std::move(summary));
   }
   co_return out;

@@ -2,7 +2,7 @@
 // hands it over.
 #include <algorithm>
 
-#include "image/reference.h"
+#include "node/cluster/images/references.h"
 #include "node/cluster/join_messages.h"
 #include "node/cluster/swarm_node.h"
 #include "swarm/update.h"
@@ -20,18 +20,10 @@ void fields(A& a, ImageNeed& n) {
   a("Tags", n.names.tags);
 }
 
-static bool has(const std::vector<std::string>& list, const std::string& wanted) {
-  return std::ranges::find(list, wanted) != list.end();
-}
-
-static bool is_called(const ImagePeers::Names& image, const std::string& text) {
-  const auto ref = parse_tagged(text);
-  if (ref && !ref->digest.empty()) return has(image.digests, ref->digest);
-  if (ref && has(image.tags, ref->familiar())) return true;
-  const std::string id = text.starts_with("sha256:") ? text : "sha256:" + text;
-  return looks_like_id(text) && std::ranges::any_of(image.digests, [&](const std::string& digest) {
-           return digest.starts_with(id);
-         });
+static bool is_called(const ImagePeers::Names& image, const std::string& reference) {
+  ImageReferences references;
+  references.add(reference);
+  return references.refer_to(image);
 }
 
 // A service's only task is to go there next.
@@ -64,14 +56,14 @@ Task<Result<std::string>> SwarmNode::on_needs_image(std::string request) {
   CO_TRY(const auto need, from_text<ImageNeed>(request));
   if (!needs(manager->store(), need)) CO_TRYV(co_await manager->catch_up());
   if (!needs(manager->store(), need))
-    co_return fail(Code::kNotFound, "no task on node " + need.node_id + " has this image");
+    co_return fail(Code::kNotFound, "no task on node " + need.node_id + " uses this image");
   co_return std::string("{}");
 }
 
 Task<Result<>> SwarmNode::needs_image(std::string node_id, ImagePeers::Names names) {
   const ImageNeed need{std::move(node_id), std::move(names)};
   const std::string request = to_text(need);
-  Result<std::string> reply = fail(Code::kUnavailable, "no manager answered");
+  Result<std::string> reply = fail(Code::kUnavailable, "no manager responded");
   if (manager_) {
     reply = co_await on_needs_image(request);
   } else {
