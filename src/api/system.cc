@@ -10,6 +10,7 @@
 #include "model/service_parts_json.h"
 #include "node/cluster/swarm_view.h"
 #include "node/containers/host_devices.h"
+#include "node/disk/disk_usage.h"
 
 namespace panal {
 
@@ -94,6 +95,12 @@ static std::string proxy_variable(const char* name) {
   return out;
 }
 
+static void add_proxies(JsonObject& out) {
+  out["HttpProxy"] = proxy_variable("HTTP_PROXY");
+  out["HttpsProxy"] = proxy_variable("HTTPS_PROXY");
+  out["NoProxy"] = proxy_variable("NO_PROXY");
+}
+
 static int open_files() {
   std::error_code error;
   int count = 0;
@@ -103,9 +110,9 @@ static int open_files() {
   return count;
 }
 
-static Json warnings_of(const SystemFacts& f, bool forwarding, const std::vector<std::string>& of_network) {
+static Json warnings_of(const SystemFacts& f, bool forwarding, const std::vector<std::string>& current) {
   std::vector<std::string> all = f.warnings;
-  all.insert(all.end(), of_network.begin(), of_network.end());
+  all.insert(all.end(), current.begin(), current.end());
   const std::pair<bool, const char*> lacks[] = {{f.memory_limit, "No memory limit support"},
                                                 {f.swap_limit, "No swap limit support"},
                                                 {f.cpu_quota, "No cpu cfs quota support"},
@@ -118,10 +125,14 @@ static Json warnings_of(const SystemFacts& f, bool forwarding, const std::vector
   return all.empty() ? Json(nullptr) : to_json(all);
 }
 
-static std::vector<std::string> network_warnings(Networks& networks) {
-  std::vector<std::string> all = networks.kernel().warnings();
-  for (const auto& warning : networks.mesh_ports().warnings()) all.push_back(warning);
-  return all;
+// The warnings that come and go while the daemon runs.
+static Task<std::vector<std::string>> current_warnings(ApiParts& p) {
+  std::vector<std::string> all = p.networks.kernel().warnings();
+  for (const auto& warning : p.networks.mesh_ports().warnings()) all.push_back(warning);
+  for (const auto& warning : swarm_warnings(p.swarm)) all.push_back(warning);
+  if (p.disk)
+    if (auto warning = co_await p.disk->warning()) all.push_back(std::move(*warning));
+  co_return all;
 }
 
 static void add_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
@@ -182,6 +193,7 @@ static void adapt_to_api_version(int minor, JsonObject& info) {
 static Task<Result<>> info(Api& api, Call& call) {
   ApiParts& p = api.parts();
   const auto programs = co_await p.components();
+  const auto warnings = co_await current_warnings(p);
   const SystemFacts& f = p.facts;
   const bool forwarding = trim(read_file("/proc/sys/net/ipv4/ip_forward", 16).value_or("")) == "1";
   JsonObject out;
@@ -210,15 +222,13 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["DefaultRuntime"] = f.default_runtime, out["LiveRestoreEnabled"] = f.live_restore,
   out["InitBinary"] = "tini";
   out["Isolation"] = "", out["SecurityOptions"] = to_json(f.security_options),
-  out["Warnings"] = warnings_of(f, forwarding, network_warnings(p.networks));
+  out["Warnings"] = warnings_of(f, forwarding, warnings);
   auto read = [dirs = f.cdi_spec_dirs] { return read_cdi_devices(dirs); };
   const CdiDevices cdi = co_await blocking(p.loop, read);
   add_devices(cdi, api_minor(call.request()), out);
   out["NEventsListener"] = p.events.listeners(), out["NFd"] = open_files(), out["NGoroutines"] = 1,
   out["GenericResources"] = f.generic_resources.empty() ? Json(nullptr) : to_json(f.generic_resources);
-  out["HttpProxy"] = proxy_variable("HTTP_PROXY");
-  out["HttpsProxy"] = proxy_variable("HTTPS_PROXY");
-  out["NoProxy"] = proxy_variable("NO_PROXY");
+  add_proxies(out);
   out["RegistryConfig"] = registry_config(p.registry.options());
   out["FirewallBackend"] = JsonObject{{"Driver", "nftables"}}, out["CDISpecDirs"] = to_json(f.cdi_spec_dirs),
   out["ContainerdCommit"] = JsonObject{{"ID", ""}};

@@ -243,7 +243,7 @@ class QuorumTest(_Failover):
         self.assertIn("Saludos", self.cluster.get_when_up(4, 8080), "what runs goes on")
         for words in (("node", "ls"), ("info",)):
             said = str(self.docker(*words, node=left, timeout=120))
-            self.assertIn(f"1 of 3 managers answer: start node{gone[0]} or node{gone[1]} again.", said)
+            self.assertIn(f"1 of 3 managers are available: start node{gone[0]} or node{gone[1]} again.", said)
             self.assertIn("go on with this one alone: docker swarm init --force-new-cluster", said)
         for number in gone:
             self.cluster.power_on(number)

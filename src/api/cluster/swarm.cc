@@ -123,6 +123,7 @@ static Task<Result<>> init(Api& api, Call& call) {
   CO_TRYV(read_swarm_spec(body.spec, wish.spec, wish.authority, autolock));
   if (autolock || body.autolock) wish.spec.unlock_key = make_unlock_key(api.parts().entropy);
   CO_TRY(const std::string id, co_await api.parts().swarm->init(std::move(wish)));
+  co_await api.parts().networks.kernel().sync_firewall();  // other nodes may connect after this response
   co_await call.http.reply(200, dump(Json(id)));
   co_return Result<>{};
 }
@@ -148,6 +149,7 @@ static Task<Result<>> join(Api& api, Call& call) {
   if (!body.availability.empty() && !from_name(lower(body.availability), wish.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
   CO_TRYV(co_await api.parts().swarm->join(std::move(wish)));
+  co_await api.parts().networks.kernel().sync_firewall();  // other nodes may connect after this response
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
@@ -187,9 +189,10 @@ static Task<Result<>> update_swarm(Api& api, Call& call) {
     const uint64_t changes = settings.force_rotate;
     autolock = !settings.unlock_key.empty();
     TRYV(read_swarm_spec(json, settings, given, autolock));
-    if (settings.log_driver) TRYV(check_managers_know(m->store(), "log driver for all tasks", kRelease5));
+    if (settings.log_driver)
+      TRYV(check_managers_know(m->store(), "a default log driver for tasks", kRelease5));
     if (settings.snapshot_every || settings.trailing)
-      TRYV(check_managers_know(m->store(), "settings of Raft's log", kRelease5));
+      TRYV(check_managers_know(m->store(), "Raft log settings", kRelease5));
     if (settings.labels.contains(kManagersLabel))
       TRYV(check_managers_know(m->store(), "label panal.managers", kRelease5));
     TRYV(set_autolock(api, m->store(), settings, autolock, unlock_key));
@@ -239,8 +242,12 @@ static Json node_json(const Json& tls, const Manager& m, const Node& n) {
   if (!n.message.empty()) o["Status"].get_object()["Message"] = n.message;
   if (n.raft_id != 0) {
     const bool leader = const_cast<Manager&>(m).replica().leader_id() == n.raft_id;
-    o["ManagerStatus"] = JsonObject{{"Reachability", leader || n.reachable ? "reachable" : "unreachable"},
-                                    {"Addr", n.manager_address}};
+    // The stored flag cannot be updated once full disks have cost the quorum.
+    const std::string log_error = m.log_error(n.raft_id);
+    const bool reachable = leader || (n.reachable && log_error.empty());
+    if (!log_error.empty()) o["Status"].get_object()["Message"] = "cannot write its Raft log: " + log_error;
+    o["ManagerStatus"] =
+        JsonObject{{"Reachability", reachable ? "reachable" : "unreachable"}, {"Addr", n.manager_address}};
     if (leader) o["ManagerStatus"].get_object()["Leader"] = true;
   }
   return out;

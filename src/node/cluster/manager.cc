@@ -120,7 +120,7 @@ Task<Result<std::string>> Manager::on_raft(Peer peer, std::string bytes) {
     replica_->receive(ms(parts_.loop.now()), m);
     schedule_tick();
   }
-  co_return std::string();
+  co_return replica_->trouble();  // see log_error(); older releases send and expect an empty response
 }
 
 // ---- writes
@@ -133,16 +133,6 @@ std::string Manager::leader_address() const {
     if (id != 0 && s.id == id) return s.address;
   auto box = outbox_.find(id);
   return box == outbox_.end() ? "" : box->second.address;
-}
-
-std::string Manager::no_quorum_reason() const {
-  if (replica_->failed()) return "the replicated log of this manager has stopped: " + replica_->failure();
-  if (const std::string trouble = replica_->trouble(); !trouble.empty())
-    return "this manager cannot write the swarm's state at present: " + trouble;
-  return std::string(
-             "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few "
-             "managers are online. Make sure more than half of the managers are online.") +
-         ways_out();
 }
 
 Task<Result<>> Manager::propose_here(Command command) {
@@ -206,11 +196,14 @@ Task<Result<>> Manager::propose(Command command) {
         while (store_.index < index && parts_.loop.now() < deadline && !stopping_)
           (void)co_await changed_.wait(parts_.loop, 500ms);
         if (store_.index < index)
-          co_return fail(
-              Code::kTimeout,
-              "the leader of the swarm has written the change, but it has not reached this manager in time");
+          co_return fail(Code::kTimeout,
+                         "the leader has committed the change, but this manager has not received it in time");
         co_return Result<>{};
       }
+      if (reply.error().code == Code::kTimeout && !reply.error().message.contains("dial tcp"))
+        co_return fail(Code::kTimeout, "The leader did not confirm the change in time (" +
+                                           reply.error().message + "). It may still take effect." +
+                                           describe_log_errors());
       // Only a refusal before anything was written may be tried again; the rest is the caller's to know.
       if (reply.error().code != Code::kUnavailable ||
           reply.error().message.find("not the leader") == std::string::npos) {
@@ -329,8 +322,8 @@ void Manager::note_nodes(Command& command, WallTime wall) {
     if (n.raft_id != 0) {  // a follower answers every heartbeat; who was silent when this manager was elected
                            // is gone until it speaks
       const Duration silence = now - heard_[n.raft_id];
-      next.reachable =
-          n.raft_id == parts_.raft_id || silence < 1s || (silence < 3s && heard_[n.raft_id] >= lead_since_);
+      const bool responds = silence < 1s || (silence < 3s && heard_[n.raft_id] >= lead_since_);
+      next.reachable = n.raft_id == parts_.raft_id || (responds && log_error(n.raft_id).empty());
     }
     if (next.keeps_until != n.keeps_until || next.state != n.state || next.reachable != n.reachable ||
         next.message != n.message || !(next.description == n.description) || next.address != n.address ||
@@ -400,7 +393,7 @@ Task<void> Manager::lead() {
   meet_nodes();
   gone_since_.clear(), draining_.clear();
   board_.rebuild(store_);
-  log::info("msg=\"leading the swarm\" node={} term={}", parts_.node_id, replica_->term());
+  log::info("msg=\"this node is now the swarm leader\" node={} term={}", parts_.node_id, replica_->term());
   while (replica_->ready() && !stopping_) {
     co_await quieten();
     if (!replica_->ready() || stopping_) break;
@@ -420,7 +413,8 @@ Task<void> Manager::lead() {
         for (const auto& [node, hello] : greetings) hellos_.try_emplace(node, hello);
         stirred_.insert(stirred.begin(), stirred.end());
         if (done.error().code == Code::kConflict) continue;
-        log::warn("msg=\"leader's write failed\" error=\"{}\"", done.error().message);
+        log::warn("msg=\"failed to commit the leader's changes; retrying\" error=\"{}\"",
+                  done.error().message);
         co_await parts_.loop.sleep(100ms);
       }
       continue;
@@ -444,7 +438,7 @@ Task<void> Manager::lead() {
   for (auto& [id, s] : sessions_) s->stream->cancel();
   planning_ = false;
   planned_.notify(parts_.loop);
-  log::info("msg=\"no longer leading\" node={}", parts_.node_id);
+  log::info("msg=\"this node is no longer the swarm leader\" node={}", parts_.node_id);
 }
 
 }  // namespace panal

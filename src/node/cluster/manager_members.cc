@@ -23,7 +23,10 @@ Task<Result<>> Manager::change_member(raft::Server server, bool remove) {
       state->done.notify(loop);
     });
     while (!state->result && loop.now() < deadline && !stopping_) (void)co_await state->done.wait(loop, 1s);
-    if (!state->result) co_return fail(Code::kTimeout, "the change of managers was not confirmed in time");
+    if (!state->result)
+      co_return fail(Code::kTimeout,
+                     "the managers did not confirm the membership change within 30 seconds; check them with "
+                     "docker node ls");
     if (*state->result) co_return Result<>{};
     if (state->result->error().code != Code::kConflict || loop.now() >= deadline)
       co_return std::unexpected(state->result->error());
@@ -37,7 +40,7 @@ Task<bool> Manager::hand_over() {
   for (const auto& s : replica_->configuration())
     if (const auto match = replica_->match_index(s.id); s.id != parts_.raft_id &&
                                                         s.role == raft::Role::kVoter && match &&
-                                                        *match >= furthest && !silent(s.id))
+                                                        *match >= furthest && can_vote(s.id))
       heir = s.id, furthest = *match;
   if (heir == 0) co_return false;
   replica_->transfer(ms(parts_.loop.now()), heir);
@@ -49,7 +52,7 @@ Task<bool> Manager::hand_over() {
 Task<Result<>> Manager::seat(std::string node_id, raft::Server server, bool remove) {
   if (std::ranges::any_of(store_.nodes,
                           [&](const auto& n) { return n.first != node_id && n.second.raft_id == server.id; }))
-    co_return fail(Code::kForbidden, "the place among the managers is another node's");
+    co_return fail(Code::kForbidden, "this Raft ID belongs to another node");
   if (remove && !can_spare(server.id))
     co_return fail(Code::kUnavailable,
                    "raft: member cannot be removed, because removing it may result in loss of quorum");
@@ -86,7 +89,9 @@ Result<> Manager::may_demote(const Node& node) const {
   for (const auto& [id, n] : store_.nodes) {
     if (n.spec.role != NodeRole::kManager) continue;
     ++managers;
-    if (n.raft_id != 0) ++members, reachable += n.state == NodeState::kReady && id != node.meta.id;
+    if (n.raft_id == 0) continue;
+    ++members;
+    reachable += n.state == NodeState::kReady && id != node.meta.id && log_error(n.raft_id).empty();
   }
   if (managers <= 1)
     return fail(
@@ -121,7 +126,7 @@ bool Manager::silent(raft::Id id) const {
   return id != parts_.raft_id && (heard == heard_.end() || parts_.loop.now() - heard->second >= 3s);
 }
 
-// Of the voters that would be left, a majority is heard from.
+// Whether a majority of the remaining voters can vote.
 bool Manager::can_spare(raft::Id id) const {
   size_t left = 0, here = 0;
   bool votes = false;
@@ -130,7 +135,7 @@ bool Manager::can_spare(raft::Id id) const {
     if (s.id == id)
       votes = true;
     else
-      ++left, here += !silent(s.id);
+      ++left, here += can_vote(s.id);
   }
   return !votes || here > left / 2;
 }

@@ -62,6 +62,7 @@ void SwarmNode::follow_wanted_role() {
 // Tasks and secrets stay out: a task is only run on a manager's word, and a secret never touches a disk.
 void SwarmNode::keep_tables(const Assignments& a) {
   tables_ = a;
+  tables_->index = 0;  // the next start ignores it, and it changes even if the tables do not
   tables_->tasks.clear(), tables_->secrets.clear(), tables_->configs.clear();
   for (auto& table : tables_->networks) table.network.data_keys.keys.clear();  // the kernel has them
   if (std::exchange(writing_tables_, true)) return;
@@ -73,9 +74,12 @@ Task<void> SwarmNode::write_tables() {
   while (tables_) {
     const auto tables = std::make_shared<const Assignments>(*std::exchange(tables_, std::nullopt));
     auto written = co_await blocking(parts_.loop, [files = parts_.files, path = tables_file(), tables] {
-      return replace_file(*files, path, encode(*tables));
+      const std::string text = encode(*tables);
+      if (const auto stored = files->read(path, text.size()); stored && *stored == text) return Result<>{};
+      return replace_file(*files, path, text);
     });
-    if (!written) log::warn("msg=\"keep network tables\" error=\"{}\"", written.error().message);
+    if (!written)
+      log::warn("msg=\"failed to save the network tables\" error=\"{}\"", written.error().message);
   }
   writing_tables_ = false;
 }
@@ -90,13 +94,17 @@ Task<void> SwarmNode::follow_role(NodeRole role) {
       co_await stop_manager();
       identity_.raft_id = 0;  // first: whoever starts in the middle of the rest is no manager
       CO_TRYV(save_identity());
-      (void)parts_.files->remove_tree(parts_.dir + "/raft");
+      if (const auto removed = parts_.files->remove_tree(parts_.dir + "/raft"); !removed)
+        log::error(
+            "msg=\"failed to delete the Raft state after demotion; delete it manually, because it contains "
+            "the swarm's secrets\" path={}/raft error=\"{}\"",
+            parts_.dir, removed.error().message);
     }
     if (identity_.role != role || certified_role_ != name_of(role)) CO_TRYV(co_await renew_certificate(role));
     if (role == NodeRole::kManager) {
       if (!manager_) {
+        CO_TRYV(parts_.files->remove_tree(parts_.dir + "/raft"));  // a new member starts with an empty log
         identity_.raft_id = parts_.entropy.number() >> 1 | 1;
-        (void)parts_.files->remove_tree(parts_.dir + "/raft");
         CO_TRYV(save_identity());
         CO_TRYV(start_manager(Manager::Start::kJoin));
       }
@@ -113,7 +121,8 @@ Task<void> SwarmNode::follow_role(NodeRole role) {
   changing_role_ = false;
   if (done && changes) log::info("msg=\"role changed\" role={}", name_of(role));
   if (!done) {
-    log::warn("msg=\"change of role failed\" role={} error=\"{}\"", name_of(role), done.error().message);
+    log::warn("msg=\"failed to change this node's role; retrying\" role={} error=\"{}\"", name_of(role),
+              done.error().message);
     co_await parts_.loop.sleep(2s);
   }
   if (!done || wanted_role_ != role) follow_wanted_role();

@@ -55,6 +55,29 @@ static std::string error_of(const SwarmNode& swarm) {
   return !why.empty() && m && m->leader_address().empty() ? m->no_quorum_reason() : why;
 }
 
+static size_t count_managers(const Store& store) {
+  size_t managers = 0;
+  for (const auto& [id, n] : store.nodes) managers += n.raft_id != 0;
+  return managers;
+}
+
+std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
+  std::vector<std::string> warnings;
+  if (!swarm || !swarm->manager()) return warnings;
+  const Manager& manager = *swarm->manager();
+  if (count_managers(manager.store()) == 2)
+    warnings.push_back(
+        "WARNING: This swarm has a two-manager configuration, which tolerates no failure: it loses its "
+        "quorum "
+        "if either manager stops. Promote a third manager, or demote one of the two.");
+  for (const auto& [id, n] : manager.store().nodes)
+    if (const std::string error = n.raft_id != 0 ? manager.log_error(n.raft_id) : ""; !error.empty())
+      warnings.push_back("WARNING: Manager " + n.description.hostname +
+                         " cannot vote, because it cannot write its Raft log (" + error +
+                         "). Free disk space on that node.");
+  return warnings;
+}
+
 Json swarm_info(const SwarmNode* swarm) {
   if (!swarm || !swarm->active())
     return JsonObject{{"NodeID", ""},
@@ -77,9 +100,9 @@ Json swarm_info(const SwarmNode* swarm) {
     const Store& s = m->store();
     JsonObject ca{{"NodeCertExpiry", s.cluster.cert_expiry_ns}, {"ForceRotate", s.cluster.force_rotate}};
     if (!s.cluster.external_cas.empty()) ca["ExternalCAs"] = to_json(s.cluster.external_cas);
-    size_t managers = 0;
-    for (const auto& [id, n] : s.nodes) managers += n.raft_id != 0;
-    out["Nodes"] = s.nodes.size(), out["Managers"] = managers;
+    out["Nodes"] = s.nodes.size();
+    out["Managers"] = count_managers(s);
+    if (const auto warnings = swarm_warnings(swarm); !warnings.empty()) out["Warnings"] = to_json(warnings);
     out["Cluster"] = JsonObject{
         {"ID", s.cluster.meta.id},
         {"Version", JsonObject{{"Index", s.cluster.meta.version}}},

@@ -12,6 +12,8 @@ class SwarmNode;
 std::string swarm_state(const SwarmNode* swarm);
 /// TLSInfo of the cluster and of its nodes. The node is a manager.
 Json tls_info(const SwarmNode& swarm);
+/// Warnings about the managers, for /info. Only a manager has any.
+std::vector<std::string> swarm_warnings(const SwarmNode* swarm);
 /// The Swarm block of /info.
 Json swarm_info(const SwarmNode* swarm);
 

@@ -8,6 +8,7 @@
 namespace panal {
 
 static constexpr size_t kLongBytes = 8 << 10, kCallsAtOnce = 4;
+static constexpr size_t kMaxLogError = 1024;
 
 bool Manager::is_free(const Outbox& box) { return box.calls < kCallsAtOnce && !box.has_long; }
 
@@ -48,6 +49,7 @@ Task<void> Manager::send_loop(raft::Id to) {
     box.has_long |= is_long;
     ++box.calls;
     const auto sent = co_await parts_.transport.call(box.address, kRaftMethod, batch, 5s);
+    box.log_error = sent ? sent->substr(0, kMaxLogError) : "";
     if (!sent) {
       box.messages.clear();
       co_await parts_.loop.sleep(50ms);
