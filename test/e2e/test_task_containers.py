@@ -53,7 +53,7 @@ class TaskContainersTest(SwarmCase):
         self.assertIn("sleep 0.1", self.ask("top", "web.1").check().out)
         self.assertEqual(self.ask("stats", "--no-stream", "--format", "{{.Name}}", "web.1").check().line, "web.1." + self.task["ID"])
         self.assertEqual(self.ask("logs", "web.1").check().line, "begun")
-        self.assertFails(self.ask("rm", "-f", "web.1/x"), code=0)  # a removal stays on this node
+        self.assertFails(self.ask("rm", "-f", "web.1/x"), code=0)
         self.assertEqual(len(self.tasks()), 1)
         watcher = self.cluster.host(ASKED).stream("attach", "--no-stdin", "web.1")
 

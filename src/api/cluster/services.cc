@@ -21,6 +21,7 @@
 #include "swarm/fit/releases.h"
 #include "swarm/policy/policies.h"
 #include "swarm/policy/timetable.h"
+#include "swarm/service/replicas.h"
 #include "swarm/update.h"
 
 namespace panal {
@@ -176,16 +177,7 @@ static Json service_json(const Manager& m, const Service& s, bool status,
   }
   if (s.spreading) o["RebalanceStatus"] = spreading_json(*s.spreading);
   if (status) {
-    uint64_t running = 0, desired = 0;
-    for (const auto& id : m.store().by.tasks_of(s.meta.id)) {
-      const ClusterTask& t = *m.store().task(id);
-      const Node* n = m.store().node(t.node_id);
-      running +=
-          t.status.state == TaskState::kRunning && t.desired == TaskState::kRunning && n && answers(*n);
-      desired += t.desired == TaskState::kRunning && s.spec.mode == ServiceMode::kGlobal &&
-                 !terminal(t.status.state);
-    }
-    if (s.spec.mode == ServiceMode::kReplicated) desired = replicas_of(s);
+    const auto [running, desired] = count_replicas(m.store(), s);
     o["ServiceStatus"] =
         JsonObject{{"RunningTasks", running}, {"DesiredTasks", desired}, {"CompletedTasks", 0}};
   }

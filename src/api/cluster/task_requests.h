@@ -1,5 +1,5 @@
-// Requests about the container of a task, whichever node it is on: exec, logs, cp, top, stats, inspect,
-// attach, kill. A manager that is asked passes the request on as it is, and the API of that node answers.
+// Requests about the container of a task, whichever node it is on. A manager forwards the request unchanged,
+// and the API of that node responds.
 #pragma once
 #include "api/api.h"
 

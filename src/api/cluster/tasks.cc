@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "swarm/fit/data_keys.h"
+#include "swarm/service/replicas.h"
+#include "swarm/service/restart.h"
 
 namespace panal {
 
@@ -26,9 +28,18 @@ Result<const ClusterTask*> find_task(const Manager& m, const std::string& name) 
   return fail(Code::kNotFound, "task " + name + " not found");
 }
 
+static std::string backoff_note(const ClusterTask& t) {
+  if (t.desired > TaskState::kRunning ||
+      restart_backoff(t.spec.restart, t.failures) <= span(t.spec.restart.delay))
+    return "";
+  const WallTime next = std::chrono::ceil<std::chrono::seconds>(t.not_before);
+  return "; backing off after " + std::to_string(t.failures) + " failures, next attempt at " + rfc3339(next);
+}
+
 // While a slot waits for its next try, what the last one came to: the stock client shows it to whoever has
 // just created the service.
 static std::string error_of(const Manager& m, const ClusterTask& t) {
+  if (is_stranded(m.store(), t)) return "node is down";
   if (!t.status.error.empty() || t.attempt == 0 || t.status.state > TaskState::kPending)
     return t.status.error;
   const ClusterTask* last = nullptr;
@@ -38,7 +49,11 @@ static std::string error_of(const Manager& m, const ClusterTask& t) {
         (!last || last->status.time < other.status.time))
       last = &other;
   }
-  return last ? last->status.error : "";
+  return last ? last->status.error + backoff_note(t) : "";
+}
+
+static std::string_view desired_state_of(const Store& store, const ClusterTask& t) {
+  return is_stranded(store, t) ? name_of(TaskState::kShutdown) : wish_of(t);
 }
 
 static Json network_json(const ClusterNetwork& stored) {
@@ -96,7 +111,8 @@ static Json task_json(const Manager& m, const ClusterTask& t) {
   JsonArray ports;
   for (const auto& p : t.status.ports) ports.push_back(to_json(p));
   status["PortStatus"] = ports.empty() ? Json(JsonObject{}) : Json(JsonObject{{"Ports", ports}});
-  o["Status"] = status, o["DesiredState"] = wish_of(t);
+  o["Status"] = status;
+  o["DesiredState"] = desired_state_of(m.store(), t);
   JsonArray attachments;
   for (const auto& n : t.networks) {
     const auto* network = m.store().network(n.network_id);
@@ -123,7 +139,8 @@ static Result<std::set<TaskState>> desired_states(const Filters& filters) {
   return states;
 }
 
-static bool has_desired_state(const ClusterTask& t, TaskState state) {
+static bool has_desired_state(const Store& store, const ClusterTask& t, TaskState state) {
+  if (is_stranded(store, t)) return state == TaskState::kShutdown;
   if (state == TaskState::kAccepted)
     return t.desired == TaskState::kRunning && t.status.state < TaskState::kRunning;
   if (state == TaskState::kRunning && t.job) return t.desired == state && !terminal(t.status.state);
@@ -162,8 +179,9 @@ static Task<Result<>> list(Api& api, Call& call) {
     const Service* s = m->store().service(t.service_id);
     const std::string name = t.service_name + "." + (t.slot ? std::to_string(t.slot) : t.node_id) + "." + id;
     if (f.has("_up-to-date") && (!s || t.spec_version != s->spec_version)) return;
-    const bool state =
-        states.empty() || std::ranges::any_of(states, [&](TaskState v) { return has_desired_state(t, v); });
+    const bool state = states.empty() || std::ranges::any_of(states, [&](TaskState v) {
+                         return has_desired_state(m->store(), t, v);
+                       });
     if (state && node_fits(t) && f.labels("label", labels_of(t)) && f.exact("runtime", "container") &&
         f.any("id", [&](const std::string& v) { return id.starts_with(v); }) &&
         f.any("name", [&](const std::string& v) { return name.starts_with(v) || t.service_name == v; }))

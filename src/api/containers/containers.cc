@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "image/index.h"
 #include "model/container_json.h"
+#include "node/disk/disk_usage.h"
 
 namespace panal {
 
@@ -316,7 +317,7 @@ void fields(A& a, UpdateWish& w) {
   a("BlkioDeviceWriteBps", w.write_bps);
   a("BlkioDeviceReadIOps", w.read_iops);
   a("BlkioDeviceWriteIOps", w.write_iops);
-  for (const char* name : kFixed) a.refuse(name, "it cannot be changed after the creation");
+  for (const char* name : kFixed) a.refuse(name, "it cannot be changed after the container is created");
 }
 
 // Who changes one limit may send back all that inspect has shown.
@@ -387,8 +388,11 @@ static Task<Result<>> prune(Api& api, Call& call) {
   int64_t reclaimed = 0;
   for (const auto& live : victims) {
     const int64_t size = co_await p.layers.disk_usage(p.containers.rootfs(live->c) + "/diff");
+    const int64_t logs = co_await log_bytes(p.loop, p.containers, live->c);
     auto done = co_await p.containers.remove(live, false, false);
-    if (done) deleted.push_back(Json(live->c.id)), reclaimed += size;
+    if (!done) continue;
+    deleted.push_back(Json(live->c.id));
+    reclaimed += size + logs;
   }
   p.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
   co_await call.http.reply(
@@ -402,16 +406,16 @@ void add_container_routes(Api& api) {
   api.route("GET", "/containers/json", [&api](Call& c) { return list(api, c); });
   api.route("POST", "/containers/prune", [&api](Call& c) { return prune(api, c); });
   api.route("GET", "/containers/{*}/json", [&api](Call& c) { return inspect(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/start", [&api](Call& c) { return start(api, c); });
-  api.route("POST", "/containers/{}/stop", [&api](Call& c) { return stop(api, c); });
-  api.route("POST", "/containers/{}/restart", [&api](Call& c) { return restart(api, c); });
+  api.route("POST", "/containers/{}/start", [&api](Call& c) { return start(api, c); }, Reach::kTasks);
+  api.route("POST", "/containers/{}/stop", [&api](Call& c) { return stop(api, c); }, Reach::kTasks);
+  api.route("POST", "/containers/{}/restart", [&api](Call& c) { return restart(api, c); }, Reach::kTasks);
   api.route("POST", "/containers/{}/kill", [&api](Call& c) { return kill(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/pause", [&api](Call& c) { return pause(api, c); });
-  api.route("POST", "/containers/{}/unpause", [&api](Call& c) { return unpause(api, c); });
-  api.route("POST", "/containers/{}/update", [&api](Call& c) { return update(api, c); });
-  api.route("POST", "/containers/{}/rename", [&api](Call& c) { return rename(api, c); });
+  api.route("POST", "/containers/{}/pause", [&api](Call& c) { return pause(api, c); }, Reach::kTasks);
+  api.route("POST", "/containers/{}/unpause", [&api](Call& c) { return unpause(api, c); }, Reach::kTasks);
+  api.route("POST", "/containers/{}/update", [&api](Call& c) { return update(api, c); }, Reach::kTasks);
+  api.route("POST", "/containers/{}/rename", [&api](Call& c) { return rename(api, c); }, Reach::kTasks);
   api.route("POST", "/containers/{}/resize", [&api](Call& c) { return resize(api, c); }, Reach::kTasks);
-  api.route("DELETE", "/containers/{*}", [&api](Call& c) { return remove(api, c); });
+  api.route("DELETE", "/containers/{*}", [&api](Call& c) { return remove(api, c); }, Reach::kTasks);
 }
 
 }  // namespace panal

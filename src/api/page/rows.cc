@@ -5,6 +5,7 @@
 #include "api/cluster/job_status.h"
 #include "store/rules.h"
 #include "swarm/service/jobs.h"
+#include "swarm/service/replicas.h"
 #include "swarm/update.h"
 
 namespace panal {
@@ -58,15 +59,10 @@ Json node_row(const Node& n, uint64_t leader) {
 
 static JobProgress count_tasks(const Store& store, const Service& s) {
   if (is_job(s.spec.mode)) return progress_of(store, s);
+  const ReplicaCount count = count_replicas(store, s);
   JobProgress out;
-  for (const auto& id : store.by.tasks_of(s.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    const Node* n = store.node(t.node_id);
-    const bool wanted = t.desired == TaskState::kRunning;
-    out.running += wanted && t.status.state == TaskState::kRunning && n && answers(*n);
-    out.desired += wanted && !terminal(t.status.state);
-  }
-  if (s.spec.mode == ServiceMode::kReplicated) out.desired = replicas_of(s);
+  out.running = count.running;
+  out.desired = count.desired;
   return out;
 }
 
