@@ -75,7 +75,7 @@ Result<> check_metadata(const std::string& program) {
   const std::string schema = member("SchemaVersion");
   if (!schema.starts_with("0.") && !schema.starts_with("1."))
     return fail(Code::kInvalid, "unsupported SchemaVersion \"" + schema + "\"");
-  if (member("Vendor").empty()) return fail(Code::kInvalid, "its metadata names no vendor");
+  if (member("Vendor").empty()) return fail(Code::kInvalid, "the plugin's metadata has no Vendor field");
   return {};
 }
 

@@ -126,7 +126,8 @@ Result<int> rehearse_project(Session& s, const compose::Project& project, compos
                          },
                          [](const std::string&, const std::string& path, const std::string&,
                             const compose::Api::Sink&) -> Result<> {
-                           return fail(Code::kUnsupported, path + ": not rehearsed");
+                           return fail(Code::kUnsupported,
+                                       path + ": streaming requests are not supported in a dry run");
                          }};
   compose::Call call{api, {}, {}, origin_of(s), {}};
   wish.rehearses = true;
@@ -149,9 +150,9 @@ Result<int> deploy_stack(Session& s) {
   if (how != "always" && how != "changed" && how != "never")
     return fail(Code::kInvalid, "Invalid option " + how + " for flag --resolve-image");
   if (s.args.on("build") && how != "always")
-    return fail(Code::kInvalid,
-                "--build needs --resolve-image always: otherwise services keep the image that "
-                "had the name before");
+    return fail(
+        Code::kInvalid,
+        "--build requires --resolve-image always; otherwise, services would keep running the previous image");
   const compose::Api api = api_of_stack(s, complain);
   compose::Call call{api, stack_files_of(s.args), {}, origin_of(s), {}};
   call.wish.name = stack;

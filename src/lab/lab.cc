@@ -54,7 +54,7 @@ Result<> Lab::load() {
   nodes_.clear();
   auto text = read_file(dir_ + "/" + kState);
   if (!text)
-    return fail(Code::kNotFound, "there is no playground \"" + name_ + "\": start one with `panal lab up`");
+    return fail(Code::kNotFound, "lab \"" + name_ + "\" does not exist; create it with `panal lab up`");
   TRY(nodes_, from_text<std::vector<LabNode>>(*text));
   return {};
 }
@@ -107,19 +107,19 @@ std::string Lab::step() const {
 Result<LabNode> Lab::find(const std::string& name) const {
   for (const auto& n : nodes_)
     if (n.name == name || std::to_string(n.number) == name) return n;
-  return fail(Code::kNotFound, "no node " + name + " in the playground: see `panal lab ls`");
+  return fail(Code::kNotFound, "no such node: " + name + "; use `panal lab ls` to list the lab's nodes");
 }
 
 Result<> Lab::up(int managers, int workers) {
   if (managers < 1 || workers < 0 || managers + workers > static_cast<int>(kMostNodes))
-    return fail(Code::kInvalid, "a playground has at least one manager and at most 60 nodes");
+    return fail(Code::kInvalid, "a lab must have at least one manager and at most 60 nodes");
   TRY(const Fd lock, lock_changes());
   if (load()) {
     for (const auto& n : nodes_)
       if (alive(n))
-        return fail(Code::kConflict,
-                    "the playground \"" + name_ +
-                        "\" is up already: `panal lab ls` shows it, `panal lab down` ends it");
+        return fail(Code::kConflict, "lab \"" + name_ +
+                                         "\" is already running; use `panal lab ls` to list its nodes or "
+                                         "`panal lab down` to remove it");
   }
   TRYV(clear());  // what an earlier life left
   TRYV(make_dirs(dir_, 0700));
@@ -169,7 +169,8 @@ bool Lab::owns_namespace(const std::string& file) const {
 
 Result<> Lab::clear() {
   if (!list_dir(dir_).empty() && !exists(dir_ + "/" + kState))
-    return fail(Code::kConflict, dir_ + " holds no playground (there is no " + kState + "): left as it is");
+    return fail(Code::kConflict, dir_ + " is not a lab directory (it has no " + kState +
+                                     ") and was left unchanged; choose another lab with --name");
   (void)load();
   if (exists(dir_ + "/" + kState)) TRYV(tell_step("end"));
   for (const auto& n : nodes_) end_process(n.daemon, n.daemon_start, SIGKILL);
@@ -193,7 +194,7 @@ Result<> Lab::clear() {
 
 Result<> Lab::start(const std::string& name) {
   TRY(LabNode n, find(name));
-  if (alive(n)) return fail(Code::kConflict, n.name + " is running");
+  if (alive(n)) return fail(Code::kConflict, n.name + " is already running");
   TRYV(spawn_daemon(n));
   return wait_ready(n);
 }

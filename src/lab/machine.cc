@@ -136,7 +136,8 @@ Result<> Lab::spawn_holder(LabNode& n) {
   ready.second.reset();
   TRY(const std::string answer, read_all(ready.first.get(), 4096));
   if (answer != "ok")
-    return fail(Code::kInternal, n.name + ": " + (answer.empty() ? "its holder ended" : answer));
+    return fail(Code::kInternal,
+                n.name + ": " + (answer.empty() ? "the node's init process exited during startup" : answer));
   n.holder = pid;
   n.holder_start = start_time(pid);
   TRYV(save_node(n));
@@ -195,9 +196,9 @@ Result<> Lab::wait_ready(const LabNode& n) {
     ::usleep(20'000);
   }
   auto text = read_file(log(n));
-  if (!text) return fail(wrap(n.name + " did not come up", text.error()));
+  if (!text) return fail(wrap(n.name + " failed to start", text.error()));
   return fail(Code::kInternal,
-              n.name + " did not come up: " +
+              n.name + " failed to start: " +
                   std::string(trim(text->substr(text->size() > 400 ? text->size() - 400 : 0))));
 }
 

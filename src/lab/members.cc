@@ -67,7 +67,8 @@ Result<> Lab::form_swarm() {
     return std::ranges::all_of(nodes_, [&](const LabNode& n) { return is_ready(leader, n.name); });
   };
   if (becomes_so(all_ready)) return {};
-  return fail(Code::kTimeout, "not every node became ready");
+  return fail(Code::kTimeout,
+              "timed out waiting for all nodes to become ready; use `panal lab logs NODE` to see why");
 }
 
 std::optional<LabNode> Lab::manager_beside(const LabNode& node) const {
@@ -101,14 +102,15 @@ Result<std::string> Lab::add(const NewNode& wish) {
   TRY(const Fd lock, lock_changes());
   TRYV(load());
   if (!is_namespace(network_of("switch")))
-    return fail(Code::kConflict, "the playground is off since this machine was started: `panal lab up`");
+    return fail(Code::kConflict,
+                "the lab has been down since the host restarted; start it with `panal lab up`");
   for (const LabNode& left : std::vector(nodes_)) {
     if (!left.unfinished) continue;
     TRYV(demote(left));
     TRYV(take_away(left));
   }
   if (nodes_.size() >= kMostNodes)
-    return fail(Code::kConflict, "a playground has at most " + std::to_string(kMostNodes) + " nodes");
+    return fail(Code::kConflict, "a lab can have at most " + std::to_string(kMostNodes) + " nodes");
 
   LabNode n{.number = first_free(nodes_), .manager = wish.manager, .unfinished = true, .alone = wish.alone};
   n.name = "node" + std::to_string(n.number);
@@ -121,12 +123,14 @@ Result<std::string> Lab::add(const NewNode& wish) {
     TRYV(wait_ready(n));
     const auto manager = wish.alone ? std::nullopt : manager_beside(n);
     if (!manager && !wish.alone && has_swarm_beside(n))
-      return fail(Code::kUnavailable, "no manager answers that could take another node in");
+      return fail(Code::kUnavailable,
+                  "cannot add a node, because no manager is reachable; start or reconnect a manager first");
     if (manager) {
       TRYV(join(n, *manager));
       cli::Engine there = engine_at(socket(*manager));
       if (!becomes_so([&] { return is_ready(there, n.name); }))
-        return fail(Code::kTimeout, n.name + " did not become ready");
+        return fail(Code::kTimeout,
+                    n.name + " did not become ready in time; use `panal lab logs` to see why");
     }
     n.alone = !manager;
     n.unfinished = false;
@@ -144,8 +148,9 @@ Result<std::string> Lab::add(const NewNode& wish) {
 Result<> Lab::demote(const LabNode& n) {
   const auto manager = manager_beside(n);
   if (!manager && has_swarm_beside(n))
-    return fail(Code::kConflict, "no other manager answers: without " + n.name +
-                                     " the rest would be a swarm that nobody leads");
+    return fail(Code::kConflict,
+                "cannot remove " + n.name +
+                    ", because no other manager is reachable; start or promote another manager first");
   if (!manager) return {};
   cli::Engine there = engine_at(socket(*manager));
   for (const Json& node : named(there, n.name)) {
@@ -159,7 +164,8 @@ Result<> Lab::demote(const LabNode& n) {
       const auto now = there.get(path);
       return now && !cli::find_at(*now, {"ManagerStatus"});
     };
-    if (!becomes_so(is_out)) return fail(Code::kTimeout, n.name + " is still a manager");
+    if (!becomes_so(is_out))
+      return fail(Code::kTimeout, n.name + " is still a manager: timed out waiting for its demotion");
   }
   return {};
 }
@@ -181,7 +187,7 @@ Result<> Lab::remove(const std::string& name) {
   TRYV(load());
   TRY(LabNode n, find(name));
   if (nodes_.size() == 1)
-    return fail(Code::kConflict, n.name + " is the last one: `panal lab down` ends the playground");
+    return fail(Code::kConflict, n.name + " is the last node; use `panal lab down` to remove the lab");
   TRYV(demote(n));
   n.unfinished = true;
   TRYV(save_node(n));

@@ -163,7 +163,7 @@ class SideBySideTest(EngineCase):
 
     def test_what_is_left_out_says_why(self):
         self.assertFails(self.panal("volume", "create", "--type", "mount", "v"), "--type is not supported: ", "nfs", code=125)
-        self.assertFails(self.panal("trust", "sign", "alpine"), "content trust")
+        self.assertFails(self.panal("trust", "sign", "alpine"), "does not verify image signatures")
 
     def test_a_command_that_helps_is_one_that_is_there(self):
         for program, name in ((PANAL, "panal"), (self.panal_program, "docker")):

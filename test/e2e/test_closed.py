@@ -86,4 +86,4 @@ class PlaygroundNameTest(unittest.TestCase):
             with self.subTest(name):
                 said = subprocess.run([os.path.join(lab.BIN, "panal"), "lab", "--name", name, "ls"], capture_output=True, text=True)
                 self.assertNotEqual(said.returncode, 0)
-                self.assertIn("is no name of a playground", said.stdout + said.stderr)
+                self.assertIn("is not a valid lab name", said.stdout + said.stderr)

@@ -138,4 +138,4 @@ COPY --from=made /all /
     def test_the_classic_builder_has_limits(self) -> None:
         app = self.folder({"Dockerfile": "FROM alpine\nRUN cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null\n"})
         self.assertIn("67108864", self.panal("build", "--memory", "64m", "--memory-swap", "64m", app).out)
-        self.assertFails(self.panal("build", "--memory", "64m", "--push", app), "--push is nothing for the classic builder, which --memory needs")
+        self.assertFails(self.panal("build", "--memory", "64m", "--push", app), "--push requires BuildKit, but --memory requires the classic builder")

@@ -188,4 +188,4 @@ class Files(OwnComposeCase):
         self.write({"compose.yaml": "services:\n  web:\n    imge: alpine\n"})
         self.assertFails(self.panal("up", "-d"), "compose.yaml:3:5: services.web additional properties 'imge' not allowed (did you mean image?)")
         self.assertFails(self.panal("upp"), "did you mean up?")
-        self.assertTrue(re.search(r"\n  up +Make and start", self.panal("--help").out))
+        self.assertTrue(re.search(r"\n  up +Create or update", self.panal("--help").out))

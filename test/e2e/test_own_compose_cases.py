@@ -63,7 +63,7 @@ class ConfigFlags(OwnComposeCase):
                 self.assertEqual(ours.out, stock.out)
         self.assertFails(self.panal("--profile", "p", "config"), "refers to undefined network none")
         self.write({"compose.yaml": RAW.replace("networks: [none]", "container_name: one")})
-        self.assertFails(self.panal("--profile", "p", "config"), 'has the name "one", too')
+        self.assertFails(self.panal("--profile", "p", "config"), 'already uses the container name "one"')
 
     def test_what_is_not_filled_in_can_be_read_again(self):
         self.write({"compose.yaml": RAW.replace("[none]", "[n]")})

@@ -70,7 +70,7 @@ class Verbs(OwnComposeCase):
     def test_progress_for_programs(self):
         told = [json.loads(line) for line in self.panal("--progress", "json", "up", "-d", "a").check().err.splitlines()]
         self.assertIn({"id": "Container v-a-1", "status": "Started"}, told)
-        self.assertFails(self.panal("--progress", "jsn", "ps"), "unknown value for --progress")
+        self.assertFails(self.panal("--progress", "jsn", "ps"), "invalid value for --progress")
 
     def test_restarts_are_told_while_it_is_attached(self):
         self.write({"compose.yaml": "services: {r: {image: alpine, command: sh -c 'exit 2', restart: 'on-failure:1'}}"})
@@ -80,7 +80,7 @@ class Verbs(OwnComposeCase):
         self.assertFails(self.panal("up", "--detached"), "unknown flag: --detached\nDid you mean --detach?")
         self.assertFails(self.panal("exec", "a"), "'panal compose exec' requires at least 2 arguments", "Usage:  panal compose exec [OPTIONS] SERVICE COMMAND [ARG...]")
         self.assertFails(self.panal("build", "--print"), "--print is not supported: ", "'panal compose config'")
-        self.assertFails(self.panal("publish", "me/app"), "registries hold images")
+        self.assertFails(self.panal("publish", "me/app"), "keep Compose files in version control")
         self.assertFails(self.panal("bridge", "convert"), "'panal compose up --swarm'")
         self.assertIn("--remove-orphans", self.panal("down", "--help").check().out)
 

@@ -93,7 +93,7 @@ class Stacks(SwarmCase):
 
     def test_waiting_for_a_node_that_does_not_exist_ends_with_the_reason(self):
         self.text = "services: {web: {image: hostname, deploy: {placement: {constraints: [node.hostname==nowhere]}}}}"
-        self.assertFails(self.panal("up", "--swarm", "--wait"), "shop_web waits in vain: no suitable node: 5 are not called nowhere")
+        self.assertFails(self.panal("up", "--swarm", "--wait"), "shop_web cannot be scheduled: no suitable node: 5 nodes do not have hostname nowhere")
 
     def test_changed_source_is_built_and_replaces_the_tasks(self) -> None:
         deploy = ("stack", "deploy", "--wait", "-c", "compose.yaml")
@@ -105,7 +105,7 @@ class Stacks(SwarmCase):
         self.text = BUILT % "four"
         self.type(*deploy, "shop").check()
         self.assertEqual(self.cluster.exec("shop_web", "cat", "/version").line, "three", "nobody asked for a build")
-        self.assertFails(self.type(*deploy, "--build", "--resolve-image", "never", "shop"), "--build needs --resolve-image always")
+        self.assertFails(self.type(*deploy, "--build", "--resolve-image", "never", "shop"), "--build requires --resolve-image always")
 
     def test_a_rollback_has_an_exit_code_of_its_own_also_where_others_wait(self) -> None:
         for words in (("compose", "up", "--swarm", "--wait"), ("stack", "deploy", "--wait", "-c", "compose.yaml", "shop")):
@@ -113,7 +113,7 @@ class Stacks(SwarmCase):
                 self.text = WAITED_FOR % "sleep 1000"
                 self.type(*words).check()
                 self.text = WAITED_FOR % '"false"'
-                self.assertFails(self.type(*words), "the update of shop_db was rolled back", code=2)
+                self.assertFails(self.type(*words), "the update of service shop_db was rolled back", code=2)
                 self.text = WAITED_FOR % "sleep 1000"
                 self.type(*words).check()
 
@@ -137,7 +137,7 @@ class Stacks(SwarmCase):
             with self.subTest(flag):
                 given = "--" + flag + ("=" + values[flag] if flag in values else "")
                 self.assertFails(self.panal("up", "--swarm", given), f"--{flag} is not supported with --swarm: ")
-        self.assertFails(self.up("--pull", "never"), "--pull never is not supported with --swarm: nodes pull what they lack")
+        self.assertFails(self.up("--pull", "never"), "--pull never is not supported with --swarm: nodes always pull missing images")
         self.assertFails(self.up("--pull", "sometimes"), 'invalid --pull option "sometimes"')
         self.assertFails(self.up("--scale", "wbe=2"), "no such service: wbe")
         for words in (("--volumes",), ("--rmi", "all"), ("--timeout", "1"), ("web",)):
@@ -150,7 +150,7 @@ class Stacks(SwarmCase):
         self.up("web").check()
         self.assertEqual(self.services(), {"db": ("LEVEL=1", 0, 0), "web": ("LEVEL=1", 0, 0)})
         for verb in ("ps", "down"):
-            self.assertIn("shop runs on the swarm: `panal stack ps shop`", self.panal(verb).check().err)
+            self.assertIn("shop is deployed as a swarm stack. Use `panal stack ps shop`", self.panal(verb).check().err)
         self.assertIn("DRY-RUN MODE - Service shop_web  Removed", self.panal("down", "--swarm", "--dry-run").check().err)
         self.up("--no-recreate", level="2").check()
         self.assertEqual(self.services(), {"db": ("LEVEL=1", 0, 0), "other": ("", 0, 0), "web": ("LEVEL=1", 0, 0)})
@@ -171,7 +171,7 @@ class Stacks(SwarmCase):
             self.assertEqual(self.inspect("shop_web")["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"] == known, keeps, policy)
         self.text = BUILT % "one"
         self.docker("rmi", "-f", "shop-web")  # of another test
-        self.assertFails(self.panal("up", "--swarm", "--no-build"), "no such image: shop-web, and it may not be built")
+        self.assertFails(self.panal("up", "--swarm", "--no-build"), "no such image: shop-web; build it first")
         self.assertNotIn("/version", str(self.panal("up", "--swarm", "--quiet-build", "--scale", "web=0").check()))
 
     def test_flags_of_stack_deploy(self) -> None:

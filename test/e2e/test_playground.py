@@ -59,8 +59,8 @@ class PlaygroundNodesTest(_Case):
         for node in ("node2", "node3", "node4", "node5"):  # off; a manager; a worker or alone
             self.assertEqual(self.panal_lab("rm", node), "")
         self.assertEqual(self.members(), ["node1 Ready Leader"])
-        self.assertIn("no node node2", self.panal_lab("rm", "node2"))
-        self.assertIn("node1 is the last one", self.panal_lab("rm", "node1"))
+        self.assertIn("no such node: node2", self.panal_lab("rm", "node2"))
+        self.assertIn("node1 is the last node", self.panal_lab("rm", "node1"))
         self.assertEqual(self.panal_lab("add"), "node2")
         self.assertEqual(self.members(), ["node1 Ready Leader", "node2 Ready"])
 
@@ -90,7 +90,7 @@ class PlaygroundNodesTest(_Case):
         script = 'mount --make-rprivate / && mount -t tmpfs run /run && exec "$0" ui --no-browser --lab "$1"'
         alone = {name: value for name, value in os.environ.items() if not name.startswith("DOCKER_")}
         with subprocess.Popen(["unshare", "-m", "sh", "-c", script, PANAL, self.name], env=alone, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as page:
-            self.assertEqual(page.stdout.readline(), "No daemon runs on this machine: this is the cluster of the playground.\n")
+            self.assertEqual(page.stdout.readline(), "No daemon is running on this machine, so the web UI shows the lab.\n")
             self.assertIn("http://127.0.0.1:", page.stdout.readline())
             page.terminate()
 
@@ -159,7 +159,7 @@ class PlaygroundImagesTest(EngineCase):
         for words in ((), ("-i", "file", "alpine")):
             self.assertFails(self.panal_lab("load", *words), "usage: panal lab load IMAGE...", code=125)
         inside = self.panal_lab("exec", "node1", PANAL, "lab", "--name", self.name, "load", "alpine")
-        self.assertFails(inside, "this terminal belongs to a node of the playground")
+        self.assertFails(inside, "cannot load images from inside a lab node")
 
     def test_images_are_completed(self) -> None:
         done = subprocess.run([PANAL, "__complete", "lab", "load", "alpine", "h"], env=self.host.environment(), capture_output=True, text=True)

@@ -28,7 +28,7 @@ bool is_number(const Json& v) { return v.is_int64() || v.is_uint64() || v.is_dou
 double number(const Json& v) { return v.to_number<double>(); }
 
 Result<> check_length(const std::string& text) {
-  if (text.size() > kLongest) return bad("the text is longer than 4 MiB");
+  if (text.size() > kLongest) return bad("the template output exceeds the limit of 4 MiB");
   return {};
 }
 
@@ -66,7 +66,7 @@ Result<Json> index(const Arguments& a) {
 
 Result<Json> slice(const Arguments& a) {
   if (a.empty() || a.size() > 3 || !(a[0].is_string() || a[0].is_array()))
-    return bad("error calling slice: it takes a text or a list, a begin and an end");
+    return bad("error calling slice: expected a string or a list, and at most two indexes");
   const size_t size = a[0].is_string() ? a[0].get_string().size() : a[0].get_array().size();
   size_t bounds[2] = {0, size};
   for (size_t i = 1; i < a.size(); ++i) {
@@ -142,7 +142,8 @@ Result<Verb> read_verb(std::string_view format, size_t& at) {
     size_t n = 0;
     for (; at < format.size() && format[at] >= '0' && format[at] <= '9'; ++at) {
       n = n * 10 + static_cast<size_t>(format[at] - '0');
-      if (n > kWidest) return bad("error calling printf: more than " + std::to_string(kWidest) + " places");
+      if (n > kWidest)
+        return bad("error calling printf: width or precision exceeds " + std::to_string(kWidest));
     }
     return n;
   };
@@ -220,7 +221,8 @@ std::string padded(const Verb& verb, std::string text) {
 }
 
 Result<Json> print_formatted(const Arguments& a) {
-  if (a.empty() || !a[0].is_string()) return bad("error calling printf: it needs a format");
+  if (a.empty() || !a[0].is_string())
+    return bad("error calling printf: the first argument must be a format string");
   const std::string_view format = sv(a[0].get_string());
   std::string out;
   size_t next = 1;

@@ -118,7 +118,7 @@ class PipeParser {
 
   Result<> parentheses(Word& word) {
     word.kind = Word::kPipe;
-    if (++depth_ > kDeepest) return fail(Code::kInvalid, "too many parentheses in each other");
+    if (++depth_ > kDeepest) return fail(Code::kInvalid, "parentheses are nested too deeply");
     TemplatePipe inner;
     TRY(inner.commands, commands());
     if (!is(Token::kClose)) return fail(Code::kInvalid, "unclosed left paren");
@@ -183,7 +183,7 @@ class Parser {
     if (first == "if" || first == "with" || first == "range") return block(first, 1, node);
     if (first == "break" || first == "continue") {
       if (loops_ == 0) return bad("{{" + first + "}} outside {{range}}");
-      if (pieces_[at_].tokens.size() > 1) return bad("unexpected word in {{" + first + "}}");
+      if (pieces_[at_].tokens.size() > 1) return bad("unexpected argument in {{" + first + "}}");
       node.kind = first == "break" ? Node::kBreak : Node::kContinue;
       return {};
     }
@@ -200,7 +200,7 @@ class Parser {
     if (!has_name) return bad("missing name in {{" + first + "}}");
     const std::string name = str(tokens[1].literal);
     if (first == "define" && depth_ > 0) return bad("unexpected {{define}}");
-    if (first == "define" && tokens.size() > 2) return bad("unexpected word in {{define}}");
+    if (first == "define" && tokens.size() > 2) return bad("unexpected argument in {{define}}");
     if (first != "define") {
       node.kind = Node::kCall;
       node.text = name;
@@ -212,7 +212,7 @@ class Parser {
 
   // It knows none of the variables around it.
   Result<> definition(const std::string& name) {
-    if (++depth_ > kDeepest) return bad("too many blocks in each other");
+    if (++depth_ > kDeepest) return bad("blocks are nested too deeply");
     const auto variables = std::exchange(variables_, {"$"});
     const int loops = std::exchange(loops_, 0);
     ++at_;
@@ -247,7 +247,7 @@ class Parser {
   /// From if, with or range to its end. `skip`: words of the action before the pipeline.
   Result<> block(const std::string& first, size_t skip, Node& node) {
     node.kind = first == "if" ? Node::kIf : first == "with" ? Node::kWith : Node::kRange;
-    if (++depth_ > kDeepest) return bad("too many blocks in each other");
+    if (++depth_ > kDeepest) return bad("blocks are nested too deeply");
     const size_t known = variables_.size();
     TRYV(pipe(skip, node));
     loops_ += node.kind == Node::kRange;
@@ -271,7 +271,7 @@ class Parser {
         node.otherwise.push_back(std::move(inner));
         return {};
       }
-      if (pieces_[at_].tokens.size() > 1) return bad("unexpected word in {{else}}");
+      if (pieces_[at_].tokens.size() > 1) return bad("unexpected argument in {{else}}");
       ++at_;
       TRY(node.otherwise, list());
       if (at_ >= pieces_.size()) return bad("unexpected EOF");

@@ -81,7 +81,8 @@ class Run {
  private:
   Result<> work(size_t bytes) {
     work_ += bytes;
-    if (work_ > kMostWork) return fail(Code::kInvalid, "the template makes too much of its data");
+    if (work_ > kMostWork)
+      return fail(Code::kInvalid, "the template processes too much data; reduce its loops or its output");
     return {};
   }
 

@@ -126,16 +126,16 @@ TEST_CASE("what data lacks is told as Go does for its kind") {
 TEST_CASE("a template cannot hold up the daemon") {
   std::string doubled = "{{$x := .Name}}";
   for (int i = 0; i < 60; ++i) doubled += "{{$x = print $x $x}}";
-  CHECK(run(doubled).contains("longer than 4 MiB"));
+  CHECK(run(doubled).contains("exceeds the limit of 4 MiB"));
   std::string nested;
   for (int i = 0; i < 20; ++i) nested += "{{range $.List}}";
   nested += "x";
   for (int i = 0; i < 20; ++i) nested += "{{end}}";
-  CHECK(run(nested).ends_with("the template makes too much of its data"));
-  CHECK(run("{{" + std::string(100'000, '(') + "}}").contains("too many parentheses"));
+  CHECK(run(nested).contains("the template processes too much data"));
+  CHECK(run("{{" + std::string(100'000, '(') + "}}").contains("parentheses are nested too deeply"));
   std::string blocks;
   for (int i = 0; i < 10'000; ++i) blocks += "{{if 1}}";
-  CHECK(run(blocks).contains("too many blocks"));
+  CHECK(run(blocks).contains("blocks are nested too deeply"));
 }
 
 }  // namespace panal

@@ -93,16 +93,18 @@ Result<int> build_image(Session& s) {
   const std::string wanted = environment("DOCKER_BUILDKIT");
   const std::string old = classic_flag(s.args), modern = modern_flag(s.args);
   const auto refused = [&](const std::string& why) {
-    return fail(Code::kInvalid, "--" + modern + " is nothing for the classic builder, which " + why);
+    return fail(Code::kInvalid, "--" + modern + " requires BuildKit, but " + why);
   };
   if (!old.empty() || parse_bool(wanted) == false) {
     if (modern.empty()) return build_classic(s);
-    return refused(old.empty() ? "DOCKER_BUILDKIT=" + wanted + " asks for" : "--" + old + " needs");
+    return refused(old.empty()
+                       ? "DOCKER_BUILDKIT=" + wanted + " selects the classic builder; unset the variable"
+                       : "--" + old + " requires the classic builder");
   }
   auto builder = connect_builder(s.engine);
   if (builder) return build_modern(s, std::move(*builder));
   if (builder.error().code != Code::kUnsupported) return fail(builder.error());
-  return modern.empty() ? build_classic(s) : refused("is the only one of this engine");
+  return modern.empty() ? build_classic(s) : refused("the daemon has only the classic builder");
 }
 
 }  // namespace panal::cli

@@ -13,9 +13,9 @@ namespace panal::compose {
 static void tell_of_stack(const Api& api, const std::string& name) {
   const auto services = get(api, "/services?" + with_labels({kStackLabel + "=" + name}));
   if (!services || !services->is_array() || services->get_array().empty()) return;
-  warn(name + " runs on the swarm: `panal stack ps " + name +
-       "` lists its tasks, `panal service logs` shows what they print, `panal compose down --swarm` removes "
-       "it");
+  warn(name + " is deployed as a swarm stack. Use `panal stack ps " + name +
+       "` to list its tasks, `panal service logs` to read their logs, and `panal compose down --swarm` to "
+       "remove it");
 }
 
 Result<Known> known_project(Call& call) {

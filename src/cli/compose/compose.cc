@@ -18,32 +18,37 @@ using cli::Flag;
 using cli::Kind;
 
 constexpr Flag kGlobal[] = {
-    {"file", 'f', Kind::kList, "A compose file, several times; - is standard input"},
-    {"project-name", 'p', Kind::kText, "The project's name"},
-    {"project-directory", 0, Kind::kText, "Where relative paths begin"},
-    {"env-file", 0, Kind::kList, "In place of .env"},
-    {"profile", 0, Kind::kList, "Switch a profile's services on; * is all"},
-    {"all-resources", 0, Kind::kSwitch, "Also networks, volumes and the like that no service uses"},
-    {"ansi", 0, Kind::kText, "Colours: never, always, auto"},
-    {"compatibility", 0, Kind::kSwitch, "Containers' names with _ in place of -"},
-    {"dry-run", 0, Kind::kSwitch, "Only say what would be done"},
-    {"parallel", 0, Kind::kInteger, "Do so much at once at most; -1 has no limit"},
-    {"progress", 0, Kind::kText, "How much to tell: auto, tty, plain, json, quiet"},
-    {"help", 'h', Kind::kSwitch, "This page"},
-    {"version", 'v', Kind::kSwitch, "Show the version"},
+    {"file", 'f', Kind::kList,
+     "Compose file, or - for stdin; repeat to merge several (default: compose.yaml or docker-compose.yml)"},
+    {"project-name", 'p', Kind::kText,
+     "Name of the project (default: the name in the file, or the directory name)"},
+    {"project-directory", 0, Kind::kText,
+     "Base directory for relative paths (default: the directory of the first Compose file)"},
+    {"env-file", 0, Kind::kList, "Read variables for interpolation from this file instead of .env"},
+    {"profile", 0, Kind::kList, "Enable the services of this profile, or of all profiles with \"*\""},
+    {"all-resources", 0, Kind::kSwitch,
+     "Include networks, volumes, secrets and configs that no service uses"},
+    {"ansi", 0, Kind::kText, "When to use colors: never, always or auto (default auto)"},
+    {"compatibility", 0, Kind::kSwitch, "Use _ instead of - in container names, as Compose 1 does"},
+    {"dry-run", 0, Kind::kSwitch, "Show what the command would do without changing anything"},
+    {"parallel", 0, Kind::kInteger, "Maximum number of concurrent operations (default -1, unlimited)"},
+    {"progress", 0, Kind::kText,
+     "Format of the progress output: auto, tty, plain, json or quiet (default auto)"},
+    {"help", 'h', Kind::kSwitch, "Show this help"},
+    {"version", 'v', Kind::kSwitch, "Show the Compose version"},
 };
 
 // What each command has beside its own.
 constexpr Flag kEverywhere[] = {
-    {"dry-run", 0, Kind::kSwitch, "Only say what would be done"},
-    {"help", 'h', Kind::kSwitch, "This page"},
+    {"dry-run", 0, Kind::kSwitch, "Show what the command would do without changing anything"},
+    {"help", 'h', Kind::kSwitch, "Show this help"},
 };
 // They are about programs that run, which nobody can rehearse.
 constexpr std::string_view kNotRehearsed[] = {"attach", "exec", "run", "wait", "watch"};
 
 std::string help(const std::string& program) {
   const cli::Command all{
-      "compose", "", "COMMAND", "Define and run projects of several containers", {kGlobal}};
+      "compose", "", "COMMAND", "Run multi-container applications from Compose files", {kGlobal}};
   std::string out = cli::command_help(all, program + " compose");
   std::string commands = "\nCommands:\n";
   for (const Verb& verb : verbs()) {
@@ -122,12 +127,13 @@ static Result<> take_manners(const Args& global, Call& call) {
   };
   call.ansi = chosen("ansi", "COMPOSE_ANSI");
   if (!call.ansi.empty() && call.ansi != "never" && call.ansi != "always" && call.ansi != "auto")
-    return fail(Code::kInvalid, "unknown value for --ansi: \"" + call.ansi + "\": never, always or auto");
+    return fail(Code::kInvalid,
+                "invalid value for --ansi: \"" + call.ansi + "\": must be never, always or auto");
   const std::string progress = chosen("progress", "COMPOSE_PROGRESS");
   constexpr std::string_view kWays[] = {"", "auto", "tty", "plain", "json", "quiet"};
   if (std::ranges::find(kWays, progress) == std::end(kWays))
-    return fail(Code::kInvalid,
-                "unknown value for --progress: \"" + progress + "\": auto, tty, plain, json or quiet");
+    return fail(Code::kInvalid, "invalid value for --progress: \"" + progress +
+                                    "\": must be auto, tty, plain, json or quiet");
   manners().is_quiet = progress == "quiet";
   manners().tells_json = progress == "json";
   // Builds are programs of their own, and find out about terminals themselves.

@@ -59,7 +59,8 @@ Result<std::string> read_file(const std::string& path) {
     if (n < 0) return fail(sys_error(errno, "read", path));
     if (n == 0) return out;
     out.append(chunk.data(), static_cast<size_t>(n));
-    if (out.size() > kLargest) return fail(Code::kTooLarge, path + ": larger than 16 MB");
+    if (out.size() > kLargest)
+      return fail(Code::kTooLarge, path + ": the file exceeds the size limit of 16 MB");
   }
 }
 

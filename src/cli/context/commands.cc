@@ -20,17 +20,19 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kList[] = {
-    {"format", 0, Kind::kText, "table, json, or a Go template for each"},
-    {"quiet", 'q', Kind::kSwitch, "Only names"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"quiet", 'q', Kind::kSwitch, "Print only names"},
 };
 constexpr Flag kChange[] = {
-    {"description", 0, Kind::kText, "What it is for"},
+    {"description", 0, Kind::kText, "Free-text description of the context"},
     {"docker", 0, Kind::kList,
-     "The engine: host=tcp://server:2376,ca=FILE,cert=FILE,key=FILE,skip-tls-verify=true"},
+     "Daemon address and TLS files, such as host=tcp://server:2376,ca=FILE,cert=FILE,key=FILE; "
+     "skip-tls-verify=true disables verification"},
 };
-constexpr Flag kFrom[] = {{"from", 0, Kind::kText, "Context to copy"}};
-constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Also the one in use"}};
-constexpr Flag kInspect[] = {{"format", 'f', Kind::kText, "json, or a Go template for each"}};
+constexpr Flag kFrom[] = {{"from", 0, Kind::kText, "Copy the settings of this existing context"}};
+constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Remove the context even if it is the current one"}};
+constexpr Flag kInspect[] = {
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"}};
 
 std::string meta_file(const Config& config, const std::string& name) {
   return context_folder(config, "meta", name) + "/meta.json";
@@ -275,14 +277,29 @@ Result<int> import_context(Session& s) {
 Table context_commands() {
   static const Command kAll[] = {
       {"context ls", "context list", "", "List contexts", {kList}, list_contexts},
-      {"context create", "", "CONTEXT", "Make a context", {kChange, kFrom}, create_context},
-      {"context update", "", "CONTEXT", "Change a context", {kChange}, update_context},
-      {"context use", "", "CONTEXT", "Talk to this context's engine from now on", {}, use_context},
-      {"context show", "", "", "Show which context is in use", {}, show_context},
+      {"context create",
+       "",
+       "CONTEXT",
+       "Create a context that stores how to connect to a daemon",
+       {kChange, kFrom},
+       create_context},
+      {"context update", "", "CONTEXT", "Change the settings of a context", {kChange}, update_context},
+      {"context use", "", "CONTEXT", "Select the context that later commands use", {}, use_context},
+      {"context show", "", "", "Show the name of the current context", {}, show_context},
       {"context rm", "context remove", "CONTEXT [CONTEXT...]", "Remove contexts", {kForce}, remove_contexts},
-      {"context inspect", "", "[CONTEXT...]", "Show all about contexts", {kInspect}, inspect_contexts},
-      {"context export", "", "CONTEXT [FILE|-]", "Write a context to a file", {}, export_context},
-      {"context import", "", "CONTEXT FILE|-", "Read a context from a file", {}, import_context},
+      {"context inspect", "", "[CONTEXT...]", "Show the settings of contexts", {kInspect}, inspect_contexts},
+      {"context export",
+       "",
+       "CONTEXT [FILE|-]",
+       "Save a context and its TLS files to an archive",
+       {},
+       export_context},
+      {"context import",
+       "",
+       "CONTEXT FILE|-",
+       "Create a context from an exported archive",
+       {},
+       import_context},
   };
   return kAll;
 }

@@ -29,7 +29,7 @@ Config Config::load(const std::string& folder_flag) {
     out.values_ = *json;
   else
     std::fprintf(stderr, "WARNING: Error parsing config file (%s): %s\n", file.c_str(),
-                 json ? "it is no object" : json.error().message.c_str());
+                 json ? "expected a JSON object" : json.error().message.c_str());
   return out;
 }
 
@@ -77,8 +77,8 @@ Result<std::string> full_address(const std::string& host, bool tls) {
   for (const std::string_view known : {"unix", "tcp", "ssh"})
     if (at.substr(0, scheme) == known) return at;
   if (at.starts_with("http")) return "tcp" + at.substr(scheme);
-  return fail(Code::kInvalid,
-              "unable to parse docker host `" + at + "`: it must begin with unix://, tcp:// or ssh://");
+  return fail(Code::kInvalid, "unable to parse docker host `" + at +
+                                  "`: the address must begin with unix://, tcp:// or ssh://");
 }
 
 // Panal's own socket; where there is none, Docker's.

@@ -124,7 +124,7 @@ bool stored_in_plain(const Config& config, const std::string& registry) {
 Result<> store_credentials(Config& config, const std::string& registry, const Credentials& who) {
   if (!config.change().contains("auths")) config.change()["auths"] = JsonObject{};
   Json& auths = config.change()["auths"];
-  if (!auths.is_object()) return fail(Code::kInvalid, "auths in config.json is no object");
+  if (!auths.is_object()) return fail(Code::kInvalid, "invalid config.json: \"auths\" must be a JSON object");
   const std::string helper = helper_for(config, registry);
   JsonObject entry;
   if (!helper.empty()) {

@@ -65,7 +65,8 @@ static std::string command_there(const std::string& path) {
 static Result<Fd> dial_ssh(const std::string& rest) {
   const Place to = place_of(rest);
   if (to.user.contains(':'))
-    return fail(Code::kInvalid, "plain-text password is not supported in the address of ssh");
+    return fail(Code::kInvalid,
+                "a plain-text password is not supported in an ssh:// address; use an SSH key");
   if (to.name.empty() || to.name[0] == '-') return fail(Code::kInvalid, "no host specified");
   std::vector<std::string> words = {"ssh"};
   if (!to.user.empty()) words.insert(words.end(), {"-l", to.user});

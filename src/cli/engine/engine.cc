@@ -173,7 +173,7 @@ Result<Engine::Answer> Engine::receive(Fd fd, const Request& request, Result<> s
   while (!parser.done() && wanted) {
     if (parser.header_done() && (is_hijacked() || request.method == "HEAD")) break;
     if (answer.body.size() > kLongestAnswer)
-      return fail(Code::kTooLarge, "the daemon's response is larger than 256 MiB");
+      return fail(Code::kTooLarge, "the daemon's response exceeds the limit of 256 MiB");
     const ssize_t n = ::read(fd.get(), chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) {
@@ -187,7 +187,8 @@ Result<Engine::Answer> Engine::receive(Fd fd, const Request& request, Result<> s
     buffer.erase(0, taken);
   }
   if (!parser.header_done())
-    return sent ? fail(Code::kUnavailable, "the engine closed the connection")
+    return sent ? fail(Code::kUnavailable,
+                       "the daemon closed the connection unexpectedly; check that it is still running")
                 : std::unexpected(sent.error());
   answer.status = parser.head().status;
   answer.headers = std::move(parser.head().fields);
@@ -216,7 +217,7 @@ Result<Engine::Answer> Engine::exchange(const Request& request) {
     const std::string older = is_fixed_ || request.upload >= 0 ? "" : older_version(message);
     if (older.empty())
       return fail(code_of(answer.status),
-                  refusal(message.empty() ? "the engine answered with status " + std::to_string(answer.status)
+                  refusal(message.empty() ? "the daemon returned HTTP status " + std::to_string(answer.status)
                                           : message));
     version_ = older;
     is_fixed_ = true;
@@ -273,7 +274,8 @@ Result<> Engine::upload(const std::string& method, const std::string& path, int 
 Result<Stream> Engine::upgrade(const std::string& path, const std::string& body) {
   static const Headers kNone;
   TRY(Answer answer, exchange({"POST", path, body, kNone, nullptr, -1, "tcp"}));
-  if (!answer.fd) return fail(Code::kInternal, "the engine does not let this connection become a stream");
+  if (!answer.fd)
+    return fail(Code::kInternal, "failed to attach: the daemon did not upgrade the connection to a stream");
   Stream out{std::move(answer.fd), std::move(answer.early), true};
   for (const auto& [name, value] : answer.headers)
     if (name == "content-type") out.multiplexed = !value.contains("raw-stream");
@@ -283,7 +285,7 @@ Result<Stream> Engine::upgrade(const std::string& path, const std::string& body)
 Result<Stream> Engine::upgrade_to(const std::string& path, const std::string& protocol,
                                   const Headers& headers) {
   TRY(Answer answer, exchange({"POST", path, "", headers, nullptr, -1, protocol}));
-  if (!answer.fd) return fail(Code::kUnsupported, "the engine does not speak " + protocol + " at " + path);
+  if (!answer.fd) return fail(Code::kUnsupported, "the daemon does not support " + protocol + " at " + path);
   return Stream{std::move(answer.fd), std::move(answer.early), false};
 }
 
@@ -299,7 +301,9 @@ Result<Pending> Engine::begin(const std::string& path) {
   while (!out.early.contains("\r\n\r\n")) {
     const ssize_t n = ::read(fd.get(), data, sizeof data);
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return fail(Code::kUnavailable, "the engine closed the connection");
+    if (n <= 0)
+      return fail(Code::kUnavailable,
+                  "the daemon closed the connection unexpectedly; check that it is still running");
     out.early.append(data, static_cast<size_t>(n));
   }
   out.fd = std::move(fd);

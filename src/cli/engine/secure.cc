@@ -115,7 +115,7 @@ Result<Fd> secure(Fd plain, const Address& address, const std::string& name) {
   LATE(ERR_clear_error)();
   LATE(SSL_set_fd)(session.get(), plain.get());
   if (LATE(SSL_connect)(session.get()) != 1)
-    return fail(Code::kUnavailable, "tls handshake with " + name + ": " + last_error());
+    return fail(Code::kUnavailable, "TLS handshake with " + name + " failed: " + last_error());
   ::fcntl(plain.get(), F_SETFL, O_NONBLOCK);
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)

@@ -98,7 +98,7 @@ Result<int> show_image_tree(const Session& s, const Json& images) {
   std::string text;
   for (const Row& row : rows) text += in_columns(row, width);
   const bool is_terminal = ::isatty(1);
-  if (is_terminal) text += "U: a container uses it\n";
+  if (is_terminal) text += "U: in use by a container\n";
   std::fputs((is_terminal ? harmless(text) : text).c_str(), stdout);
   return 0;
 }

@@ -8,19 +8,18 @@ namespace panal::cli {
 
 std::string_view why_missing(const std::vector<std::string>& words) {
   constexpr std::pair<std::string_view, std::string_view> kAll[] = {
-      {"manifest", "one name for several platforms comes from 'panal build --platform A,B --push -t NAME'"},
+      {"manifest", "use 'panal build --platform A,B --push -t NAME' to publish a multi-platform image"},
       {"trust",
-       "signatures of content trust are given up; 'panal pull NAME@DIGEST' fetches exactly one image"},
-      {"plugin", "the engine's drivers are built in"},
-      {"checkpoint", "a running program cannot be written to the disk"},
-      {"bake", "'panal compose build' builds several images"},
-      {"buildx",
-       "the engine builds: 'panal build', 'panal builder prune'; Docker's plugin buildx works, too"},
-      {"volume update", "there are no volumes of the whole cluster"},
+       "Panal does not verify image signatures; use 'panal pull NAME@DIGEST' to pull an exact image"},
+      {"plugin", "Panal does not run daemon plugins; its network, volume and log drivers are built in"},
+      {"checkpoint", "Panal cannot save a running container's processes to disk"},
+      {"bake", "use 'panal compose build' to build several images"},
+      {"buildx", "use 'panal build' and 'panal builder prune', or install Docker's buildx plugin"},
+      {"volume update", "only cluster volumes can be updated, and Panal does not support them"},
       {"compose publish",
-       "registries hold images; keep the files in a repository, and 'panal compose push' sends the images"},
+       "keep Compose files in version control, and use 'panal compose push' to push their images"},
       {"compose bridge",
-       "'panal compose up --swarm' and 'panal stack deploy' run the same files on a cluster"},
+       "use 'panal compose up --swarm' or 'panal stack deploy' to run Compose files on a cluster"},
   };
   if (words.empty()) return "";
   const std::string two = words.size() > 1 ? words[0] + " " + words[1] : "";
@@ -34,8 +33,9 @@ std::string with_reason(std::string_view command, const std::string& complaint) 
     std::string_view command, flags, why;
   };
   constexpr std::string_view kOfCluster =
-      "there are no volumes of the whole cluster; one with '--opt type=nfs' is the same on every node";
-  constexpr std::string_view kNewerApi = "it requires API 1.52; --limit-memory limits a task's memory";
+      "Panal has no cluster volumes; use an NFS volume ('--opt type=nfs') to share data between nodes";
+  constexpr std::string_view kNewerApi =
+      "it requires Engine API 1.52; use '--limit-memory' to limit a task's memory";
   constexpr Left kAll[] = {
       {"service create", "memory-swap memory-swappiness", kNewerApi},
       {"service update", "memory-swap memory-swappiness", kNewerApi},
@@ -44,10 +44,10 @@ std::string with_reason(std::string_view command, const std::string& complaint) 
        "topology-required type",
        kOfCluster},
       {"volume ls", "cluster", kOfCluster},
-      {"builder prune", "builder", "there is one builder, the engine"},
-      {"builder prune", "debug verbose", "'panal system df -v' shows what builds keep"},
+      {"builder prune", "builder", "the daemon's builder is the only one, so omit the flag"},
+      {"builder prune", "debug verbose", "use 'panal system df -v' to list the build cache"},
       {"compose build", "print",
-       "it is for 'bake', which is not here; 'panal compose config' shows what is built"},
+       "Panal does not generate Bake files; use 'panal compose config' to show the build settings"},
   };
   constexpr std::string_view kUnknown = "unknown flag: --";
   if (!complaint.starts_with(kUnknown)) return complaint;

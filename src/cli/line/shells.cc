@@ -40,7 +40,7 @@ Result<int> print_completion(Session& s) {
   const std::string& shell = s.args.words[0];
   std::string text(shell == "bash" ? kBash : shell == "zsh" ? kZsh : shell == "fish" ? kFish : "");
   if (text.empty())
-    return fail(Code::kInvalid, "completion is there for bash, zsh and fish, not for " + shell);
+    return fail(Code::kInvalid, "completion is available for bash, zsh and fish, but not for " + shell);
   constexpr std::string_view kOwn = "panal";
   for (size_t at = 0; (at = text.find(kOwn, at)) != text.npos; at += s.program.size())
     text.replace(at, kOwn.size(), s.program);

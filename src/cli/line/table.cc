@@ -17,19 +17,19 @@ std::span<const Table> all_commands() {
 
 std::string_view group_help(std::string_view group) {
   static constexpr std::pair<std::string_view, std::string_view> kGroups[] = {
-      {"container", "Containers on this node"},
-      {"image", "Images"},
-      {"builder", "Builds"},
-      {"network", "Networks"},
-      {"volume", "Volumes"},
-      {"system", "The engine as a whole"},
-      {"context", "Engines that this user talks to"},
-      {"swarm", "The swarm: found, join, leave, change it"},
-      {"node", "The swarm's nodes"},
-      {"service", "The swarm's services"},
-      {"stack", "Services that one file describes"},
-      {"secret", "Secrets of services"},
-      {"config", "Files of services"},
+      {"container", "Manage containers on this node"},
+      {"image", "Manage images"},
+      {"builder", "Build images and manage the build cache"},
+      {"network", "Manage networks"},
+      {"volume", "Manage volumes, which store persistent data"},
+      {"system", "Show daemon information and free disk space"},
+      {"context", "Manage saved connections to daemons"},
+      {"swarm", "Create, join and configure a swarm"},
+      {"node", "Manage the nodes of the swarm"},
+      {"service", "Manage swarm services"},
+      {"stack", "Deploy and manage groups of services from Compose files"},
+      {"secret", "Manage secrets, such as passwords and keys, for services"},
+      {"config", "Manage configuration files for services"},
   };
   const auto found = std::ranges::find(kGroups, group, &std::pair<std::string_view, std::string_view>::first);
   return found == std::end(kGroups) ? "" : found->second;

@@ -17,43 +17,52 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kList[] = {
-    {"filter", 'f', Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"format", 0, Kind::kText, "table, json, or a Go template for each"},
-    {"no-trunc", 0, Kind::kSwitch, "Whole ids"},
-    {"quiet", 'q', Kind::kSwitch, "Only ids"},
+    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as driver=overlay or name=web"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"no-trunc", 0, Kind::kSwitch, "Show full IDs instead of truncating them"},
+    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
 };
 constexpr Flag kCreate[] = {
-    {"attachable", 0, Kind::kSwitch, "Containers that are no tasks may use it, too"},
-    {"aux-address", 0, Kind::kList, "Addresses that are somebody else's: NAME=ADDRESS"},
-    {"config-from", 0, Kind::kText, "Network whose settings it takes"},
-    {"config-only", 0, Kind::kSwitch, "Only settings for other networks"},
-    {"driver", 'd', Kind::kText, "Driver", "bridge"},
-    {"gateway", 0, Kind::kWords, "Gateway of a subnet"},
-    {"ingress", 0, Kind::kSwitch, "The swarm's network for published ports"},
-    {"internal", 0, Kind::kSwitch, "No way out"},
-    {"ip-range", 0, Kind::kWords, "Part of a subnet from which containers get addresses"},
-    {"ipam-driver", 0, Kind::kText, "Who gives out addresses", "default"},
-    {"ipam-opt", 0, Kind::kList, "An option of that driver"},
-    {"ipv4", 0, Kind::kSwitch, "With IPv4", "true"},
-    {"ipv6", 0, Kind::kSwitch, "With IPv6"},
-    {"label", 0, Kind::kList, "A label: KEY=VALUE"},
-    {"opt", 'o', Kind::kList, "An option of the driver"},
-    {"scope", 0, Kind::kText, "local or swarm"},
-    {"subnet", 0, Kind::kWords, "A subnet: 10.1.0.0/16"},
+    {"attachable", 0, Kind::kSwitch,
+     "Allow standalone containers, not only services, to use this overlay network"},
+    {"aux-address", 0, Kind::kList, "Reserve an IP address so that no container gets it (NAME=IP)"},
+    {"config-from", 0, Kind::kText,
+     "Take the settings from this network, which was created with --config-only"},
+    {"config-only", 0, Kind::kSwitch, "Create a template for --config-from instead of a usable network"},
+    {"driver", 'd', Kind::kText, "Network driver: bridge, overlay, macvlan or ipvlan", "bridge"},
+    {"gateway", 0, Kind::kWords, "Gateway IP address of a subnet (default: the first address)"},
+    {"ingress", 0, Kind::kSwitch,
+     "Create the swarm's ingress network, which routes published ports to services"},
+    {"internal", 0, Kind::kSwitch, "Block traffic between this network and the outside"},
+    {"ip-range", 0, Kind::kWords,
+     "Assign container addresses only from this part of a subnet, such as 10.1.5.0/24"},
+    {"ipam-driver", 0, Kind::kText, "Driver that assigns IP addresses; only \"default\" is supported",
+     "default"},
+    {"ipam-opt", 0, Kind::kList, "Set an option of the IP address management driver (KEY=VALUE)"},
+    {"ipv4", 0, Kind::kSwitch, "Assign IPv4 addresses to containers", "true"},
+    {"ipv6", 0, Kind::kSwitch, "Assign IPv6 addresses to containers"},
+    {"label", 0, Kind::kList, "Add a label to the network (KEY=VALUE)"},
+    {"opt", 'o', Kind::kList, "Set a network driver option (KEY=VALUE)"},
+    {"scope", 0, Kind::kText,
+     "Where the network is available: local or swarm (default: swarm for overlay, otherwise local)"},
+    {"subnet", 0, Kind::kWords, "Subnet in CIDR notation, such as 10.1.0.0/16 (default: a free subnet)"},
 };
 constexpr Flag kConnect[] = {
-    {"alias", 0, Kind::kWords, "A further name in the network"},
-    {"driver-opt", 0, Kind::kWords, "An option of the driver"},
-    {"gw-priority", 0, Kind::kInteger, "The network with the highest gives the default gateway"},
-    {"ip", 0, Kind::kText, "IPv4 address"},
-    {"ip6", 0, Kind::kText, "IPv6 address"},
-    {"link", 0, Kind::kList, "Reach another container by its name: NAME[:ALIAS]"},
-    {"link-local-ip", 0, Kind::kWords, "A link-local address"},
+    {"alias", 0, Kind::kWords, "Add a DNS name for the container on this network"},
+    {"driver-opt", 0, Kind::kWords, "Set a network driver option (KEY=VALUE)"},
+    {"gw-priority", 0, Kind::kInteger,
+     "Priority of this network's gateway; the highest provides the default route (default 0)"},
+    {"ip", 0, Kind::kText, "Static IPv4 address of the container on this network"},
+    {"ip6", 0, Kind::kText, "Static IPv6 address of the container on this network"},
+    {"link", 0, Kind::kList, "Make another container reachable by its name or an alias (NAME[:ALIAS])"},
+    {"link-local-ip", 0, Kind::kWords, "Add a link-local IPv4 or IPv6 address to the container"},
 };
-constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Do it in any case"}};
+constexpr Flag kRemove[] = {{"force", 'f', Kind::kSwitch, "Do not fail if a network does not exist"}};
+constexpr Flag kDisconnect[] = {
+    {"force", 'f', Kind::kSwitch, "Disconnect the container even if the network no longer exists"}};
 constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "json, or a Go template for each"},
-    {"verbose", 'v', Kind::kSwitch, "With services and tasks"},
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
+    {"verbose", 'v', Kind::kSwitch, "Include the services and tasks on an overlay network"},
 };
 
 std::string network_path(const std::string& name) { return "/networks/" + url_encode(name); }
@@ -195,27 +204,27 @@ Result<int> inspect_networks(Session& s) {
 Table network_commands() {
   static const Command kAll[] = {
       {"network ls", "network list", "", "List networks", {kList}, list_networks},
-      {"network create", "", "NETWORK", "Make a network", {kCreate}, create_network},
-      {"network rm", "network remove", "NETWORK [NETWORK...]", "Remove networks", {kForce}, remove_networks},
+      {"network create", "", "NETWORK", "Create a network", {kCreate}, create_network},
+      {"network rm", "network remove", "NETWORK [NETWORK...]", "Remove networks", {kRemove}, remove_networks},
       {"network connect",
        "",
        "NETWORK CONTAINER",
-       "Connect a container to a network",
+       "Add a container to a network",
        {kConnect},
        connect_network},
       {"network disconnect",
        "",
        "NETWORK CONTAINER",
-       "Take a container off a network",
-       {kForce},
+       "Remove a container from a network",
+       {kDisconnect},
        disconnect_network},
       {"network inspect",
        "",
        "NETWORK [NETWORK...]",
-       "Show all about networks",
+       "Show the configuration and containers of networks",
        {kInspect},
        inspect_networks},
-      {"network prune", "", "", "Remove networks that nobody uses", {prune_flags()}, prune_networks},
+      {"network prune", "", "", "Remove networks that no container uses", {prune_flags()}, prune_networks},
   };
   return kAll;
 }

@@ -167,7 +167,7 @@ Result<> change_placement(const Args& args, JsonObject& task) {
   for (const auto& text : added(args, "constraint"))
     if (text.find("==") == text.npos && text.find("!=") == text.npos)
       return fail(Code::kInvalid,
-                  "constraint \"" + text + "\" compares with == or !=" +
+                  "constraint \"" + text + "\" must contain the operator == or !=" +
                       (text.contains('=')
                            ? ": did you mean \"" + std::string(text).replace(text.find('='), 1, "==") + "\"?"
                            : ""));
@@ -178,8 +178,8 @@ Result<> change_placement(const Args& args, JsonObject& task) {
   JsonArray& wishes = inner_array(inner_object(task, "Placement"), "Preferences");
   const auto preference = [](const std::string& text) -> Result<Json> {
     if (!text.starts_with("spread="))
-      return fail(Code::kInvalid,
-                  "invalid placement preference \"" + text + "\": it must be spread=NODE-ATTRIBUTE");
+      return fail(Code::kInvalid, "invalid placement preference \"" + text +
+                                      "\": expected spread=LABEL, such as spread=node.labels.zone");
     return Json(JsonObject{{"Spread", JsonObject{{"SpreadDescriptor", text.substr(7)}}}});
   };
   const Key key = [](const Json& item) { return text_at(item, {"Spread", "SpreadDescriptor"}); };

@@ -172,7 +172,7 @@ class Waiting {
       TRY(const auto end, look(service, now, hopeless));
       if (end) return *end;
       if (const auto outcome = stable_outcome(service, tasks)) {
-        if (!*outcome) return fail(wrap("service " + id_ + " does not run", outcome->error()));
+        if (!*outcome) return fail(wrap("service " + id_ + " is not running", outcome->error()));
         screen_.show({now.headline, "verify: Service " + id_ + " converged"});
         return 0;
       }
@@ -220,11 +220,12 @@ class Waiting {
     if (!now.complete() || !settled || !further.empty()) {
       if (complete_since_) lines.push_back("verify: Detected task failure");
       complete_since_.reset();
-      if (!hopeless.empty() && now.has_none) lines = {"overall progress: no node fits, so it has no tasks"};
+      if (!hopeless.empty() && now.has_none)
+        lines = {"overall progress: the service has no tasks, because no node is eligible"};
       screen_.show(lines);
       if (hopeless.empty()) return End();
       if (now.has_none) return End(0);
-      return fail(Code::kInternal, "service " + id_ + " does not run: " + hopeless);
+      return fail(Code::kInternal, "service " + id_ + " is not running: " + hopeless);
     }
     if (now.is_job) {
       lines.push_back("job complete");

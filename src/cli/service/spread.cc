@@ -25,10 +25,10 @@ Result<std::string> spread_so_far(const Json& service) {
   const std::string state = text_at(service, {"RebalanceStatus", "State"});
   if (state == "failed")
     return fail(Code::kInternal,
-                "the tasks are not spread evenly: " + text_at(service, {"RebalanceStatus", "Message"}));
+                "failed to rebalance the tasks: " + text_at(service, {"RebalanceStatus", "Message"}));
   if (state != "moving") return std::string();
   const int64_t moved = number_at(service, {"RebalanceStatus", "Moved"});
-  return moved == 0 ? "rebalance: begins once all tasks run"
+  return moved == 0 ? "rebalance: waiting for all tasks to run"
                     : "rebalance: moving task " + std::to_string(moved);
 }
 

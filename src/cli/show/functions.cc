@@ -25,7 +25,7 @@ TemplateFunction of_text(const char* name, size_t count, std::string (*change)(c
 
 Result<Json> split_text(const Arguments& a) {
   if (a.size() != 2 || !a[0].is_string() || !a[1].is_string())
-    return fail(Code::kInvalid, "split takes a text and what separates its parts");
+    return fail(Code::kInvalid, "error calling split: expected a string and a separator");
   const std::string text = str(a[0]), separator = str(a[1]);
   JsonArray out;
   if (separator.empty()) {
@@ -60,7 +60,8 @@ std::string title(const Arguments& a) {
 
 Result<Json> pad(const Arguments& a) {
   if (a.size() != 3 || !a[0].is_string() || !a[1].is_int64() || !a[2].is_int64())
-    return fail(Code::kInvalid, "pad takes a text and two numbers of blanks");
+    return fail(Code::kInvalid,
+                "error calling pad: expected a string and the numbers of spaces before and after it");
   const std::string text = str(a[0]);
   const auto blanks = [](const Json& n) {
     return std::string(static_cast<size_t>(std::clamp<int64_t>(n.get_int64(), 0, 10'000)), ' ');
@@ -70,7 +71,7 @@ Result<Json> pad(const Arguments& a) {
 
 Result<Json> truncate(const Arguments& a) {
   if (a.size() != 2 || !a[0].is_string() || !a[1].is_int64() || a[1].get_int64() < 0)
-    return fail(Code::kInvalid, "truncate takes a text and a number of bytes");
+    return fail(Code::kInvalid, "error calling truncate: expected a string and a length in bytes");
   return Json(str(a[0]).substr(0, static_cast<size_t>(a[1].get_int64())));
 }
 

@@ -19,32 +19,37 @@ namespace {
 constexpr std::string_view kLabel = "com.docker.stack.namespace";
 
 constexpr Flag kFiles[] = {
-    {"compose-file", 'c', Kind::kWords, "A compose file; - is stdin"},
-    {"env-file", 0, Kind::kList, "A file of variables, in place of .env"},
-    {"profile", 0, Kind::kList, "Switch a profile's services on"},
+    {"compose-file", 'c', Kind::kWords, "Compose file, or - for stdin; repeat to merge several"},
+    {"env-file", 0, Kind::kList, "Read variables for interpolation from this file instead of .env"},
+    {"profile", 0, Kind::kList, "Enable the services of this Compose profile"},
 };
 constexpr Flag kDeploy[] = {
-    {"build", 0, Kind::kSwitch, "Build images before, also those that there are"},
-    {"detach", 'd', Kind::kSwitch, "Do not wait until the tasks run", "true"},
-    {"prune", 0, Kind::kSwitch, "Remove services that the file does not have any more"},
-    {"quiet", 'q', Kind::kSwitch, "Do not show how far it is"},
-    {"resolve-image", 0, Kind::kText, "Ask the registry what a name means now: always, changed or never",
-     "always"},
-    {"wait", 0, Kind::kSwitch, "Wait; exit code 0 if all is as wished, 1 if not, 2 if it was rolled back"},
-    {"with-registry-auth", 0, Kind::kSwitch, "Hand the nodes this user's name and password at the registry"},
+    {"build", 0, Kind::kSwitch, "Build images before deploying, even if they already exist"},
+    {"detach", 'd', Kind::kSwitch, "Return immediately instead of waiting for the tasks to run", "true"},
+    {"prune", 0, Kind::kSwitch, "Remove services that are no longer in the Compose file"},
+    {"quiet", 'q', Kind::kSwitch, "Hide the progress output"},
+    {"resolve-image", 0, Kind::kText,
+     "When to pin images to their current registry digests: always, changed or never", "always"},
+    {"wait", 0, Kind::kSwitch,
+     "Wait for the result, and exit with 0 on success, 1 on failure or 2 after an automatic rollback"},
+    {"with-registry-auth", 0, Kind::kSwitch,
+     "Send your registry credentials to the nodes so that they can pull private images"},
 };
-constexpr Flag kConfig[] = {{"skip-interpolation", 0, Kind::kSwitch, "Leave variables as they are"}};
-constexpr Flag kFormat[] = {{"format", 0, Kind::kText, "table, json, or a Go template for each"}};
+constexpr Flag kConfig[] = {
+    {"skip-interpolation", 0, Kind::kSwitch, "Do not substitute variables such as ${NAME}"}};
+constexpr Flag kFormat[] = {
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"}};
 constexpr Flag kList[] = {
-    {"filter", 'f', Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"format", 0, Kind::kText, "table, json, or a Go template for each"},
-    {"quiet", 'q', Kind::kSwitch, "Only ids"},
+    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as name=app_web"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
 };
 constexpr Flag kTasks[] = {
-    {"no-resolve", 0, Kind::kSwitch, "Ids, not names"},
-    {"no-trunc", 0, Kind::kSwitch, "Whole ids and errors"},
+    {"no-resolve", 0, Kind::kSwitch, "Show IDs instead of service and node names"},
+    {"no-trunc", 0, Kind::kSwitch, "Show full IDs and error messages instead of truncating them"},
 };
-constexpr Flag kRemove[] = {{"detach", 'd', Kind::kSwitch, "Do not wait until the tasks have ended", "true"}};
+constexpr Flag kRemove[] = {
+    {"detach", 'd', Kind::kSwitch, "Return immediately instead of waiting for the tasks to stop", "true"}};
 
 std::string label_of(const std::string& stack) { return std::string(kLabel) + "=" + stack; }
 
@@ -119,14 +124,24 @@ Table stack_commands() {
       {"stack deploy",
        "stack up",
        "STACK",
-       "Make or change a stack as a compose file says",
+       "Create or update a stack from Compose files",
        {kFiles, kDeploy},
        deploy_stack},
-      {"stack config", "", "", "Show what compose files say together", {kFiles, kConfig}, show_stack_config},
+      {"stack config",
+       "",
+       "",
+       "Print the merged configuration that \"stack deploy\" would use",
+       {kFiles, kConfig},
+       show_stack_config},
       {"stack ls", "stack list", "", "List stacks", {kFormat}, list_stacks},
-      {"stack services", "", "STACK", "List a stack's services", {kList}, list_stack_services},
-      {"stack ps", "", "STACK", "List a stack's tasks", {kList, kTasks}, list_stack_tasks},
-      {"stack rm", "stack remove, stack down", "STACK [STACK...]", "Remove stacks", {kRemove}, remove_stacks},
+      {"stack services", "", "STACK", "List the services of a stack", {kList}, list_stack_services},
+      {"stack ps", "", "STACK", "List the tasks of a stack", {kList, kTasks}, list_stack_tasks},
+      {"stack rm",
+       "stack remove, stack down",
+       "STACK [STACK...]",
+       "Remove stacks with their services, networks, secrets and configs",
+       {kRemove},
+       remove_stacks},
   };
   return kAll;
 }

@@ -15,18 +15,19 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kList[] = {
-    {"filter", 'f', Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"format", 0, Kind::kText, "table, json, or a Go template for each"},
-    {"quiet", 'q', Kind::kSwitch, "Only ids"},
+    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as name=db or label=env=prod"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
 };
 constexpr Flag kCreate[] = {
-    {"label", 'l', Kind::kList, "A label: KEY=VALUE"},
-    {"template-driver", 0, Kind::kText, "Fill in the file for each task: golang"},
+    {"label", 'l', Kind::kList, "Add a label (KEY=VALUE)"},
+    {"template-driver", 0, Kind::kText,
+     "Set to \"golang\" to expand the content as a Go template for each task"},
 };
-constexpr Flag kDriver[] = {{"driver", 'd', Kind::kText, "Driver that keeps the secret"}};
+constexpr Flag kDriver[] = {{"driver", 'd', Kind::kText, "External secret driver; not supported"}};
 constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "json, or a Go template for each"},
-    {"pretty", 0, Kind::kSwitch, "For people"},
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
+    {"pretty", 0, Kind::kSwitch, "Print a human-readable summary instead of JSON"},
 };
 
 bool is_secret(const Session& s) { return s.command.name.starts_with("secret"); }
@@ -119,14 +120,14 @@ Table secret_commands() {
       {"secret create",
        "",
        "SECRET [FILE|-]",
-       "Make a secret of a file or stdin",
+       "Create a secret from a file or stdin",
        {kCreate, kDriver},
        create_file},
       {"secret rm", "secret remove", "SECRET [SECRET...]", "Remove secrets", {}, remove_files},
       {"secret inspect",
        "",
        "SECRET [SECRET...]",
-       "Show all about secrets but what they hold",
+       "Show the metadata of secrets, without their content",
        {kInspect},
        inspect_files},
   };
@@ -136,9 +137,14 @@ Table secret_commands() {
 Table config_commands() {
   static const Command kAll[] = {
       {"config ls", "config list", "", "List configs", {kList}, list_files},
-      {"config create", "", "CONFIG FILE|-", "Make a config of a file or stdin", {kCreate}, create_file},
+      {"config create", "", "CONFIG FILE|-", "Create a config from a file or stdin", {kCreate}, create_file},
       {"config rm", "config remove", "CONFIG [CONFIG...]", "Remove configs", {}, remove_files},
-      {"config inspect", "", "CONFIG [CONFIG...]", "Show all about configs", {kInspect}, inspect_files},
+      {"config inspect",
+       "",
+       "CONFIG [CONFIG...]",
+       "Show the metadata and content of configs",
+       {kInspect},
+       inspect_files},
   };
   return kAll;
 }

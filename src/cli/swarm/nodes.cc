@@ -13,24 +13,25 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kList[] = {
-    {"filter", 'f', Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"format", 0, Kind::kText, "table, json, or a Go template for each"},
-    {"quiet", 'q', Kind::kSwitch, "Only ids"},
+    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as name=NAME or label=KEY"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
 };
 constexpr Flag kTasks[] = {
-    {"no-resolve", 0, Kind::kSwitch, "Ids, not names"},
-    {"no-trunc", 0, Kind::kSwitch, "Whole ids and errors"},
+    {"no-resolve", 0, Kind::kSwitch, "Show IDs instead of service and node names"},
+    {"no-trunc", 0, Kind::kSwitch, "Show full IDs and error messages instead of truncating them"},
 };
 constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "json, or a Go template for each"},
-    {"pretty", 0, Kind::kSwitch, "For people"},
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
+    {"pretty", 0, Kind::kSwitch, "Print a human-readable summary instead of JSON"},
 };
-constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Also one that is not down"}};
+constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Remove the node even if its status is not Down"}};
 constexpr Flag kUpdate[] = {
-    {"availability", 0, Kind::kText, "active, pause or drain"},
-    {"label-add", 0, Kind::kList, "Add or change a label: KEY=VALUE"},
-    {"label-rm", 0, Kind::kList, "Take a label by its key"},
-    {"role", 0, Kind::kText, "worker or manager"},
+    {"availability", 0, Kind::kText,
+     "Scheduling state of the node: active, pause (no new tasks) or drain (move all tasks away)"},
+    {"label-add", 0, Kind::kList, "Add or change a node label (KEY=VALUE)"},
+    {"label-rm", 0, Kind::kList, "Remove a node label by its key"},
+    {"role", 0, Kind::kText, "New role of the node: worker or manager"},
 };
 
 std::string node_path(const std::string& name, std::string_view rest = {}) {
@@ -44,7 +45,8 @@ Result<Json> find_node(Session& s, const std::string& name) {
   const std::string id = text_at(info, {"Swarm", "NodeID"});
   if (!id.empty()) return s.engine.get(node_path(id));
   TRYV(s.engine.get("/nodes"));  // says why not, in the engine's words
-  return fail(Code::kUnavailable, "this node is in no swarm");
+  return fail(Code::kUnavailable,
+              "this node is not part of a swarm; run `panal swarm init` or `panal swarm join` first");
 }
 
 Result<int> list_nodes(Session& s) {
@@ -229,11 +231,26 @@ Result<int> inspect_nodes(Session& s) {
 Table node_commands() {
   static const Command kAll[] = {
       {"node ls", "node list", "", "List nodes", {kList}, list_nodes},
-      {"node ps", "", "[NODE...]", "List tasks on nodes", {kList, kTasks}, list_node_tasks},
-      {"node inspect", "", "self|NODE [NODE...]", "Show all about nodes", {kInspect}, inspect_nodes},
-      {"node update", "", "NODE", "Change a node", {kUpdate}, update_node},
-      {"node promote", "", "NODE [NODE...]", "Make nodes managers", {}, promote_nodes},
-      {"node demote", "", "NODE [NODE...]", "Make managers workers", {}, demote_nodes},
+      {"node ps",
+       "",
+       "[NODE...]",
+       "List the tasks on nodes (default: this node)",
+       {kList, kTasks},
+       list_node_tasks},
+      {"node inspect",
+       "",
+       "self|NODE [NODE...]",
+       "Show the configuration and status of nodes",
+       {kInspect},
+       inspect_nodes},
+      {"node update",
+       "",
+       "NODE",
+       "Change the availability, role or labels of a node",
+       {kUpdate},
+       update_node},
+      {"node promote", "", "NODE [NODE...]", "Promote workers to managers", {}, promote_nodes},
+      {"node demote", "", "NODE [NODE...]", "Demote managers to workers", {}, demote_nodes},
       {"node rm", "node remove", "NODE [NODE...]", "Remove nodes from the swarm", {kForce}, remove_nodes},
   };
   return kAll;

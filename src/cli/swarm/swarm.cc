@@ -17,40 +17,56 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kSettings[] = {
-    {"autolock", 0, Kind::kSwitch, "Managers need a key after a restart"},
-    {"cert-expiry", 0, Kind::kDuration, "How long nodes' certificates hold", "2160h0m0s"},
-    {"dispatcher-heartbeat", 0, Kind::kDuration, "How often nodes say that they are there", "5s"},
-    {"external-ca", 0, Kind::kList, "An authority elsewhere: protocol=cfssl,url=https://ca"},
-    {"max-snapshots", 0, Kind::kCount, "Old snapshots that are kept"},
-    {"snapshot-interval", 0, Kind::kCount, "Entries of the log between two snapshots", "10000"},
-    {"task-history-limit", 0, Kind::kInteger, "Old tasks that are remembered of each slot", "5"},
+    {"autolock", 0, Kind::kSwitch, "Require an unlock key whenever a manager restarts"},
+    {"cert-expiry", 0, Kind::kDuration, "How long node certificates are valid", "2160h0m0s"},
+    {"dispatcher-heartbeat", 0, Kind::kDuration,
+     "Time between the heartbeats that each node sends to the managers", "5s"},
+    {"external-ca", 0, Kind::kList, "Use an external CA to sign node certificates (protocol=cfssl,url=URL)"},
+    {"max-snapshots", 0, Kind::kCount,
+     "Number of old Raft snapshots to keep; accepted for compatibility, but has no effect"},
+    {"snapshot-interval", 0, Kind::kCount, "Minimum number of Raft log entries between snapshots", "10000"},
+    {"task-history-limit", 0, Kind::kInteger, "Number of tasks to keep in the history of each replica", "5"},
 };
 constexpr Flag kPlace[] = {
-    {"advertise-addr", 0, Kind::kText, "Address or interface at which others reach this node"},
-    {"availability", 0, Kind::kText, "active, pause or drain", "active"},
-    {"data-path-addr", 0, Kind::kText, "Address or interface for the containers' traffic"},
-    {"listen-addr", 0, Kind::kText, "Address on which this node listens", "0.0.0.0:2377"},
+    {"advertise-addr", 0, Kind::kText,
+     "Address that other nodes use to reach this node (IP or INTERFACE, with an optional :PORT)"},
+    {"availability", 0, Kind::kText,
+     "Scheduling state of this node: active, pause (no new tasks) or drain (no tasks)", "active"},
+    {"data-path-addr", 0, Kind::kText,
+     "IP address or interface for overlay network traffic (default: the advertised address)"},
+    {"listen-addr", 0, Kind::kText,
+     "Address to listen on for swarm management traffic (IP or INTERFACE, with an optional :PORT)",
+     "0.0.0.0:2377"},
 };
 constexpr Flag kInit[] = {
-    {"data-path-port", 0, Kind::kCount, "Port for the containers' traffic"},
-    {"default-addr-pool", 0, Kind::kWords, "Addresses for networks: 10.0.0.0/8"},
-    {"default-addr-pool-mask-length", 0, Kind::kCount, "Length of each network's prefix", "24"},
-    {"force-new-cluster", 0, Kind::kSwitch, "A new swarm of one with what this node knows"},
+    {"data-path-port", 0, Kind::kCount, "UDP port for overlay network traffic (default 4789)"},
+    {"default-addr-pool", 0, Kind::kWords,
+     "Address range from which overlay networks get their subnets (default 10.0.0.0/8)"},
+    {"default-addr-pool-mask-length", 0, Kind::kCount,
+     "Prefix length of each subnet taken from --default-addr-pool", "24"},
+    {"force-new-cluster", 0, Kind::kSwitch,
+     "Recover from a lost quorum by making this node the only manager, keeping the swarm's state"},
 };
-constexpr Flag kJoin[] = {{"token", 0, Kind::kText, "What `swarm join-token` shows"}};
-constexpr Flag kLeave[] = {{"force", 'f', Kind::kSwitch, "Also as a manager"}};
+constexpr Flag kJoin[] = {
+    {"token", 0, Kind::kText, "Join token, which \"swarm join-token\" prints on a manager"}};
+constexpr Flag kLeave[] = {{"force", 'f', Kind::kSwitch, "Leave the swarm even if this node is a manager"}};
 constexpr Flag kToken[] = {
-    {"quiet", 'q', Kind::kSwitch, "Only the token"},
-    {"rotate", 0, Kind::kSwitch, "Make a new one; the old one opens nothing any more"},
+    {"quiet", 'q', Kind::kSwitch, "Print only the token"},
+    {"rotate", 0, Kind::kSwitch, "Generate a new token and invalidate the old one"},
+};
+constexpr Flag kUnlockKey[] = {
+    {"quiet", 'q', Kind::kSwitch, "Print only the unlock key"},
+    {"rotate", 0, Kind::kSwitch, "Generate a new unlock key to replace the current one"},
 };
 constexpr Flag kAuthority[] = {
-    {"ca-cert", 0, Kind::kText, "File of the new authority's certificate"},
-    {"ca-key", 0, Kind::kText, "File of its key"},
-    {"cert-expiry", 0, Kind::kDuration, "How long nodes' certificates hold", "2160h0m0s"},
-    {"detach", 'd', Kind::kSwitch, "Do not wait until all nodes have new certificates"},
-    {"external-ca", 0, Kind::kList, "An authority elsewhere: protocol=cfssl,url=https://ca"},
-    {"quiet", 'q', Kind::kSwitch, "Do not show how far it is"},
-    {"rotate", 0, Kind::kSwitch, "Replace the authority"},
+    {"ca-cert", 0, Kind::kText, "PEM file with the certificate of the new root CA; requires --rotate"},
+    {"ca-key", 0, Kind::kText, "PEM file with the private key of the new root CA; requires --rotate"},
+    {"cert-expiry", 0, Kind::kDuration, "How long node certificates are valid", "2160h0m0s"},
+    {"detach", 'd', Kind::kSwitch,
+     "Return immediately instead of waiting for all nodes to get new certificates"},
+    {"external-ca", 0, Kind::kList, "Use an external CA to sign node certificates (protocol=cfssl,url=URL)"},
+    {"quiet", 'q', Kind::kSwitch, "Hide the progress output"},
+    {"rotate", 0, Kind::kSwitch, "Replace the root CA and reissue all node certificates"},
 };
 
 Result<Json> external_authority(const std::string& text) {
@@ -206,7 +222,9 @@ Result<int> show_token(Session& s) {
 Result<int> update_swarm(Session& s) {
   bool any = false;
   for (const Flag& flag : kSettings) any |= s.args.has(flag.name);
-  if (!any) return fail(Code::kInvalid, "one of the flags must be given: see '" + s.typed + " --help'");
+  if (!any)
+    return fail(Code::kInvalid,
+                "no settings to update: specify at least one flag; see '" + s.typed + " --help'");
   TRYV(change_swarm(s, [&](JsonObject& spec) { return set_settings(s.args, spec); }, ""));
   std::puts("Swarm updated.");
   if (s.args.on("autolock")) {
@@ -266,7 +284,7 @@ Result<int> show_authority(Session& s) {
       std::printf("%s%s", root.c_str(), root.ends_with('\n') ? "" : "\n");
       return 0;
     }
-    if (!told) complain("waiting until all nodes have new certificates");
+    if (!told) complain("Waiting for all nodes to receive new certificates...");
     told = true;
   }
 }
@@ -275,14 +293,24 @@ Result<int> show_authority(Session& s) {
 
 Table swarm_commands() {
   static const Command kAll[] = {
-      {"swarm init", "", "", "Found a swarm", {kSettings, kPlace, kInit}, found_swarm},
-      {"swarm join", "", "HOST:PORT", "Join a swarm", {kPlace, kJoin}, join_swarm},
-      {"swarm leave", "", "", "Leave the swarm", {kLeave}, leave_swarm},
-      {"swarm join-token", "", "(worker|manager)", "Show how others join", {kToken}, show_token},
-      {"swarm update", "", "", "Change the swarm's settings", {kSettings}, update_swarm},
-      {"swarm ca", "", "", "Show or replace the swarm's certificate authority", {kAuthority}, show_authority},
-      {"swarm unlock", "", "", "Unlock a manager after a restart", {}, unlock_swarm},
-      {"swarm unlock-key", "", "", "Show the key for that", {kToken}, show_key},
+      {"swarm init",
+       "",
+       "",
+       "Create a swarm with this node as its first manager",
+       {kSettings, kPlace, kInit},
+       found_swarm},
+      {"swarm join", "", "HOST:PORT", "Add this node to an existing swarm", {kPlace, kJoin}, join_swarm},
+      {"swarm leave", "", "", "Remove this node from its swarm", {kLeave}, leave_swarm},
+      {"swarm join-token",
+       "",
+       "(worker|manager)",
+       "Show or rotate the token that new nodes need to join",
+       {kToken},
+       show_token},
+      {"swarm update", "", "", "Change the settings of the swarm", {kSettings}, update_swarm},
+      {"swarm ca", "", "", "Show or rotate the swarm's root CA certificate", {kAuthority}, show_authority},
+      {"swarm unlock", "", "", "Unlock a manager that has restarted with autolock enabled", {}, unlock_swarm},
+      {"swarm unlock-key", "", "", "Show or rotate the key that unlocks managers", {kUnlockKey}, show_key},
   };
   return kAll;
 }

@@ -10,8 +10,9 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kFlags[] = {
-    {"filter", 0, Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"force", 'f', Kind::kSwitch, "Do not ask"},
+    {"filter", 0, Kind::kFilter,
+     "Remove only objects that match this filter (KEY=VALUE), such as label=env=test"},
+    {"force", 'f', Kind::kSwitch, "Skip the confirmation prompt"},
 };
 
 struct PruneKind {

@@ -7,47 +7,64 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Flag kFormat[] = {{"format", 'f', Kind::kText, "json, or a Go template"}};
+constexpr Flag kFormat[] = {
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default: text)"}};
 constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "json, or a Go template for each"},
-    {"size", 's', Kind::kSwitch, "Sizes of a container's files"},
-    {"type", 0, Kind::kText, "Only things of this kind"},
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
+    {"size", 's', Kind::kSwitch, "Include the disk usage of containers"},
+    {"type", 0, Kind::kText,
+     "Search only this type: container, image, network, volume, service, task, node, secret or config"},
 };
 constexpr Flag kUsage[] = {
-    {"format", 0, Kind::kText, "table, json, or a Go template"},
-    {"verbose", 'v', Kind::kSwitch, "Everything one by one"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"verbose", 'v', Kind::kSwitch, "List each image, container, volume and build cache entry"},
 };
 constexpr Flag kEvents[] = {
-    {"filter", 'f', Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"format", 0, Kind::kText, "json, or a Go template for each"},
-    {"since", 0, Kind::kText, "Also those since then: a time, or 42m for so long ago"},
-    {"until", 0, Kind::kText, "End at this time"},
+    {"filter", 'f', Kind::kFilter, "Filter the events (KEY=VALUE), such as type=container or event=die"},
+    {"format", 0, Kind::kText, "Output format: json or a Go template (default: text)"},
+    {"since", 0, Kind::kText, "Include past events since this timestamp or relative time, such as 42m"},
+    {"until", 0, Kind::kText, "Stop at this timestamp or relative time, such as 42m"},
 };
 constexpr Flag kPrune[] = {
-    {"all", 'a', Kind::kSwitch, "All images that no container uses"},
-    {"volumes", 0, Kind::kSwitch, "Also volumes without a name"},
+    {"all", 'a', Kind::kSwitch, "Also remove tagged images that no container uses, and all build cache"},
+    {"volumes", 0, Kind::kSwitch, "Also remove unused anonymous volumes"},
 };
 
 }  // namespace
 
 Table system_commands() {
   static const Command kAll[] = {
-      {"inspect", "", "NAME|ID [NAME|ID...]", "Show all about anything", {kInspect}, inspect_anything},
-      {"system info", "info", "", "Show the engine's state and settings", {kFormat}, show_info},
+      {"inspect",
+       "",
+       "NAME|ID [NAME|ID...]",
+       "Show the details of a container, image, service or other object",
+       {kInspect},
+       inspect_anything},
+      {"system info", "info", "", "Show the daemon's status and settings", {kFormat}, show_info},
       {"completion",
        "",
        "SHELL",
-       "Print what makes bash, zsh or fish complete commands",
+       "Print a shell completion script for bash, zsh or fish",
        {},
        print_completion},
-      {"version", "", "", "Show versions", {kFormat}, show_version},
-      {"system df", "", "", "Show what lies on the disk", {kUsage}, show_usage},
-      {"system events", "events", "", "Show what happens, as it happens", {kEvents}, show_events},
-      {"system prune", "", "", "Remove what nobody uses", {prune_flags(), kPrune}, prune_all},
+      {"version", "", "", "Show the versions of the client and the daemon", {kFormat}, show_version},
+      {"system df",
+       "",
+       "",
+       "Show the disk usage of images, containers, volumes and build cache",
+       {kUsage},
+       show_usage},
+      {"system events", "events", "", "Stream events from the daemon", {kEvents}, show_events},
+      {"system prune",
+       "",
+       "",
+       "Remove stopped containers, unused networks, untagged images and build cache",
+       {prune_flags(), kPrune},
+       prune_all},
       {"system dial-stdio",
        "",
        "",
-       "Connect stdin and stdout to the engine, for clients over ssh",
+       "Connect stdin and stdout to the daemon's API (used by ssh:// connections)",
        {},
        carry_stdio},
   };

@@ -135,7 +135,8 @@ Result<Scene> look_at_node(Engine& engine, Loads& loads, const std::string& name
                         loads.of(id)});
   }
   Scene scene;
-  scene.summary = name + ": " + count_text(out.rows.size(), "container") + ", in no swarm";
+  scene.summary =
+      name + ": " + count_text(out.rows.size(), "container") + " (this node is not part of a swarm)";
   scene.sections = {std::move(out)};
   return scene;
 }
@@ -186,7 +187,8 @@ Result<Scene> look_around(Engine& engine, Loads& loads) {
   if (text_at(info, {"Swarm", "ControlAvailable"}) == "true") return look_at_swarm(engine, loads);
   TRY(Scene out, look_at_node(engine, loads, text_at(info, {"Name"})));
   if (text_at(info, {"Swarm", "LocalNodeState"}) == "active")
-    out.summary = text_at(info, {"Name"}) + " is a worker: a manager shows the whole cluster";
+    out.summary =
+        text_at(info, {"Name"}) + " is a worker; run this command on a manager to see the whole swarm";
   return out;
 }
 

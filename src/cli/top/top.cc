@@ -67,7 +67,7 @@ void draw(const Scene& scene, Order order) {
   for (size_t i = 0; i < std::min(lines.size(), rows - 1); ++i)
     out += cut_line(lines[i], columns) + "\x1b[K\r\n";
   out += "\x1b[J\x1b[" + std::to_string(rows) + ";1H\x1b[2m" +
-         cut_line("order: n name, c cpu, m memory   q quit", columns) + "\x1b[0m";
+         cut_line("sort by: n name, c CPU, m memory   q quit", columns) + "\x1b[0m";
   std::fputs(out.c_str(), stdout);
   std::fflush(stdout);
 }

@@ -16,19 +16,20 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kList[] = {
-    {"filter", 'f', Kind::kFilter, "Only those that fit: KEY=VALUE"},
-    {"format", 0, Kind::kText, "table, json, or a Go template for each"},
-    {"quiet", 'q', Kind::kSwitch, "Only names"},
+    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as dangling=true or name=data"},
+    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
+    {"quiet", 'q', Kind::kSwitch, "Print only names"},
 };
 constexpr Flag kCreate[] = {
-    {"driver", 'd', Kind::kText, "Driver", "local"},
-    {"label", 0, Kind::kList, "A label: KEY=VALUE"},
-    {"name", 0, Kind::kText, "Volume name, in place of the argument"},
-    {"opt", 'o', Kind::kList, "An option of the driver"},
+    {"driver", 'd', Kind::kText, "Volume driver; only \"local\" is supported", "local"},
+    {"label", 0, Kind::kList, "Add a label to the volume (KEY=VALUE)"},
+    {"name", 0, Kind::kText, "Name of the volume, as an alternative to the VOLUME argument"},
+    {"opt", 'o', Kind::kList, "Set a volume driver option (KEY=VALUE), such as type=nfs"},
 };
-constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "One that is missing is no failure"}};
-constexpr Flag kInspect[] = {{"format", 'f', Kind::kText, "json, or a Go template for each"}};
-constexpr Flag kPrune[] = {{"all", 'a', Kind::kSwitch, "Also those with a name"}};
+constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Do not fail if a volume does not exist"}};
+constexpr Flag kInspect[] = {
+    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"}};
+constexpr Flag kPrune[] = {{"all", 'a', Kind::kSwitch, "Also remove unused named volumes"}};
 
 std::string volume_path(const std::string& name) { return "/volumes/" + url_encode(name); }
 
@@ -65,7 +66,9 @@ Result<int> list_volumes(Session& s) {
 
 Result<int> create_volume(Session& s) {
   if (!s.args.words.empty() && !s.args.get("name").empty())
-    return fail(Code::kInvalid, "conflicting options: give the volume's name with --name or as an argument");
+    return fail(
+        Code::kInvalid,
+        "conflicting options: specify the volume name either with --name or as an argument, not both");
   JsonObject wish{{"Name", s.args.words.empty() ? s.args.get("name") : s.args.words[0]},
                   {"Driver", s.args.get("driver")}};
   TRY(wish["DriverOpts"], pairs(s.args, "opt"));
@@ -90,10 +93,20 @@ Result<int> inspect_volumes(Session& s) {
 Table volume_commands() {
   static const Command kAll[] = {
       {"volume ls", "volume list", "", "List volumes", {kList}, list_volumes},
-      {"volume create", "", "[VOLUME]", "Make a volume", {kCreate}, create_volume},
+      {"volume create", "", "[VOLUME]", "Create a volume", {kCreate}, create_volume},
       {"volume rm", "volume remove", "VOLUME [VOLUME...]", "Remove volumes", {kForce}, remove_volumes},
-      {"volume inspect", "", "VOLUME [VOLUME...]", "Show all about volumes", {kInspect}, inspect_volumes},
-      {"volume prune", "", "", "Remove volumes that nobody uses", {prune_flags(), kPrune}, prune_volumes},
+      {"volume inspect",
+       "",
+       "VOLUME [VOLUME...]",
+       "Show the configuration and mount point of volumes",
+       {kInspect},
+       inspect_volumes},
+      {"volume prune",
+       "",
+       "",
+       "Remove anonymous volumes that no container uses",
+       {prune_flags(), kPrune},
+       prune_volumes},
   };
   return kAll;
 }

@@ -155,7 +155,7 @@ Result<std::vector<std::string>> comma_fields(const std::string& text) {
     else
       out.back() += text[i];
   }
-  if (quoted) return bad("parse error: a quote is not closed in '" + text + "'");
+  if (quoted) return bad("parse error: unterminated quote in '" + text + "'");
   return out;
 }
 

@@ -63,7 +63,7 @@ Result<> device_rule(const std::string& value) {
 }
 
 Result<> placement_preference(const std::string& value) {
-  return require(value.starts_with("spread="), "a placement preference must be spread=NODE-ATTRIBUTE");
+  return require(value.starts_with("spread="), "expected spread=LABEL, such as spread=node.labels.zone");
 }
 
 Result<> duration(const std::string& value) {

@@ -150,7 +150,7 @@ class Checks {
     for (const YamlNode& volume : all->items) {
       const std::string source = volume.text_of("source");
       if (volume.text_of("type") == "bind" && source.empty())
-        return bad(volume.mark, "service \"" + entry.key + "\": a bind mount needs a source");
+        return bad(volume.mark, "service \"" + entry.key + "\": a bind mount requires a source");
       if (volume.text_of("type") == "volume" && !source.empty())
         TRYV(must_exist(entry, volume.mark, "volumes", "volume", source));
     }
@@ -186,7 +186,7 @@ Result<> check_container_names(const YamlNode& services, const std::vector<std::
     const auto [owner, is_free] = owners.emplace(container, name);
     if (!is_free && !container.empty())
       return fail(Code::kConflict, "services." + name + ".container_name: service " + owner->second +
-                                       " has the name \"" + container + "\", too");
+                                       " already uses the container name \"" + container + "\"");
   }
   return {};
 }

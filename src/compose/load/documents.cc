@@ -207,10 +207,10 @@ class Loader {
   Result<YamlNode> included(const YamlNode& include, const std::string& path) {
     const std::string home = home_of(scope_.variables);
     std::vector<std::string> files;
-    if (!include.is_map()) return sources_.bad(include.mark, "include needs a path");
+    if (!include.is_map()) return sources_.bad(include.mark, "include requires a path");
     for (const YamlNode& item : include.find("path")->items)
       files.push_back("/" + clean_path(whole_path(scope_.folder, item.text, home)));
-    if (files.empty()) return sources_.bad(include.mark, "include needs a path");
+    if (files.empty()) return sources_.bad(include.mark, "include requires a path");
     std::vector<std::string> trail = trail_;
     trail.push_back(path);
     if (std::ranges::find(trail, files[0]) != trail.end() || trail.size() > kMostNested)

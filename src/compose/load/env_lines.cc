@@ -119,7 +119,7 @@ class Reader {
     const bool is_alone = rest.empty() || rest[0] == '\n' || rest[0] == '#';
     if (name.empty() || (!is_alone && rest[0] != '=' && rest[0] != ':')) {
       const std::string_view whole = trim(text_.substr(0, text_.find('\n')));
-      return bad("a name, = and a value are wanted, not \"" + std::string(whole) + "\"");
+      return bad("expected NAME=VALUE, but found \"" + std::string(whole) + "\"");
     }
     if (is_alone) {
       if (auto value = known(name)) TRYV(add({name, *value}));
@@ -141,11 +141,11 @@ class Reader {
   Result<std::string> quoted(char quote) {
     size_t end = 1;
     while (end < text_.size() && text_[end] != quote) end += text_[end] == '\\' ? 2 : 1;
-    if (end >= text_.size()) return bad(std::string("the quote ") + quote + " is not closed");
+    if (end >= text_.size()) return bad(std::string("missing closing quote (") + quote + ")");
     const std::string_view inside = text_.substr(1, end - 1);
     const std::string_view after = without_blanks(text_.substr(end + 1, text_.find('\n', end) - end - 1));
     if (!after.empty() && after[0] != '#')
-      return bad("there is text after the closing quote: " + std::string(after));
+      return bad("unexpected text after the closing quote: " + std::string(after));
     text_.remove_prefix(end + 1);
     to_next_line();
     if (quote == '"') return expanded(unescape(inside));

@@ -80,8 +80,8 @@ class Environment {
     const std::string path = file.text_of("path");
     const std::string format = file.text_of("format");
     if (!format.empty() && format != "raw")
-      return sources_.bad(file.mark,
-                          "env_file: unsupported env_file format \"" + format + "\" (raw, or none)");
+      return sources_.bad(file.mark, "env_file: unsupported env_file format \"" + format +
+                                         "\"; use \"raw\" or omit the format");
     const Presence presence = file.text_of("required") == "false" ? Presence::kOptional : Presence::kRequired;
     TRY(const std::string text, read_file(path, file.mark, presence));
     MapIndex own_index(own);
@@ -94,7 +94,7 @@ class Environment {
     if (format.empty()) return add_lines(from_files, env_lines(text, outside, from_files), path, file.mark);
     auto lines = raw_env_lines(text, is_stack() ? lookup_in(variables_, sources_) : outside);
     if (!lines && is_stack()) {
-      sources_.warn(path + " is read by Compose's rules, because docker stack deploy rejects it: " +
+      sources_.warn(path + " is parsed by Compose's rules, because docker stack deploy would reject it: " +
                     lines.error().message);
       lines = env_lines(text, outside, from_files);
     }

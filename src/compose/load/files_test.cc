@@ -38,8 +38,8 @@ TEST_CASE("without -f the file is looked for here and above, with an override be
   CHECK(shown(project_of(files, wish), "s") == "image: busybox\n");
   CHECK(complaint(project_of(TestFiles{})) == "no configuration file provided: not found");
   CHECK(complaint(project_of(TestFiles{{"/p/shop/Docker-Compose.yml", kOne}}))
-            .ends_with(
-                "\nDocker-Compose.yml is here: call it docker-compose.yml, or add -f Docker-Compose.yml"));
+            .ends_with("\nDocker-Compose.yml exists, but is not a default file name: rename it to "
+                       "docker-compose.yml, or pass -f Docker-Compose.yml"));
 }
 
 TEST_CASE("paths of every file start at the project's folder") {
@@ -103,7 +103,7 @@ TEST_CASE("files of other editors give the same project") {
 
 TEST_CASE("what cannot be read says where and what helps") {
   CHECK(complaint(project_of("services:\n  s: {image: b\xfcro}\n")) ==
-        "/p/shop/compose.yaml: line 2, column 15: byte 0xfc is no UTF-8: save the file as UTF-8");
+        "/p/shop/compose.yaml: line 2, column 15: byte 0xfc is not valid UTF-8: save the file as UTF-8");
   CHECK(complaint(project_of("services:\n\ts:\n"))
             .starts_with("/p/shop/compose.yaml:2:1: found character that cannot start any token (a tab? "));
   CHECK(complaint(project_of("\n")) == "/p/shop/compose.yaml: empty compose file");
@@ -118,7 +118,8 @@ TEST_CASE("a small file of nested aliases takes no memory and is refused at once
     bomb += std::string("x-") + c + ": &" + c + " [" + before + ", " + before + ", " + before + ", " +
             before + ", " + before + ", " + before + ", " + before + ", " + before + "]\n";
   }
-  CHECK(complaint(project_of(bomb + kOne)).find("aliases repeat too much") != std::string::npos);
+  CHECK(complaint(project_of(bomb + kOne)).find("aliases expand to more than the limit") !=
+        std::string::npos);
 }
 
 }  // namespace panal::compose

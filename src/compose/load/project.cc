@@ -44,7 +44,8 @@ Result<std::string> project_name(const Wish& wish, const Surroundings& surroundi
   TRY(const std::string own, name_in_files(surroundings, read));
   const std::string name = fitting_project_name(own.empty() ? last_part(surroundings.folder) : own);
   if (name.empty())
-    return fail(Code::kInvalid, "project name must not be empty: use -p, or name: in the file");
+    return fail(Code::kInvalid,
+                "project name must not be empty: pass -p NAME, or set \"name\" in the Compose file");
   return name;
 }
 

@@ -92,7 +92,8 @@ class Finder {
       }
       for (const std::string& other : {first, words, all, std::string(name) + ".txt"}) {
         if (read_(wish_.here + "/" + other))
-          return "\n" + other + " is here: call it " + std::string(name) + ", or add -f " + other;
+          return "\n" + other + " exists, but is not a default file name: rename it to " + std::string(name) +
+                 ", or pass -f " + other;
       }
     }
     return "";
@@ -180,7 +181,7 @@ std::string fitting_project_name(std::string_view name) {
 Result<std::string> read_text(const ReadFile& read, const std::string& path) {
   TRY(std::string text, read_lines(read, path));
   if (const std::string foreign = foreign_byte(text); !foreign.empty())
-    return fail(Code::kInvalid, path + ": " + foreign + " is no UTF-8: save the file as UTF-8");
+    return fail(Code::kInvalid, path + ": " + foreign + " is not valid UTF-8: save the file as UTF-8");
   return text;
 }
 

@@ -79,11 +79,11 @@ TEST_CASE(".env files: quotes keep what stands in them, and double ones read esc
 }
 
 TEST_CASE(".env files: what cannot be meant names its line") {
-  CHECK(lines("A=1\nA B=1") == "line 2: a name, = and a value are wanted, not \"A B=1\"");
+  CHECK(lines("A=1\nA B=1") == "line 2: expected NAME=VALUE, but found \"A B=1\"");
   CHECK(lines("\"A\"=1").starts_with("line 1: "));
   CHECK(lines("A!=1").starts_with("line 1: "));
-  CHECK(lines("X=\"a\nb\"\nA='1") == "line 3: the quote ' is not closed");
-  CHECK(lines("A=\"1\" 2") == "line 1: there is text after the closing quote: 2");
+  CHECK(lines("X=\"a\nb\"\nA='1") == "line 3: missing closing quote (')");
+  CHECK(lines("A=\"1\" 2") == "line 1: unexpected text after the closing quote: 2");
   CHECK(lines("A=${X") == "line 1: invalid variable in ${X");
 }
 

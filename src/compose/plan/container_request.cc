@@ -11,9 +11,9 @@ namespace {
 
 // What Panal cannot do on one machine; ignored it would be a surprise.
 constexpr std::pair<std::string_view, std::string_view> kUnsupported[] = {
-    {"provider", "other programs that stand for services"},
-    {"models", "AI models"},
-    {"use_api_socket", "the engine's socket by itself; mount it as a volume"}};
+    {"provider", "provider services are not supported"},
+    {"models", "AI models are not supported"},
+    {"use_api_socket", "this option is not supported; mount the API socket as a volume instead"}};
 
 std::string dependencies(const YamlNode& service) {
   const YamlNode* all = service.find("depends_on");
@@ -202,8 +202,8 @@ Result<JsonObject> container_request(const Project& project, const YamlNode& ser
                                      const ContainerWish& wish, const RunningServices& running) {
   for (const auto& [field, what] : kUnsupported) {
     if (service.find(field))
-      return fail(Code::kUnsupported, "services." + wish.service + "." + std::string(field) +
-                                          ": Panal does not have " + std::string(what));
+      return fail(Code::kUnsupported,
+                  "services." + wish.service + "." + std::string(field) + ": " + std::string(what));
   }
   JsonObject out = config(project, service, wish);
   JsonObject host;

@@ -42,7 +42,8 @@ class Mounts {
     const std::string kind(section.substr(0, section.size() - 1));
     if (there->text_of("external") == "true")
       return fail(Code::kUnsupported,
-                  "unsupported external " + kind + " " + source + ": one machine has none");
+                  "unsupported external " + kind + " " + source +
+                      ": external secrets and configs require a swarm; use \"file\", or deploy with --swarm");
     const std::string file = there->text_of("file");
     if (file.empty()) return {};
     std::string target = use.find("target") ? use.text_of("target") : source;

@@ -74,7 +74,8 @@ Result<std::vector<PlacedFile>> placed_files(const Project& project, const YamlN
   }
   if (!out.empty() && service.text_of("read_only") == "true")
     return fail(Code::kInvalid,
-                "cannot put " + out[0].path + " into a container that is read_only: use a file");
+                "cannot create " + out[0].path +
+                    " in a read_only container: define the secret or config with \"file\" instead");
   return out;
 }
 

@@ -17,10 +17,9 @@ constexpr std::string_view kName = "(standard input)";
 std::unexpected<Error> names_a_file(const YamlMark& at, const std::string& path) {
   const std::string place =
       at.line ? std::to_string(at.line) + ":" + std::to_string(at.column) + ": " : std::string();
-  return fail(Code::kForbidden,
-              place + path +
-                  ": the page gets the text alone and reads no other file. Run \"panal stack deploy\" where "
-                  "the files are");
+  return fail(Code::kForbidden, place + path +
+                                    ": the web UI cannot read files that a Compose file refers to. Run "
+                                    "\"panal stack deploy\" in the directory that contains them");
 }
 
 // They read files while the text is loaded or deployed.
@@ -97,7 +96,7 @@ Result<Project> load_sent(const SentFile& sent) {
   // A typo is said first: what is wrong whatever the values are.
   wish.keeps_variables = !missing.empty();
   TRY(Project project, load_stack(wish, read));
-  if (!missing.empty()) return fail(Code::kInvalid, "without a value: " + join(missing, ", "));
+  if (!missing.empty()) return fail(Code::kInvalid, "required variables are not set: " + join(missing, ", "));
   TRYV(check_folders(project));
   return project;
 }

@@ -50,7 +50,7 @@ TEST_CASE("a sent compose file: folders of nodes have whole paths") {
 TEST_CASE("a sent compose file: variables come from its sender alone") {
   REQUIRE(::setenv("PANAL_TEST_SECRET", "of this machine", 1) == 0);
   const std::string text = kWeb + "    environment: {A: '${PANAL_TEST_SECRET}', B: '${B:-two}'}\n";
-  CHECK(refusal(text) == "without a value: PANAL_TEST_SECRET");
+  CHECK(refusal(text) == "required variables are not set: PANAL_TEST_SECRET");
   CHECK(environment_of(loaded(text, {{"PANAL_TEST_SECRET", "given"}}), "A") == "given");
   CHECK(environment_of(loaded(text, {{"PANAL_TEST_SECRET", "given"}}), "B") == "two");
   CHECK(environment_of(loaded(kWeb + "    environment: [PANAL_TEST_SECRET]\n"), "PANAL_TEST_SECRET") ==
@@ -90,9 +90,9 @@ TEST_CASE("a sent compose file: its errors say line and column") {
   CHECK_FALSE(syntax.message.contains("standard input"));
   const Fault first = fault_of(refusal("services:\n  web:\n    image: a:${TAG}\n    portss: []\n"));
   CHECK_MESSAGE(first.line == 4, first.message);
-  const Fault none = fault_of("without a value: A, B");
+  const Fault none = fault_of("required variables are not set: A, B");
   CHECK(none.line == 0);
-  CHECK(none.message == "without a value: A, B");
+  CHECK(none.message == "required variables are not set: A, B");
 }
 
 }  // namespace panal::compose

@@ -24,9 +24,9 @@ Result<> make_list(YamlNode& node, const Place& place) {
 Result<> check_items(YamlNode& list, const Place& place) {
   for (YamlNode& item : list.items) {
     if (item.is_text()) continue;
-    if (!item.is_single() || item.is_null()) return place.bad(item, "must hold texts");
+    if (!item.is_single() || item.is_null()) return place.bad(item, "must contain only strings");
     if (!place.field.takes_numbers)
-      return place.bad(item, "must hold strings: put " + item.text + " in quotes");
+      return place.bad(item, "must contain only strings: put " + item.text + " in quotes");
     item.kind = Kind::kText;
   }
   return {};
@@ -43,7 +43,7 @@ void drop_equal(YamlNode& list, const Field& field) {
 
 Result<> split_command(YamlNode& node, const Place& place) {
   auto words = is_stack(place) ? stack_words(node.text) : shell_words(node.text);
-  if (!words) return place.bad(node, "has an open quote or a parenthesis: " + node.text);
+  if (!words) return place.bad(node, "has an unterminated quote or an unquoted parenthesis: " + node.text);
   YamlNode list = YamlNode::list(node.mark);
   list.tag = node.tag;
   for (std::string& word : *words) list.items.push_back(YamlNode::of(std::move(word), node.mark));
@@ -92,7 +92,7 @@ Result<> as_hosts(YamlNode& node, const Place& place) {
   for (YamlNode& item : node.items) {
     const size_t mark = std::min(item.text.find('='), item.text.find(':'));
     if (mark == std::string::npos || mark == 0)
-      return place.bad(item, "needs a name and an address, not \"" + item.text + "\"");
+      return place.bad(item, "must have the form HOST:IP, not \"" + item.text + "\"");
     const std::string addresses = item.text.substr(mark + 1);
     for (const std::string& address : addresses.empty() ? std::vector{addresses} : split(addresses, ','))
       add(item.text.substr(0, mark), YamlNode::of(address, item.mark));
@@ -145,7 +145,7 @@ Result<> shape_pairs(YamlNode& node, const Place& place) {
   map.tag = node.tag;
   MapIndex index(map);
   for (const YamlNode& item : node.items) {
-    if (!item.is_text()) return place.bad(item, "must hold strings such as \"name=value\"");
+    if (!item.is_text()) return place.bad(item, "must contain strings such as \"name=value\"");
     const size_t equals = item.text.find('=');
     YamlNode& value = index.at(item.text.substr(0, equals));
     value = equals == std::string::npos ? YamlNode() : YamlNode::of(item.text.substr(equals + 1));

@@ -181,7 +181,7 @@ class Shaper {
       if (item.is_map() || is_open(item)) {
         all.push_back(std::move(item));
       } else if (!item.is_single() || item.is_null() || field.short_form == Short::kNone) {
-        return place.bad(item, "must hold mappings");
+        return place.bad(item, "must contain only mappings");
       } else {
         auto made = long_forms(field.short_form, item);
         if (!made) return place.bad(item, "has an " + made.error().message);
@@ -220,7 +220,7 @@ class Shaper {
       if (!node.find(name)) node.at(name) = YamlNode::of(text, node.mark);
     };
     if (field.short_form == Short::kPort) {
-      if (!node.find("target")) return sources_.bad(node.mark, path + " needs target");
+      if (!node.find("target")) return sources_.bad(node.mark, path + " requires a target");
       fill("mode", "ingress");
       fill("protocol", "tcp");
     }
@@ -253,7 +253,7 @@ class Shaper {
       map.tag = node.tag;
       MapIndex index(map);
       for (YamlNode& item : node.items) {
-        if (!item.is_text()) return place.bad(item, "must hold names");
+        if (!item.is_text()) return place.bad(item, "must contain only names");
         YamlNode& value = index.at(item.text);
         if (field.short_form == Short::kDependency) value = long_forms(Short::kDependency, item).value()[0];
         value.mark = item.mark;
@@ -264,9 +264,10 @@ class Shaper {
     for (YamlEntry& entry : node.entries) {
       if (is_extension(entry, place)) continue;
       if (!is_name(entry.key))
-        return sources_.bad(entry.mark,
-                            place.path + " additional properties '" + entry.key +
-                                "' not allowed: names have letters, digits, dots, dashes and underscores");
+        return sources_.bad(
+            entry.mark,
+            place.path + " additional properties '" + entry.key +
+                "' not allowed: names may contain only letters, digits, dots, hyphens and underscores");
       const bool may_be_empty =
           entry.value.is_null() &&
           (folders_.is_partial || (field.name != "services" && field.name != "depends_on"));

@@ -25,8 +25,8 @@ TEST_CASE("ports in short form") {
   CHECK(port("8000-8002:80") == "|8000-8002|80|tcp ");
   CHECK(port("127.0.0.1::80") == "127.0.0.1||80|tcp ");
   CHECK(port("[::1]:80:90") == "::1|80|90|tcp ");
-  CHECK(port("::1:80:90").find("an address with colons stands in brackets") != std::string::npos);
-  CHECK(port("80:81-82").find("the ranges differ in length") != std::string::npos);
+  CHECK(port("::1:80:90").find("an IPv6 address must be enclosed in brackets") != std::string::npos);
+  CHECK(port("80:81-82").find("port ranges must have the same length") != std::string::npos);
   CHECK(port("80:x").find("must be a number from 1 to 65535") != std::string::npos);
   CHECK(port("1-99999:80").find("up to 65535") != std::string::npos);
 }
@@ -75,7 +75,7 @@ TEST_CASE("commands are split as by a shell, and nothing in them is expanded") {
   CHECK(words(R"(a "b c" 'd\n' e\ f "" x''y $$X)") == R"(<a><b c><d\n><e f><><xy><$X>)");
   CHECK(words("a `b c` $$(d)") == "<a><`b c`><$(d)>");
   CHECK(words("a 2>&1 | b") == "<a>");
-  CHECK(words("a \"b").find("services.s.command has an open quote") != std::string::npos);
+  CHECK(words("a \"b").find("services.s.command has an unterminated quote") != std::string::npos);
 }
 
 TEST_CASE("numbers, sizes, times and modes have one form") {

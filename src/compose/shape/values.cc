@@ -74,7 +74,7 @@ Result<> as_whole(YamlNode& node, const Place& place) {
   if (place.field.form == Form::kCount && node.text == "all") node.text = "-1";
   const auto number = node.is_null() ? std::nullopt : number_of(node.text);
   if (!number || std::trunc(*number) != *number || std::abs(*number) > 9e18)
-    return place.bad(node, "must be a whole number, not \"" + node.text + "\"");
+    return place.bad(node, "must be an integer, not \"" + node.text + "\"");
   if (!parse_int(node.text)) node.text = std::to_string(static_cast<int64_t>(*number));
   node.kind = Kind::kInteger;
   return {};
@@ -101,7 +101,8 @@ Result<> as_duration(YamlNode& node, const Place& place) {
   if (!node.is_text()) return place.bad(node, "must be a string with a unit, such as \"" + node.text + "s\"");
   const auto duration = duration_of(node.text);
   if (!duration)
-    return place.bad(node, "is no duration: \"" + node.text + "\" (numbers with units, such as 1m30s)");
+    return place.bad(node,
+                     "has an invalid duration \"" + node.text + "\": use numbers with units, such as 1m30s");
   node.text = duration_text(*duration);
   return {};
 }

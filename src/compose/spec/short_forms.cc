@@ -58,7 +58,7 @@ Result<Nodes> ports(const YamlNode& node) {
   const auto target =
       range_of(before_target == std::string_view::npos ? text : text.substr(before_target + 1));
   if (!target || target->first == 0)
-    return bad("the container's port must be a number from 1 to 65535, or a range");
+    return bad("the container port must be a number from 1 to 65535, or a range");
   text = before_target == std::string_view::npos ? "" : text.substr(0, before_target);
   const size_t before_published = text.rfind(':');
   const std::string published(
@@ -67,14 +67,15 @@ Result<Nodes> ports(const YamlNode& node) {
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
   else if (host.find(':') != std::string::npos)
-    return bad("an address with colons stands in brackets");
+    return bad("an IPv6 address must be enclosed in brackets");
 
   const auto outside = range_of(published);
   if (!published.empty() && !outside)
     return bad("the published port must be a number up to 65535, or a range");
   if (outside && target->size() == 1 && outside->size() > 1)
     return Nodes{port(node.mark, host, target->first, published, protocol)};
-  if (outside && outside->size() != target->size()) return bad("the ranges differ in length");
+  if (outside && outside->size() != target->size())
+    return bad("the published and container port ranges must have the same length");
   Nodes out;
   for (int i = 0; i < target->size(); ++i) {
     const std::string one = outside ? std::to_string(outside->first + i) : "";

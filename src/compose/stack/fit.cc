@@ -13,36 +13,36 @@ struct Limit {
 };
 
 constexpr Limit kRefused[] = {
-    {"blkio_config", "a swarm has no limits for block devices"},
-    {"cgroup", "a swarm's tasks have a control group of their own"},
-    {"cgroup_parent", "a swarm's tasks have a control group of their own"},
+    {"blkio_config", "tasks cannot have block I/O limits"},
+    {"cgroup", "each task has its own cgroup"},
+    {"cgroup_parent", "each task has its own cgroup"},
     {"cpu_count", "use deploy.resources.limits.cpus"},
     {"cpu_percent", "use deploy.resources.limits.cpus"},
     {"cpu_period", "use deploy.resources.limits.cpus"},
     {"cpu_quota", "use deploy.resources.limits.cpus"},
-    {"cpu_rt_period", "a swarm has no real-time processor time"},
-    {"cpu_rt_runtime", "a swarm has no real-time processor time"},
+    {"cpu_rt_period", "tasks cannot use real-time CPU scheduling"},
+    {"cpu_rt_runtime", "tasks cannot use real-time CPU scheduling"},
     {"cpu_shares", "use deploy.resources.reservations.cpus"},
-    {"cpuset", "a swarm does not choose processors"},
-    {"device_cgroup_rules", "a swarm hands out no devices"},
-    {"devices", "a swarm hands out no devices"},
-    {"external_links", "use a network that both are in"},
+    {"cpuset", "tasks cannot be pinned to CPUs"},
+    {"device_cgroup_rules", "tasks cannot use host devices"},
+    {"devices", "tasks cannot use host devices"},
+    {"external_links", "attach both services to the same network"},
     {"gpus", "use deploy.resources.reservations.generic_resources"},
-    {"ipc", "tasks of a swarm share no namespaces"},
-    {"mac_address", "a swarm chooses addresses"},
-    {"models", "Panal has no AI models"},
-    {"oom_kill_disable", "a swarm's tasks may always be killed"},
-    {"pid", "tasks of a swarm share no namespaces"},
-    {"post_start", "tasks of a swarm have no hooks"},
-    {"pre_stop", "tasks of a swarm have no hooks"},
-    {"privileged", "use cap_add for what the program needs"},
-    {"provider", "Panal has no other programs that stand for services"},
-    {"runtime", "a node's settings name its runtime"},
-    {"storage_opt", "a swarm does not limit a container's own files"},
-    {"use_api_socket", "mount the socket as a volume"},
-    {"userns_mode", "a node's settings say so"},
-    {"uts", "tasks of a swarm share no namespaces"},
-    {"volumes_from", "use a volume that both mount"},
+    {"ipc", "tasks cannot share namespaces"},
+    {"mac_address", "the swarm assigns MAC addresses"},
+    {"models", "AI models are not supported"},
+    {"oom_kill_disable", "tasks cannot disable the OOM killer"},
+    {"pid", "tasks cannot share namespaces"},
+    {"post_start", "tasks cannot have lifecycle hooks"},
+    {"pre_stop", "tasks cannot have lifecycle hooks"},
+    {"privileged", "use cap_add to grant the capabilities that the service needs"},
+    {"provider", "provider services are not supported"},
+    {"runtime", "set default-runtime in each node's daemon settings instead"},
+    {"storage_opt", "tasks cannot have storage options"},
+    {"use_api_socket", "mount the API socket as a volume instead"},
+    {"userns_mode", "tasks follow the userns-remap setting of their node"},
+    {"uts", "tasks cannot share namespaces"},
+    {"volumes_from", "mount the same named volume in both services"},
 };
 
 // `docker stack deploy` deploys the service without these.
@@ -50,16 +50,17 @@ constexpr Limit kUnsupportedInStacks[] = {
     {"cgroup_parent", "each task has its own cgroup"},
     {"devices", "tasks cannot use devices; see deploy.resources.reservations.generic_resources"},
     {"external_links", "attach both services to the same network"},
-    {"ipc", "tasks do not share namespaces"},
-    {"mac_address", "the swarm assigns addresses"},
-    {"network_mode", "for the host's network, list a network with `external: true` and `name: host`"},
-    {"oom_score_adj", "`panal compose up --swarm` applies it"},
-    {"pid", "tasks do not share namespaces"},
-    {"privileged", "use cap_add"},
-    {"security_opt", "`panal compose up --swarm` applies no-new-privileges, seccomp and apparmor"},
+    {"ipc", "tasks cannot share namespaces"},
+    {"mac_address", "the swarm assigns MAC addresses"},
+    {"network_mode", "to use the host's network, attach a network with `external: true` and `name: host`"},
+    {"oom_score_adj", "deploy with `panal compose up --swarm` to apply it"},
+    {"pid", "tasks cannot share namespaces"},
+    {"privileged", "use cap_add to grant the capabilities that the service needs"},
+    {"security_opt",
+     "deploy with `panal compose up --swarm` to apply no-new-privileges, seccomp and apparmor"},
     {"shm_size", "mount a volume of type tmpfs at /dev/shm"},
     {"tmpfs", "use a volume of type tmpfs"},
-    {"userns_mode", "the node's configuration decides"},
+    {"userns_mode", "tasks follow the userns-remap setting of their node"},
 };
 
 constexpr std::string_view kIgnored[] = {
@@ -99,7 +100,7 @@ std::vector<std::string> unsupported_in_stack(const Project& project) {
     const YamlNode* mounts = service.value.find("volumes");
     const auto has_mode = [](const YamlNode& mount) { return below(mount, {"tmpfs", "mode"}) != nullptr; };
     if (mounts && std::ranges::any_of(mounts->items, has_mode))
-      note("volumes.tmpfs.mode", "`panal compose up --swarm` applies it");
+      note("volumes.tmpfs.mode", "deploy with `panal compose up --swarm` to apply it");
   }
   return out;
 }
@@ -117,7 +118,7 @@ std::vector<std::string> refused_in_stack(const Project& project) {
       out.push_back(path + "security_opt: " + privileges.error().message);
     if (is_shared(service.value))
       out.push_back(path +
-                    "network_mode: tasks of a swarm share no namespaces; \"host\" and \"none\" are possible");
+                    "network_mode: tasks cannot share namespaces; only \"host\" and \"none\" are supported");
   }
   return out;
 }
@@ -143,7 +144,7 @@ std::vector<std::string> ignored_in_stack(const Project& project) {
       const std::string address = port.text_of("host_ip");
       if (!address.empty() && address != "0.0.0.0" && address != "::" && ++bound_count <= kMaxListedPorts)
         out.push_back("services." + service.key + ".ports: " + address + " (port " +
-                      port.text_of("published") + " is open on every address of every node)");
+                      port.text_of("published") + " is published on every address of every node)");
     }
   }
   return out;

@@ -86,7 +86,7 @@ TEST_CASE("stack dialect: the host's network gets no alias") {
 TEST_CASE("stack dialect: what only Compose's rules accept is still accepted") {
   const auto exported = stack_with("env_file: e", {{"/p/e", "export A='a b'\n"}});
   CHECK(task_field(exported, "Env") == R"(["A=a b"])");
-  CHECK(exported->warnings.at(0).starts_with("/p/e is read by Compose's rules"));
+  CHECK(exported->warnings.at(0).starts_with("/p/e is parsed by Compose's rules"));
   CHECK(task_field(stack_with("env_file: [{path: e}]", {{"/p/e", "A='a'\n"}}), "Env") == R"(["A=a"])");
   CHECK(task_field(stack_with("mem_limit: 1m"), "Resources") == R"({"Limits":{"MemoryBytes":1048576}})");
   const auto merged = stack_with("secrets: [user]\nsecrets: {user: {file: f}}",

@@ -22,7 +22,8 @@ Result<JsonObject> stack_network_request(const Project& project, const std::stri
   if (driver == "bridge")
     return fail(
         Code::kUnsupported,
-        "networks." + key + ".driver: a bridge ends at its machine; leave it out for an overlay network");
+        "networks." + key +
+            ".driver: a bridge network cannot span nodes; omit the driver to create an overlay network");
   JsonObject out{{"Name", network.text_of("name")},
                  {"Driver", driver},
                  {"Options", pairs_of(network.find("driver_opts"))},

@@ -257,12 +257,13 @@ class Request {
     if (mode == "replicated-job")
       return JsonObject{{"ReplicatedJob", JsonObject{{"MaxConcurrent", count}, {"TotalCompletions", count}}}};
     if (replicas)
-      return fail(Code::kInvalid,
-                  "services." + name_ + ".deploy.replicas: a " + mode + " service has one on each node");
+      return fail(Code::kInvalid, "services." + name_ + ".deploy.replicas: a " + mode +
+                                      " service runs one task per node; remove replicas");
     if (mode == "global") return JsonObject{{"Global", JsonObject()}};
     if (mode == "global-job") return JsonObject{{"GlobalJob", JsonObject()}};
-    return fail(Code::kInvalid, "services." + name_ + ".deploy.mode: \"" + mode +
-                                    "\" is none of replicated, global, replicated-job, global-job");
+    return fail(Code::kInvalid,
+                "services." + name_ + ".deploy.mode: \"" + mode +
+                    "\" is invalid: must be replicated, global, replicated-job or global-job");
   }
 
   static JsonObject rollout(const YamlNode& own) {

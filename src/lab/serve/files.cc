@@ -19,7 +19,7 @@ static Result<int64_t> group_in_front(int leader) {
   // After the name in brackets: state, parent, group, session, terminal, the group in front.
   const auto fields = split(stat.substr(stat.rfind(')') + 1), ' ');
   const auto group = fields.size() > 6 ? parse_int(fields[6]) : std::nullopt;
-  if (!group || *group <= 0) return fail(Code::kNotFound, "the terminal has ended");
+  if (!group || *group <= 0) return fail(Code::kNotFound, "the terminal session has ended");
   return *group;
 }
 
@@ -51,7 +51,7 @@ static Result<std::string> path_of(const Fd& folder) {
 static Result<> check_name(const std::string& name) {
   const bool is_name = !name.empty() && name != "." && name != ".." && !name.contains('/');
   if (is_name && !name.contains('\0')) return {};
-  return fail(Code::kInvalid, "\"" + name + "\" is no name of a file");
+  return fail(Code::kInvalid, "\"" + name + "\" is not a valid file name");
 }
 
 static Task<Result<>> write_body(AsioLoop& loop, HttpExchange& http, const Fd& file) {
@@ -60,7 +60,8 @@ static Task<Result<>> write_body(AsioLoop& loop, HttpExchange& http, const Fd& f
     CO_TRY(const std::string piece, co_await http.read_body());
     if (piece.empty()) co_return Result<>{};
     size += static_cast<int64_t>(piece.size());
-    if (size > kLongestSentFile) co_return fail(Code::kTooLarge, "a file may have 100 MB");
+    if (size > kLongestSentFile)
+      co_return fail(Code::kTooLarge, "the file exceeds the upload limit of 100 MB");
     const std::function<Result<>()> write = [&] { return write_all(file.get(), piece); };
     CO_TRYV(co_await blocking(loop, write, Lane::kRemote));
   }
@@ -76,7 +77,7 @@ Task<Result<std::string>> take_file(AsioLoop& loop, HttpExchange& http, SentFile
   auto done = co_await write_body(loop, http, file);
   const unsigned flags = wish.replaces ? 0 : RENAME_NOREPLACE;
   if (done && ::renameat2(folder.get(), part.c_str(), folder.get(), wish.name.c_str(), flags) != 0)
-    done = errno == EEXIST ? fail(Code::kConflict, wish.name + " is there already, in " + where)
+    done = errno == EEXIST ? fail(Code::kConflict, wish.name + " already exists in " + where)
                            : fail(sys_error(errno, "create", where + "/" + wish.name));
   if (done) co_return where;
   ::unlinkat(folder.get(), part.c_str(), 0);

@@ -32,7 +32,7 @@ Greeting ask_inside(const std::string& network, const std::string& address, uint
   const auto asked = write_all(socket->get(), "GET / HTTP/1.0\r\nHost: " + address + "\r\n\r\n");
   const auto answer = read_all(socket->get(), 1 << 20);
   if (!asked || !answer || !answer->starts_with("HTTP/"))
-    return {false, !answer ? answer.error().message : address + " said nothing"};
+    return {false, !answer ? answer.error().message : address + " did not return an HTTP response"};
   const size_t head = answer->find("\r\n\r\n");
   const std::string body = head == answer->npos ? "" : answer->substr(head + 4, 200);
   return {true, std::string(trim(body.substr(0, body.find('\n'))))};
@@ -70,7 +70,7 @@ static Task<void> copy(Stream& from, Stream& to) {
 
 Task<void> OpenPorts::join(uint16_t port, Stream& client) {
   const std::function<Result<Fd>()> connect = [network = network_, addresses = ways_[port].addresses, port] {
-    Result<Fd> last = fail(Code::kUnavailable, "no node runs");
+    Result<Fd> last = fail(Code::kUnavailable, "no lab node is running");
     for (const auto& address : addresses) {
       last = connect_inside(network, address, port);
       if (last) break;

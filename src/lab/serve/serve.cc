@@ -158,9 +158,9 @@ Task<void> Serving::bring(std::string image) {
 
 Task<Result<>> Serving::accept_image(HttpExchange& http, const Json& json) {
   const std::string image = cli::text_at(json, {"image"});
-  if (image.empty()) co_return fail(Code::kInvalid, "\"image\" is the name of an image");
+  if (image.empty()) co_return fail(Code::kInvalid, "\"image\" must be an image name");
   if (!work_.image.empty() && !work_.image_is_here)
-    co_return fail(Code::kConflict, work_.image + " is still on its way");
+    co_return fail(Code::kConflict, work_.image + " is still being loaded; try again when it has finished");
   scope_.spawn(bring(image));
   co_return co_await say(http, 202, "{}");
 }
@@ -189,7 +189,7 @@ Task<Result<>> Serving::open_terminal(HttpExchange& http, const LabNode& node) {
 
 Task<Result<>> Serving::accept_file(HttpExchange& http, const LabNode& node) {
   const HttpRequest& r = http.request();
-  if (!lab_.alive(node)) co_return fail(Code::kUnavailable, node.name + " has no power");
+  if (!lab_.alive(node)) co_return fail(Code::kUnavailable, node.name + " is powered off; start it first");
   const auto terminal = terminals_.find(terminal_name(r, node));
   SentFile file{.name = r.param("name"), .replaces = r.flag("replace"), .machine = node.holder};
   if (terminal != terminals_.end()) file.terminal = terminal->second;
@@ -227,7 +227,8 @@ Task<Result<>> Serving::ask(HttpExchange& http, uint16_t port) {
 
 Result<uint16_t> port_in(const std::string& text) {
   const auto port = parse_int(text);
-  if (!port || *port < 1 || *port > 65535) return fail(Code::kInvalid, "\"" + text + "\" is no port");
+  if (!port || *port < 1 || *port > 65535)
+    return fail(Code::kInvalid, "\"" + text + "\" is not a valid port: must be a number from 1 to 65535");
   return static_cast<uint16_t>(*port);
 }
 
@@ -236,7 +237,7 @@ Result<bool> switch_in(const Json& json, std::string_view name) {
   const Json* found = cli::find_at(json, {name});
   if (!found || (found->is_bool() && !found->get_bool())) return false;
   if (found->is_bool()) return true;
-  return fail(Code::kInvalid, "\"" + std::string(name) + "\" is true or false");
+  return fail(Code::kInvalid, "\"" + std::string(name) + "\" must be true or false");
 }
 
 Task<Result<>> Serving::open_port(HttpExchange& http) {
@@ -244,7 +245,8 @@ Task<Result<>> Serving::open_port(HttpExchange& http) {
   CO_TRY(const Json json, parse_json(body));
   CO_TRY(const uint16_t port, port_in(cli::text_at(json, {"port"})));
   CO_TRY(const bool of_shown, switch_in(json, "shown"));
-  if (of_shown && !is_shown_) co_return fail(Code::kNotFound, "the page shows another cluster");
+  if (of_shown && !is_shown_)
+    co_return fail(Code::kNotFound, "the web UI is connected to a different cluster than this lab");
   CO_TRY(const uint16_t here, ports_.open(port, reachable()));
   co_return co_await say(http, 200, dump(JsonObject{{"port", here}}));
 }
@@ -256,7 +258,7 @@ Result<std::vector<std::string>> words_of_up(const Json& json) {
   for (const std::string name : {"managers", "workers"}) {
     const Json* found = cli::find_at(json, {name});
     if (!found) continue;
-    if (!found->is_int64()) return fail(Code::kInvalid, "\"" + name + "\" is a number");
+    if (!found->is_int64()) return fail(Code::kInvalid, "\"" + name + "\" must be an integer");
     out.push_back("--" + name);
     out.push_back(std::to_string(found->get_int64()));
   }
@@ -276,7 +278,7 @@ Result<std::vector<std::string>> words_of_add(const Json& json) {
 Task<Result<>> Serving::answer_cluster(HttpExchange& http) {
   const std::function<std::optional<LabNode>()> choose = [lab = lab_] { return lab.speaker(); };
   const auto node = co_await blocking(loop_, choose, Lane::kRemote);
-  if (!node) co_return fail(Code::kUnavailable, "no node of the playground runs");
+  if (!node) co_return fail(Code::kUnavailable, "no lab node is running");
   co_await cli::forward(loop_, http, {.host = "unix://" + lab_.socket(*node)},
                         cli::engine_target(http.request(), "/lab/engine"));
   co_return Result<>{};
@@ -307,7 +309,8 @@ Task<Result<>> Serving::answer_node(HttpExchange& http, const Place& place) {
 Task<Result<>> Serving::answer_known(HttpExchange& http) {
   const HttpRequest& r = http.request();
   if (r.method == "GET" && r.path == "/lab") co_return co_await follow(http);
-  if (::geteuid() != 0) co_return fail(Code::kForbidden, "a playground needs root: sudo panal ui");
+  if (::geteuid() != 0)
+    co_return fail(Code::kForbidden, "a lab requires root; restart the web UI with: sudo panal ui");
   (void)lab_.load();
   if (r.path.starts_with("/lab/engine/")) co_return co_await answer_cluster(http);
   constexpr std::string_view kNodes = "/lab/nodes/";

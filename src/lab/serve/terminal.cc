@@ -74,7 +74,8 @@ static Task<void> copy(Stream& from, Stream& to) {
 
 Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalWish wish) {
   if (!asks_for_websocket(http.request()))
-    co_return co_await http.reply(400, "{\"message\":\"a terminal is a WebSocket\"}\n");
+    co_return co_await http.reply(
+        400, "{\"message\":\"the terminal endpoint requires a WebSocket connection\"}\n");
   const auto on_start = wish.on_start;
   auto running = run_on_terminal(std::move(wish));
   if (!running)

@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kPiece = 1 << 20;
 constexpr std::string_view kNameOfTag = "org.opencontainers.image.ref.name";
-constexpr const char* kNoRequest = "the builder's request for a blob is none";
+constexpr const char* kNoRequest = "the builder sent an invalid blob request";
 
 template <class M>
 Task<Result<M>> next(RpcStream& stream) {
@@ -46,7 +46,7 @@ class Draft {
     TRYV(add(""));
     const std::string digest = "sha256:" + sum_.end();
     if (!expected.empty() && digest != expected)
-      return fail(Code::kInvalid, "the blob " + expected + " has come as " + digest);
+      return fail(Code::kInvalid, "digest mismatch: expected blob " + expected + ", but received " + digest);
     const std::string path = folder + digest.substr(digest.find(':') + 1);
     if (::rename(path_.c_str(), path.c_str()) != 0) return fail(sys_error(errno, "rename", path));
     file_.reset();
@@ -120,7 +120,8 @@ Task<Result<>> BlobFolder::write(RpcStream& stream) const {
       draft = std::make_unique<Draft>(blobs + ".new-" + sha256(wanted.name()).substr(0, 16));
     }
     if (!wanted.data().empty()) {
-      if (wanted.offset() != draft->size()) co_return fail(Code::kInvalid, "a piece of a blob is missing");
+      if (wanted.offset() != draft->size())
+        co_return fail(Code::kInvalid, "failed to receive a blob from the builder: a chunk is missing");
       CO_TRYV(draft->add(wanted.data()));
     }
     kit::BlobWritten done;
@@ -144,12 +145,12 @@ Result<std::string> BlobFolder::tagged(const std::string& tag) const {
   TRY(const Json index, parse_json(text));
   for (const auto& descriptor : array_at(index, {"manifests"}))
     if (tag_of(descriptor) == tag) return text_at(descriptor, {"digest"});
-  return fail(Code::kNotFound, folder_ + " has nothing with the tag " + tag);
+  return fail(Code::kNotFound, folder_ + " contains no manifest with the tag " + tag);
 }
 
 Result<> BlobFolder::tag(const std::string& descriptor, const std::string& tag) const {
   TRY(Json entry, parse_json(descriptor));
-  if (!entry.is_object()) return fail(Code::kInvalid, "the builder's description of the cache is none");
+  if (!entry.is_object()) return fail(Code::kInvalid, "the builder sent an invalid cache descriptor");
   entry.get_object()["annotations"] = JsonObject{{kNameOfTag, tag}};
   JsonArray manifests{entry};
   const auto text = read_file(folder_ + "/index.json");

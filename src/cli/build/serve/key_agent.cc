@@ -31,7 +31,7 @@ static Result<pid_t> spawn(std::vector<std::string> words, int input) {
   pid_t pid = 0;
   const int error = ::posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
   ::posix_spawn_file_actions_destroy(&actions);
-  if (error) return fail(sys_error(error, "start", words[0] + " (of the package openssh-client)"));
+  if (error) return fail(sys_error(error, "start", words[0] + " (install the package openssh-client)"));
   return pid;
 }
 
@@ -59,7 +59,10 @@ Result<KeyAgent> KeyAgent::start(const std::string& socket, const std::vector<st
   std::vector<std::string> words = {"env", "SSH_AUTH_SOCK=" + socket, "ssh-add", "-q", "--"};
   words.insert(words.end(), keys.begin(), keys.end());
   TRY(const pid_t adds, spawn(std::move(words), -1));
-  if (end_of(adds) != 0) return fail(Code::kInvalid, "failed to parse the keys of --ssh");
+  if (end_of(adds) != 0)
+    return fail(Code::kInvalid,
+                "failed to load the keys given with --ssh: check that each file is a private key without a "
+                "passphrase");
   return out;
 }
 

@@ -59,7 +59,7 @@ static RpcEnd refused(Code code, const std::string& why) { return ended(fail(cod
 Task<RpcEnd> Answers::answer(IncomingCall& call) {
   const auto& all = CallNames::all();
   const auto found = all.find(call.method);
-  if (found == all.end()) co_return RpcEnd{12, call.method + " is not offered", ""};
+  if (found == all.end()) co_return RpcEnd{12, call.method + " is not implemented by this client", ""};
   co_return co_await (this->*found->second)(call);
 }
 
@@ -67,7 +67,8 @@ template <class M>
 static Task<Result<M>> request_of(IncomingCall& call) {
   CO_TRY(const auto bytes, co_await call.stream.read());
   M out;
-  if (!bytes || !out.ParseFromString(*bytes)) co_return fail(Code::kInvalid, call.method + ": no request");
+  if (!bytes || !out.ParseFromString(*bytes))
+    co_return fail(Code::kInvalid, call.method + ": the builder sent an invalid request");
   co_return out;
 }
 
@@ -109,7 +110,8 @@ Task<Result<>> Answers::take_file(IncomingCall& call, const std::string& file) {
     CO_TRY(const auto message, co_await call.stream.read());
     kit::Bytes piece;
     if (!message) co_return Result<>{};
-    if (!piece.ParseFromString(*message)) co_return fail(Code::kInvalid, "a piece of the result is none");
+    if (!piece.ParseFromString(*message))
+      co_return fail(Code::kInvalid, "the builder sent an invalid chunk of the build result");
     CO_TRYV(write_all(out.get(), piece.data()));
   }
 }
@@ -117,10 +119,11 @@ Task<Result<>> Answers::take_file(IncomingCall& call, const std::string& file) {
 Task<RpcEnd> Answers::take_result(IncomingCall& call) {
   const auto number = parse_int(call.header("buildkit-attachable-exporter-id")).value_or(0);
   if (number < 0 || static_cast<size_t>(number) >= offer_.results.size())
-    co_return refused(Code::kNotFound, "there is no such output");
+    co_return refused(Code::kNotFound, "the builder requested an unknown output");
   const ResultPlace& place = offer_.results[static_cast<size_t>(number)];
   if (!place.file.empty()) co_return ended(co_await take_file(call, place.file));
-  if (place.folder.empty()) co_return refused(Code::kNotFound, "this output takes no files");
+  if (place.folder.empty())
+    co_return refused(Code::kNotFound, "the builder sent files to an output that is not a directory");
   if (const auto made = make_dirs(place.folder, 0755); !made) co_return ended(made);
   const auto taken = co_await receive_folder(loop_, call.stream, place.folder, std::nullopt, {});
   co_return taken ? RpcEnd{} : ended(std::unexpected(taken.error()));
@@ -130,7 +133,7 @@ Task<RpcEnd> Answers::take_result(IncomingCall& call) {
 // waits.
 Task<RpcEnd> Answers::upload(IncomingCall& call) {
   if (offer_.upload.empty() || call.header("urlpath") != "/" + offer_.upload)
-    co_return refused(Code::kNotFound, "there is no such upload");
+    co_return refused(Code::kNotFound, "the builder requested an unknown build context upload");
   kit::Bytes piece;
   piece.set_data(offer_.upload_begin);
   bool is_end = false;
@@ -158,7 +161,8 @@ Task<RpcEnd> Answers::upload(IncomingCall& call) {
 
 Task<RpcEnd> Answers::blobs(IncomingCall& call) {
   const auto folder = offer_.blobs.find(call.header("buildkit-attachable-store-id"));
-  if (folder == offer_.blobs.end()) co_return refused(Code::kNotFound, "there is no such store");
+  if (folder == offer_.blobs.end())
+    co_return refused(Code::kNotFound, "the builder requested an unknown content store");
   const BlobFolder store(folder->second);
   if (call.method.ends_with("/Info")) co_return ended(co_await store.find(call.stream));
   if (call.method.ends_with("/Read")) co_return ended(co_await store.read(call.stream));
@@ -171,7 +175,7 @@ static Result<std::string> read_secret(const std::string& id, const SecretPlace&
   if (!place.variable.empty()) return environment(place.variable.c_str());
   auto text = read_file(place.file, kLargestSecret);
   if (!text && text.error().code == Code::kTooLarge)
-    return fail(Code::kTooLarge, "secret " + id + " is too big: at most 500 kB are allowed");
+    return fail(Code::kTooLarge, "secret " + id + " exceeds the size limit of 500 kB");
   return text;
 }
 

@@ -33,12 +33,13 @@ class Raw final : public BuildDisplay {
 Result<std::unique_ptr<BuildDisplay>> display_of(std::string how, const Trace& trace) {
   if (how.empty() || how == "auto") how = ::isatty(2) ? "tty" : "plain";
   if (how == "plain") return plain_display(trace);
-  if (how == "tty" && !::isatty(2)) return fail(Code::kInvalid, "--progress tty: stderr is no terminal");
+  if (how == "tty" && !::isatty(2))
+    return fail(Code::kInvalid, "--progress tty requires stderr to be a terminal; use --progress plain");
   if (how == "tty") return screen_display(trace);
   if (how == "rawjson") return std::make_unique<Raw>();
   if (how == "quiet" || how == "none") return std::make_unique<Quiet>();
   return fail(Code::kInvalid,
-              "invalid progress mode " + how + ": auto, plain, tty, quiet and rawjson are known");
+              "invalid progress mode " + how + ": must be auto, plain, tty, quiet or rawjson");
 }
 
 bool is_colored(FILE* file) { return ::isatty(::fileno(file)) && !std::getenv("NO_COLOR"); }

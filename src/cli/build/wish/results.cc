@@ -16,8 +16,7 @@ Result<Settings> settings_of(const std::string& text) {
   Settings out;
   for (const auto& field : fields) {
     const size_t equals = field.find('=');
-    if (equals == field.npos)
-      return fail(Code::kInvalid, "invalid value " + field + ": KEY=VALUE is expected");
+    if (equals == field.npos) return fail(Code::kInvalid, "invalid value " + field + ": expected KEY=VALUE");
     out[lower(trim(field.substr(0, equals)))] = field.substr(equals + 1);
   }
   return out;
@@ -43,7 +42,7 @@ static Result<Settings> annotations_of(const Args& args) {
   for (const auto& text : args.all("annotation")) {
     const size_t equals = text.find('=');
     if (equals == text.npos || equals == 0)
-      return fail(Code::kInvalid, "invalid annotation " + text + ": KEY=VALUE is expected");
+      return fail(Code::kInvalid, "invalid annotation " + text + ": expected KEY=VALUE");
     std::string key = text.substr(0, equals), kinds;
     const size_t colon = key.find(':');
     const std::string begin = key.substr(0, std::min(key.find('['), colon));
@@ -118,7 +117,8 @@ static Result<> add_cache_folder(Settings& settings, bool is_import, BuildWish& 
 static bool is_skipped_cache(const std::string& type, const Settings& settings) {
   if (type != "gha" && type != "s3") return false;
   if (type == "s3" || settings.contains("token") || !environment("ACTIONS_RUNTIME_TOKEN").empty())
-    complain("WARN: the cache of type " + type + " is not supported and is skipped");
+    complain("WARN: skipping the build cache of type " + type +
+             ", which is not supported; use inline, registry or local");
   return true;
 }
 
@@ -175,7 +175,8 @@ Result<> add_results(const Args& args, BuildWish& wish) {
   if (args.has("iidfile") && !has_image)
     return fail(Code::kInvalid, "local and tar exporters are incompatible with image ID file");
   if (args.has("annotation") && !has_image)
-    return fail(Code::kInvalid, "annotations are for images: local and tar exporters have none");
+    return fail(Code::kInvalid,
+                "--annotation requires an image output; the local and tar exporters do not create an image");
   const std::string tags = join(args.all("tag"), ",");
   TRY(const Settings annotations, annotations_of(args));
   for (auto& output : outputs) TRYV(add_output(std::move(output), tags, annotations, wish));

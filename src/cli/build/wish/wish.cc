@@ -83,7 +83,7 @@ Result<> add_agent(const std::string& text, BuildWish& wish) {
   for (const auto& path : paths) {
     TRY(const bool is_agent, is_socket(path));
     if (is_agent && paths.size() > 1)
-      return fail(Code::kInvalid, "--ssh " + text + ": an agent's socket stands alone");
+      return fail(Code::kInvalid, "--ssh " + text + ": an agent socket cannot be combined with other paths");
     if (is_agent) socket = path;
   }
   if (!socket.empty()) return {};
@@ -127,7 +127,8 @@ Result<> add_named_context(const std::string& text, BuildWish& wish) {
     return {};
   }
   if (!std::filesystem::is_directory(place))
-    return fail(Code::kInvalid, "failed to get build context " + name + ": \"" + place + "\" is no folder");
+    return fail(Code::kInvalid,
+                "failed to get build context " + name + ": \"" + place + "\" is not a directory");
   const std::string local = name == "context" || name == "dockerfile" ? "_" + name : name;
   wish.offer.folders[local] = place;
   wish.set("context:" + name, "local:" + local);
@@ -139,7 +140,7 @@ Result<> add_hosts(const Args& args, BuildWish& wish) {
   for (const auto& text : args.all("add-host")) {
     const size_t cut = text.find_first_of("=:");
     if (cut == text.npos || cut == 0 || cut + 1 == text.size())
-      return fail(Code::kInvalid, "invalid host " + text + ": NAME:ADDRESS is expected");
+      return fail(Code::kInvalid, "invalid host " + text + ": expected HOST:IP");
     all += (all.empty() ? "" : ",") + text.substr(0, cut) + "=" + text.substr(cut + 1);
   }
   if (!all.empty()) wish.set("add-hosts", all);
@@ -168,22 +169,30 @@ Result<> add_question(const Args& args, BuildWish& wish) {
   std::string question = args.on("check") ? "check" : args.get("call");
   if (question.empty() || question == "build") return {};
   if (question.contains(','))
-    return fail(Code::kUnsupported, "--call " + question + ": options are not supported");
+    return fail(Code::kUnsupported, "--call " + question + ": comma-separated options are not supported");
   if (question == "check") question = "lint";
   if (question != "lint" && question != "outline" && question != "targets")
-    return fail(Code::kUnsupported, "--call " + question + " is not supported: check, outline, targets are");
+    return fail(Code::kUnsupported,
+                "--call " + question + " is not supported; use check, outline or targets");
   wish.set("requestid", "frontend." + question);
   return {};
 }
 
 Result<> refuse_unsupported(const Args& args) {
-  if (args.has("attest")) return fail(Code::kUnsupported, "--attest is not supported");
+  if (args.has("attest"))
+    return fail(Code::kUnsupported, "--attest is not supported: Panal does not create attestations");
   for (const char* flag : {"provenance", "sbom"})
     if (args.has(flag) && parse_bool(args.get(flag)) != false)
-      return fail(Code::kUnsupported, "--" + std::string(flag) + " is not supported: only false is");
+      return fail(
+          Code::kUnsupported,
+          "--" + std::string(flag) +
+              " is not supported: Panal does not create attestations; omit the flag or set it to false");
   const std::string builder = args.get("builder");
   if (!builder.empty() && builder != "default")
-    return fail(Code::kUnsupported, "--builder " + builder + " is not supported: the engine builds");
+    return fail(
+        Code::kUnsupported,
+        "--builder " + builder +
+            " is not supported: only the daemon's builder is available; omit the flag or use \"default\"");
   return {};
 }
 

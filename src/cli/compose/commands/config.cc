@@ -68,7 +68,7 @@ void gather(const YamlNode& node, std::map<std::string, AskedVariable>& out) {
 Result<std::string> variables(const Project& project, const std::string& format) {
   const bool is_json = format == "json";
   if (!format.empty() && !is_json && format != "yaml")
-    return fail(Code::kInvalid, "unsupported format \"" + format + "\": yaml or json");
+    return fail(Code::kInvalid, "unsupported format \"" + format + "\": must be yaml or json");
   std::map<std::string, AskedVariable> all;
   gather(project.model, all);
   std::vector<std::vector<std::string>> rows = {{"NAME", "REQUIRED", "DEFAULT VALUE", "ALTERNATE VALUE"}};
@@ -151,7 +151,7 @@ Result<std::string> shown(const Call& call, Project& project) {
   }
   const std::string format = args.get("format");
   if (format != "yaml" && format != "json")
-    return fail(Code::kInvalid, "unsupported format \"" + format + "\": yaml or json");
+    return fail(Code::kInvalid, "unsupported format \"" + format + "\": must be yaml or json");
   if (!args.words.empty()) {
     YamlNode& services = project.model.at("services");
     for (const std::string& name : args.words) {

@@ -68,13 +68,12 @@ static Result<int> down_on_swarm(Call& call, const std::string& stack) {
   const auto refused = [&](const std::string& what, const std::string& why) {
     return fail(Code::kUnsupported, what + " is not supported with --swarm: " + why);
   };
-  if (call.args.on("volumes"))
-    return refused("--volumes", "`panal volume rm` removes those of a node, there");
-  if (!call.args.get("rmi").empty())
-    return refused("--rmi", "`panal image rm` removes those of a node, there");
+  if (call.args.on("volumes")) return refused("--volumes", "run `panal volume rm` on each node instead");
+  if (!call.args.get("rmi").empty()) return refused("--rmi", "run `panal image rm` on each node instead");
   if (call.args.has("timeout"))
-    return refused("--timeout", "stop_grace_period in the file says how long a task has to end");
-  if (!call.args.words.empty()) return refused("a service's name", "`panal service rm` removes one");
+    return refused("--timeout", "set stop_grace_period in the Compose file instead");
+  if (!call.args.words.empty())
+    return refused("a service name", "use `panal service rm` to remove a single service");
   return remove_stack(call, stack);
 }
 
@@ -105,7 +104,7 @@ Result<int> down_command(Call& call) {
   for (const std::string& name : networks) {
     const auto done = remove(call.api, "/networks/" + url_encode(name));
     if (done) tell("Network", name, "Removed");
-    if (!done) warn("network " + name + " stays: " + done.error().message);
+    if (!done) warn("failed to remove network " + name + ": " + done.error().message);
   }
   if (!args.on("volumes")) return 0;
   // Only what carries the project's own label: another's volume that the file names stays.
@@ -113,7 +112,7 @@ Result<int> down_command(Call& call) {
   for (const std::string& name : volumes) {
     const auto done = remove(call.api, "/volumes/" + url_encode(name));
     if (done) tell("Volume", name, "Removed");
-    if (!done) warn("volume " + name + " stays: " + done.error().message);
+    if (!done) warn("failed to remove volume " + name + ": " + done.error().message);
   }
   return 0;
 }

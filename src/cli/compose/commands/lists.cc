@@ -163,7 +163,7 @@ Result<int> ps_command(Call& call) {
 Result<int> ls_command(Call& call) {
   for (const std::string& filter : call.args.all("filter")) {
     if (!filter.starts_with("name="))
-      return fail(Code::kInvalid, "invalid filter \"" + filter + "\": name=TEXT");
+      return fail(Code::kInvalid, "invalid filter \"" + filter + "\": expected name=TEXT");
   }
   TRY(const Json listed, get(call.api, "/containers/json?all=1&" + with_labels({label::kProject})));
   struct Found {
@@ -231,7 +231,8 @@ Result<int> images_command(Call& call) {
 }
 
 Result<int> port_command(Call& call) {
-  if (call.args.words.size() != 2) return fail(Code::kInvalid, "port needs a service and its private port");
+  if (call.args.words.size() != 2)
+    return fail(Code::kInvalid, "port requires a service name and a container port");
   const std::string service = call.args.words[0];
   const std::string port = call.args.words[1];
   call.args.words = {service};

@@ -27,7 +27,7 @@ namespace {
 
 // The service and what follows it, which is not for us.
 Result<std::vector<std::string>> take_command(Call& call, const std::string& verb) {
-  if (call.args.words.empty()) return fail(Code::kInvalid, verb + " needs a service");
+  if (call.args.words.empty()) return fail(Code::kInvalid, verb + " requires a service name");
   std::vector<std::string> command(call.args.words.begin() + 1, call.args.words.end());
   call.args.words.resize(1);
   return command;
@@ -45,7 +45,7 @@ std::string random_hex(size_t digits) {
 
 Result<int> exec_command(Call& call) {
   TRY(const std::vector<std::string> command, take_command(call, "exec"));
-  if (command.empty()) return fail(Code::kInvalid, "exec needs a command");
+  if (command.empty()) return fail(Code::kInvalid, "exec requires a command to run");
   TRY(const Known known, known_project(call));
   TRY(const Container container, one_of(call, known, call.args.words[0]));
   const Args& args = call.args;
@@ -90,7 +90,8 @@ Result<int> cp_command(Call& call) {
   const std::vector<std::string> paths = call.args.words;
   const bool is_into = is_inside(paths[1]);
   if (is_into == is_inside(paths[0]))
-    return fail(Code::kInvalid, "cp needs a source and a target, one of them SERVICE:PATH");
+    return fail(Code::kInvalid,
+                "cp requires a source and a destination, exactly one of which has the form SERVICE:PATH");
   call.args.words.clear();
   TRY(const Known known, known_project(call));
   const std::string& there = paths[is_into];
@@ -98,7 +99,7 @@ Result<int> cp_command(Call& call) {
   TRY(const std::vector<Container> containers,
       copied_containers(call, known, there.substr(0, colon), is_into));
   if (containers.size() > 1 && paths[0] == "-")
-    return fail(Code::kInvalid, "what is read from here goes into one container: choose it with --index");
+    return fail(Code::kInvalid, "cannot copy stdin to several containers; select one with --index");
   for (const Container& container : containers) {
     if (manners().rehearses) {
       tell("Container", container.name, "Copied");
@@ -138,7 +139,7 @@ Result<int> pull_command(Call& call) {
   const Args& args = call.args;
   const std::string policy = args.get("policy");
   if (policy != "always" && policy != "missing")
-    return fail(Code::kInvalid, "unknown value for --policy: \"" + policy + "\": always or missing");
+    return fail(Code::kInvalid, "invalid value for --policy: \"" + policy + "\": must be always or missing");
   TRY(const Project project, project_of(call, args.words));
   TRY(const std::vector<std::string> names,
       named_services(project, args.words, dependencies_of(args, "include-deps")));
@@ -180,7 +181,7 @@ Result<> push_images(Call& call, const Project& project, const std::vector<std::
       if (call.args.on("quiet")) words.emplace_back("--quiet");
       TRY(const int code, run_program(call, words));
       if (code == 0) continue;
-      const std::string wrong = "the image " + image + " of service \"" + name + "\" cannot be pushed";
+      const std::string wrong = "failed to push image " + image + " of service \"" + name + "\"";
       if (!call.args.on("ignore-push-failures")) return fail(Code::kInternal, wrong);
       warn(wrong);
     }

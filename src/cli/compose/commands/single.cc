@@ -62,7 +62,8 @@ Result<int> stats_command(Call& call) {
   for (const Container& container : all) {
     if (container.state == "running" || call.args.on("all")) words.push_back(container.name);
   }
-  if (words.size() == flags) return fail(Code::kNotFound, "no container of the project runs");
+  if (words.size() == flags)
+    return fail(Code::kNotFound, "the project has no running containers; start them with `panal compose up`");
   return run_program(call, words);
 }
 

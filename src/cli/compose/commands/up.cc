@@ -45,7 +45,7 @@ Result<std::string> pull_of(const Args& args) {
   constexpr std::string_view kKnown[] = {"", "always", "build", "if_not_present", "missing", "never"};
   const std::string policy = args.get("pull");
   if (std::ranges::find(kKnown, policy) == std::end(kKnown))
-    return fail(Code::kInvalid, "invalid --pull option \"" + policy + "\": always, missing or never");
+    return fail(Code::kInvalid, "invalid --pull option \"" + policy + "\": must be always, missing or never");
   return policy;
 }
 
@@ -278,7 +278,8 @@ Result<int> up_command(Call& call) {
 Result<int> scale_command(Call& call) {
   UpWish wish;
   TRY(wish.scale, counts_of(call.args.words));
-  if (wish.scale.empty()) return fail(Code::kInvalid, "scale needs SERVICE=NUMBER");
+  if (wish.scale.empty())
+    return fail(Code::kInvalid, "scale requires at least one SERVICE=REPLICAS argument");
   for (const auto& [name, count] : wish.scale) wish.services.push_back(name);
   wish.takes_dependencies = !call.args.on("no-deps");
   TRY(const Project project, project_of(call, wish.services));

@@ -31,8 +31,9 @@ constexpr std::string_view kTaken[] = {"always-recreate-deps",
 struct Limit {
   std::string_view flag, why;
 };
-constexpr std::string_view kLogs = "`panal service logs` shows what tasks print";
-constexpr std::string_view kEnds = "a swarm replaces tasks that end";
+constexpr std::string_view kLogs = "use `panal service logs` to read the output of tasks";
+constexpr std::string_view kEnds =
+    "a swarm restarts tasks that exit; use --wait to get the result of the deployment";
 constexpr Limit kRefused[] = {
     {"abort-on-container-exit", kEnds},
     {"abort-on-container-failure", kEnds},
@@ -43,11 +44,11 @@ constexpr Limit kRefused[] = {
     {"no-attach", kLogs},
     {"no-color", kLogs},
     {"no-log-prefix", kLogs},
-    {"no-start", "--scale SERVICE=0 makes a service without tasks"},
-    {"timeout", "stop_grace_period in the file says how long a task has to end"},
+    {"no-start", "use --scale SERVICE=0 to create a service without tasks"},
+    {"timeout", "set stop_grace_period in the Compose file instead"},
     {"timestamps", kLogs},
-    {"watch", "changed files reach containers of this machine only"},
-    {"yes", "volumes lie on the nodes and stay as they are"},
+    {"watch", "files can be synchronized only to containers on this machine"},
+    {"yes", "volumes on swarm nodes are never recreated; run `panal volume rm` on each node instead"},
 };
 
 Result<> check_flags(const Args& args) {
@@ -63,7 +64,9 @@ Result<> check_flags(const Args& args) {
     }
   }
   if (args.get("pull") == "never")
-    return fail(Code::kUnsupported, "--pull never is not supported with --swarm: nodes pull what they lack");
+    return fail(
+        Code::kUnsupported,
+        "--pull never is not supported with --swarm: nodes always pull missing images; use --pull missing");
   return {};
 }
 

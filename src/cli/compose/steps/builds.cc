@@ -94,7 +94,8 @@ Result<> ImageBuilds::build(const std::string& service) {
   const YamlNode& build = *project_.section("services").find(service)->find("build");
   const std::string image = image_of(project_, service);
   if (const std::string way = build.text_of("isolation"); !way.empty() && way != "default")
-    return fail(Code::kUnsupported, "services." + service + ".build.isolation: only default is supported");
+    return fail(Code::kUnsupported,
+                "services." + service + ".build.isolation: only \"default\" is supported on Linux");
   Words words = {"build", "--tag", image};
   add(words, "--label", label::kProject + "=" + project_.name);
   add(words, "--label", label::kService + "=" + service);
@@ -116,7 +117,7 @@ Result<> ImageBuilds::build(const std::string& service) {
     return {};
   }
   TRY(const int code, run_program(call_, words, text ? &text->text : nullptr));
-  if (code) return fail(Code::kInternal, "the image of service \"" + service + "\" cannot be built");
+  if (code) return fail(Code::kInternal, "failed to build the image of service \"" + service + "\"");
   return {};
 }
 

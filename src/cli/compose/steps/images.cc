@@ -30,13 +30,13 @@ class Images {
     if (!id.empty() && policy != "always") return {};
     if (policy == "never" && can_build(name)) return build(name);
     if (policy == "never")
-      return fail(Code::kNotFound,
-                  "no such image: " + image_of(project_, name) + ", and it may not be pulled");
+      return fail(Code::kNotFound, "no such image: " + image_of(project_, name) +
+                                       "; the pull policy is \"never\", so pull or load the image first");
     if (!service(name).find("image")) {
       if (can_build(name)) return build(name);
       if (!id.empty()) return {};
-      return fail(Code::kNotFound,
-                  "no such image: " + image_of(project_, name) + ", and it may not be built");
+      return fail(Code::kNotFound, "no such image: " + image_of(project_, name) +
+                                       "; build it first, or run the command without --no-build");
     }
     const auto pulled = pull_image(call_, project_, name, can_build(name) || options_.pulls_quietly);
     if (!pulled) return can_build(name) ? build(name) : pulled;

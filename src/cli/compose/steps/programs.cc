@@ -108,8 +108,7 @@ Result<> pull_image(const Call& call, const Project& project, const std::string&
     return {};
   }
   TRY(const int code, run_program(call, words));
-  if (code)
-    return fail(Code::kNotFound, "the image " + image + " of service \"" + service + "\" cannot be pulled");
+  if (code) return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
   return {};
 }
 

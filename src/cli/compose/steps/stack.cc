@@ -86,10 +86,12 @@ class Stack {
                   "node to swarm and try again");
     const std::vector<std::string> refused = refused_in_stack(project_);
     if (!refused.empty())
-      return fail(Code::kUnsupported,
-                  "a swarm cannot do what the file asks for:\n  " + join(refused, "\n  "));
+      return fail(
+          Code::kUnsupported,
+          "the Compose file uses options that swarm services do not support:\n  " + join(refused, "\n  "));
     const std::vector<std::string> ignored = ignored_in_stack(project_);
-    if (!ignored.empty()) wish_.warn("Ignoring what has no meaning in a swarm: " + join(ignored, ", "));
+    if (!ignored.empty())
+      wish_.warn("Ignoring options that do not apply to swarm services: " + join(ignored, ", "));
     for (const std::string& warning : unsupported_in_stack(project_)) wish_.warn(warning);
     return {};
   }
@@ -121,7 +123,7 @@ class Stack {
     const auto value = project_.variables.find(name);
     if (value != project_.variables.end()) return value->second;
     return fail(Code::kInvalid,
-                std::string(section) + "." + file.key + ": the variable " + name + " is not set");
+                std::string(section) + "." + file.key + ": environment variable " + name + " is not set");
   }
 
   // Returns the ID that the name had before the update. The engine rejects new content for an existing secret
@@ -147,7 +149,8 @@ class Stack {
         post(api_, "/" + section + "/" + id + "/update?version=" + version_of(old->second), request);
     if (updated) return id;
     return fail(updated.error().code,
-                name + ": " + updated.error().message + "; content that changes needs a new name");
+                name + ": " + updated.error().message +
+                    "; to deploy different content, give it a new name in the Compose file");
   }
 
   bool is_mounted(const std::string& section, const std::string& key) const {
@@ -207,7 +210,8 @@ class Stack {
                            pull_image(call_, project_, service, true);
     if (is_pulled || (is_here && !wish_.may_build)) return {};
     if (wish_.may_build) return builds_.build(service);
-    return fail(Code::kNotFound, "no such image: " + image + ", and it may not be built");
+    return fail(Code::kNotFound,
+                "no such image: " + image + "; build it first, or run the command without --no-build");
   }
 
   // `docker stack deploy` ignores `build`. Building is a fallback for an image that the registry does not

@@ -51,7 +51,8 @@ Result<> StackServiceWait::until(const std::string& condition) {
     if (options_.seconds && std::chrono::steady_clock::now() > deadline)
       return fail(Code::kTimeout,
                   "application not healthy after " + std::to_string(options_.seconds) + "s: " + name_);
-    if (options_.is_given_up()) return fail(Code::kCancelled, "given up while waiting for " + name_);
+    if (options_.is_given_up())
+      return fail(Code::kCancelled, "interrupted while waiting for service " + name_);
     std::this_thread::sleep_for(kPollInterval);
   }
 }
@@ -68,7 +69,7 @@ Result<bool> StackServiceWait::poll(const std::string& condition) {
     if (!is_done) TRYV(check_placement(tasks));
     return is_done;
   }
-  return fail(Code::kNotFound, "service " + name_ + " was removed");
+  return fail(Code::kNotFound, "service " + name_ + " was removed during the deployment");
 }
 
 Result<bool> StackServiceWait::has_converged(const Json& service, const Json& tasks,
@@ -88,13 +89,15 @@ Result<bool> StackServiceWait::has_converged(const Json& service, const Json& ta
   const bool must_exit = condition == "service_completed_successfully";
   const std::string restarts = text_at(service, {"Spec", "TaskTemplate", "RestartPolicy", "Condition"});
   if (must_exit && restarts != "none" && restarts != "on-failure")
-    return fail(Code::kInvalid,
-                "service \"" + service_ + "\" never ends in a swarm: give it deploy.mode: replicated-job");
+    return fail(
+        Code::kInvalid,
+        "service \"" + service_ +
+            "\" cannot complete, because a swarm restarts its tasks; set deploy.mode: replicated-job");
   const std::string update = text_at(service, {"UpdateStatus", "State"});
   is_rolled_back_ = update == "rollback_completed";
   if (update == "paused" || is_rolled_back_ || update == "rollback_paused")
-    return fail(Code::kInternal, "the update of " + name_ +
-                                     (is_rolled_back_ ? " was rolled back: " : " has failed: ") +
+    return fail(Code::kInternal, "the update of service " + name_ +
+                                     (is_rolled_back_ ? " was rolled back: " : " failed: ") +
                                      text_at(service, {"UpdateStatus", "Message"}));
   if (update == "updating" || update == "rollback_started") return false;  // it counts failures itself
   const int64_t desired = count("DesiredTasks");
@@ -110,7 +113,7 @@ Result<bool> StackServiceWait::has_finished(const Json& service, const Json& tas
   if (final_polls_ < kFinalPolls) return false;
   if (outcome->has_value()) return true;
   if (is_job(service)) return job_failure(service_, tasks);
-  return fail(wrap("service " + name_ + " does not run", outcome->error()));
+  return fail(wrap("service " + name_ + " is not running", outcome->error()));
 }
 
 // Tasks that have failed repeatedly since the last change of the service will keep failing.
@@ -120,7 +123,7 @@ Result<> StackServiceWait::check_failures(const Json& service, const Json& tasks
     if (!has_failed(task) || text_at(task, {"CreatedAt"}) < text_at(service, {"UpdatedAt"})) continue;
     if (++failures < kMaxFailures) continue;
     if (is_job(service)) return job_failure(service_, tasks);
-    return fail(Code::kInternal, "service " + name_ + " does not run: " + text_at(task, {"Status", "Err"}));
+    return fail(Code::kInternal, "service " + name_ + " is not running: " + text_at(task, {"Status", "Err"}));
   }
   return {};
 }
@@ -134,8 +137,9 @@ Result<> StackServiceWait::check_placement(const Json& tasks) {
     if (!why.empty() && text_at(task, {"DesiredState"}) != "shutdown") reason = why;
   }
   if (node_wait_.is_in_vain(reason, std::chrono::steady_clock::now()))
-    return fail(Code::kInternal, "service " + name_ + " waits in vain: " + reason);
-  if (!reason.empty() && reported_reasons_.insert(reason).second) options_.warn(name_ + " waits: " + reason);
+    return fail(Code::kInternal, "service " + name_ + " cannot be scheduled: " + reason);
+  if (!reason.empty() && reported_reasons_.insert(reason).second)
+    options_.warn("service " + name_ + " is pending: " + reason);
   return {};
 }
 

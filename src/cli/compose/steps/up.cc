@@ -134,9 +134,9 @@ Result<> Up::make_volumes() {
       const std::string hash = label_of(*found, label::kHash);
       if (hash.empty() || hash == str(request.at("Labels").at(label::kHash))) continue;
       if (!wish_.replaces_volumes) {
-        warn(
-            "volume \"" + name +
-            "\" has other settings than the file says; it is kept with its data. --yes makes it anew, empty");
+        warn("volume \"" + name +
+             "\" does not match its configuration in the Compose file and was left unchanged. Pass --yes to "
+             "recreate it, which deletes its data");
         continue;
       }
       TRY(const std::vector<Container> containers, containers_of(api_, project_.name));

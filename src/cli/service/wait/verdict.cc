@@ -57,7 +57,9 @@ std::string Verdict::hear(const Json& service, const Json& tasks, bool complete)
   const std::string state = text_at(service, {"UpdateStatus", "State"});
   const bool rolls = state == "updating" || state == "rollback_started";  // it counts failures itself
   const auto is_new = [this](const std::string& id) { return !failed_before_->contains(id); };
-  const std::string why = now.failure.empty() ? "its tasks do not run" : now.failure;
+  const std::string why = now.failure.empty()
+                              ? "its tasks did not start; use `panal service ps` to see their state"
+                              : now.failure;
   if (!complete && !rolls && static_cast<size_t>(std::ranges::count_if(now.failed, is_new)) >= kFailures)
     return why;
   const bool still = !complete && (!now.homeless.empty() || (!rolls && !now.comes));
