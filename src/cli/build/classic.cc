@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "base/check.h"
 #include "base/fd.h"
 #include "base/path.h"
 #include "cli/build/build.h"
@@ -125,7 +126,7 @@ Result<Context> folder_context(const Session& s, const std::string& folder) {
   out.dockerfile = path.lexically_relative(root).string();
   if (out.dockerfile.starts_with("..")) {
     std::string name(10, '\0');
-    (void)::getrandom(name.data(), name.size(), 0);
+    CHECK(::getrandom(name.data(), name.size(), 0) == static_cast<ssize_t>(name.size()));
     out.dockerfile =
         ".dockerfile." + hex(name);  // engines know this form, and call it Dockerfile in messages
     out.wish.more_path = path.string();
@@ -201,7 +202,8 @@ Result<int> send_input(Session& s, Progress& progress) {
 Result<int> build_classic(Session& s) {
   const std::string place = s.args.words[0], how = s.args.get("progress");
   if (how != "auto" && how != "plain")
-    return fail(Code::kUnsupported, "--progress " + how + " is not supported: auto and plain are");
+    return fail(Code::kUnsupported,
+                "--progress " + how + " is not supported by the classic builder; use auto or plain");
   const bool quiet = s.args.on("quiet");
   std::string id;
   Progress progress(stdout, quiet);

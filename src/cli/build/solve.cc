@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "cli/talk/signals.h"
 #include "sys/loop/async_fd.h"
@@ -22,7 +23,7 @@ constexpr const char* kBridge = "/moby.buildkit.v1.frontend.LLBBridge/";
 std::string new_name() {
   constexpr std::string_view kLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
   std::string out(kNameLength, '\0');
-  (void)::getrandom(out.data(), out.size(), 0);
+  CHECK(::getrandom(out.data(), out.size(), 0) == static_cast<ssize_t>(out.size()));
   for (char& c : out) c = kLetters[static_cast<uint8_t>(c) % kLetters.size()];
   return out;
 }

@@ -8,12 +8,24 @@ namespace panal::compose {
 namespace {
 
 // "/directory:size=1m,mode=700"
-JsonObject short_tmpfs(const std::string& text) {
+Result<JsonObject> short_tmpfs(const std::string& text) {
   const size_t colon = text.find(':');
+  const auto invalid = [&](const std::string& option, const std::string& expected) {
+    return fail(Code::kInvalid, "invalid option \"" + option + "\" for tmpfs " + text.substr(0, colon) +
+                                    ": expected " + expected);
+  };
   JsonObject options;
   for (const std::string& option : split(colon == text.npos ? "" : text.substr(colon + 1), ',')) {
-    if (option.starts_with("size=")) options["SizeBytes"] = parse_bytes(option.substr(5)).value_or(0);
-    if (option.starts_with("mode=")) options["Mode"] = std::strtol(option.c_str() + 5, nullptr, 8);
+    if (option.starts_with("size=")) {
+      const auto size = parse_bytes(option.substr(5));
+      if (!size) return invalid(option, "a size such as 64m");
+      options["SizeBytes"] = *size;
+    } else if (option.starts_with("mode=")) {
+      const std::string mode = option.substr(5);
+      if (mode.empty() || mode.size() > 6 || mode.find_first_not_of("01234567") != mode.npos)
+        return invalid(option, "an octal mode such as 1777");
+      options["Mode"] = std::strtol(mode.c_str(), nullptr, 8);
+    }
   }
   JsonObject out{{"Type", "tmpfs"}, {"Target", text.substr(0, colon)}};
   if (!options.empty()) out["TmpfsOptions"] = std::move(options);
@@ -37,7 +49,7 @@ JsonObject volume_options(const YamlNode* own, const YamlNode& volume, const std
 Result<JsonObject> mount_of(const Project& project, const std::string& stack, const YamlNode& mount) {
   const std::string type = mount.text_of("type");
   if (type == "npipe" || type == "cluster")
-    return fail(Code::kUnsupported, "a swarm has no mounts of type " + type);
+    return fail(Code::kUnsupported, "swarm services do not support mounts of type " + type);
   JsonObject out{
       {"Type", type}, {"Target", mount.text_of("target")}, {"ReadOnly", is_on(mount, "read_only")}};
   if (mount.find("consistency")) out["Consistency"] = mount.text_of("consistency");
@@ -70,9 +82,15 @@ Result<JsonArray> stack_mounts(const Project& project, const std::string& stack,
   }
   if (project.dialect == Dialect::kStack) return out;
   if (const YamlNode* directories = service.find("tmpfs")) {
-    for (const YamlNode& directory : directories->items) out.push_back(short_tmpfs(directory.text));
+    for (const YamlNode& directory : directories->items) {
+      TRY(JsonObject made, short_tmpfs(directory.text));
+      out.push_back(std::move(made));
+    }
   }
-  if (service.find("shm_size")) out.push_back(short_tmpfs("/dev/shm:size=" + service.text_of("shm_size")));
+  if (service.find("shm_size")) {
+    TRY(JsonObject made, short_tmpfs("/dev/shm:size=" + service.text_of("shm_size")));
+    out.push_back(std::move(made));
+  }
   return out;
 }
 

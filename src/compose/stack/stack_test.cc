@@ -22,6 +22,18 @@ static std::string task(const std::string& text, std::string_view field) {
   return dump(request(text).at("TaskTemplate").at(field));
 }
 
+TEST_CASE("an invalid tmpfs size or mode is rejected instead of becoming zero") {
+  CHECK(
+      container("tmpfs: ['/t:size=1m,mode=700']", "Mounts").contains(R"({"SizeBytes":1048576,"Mode":448})"));
+  for (const std::string option : {"size=lots", "size=50%", "size=", "mode=rwx", "mode=789", "mode="}) {
+    const auto project = project_of("services: {s: {image: b, tmpfs: ['/t:" + option + "']}}");
+    REQUIRE(project);
+    const auto made = stack_service_request(*project, "shop", "s", "b", {});
+    REQUIRE_FALSE_MESSAGE(made, option);
+    CHECK(made.error().message.contains("invalid option \"" + option + "\" for tmpfs /t"));
+  }
+}
+
 TEST_CASE("a stack's service has the names and labels of docker stack deploy") {
   const JsonObject made =
       request("labels: {c: label}, deploy: {replicas: 3, labels: {s: label}}, command: a b, entrypoint: [e]");
@@ -55,7 +67,7 @@ TEST_CASE("each port of a published range leads to all tasks, and an address has
   const auto project = project_of("services:\n  web: {image: b, ports: [\"127.0.0.1:80:90\", \"81:90\"]}\n");
   CHECK(ignored_in_stack(*project) ==
         std::vector<std::string>{
-            "services.web.ports: 127.0.0.1 (port 80 is open on every address of every node)"});
+            "services.web.ports: 127.0.0.1 (port 80 is published on every address of every node)"});
 }
 
 TEST_CASE("what a file says of one machine means the same in a swarm") {
@@ -86,9 +98,10 @@ TEST_CASE("a service whose end others wait for is a job") {
 
 TEST_CASE("who waits for a node that does not exist is told soon, who waits for room later") {
   const std::string none =
-      "no suitable node: 2 are not called n9 (scheduling constraints not satisfied on 2 nodes)";
+      "no suitable node: 2 nodes do not have hostname n9 (scheduling constraints not satisfied on 2 nodes)";
   const std::string full =
-      "no suitable node: 1 is not called n1, 1 lacks 8 GiB of free memory (scheduling constraints not "
+      "no suitable node: 1 node does not have hostname n1, 1 node lacks 8 GiB of free memory (scheduling "
+      "constraints not "
       "satisfied "
       "on 1 node; insufficient resources on 1 node)";
   const MonoTime begin(100s);
@@ -109,10 +122,11 @@ TEST_CASE("what a swarm cannot do is refused by name, with what helps") {
       "services:\n  web: {image: b, privileged: true, container_name: own, network_mode: \"service:db\"}\n  "
       "db: {image: b, cpuset: \"0\"}\n");
   CHECK(refused_in_stack(*project) ==
-        std::vector<std::string>{"services.db.cpuset: a swarm does not choose processors",
-                                 "services.web.privileged: use cap_add for what the program needs",
-                                 "services.web.network_mode: tasks of a swarm share no namespaces; \"host\" "
-                                 "and \"none\" are possible"});
+        std::vector<std::string>{
+            "services.db.cpuset: tasks cannot be pinned to CPUs",
+            "services.web.privileged: use cap_add to grant the capabilities that the service needs",
+            "services.web.network_mode: tasks cannot share namespaces; only \"host\" "
+            "and \"none\" are supported"});
   CHECK(ignored_in_stack(*project) == std::vector<std::string>{"services.web.container_name"});
   const auto fixed = project_of(
       "services: {web: {image: b, networks: {n: {ipv4_address: 10.1.1.5}}, deploy: {resources: "
