@@ -15,6 +15,7 @@
 #include "cli/files/stdio.h"
 #include "cli/line/complete.h"
 #include "cli/line/help.h"
+#include "cli/line/markdown.h"
 #include "cli/line/missing.h"
 #include "cli/line/parse.h"
 #include "cli/line/suggest.h"
@@ -47,7 +48,7 @@ static int become_daemon(std::vector<std::string> words, const std::string& fold
   for (auto& word : words) args.push_back(word.data());
   args.push_back(nullptr);
   ::execv((folder + "/panald").c_str(), args.data());
-  std::perror("panal: panald");
+  std::perror("panal: failed to start panald");
   return 1;
 }
 
@@ -162,6 +163,7 @@ static int run(int argc, char** argv) {
   if (all.size() > 2 && all[0] == "__complete" && all[1] == "daemon")
     return complete_daemon(folder + "/panald", all.back());
   if (!all.empty() && all[0] == "__complete") return complete({all.begin() + 1, all.end()});
+  if (all.size() == 2 && all[0] == "__reference" && all[1] == "markdown") return say(markdown_reference());
   if (!all.empty() && all[0] == "__reference") return say(reference() + compose::reference());
 
   std::string notes;

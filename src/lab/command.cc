@@ -39,10 +39,10 @@ Result<int> up(const Call& call) {
   TRY(const auto args, parse_flags(call.words, {{"managers"}, {"workers"}}));
   const auto managers = parse_int(args.get("managers", "3"));
   const auto workers = parse_int(args.get("workers", "2"));
-  if (!managers || !workers) return usage("--managers and --workers take numbers");
+  if (!managers || !workers) return usage("--managers and --workers must be integers");
   TRYV(call.lab.up(static_cast<int>(*managers), static_cast<int>(*workers)));
   TRY(const int status, list(call));
-  if (::isatty(1) != 0) std::puts("\nA browser shows it, with a guided tour: panal lab ui");
+  if (::isatty(1) != 0) std::puts("\nRun 'panal lab ui' to open the lab in a browser, with a guided tour.");
   return status;
 }
 
@@ -76,7 +76,7 @@ Result<int> logs(const Call& call) {
 /// The socket of a node that speaks for the playground.
 Result<std::string> speaking_engine(const Lab& lab) {
   const auto node = lab.speaker();
-  if (!node) return fail(Code::kUnavailable, "no node of the playground runs: `panal lab start` one");
+  if (!node) return fail(Code::kUnavailable, "no lab node is running; start one with `panal lab start NODE`");
   return "unix://" + lab.socket(*node);
 }
 
@@ -85,8 +85,7 @@ Result<ImageSource> source_beside(const Lab& lab, const Surroundings& around) {
   TRY(const cli::Address address, cli::choose_engine(config, around.engine));
   if (address.host.starts_with("unix://" + lab.folder() + "/"))
     return fail(Code::kInvalid,
-                "this terminal belongs to a node of the playground: type `panal lab load` in one of the "
-                "machine, whose engine has the images");
+                "cannot load images from inside a lab node; run `panal lab load` in a shell on the host");
   cli::Engine engine(address, config.headers(), cli::environment("DOCKER_API_VERSION"));
   return ImageSource{std::move(config), std::move(engine)};
 }
@@ -96,8 +95,8 @@ Result<int> load(const Call& call) {
   TRY(const auto args, parse_flags(call.words, {{"input", 'i'}}));
   if (args.has("input") != args.words.empty())
     return usage(
-        "usage: panal lab load IMAGE...   images of this machine's engine\n"
-        "       panal lab load -i FILE    an archive that `panal save` has written");
+        "usage: panal lab load IMAGE...   Copy images from the host's daemon\n       panal lab load -i FILE  "
+        "  Load an archive created by `panal save`");
   TRY(const std::string host, speaking_engine(call.lab));
   cli::Engine target({.host = host}, {}, "");
   if (args.has("input")) {
@@ -142,47 +141,82 @@ struct Verb {
 
 const std::vector<Verb>& verbs() {
   static const std::vector<Verb> kAll = {
-      {"up", "[--managers 3] [--workers 2]", "Start it", up, "--managers --workers"},
-      {"ls", "", "Its nodes", list},
-      {"add", "[--manager] [--alone]", "One more node; --alone: it is left to you to join it to the swarm",
-       add, "--alone --manager"},
-      {"rm", "NODE", "Take a node out of the swarm and remove it",
+      {"up", "[--managers N] [--workers N]", "Create the lab and start its swarm", up,
+       "--managers --workers"},
+      {"ls", "", "List the nodes with their addresses and API sockets", list},
+      {"add", "[--manager] [--alone]", "Add a node to the lab", add, "--alone --manager"},
+      {"rm", "NODE", "Remove a node from the swarm and delete it",
        quietly([](Lab& lab, const std::string& node) { return lab.remove(node); })},
-      {"load", "IMAGE... | -i FILE", "Copy images of this machine's engine, or of an archive, into it", load,
+      {"load", "IMAGE... | -i FILE", "Load images from the host's daemon or from an archive", load,
        "--input"},
-      {"exec", "NODE COMMAND [ARG...]", "Run a command in a node; NODE \"switch\" is a client outside", exec},
-      {"shell", "NODE", "A shell in a node, its DOCKER_HOST set",
+      {"exec", "NODE COMMAND [ARG...]",
+       "Run a command on a node, or on \"switch\", a client outside the swarm", exec},
+      {"shell", "NODE", "Open a shell on a node, with DOCKER_HOST set to its daemon",
        [](const Call& call) { return call.lab.shell(call.words[0]); }},
-      {"logs", "NODE", "What its daemon wrote", logs},
-      {"stop", "NODE", "Stop the daemon (containers go on)",
+      {"logs", "NODE", "Show the log of a node's daemon", logs},
+      {"stop", "NODE", "Stop a node's daemon; its containers keep running",
        quietly([](Lab& lab, const std::string& node) { return lab.stop(node, SIGTERM); })},
-      {"kill", "NODE", "Cut the power: daemon and containers die at once",
+      {"kill", "NODE", "Simulate a power loss by killing a node's daemon and containers",
        quietly([](Lab& lab, const std::string& node) { return lab.stop(node, SIGKILL); })},
-      {"start", "NODE", "Start the daemon again",
+      {"start", "NODE", "Start a stopped or killed node",
        quietly([](Lab& lab, const std::string& node) { return lab.start(node); })},
-      {"cut", "NODE", "Pull its network cable",
+      {"cut", "NODE", "Simulate a network failure by disconnecting a node",
        quietly([](Lab& lab, const std::string& node) { return lab.link(node, false); })},
-      {"heal", "NODE", "Put the cable back",
+      {"heal", "NODE", "Reconnect a node that was disconnected with \"cut\"",
        quietly([](Lab& lab, const std::string& node) { return lab.link(node, true); })},
-      {"ui", "", "Open it in a browser, with a guided tour", ui, "--no-browser --port --show --show-key"},
-      {"down", "", "End it and remove everything", down},
+      {"ui", "", "Open the lab in the web UI, with a guided tour", ui,
+       "--no-browser --port --show --show-key"},
+      {"down", "", "Stop the lab and delete its data", down},
   };
   return kAll;
 }
 
+constexpr std::string_view kHelpIntroduction = R"(Usage:  panal lab [--name NAME] COMMAND
+
+Run a test swarm of several nodes on this machine
+
+A lab requires root and has no access to other networks. It includes a web server that listens
+on port 3000 as the images saludos:1, saludos:2 and saludos:3, which crashes at startup.
+
+Examples:
+  # Start a lab with one manager and two workers
+  $ panal lab up --managers 1 --workers 2
+  # Open a shell on its first node
+  $ panal lab shell node1
+
+Commands:
+)";
+
+constexpr std::string_view kHelpOptions = R"(
+Options:
+      --name string    Name of the lab; put it before the command (default lab)
+      --managers int   Number of managers that "up" creates (default 3)
+      --workers int    Number of workers that "up" creates (default 2)
+      --manager        Make the node that "add" creates a manager instead of a worker
+      --alone          Do not join the node that "add" creates to the swarm
+  -i, --input string   Archive from which "load" reads images
+
+"panal lab ui" accepts the options of "panal ui".
+)";
+
 std::string help() {
-  std::string out =
-      "Usage:  panal lab [--name NAME] COMMAND\n\nA playground: a swarm of several nodes on this machine, "
-      "with "
-      "no way out. Services can be tried with the\nimages saludos:1, saludos:2 and saludos:3, which is "
-      "broken; "
-      "they answer on port 3000.\n\nCommands:\n";
+  constexpr size_t kDescriptionColumn = 38;
+  std::string out(kHelpIntroduction);
   for (const Verb& verb : verbs()) {
     std::string line = "  " + std::string(verb.name) + " " + std::string(verb.arguments);
-    line.resize(std::max<size_t>(line.size() + 1, 36), ' ');
+    line.resize(std::max(line.size() + 1, kDescriptionColumn), ' ');
     out += line + std::string(verb.help) + "\n";
   }
-  return out;
+  return out + std::string(kHelpOptions);
+}
+
+/// Whether the help flag replaces the command or directly follows it. A later one may belong to `exec`'s
+/// command.
+bool requests_help(const Words& words) {
+  const auto is_help = [&](size_t i) {
+    return i < words.size() && (words[i] == "--help" || words[i] == "-h");
+  };
+  return words.empty() || is_help(0) || is_help(1);
 }
 
 const Verb* verb_of(const std::string& word) {
@@ -203,14 +237,18 @@ int lab_command(const Words& given, const std::string& bin_dir, const Surroundin
   Words words = given;
   const std::string name = take_name(words);
   if (!valid_name(name, 1))
-    return usage("\"" + name + "\" is no name of a playground: [a-zA-Z0-9][a-zA-Z0-9_.-]* is allowed");
-  if (words.empty() || words[0] == "--help" || words[0] == "-h") return std::fputs(help().c_str(), stdout), 0;
+    return usage("\"" + name + "\" is not a valid lab name: it must match [a-zA-Z0-9][a-zA-Z0-9_.-]*");
+  if (requests_help(words)) {
+    std::fputs(help().c_str(), stdout);
+    return 0;
+  }
   const Verb* verb = verb_of(words[0]);
   words.erase(words.begin());
   if (!verb || (verb->needs_node() && words.empty())) return usage(help());
   if (::geteuid() != 0)
     return report(
-        {Code::kForbidden, "panal lab needs root: it makes network namespaces and runs containers"});
+        {Code::kForbidden,
+         "panal lab must run as root, because it creates network namespaces and runs containers; use sudo"});
   Lab lab(name, bin_dir);
   if (verb->name != "up" && verb->name != "down")
     if (const auto loaded = lab.load(); !loaded) return report(loaded.error());

@@ -19,5 +19,6 @@ Table secret_commands();
 Table config_commands();
 Table care_commands();
 Table page_commands();
+Table doctor_commands();
 
 }  // namespace panal::cli

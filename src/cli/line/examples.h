@@ -1,0 +1,22 @@
+// The examples and notes that `--help` and the CLI reference show for the main commands.
+#pragma once
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace panal::cli {
+
+struct Example {
+  std::string_view command;  // the full name, such as "container run" or "compose up"
+  std::string_view description;
+  std::string_view arguments;
+};
+
+std::vector<Example> examples_of(std::string_view command);
+/// The example as a user types it. `typed` is the program and the command, such as "panal run".
+std::string command_line(const Example& example, const std::string& typed);
+
+/// A paragraph that follows the command's one-line description. Most commands have none.
+std::string_view note_of(std::string_view command);
+
+}  // namespace panal::cli
