@@ -1,0 +1,29 @@
+// The metrics of a swarm, as a function of a manager's store and the nodes' samples. Pure.
+// docs/reference/metrics.md describes each one. Names and labels are frozen once released.
+#pragma once
+#include "api/metrics/cluster_counters.h"
+#include "api/metrics/exposition.h"
+
+namespace panal {
+
+struct RaftView {
+  std::vector<uint64_t> voters;  // Raft IDs
+  bool has_leader = false;
+  bool is_leader = false;
+};
+
+struct SampledNode {
+  MetricLabels labels;
+  const NodeSample* sample = nullptr;  // null: the node did not respond
+};
+
+MetricLabels node_labels(const std::string& hostname, const std::string& node_id);
+
+/// Disk, certificate and Raft latency. Workers and standalone daemons pass only themselves.
+void write_node_samples(Exposition& out, const std::vector<SampledNode>& nodes);
+
+/// Everything about the cluster, including the nodes' samples.
+void write_cluster_metrics(Exposition& out, const Store& store, const RaftView& raft,
+                           const ClusterCounters& counters, const NodeSamples& samples);
+
+}  // namespace panal

@@ -1,0 +1,59 @@
+#include "api/metrics/exposition.h"
+
+#include <fmt/core.h>
+
+#include <charconv>
+
+#include "base/text.h"
+
+namespace panal {
+
+// Prometheus rejects the whole response if one value is not valid UTF-8.
+static void append_escaped(std::string& out, std::string_view value) {
+  for (const char c : to_utf8(value)) {
+    if (c == '\\' || c == '"' || c == '\n') out += '\\';
+    out += c == '\n' ? 'n' : c;
+  }
+}
+
+MetricLabels::MetricLabels(std::initializer_list<std::pair<std::string_view, std::string_view>> labels) {
+  for (const auto& [name, value] : labels) {
+    if (!text_.empty()) text_ += ',';
+    text_ += name;
+    text_ += "=\"";
+    append_escaped(text_, value);
+    text_ += '"';
+  }
+}
+
+void Exposition::metric(std::string_view name, MetricType type, std::string_view help) {
+  static constexpr const char* kTypeNames[] = {"counter", "gauge", "histogram", "untyped"};
+  name_ = name;
+  text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, kTypeNames[static_cast<int>(type)]);
+}
+
+void Exposition::sample(double value, const MetricLabels& labels, const MetricLabels& more,
+                        std::string_view suffix) {
+  text_ += name_;
+  text_ += suffix;
+  if (!labels.text().empty()) {
+    text_ += '{';
+    text_ += labels.text();
+    if (!more.text().empty()) text_ += ',';
+    text_ += more.text();
+    text_ += '}';
+  }
+  char digits[400];  // enough for every double in fixed notation
+  const char* end = std::to_chars(digits, digits + sizeof digits, value, std::chars_format::fixed).ptr;
+  text_ += ' ';
+  text_.append(digits, static_cast<size_t>(end - digits));
+  text_ += '\n';
+}
+
+void Exposition::gauge(std::string_view name, std::string_view help, double value,
+                       const MetricLabels& labels) {
+  metric(name, MetricType::kGauge, help);
+  sample(value, labels);
+}
+
+}  // namespace panal

@@ -1,0 +1,105 @@
+#include "api/metrics/metrics_endpoint.h"
+
+#include "api/metrics/cluster_metrics.h"
+#include "base/version.h"
+#include "node/cluster/swarm_node.h"
+
+namespace panal {
+
+MetricsEndpoint::MetricsEndpoint(ApiParts& parts, Crypto& crypto)
+    : parts_(parts), crypto_(crypto), counters_(parts.loop.wall_now()), sampler_(parts, crypto, counters_) {
+  observe_store();
+}
+
+void MetricsEndpoint::observe_store() {
+  SwarmNode& swarm = *parts_.swarm;
+  swarm.on_command = [this, next = swarm.on_command](const Store& store, const Command* command) {
+    counters_.prepare(store, command);
+    if (command) record_latency(*command);
+    if (next) next(store, command);
+  };
+  swarm.on_applied = [this, next = swarm.on_applied](const Store& store) {
+    counters_.applied();
+    if (next) next(store);
+  };
+}
+
+// A leader that is ready applies only commands that carry its own clock's time. The range excludes steps of
+// that clock, and commands that reuse an earlier time.
+void MetricsEndpoint::record_latency(const Command& command) {
+  const ManagerPtr& manager = parts_.swarm->manager();
+  if (!manager || !manager->leads()) return;
+  const Duration latency = parts_.loop.wall_now() - command.time;
+  if (latency >= 0s && latency <= 1min) counters_.record_commit(latency);
+}
+
+// The metrics that start with "engine_" or "swarm_" have Docker's names and labels.
+void MetricsEndpoint::write_engine(Exposition& out) const {
+  const SystemFacts& facts = parts_.facts;
+  out.gauge("engine_daemon_engine_info", "1, with information about the engine and its host.", 1,
+            {{"architecture", facts.architecture == "amd64"   ? "x86_64"
+                              : facts.architecture == "arm64" ? "aarch64"
+                                                              : facts.architecture.c_str()},
+             {"commit", ""},
+             {"daemon_id", facts.id},
+             {"graphdriver", "overlay2"},
+             {"kernel", facts.kernel_version},
+             {"os", facts.operating_system},
+             {"os_type", "linux"},
+             {"os_version", facts.os_version},
+             {"version", kVersion}});
+  out.gauge("engine_daemon_engine_cpus_cpus", "Number of CPUs of the host.", facts.cpus);
+  out.gauge("engine_daemon_engine_memory_bytes", "Memory of the host.",
+            static_cast<double>(facts.memory_bytes));
+
+  std::map<std::string_view, int> containers = {{"paused", 0}, {"running", 0}, {"stopped", 0}};
+  for (const auto& [id, live] : parts_.containers.all()) {
+    const Phase phase = live->c.state.phase;
+    const bool is_running = phase == Phase::kRunning || phase == Phase::kRestarting;
+    ++containers[is_running ? "running" : phase == Phase::kPaused ? "paused" : "stopped"];
+  }
+  out.metric("engine_daemon_container_states_containers", MetricType::kGauge,
+             "Number of containers on this node by state.");
+  for (const auto& [state, count] : containers) out.sample(count, {{"state", state}});
+
+  const SwarmNode& swarm = *parts_.swarm;
+  out.gauge("swarm_node_manager", "Whether this node is a manager.", swarm.manager() != nullptr);
+  if (swarm.active())
+    out.gauge("swarm_node_info", "1, with the IDs of this node and its swarm.", 1,
+              {{"node_id", swarm.node_id()}, {"swarm_id", swarm.cluster_id()}});
+}
+
+// It reads the local store without asking the leader, so that it also works after a loss of quorum.
+void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples) {
+  const Store& store = manager.store();
+  RaftView view{.has_leader = manager.replica().leader_id() != 0, .is_leader = manager.leads()};
+  for (const auto& server : manager.replica().configuration())
+    if (server.role == raft::Role::kVoter) view.voters.push_back(server.id);
+  if (const auto ca = crypto_.subject(store.cluster.ca_certificate))
+    out.gauge("panal_swarm_ca_expiry_timestamp_seconds", "Unix time at which the swarm's root CA expires.",
+              to_timestamp(ca->expires));
+  counters_.refresh(store);
+  write_cluster_metrics(out, store, view, counters_, samples);
+}
+
+Task<void> MetricsEndpoint::handle(HttpExchange& http) {
+  if (http.request().path != "/metrics" || !http.request().api_version.empty()) {
+    co_await http.reply(404, "404 page not found\n", "text/plain; charset=utf-8");
+    co_return;
+  }
+  const NodeSamples samples = co_await sampler_.collect();
+
+  Exposition out;
+  write_engine(out);
+  if (const ManagerPtr manager = parts_.swarm->manager()) {
+    write_swarm(out, *manager, samples);
+  } else {
+    const std::string& id = parts_.swarm->node_id();
+    const auto sample = samples.find(id);
+    write_node_samples(out, {{node_labels(parts_.facts.node_name, id),
+                              sample == samples.end() ? nullptr : &sample->second}});
+  }
+  co_await http.reply(200, out.take(), kExpositionContentType);
+}
+
+}  // namespace panal

@@ -1,0 +1,32 @@
+// Serves GET /metrics on the address of `metrics-addr`. Lives as long as the daemon.
+//
+// Every daemon has one, also without that setting: other managers request its sample, and any manager may
+// become the leader, whose commit latency they report.
+#pragma once
+#include "api/metrics/exposition.h"
+#include "api/metrics/node_sampler.h"
+
+namespace panal {
+
+class Manager;
+
+class MetricsEndpoint {
+ public:
+  /// Must be created after the Api, whose observers of the store it keeps, and before the swarm resumes.
+  MetricsEndpoint(ApiParts& parts, Crypto& crypto);
+
+  Task<void> handle(HttpExchange& http);
+
+ private:
+  void observe_store();
+  void record_latency(const Command& command);
+  void write_engine(Exposition& out) const;
+  void write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples);
+
+  ApiParts& parts_;
+  Crypto& crypto_;
+  ClusterCounters counters_;
+  NodeSampler sampler_;
+};
+
+}  // namespace panal

@@ -1,0 +1,134 @@
+#include "api/metrics/node_sampler.h"
+
+#include "base/formats/host_port.h"
+#include "base/json.h"
+#include "node/cluster/swarm_node.h"
+#include "node/diagnostics/certificate_file.h"
+#include "node/disk/disk_space.h"
+#include "node/tasks/task_container.h"
+
+namespace panal {
+
+static constexpr const char* kMetricsMethod = "/panal.Node/Metrics";
+static constexpr Duration kRequestTimeout = 5s;
+static constexpr Duration kRemoteWait = 100ms;
+static constexpr Duration kLocalWait = 1s;
+static constexpr Duration kMaxSampleAge = 5min;  // Prometheus considers older values stale, too
+
+template <class A>
+void fields(A& a, LatencyHistogram& histogram) {
+  a("Counts", histogram.counts);
+  a("Sum", histogram.sum_ns);
+}
+template <class A>
+void fields(A& a, TaskSample& task) {
+  a("CPU", task.cpu_ns);
+  a("Memory", task.memory_bytes);
+}
+template <class A>
+void fields(A& a, DiskSample& disk) {
+  a("Size", disk.size_bytes);
+  a("Free", disk.free_bytes);
+}
+template <class A>
+void fields(A& a, NodeSample& sample) {
+  a.opt("Disk", sample.disk);
+  a.opt("CertificateExpiry", sample.certificate_expiry);
+  a.opt("CommitLatency", sample.commit_latency);
+  a.opt("Tasks", sample.tasks);
+}
+
+static TaskSample task_sample(const Usage& usage) {
+  const auto cache = usage.memory.find(usage.v2 ? "inactive_file" : "total_inactive_file");
+  const uint64_t cache_bytes = cache == usage.memory.end() ? 0 : cache->second;
+  return {usage.cpu_total_ns, usage.memory_bytes - std::min(cache_bytes, usage.memory_bytes)};
+}
+
+// Runs on a pool thread. Runtime::usage() only reads the cgroup's files.
+static NodeSample measure(Runtime& runtime, const std::string& data_root,
+                          const std::map<std::string, std::string>& cgroups) {
+  NodeSample sample;
+  if (const auto disk = disk_space(data_root))
+    sample.disk = {disk->used_bytes + disk->available_bytes, disk->available_bytes};
+  for (const auto& [task_id, cgroup] : cgroups)
+    if (const auto usage = runtime.usage(cgroup)) sample.tasks[task_id] = task_sample(*usage);
+  return sample;
+}
+
+NodeSampler::NodeSampler(ApiParts& parts, Crypto& crypto, const ClusterCounters& counters)
+    : parts_(parts), crypto_(crypto), counters_(counters) {
+  const auto respond = [this](Peer, std::string) -> Task<Result<std::string>> {
+    CO_TRY(const NodeSample sample, co_await sample_this_node());
+    co_return to_text(sample);
+  };
+  parts_.swarm->transport().serve(kMetricsMethod, {"manager"}, respond);
+}
+
+Task<Result<NodeSample>> NodeSampler::sample_this_node() {
+  std::map<std::string, std::string> cgroups;
+  for (const auto& [id, live] : parts_.containers.all()) {
+    const auto task_id = live->c.config.labels.find(kTaskLabel);
+    if (live->c.managed_by_swarm && live->c.state.pid > 0 && task_id != live->c.config.labels.end())
+      cgroups[task_id->second] = parts_.containers.cgroup(live->c);
+  }
+  const std::string data_root = parts_.facts.data_root;
+  Runtime& runtime = parts_.containers.runtime();
+  NodeSample sample = co_await blocking(parts_.loop, [&] { return measure(runtime, data_root, cgroups); });
+
+  if (const auto certificate = read_node_certificate(crypto_, data_root))
+    sample.certificate_expiry = certificate->expires.time_since_epoch() / 1s;
+  if (parts_.swarm->manager()) sample.commit_latency = counters_.commit_latency();
+  co_return sample;
+}
+
+Task<Result<NodeSample>> NodeSampler::request_sample(std::string address) {
+  CO_TRY(const std::string response,
+         co_await parts_.swarm->transport().call(address, kMetricsMethod, "{}", kRequestTimeout));
+  co_return from_text<NodeSample>(response);
+}
+
+Task<void> NodeSampler::refresh(std::shared_ptr<Target> target, std::optional<std::string> address) {
+  target->in_flight = true;
+  const MonoTime started = parts_.loop.now();
+  auto request = address ? request_sample(*address) : sample_this_node();
+  auto sample = co_await std::move(request);
+
+  target->in_flight = false;
+  target->sampled_at = parts_.loop.now();
+  target->is_slow = !sample && target->sampled_at - started > kRemoteWait;
+  target->sample.reset();
+  if (sample) target->sample = std::move(*sample);
+  refreshed_.notify(parts_.loop);
+}
+
+Task<NodeSamples> NodeSampler::collect() {
+  Loop& loop = parts_.loop;
+  std::map<std::string, std::optional<std::string>> addresses;  // none for this node
+  if (const ManagerPtr manager = parts_.swarm->manager())
+    for (const auto& [id, node] : manager->store().nodes)
+      if (node.state != NodeState::kDown && !node.address.empty())
+        addresses[id] = HostPort{node.address, kPeerPort}.text();
+  addresses[parts_.swarm->node_id()] = std::nullopt;
+  std::erase_if(targets_, [&](const auto& entry) { return !addresses.contains(entry.first); });
+
+  const MonoTime started = loop.now();
+  std::vector<std::pair<std::shared_ptr<Target>, MonoTime>> awaited;
+  for (const auto& [id, address] : addresses) {
+    std::shared_ptr<Target>& target = targets_[id];
+    if (!target) target = std::make_shared<Target>();
+    // A request that an earlier scrape left behind is already late.
+    const bool is_late = target->is_slow || target->in_flight;
+    if (!address || !is_late) awaited.emplace_back(target, started + (address ? kRemoteWait : kLocalWait));
+    if (!target->in_flight) scope_.spawn(refresh(target, address));
+  }
+  for (const auto& [target, deadline] : awaited)
+    while (target->in_flight && loop.now() < deadline)
+      (void)co_await refreshed_.wait(loop, deadline - loop.now());  // the condition covers a timeout
+
+  NodeSamples samples;
+  for (const auto& [id, target] : targets_)
+    if (target->sample && loop.now() - target->sampled_at < kMaxSampleAge) samples[id] = *target->sample;
+  co_return samples;
+}
+
+}  // namespace panal

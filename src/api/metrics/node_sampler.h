@@ -1,0 +1,40 @@
+// Collects the nodes' samples for a scrape, and responds to other managers' requests for this node's.
+//
+// It does nothing between scrapes. Each node has at most one request in flight. A scrape waits only briefly,
+// so a slow or dead node cannot stall it: a late response is kept and served with the next scrape.
+// Lives as long as the daemon.
+#pragma once
+#include "api/api.h"
+#include "api/metrics/cluster_counters.h"
+#include "ports/crypto.h"
+
+namespace panal {
+
+class NodeSampler {
+ public:
+  NodeSampler(ApiParts& parts, Crypto& crypto, const ClusterCounters& counters);
+
+  /// On a manager, returns the samples of all nodes that are not down. Elsewhere, only this node's.
+  Task<NodeSamples> collect();
+
+ private:
+  struct Target {
+    std::optional<NodeSample> sample;
+    MonoTime sampled_at;
+    bool in_flight = false;
+    bool is_slow = false;  // its last request timed out, so scrapes do not wait for it
+  };
+
+  Task<Result<NodeSample>> sample_this_node();
+  Task<Result<NodeSample>> request_sample(std::string address);
+  Task<void> refresh(std::shared_ptr<Target> target, std::optional<std::string> address);
+
+  ApiParts& parts_;
+  Crypto& crypto_;
+  const ClusterCounters& counters_;
+  std::map<std::string, std::shared_ptr<Target>> targets_;  // by node ID; empty outside a swarm
+  Event refreshed_;
+  Scope scope_;
+};
+
+}  // namespace panal
