@@ -1,0 +1,62 @@
+#include "api/doctor/doctor.h"
+
+#include "api/doctor/swarm_survey.h"
+#include "base/json.h"
+#include "node/cluster/swarm_node.h"
+
+namespace panal {
+
+// Workers may not send requests to other nodes, so they only test their connections to the managers.
+static Task<DoctorReport> diagnose_node(ApiParts& parts, NodeInspector& inspector) {
+  DoctorReport report{co_await inspector.check_this_host()};
+  const SwarmNode& swarm = *parts.swarm;
+  if (swarm.active() && !swarm.lock_error()) {
+    std::vector<std::string> managers;
+    for (const auto& [id, address] : swarm.remote_managers())
+      if (id != swarm.node_id()) managers.push_back(address);
+    for (const auto& address : co_await inspector.probe_tcp(std::move(managers)))
+      report.problems.push_back(
+          {"ports",
+           "The manager at " + address + " is not reachable from this node.",
+           "Start its daemon, or open the port. On that manager, this prints the command.",
+           {"panal doctor"}});
+    report.notes.emplace_back(
+        "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
+  }
+  for (Problem& problem : report.problems) problem.node = parts.facts.node_name;
+  co_return report;
+}
+
+static Task<DoctorReport> diagnose_swarm(ApiParts& parts, NodeInspector& inspector, Crypto& crypto,
+                                         ManagerPtr manager) {
+  SwarmFacts facts{.self_id = parts.swarm->node_id(), .data_port = parts.swarm->data_port()};
+  facts.has_leader = (co_await manager->catch_up()).has_value();
+  const Store& store = manager->store();
+  facts.nodes = co_await survey_nodes(parts, inspector, store);
+  facts.now = parts.loop.wall_now();
+  if (const auto ca = crypto.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
+  DoctorReport report = check_swarm(store, facts);
+  if (facts.nodes.contains(facts.self_id)) co_return report;
+
+  // A manager that restarts without a quorum may have no nodes in its store yet.
+  const DoctorReport own = co_await diagnose_node(parts, inspector);
+  report.problems.insert(report.problems.begin(), own.problems.begin(), own.problems.end());
+  co_return report;
+}
+
+static Task<Result<>> diagnose(ApiParts& parts, NodeInspector& inspector, Crypto& crypto, Call& call) {
+  const ManagerPtr manager = parts.swarm->manager();
+  auto diagnosis =
+      manager ? diagnose_swarm(parts, inspector, crypto, manager) : diagnose_node(parts, inspector);
+  const DoctorReport report = co_await std::move(diagnosis);
+  co_await call.http.reply(200, to_text(report));
+  co_return Result<>{};
+}
+
+void add_doctor_route(Api& api, NodeInspector& inspector, Crypto& crypto) {
+  api.route("GET", "/panal/doctor", [&api, &inspector, &crypto](Call& call) {
+    return diagnose(api.parts(), inspector, crypto, call);
+  });
+}
+
+}  // namespace panal

@@ -1,0 +1,195 @@
+#include "api/doctor/node_inspector.h"
+
+#include "base/json.h"
+#include "base/log.h"
+#include "model/swarm_ports.h"
+#include "node/cluster/swarm_node.h"
+#include "node/diagnostics/certificate_file.h"
+
+namespace panal {
+
+static constexpr size_t kMaxListeners = 16;
+static constexpr size_t kMaxTargets = 64;
+static constexpr int kDatagramsPerProbe = 3;
+static constexpr Duration kListenerLifetime = 5min;  // if the manager never collects
+static constexpr Duration kConnectTimeout = 2500ms;  // long enough for a retransmitted SYN
+static constexpr Duration kDatagramTimeout = 1s;
+
+template <class A>
+void fields(A& a, DiagnoseRequest& request) {
+  a("Step", request.step);
+  a("Run", request.run_id);
+  a.opt("DataAddress", request.data_address);
+  a.opt("TCPTargets", request.tcp_targets);
+  a.opt("UDPTargets", request.udp_targets);
+  a.opt("Senders", request.senders);
+}
+template <class A>
+void fields(A& a, InputFilters::Chain& chain) {
+  a("Family", chain.family);
+  a("Table", chain.table);
+  a("Name", chain.name);
+}
+template <class A>
+void fields(A& a, InputFilters& filters) {
+  a.opt("Chains", filters.chains);
+  a.opt("LegacyIptables", filters.legacy_iptables);
+  a.opt("Ufw", filters.ufw);
+}
+template <class A>
+void fields(A& a, DiagnoseResponse& response) {
+  a.opt("Time", response.time_ns);
+  a.opt("Listening", response.is_listening);
+  a.opt("Problems", response.problems);
+  a.opt("Filters", response.filters);
+  a.opt("ClosedTCPTargets", response.closed_tcp_targets);
+  a.opt("Sent", response.has_sent);
+  a.opt("Lost", response.lost);
+  a.opt("LostLarge", response.lost_large);
+}
+
+static std::string probe_tag(const std::string& run_id, const std::string& sender, ProbeSize size) {
+  return run_id + " " + sender + (size == ProbeSize::kSmall ? " small" : " large");
+}
+
+NodeInspector::NodeInspector(ApiParts& parts, Crypto& crypto, NetworkProbes& probes, HostFactSource source)
+    : parts_(parts), crypto_(crypto), probes_(probes), source_(std::move(source)) {
+  const auto respond = [this](Peer, std::string text) -> Task<Result<std::string>> {
+    CO_TRY(DiagnoseRequest request, from_text<DiagnoseRequest>(text));
+    CO_TRY(const DiagnoseResponse response, co_await run_step(std::move(request)));
+    co_return to_text(response);
+  };
+  parts_.swarm->transport().serve(kDiagnoseMethod, {"manager"}, respond);
+}
+
+// ---- this host
+
+void NodeInspector::add_network_facts(DaemonFacts& facts) const {
+  for (const auto& [id, network] : parts_.networks.all()) {
+    // Networks of the other drivers, and a bridge that the administrator made, share the host's subnets.
+    if (network.driver != "bridge" && network.driver != "overlay") continue;
+    std::erase_if(facts.routes, [&](const HostRoute& route) { return route.interface == network.bridge; });
+    if (network.borrowed || network.config_only) continue;
+    for (const auto& pool : network.pools)
+      facts.subnets.push_back({network.name, pool.subnet, network.ingress});
+  }
+  for (const auto& problem : parts_.networks.kernel().firewall_status().problems)
+    facts.firewall_problems.emplace_back(problem.description, problem.fix);
+  for (const auto& warning : parts_.networks.mesh_ports().warnings())
+    facts.port_conflicts.push_back(warning.substr(warning.find(' ') + 1));  // without "WARNING:"
+}
+
+bool NodeInspector::has_address(const std::string& address) const {
+  const auto addresses = parts_.networks.kernel().host_addresses();
+  const bool is_unlisted = address.starts_with("127.") || address == "::1" || address.starts_with("169.254.");
+  return !addresses || is_unlisted || !is_ip(address) ||
+         std::ranges::any_of(*addresses, [&](const auto& entry) { return entry.second == address; });
+}
+
+MembershipFacts NodeInspector::membership() const {
+  const SwarmNode& swarm = *parts_.swarm;
+  if (!swarm.active()) return {.join_error = swarm.joining_error()};
+  MembershipFacts facts{.node_id = swarm.node_id(),
+                        .is_locked = swarm.lock_error().has_value(),
+                        .is_manager = swarm.manager() != nullptr,
+                        .is_connected = swarm.connected(),
+                        .connection_error = swarm.worker_error(),
+                        .is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1,
+                        .address = swarm.address(),
+                        .has_address = has_address(swarm.address())};
+  if (const auto certificate = read_node_certificate(crypto_, parts_.facts.data_root))
+    facts.certificate = {certificate->issued, certificate->expires};
+  return facts;
+}
+
+Task<std::vector<Problem>> NodeInspector::check_this_host() {
+  HostFacts facts = co_await source_.facts();
+  add_network_facts(facts.daemon);
+  facts.swarm = membership();
+  co_return check_host(facts);
+}
+
+// ---- probes
+
+static Task<void> note_if_closed(NetworkProbes& probes, std::string target,
+                                 std::vector<std::string>& closed) {
+  const auto address = parse_host_port(target, 0);
+  if (!address || !is_ip(address->host)) co_return;
+  if (!co_await probes.connect(*address, kConnectTimeout)) closed.push_back(std::move(target));
+}
+
+Task<std::vector<std::string>> NodeInspector::probe_tcp(std::vector<std::string> targets) {
+  std::vector<std::string> closed;
+  Scope scope;
+  for (auto& target : targets) scope.spawn(note_if_closed(probes_, std::move(target), closed));
+  co_await scope.join();
+  co_return closed;
+}
+
+DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
+  DiagnoseResponse response{.time_ns = parts_.loop.wall_now().time_since_epoch().count()};
+  if (listeners_.size() >= kMaxListeners) return response;
+  auto listener = probes_.listen({request.data_address, parts_.swarm->data_port()});
+  if (!listener) {
+    log::warn("msg=\"failed to listen for probes\" error=\"{}\"", listener.error().message);
+    return response;
+  }
+  listeners_[request.run_id] = std::move(*listener);
+  parts_.loop.call_after(kListenerLifetime, [this, run_id = request.run_id] { listeners_.erase(run_id); });
+  response.is_listening = true;
+  return response;
+}
+
+Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
+  DiagnoseResponse response{.has_sent = has_address(request.data_address)};
+  for (int i = 0; i < kDatagramsPerProbe && response.has_sent; ++i) {
+    for (const auto& target : request.udp_targets)
+      for (const ProbeSize size : {ProbeSize::kSmall, ProbeSize::kFullMtu})
+        // A probe that cannot be sent is reported as lost by its receiver.
+        (void)probes_.send(request.data_address, {target, parts_.swarm->data_port()},
+                           probe_tag(request.run_id, parts_.swarm->node_id(), size), size);
+    co_await parts_.loop.sleep(50ms);
+  }
+  response.closed_tcp_targets = co_await probe_tcp(request.tcp_targets);
+  response.problems = co_await check_this_host();
+  response.filters = co_await source_.input_filters();
+  co_return response;
+}
+
+Task<DiagnoseResponse> NodeInspector::collect(DiagnoseRequest request) {
+  auto entry = listeners_.extract(request.run_id);
+  if (entry.empty()) co_return DiagnoseResponse{};
+  const MonoTime deadline = parts_.loop.now() + kDatagramTimeout;
+  for (std::set<std::string> tags;;) {
+    tags.merge(entry.mapped()->drain());
+    DiagnoseResponse response;
+    for (const auto& sender : request.senders) {
+      if (tags.contains(probe_tag(request.run_id, sender, ProbeSize::kFullMtu))) continue;
+      const bool has_small = tags.contains(probe_tag(request.run_id, sender, ProbeSize::kSmall));
+      (has_small ? response.lost_large : response.lost).push_back(sender);
+    }
+    if ((response.lost.empty() && response.lost_large.empty()) || parts_.loop.now() >= deadline)
+      co_return response;
+    co_await parts_.loop.sleep(100ms);
+  }
+}
+
+Task<Result<DiagnoseResponse>> NodeInspector::run_step(DiagnoseRequest request) {
+  if (request.tcp_targets.size() > kMaxTargets || request.udp_targets.size() > kMaxTargets)
+    co_return fail(Code::kInvalid, "too many targets in a diagnostic request");
+  if (request.step == "listen") co_return listen(request);
+  if (request.step == "probe") co_return co_await probe(std::move(request));
+  if (request.step == "collect") co_return co_await collect(std::move(request));
+  co_return fail(Code::kInvalid, "unknown diagnostic step \"" + request.step + "\"");
+}
+
+Task<Result<DiagnoseResponse>> NodeInspector::request(std::string address, DiagnoseRequest request) {
+  if (address.empty()) co_return co_await run_step(std::move(request));
+  const Duration timeout = request.step == "listen" ? 5s : 30s;
+  CO_TRY(const std::string response,
+         co_await parts_.swarm->transport().call(HostPort{address, kPeerPort}.text(), kDiagnoseMethod,
+                                                 to_text(request), timeout));
+  co_return from_text<DiagnoseResponse>(response);
+}
+
+}  // namespace panal

@@ -1,0 +1,68 @@
+// Carries out this node's part of `panal doctor`, for the local API and for managers.
+//
+// A manager takes all nodes through three steps, so that no result depends on timing: every node listens for
+// probes, every node checks its host and probes its peers, and every node reports which probes have arrived.
+// The JSON keys of the messages are frozen. Lives as long as the daemon.
+#pragma once
+#include "api/api.h"
+#include "node/diagnostics/commands.h"
+#include "node/diagnostics/host_checks.h"
+#include "ports/crypto.h"
+#include "ports/diagnostics/network_probes.h"
+
+namespace panal {
+
+inline constexpr const char* kDiagnoseMethod = "/panal.Node/Diagnose";
+
+struct DiagnoseRequest {
+  std::string step;                      // "listen", "probe" or "collect"
+  std::string run_id;                    // the same in all steps
+  std::string data_address;              // the node's own
+  std::vector<std::string> tcp_targets;  // probe: IP:PORT
+  std::vector<std::string> udp_targets;  // probe: the peers' data addresses
+  std::vector<std::string> senders;      // collect: the IDs of the nodes that have sent probes
+};
+
+struct DiagnoseResponse {
+  int64_t time_ns = 0;                          // listen: the node's wall clock
+  bool is_listening = false;                    // listen
+  std::vector<Problem> problems;                // probe
+  InputFilters filters;                         // probe
+  std::vector<std::string> closed_tcp_targets;  // probe
+  bool has_sent = false;                        // probe: false if it does not have its data address
+  std::vector<std::string> lost, lost_large;    // collect: among the senders
+};
+
+/// The facts that need system calls or the daemon's settings.
+struct HostFactSource {
+  std::function<Task<HostFacts>()> facts;
+  std::function<Task<InputFilters>()> input_filters;
+};
+
+class NodeInspector {
+ public:
+  NodeInspector(ApiParts& parts, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
+
+  Task<std::vector<Problem>> check_this_host();
+  /// Returns the targets that accept no connection.
+  Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
+  /// Runs a step on the node with this address, or on this node if the address is empty.
+  Task<Result<DiagnoseResponse>> request(std::string address, DiagnoseRequest request);
+
+ private:
+  Task<Result<DiagnoseResponse>> run_step(DiagnoseRequest request);
+  DiagnoseResponse listen(const DiagnoseRequest& request);
+  Task<DiagnoseResponse> probe(DiagnoseRequest request);
+  Task<DiagnoseResponse> collect(DiagnoseRequest request);
+  void add_network_facts(DaemonFacts& facts) const;
+  MembershipFacts membership() const;
+  bool has_address(const std::string& address) const;
+
+  ApiParts& parts_;
+  Crypto& crypto_;
+  NetworkProbes& probes_;
+  const HostFactSource source_;
+  std::map<std::string, std::unique_ptr<ProbeListener>> listeners_;  // by run ID
+};
+
+}  // namespace panal

@@ -1,0 +1,145 @@
+#include "api/doctor/swarm_survey.h"
+
+#include "model/swarm_ports.h"
+#include "node/cluster/swarm_node.h"
+
+namespace panal {
+namespace {
+
+using Status = NodeSurvey::Status;
+
+constexpr size_t kConcurrentRequests = 128;
+// A node probes the managers, and this many of the nodes that follow it. The work is linear in the nodes.
+constexpr size_t kPeersPerNode = 8;
+constexpr size_t kMaxManagers = 16;
+
+struct Member {
+  std::string id, address, data_address, manager_address;
+  bool is_self = false;
+  bool is_down = false;
+  bool is_listening = false;
+  std::vector<std::string> senders;  // of probes to it
+  NodeSurvey result;
+};
+
+class Survey {
+ public:
+  Survey(ApiParts& parts, NodeInspector& inspector, const Store& store)
+      : loop_(parts.loop), inspector_(inspector), run_id_(parts.entropy.swarm_id()) {
+    for (const auto& [id, node] : store.nodes)
+      if (!node.address.empty() || id == parts.swarm->node_id())
+        members_.push_back({id, node.address, data_address(node), node.raft_id ? node.manager_address : "",
+                            id == parts.swarm->node_id(), node.state == NodeState::kDown});
+  }
+
+  Task<std::map<std::string, NodeSurvey>> run() {
+    co_await for_each_member(&Survey::listen);
+    for (Member& member : members_) {
+      if (member.is_down && member.result.status == Status::kUnreachable) continue;
+      targets_.push_back(&member);
+      if (!member.manager_address.empty() && managers_.size() < kMaxManagers) managers_.push_back(&member);
+    }
+    co_await for_each_member(&Survey::probe);
+    co_await for_each_member(&Survey::collect);
+
+    std::map<std::string, NodeSurvey> results;
+    for (Member& member : members_) results[member.id] = std::move(member.result);
+    co_return results;
+  }
+
+ private:
+  using Step = Task<void> (Survey::*)(Member&);
+
+  Task<void> for_each_member(Step step) {
+    size_t next = 0;
+    Scope scope;
+    for (size_t i = 0; i < std::min(kConcurrentRequests, members_.size()); ++i) scope.spawn(work(step, next));
+    co_await scope.join();
+  }
+
+  Task<void> work(Step step, size_t& next) {
+    while (next < members_.size()) co_await (this->*step)(members_[next++]);
+  }
+
+  // Records a failure in the member's result.
+  Task<std::optional<DiagnoseResponse>> request(Member& member, DiagnoseRequest step) {
+    step.run_id = run_id_;
+    step.data_address = member.data_address;
+    auto response = co_await inspector_.request(member.is_self ? "" : member.address, std::move(step));
+    if (response) co_return std::move(*response);
+    const bool is_older = response.error().code == Code::kUnsupported;
+    member.result.status = is_older ? Status::kOlderRelease : Status::kUnreachable;
+    member.result.error = response.error().message;
+    co_return std::nullopt;
+  }
+
+  Task<void> listen(Member& member) {
+    const WallTime sent = loop_.wall_now();
+    const auto response = co_await request(member, {.step = "listen"});
+    if (!response) co_return;
+    member.result.status = Status::kChecked;
+    member.is_listening = response->is_listening;
+    // The node read its clock at some time during the request, so a slow response does not count as skew.
+    const WallTime time{Duration(std::max<int64_t>(response->time_ns, 0))};
+    member.result.clock_offset = time - std::clamp(time, sent, std::max(sent, loop_.wall_now()));
+  }
+
+  std::vector<Member*> peers_of(const Member& member) const {
+    const auto position = static_cast<size_t>(std::ranges::find(targets_, &member) - targets_.begin());
+    std::vector<Member*> peers;
+    for (size_t i = 1; i <= kPeersPerNode && i < targets_.size(); ++i)
+      peers.push_back(targets_[(position + i) % targets_.size()]);
+    return peers;
+  }
+
+  Task<void> probe(Member& member) {
+    if (member.result.status != Status::kChecked) co_return;
+    const std::vector<Member*> peers = peers_of(member);
+    DiagnoseRequest step{.step = "probe"};
+    std::map<std::string, Member*> owners;  // of the TCP targets
+    for (Member* peer : peers) {
+      owners[HostPort{peer->address, kPeerPort}.text()] = peer;
+      if (peer->is_listening) step.udp_targets.push_back(peer->data_address);
+    }
+    for (Member* manager : managers_)
+      if (manager != &member) owners[manager->manager_address] = manager;
+    for (const auto& [target, owner] : owners) step.tcp_targets.push_back(target);
+
+    auto response = co_await request(member, std::move(step));
+    if (!response) co_return;
+    member.result.problems = std::move(response->problems);
+    member.result.filters = std::move(response->filters);
+    for (const auto& target : response->closed_tcp_targets) {
+      const auto address = parse_host_port(target, 0);
+      if (address && owners.contains(target))
+        owners[target]->result.closed_to[address->port].insert(member.id);
+    }
+    for (Member* peer : peers)
+      if (peer->is_listening && response->has_sent) peer->senders.push_back(member.id);
+  }
+
+  Task<void> collect(Member& member) {
+    if (member.result.status != Status::kChecked || !member.is_listening) co_return;
+    const auto response = co_await request(member, {.step = "collect", .senders = member.senders});
+    if (!response) co_return;
+    member.result.lost_datagrams.insert(response->lost.begin(), response->lost.end());
+    member.result.lost_large_datagrams.insert(response->lost_large.begin(), response->lost_large.end());
+  }
+
+  Loop& loop_;
+  NodeInspector& inspector_;
+  const std::string run_id_;
+  std::vector<Member> members_;
+  std::vector<Member*> targets_;  // without nodes that are known to be gone
+  std::vector<Member*> managers_;
+};
+
+}  // namespace
+
+Task<std::map<std::string, NodeSurvey>> survey_nodes(ApiParts& parts, NodeInspector& inspector,
+                                                     const Store& store) {
+  Survey survey(parts, inspector, store);
+  co_return co_await survey.run();
+}
+
+}  // namespace panal
