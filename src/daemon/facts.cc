@@ -14,7 +14,7 @@
 
 namespace panal {
 
-static std::string file_system_of(const std::string& path) {
+std::string file_system_of(const std::string& path) {
   struct statfs s{};
   if (::statfs(path.c_str(), &s) != 0) return "<unknown>";
   switch (static_cast<uint32_t>(s.f_type)) {
@@ -34,6 +34,15 @@ static std::string file_system_of(const std::string& path) {
       return "f2fs";
     case 0x6969:
       return "nfs";
+    case 0xFF534D42:
+    case 0xFE534D42:
+      return "cifs";
+    case 0x4D44:
+      return "vfat";
+    case 0x2011BAB0:
+      return "exfat";
+    case 0xF15F:
+      return "ecryptfs";
     default:
       return "<unknown>";
   }

@@ -9,6 +9,8 @@
 namespace panal {
 
 SystemFacts gather_facts(const DaemonOptions& o, Entropy& entropy);
+/// The name of the file system that holds `path`, as `docker info` prints it.
+std::string file_system_of(const std::string& path);
 /// Programs of vendors on the PATH, and where CDI specifications are.
 DeviceDrivers find_device_drivers(const DaemonOptions& o);
 /// The part of the facts that a reload may change.

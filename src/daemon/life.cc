@@ -30,7 +30,8 @@ static Fd take_signals() {
   return Fd(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
-Life::Life(LifeParts parts) : p_(std::move(parts)), signals_(p_.loop, take_signals()) {}
+Life::Life(LifeParts parts)
+    : p_(std::move(parts)), signals_(p_.loop, take_signals()), monitoring_(p_.loop, p_.options, p_.api) {}
 
 Result<> Life::run() {
   scope_.spawn(watchdog());
@@ -54,6 +55,7 @@ Task<Result<>> Life::begin() {
   scope_.spawn(p_.builder.collect());
   CO_TRYV(co_await p_.swarm.resume());
   scope_.spawn(tend_data_keys(p_.loop, p_.api.parts().entropy, p_.swarm));
+  monitoring_.start();
   CO_TRY(open_, open_hosts(p_.options, p_.supervisor, p_.server));
   co_return Result<>{};
 }
@@ -96,6 +98,7 @@ Task<void> Life::shut_down(uint32_t signal) {
   log::info("msg=\"stopping\" signal={}", signal);
   p_.supervisor.notify("STOPPING=1");
   p_.server.stop();
+  monitoring_.stop();
   co_await p_.containers.end_builds();
   if (!p_.options.live_restore || signal == SIGPWR)
     co_await p_.containers.stop_all(p_.options.shutdown_timeout_seconds);

@@ -2,6 +2,7 @@
 #pragma once
 #include "api/api.h"
 #include "daemon/listeners.h"
+#include "daemon/monitoring.h"
 #include "node/cluster/swarm_node.h"
 
 namespace panal {
@@ -41,6 +42,7 @@ class Life {
 
   LifeParts p_;
   AsyncFd signals_;
+  Monitoring monitoring_;
   Scope scope_;
   OpenHosts open_;
   std::optional<Error> failure_;

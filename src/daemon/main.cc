@@ -18,6 +18,7 @@
 #include "daemon/cgroup_view.h"
 #include "daemon/claims.h"
 #include "daemon/confinement.h"
+#include "daemon/diagnostics/host_facts.h"
 #include "daemon/docker_paths.h"
 #include "daemon/facts.h"
 #include "daemon/life.h"
@@ -365,7 +366,9 @@ int main(int argc, char** argv) {
   using namespace panal;
   ::umask(077);  // whoever else may read a file is named where it is made
   ::signal(SIGPIPE, SIG_IGN);
-  auto options = parse_options(std::vector<std::string>(argv + 1, argv + argc));
+  std::vector<std::string> args(argv + 1, argv + argc);
+  if (std::erase(args, "--diagnose") > 0) return print_host_report(args);  // also with invalid settings
+  auto options = parse_options(args);
   if (!options) {
     std::fprintf(stderr, "panald: %s\nSee 'panal daemon --help'.\n", options.error().message.c_str());
     return 125;

@@ -197,7 +197,7 @@ class OnlyOneTest(DaemonCase):
             self.assertEqual(result.code, 1)
             self.assertIn(text, result.err)
         result = self.engine("--data-root", other, "--exec-root", other + "-exec", "-H", "unix://" + self.host.socket)
-        self.assertIn("another daemon answers there", result.err)
+        self.assertIn("another daemon is already listening", result.err)
         self.docker("run", "--rm", "alpine", "true").check()
 
 

@@ -16,7 +16,7 @@ class ForeignSettingsTest(test_daemon.DaemonCase):
                        default_network_opts={"bridge": {"com.docker.network.driver.mtu": "1400"}}, proxies={"https-proxy": "http://user:word@192.0.2.9:3128"})
         info = self.info()
         told = [line for line in info["Warnings"] if "has no effect" in line]
-        self.assertEqual(sorted(line.split()[1].split("=")[0] for line in told), ["default-runtime", "exec-opts", "feature", "metrics-addr", "runtimes"])
+        self.assertEqual(sorted(line.split()[1].split("=")[0] for line in told), ["default-runtime", "exec-opts", "feature", "runtimes"])
         self.assertIn("WARNING: exec-opts=[native.cgroupdriver=systemd] has no effect: the cgroup driver is cgroupfs", told)
         self.assertIn("the cgroup driver is cgroupfs", self.host.engine_log(200))
         self.assertEqual(info["HttpsProxy"], "http://xxxxx:xxxxx@192.0.2.9:3128")

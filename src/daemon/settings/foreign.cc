@@ -57,7 +57,6 @@ constexpr ForeignSetting kForeign[] = {
     {"builder", "", SettingKind::kFileOnly, "", kNoEffect,
      "Panal does not prune the build cache automatically; run panal builder prune"},
     {"init-path", "init-path", SettingKind::kText, "", kNoEffect, "Panal always uses tini"},
-    {"metrics-addr", "metrics-addr", SettingKind::kText, "", kNoEffect, "there are no metrics"},
     {"oom-score-adjust", "oom-score-adjust", SettingKind::kNumber, "", kNoEffect,
      "set OOMScoreAdjust in the systemd unit instead"},
     {"raw-logs", "raw-logs", SettingKind::kSwitch, "", kNoEffect, "the daemon's log is never colored"},

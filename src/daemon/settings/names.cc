@@ -53,6 +53,8 @@ constexpr Described kSettings[] = {
      "Level of the daemon's log: \"debug\", \"info\", \"warn\", \"error\" or \"fatal\" (default \"info\")"},
     {"log-format", "log-format", 0, SettingKind::kText, "string",
      "Format of the daemon's log: \"text\" or \"json\" (default \"text\")"},
+    {"metrics-addr", "metrics-addr", 0, SettingKind::kText, "string",
+     "Address on which to serve Prometheus metrics without authentication, as IP:PORT (default: off)"},
     {"live-restore", "live-restore", 0, SettingKind::kSwitch, "",
      "Keep containers running when the daemon stops (default true)"},
     {"shutdown-timeout", "shutdown-timeout", 0, SettingKind::kNumber, "int",
@@ -176,6 +178,8 @@ std::string options_help() {
       "Settings can also be given in the configuration file, with the same keys as for dockerd.\n\nOptions:\n"
       "      --config-file string            Path of the configuration file (default "
       "\"/etc/panal/daemon.json\")\n"
+      "      --diagnose                      Check this host, print the problems as JSON and exit; used by "
+      "panal doctor\n"
       "      --remove-firewall-rules         Remove Panal's firewall rules and exit; the daemon must be "
       "stopped\n"
       "      --validate                      Validate the configuration and exit\n"

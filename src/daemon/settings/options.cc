@@ -79,6 +79,7 @@ void fields(A& a, DaemonOptions& o) {
   a("experimental", o.experimental);
   a("log-level", o.log_level);
   a("log-format", o.log_format);
+  a("metrics-addr", o.metrics_addr);
   a("live-restore", o.live_restore);
   a("shutdown-timeout", o.shutdown_timeout_seconds);
   a("disk-watermark", o.disk_watermark_percent);

@@ -34,6 +34,7 @@ struct DaemonOptions {
   bool debug = false, live_restore = true, experimental = false;
   int shutdown_timeout_seconds = 15;
   int disk_watermark_percent = 85;
+  std::string metrics_addr;  // "IP:PORT"; empty: off
   std::string log_level = "info", log_format = "text";
   // images (registry)
   std::vector<std::string> registry_mirrors, insecure_registries;

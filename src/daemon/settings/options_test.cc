@@ -82,8 +82,8 @@ TEST_CASE("what stands in two places or nowhere is an error in Docker's words") 
   CHECK(error_of(with("[1]")) == "the configuration must be a JSON object");
   CHECK(error_of(with("{")).starts_with("invalid JSON: "));
   CHECK(error_of(with(R"({"debug": "yes"})")) == "invalid JSON: field debug must be a boolean");
-  CHECK(error_of(with("{\"labels\": [\"" + std::string(2 << 20, 'x') + "\"]}")).find("more than the limit") !=
-        std::string::npos);
+  CHECK(error_of(with("{\"labels\": [\"" + std::string(2 << 20, 'x') + "\"]}"))
+            .find("exceeds the size limit") != std::string::npos);
   CHECK(error_of(parse_options({"--config-file", "/nowhere/daemon.json"}))
             .find("open /nowhere/daemon.json: no such file or directory") != std::string::npos);
   CHECK(error_of(with("", {"--nonsense"})) == "unknown flag: --nonsense");
@@ -133,8 +133,7 @@ TEST_CASE("what else Docker has is told") {
   std::set<std::string> told;
   for (const auto& warning : o->warnings) told.insert(warning.substr(0, warning.find_first_of("= ")));
   CHECK(told == std::set<std::string>{"builder", "default-runtime", "exec-opts", "feature", "log-driver",
-                                      "metrics-addr", "runtimes", "storage-driver", "storage-opts",
-                                      "userland-proxy"});
+                                      "runtimes", "storage-driver", "storage-opts", "userland-proxy"});
   CHECK(o->warnings.back().size() < 400);
   CHECK(std::ranges::find(o->warnings,
                           "exec-opts=[native.cgroupdriver=systemd] has no effect: the cgroup "
@@ -143,6 +142,7 @@ TEST_CASE("what else Docker has is told") {
   CHECK(o->log_driver == "json-file");
   CHECK(o->log_opts.empty());
   CHECK(o->ipv6);
+  CHECK(o->metrics_addr == "127.0.0.1:9323");
   CHECK(o->http_proxy == "http://proxy:3128");
   CHECK(o->no_proxy == "localhost");
   CHECK(o->host_gateway_ips == std::vector<std::string>{"192.0.2.7"});

@@ -1,0 +1,86 @@
+#include "daemon/monitoring.h"
+
+#include "api/doctor/doctor.h"
+#include "base/log.h"
+#include "daemon/diagnostics/host_facts.h"
+#include "sys/diagnostics/socket_probes.h"
+#include "sys/tls/openssl_crypto.h"
+
+namespace panal {
+
+static constexpr Duration kListenRetryInterval = 5s;
+
+Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
+    : loop_(loop),
+      options_(options),
+      parts_(api.parts()),
+      crypto_(make_openssl_crypto()),
+      probes_(make_socket_probes(loop)),
+      metrics_(parts_, *crypto_),
+      metrics_server_(loop, [this](HttpExchange& http) { return metrics_.handle(http); }),
+      inspector_(parts_, *crypto_, *probes_,
+                 {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}) {
+  add_doctor_route(api, inspector_, *crypto_);
+}
+
+Task<HostFacts> Monitoring::collect_facts() {
+  HostFacts facts = co_await collect_host_facts(loop_, options_);
+  facts.daemon = collect_daemon_facts(options_, *crypto_);
+  facts.daemon.metrics_error = metrics_error_;
+  if (const auto options = reread_options(options_); !options) facts.config_error = options.error().message;
+  co_return facts;
+}
+
+// As in Docker, an empty host means all addresses, and a name means its first address, preferably IPv4.
+Task<Result<>> Monitoring::listen() {
+  const auto address = parse_host_port(options_.metrics_addr, 0);
+  if (!address || address->port == 0)
+    co_return fail(Code::kInvalid,
+                   "metrics-addr \"" + options_.metrics_addr + "\" is not in the form IP:PORT");
+  std::vector<std::string> hosts = {address->host};
+  if (address->host.empty()) {
+    hosts = {"::", "0.0.0.0"};
+  } else if (!is_ip(address->host)) {
+    CO_TRY(hosts,
+           co_await blocking(loop_, [&address] { return addresses_of(address->host); }, Lane::kRemote));
+    std::ranges::stable_partition(hosts, [](const std::string& host) { return !host.contains(':'); });
+  }
+
+  auto listener = listen_tcp(hosts.front(), address->port);
+  if (!listener && address->host.empty()) listener = listen_tcp(hosts.back(), address->port);
+  if (!listener) co_return fail(listener.error());
+  if (stopping_) co_return Result<>{};
+  metrics_server_.listen(std::move(*listener), HttpServer::From::kAnywhere);
+  log::info("msg=\"serving metrics\" address={}", options_.metrics_addr);
+  co_return Result<>{};
+}
+
+void Monitoring::set_metrics_error(std::string error) {
+  const std::string prefix = "WARNING: metrics are not served: ";
+  if (error == metrics_error_) return;
+  std::erase(parts_.facts.warnings, prefix + metrics_error_);
+  metrics_error_ = std::move(error);
+  if (metrics_error_.empty()) return;
+  parts_.facts.warnings.push_back(prefix + metrics_error_);
+  log::warn("msg=\"failed to listen on metrics-addr\" error=\"{}\"", metrics_error_);
+}
+
+Task<void> Monitoring::listen_until_success() {
+  while (!stopping_) {
+    const auto listening = co_await listen();
+    set_metrics_error(listening ? "" : listening.error().message);
+    if (listening || listening.error().code == Code::kInvalid) co_return;
+    co_await loop_.sleep(kListenRetryInterval);
+  }
+}
+
+void Monitoring::start() {
+  if (!options_.metrics_addr.empty()) scope_.spawn(listen_until_success());
+}
+
+void Monitoring::stop() {
+  stopping_ = true;
+  metrics_server_.stop();
+}
+
+}  // namespace panal

@@ -1,0 +1,39 @@
+// Wires the metrics endpoint and the checks of `panal doctor` into the daemon.
+#pragma once
+#include "api/doctor/node_inspector.h"
+#include "api/metrics/metrics_endpoint.h"
+#include "daemon/settings/options.h"
+#include "sys/http/server.h"
+
+namespace panal {
+
+/// Created before the swarm resumes. Lives until the process exits.
+class Monitoring {
+ public:
+  Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api);
+
+  /// Listens on `metrics-addr`, if it is set. A failure does not stop the daemon: it warns and retries, since
+  /// the address may belong to an interface that does not exist yet.
+  void start();
+  void stop();
+
+ private:
+  Task<Result<>> listen();
+  Task<void> listen_until_success();
+  void set_metrics_error(std::string error);
+  Task<HostFacts> collect_facts();
+
+  AsioLoop& loop_;
+  const DaemonOptions& options_;
+  ApiParts& parts_;
+  const std::unique_ptr<Crypto> crypto_;
+  const std::unique_ptr<NetworkProbes> probes_;
+  MetricsEndpoint metrics_;
+  HttpServer metrics_server_;
+  NodeInspector inspector_;
+  std::string metrics_error_;
+  bool stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal
