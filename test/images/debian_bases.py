@@ -113,3 +113,12 @@ def debian_slim() -> Image:
     merge_usr(layer)
     has_already(layer, "libvips42 libhiredis0.14".split())
     return Image(["debian:12-slim"], [layer], Cmd=["bash"])
+
+
+def debian_with_prometheus() -> Image:
+    """With the package that examples/monitoring installs."""
+    layer = system_layer(SYSTEM)
+    imagekit.add_package(layer, "prometheus")
+    merge_usr(layer)
+    has_already(layer, ["prometheus"])
+    return Image(["debian:12-slim"], [layer], Cmd=["bash"])

@@ -1,0 +1,48 @@
+"""examples/monitoring, deployed as its page says: Debian's Prometheus scrapes a manager and alerts when a node dies."""
+
+import json
+import re
+import unittest
+
+import lab
+import net
+from case import OwnClusterCase
+from lab import until
+from test_examples import run
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Panal's own metrics")
+class MonitoringExampleTest(OwnClusterCase):
+    managers, workers = 1, 1
+    images = ("debian-prometheus",)
+    engine_flags = ("--metrics-addr", "127.0.0.1:9323")
+
+    def prometheus(self, path):
+        try:
+            return json.loads(net.get(self.cluster.host(1), "127.0.0.1", 9090, "/api/v1/" + path, netns="host"))["data"]
+        except (OSError, ValueError):
+            return None
+
+    def firing(self):
+        return [(alert["labels"]["alertname"], alert["annotations"]["summary"]) for alert in self.prometheus("alerts")["alerts"] if alert["state"] == "firing"]
+
+    def test_an_alert_fires_when_a_node_dies(self):
+        manager = self.cluster.host(1)
+        run(manager, "monitoring", "panal", "compose", "up", "--swarm").check()
+        until(lambda: len((self.prometheus("query?query=panal_node_disk_free_bytes") or {}).get("result", ())) == 2, "Prometheus has scraped both nodes", 60)
+        self.assertEqual(self.firing(), [])
+
+        self.create("report", "--mode", "replicated-job", image="debian:12-slim", command=("true",))
+        self.docker("service", "update", "-d", "--label-add", 'com.docker.stack.namespace=a"b\\c\nd', "report").check()
+        metrics = net.get(manager, "127.0.0.1", 9323, "/metrics", netns="host")
+        lint = self.docker("run", "--rm", "-i", "debian:12-slim", "promtool", "check", "metrics", input=metrics).check()
+        self.assertEqual(lint.out + lint.err, "")
+
+        # A misspelled metric would keep its rule silent forever.
+        rules = [rule["query"] for group in self.prometheus("rules")["groups"] for rule in group["rules"]]
+        names = {name.removesuffix("_bucket") for query in rules for name in re.findall(r"panal_\w+", query)}
+        self.assertGreater(len(names), 10)
+        self.assertEqual([name for name in names if f"# TYPE {name} " not in metrics], [])
+
+        self.cluster.power_off(2)
+        self.assertEqual(until(self.firing, "an alert fires", 90), [("NodeDown", "Node node2 is down.")])
