@@ -26,6 +26,8 @@
 #include "daemon/roots.h"
 #include "daemon/settings/names.h"
 #include "node/cluster/swarm_node.h"
+#include "node/disk/disk_usage.h"
+#include "node/disk/image_collector.h"
 #include "node/tasks/task_executor.h"
 #include "sys/crun/crun_runtime.h"
 #include "sys/disk/folder_quota.h"
@@ -346,6 +348,10 @@ Result<> run(DaemonOptions o) {
   Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, facts, http,
            registry, image_pull, image_push, building.builder, building.kit, &swarm, ask_components(loop),
            answer_http(loop)});
+  DiskUsage disk({loop, images, layers, containers, volumes, o.data_root});
+  api.parts().disk = &disk;
+  ImageCollector image_collector(
+      {loop, images, layers, image_pull, containers, swarm, o.data_root, o.disk_watermark_percent});
   HttpServer server(
       loop, [&api](HttpExchange& http) { return api.handle(http); },
       [&building](Stream& stream) { return building.kit.serve(stream); });
