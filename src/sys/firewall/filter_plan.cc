@@ -1,0 +1,280 @@
+#include "sys/firewall/filter_plan.h"
+
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <span>
+
+namespace panal::firewall {
+namespace {
+
+using Rules = std::vector<FilterRule>;
+using Edits = std::vector<FilterEdit>;
+using Kind = FilterEdit::Kind;
+
+const Rules& rules_of(const FilterTable& table, const std::string& chain) {
+  static const Rules none;
+  const auto found = table.find(chain);
+  return found == table.end() ? none : found->second.rules;
+}
+
+bool is_own_chain(const std::string& name) {
+  return name == kForwardChain || name == kInputChain || name == kDropChain;
+}
+
+bool is_ufw_chain(std::string_view name) { return name.starts_with("ufw-") || name.starts_with("ufw6-"); }
+
+bool drops_all(const FilterRule& rule) {
+  return rule.is_unconditional() && (rule.target == "DROP" || rule.target == "REJECT");
+}
+
+/// Whether no packet gets past the rule. `visited` keeps the search linear.
+bool is_catch_all(const FilterTable& table, const FilterRule& rule, std::set<std::string>& visited) {
+  if (!rule.is_unconditional() || rule.target == kUserChain || is_own_chain(rule.target)) return false;
+  if (drops_all(rule)) return true;
+  if (!visited.insert(rule.target).second) return false;
+  for (const auto& inner : rules_of(table, rule.target)) {
+    if (inner.target == "RETURN") return false;
+    if (is_catch_all(table, inner, visited)) return true;
+  }
+  return false;
+}
+
+size_t first_catch_all(const FilterTable& table, const Rules& rules) {
+  std::set<std::string> visited;
+  size_t at = 0;
+  while (at < rules.size() && !is_catch_all(table, rules[at], visited)) ++at;
+  return at;
+}
+
+/// Where a firewall's default handling begins, including the rules that log what it is about to drop.
+size_t start_of_default(const FilterTable& table, const Rules& rules) {
+  size_t at = first_catch_all(table, rules);
+  for (size_t i = 0; i < at; ++i)
+    if (is_ufw_chain(rules[i].target) && rules[i].target.contains("-after-")) return i;
+  while (at > 0 && rules[at - 1].target == "LOG") --at;
+  return at;
+}
+
+// ufw's stock rules accept forwarded pings, which the host did not forward before, so the drop precedes them.
+size_t drop_slot(const FilterTable& table, const Rules& rules) {
+  const size_t at = first_catch_all(table, rules);
+  for (size_t i = 0; i < at; ++i)
+    if (is_ufw_chain(rules[i].target)) return i;
+  return at;
+}
+
+/// Bridges whose owner decides what may reach them. Panal's containers get no exception there.
+std::set<std::string> protected_bridges(const FilterTable& table, const FilterSpec& spec) {
+  std::set<std::string> out;
+  for (const auto& [name, chain] : table) {
+    const bool protects = (name.starts_with("DOCKER") && name != kUserChain) || name == "LIBVIRT_FWI";
+    for (const auto& rule : chain.rules)
+      if ((protects || rule.target == "DOCKER") && !rule.out.empty() && !spec.interfaces.contains(rule.out))
+        out.insert(rule.out);
+  }
+  return out;
+}
+
+void add_both_directions(Rules& rules, const std::string& interface, const char* target) {
+  rules.push_back({.in = interface, .target = target});
+  rules.push_back({.out = interface, .target = target});
+}
+
+Rules forward_rules(const FilterTable& table, const FilterSpec& spec) {
+  Rules out;
+  for (const auto& bridge : protected_bridges(table, spec)) add_both_directions(out, bridge, "RETURN");
+  for (const auto& interface : spec.interfaces) add_both_directions(out, interface, "ACCEPT");
+  return out;
+}
+
+Rules drop_rules(const FilterTable& table, const FilterSpec& spec) {
+  Rules out;
+  // With br_netfilter, frames within a bridge pass FORWARD too. They never depended on IP forwarding.
+  for (const auto& bridge : spec.other_bridges)
+    out.push_back({.in = bridge, .out = bridge, .target = "RETURN"});
+  for (const auto& bridge : protected_bridges(table, spec)) out.push_back({.out = bridge, .target = "DROP"});
+  for (const auto& interface : spec.interfaces) add_both_directions(out, interface, "RETURN");
+  for (const auto& bridge : spec.other_bridges)
+    if (is_managed_bridge(bridge)) add_both_directions(out, bridge, "RETURN");
+  out.push_back({.target = "DROP"});
+  return out;
+}
+
+/// The ports that the administrator's own INPUT rules accept, perhaps from some addresses only.
+std::set<std::pair<uint8_t, uint16_t>> accepted_ports(const FilterTable& table) {
+  std::set<std::pair<uint8_t, uint16_t>> out;
+  std::set<std::string> visited{kInputChain};
+  std::vector<std::string> pending{"INPUT"};
+  while (!pending.empty()) {
+    const Rules& rules = rules_of(table, pending.back());
+    pending.pop_back();
+    for (const auto& rule : rules) {
+      if (table.contains(rule.target) && visited.insert(rule.target).second) pending.push_back(rule.target);
+      if (rule.target != "ACCEPT") continue;
+      for (const uint16_t port : rule.ports) out.emplace(rule.protocol, port);
+    }
+  }
+  return out;
+}
+
+Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
+  Rules out;
+  const auto accepted = accepted_ports(table);
+  const auto open = [&](uint8_t protocol, uint16_t port) {
+    if (!accepted.contains({protocol, port}))
+      out.push_back({.protocol = protocol, .ports = {port}, .target = "ACCEPT"});
+  };
+  for (const uint16_t port : spec.tcp_ports) open(IPPROTO_TCP, port);
+  for (const uint16_t port : spec.udp_ports) open(IPPROTO_UDP, port);
+  if (spec.esp) out.push_back({.protocol = IPPROTO_ESP, .target = "ACCEPT"});
+  return out;
+}
+
+/// The edits from `current` to `desired`, in which the rules that stay have their IDs.
+void add_edits(const std::string& chain, const Rules& current, const Rules& desired, Edits& edits) {
+  std::set<uint64_t> kept;
+  for (const auto& rule : desired) kept.insert(rule.id);
+  for (auto rule = current.rbegin(); rule != current.rend(); ++rule)
+    if (!kept.contains(rule->id)) edits.push_back({Kind::kDelete, chain, *rule});
+  size_t next = 0;  // the next rule that stays
+  for (size_t i = 0; i < desired.size(); ++i) {
+    if (desired[i].id != 0) continue;
+    while (next < desired.size() && (next < i || desired[next].id == 0)) ++next;
+    edits.push_back({Kind::kInsert, chain, desired[i], i + 1, next < desired.size() ? desired[next].id : 0});
+  }
+}
+
+void reconcile_own_chain(const FilterTable& table, const std::string& chain, Rules desired, Edits& edits) {
+  if (!table.contains(chain)) edits.push_back({Kind::kAddChain, chain});
+  const Rules& current = rules_of(table, chain);
+  auto cursor = current.begin();
+  for (auto& rule : desired) {
+    const auto found = std::find_if(cursor, current.end(), [&](const auto& r) { return r.same_as(rule); });
+    if (found == current.end()) continue;
+    rule.id = found->id;
+    cursor = found + 1;
+  }
+  add_edits(chain, current, desired, edits);
+}
+
+/// The jumps that Panal maintains in one built-in chain. A slot is the number of other rules before a jump.
+class Jumps {
+ public:
+  Jumps(const FilterTable& table, std::string chain, bool with_user_chain)
+      : chain_(std::move(chain)), current_(rules_of(table, chain_)) {
+    for (const auto& rule : current_) {
+      const bool is_user_jump = with_user_chain && rule.target == kUserChain && rule.is_unconditional();
+      if (is_user_jump || is_own_chain(rule.target))
+        slots_.try_emplace(rule.target, others_.size());
+      else
+        others_.push_back(rule);
+    }
+  }
+
+  const Rules& others() const { return others_; }
+  size_t current_slot(const std::string& target) const {
+    const auto found = slots_.find(target);
+    return found == slots_.end() ? 0 : found->second;
+  }
+  /// Jumps with the same slot keep the order of these calls.
+  void place(const std::string& target, size_t slot) { desired_.emplace(slot, target); }
+
+  void add_edits_to(Edits& edits) const {
+    Rules desired;
+    auto jump = desired_.begin();
+    for (size_t slot = 0; slot <= others_.size(); ++slot) {
+      for (; jump != desired_.end() && jump->first == slot; ++jump)
+        desired.push_back({.target = jump->second});
+      if (slot < others_.size()) desired.push_back(others_[slot]);
+    }
+    if (!std::ranges::equal(current_, desired, &FilterRule::same_as))
+      add_edits(chain_, current_, desired, edits);
+  }
+
+ private:
+  std::string chain_;
+  const Rules& current_;
+  Rules others_;
+  std::map<std::string, size_t> slots_;
+  std::multimap<size_t, std::string> desired_;
+};
+
+// A rule that drops everything and was inserted above an existing jump is meant to block it.
+size_t accept_slot(const FilterTable& table, const Jumps& jumps, const char* target) {
+  const size_t current = jumps.current_slot(target);
+  const bool is_blocked = std::ranges::any_of(std::span(jumps.others()).first(current), drops_all);
+  return is_blocked ? current : start_of_default(table, jumps.others());
+}
+
+void reconcile_forward(const FilterTable& table, const FilterSpec& spec, Edits& edits) {
+  for (const char* chain : {"FORWARD", kUserChain})
+    if (!table.contains(chain)) edits.push_back({Kind::kAddChain, chain});
+  reconcile_own_chain(table, kForwardChain, forward_rules(table, spec), edits);
+  if (spec.drop_others) reconcile_own_chain(table, kDropChain, drop_rules(table, spec), edits);
+
+  Jumps jumps(table, "FORWARD", true);
+  const size_t accept = accept_slot(table, jumps, kForwardChain);
+  const size_t drop = spec.drop_others ? drop_slot(table, jumps.others()) : accept;
+  jumps.place(kUserChain, std::min({jumps.current_slot(kUserChain), accept, drop}));
+  jumps.place(kForwardChain, accept);
+  if (spec.drop_others) jumps.place(kDropChain, drop);
+  jumps.add_edits_to(edits);
+}
+
+void remove_chain(const FilterTable& table, const std::string& chain, Edits& edits) {
+  if (!table.contains(chain)) return;
+  add_edits(chain, rules_of(table, chain), {}, edits);
+  edits.push_back({Kind::kRemoveChain, chain});
+}
+
+// DOCKER-USER stays if it has the administrator's rules, or if Docker uses it.
+void remove_forward(const FilterTable& table, Edits& edits) {
+  const bool with_user_chain =
+      table.contains(kForwardChain) && !table.contains("DOCKER") && rules_of(table, kUserChain).empty();
+  Jumps(table, "FORWARD", with_user_chain).add_edits_to(edits);
+  remove_chain(table, kForwardChain, edits);
+  if (with_user_chain) remove_chain(table, kUserChain, edits);
+}
+
+void reconcile_input(const FilterTable& table, const FilterSpec& spec, Edits& edits) {
+  const Rules rules = spec.enabled && table.contains("INPUT") ? input_rules(table, spec) : Rules{};
+  Jumps jumps(table, "INPUT", false);
+  if (!rules.empty()) {
+    reconcile_own_chain(table, kInputChain, rules, edits);
+    jumps.place(kInputChain, accept_slot(table, jumps, kInputChain));
+  }
+  jumps.add_edits_to(edits);
+  if (rules.empty()) remove_chain(table, kInputChain, edits);
+}
+
+}  // namespace
+
+std::vector<FilterEdit> reconcile_filter(const FilterTable& table, const FilterSpec& spec) {
+  Edits edits;
+  if (spec.enabled)
+    reconcile_forward(table, spec, edits);
+  else
+    remove_forward(table, edits);
+  if ((!spec.enabled || !spec.drop_others) && table.contains(kDropChain)) {
+    remove_chain(table, kDropChain, edits);
+    if (spec.hand_over_to_docker && table.contains("DOCKER") && table.contains("FORWARD"))
+      edits.push_back({Kind::kSetDropPolicy, "FORWARD"});
+  }
+  reconcile_input(table, spec, edits);
+  return edits;
+}
+
+size_t blocking_rule(const FilterTable& table) {
+  const Rules& rules = rules_of(table, "FORWARD");
+  for (size_t i = 0; i < rules.size() && rules[i].target != kForwardChain; ++i)
+    if (drops_all(rules[i])) return i + 1;
+  return 0;
+}
+
+bool is_managed_bridge(std::string_view name) {
+  constexpr std::string_view kPrefixes[] = {"cni", "incusbr", "lxcbr", "lxdbr", "podman", "virbr"};
+  return std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
+}  // namespace panal::firewall

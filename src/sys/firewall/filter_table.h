@@ -1,0 +1,47 @@
+// iptables' filter table of one address family, in as much detail as Panal needs to place its own rules. Both
+// backends, nftables and legacy, read into this form and apply the same edits.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace panal::firewall {
+
+enum class IpVersion { k4, k6 };
+
+struct FilterRule {
+  std::string in, out;          // exact interface names; empty: any
+  uint8_t protocol = 0;         // 0: any
+  std::vector<uint16_t> ports;  // single destination ports
+  std::string target;           // a verdict such as ACCEPT, an extension such as REJECT, or a chain
+  bool other_conditions = false;
+  uint64_t id = 0;  // the nftables handle, or the position from 1 with legacy; 0: not in the kernel
+
+  bool is_unconditional() const {
+    return in.empty() && out.empty() && protocol == 0 && ports.empty() && !other_conditions;
+  }
+  bool same_as(const FilterRule& other) const {
+    return in == other.in && out == other.out && protocol == other.protocol && ports == other.ports &&
+           target == other.target && other_conditions == other.other_conditions;
+  }
+};
+
+struct FilterChain {
+  bool policy_drop = false;
+  std::vector<FilterRule> rules;
+};
+
+using FilterTable = std::map<std::string, FilterChain>;
+
+/// Edits are applied in order, as one transaction.
+struct FilterEdit {
+  enum class Kind { kAddChain, kRemoveChain, kInsert, kDelete, kSetDropPolicy };
+  Kind kind;
+  std::string chain;
+  FilterRule rule = {};
+  size_t position = 0;  // kInsert: the rule's position from 1 once it is inserted
+  uint64_t before = 0;  // kInsert: the ID of the existing rule that will follow it; 0: none
+};
+
+}  // namespace panal::firewall

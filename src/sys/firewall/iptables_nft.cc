@@ -1,0 +1,275 @@
+#include "sys/firewall/iptables_nft.h"
+
+#include <arpa/inet.h>
+#include <endian.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables_compat.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/xt_multiport.h>
+#include <linux/netfilter/xt_tcpudp.h>
+
+#include <cstring>
+#include <functional>
+#include <optional>
+
+#include "sys/nft/attributes.h"
+#include "sys/nft/rule.h"
+
+namespace panal::firewall {
+namespace {
+
+using nft::Family;
+using nft::find_attribute;
+using Kind = FilterEdit::Kind;
+
+constexpr const char* kTable = "filter";
+constexpr uint32_t kPortOffset = 2;  // of the destination port, in TCP's and UDP's headers
+
+Family family_of(IpVersion version) { return version == IpVersion::k4 ? Family::kIp : Family::kIp6; }
+
+std::string_view payload_of(const nlattr* a) {
+  if (!a) return {};
+  return {static_cast<const char*>(mnl_attr_get_payload(a)), mnl_attr_get_payload_len(a)};
+}
+
+std::string text_of(const nlattr* a) {
+  const std::string_view bytes = payload_of(a);
+  return std::string(bytes.substr(0, bytes.find('\0')));
+}
+
+std::optional<uint32_t> number_of(const nlattr* a) {
+  if (payload_of(a).size() != sizeof(uint32_t)) return std::nullopt;
+  return ntohl(mnl_attr_get_u32(a));
+}
+
+template <class T>
+std::optional<T> struct_of(const nlattr* a) {
+  if (payload_of(a).size() < sizeof(T)) return std::nullopt;
+  T out;
+  std::memcpy(&out, mnl_attr_get_payload(a), sizeof out);
+  return out;
+}
+
+/// Reads the expressions of one rule in order.
+class RuleReader {
+ public:
+  RuleReader(IpVersion version, FilterRule& rule)
+      : protocol_offset_(version == IpVersion::k4 ? 9 : 6), rule_(rule) {}
+
+  void read(const std::string& name, const nlattr* content) {
+    const Field loaded = std::exchange(loaded_, Field::kOther);
+    if (name == "meta" || name == "payload")
+      loaded_ = name == "meta" ? meta_field(content) : payload_field(content);
+    else if (name == "cmp")
+      compare(loaded, content);
+    else if (name == "match")
+      match(content);
+    else if (name == "immediate")
+      verdict(find_attribute(find_attribute(content, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT));
+    else if (name == "target")
+      rule_.target = text_of(find_attribute(content, NFTA_TARGET_NAME));
+    else if (name == "reject" || name == "log")
+      rule_.target = name == "log" ? "LOG" : "REJECT";
+    else if (name != "counter")
+      rule_.other_conditions = true;
+  }
+
+ private:
+  enum class Field { kOther, kIn, kOut, kProtocol, kPort };
+
+  static Field meta_field(const nlattr* content) {
+    const auto key = number_of(find_attribute(content, NFTA_META_KEY));
+    if (key == NFT_META_IIFNAME) return Field::kIn;
+    if (key == NFT_META_OIFNAME) return Field::kOut;
+    return key == NFT_META_L4PROTO ? Field::kProtocol : Field::kOther;
+  }
+
+  Field payload_field(const nlattr* content) const {
+    const auto base = number_of(find_attribute(content, NFTA_PAYLOAD_BASE));
+    const auto offset = number_of(find_attribute(content, NFTA_PAYLOAD_OFFSET));
+    if (base == NFT_PAYLOAD_TRANSPORT_HEADER && offset == kPortOffset) return Field::kPort;
+    return base == NFT_PAYLOAD_NETWORK_HEADER && offset == protocol_offset_ ? Field::kProtocol
+                                                                            : Field::kOther;
+  }
+
+  void compare(Field field, const nlattr* content) {
+    const nlattr* value = find_attribute(find_attribute(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
+    const std::string_view bytes = payload_of(value);
+    if (number_of(find_attribute(content, NFTA_CMP_OP)) != NFT_CMP_EQ) field = Field::kOther;
+    if ((field == Field::kIn || field == Field::kOut) && bytes.contains('\0'))  // otherwise a prefix
+      (field == Field::kIn ? rule_.in : rule_.out) = text_of(value);
+    else if (field == Field::kProtocol && bytes.size() == 1)
+      rule_.protocol = mnl_attr_get_u8(value);
+    else if (field == Field::kPort && bytes.size() == 2)
+      rule_.ports.push_back(ntohs(mnl_attr_get_u16(value)));
+    else
+      rule_.other_conditions = true;
+  }
+
+  void match(const nlattr* content) {
+    const std::string name = text_of(find_attribute(content, NFTA_MATCH_NAME));
+    const nlattr* info = find_attribute(content, NFTA_MATCH_INFO);
+    if (name == "comment") return;
+    rule_.other_conditions = true;
+    if (name == "tcp" || name == "udp") {
+      const auto ports = struct_of<xt_udp>(info);  // xt_tcp begins with the same ranges
+      if (ports && ports->dpts[0] == ports->dpts[1]) rule_.ports.push_back(ports->dpts[0]);
+    } else if (name == "multiport") {
+      const auto list = struct_of<xt_multiport>(info);  // the next revision begins alike
+      if (list && list->flags == XT_MULTIPORT_DESTINATION && list->count <= XT_MULTI_PORTS)
+        rule_.ports.assign(list->ports, list->ports + list->count);
+    }
+  }
+
+  void verdict(const nlattr* content) {
+    const auto code = number_of(find_attribute(content, NFTA_VERDICT_CODE));
+    if (code == NF_ACCEPT)
+      rule_.target = "ACCEPT";
+    else if (code == NF_DROP)
+      rule_.target = "DROP";
+    else if (code == static_cast<uint32_t>(NFT_RETURN))
+      rule_.target = "RETURN";
+    else
+      rule_.target = text_of(find_attribute(content, NFTA_VERDICT_CHAIN));
+  }
+
+  uint32_t protocol_offset_;
+  FilterRule& rule_;
+  Field loaded_ = Field::kOther;
+};
+
+class RuleWriter : public nft::Rule {
+ public:
+  RuleWriter(nlmsghdr* h, const std::string& chain) : Rule(h, kTable, chain.c_str()), message_(h) {}
+
+  void write(const FilterRule& rule) {
+    interface(NFT_META_IIFNAME, rule.in);
+    interface(NFT_META_OIFNAME, rule.out);
+    if (rule.protocol != 0) protocol(rule.protocol);
+    for (const uint16_t port : rule.ports) {
+      const uint16_t value = htons(port);
+      load(NFT_PAYLOAD_TRANSPORT_HEADER, kPortOffset, sizeof value).equals(&value, sizeof value);
+    }
+    expression("counter", [] {});
+    verdict(rule.target);
+    end();
+  }
+
+ private:
+  void interface(uint32_t key, const std::string& name) {
+    if (name.empty()) return;
+    expression("meta", [&] {
+      u32(NFTA_META_DREG, NFT_REG_1);
+      u32(NFTA_META_KEY, key);
+    });
+    equals(name.c_str(), name.size() + 1);
+  }
+
+  void verdict(const std::string& target) {
+    static const std::map<std::string, int> codes{
+        {"ACCEPT", NF_ACCEPT}, {"DROP", NF_DROP}, {"RETURN", NFT_RETURN}};
+    const auto code = codes.find(target);
+    expression("immediate", [&] {
+      u32(NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
+      nlattr* value = mnl_attr_nest_start(message_, NFTA_IMMEDIATE_DATA);
+      nlattr* nested = mnl_attr_nest_start(message_, NFTA_DATA_VERDICT);
+      u32(NFTA_VERDICT_CODE, static_cast<uint32_t>(code == codes.end() ? NFT_JUMP : code->second));
+      if (code == codes.end()) text(NFTA_VERDICT_CHAIN, target.c_str());
+      mnl_attr_nest_end(message_, nested);
+      mnl_attr_nest_end(message_, value);
+    });
+  }
+
+  nlmsghdr* message_;
+};
+
+// NFTA_RULE_TABLE has the same number, so this also selects the table in a dump of rules.
+void put_table(nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); }
+
+void put_chain(nlmsghdr* h, const FilterEdit& edit) {
+  mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
+  mnl_attr_put_strz(h, NFTA_CHAIN_NAME, edit.chain.c_str());
+  if (edit.kind == Kind::kSetDropPolicy) mnl_attr_put_u32(h, NFTA_CHAIN_POLICY, htonl(NF_DROP));
+  if (edit.kind != Kind::kAddChain || edit.chain != "FORWARD") return;
+  mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, "filter");
+  nlattr* hook = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);
+  mnl_attr_put_u32(h, NFTA_HOOK_HOOKNUM, htonl(NF_INET_FORWARD));
+  mnl_attr_put_u32(h, NFTA_HOOK_PRIORITY, 0);
+  mnl_attr_nest_end(h, hook);
+}
+
+void add_edit(nft::Batch& batch, Family family, const FilterEdit& edit) {
+  constexpr size_t kRoom = 1024;
+  const auto chain = [&edit](nlmsghdr* h) { put_chain(h, edit); };
+  switch (edit.kind) {
+    case Kind::kAddChain:
+      batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE, family, kRoom, put_table);
+      return batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE | NLM_F_EXCL, family, kRoom, chain);
+    case Kind::kRemoveChain:
+      return batch.add(NFT_MSG_DELCHAIN, NLM_F_NONREC, family, kRoom, chain);
+    case Kind::kSetDropPolicy:
+      return batch.add(NFT_MSG_NEWCHAIN, 0, family, kRoom, chain);
+    case Kind::kInsert:
+      return batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | (edit.before ? 0 : NLM_F_APPEND), family, kRoom,
+                       [&edit](nlmsghdr* h) {
+                         RuleWriter(h, edit.chain).write(edit.rule);
+                         if (edit.before) mnl_attr_put_u64(h, NFTA_RULE_POSITION, htobe64(edit.before));
+                       });
+    case Kind::kDelete:
+      return batch.add(NFT_MSG_DELRULE, 0, family, kRoom, [&edit](nlmsghdr* h) {
+        mnl_attr_put_strz(h, NFTA_RULE_TABLE, kTable);
+        mnl_attr_put_strz(h, NFTA_RULE_CHAIN, edit.chain.c_str());
+        mnl_attr_put_u64(h, NFTA_RULE_HANDLE, htobe64(edit.rule.id));
+      });
+  }
+}
+
+Result<> commit(nft::Batch& batch) {
+  const auto done = batch.commit();
+  if (!done) return fail(done.error().error);
+  return {};
+}
+
+}  // namespace
+
+Result<FilterTable> read_nft_filter(IpVersion version) {
+  FilterTable table;
+  const auto read_chain = [&table](const nlmsghdr* h) {
+    if (text_of(find_attribute(h, NFTA_CHAIN_TABLE)) != kTable) return;
+    FilterChain& chain = table[text_of(find_attribute(h, NFTA_CHAIN_NAME))];
+    chain.policy_drop = number_of(find_attribute(h, NFTA_CHAIN_POLICY)) == NF_DROP;
+  };
+  TRYV(nft::dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETCHAIN, family_of(version), read_chain));
+  if (table.empty()) return table;
+
+  const auto read_rule = [&table, version](const nlmsghdr* h) {
+    FilterRule rule{.id = nft::handle_of(h, NFTA_RULE_HANDLE)};
+    RuleReader reader(version, rule);
+    nft::each_expression(
+        find_attribute(h, NFTA_RULE_EXPRESSIONS),
+        [&reader](const std::string& name, const nlattr* content) { reader.read(name, content); });
+    table[text_of(find_attribute(h, NFTA_RULE_CHAIN))].rules.push_back(std::move(rule));
+  };
+  TRYV(nft::dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, family_of(version), read_rule, put_table));
+  return table;
+}
+
+Result<> apply_nft_edits(IpVersion version, const std::vector<FilterEdit>& edits) {
+  nft::Batch batch;
+  for (const auto& edit : edits) add_edit(batch, family_of(version), edit);
+  return commit(batch);
+}
+
+Result<> remove_unused_nft_filter(IpVersion version) {
+  TRY(const FilterTable table, read_nft_filter(version));
+  const auto forward = table.find("FORWARD");
+  if (table.size() != 1 || forward == table.end()) return {};
+  if (forward->second.policy_drop || !forward->second.rules.empty()) return {};
+  nft::Batch batch;
+  add_edit(batch, family_of(version), {Kind::kRemoveChain, "FORWARD"});
+  batch.add(NFT_MSG_DELTABLE, NLM_F_NONREC, family_of(version), 64, put_table);
+  (void)commit(batch);  // the kernel refuses if the table has sets, and then it is in use
+  return {};
+}
+
+}  // namespace panal::firewall
