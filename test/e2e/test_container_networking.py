@@ -68,6 +68,7 @@ class RequestTest(NamesCase):
         self.assertFails(self.docker("run", "--network", "six", "-p", "127.0.0.1:8080:80", "alpine", "true"), "without IPv4", code=125)
 
     def test_forwarding_is_left_to_the_firewall_of_the_host(self):
+        """Panal's own table has no say in other traffic, so an accept rule in iptables can allow it."""
         self.assertEqual(self.host.run_in("cat", "/proc/sys/net/ipv4/ip_forward").line, "1")
         self.assertIn("hook forward priority filter; policy accept;", self.host.run_in("nft", "list", "chain", "inet", "engine", "forward").out)
 

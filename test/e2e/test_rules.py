@@ -107,7 +107,7 @@ class FlushTest(RulesCase):
 
 
 class FirewallTest(RulesCase):
-    """A drop in another chain of the same hook cannot be undone from ours: it is said, with what to do."""
+    """Panal does not change a table that the administrator wrote for nftables. It warns, and prints the commands that help."""
 
     def warnings(self):
         return self.host.api("GET", "/info").json["Warnings"] or []
@@ -119,24 +119,17 @@ class FirewallTest(RulesCase):
         self.nft("-f", "-", input=rules)
         self.addCleanup(self.host.run_in, "nft", "delete", "table", *table)
 
-    def test_policy_drop_is_told_and_the_remedy_helps(self):
+    def test_policy_drop_in_the_chain_of_iptables_needs_no_remedy(self):
         self.docker("run", "-d", "--name", "server", "-h", "server", "-p", "8080:3000", "hostname").check()
-        net.get_when_up(self.host, HOST_ADDRESS, 8080)
-        self.assertEqual(self.warnings(), [])
         self.close("table ip filter {\n chain FORWARD { type filter hook forward priority 0; policy drop;\n }\n}\n", ("ip", "filter"))
-        warning = self.warned("FORWARD of table ip filter (policy drop)")
-        self.assertIn("iptables -I FORWARD -m devgroup --src-group 0x4443 -j ACCEPT", warning)
-        self.assertTrue(net.is_refused(self.host, HOST_ADDRESS, 8080))
-        self.assertIn("FORWARD of table ip filter", self.docker("info").err + self.docker("info").out)
-        for side in ("iifgroup", "oifgroup"):  # what the iptables commands would do
-            self.nft("insert", "rule", "ip", "filter", "FORWARD", side, "0x4443", "accept")
-        until(lambda: not self.warnings(), "the warning goes", 5)
-        self.assertEqual(net.get(self.host, HOST_ADDRESS, 8080), "Saludos desde server!")
+        self.assertEqual(net.get_when_up(self.host, HOST_ADDRESS, 8080), "Saludos desde server!")
         self.assertEqual(self.docker("run", "--rm", "alpine", "ping", "-c", "1", "-W", "5", CLIENT_ADDRESS).code, 0)
+        self.assertEqual(self.warnings(), [])
 
     def test_the_nft_remedy_is_what_it_says(self):
         self.close("table inet fw {\n chain forwarded { type filter hook forward priority 10; policy accept;\n  ct state established accept\n  counter reject\n }\n}\n", ("inet", "fw"))
         warning = self.warned("forwarded of table inet fw (its last rule refuses)")
+        self.assertIn("forwarded of table inet fw", self.docker("info").err + self.docker("info").out)
         for command in warning.partition("let it pass: ")[2].split("; "):
             self.host.run_in(*command.split(" ")).check()
         until(lambda: not self.warnings(), "the warning goes", 5)

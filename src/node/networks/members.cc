@@ -182,6 +182,7 @@ AttachPlan Networks::attach_plan(const Container& c, const Network& n, const End
     plan.bridge = n.bridge;
     plan.mtu = options.mtu;
     plan.isolated = !options.icc;
+    plan.publishes_ports = c.host.publish_all_ports || !c.host.port_bindings.empty();
   }
   return plan;
 }
@@ -214,9 +215,9 @@ Result<> Networks::give_addresses(const Container& c, const Network& n, Endpoint
   if (!skips_ipv6 && (pool_of(n, true) || !e.ipam.ipv6_address.empty())) {
     const std::string paired = n.driver == "overlay" ? paired_address(n.pools, e.ip_address) : "";
     if (!paired.empty() && !e.ipam.ipv6_address.empty())
-      return fail(
-          Code::kUnsupported,
-          "an IPv6 address of its own on an overlay network is not supported: it follows from that of IPv4");
+      return fail(Code::kUnsupported,
+                  "cannot set an IPv6 address on an overlay network, where it is derived from the IPv4 "
+                  "address; remove --ip6");
     TRY(const Place six,
         choose_address(n, true, paired.empty() ? e.ipam.ipv6_address : paired, e.last_address6));
     if (e.ip_address.empty()) last_digits = static_cast<Ip4>(six.address.value);

@@ -15,6 +15,10 @@
 
 namespace panal {
 
+static void log_failure(std::string_view action, const Result<>& result) {
+  if (!result) log::warn("msg=\"failed to {}\" error=\"{}\"", action, result.error().message);
+}
+
 static OverlayPlan overlay_plan(const std::string& sandbox, const ClusterNetwork& n,
                                 const std::string& underlay, uint16_t port) {
   OverlayPlan plan;
@@ -108,7 +112,8 @@ Task<Result<>> TaskExecutor::program_network(NetworkTable table) {
 
 Task<void> TaskExecutor::leave_mesh() {
   parts_.networks.mesh_ports().hold({});
-  if (std::exchange(mesh_ready_, false)) (void)co_await parts_.networks.kernel().remove_mesh();
+  if (std::exchange(mesh_ready_, false))
+    log_failure("remove the routing mesh", co_await parts_.networks.kernel().remove_mesh());
 }
 
 // Its subnet, and this node's address there. An address of an earlier ingress network is none.
@@ -236,13 +241,22 @@ Task<void> TaskExecutor::remove_idle_networks(const Assignments& a) {
     if (!parts_.networks.members(id).empty() || holds_network(id)) continue;
     ClusterNetwork gone;
     gone.meta.id = id;
-    (void)co_await parts_.networks.kernel().remove_overlay(
-        overlay_plan(parts_.networks.sandbox_path(id), gone, address_, port_));
+    log_failure("remove an overlay network", co_await parts_.networks.kernel().remove_overlay(overlay_plan(
+                                                 parts_.networks.sandbox_path(id), gone, address_, port_)));
     co_await forget_security(id);
     overlays_.erase(id);
     named_.erase(id);
     co_await parts_.networks.forget_cluster_network(id);
   }
+}
+
+static VxlanPeers vxlan_peers(const Assignments& a, uint16_t port) {
+  VxlanPeers out{.port = port, .addresses = {}, .current = a.index != 0};
+  for (const auto& n : a.mesh_nodes) {
+    out.addresses.push_back(n.address);
+    if (!n.data_address.empty()) out.addresses.push_back(n.data_address);
+  }
+  return out;
 }
 
 // Tables remembered from an earlier life of the daemon may be older than what the kernel has, and no manager
@@ -255,6 +269,7 @@ Task<Result<>> TaskExecutor::program(const Assignments& a) {
   for (const auto& n : a.mesh_nodes)
     if (n.meta.id != node_id_ && !n.address.empty()) peers.push_back(HostPort{n.address, kPeerPort}.text());
   parts_.images.set_peers(std::move(peers));
+  CO_TRYV(co_await parts_.networks.kernel().set_vxlan_peers(vxlan_peers(a, port_)));
   // One network that the kernel refuses does not keep the others from being right.
   Result<> outcome;
   const auto note = [&outcome](Result<> step) {
@@ -280,8 +295,10 @@ Task<void> TaskExecutor::disconnect_plain() {
       if (!e.attachment.empty()) attached.emplace_back(live, name);
   for (const auto& [live, name] : attached)
     if (auto gone = co_await parts_.containers.disconnect(live, name, true); !gone)
-      log::warn("msg=\"disconnect from the swarm's network\" container={} network={} error=\"{}\"",
-                live->c.id, name, gone.error().message);
+      log::warn(
+          "msg=\"failed to disconnect a container from a swarm network\" container={} network={} "
+          "error=\"{}\"",
+          live->c.id, name, gone.error().message);
 }
 
 Task<void> TaskExecutor::leave() {
@@ -292,12 +309,14 @@ Task<void> TaskExecutor::leave() {
   for (const auto& id : std::exchange(overlays_, {})) {
     ClusterNetwork gone;
     gone.meta.id = id;
-    (void)co_await parts_.networks.kernel().remove_overlay(
-        overlay_plan(parts_.networks.sandbox_path(id), gone, address_, port_));
+    log_failure("remove an overlay network", co_await parts_.networks.kernel().remove_overlay(overlay_plan(
+                                                 parts_.networks.sandbox_path(id), gone, address_, port_)));
     co_await forget_security(id);
     co_await parts_.networks.forget_cluster_network(id);
   }
   co_await leave_mesh();
+  log_failure("close the VXLAN port", co_await parts_.networks.kernel().set_vxlan_peers({}));
+  co_await parts_.networks.kernel().sync_firewall();
   silent_.clear();
   now_ = {};
   ++taken_;

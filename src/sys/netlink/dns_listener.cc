@@ -8,6 +8,7 @@
 #include <array>
 
 #include "base/log.h"
+#include "sys/firewall/host_firewall.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/netlink/rules_watch.h"
 #include "sys/nft/dns_iptables.h"
@@ -85,7 +86,8 @@ Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsAnswer answer, Dn
     out.ports = {udp.second, tcp.second};
     if (auto redirected = nft::redirect_dns(udp.second, tcp.second); !redirected) {
       log::warn(
-          "msg=\"names are served at port 53 itself: programs of the container cannot have it\" error=\"{}\"",
+          "msg=\"failed to redirect DNS queries; the resolver occupies port 53 in the container\" "
+          "error=\"{}\"",
           redirected.error().message);
       TRY(udp, bound_socket(SOCK_DGRAM, 53));
       TRY(tcp, bound_socket(SOCK_STREAM, 53));
@@ -96,7 +98,7 @@ Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsAnswer answer, Dn
       if (auto sockets = open_for_iptables())
         out.sockets.push_back(std::move(*sockets));
       else
-        log::warn("msg=\"the container's iptables will not show the resolver\" error=\"{}\"",
+        log::warn("msg=\"failed to add the resolver's iptables rules in a container\" error=\"{}\"",
                   sockets.error().message);
     }
     out.generation = nft::generation().value_or(0);
@@ -129,6 +131,7 @@ void LinuxNetwork::stop() {
   to_guard_.notify(loop_);
   while (!dns_.empty()) stop_dns(std::string(dns_.begin()->first));
   held_.stop();
+  firewall_->stop();
   docker0_.assign("");
   for (const auto& watch : {node_watch_, mesh_watch_})
     if (watch) watch->fd.close();
@@ -207,7 +210,7 @@ static Result<sockaddr_storage> server_address(const std::string& server, sockle
     if (zone != std::string::npos) a->sin6_scope_id = ::if_nametoindex(server.c_str() + zone + 1);
     if (::inet_pton(AF_INET6, server.substr(0, zone).c_str(), &a->sin6_addr) == 1) return out;
   }
-  return fail(Code::kInvalid, "not an address of a name server: " + server);
+  return fail(Code::kInvalid, "invalid DNS server address: " + server);
 }
 
 static bool answers(std::string_view reply, std::string_view query) {
@@ -245,7 +248,7 @@ static Task<Result<std::string>> ask_udp(AsioLoop& loop, std::string query,
     if (n > 0 && answers({reply.data(), static_cast<size_t>(n)}, query))
       co_return reply.substr(0, static_cast<size_t>(n));
   }
-  co_return fail(Code::kTimeout, server + " does not answer");
+  co_return fail(Code::kTimeout, "DNS server " + server + " did not respond");
 }
 
 static Task<Result<std::string>> ask_tcp(AsioLoop& loop, std::string query,
@@ -261,13 +264,14 @@ static Task<Result<std::string>> ask_tcp(AsioLoop& loop, std::string query,
     for (;;) {
       if (const auto whole = unframed(data)) co_return *whole;
       CO_TRY(const size_t n, co_await stream.read(chunk));
-      if (n == 0) co_return fail(Code::kUnavailable, server + " hung up");
+      if (n == 0) co_return fail(Code::kUnavailable, "DNS server " + server + " closed the connection");
       data.append(chunk.data(), n);
     }
   };
   auto reply = co_await talk();
   loop.cancel(deadline);
-  if (reply && !answers(*reply, query)) co_return fail(Code::kUnavailable, server + " gave no answer");
+  if (reply && !answers(*reply, query))
+    co_return fail(Code::kUnavailable, "DNS server " + server + " sent an invalid response");
   co_return reply;
 }
 
@@ -283,7 +287,7 @@ Task<Result<std::string>> LinuxNetwork::forward_dns(std::string query, std::vect
     if (!refusal) refusal = std::move(*reply);
   }
   if (refusal) co_return std::move(*refusal);
-  co_return fail(Code::kUnavailable, "no name server answered");
+  co_return fail(Code::kUnavailable, "no DNS server responded");
 }
 
 }  // namespace panal

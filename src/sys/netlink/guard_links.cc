@@ -21,10 +21,9 @@ Task<void> LinuxNetwork::guard_links() {
     if ((mended && !*mended) || loop_.now() < silent_until) return;
     silent_until = loop_.now() + 10s;
     if (mended)
-      log::warn("msg=\"another program changed containers' networks: they are as they were\" where={}",
-                where);
+      log::warn("msg=\"restored a container network that another program changed\" where={}", where);
     else
-      log::error("msg=\"containers' networks cannot be looked after\" where={} error=\"{}\"", where,
+      log::error("msg=\"failed to check or restore a container network\" where={} error=\"{}\"", where,
                  mended.error().message);
   };
   while (!stopped_) {

@@ -5,6 +5,7 @@
 #include <linux/veth.h>
 #include <net/if.h>
 
+#include "sys/netlink/attributes.h"
 #include "sys/netlink/message.h"
 #include "sys/netlink/rtnl.h"
 
@@ -207,15 +208,49 @@ Result<> Rtnl::set_group(const std::string& name, uint32_t group) {
   return talk(m.header, "set group of", name);
 }
 
-Result<> Rtnl::set_isolated(const std::string& name) {
+Result<> Rtnl::set_port_flag(const std::string& name, uint16_t flag, std::string_view what) {
   Message m(RTM_SETLINK);
   auto* body = m.body<ifinfomsg>();
   body->ifi_family = AF_BRIDGE;
   body->ifi_index = index(name);
   nlattr* port = mnl_attr_nest_start(m.header, IFLA_PROTINFO | NLA_F_NESTED);
-  mnl_attr_put_u8(m.header, IFLA_BRPORT_ISOLATED, 1);
+  mnl_attr_put_u8(m.header, flag, 1);
   mnl_attr_nest_end(m.header, port);
-  return talk(m.header, "isolate port", name);
+  return talk(m.header, what, name);
+}
+
+Result<> Rtnl::set_isolated(const std::string& name) {
+  return set_port_flag(name, IFLA_BRPORT_ISOLATED, "isolate port");
+}
+
+Result<> Rtnl::set_hairpin(const std::string& name) {
+  return set_port_flag(name, IFLA_BRPORT_MODE, "enable hairpin mode on");
+}
+
+static void read_link_info(const nlattr* info, LinkInfo& link) {
+  bool is_bridge_port = false;
+  each_nested(info, [&](const nlattr* a) {
+    const int type = mnl_attr_get_type(a);
+    if (type == IFLA_INFO_KIND) link.kind = mnl_attr_get_str(a);
+    if (type == IFLA_INFO_SLAVE_KIND) is_bridge_port = std::string_view(mnl_attr_get_str(a)) == "bridge";
+    if (type != IFLA_INFO_SLAVE_DATA || !is_bridge_port) return;
+    each_nested(a, [&](const nlattr* option) {
+      if (mnl_attr_get_type(option) == IFLA_BRPORT_ISOLATED) link.is_isolated = mnl_attr_get_u8(option) != 0;
+    });
+  });
+}
+
+LinkInfo parse_link(const nlmsghdr* message) {
+  LinkInfo out;
+  out.index = static_cast<uint32_t>(static_cast<const ifinfomsg*>(mnl_nlmsg_get_payload(message))->ifi_index);
+  each_attribute(message, sizeof(ifinfomsg), [&](const nlattr* a) {
+    const int type = mnl_attr_get_type(a);
+    if (type == IFLA_IFNAME) out.name = mnl_attr_get_str(a);
+    if (type == IFLA_MASTER) out.master = mnl_attr_get_u32(a);
+    if (type == IFLA_GROUP) out.group = mnl_attr_get_u32(a);
+    if (type == IFLA_LINKINFO) read_link_info(a, out);
+  });
+  return out;
 }
 
 }  // namespace panal

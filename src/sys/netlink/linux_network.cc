@@ -10,6 +10,8 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "sys/firewall/host_firewall.h"
+#include "sys/netlink/bridge_ports.h"
 #include "sys/netlink/parents.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/process/user_namespace.h"
@@ -48,14 +50,17 @@ Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
 }
 
 /// A pair of interfaces, one end at the bridge.
-static Result<> plug_into_bridge(const AttachPlan& plan, int container) {
+static Result<> plug_into_bridge(const AttachPlan& plan, int container, PortIsolation isolation) {
   TRY(auto at_bridge, InNamespace::enter(plan.bridge_ns));
   TRY(auto rtnl, Rtnl::open());
   if (rtnl.index(plan.bridge) == 0)  // the kernel would take a 0 for "none"
-    return fail(Code::kInternal, "there is no bridge " + plan.bridge);
+    return fail(Code::kInternal,
+                "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
   TRYV(rtnl.remove(plan.host_name));
   TRYV(rtnl.add_veth(plan.host_name, plan.name, container, plan.mac, plan.mtu, plan.bridge));
-  return plan.isolated ? rtnl.set_isolated(plan.host_name) : Result<>{};
+  auto configured = configure_bridge_port(rtnl, plan, isolation);
+  if (!configured) TRYV(rtnl.remove(plan.host_name));  // a running container could bring it up unisolated
+  return configured;
 }
 
 // A gateway of nothing but zeros is none: all is sent straight over the interface.
@@ -70,8 +75,7 @@ static Result<> configure(const AttachPlan& plan) {
   TRY(auto rtnl, Rtnl::open());
   const bool six = std::ranges::any_of(plan.addresses,
                                        [](const std::string& a) { return a.find(':') != std::string::npos; });
-  (void)sysctl("net/ipv6/conf/" + plan.name + "/disable_ipv6",
-               six ? "0" : "1");  // no IPv6 at all where the network has none
+  TRYV(ipv6_sysctl(plan.name, "disable_ipv6", six ? "0" : "1"));  // no IPv6 at all where the network has none
   for (const auto& address : plan.addresses) TRYV(rtnl.add_address(plan.name, address));
   TRYV(rtnl.set_up(plan.name));
   for (auto [key, value] : plan.sysctls) {
@@ -88,10 +92,14 @@ static Result<> configure(const AttachPlan& plan) {
 }
 
 Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
-  auto work = [plan]() -> Result<> {
+  co_await firewall_->sync();
+  PortIsolation isolation = PortIsolation::kFlag;
+  if (plan.isolated && plan.publishes_ports && co_await ensure_isolation_rules())
+    isolation = PortIsolation::kRules;
+  auto work = [plan, isolation]() -> Result<> {
     Fd container(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!container) return fail(sys_error(errno, "open", plan.ns_path));
-    TRYV(plan.parent.kind.empty() ? plug_into_bridge(plan, container.get())
+    TRYV(plan.parent.kind.empty() ? plug_into_bridge(plan, container.get(), isolation)
                                   : plug_onto_parent(plan, container.get()));
     TRY(auto inside, InNamespace::enter(plan.ns_path));
     auto done = configure(plan);

@@ -14,6 +14,10 @@
 
 namespace panal {
 
+namespace firewall {
+class HostFirewall;
+}
+
 class LinuxNetwork final : public KernelNetwork {
  public:
   LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall = {});
@@ -43,7 +47,7 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<>> remove_interface(std::string name) override;
   Result<std::vector<std::string>> host_routes() override;
   bool has_ipv6() override;
-  std::vector<std::string> warnings() override { return warnings_; }
+  std::vector<std::string> warnings() override;
   FirewallStatus firewall_status() override;
   Task<void> sync_firewall() override;
   /// Opens the TCP ports on which this node serves the swarm, and closes the previous ones.
@@ -90,6 +94,8 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<>> change_elements(Elements add, std::vector<ElementName> remove);
   Task<Result<>> forget_bridge(std::string name);
   Task<Result<>> load_engine_rules();
+  /// Returns false if the kernel cannot filter in bridges.
+  Task<bool> ensure_isolation_rules();
   Task<Result<>> repair_node();
 
   /// Rules in one namespace; whoever else changes them finds them as they were.
@@ -98,7 +104,6 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<std::shared_ptr<RulesWatch>>> watch_rules(std::string ns_path, std::set<nft::TableName> tables,
                                                         Repair repair);
   Task<void> guard_rules(std::shared_ptr<RulesWatch> watch);
-  Task<void> look_for_firewalls();
   /// Loads text; the watch of that namespace takes it for ours.
   Task<Result<>> run_nft(std::string ns_path, std::string text);
   Task<Result<>> load_mesh_rules(MeshTable table);
@@ -136,13 +141,14 @@ class LinuxNetwork final : public KernelNetwork {
   bool mesh_is_set_ = false;       // in the kernel
   std::shared_ptr<Fd> questions_;  // to neighbours; empty until some are asked
   std::shared_ptr<RulesWatch> node_watch_, mesh_watch_;
-  std::vector<std::string> warnings_;
+  std::optional<VxlanPeers> vxlan_peers_;  // as the kernel has them
   bool stopped_ = false;
   Event to_guard_;                                                      // there is something to look after
   std::map<std::string, std::vector<std::shared_ptr<DnsServer>>> dns_;  // by namespace
   Scope scope_;
   HostPorts held_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};
+  std::unique_ptr<firewall::HostFirewall> firewall_;
 };
 
 }  // namespace panal

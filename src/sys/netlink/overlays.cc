@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include "sys/firewall/host_firewall.h"
 #include "sys/netlink/ipsec/xfrm.h"
 #include "sys/netlink/linux_network.h"
 #include "sys/netlink/rtnl.h"
@@ -17,6 +18,7 @@ static Result<bool> make_overlay(const OverlayPlan& plan) {
   {
     TRY(auto inside, InNamespace::enter(plan.sandbox));
     TRY(auto rtnl, Rtnl::open());
+    // These settings belong to the sandbox. They are missing without br_netfilter, and only save time.
     for (const char* table : {"iptables", "ip6tables", "arptables"})
       (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
     TRYV(rtnl.set_up("lo"));
@@ -51,12 +53,10 @@ Task<Result<>> LinuxNetwork::remove_overlay(OverlayPlan plan) {
   overlays_.erase(plan.sandbox);
   auto work = [plan]() -> Result<> {
     if (is_namespace(plan.sandbox)) {
-      auto inside = InNamespace::enter(plan.sandbox);
-      if (inside) {  // the VXLAN socket lives in the node's namespace: take the device away before its
-                     // sandbox
-        auto rtnl = Rtnl::open();
-        if (rtnl) (void)rtnl->remove("vxlan0");
-      }
+      // The VXLAN socket is in the node's namespace, so the device is removed before its sandbox.
+      TRY(auto inside, InNamespace::enter(plan.sandbox));
+      TRY(auto rtnl, Rtnl::open());
+      TRYV(rtnl.remove("vxlan0"));
     }
     return remove_net_namespace(plan.sandbox);
   };
@@ -67,6 +67,7 @@ Task<Result<>> LinuxNetwork::secure_overlay(OverlaySecurity security) {
   auto held = co_await links_mutex_.lock(loop_);
   secured_[security.port] = security;
   CO_TRYV(co_await blocking(loop_, [security] { return ipsec::secure(security); }));
+  firewall_->add_encrypted_port(security.port);
   co_return Result<>{};
 }
 
@@ -82,6 +83,7 @@ Task<Result<bool>> LinuxNetwork::mend_security() {
 Task<Result<>> LinuxNetwork::forget_security(uint16_t port) {
   auto held = co_await links_mutex_.lock(loop_);
   secured_.erase(port);
+  firewall_->remove_encrypted_port(port);
   co_return co_await blocking(loop_, [port] { return ipsec::forget(port); });
 }
 

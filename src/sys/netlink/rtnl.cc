@@ -47,6 +47,11 @@ Result<> sysctl(const std::string& key, const std::string& value) {
   return write_file("/proc/sys/" + key, value);
 }
 
+Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value) {
+  const std::string directory = "net/ipv6/conf/" + interface;
+  return exists("/proc/sys/" + directory) ? sysctl(directory + "/" + key, value) : Result<>{};
+}
+
 Result<> create_net_namespace(const std::string& path) {
   Fd file(::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0444));
   if (!file) return fail(sys_error(errno, "open", path));
@@ -304,21 +309,18 @@ Result<std::vector<std::string>> Rtnl::links(const std::string& prefix) {
   return out;
 }
 
-Result<std::map<std::string, std::string>> Rtnl::kinds() {
+Result<std::vector<LinkInfo>> Rtnl::list_links() {
   Message m(RTM_GETLINK);
   m.body<ifinfomsg>();
+  std::vector<LinkInfo> out;
+  TRYV(dump(m.header, [&](const nlmsghdr* h) { out.push_back(parse_link(h)); }));
+  return out;
+}
+
+Result<std::map<std::string, std::string>> Rtnl::kinds() {
+  TRY(const auto links, list_links());
   std::map<std::string, std::string> out;
-  TRYV(dump(m.header, [&](const nlmsghdr* h) {
-    std::string name, kind;
-    each_attribute(h, sizeof(ifinfomsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == IFLA_IFNAME) name = mnl_attr_get_str(a);
-      if (mnl_attr_get_type(a) != IFLA_LINKINFO) return;
-      each_nested(a, [&](const nlattr* i) {
-        if (mnl_attr_get_type(i) == IFLA_INFO_KIND) kind = mnl_attr_get_str(i);
-      });
-    });
-    out[name] = kind;
-  }));
+  for (const auto& link : links) out[link.name] = link.kind;
   return out;
 }
 

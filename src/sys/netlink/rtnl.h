@@ -33,6 +33,8 @@ class InNamespace {
 bool is_namespace(const std::string& path);
 /// "net/ipv4/ip_forward" in the calling thread's namespace.
 Result<> sysctl(const std::string& key, const std::string& value);
+/// Sets net.ipv6.conf.INTERFACE.KEY. Does nothing if the kernel or the interface has no IPv6.
+Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value);
 Result<> create_net_namespace(const std::string& path);
 Result<> remove_net_namespace(const std::string& path);
 
@@ -53,6 +55,15 @@ struct FdbEntry {
   std::string mac, destination;
   auto operator<=>(const FdbEntry&) const = default;
 };
+
+struct LinkInfo {
+  std::string name;
+  std::string kind;  // "bridge", "macvlan"; empty for hardware
+  uint32_t index = 0, master = 0, group = 0;
+  bool is_isolated = false;  // as a port of a bridge
+};
+/// Reads an RTM_NEWLINK or RTM_DELLINK message.
+LinkInfo parse_link(const nlmsghdr* message);
 
 class Rtnl {
  public:
@@ -91,6 +102,8 @@ class Rtnl {
   Result<> set_mtu(const std::string& name, int mtu);
   Result<> set_mac(const std::string& name, const std::string& mac);
   Result<> set_isolated(const std::string& name);
+  /// Lets frames leave through the bridge port on which they arrived.
+  Result<> set_hairpin(const std::string& name);
   Result<> set_group(const std::string& name, uint32_t group);
   Result<> add_address(const std::string& name, const std::string& cidr);
   Result<> add_route(const Route& route);
@@ -107,6 +120,7 @@ class Rtnl {
   Result<std::vector<std::string>> routes();
   Result<std::vector<std::string>> routes_via(const std::string& name, int family = AF_INET);
   Result<std::vector<std::string>> links(const std::string& prefix);
+  Result<std::vector<LinkInfo>> list_links();
   /// What it is ("bridge", "macvlan"), by name; an interface of the hardware has no kind.
   Result<std::map<std::string, std::string>> kinds();
   /// CIDR, of both families, those that only count on the link left out.
@@ -118,6 +132,7 @@ class Rtnl {
                 std::initializer_list<int> fine = {});
   template <class F>
   Result<> dump(nlmsghdr* message, F each);
+  Result<> set_port_flag(const std::string& name, uint16_t flag, std::string_view what);
   Result<> neighbour(int type, int family, const std::string& name, const std::string& address,
                      const std::string& mac, bool fdb);
 

@@ -1,16 +1,17 @@
-// The node's rules: bridges and published ports in the table inet engine, a guard that puts back what others
-// take from our tables, and a look at what others' firewalls do to containers. Nobody else's table is ever
-// changed.
+// The node's own rules: bridges and published ports in the table inet engine, and their repair after another
+// program has changed them. HostFirewall handles the tables of other programs.
 #include <net/if.h>
 #include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/log.h"
 #include "base/text.h"
-#include "sys/netlink/mesh/ipv6.h"
+#include "sys/firewall/host_firewall.h"
+#include "sys/netlink/bridge_ports.h"
 #include "sys/netlink/message.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/netlink/rules_watch.h"
@@ -21,27 +22,36 @@
 
 namespace panal {
 
+using firewall::HostFirewall;
 using nft::Bytes;
 using nft::Family;
 using nft::Transaction;
 
-static const nft::TableName kEngineTable{Family::kInet, "engine"}, kMeshTable{Family::kInet, "mesh"};
+static const nft::TableName kEngineTable{Family::kInet, "engine"}, kIsolationTable{Family::kBridge, "engine"};
 static constexpr Duration kBetweenRepairs =
     200ms;  // who fights over our tables does not get all of a processor
 
 static bool is_six(const std::string& address) { return address.find(':') != std::string::npos; }
 
-LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions)
-    : loop_(loop), dir_(std::move(namespaces_dir)) {}
+LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall)
+    : loop_(loop),
+      dir_(std::move(namespaces_dir)),
+      firewall_(std::make_unique<HostFirewall>(loop, scope_, std::filesystem::path(dir_).parent_path(),
+                                               firewall)) {}
 LinuxNetwork::~LinuxNetwork() = default;
 
 bool LinuxNetwork::has_ipv6() { return exists("/proc/net/if_inet6"); }
 
-FirewallStatus LinuxNetwork::firewall_status() { return {}; }
-Task<void> LinuxNetwork::sync_firewall() { co_return; }
-void LinuxNetwork::set_swarm_ports(std::set<uint16_t>) {}
-Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers) { co_return Result<>{}; }
-Result<> remove_firewall_rules(const std::string&) { return {}; }
+FirewallStatus LinuxNetwork::firewall_status() { return firewall_->status(); }
+Task<void> LinuxNetwork::sync_firewall() { return firewall_->sync(); }
+void LinuxNetwork::set_swarm_ports(std::set<uint16_t> ports) { firewall_->set_tcp_ports(std::move(ports)); }
+
+std::vector<std::string> LinuxNetwork::warnings() {
+  std::vector<std::string> out;
+  for (const auto& [description, fix] : firewall_->status().problems)
+    out.push_back("WARNING: " + description + (fix.empty() ? "" : ". To let it pass: " + fix));
+  return out;
+}
 
 // ---- loading and guarding
 
@@ -55,7 +65,10 @@ Task<Result<>> LinuxNetwork::run_nft(std::string ns_path, std::string text) {
   auto output = co_await run_program(loop_, argv, std::move(text), 60s);
   if (watch) {
     --watch->loading;
-    if (!watch->fd.closed()) (void)nft::read_changes(watch->fd.get(), watch->tables);  // our own
+    // Changes to our tables were our own.
+    if (!watch->fd.closed() && nft::read_changes(watch->fd.get(), watch->tables).chains &&
+        watch == node_watch_)
+      firewall_->recheck();
   }
   if (!output) co_return std::unexpected(output.error());
   if (output->status != 0) co_return fail(Code::kInternal, "nft: " + std::string(trim(output->err)));
@@ -80,28 +93,28 @@ Task<void> LinuxNetwork::guard_rules(std::shared_ptr<RulesWatch> watch) {
   MonoTime silent_until{};  // who fights over our tables does not fill the log
   while (!watch->fd.closed()) {
     if (!damage && co_await watch->fd.readable() == AsyncFd::Ready::kClosed) co_return;
-    nft::News news = nft::read_changes(watch->fd.get(), watch->tables);
+    const nft::News news = nft::read_changes(watch->fd.get(), watch->tables);
     damage |= (news.damage || news.lost) && watch->loading == 0;
+    if (news.chains && watch == node_watch_) firewall_->recheck();
     Duration pause = kBetweenRepairs;
     if (damage) {
       auto held = co_await rules_mutex_.lock(loop_);
       if (watch->fd.closed()) co_return;
       auto done = co_await watch->repair();
       const std::string where = watch->ns_path.empty() ? "host" : watch->ns_path;
-      if (!done)
+      if (!done) {
         log::error(
-            "msg=\"another program changed our firewall rules and they cannot be loaded\" namespace={} "
-            "error=\"{}\"",
-            where, done.error().message),
-            pause = 1s;
-      else if (loop_.now() >= silent_until)
-        log::warn("msg=\"another program changed our firewall rules: they are loaded again\" namespace={}",
-                  where),
-            silent_until = loop_.now() + 10s;
+            "msg=\"failed to restore firewall rules that another program changed\" namespace={} error=\"{}\"",
+            where, done.error().message);
+        pause = 1s;
+      } else if (loop_.now() >= silent_until) {
+        log::warn("msg=\"restored firewall rules that another program changed\" namespace={}", where);
+        silent_until = loop_.now() + 10s;
+      }
       // What is lost here was told of our own loading. Taken for damage, it would make us load for ever.
       const nft::News meanwhile = nft::read_changes(watch->fd.get(), watch->tables);
       damage = !done || meanwhile.damage;
-      news.chains |= meanwhile.chains;
+      if (meanwhile.chains && watch == node_watch_) firewall_->recheck();
       // Taken away once more while we loaded, where its notification counted as ours?
       auto look = [watch]() -> bool {
         auto inside = InNamespace::enter(watch->ns_path);
@@ -110,25 +123,8 @@ Task<void> LinuxNetwork::guard_rules(std::shared_ptr<RulesWatch> watch) {
       };
       damage |= !co_await blocking(loop_, look);
     }
-    if (news.chains && watch->ns_path.empty()) co_await look_for_firewalls();
     co_await loop_.sleep(pause);
   }
-}
-
-// An accept of ours does not outweigh a drop in somebody else's chain at the same hook, and rules put into
-// others' tables vanish when their owners load them again, or outlive us. So all that is left is to say so.
-Task<void> LinuxNetwork::look_for_firewalls() {
-  auto look = [] { return nft::closed_forward_chains({kEngineTable, kMeshTable}); };
-  auto found = co_await blocking(loop_, look);
-  if (!found) co_return;
-  std::vector<std::string> now;
-  for (const auto& chain : *found)
-    now.push_back("WARNING: chain " + chain.description +
-                  " may drop what goes to and from containers. To let it pass: " + chain.remedy);
-  for (const auto& w : now)
-    if (std::ranges::find(warnings_, w) == warnings_.end())
-      log::warn("msg=\"a firewall may drop containers' traffic\" chain=\"{}\"", w);
-  warnings_ = std::move(now);
 }
 
 Task<Result<>> LinuxNetwork::load_engine_rules() {
@@ -141,7 +137,21 @@ Task<Result<>> LinuxNetwork::load_engine_rules() {
   co_return co_await blocking(loop_, work);
 }
 
+// The table is loaded only once it is needed, because its hook sees the frames of all bridges on the host.
+Task<bool> LinuxNetwork::ensure_isolation_rules() {
+  auto held = co_await rules_mutex_.lock(loop_);
+  if (node_watch_->tables.contains(kIsolationTable)) co_return true;
+  const auto loaded = co_await run_nft("", nft::isolation_table());
+  if (loaded)
+    node_watch_->tables.insert(kIsolationTable);
+  else
+    log::warn("msg=\"failed to load the bridge rules for networks with icc=false\" error=\"{}\"",
+              loaded.error().message);
+  co_return loaded.has_value();
+}
+
 Task<Result<>> LinuxNetwork::repair_node() {
+  if (node_watch_->tables.contains(kIsolationTable)) CO_TRYV(co_await run_nft("", nft::isolation_table()));
   CO_TRYV(co_await load_engine_rules());
   co_return co_await repair_mesh();
 }
@@ -149,33 +159,34 @@ Task<Result<>> LinuxNetwork::repair_node() {
 Task<Result<>> LinuxNetwork::setup() {
   CO_TRYV(make_dirs(dir_, 0700));
   if (::chmod(dir_.c_str(), 0700) != 0) co_return fail(sys_error(errno, "chmod", dir_));
-  (void)sysctl("net/ipv4/ip_forward", "1");
-  for (const char* table : {"iptables", "ip6tables", "arptables"})
-    (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
   auto held = co_await rules_mutex_.lock(loop_);
   CO_TRY(node_watch_, co_await watch_rules("", {kEngineTable}, [this] { return repair_node(); }));
   auto present = [] { return nft::table_comment(kEngineTable) == nft::comment_in(nft::engine_table()); };
   const bool there = co_await blocking(loop_, present);
   if (!there) CO_TRYV(co_await load_engine_rules());
-  co_await look_for_firewalls();
+  held.release();
+  CO_TRY(const bool needs_isolation_rules, co_await blocking(loop_, adopt_isolated_ports));
+  if (needs_isolation_rules) co_await ensure_isolation_rules();  // it logs a failure
+  CO_TRYV(firewall_->start());
+  co_await firewall_->sync();
   scope_.spawn(guard_links());
   co_return Result<>{};
 }
 
 // ---- elements
 
-/// Those of {set, key} that the table inet engine has. Removing any other would fail the whole transaction.
-static std::vector<std::pair<std::string, std::string>> present_among(
-    std::vector<std::pair<std::string, std::string>> names) {
+/// Removes those of {set, key} that the table inet engine has. Any other would fail the whole transaction.
+static Result<> remove_if_present(const std::vector<std::pair<std::string, std::string>>& names) {
   std::map<std::string, std::set<std::string>> keys;  // by set
-  std::erase_if(names, [&](const auto& name) {
-    const auto [set, is_new] = keys.try_emplace(name.first);
-    if (is_new)
-      if (const auto found = nft::keys_in(Family::kInet, "engine", name.first))
-        set->second.insert(found->begin(), found->end());
-    return !set->second.contains(name.second);
-  });
-  return names;
+  Transaction t;
+  for (const auto& [set, key] : names) {
+    if (!keys.contains(set)) {
+      TRY(const auto found, nft::keys_in(Family::kInet, "engine", set));
+      keys[set].insert(found.begin(), found.end());
+    }
+    if (keys[set].erase(key) > 0) t.remove(Family::kInet, "engine", set, key);
+  }
+  return t.commit();
 }
 
 // A removal, of what is there or not, makes the kernel wait for all processors (10 to 20 ms): one transaction
@@ -186,13 +197,10 @@ Task<Result<>> LinuxNetwork::change_elements(Elements add, std::vector<ElementNa
   for (auto& name : remove) (elements_.erase(name) ? known : unknown).push_back(std::move(name));
   for (const auto& [name, data] : add) elements_[name] = data;
   auto work = [add, known, unknown]() -> Result<> {
-    const auto take_out = [](const std::vector<ElementName>& names) {
-      Transaction t;
-      for (const auto& name : names) t.remove(Family::kInet, "engine", name.first, name.second);
-      return t.commit();
-    };
-    if (!take_out(known)) (void)take_out(present_among(known));
-    (void)take_out(present_among(unknown));
+    Transaction removal;
+    for (const auto& name : known) removal.remove(Family::kInet, "engine", name.first, name.second);
+    if (!removal.commit()) TRYV(remove_if_present(known));
+    TRYV(remove_if_present(unknown));
     const auto put_in = [&add] {
       Transaction t;
       for (const auto& [name, data] : add) t.add(Family::kInet, "engine", name.first, name.second, data);
@@ -201,7 +209,7 @@ Task<Result<>> LinuxNetwork::change_elements(Elements add, std::vector<ElementNa
     if (put_in()) return {};
     std::vector<ElementName> names;  // an earlier daemon may have left them with other values
     for (const auto& [name, data] : add) names.push_back(name);
-    (void)take_out(present_among(names));
+    TRYV(remove_if_present(names));
     return put_in();
   };
   auto done = co_await blocking(loop_, work);
@@ -267,25 +275,27 @@ static Result<> pin_mac_address(Rtnl& rtnl, const std::string& bridge) {
 }
 
 Task<Result<>> LinuxNetwork::ensure_bridge(BridgePlan plan) {
-  auto work = [plan]() -> Result<> {
+  const bool has_ipv6_gateway = std::ranges::any_of(plan.gateways, is_six);
+  auto work = [plan, has_ipv6_gateway]() -> Result<> {
     TRY(auto rtnl, Rtnl::open());
     const bool lent = plan.borrowed && rtnl.index(plan.name) != 0;
     TRYV(lent ? rtnl.set_group(plan.name, nft::kBridgeGroup)
               : rtnl.add_bridge(plan.name, nft::kBridgeGroup, plan.mtu));
     if (!lent) TRYV(pin_mac_address(rtnl, plan.name));
-    const bool six = std::ranges::any_of(plan.gateways, is_six);
-    if (six) {
-      mesh6::forward_ipv6();
-      if (!lent) (void)sysctl("net/ipv6/conf/" + plan.name + "/accept_ra", "0");
-      (void)sysctl("net/ipv6/conf/" + plan.name + "/disable_ipv6", "0");
-    }
+    // Otherwise a container could become the host's IPv6 router.
+    if (!lent) TRYV(ipv6_sysctl(plan.name, "accept_ra", "0"));
+    if (has_ipv6_gateway) TRYV(ipv6_sysctl(plan.name, "disable_ipv6", "0"));
     for (const auto& gateway : plan.gateways) TRYV(rtnl.add_address(plan.name, gateway));
     TRYV(rtnl.set_up(plan.name));
-    (void)sysctl("net/ipv4/conf/" + plan.name + "/route_localnet", "1");
-    return {};
+    return sysctl("net/ipv4/conf/" + plan.name + "/route_localnet", "1");
   };
   CO_TRYV(co_await blocking(loop_, work));
-  co_return co_await change_elements(elements_of(plan), {});
+  CO_TRYV(co_await change_elements(elements_of(plan), {}));
+  // attach() waits for the firewall, so that a daemon with many networks opens them all at once.
+  firewall_->add_interface(plan.name,
+                           plan.borrowed ? HostFirewall::Ownership::kShared : HostFirewall::Ownership::kOwn);
+  if (has_ipv6_gateway) firewall_->require_forwarding(firewall::IpVersion::k6);
+  co_return Result<>{};
 }
 
 Result<std::vector<std::string>> LinuxNetwork::interfaces(const std::string& prefix) {
@@ -313,7 +323,10 @@ Task<Result<>> LinuxNetwork::forget_bridge(std::string name) {
                               .snat6 = "::"};
   for (const auto& [element, data] : elements_of(everything))
     if (elements_.contains(element)) gone.push_back(element);
-  co_return co_await change_elements({}, std::move(gone));
+  firewall_->remove_interface(name);
+  auto removed = co_await change_elements({}, std::move(gone));
+  co_await firewall_->sync();
+  co_return removed;
 }
 
 Task<Result<>> LinuxNetwork::remove_bridge(std::string name) {
@@ -326,7 +339,7 @@ Task<Result<>> LinuxNetwork::leave_bridge(std::string name) {
   auto work = [name]() -> Result<> {
     TRY(auto rtnl, Rtnl::open());
     if (rtnl.index(name) == 0) return {};
-    (void)sysctl("net/ipv4/conf/" + name + "/route_localnet", "0");
+    TRYV(sysctl("net/ipv4/conf/" + name + "/route_localnet", "0"));
     return rtnl.set_group(name, 0);
   };
   co_return co_await blocking(loop_, work);
@@ -339,6 +352,37 @@ Result<std::vector<std::string>> LinuxNetwork::bridge_addresses(const std::strin
   if (const auto it = kinds.find(name); it == kinds.end() || it->second != "bridge")
     return fail(Code::kInvalid, "existing interface " + name + " is not a bridge");
   return rtnl.addresses(name);
+}
+
+// ---- VXLAN
+
+Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers peers) {
+  if (vxlan_peers_ == peers) co_return Result<>{};
+  vxlan_peers_.reset();
+  Elements wanted;
+  if (peers.port != 0) wanted[{"vxlan_port", Bytes().port(peers.port).data()}] = "";
+  for (const auto& address : peers.addresses)
+    if (netlink::parse_address(address))
+      wanted[{is_six(address) ? "nodes6" : "nodes4", Bytes().ip(address).data()}] = "";
+  auto list = [] {
+    std::vector<ElementName> out;
+    for (const char* set : {"vxlan_port", "nodes4", "nodes6"})  // without the table, its repair follows
+      for (const auto& key : nft::keys_in(Family::kInet, "engine", set).value_or(std::vector<std::string>{}))
+        out.emplace_back(set, key);
+    return out;
+  };
+  std::set<ElementName> stale;
+  if (peers.current) {
+    for (auto& name : co_await blocking(loop_, list)) stale.insert(std::move(name));
+    for (const auto& [name, data] : elements_)
+      if (name.first == "vxlan_port" || name.first.starts_with("nodes")) stale.insert(name);
+    std::erase_if(stale, [&wanted](const ElementName& name) { return wanted.contains(name); });
+  }
+  std::erase_if(wanted, [this](const auto& element) { return elements_.contains(element.first); });
+  CO_TRYV(co_await change_elements(std::move(wanted), std::vector(stale.begin(), stale.end())));
+  firewall_->set_vxlan_port(peers.port);
+  vxlan_peers_ = std::move(peers);
+  co_return Result<>{};
 }
 
 // ---- published ports

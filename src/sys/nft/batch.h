@@ -9,7 +9,7 @@
 
 namespace panal::nft {
 
-enum class Family : uint8_t { kAny = 0, kInet = 1, kIp = 2, kNetdev = 5, kIp6 = 10 };
+enum class Family : uint8_t { kAny = 0, kInet = 1, kIp = 2, kNetdev = 5, kBridge = 7, kIp6 = 10 };
 
 /// A netlink socket of netfilter's. `groups` are multicast groups to hear, none for requests.
 Result<Fd> netfilter_socket(uint32_t groups = 0);

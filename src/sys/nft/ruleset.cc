@@ -12,6 +12,7 @@
 #include <array>
 #include <cstring>
 
+#include "sys/nft/attributes.h"
 #include "sys/nft/tables.h"
 
 namespace panal::nft {
@@ -115,23 +116,6 @@ struct RuleSense {
   int accepted = 0;   // sides of our bridges it accepts
 };
 
-void each_expression(const nlattr* expressions,
-                     const std::function<void(const std::string& name, const nlattr* content)>& each) {
-  each_nested(expressions, [&](const nlattr* element) {
-    std::string name;
-    each_nested(element, [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NFTA_EXPR_NAME) name = mnl_attr_get_str(a);
-      if (mnl_attr_get_type(a) == NFTA_EXPR_DATA) each(name, a);
-    });
-  });
-}
-
-const nlattr* find(const nlattr* nest, int type) {
-  const nlattr* out = nullptr;
-  if (nest) each_nested(nest, [&](const nlattr* a) { out = mnl_attr_get_type(a) == type ? a : out; });
-  return out;
-}
-
 // An interface group is compared as an nft expression, or inside iptables' match of that name.
 RuleSense sense_of(const nlattr* expressions) {
   RuleSense out;
@@ -142,22 +126,23 @@ RuleSense sense_of(const nlattr* expressions) {
     if (name == "reject") {
       stops = true;
     } else if (name == "immediate") {
-      const nlattr* code =
-          find(find(find(content, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT), NFTA_VERDICT_CODE);
+      const nlattr* code = find_attribute(
+          find_attribute(find_attribute(content, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT), NFTA_VERDICT_CODE);
       stops |= code && ntohl(mnl_attr_get_u32(code)) == NF_DROP,
           accepts |= code && ntohl(mnl_attr_get_u32(code)) == NF_ACCEPT;
     } else {
       conditions = true;
       if (name == "meta") {
-        const nlattr* key = find(content, NFTA_META_KEY);
+        const nlattr* key = find_attribute(content, NFTA_META_KEY);
         const uint32_t what = key ? ntohl(mnl_attr_get_u32(key)) : 0;
         side = what == NFT_META_IIFGROUP ? kInSide : what == NFT_META_OIFGROUP ? kOutSide : 0;
       } else if (name == "cmp") {
-        const nlattr* value = find(find(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
+        const nlattr* value = find_attribute(find_attribute(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
         if (value && mnl_attr_get_payload_len(value) == 4 && mnl_attr_get_u32(value) == kBridgeGroup)
           ours |= side;
       } else if (name == "match") {
-        const nlattr *match = find(content, NFTA_MATCH_NAME), *info = find(content, NFTA_MATCH_INFO);
+        const nlattr *match = find_attribute(content, NFTA_MATCH_NAME),
+                     *info = find_attribute(content, NFTA_MATCH_INFO);
         if (!match || !info || std::string_view(mnl_attr_get_str(match)) != "devgroup" ||
             mnl_attr_get_payload_len(info) < 20)
           return;
@@ -175,7 +160,7 @@ RuleSense sense_of(const nlattr* expressions) {
 
 }  // namespace
 
-Result<std::vector<ClosedChain>> closed_forward_chains(const std::set<TableName>& ours) {
+Result<std::vector<ClosedChain>> closed_forward_chains() {
   std::vector<ForwardChain> chains;
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETCHAIN, Family::kAny, [&](const nlmsghdr* h) {
     ForwardChain c{table_of(h), "", false, false};
@@ -183,12 +168,13 @@ Result<std::vector<ClosedChain>> closed_forward_chains(const std::set<TableName>
     each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == NFTA_CHAIN_NAME) c.name = mnl_attr_get_str(a);
       if (mnl_attr_get_type(a) == NFTA_CHAIN_POLICY) c.drops = ntohl(mnl_attr_get_u32(a)) == NF_DROP;
-      const nlattr* number = mnl_attr_get_type(a) == NFTA_CHAIN_HOOK ? find(a, NFTA_HOOK_HOOKNUM) : nullptr;
+      const nlattr* number =
+          mnl_attr_get_type(a) == NFTA_CHAIN_HOOK ? find_attribute(a, NFTA_HOOK_HOOKNUM) : nullptr;
       forwards |= number && ntohl(mnl_attr_get_u32(number)) == NF_INET_FORWARD;
     });
     const bool routed =
         c.table.first == Family::kInet || c.table.first == Family::kIp || c.table.first == Family::kIp6;
-    if (forwards && routed && !ours.contains(c.table)) chains.push_back(std::move(c));
+    if (forwards && routed && c.table != TableName{Family::kInet, "engine"}) chains.push_back(std::move(c));
   }));
   if (chains.empty()) return std::vector<ClosedChain>{};
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, Family::kAny, [&](const nlmsghdr* h) {
@@ -218,7 +204,8 @@ Result<std::vector<ClosedChain>> closed_forward_chains(const std::set<TableName>
         remedy += fmt::format("nft insert rule {} {} {} 0x{:x} accept", table, c.name,
                               side == "in" ? "iifgroup" : "oifgroup", kBridgeGroup);
     }
-    out.push_back({c.name + " of table " + table + (c.drops ? " (policy drop)" : " (its last rule refuses)"),
+    out.push_back({c.table, iptables,
+                   c.name + " of table " + table + (c.drops ? " (policy drop)" : " (its last rule refuses)"),
                    std::move(remedy)});
   }
   return out;

@@ -31,11 +31,13 @@ News read_changes(int fd, const std::set<TableName>& ours);
 News news_in(std::string_view messages, const std::set<TableName>& ours);
 
 struct ClosedChain {
-  std::string description;  // "FORWARD of table ip filter (policy drop)"
-  std::string remedy;       // commands for its owner
+  TableName table;
+  bool is_iptables = false;  // the FORWARD chain of iptables or ip6tables
+  std::string description;   // "FORWARD of table ip filter (policy drop)"
+  std::string remedy;        // commands for its owner
 };
 /// Base chains of others at the forward hook that drop what no rule of theirs accepts, and that do not accept
 /// our bridges by their group.
-Result<std::vector<ClosedChain>> closed_forward_chains(const std::set<TableName>& ours);
+Result<std::vector<ClosedChain>> closed_forward_chains();
 
 }  // namespace panal::nft

@@ -30,6 +30,9 @@ std::string comment_in(const std::string& text) {
   return text.substr(at, kCommentPrefix.size() + 16);
 }
 
+// With br_netfilter, connections within a bridge reach `postrouting` without an input interface ("iif 0").
+// Containers could pass as a node, by spoofing its address or through masquerading, so `guard` and `forward`
+// drop their VXLAN packets too.
 std::string engine_table() {
   return versioned("inet engine", fmt::format(R"(  set hairpin  {{ type ifname . ifname; }}
   set internal {{ type ifname; }}
@@ -45,6 +48,14 @@ std::string engine_table() {
   map pub_ip4  {{ type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }}
   map pub_any6 {{ type inet_proto . inet_service : ipv6_addr . inet_service; }}
   map pub_ip6  {{ type ipv6_addr . inet_proto . inet_service : ipv6_addr . inet_service; }}
+  set vxlan_port {{ type inet_service; }}
+  set nodes4   {{ type ipv4_addr; }}
+  set nodes6   {{ type ipv6_addr; }}
+  chain input {{
+    type filter hook input priority -10; policy accept;
+    udp dport @vxlan_port ip saddr != @nodes4 iifname != "lo" drop
+    udp dport @vxlan_port ip6 saddr != @nodes6 iifname != "lo" drop
+  }}
   chain publish {{
     ip6 daddr ::1 return
     dnat ip to ip daddr . meta l4proto . th dport map @pub_ip4
@@ -64,6 +75,7 @@ std::string engine_table() {
     type nat hook postrouting priority 100; policy accept;
     oifgroup {0} ip saddr 127.0.0.0/8 masquerade
     iifname . oifname @hairpin ct status dnat masquerade
+    oifgroup {0} meta iif 0 ct status dnat fib saddr type != local masquerade
     iifgroup {0} oifgroup != {0} meta nfproto ipv4 iifname != @nonat4 ct status & dnat == 0 snat ip to iifname map @snat4
     iifgroup {0} oifgroup != {0} meta nfproto ipv6 iifname != @nonat6 ct status & dnat == 0 snat ip6 to iifname map @snat6
     iifgroup {0} iifname . oifname != @hairpin meta nfproto ipv4 iifname != @nonat4 masquerade
@@ -73,13 +85,17 @@ std::string engine_table() {
     type filter hook prerouting priority -300; policy accept;
     iifname != "lo" ip daddr 127.0.0.0/8 drop
     iifname != "lo" ip saddr 127.0.0.0/8 drop
+    iifgroup {0} udp dport @vxlan_port ip saddr @nodes4 fib saddr . iif oif missing drop
+    iifgroup {0} udp dport @vxlan_port ip6 saddr @nodes6 fib saddr . iif oif missing drop
   }}
   chain forward {{
     type filter hook forward priority 0; policy accept;
     iifgroup != {0} oifgroup != {0} return
+    iifname . oifname @hairpin accept
+    iifgroup {0} udp dport @vxlan_port ip daddr @nodes4 ip saddr != @nodes4 drop
+    iifgroup {0} udp dport @vxlan_port ip6 daddr @nodes6 ip6 saddr != @nodes6 drop
     ct state established,related accept
     ct state invalid drop
-    iifname . oifname @hairpin accept
     iifname @internal drop
     oifname @internal drop
     oifgroup {0} ct status dnat accept
@@ -91,6 +107,15 @@ std::string engine_table() {
   }}
 )",
                                               kBridgeGroup));
+}
+
+std::string isolation_table() {
+  return versioned("bridge engine", fmt::format(R"(  chain forward {{
+    type filter hook forward priority -200; policy accept;
+    iifgroup {0} oifgroup {0} meta pkttype != host drop
+  }}
+)",
+                                                kIsolatedGroup));
 }
 
 // Questions to neighbours, and answers to theirs, do not count as sent: 58 bytes are an ARP frame in VXLAN.

@@ -8,14 +8,18 @@
 
 namespace panal::nft {
 
-/// Interface group of every bridge of ours: the rules know our bridges by it.
+/// The interface group of Panal's bridges and of panal-gw. The rules recognize them by it.
 constexpr unsigned kBridgeGroup = 0x4443;
+/// The interface group of the bridge ports in networks with icc=false.
+constexpr unsigned kIsolatedGroup = 0x4444;
 /// Endpoint counts that have a chain of their own; larger services spread over the next of the wide ones.
 constexpr int kExactChains = 64;
 
 constexpr std::string_view kCommentPrefix = "panal-";
 /// The node's: bridges, published ports, and what may be forwarded to containers.
 std::string engine_table();
+/// Drops frames between isolated bridge ports, except those that were sent to the gateway.
+std::string isolation_table();
 /// The comment that tells this text's version.
 std::string comment_in(const std::string& text);
 /// Sets of nodes that packets of the cluster's networks were sent to of late, by IPv4 and by IPv6.

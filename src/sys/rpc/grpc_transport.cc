@@ -74,7 +74,8 @@ Task<Result<Fd>> dial(AsioLoop& loop, std::string address) {
 // A worker's certificate at a manager's address: nothing is said to it.
 Result<> may_answer(const H2Connection& connection, const std::string& address, const std::string& method) {
   if (!is_for_managers(method) || connection.peer.role == "manager") return {};
-  return fail(Code::kUnavailable, address + " has no manager's certificate and is not asked for " + method);
+  return fail(Code::kUnavailable,
+              address + " does not have a manager certificate, so it cannot serve " + method);
 }
 
 }  // namespace
@@ -154,7 +155,7 @@ Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
   auto shaken = co_await stream->handshake(10s);
   greeting_.leave(greeting);
   if (!shaken) {
-    log::debug("msg=\"handshake refused\" peer={} error=\"{}\"", address, shaken.error().message);
+    log::debug("msg=\"TLS handshake failed\" peer={} error=\"{}\"", address, shaken.error().message);
     co_return;
   }
   Peer peer = stream->peer();
@@ -213,7 +214,7 @@ Task<void> GrpcTransport::attempt(std::string address, std::shared_ptr<Attempt> 
   auto made = co_await connect(address, context, "");
   if (made && context != context_) {
     (*made)->close();
-    made = fail(Code::kUnavailable, "this node has become another");
+    made = fail(Code::kUnavailable, "the identity of this node changed while connecting; retry the request");
   }
   if (made) connections_[address] = *made;
   connecting_.erase(address);
@@ -227,7 +228,7 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connection_to(std::st
                                                                          Duration timeout) {
   if (auto it = connections_.find(address); it != connections_.end() && !it->second->closed())
     co_return it->second;
-  if (!context_) co_return fail(Code::kUnavailable, "this node has no identity yet");
+  if (!context_) co_return fail(Code::kUnavailable, "this node has no swarm certificate yet");
   auto& slot = connecting_[address];
   const bool first = !slot;
   if (first) slot = std::make_shared<Attempt>();
@@ -261,7 +262,7 @@ Task<Result<std::string>> GrpcTransport::unary(std::shared_ptr<H2Connection> con
   if (late) co_return fail(Code::kTimeout, method + " at " + address + ": deadline exceeded");
   if (!sent) co_return std::unexpected(sent.error());
   if (!reply) co_return std::unexpected(reply.error());
-  if (!*reply) co_return fail(Code::kInternal, method + ": an empty reply");
+  if (!*reply) co_return fail(Code::kInternal, method + ": the response is empty");
   co_return std::move(**reply);
 }
 

@@ -23,8 +23,7 @@ bool is_here() {
   return addresses && !addresses->empty();
 }
 
-/// Has this namespace an address that others can reach, besides ours?
-static bool is_reached() {
+bool is_reached() {
   const std::string addresses = read_file("/proc/thread-self/net/if_inet6").value_or("");
   for (const auto& line : split(addresses, '\n')) {
     const auto words = split(line, ' ');  // address, interface, prefix, scope, flags, name
@@ -34,29 +33,15 @@ static bool is_reached() {
   return false;
 }
 
-void forward_ipv6() {
-  const auto forwarding = read_file("/proc/sys/net/ipv6/conf/all/forwarding");
-  if (!forwarding || trim(*forwarding) == "1") return;
-  for (const auto& name : list_dir("/proc/sys/net/ipv6/conf")) {
-    const std::string key = "net/ipv6/conf/" + name + "/accept_ra";
-    if (auto accepts = read_file("/proc/sys/" + key); name != "all" && accepts && trim(*accepts) == "1")
-      (void)sysctl(key, "2");
-  }
-  (void)sysctl("net/ipv6/conf/all/forwarding", "1");
-}
-
 Result<> address_node(Rtnl& rtnl) {
   if (!is_here()) return {};
+  TRYV(ipv6_sysctl("panal-gw", "accept_ra", "0"));
   return rtnl.add_address("panal-gw", std::string(kNodeSide) + "/126");
-}
-
-void forward_if_reached() {
-  if (is_reached()) forward_ipv6();
 }
 
 Result<> address_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string& hop, const std::string& mac) {
   if (!is_here()) return {};
-  (void)sysctl("net/ipv6/conf/all/forwarding", "1");
+  TRYV(sysctl("net/ipv6/conf/all/forwarding", "1"));
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/126"));
   TRYV(rtnl.add_route({.via = kNodeSide, .device = "gw0"}));
   TRYV(rtnl.add_address("mesh0", six_of(table.self.mesh_address) + "/128"));

@@ -11,14 +11,11 @@ constexpr const char *kNodeSide = "fd70:616e:616c:1::1", *kSandboxSide = "fd70:6
 std::string six_of(const std::string& four);
 /// Is there IPv6 in this namespace?
 bool is_here();
-/// A host that listens to router advertisements goes on to when it forwards.
-void forward_ipv6();
+/// Whether this namespace has a global IPv6 address other than the mesh's.
+bool is_reached();
 
 /// In the node's namespace: its end of the way into the sandbox.
 Result<> address_node(Rtnl& rtnl);
-/// In the node's namespace, when a published port leads to tasks over IPv6: nothing to do if nobody else can
-/// reach the node over it.
-void forward_if_reached();
 /// In the sandbox: its ends, and the way back to the node where a client came in. `hop`: see mesh.cc.
 Result<> address_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string& hop, const std::string& mac);
 /// Addresses of neighbours with their MACs, as the kernel has them.

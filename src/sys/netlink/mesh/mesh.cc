@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "base/text.h"
+#include "sys/firewall/host_firewall.h"
 #include "sys/netlink/linux_network.h"
 #include "sys/netlink/mesh/ipv6.h"
 #include "sys/netlink/message.h"
@@ -37,7 +38,7 @@ static constexpr uint32_t kResponseTable = 999;  // routing table in a task's na
 static Result<> address_sandbox(const MeshTable& table) {
   TRY(auto rtnl, Rtnl::open());
   for (const char* name : {"gw0", "mesh0"})
-    (void)sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0");
+    TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/30"));
   TRYV(rtnl.set_up("gw0"));
   TRYV(rtnl.add_route({.via = kGateway, .device = "gw0"}));
@@ -68,16 +69,17 @@ static Result<MeshFound> make_mesh(const std::string& sandbox, const MeshTable& 
     have_gateway = rtnl.index("gw0") != 0;
     have_mesh = rtnl.index("mesh0") != 0;
     TRYV(rtnl.set_up("lo"));
-    (void)sysctl("net/ipv4/ip_forward", "1");
+    TRYV(sysctl("net/ipv4/ip_forward", "1"));
     for (const char* name : {"all", "default"})
-      (void)sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0");
+      TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
   }
   TRY(auto node, Rtnl::open());
   if (!have_gateway) {
     TRYV(node.remove("panal-gw"));
     TRYV(node.add_veth("panal-gw", "gw0", ns.get(), "", 1500, ""));
+    TRYV(node.set_group("panal-gw", nft::kBridgeGroup));
     TRYV(node.add_address("panal-gw", std::string(kGateway) + "/30"));
-    (void)sysctl("net/ipv4/conf/panal-gw/route_localnet", "1");
+    TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
   TRYV(mesh6::address_node(node));
   if (!have_mesh) {
@@ -98,13 +100,20 @@ static Result<MeshFound> make_mesh(const std::string& sandbox, const MeshTable& 
 Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
   const std::string sandbox = dir_ + "/ingress";
   auto held = co_await rules_mutex_.lock(loop_);
-  CO_TRY(const MeshFound found, co_await blocking(loop_, [=] { return make_mesh(sandbox, table); }));
+  auto work = [=]() -> Result<MeshFound> {
+    TRY(const MeshFound found, make_mesh(sandbox, table));
+    TRY(auto rtnl, Rtnl::open());
+    TRYV(rtnl.set_group("panal-gw", nft::kBridgeGroup));  // earlier releases created it without a group
+    return found;
+  };
+  CO_TRY(const MeshFound found, co_await blocking(loop_, work));
   if (!found.rules) CO_TRYV(co_await load_mesh_rules(table));
   if (!mesh_watch_) {
     CO_TRY(mesh_watch_, co_await watch_rules(sandbox, {kMeshTable, {Family::kNetdev, "steer"}},
                                              [this] { return repair_mesh(); }));
   }
   node_watch_->tables.insert(kMeshTable);
+  firewall_->add_interface("panal-gw", firewall::HostFirewall::Ownership::kOwn);
   const bool all = found.rules && found.links;
   if (all) {
     mesh_ = table;  // as far as is known: a repair puts it back
@@ -220,7 +229,6 @@ static Result<bool> mesh_links_stand(Rtnl& rtnl, const MeshTable& table) {
 
 static Result<> put_node_ports(const MeshTable& table) {
   Transaction t;
-  if (std::ranges::any_of(table.ports, &MeshPort::ipv6)) mesh6::forward_if_reached();
   for (const char* set : {"pub", "pub6", "host_loopback"}) t.flush(Family::kInet, "mesh", set);
   for (const auto& port : table.ports) {
     const std::string key = Bytes().protocol(port.protocol).pad().port(port.published).pad().data();
@@ -250,6 +258,9 @@ Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
   std::set<uint16_t> fresh =
       udp_ports(table);  // who sent datagrams there before is remembered with an answer from the node
   for (const uint16_t port : udp_ports(mesh_)) fresh.erase(port);
+  if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::is_reached())
+    firewall_->require_forwarding(firewall::IpVersion::k6);
+  co_await firewall_->sync();
   auto held = co_await rules_mutex_.lock(loop_);
   auto work = [=]() -> Result<> {
     TRYV(put_node_ports(table));
@@ -317,12 +328,13 @@ Task<Result<>> LinuxNetwork::remove_mesh() {
   mesh_ = {};
   mesh_is_set_ = false;
   questions_.reset();
+  firewall_->remove_interface("panal-gw");
   node_watch_->tables.erase(kMeshTable);
   if (mesh_watch_) mesh_watch_->fd.close();
   mesh_watch_.reset();
   auto work = [sandbox]() -> Result<> {
     TRY(auto rtnl, Rtnl::open());
-    (void)rtnl.remove("panal-gw");
+    TRYV(rtnl.remove("panal-gw"));
     if (auto inside = InNamespace::enter(sandbox)) {
       auto there = Rtnl::open();
       if (there) (void)there->remove("mesh0");
@@ -351,7 +363,7 @@ static Result<> add_leg(const std::string& sandbox, const std::string& ns_path, 
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(host_name));
     TRYV(rtnl.add_veth(host_name, name, container.get(), mesh_mac(address), 1450, ""));
-    (void)sysctl("net/ipv4/conf/" + host_name + "/rp_filter", "0");
+    TRYV(sysctl("net/ipv4/conf/" + host_name + "/rp_filter", "0"));
     TRYV(rtnl.set_mac(host_name, mesh_mac(gateway)));
     TRYV(rtnl.add_address(host_name, gateway + "/32"));
     TRYV(rtnl.set_up(host_name));

@@ -1,0 +1,180 @@
+#include "sys/firewall/firewalld.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "sys/nft/attributes.h"
+#include "sys/nft/batch.h"
+#include "sys/process/spawn.h"
+
+namespace panal::firewall {
+namespace {
+
+constexpr Duration kCommandTimeout = 30s;
+constexpr Duration kMinBackoff = 1s;
+constexpr Duration kMaxBackoff = 60s;
+
+struct ConfigFile {
+  const char* path;
+  const char* content;
+};
+
+// The positive priority puts the swarm's ports after the administrator's rules in each zone.
+constexpr ConfigFile kConfigFiles[] = {
+    {"/etc/firewalld/zones/panal.xml", R"(<?xml version="1.0" encoding="utf-8"?>
+<zone target="ACCEPT">
+  <description>Panal's container networks. Panal adds their interfaces at run time.</description>
+</zone>
+)"},
+    {"/etc/firewalld/policies/panal-forwarding.xml", R"(<?xml version="1.0" encoding="utf-8"?>
+<policy target="ACCEPT">
+  <description>Forwarding to Panal's networks. Panal's own rules drop traffic to unpublished ports.</description>
+  <ingress-zone name="ANY"/>
+  <egress-zone name="panal"/>
+</policy>
+)"},
+    {"/etc/firewalld/policies/panal-swarm.xml", R"(<?xml version="1.0" encoding="utf-8"?>
+<policy target="CONTINUE" priority="1000">
+  <description>The ports of Panal's swarm. Panal adds them at run time.</description>
+  <ingress-zone name="ANY"/>
+  <egress-zone name="HOST"/>
+</policy>
+)"},
+};
+
+// Exit codes of firewall-cmd.
+enum ExitCode {
+  kAlreadyEnabled = 11,
+  kNotEnabled = 12,
+  kZoneAlreadySet = 16,
+  kUnknownInterface = 17,
+  kZoneConflict = 18,  // the administrator has put the interface in another zone
+  kInvalidZone = 112,
+  kInvalidPolicy = 140,
+};
+
+Result<std::pair<uint64_t, uint64_t>> find_instance() {
+  const auto is_named = [](const nlmsghdr* h, int type, std::string_view name) {
+    const nlattr* a = nft::find_attribute(h, type);
+    return a && mnl_attr_get_str(a) == name;
+  };
+  std::pair<uint64_t, uint64_t> out;
+  TRYV(nft::dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, nft::Family::kInet, [&](const nlmsghdr* h) {
+    if (is_named(h, NFTA_TABLE_NAME, "firewalld")) out.first = nft::handle_of(h, NFTA_TABLE_HANDLE);
+  }));
+  if (out.first == 0) return out;
+  TRYV(nft::dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETCHAIN, nft::Family::kInet, [&](const nlmsghdr* h) {
+    if (is_named(h, NFTA_CHAIN_TABLE, "firewalld") && is_named(h, NFTA_CHAIN_NAME, "filter_FORWARD"))
+      out.second = nft::handle_of(h, NFTA_CHAIN_HANDLE);
+  }));
+  if (out.second == 0) out.first = 0;
+  return out;
+}
+
+// Existing files are kept, because the administrator may have edited them.
+Result<> write_config() {
+  for (const auto& file : kConfigFiles) {
+    const std::string path = file.path;
+    if (exists(path)) continue;
+    TRYV(make_dirs(path.substr(0, path.rfind('/')), 0750));
+    TRYV(write_file_atomic(path, file.content, 0644));
+  }
+  return {};
+}
+
+/// Returns whether there was anything to remove.
+Result<bool> remove_config() {
+  bool removed = false;
+  for (const auto& file : kConfigFiles) {
+    for (const std::string& path : {std::string(file.path), std::string(file.path) + ".old"}) {
+      if (!exists(path)) continue;
+      if (::unlink(path.c_str()) != 0) return fail(sys_error(errno, "remove", path));
+      removed = true;
+    }
+  }
+  return removed;
+}
+
+/// Adds the commands that turn `from` into `to`. firewall-cmd takes only one kind of change in a command.
+void add_commands(std::vector<std::vector<std::string>>& commands, const std::string& scope,
+                  const std::string& noun, const std::set<std::string>& from,
+                  const std::set<std::string>& to) {
+  const auto add = [&](const std::string& verb, const auto& items, const auto& except) {
+    std::vector<std::string> arguments{scope};
+    for (const auto& item : items)
+      if (!except.contains(item)) arguments.push_back("--" + verb + "-" + noun + "=" + item);
+    if (arguments.size() > 1) commands.push_back(std::move(arguments));
+  };
+  add("add", to, from);
+  add("remove", from, to);
+}
+
+}  // namespace
+
+// kNotFound: firewalld has not loaded the zone or the policy.
+Task<Result<>> Firewalld::run(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), "firewall-cmd");
+  auto output = co_await run_program(loop_, std::move(arguments), "", kCommandTimeout);
+  if (!output) co_return fail(Code::kInternal, output.error().message);
+  constexpr int kHarmless[] = {
+      0, kAlreadyEnabled, kNotEnabled, kZoneAlreadySet, kUnknownInterface, kZoneConflict};
+  if (std::ranges::count(kHarmless, output->status) > 0) co_return Result<>{};
+  const bool is_missing = output->status == kInvalidZone || output->status == kInvalidPolicy;
+  co_return fail(is_missing ? Code::kNotFound : Code::kInternal,
+                 "firewall-cmd: " + std::string(trim(output->err.empty() ? output->out : output->err)));
+}
+
+Task<Result<>> Firewalld::apply(Spec spec) {
+  std::vector<std::vector<std::string>> commands;
+  add_commands(commands, "--policy=panal-swarm", "port", applied_.ports, spec.ports);
+  add_commands(commands, "--policy=panal-swarm", "protocol", applied_.protocols, spec.protocols);
+  add_commands(commands, "--zone=panal", "interface", applied_.interfaces, spec.interfaces);
+  for (const auto& arguments : commands) CO_TRYV(co_await run(arguments));
+  applied_ = std::move(spec);
+  co_return Result<>{};
+}
+
+Task<Result<bool>> Firewalld::reconcile(Spec spec) {
+  // firewalld would take these names as wildcards.
+  std::erase_if(spec.interfaces,
+                [](const std::string& name) { return name.ends_with('+') || name.contains('*'); });
+  CO_TRY(const Instance instance, co_await blocking(loop_, find_instance));
+  if (std::exchange(instance_, instance) != instance) {
+    applied_ = {};
+    error_.reset();
+  }
+  if (instance.first == 0) co_return false;
+  if (error_ && loop_.now() < retry_at_) co_return fail(*error_);
+
+  Result<> done = co_await apply(spec);
+  if (!done && done.error().code == Code::kNotFound) {
+    log::info("msg=\"adding the zone panal to firewalld and reloading it\"");
+    applied_ = {};
+    const std::vector<std::string> reload{"--reload"};
+    done = co_await blocking(loop_, write_config);
+    if (done) done = co_await run(reload);
+    if (const auto reloaded = co_await blocking(loop_, find_instance)) instance_ = *reloaded;
+    if (done) done = co_await apply(spec);
+  }
+  if (done) {
+    error_.reset();
+    backoff_ = {};
+    co_return true;
+  }
+  error_ = done.error();
+  backoff_ = std::clamp<Duration>(backoff_ * 2, kMinBackoff, kMaxBackoff);
+  retry_at_ = loop_.now() + backoff_;
+  co_return fail(*error_);
+}
+
+Task<Result<>> Firewalld::uninstall() {
+  CO_TRY(const bool removed, co_await blocking(loop_, remove_config));
+  if (!removed) co_return Result<>{};
+  CO_TRY(const Instance instance, co_await blocking(loop_, find_instance));
+  if (instance.first == 0) co_return Result<>{};
+  const std::vector<std::string> reload{"--reload"};
+  co_return co_await run(reload);
+}
+
+}  // namespace panal::firewall

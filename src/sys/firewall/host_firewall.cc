@@ -1,0 +1,251 @@
+#include "sys/firewall/host_firewall.h"
+
+#include <net/if.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/log.h"
+#include "sys/firewall/forwarding.h"
+#include "sys/firewall/iptables.h"
+#include "sys/nft/ruleset.h"
+
+namespace panal::firewall {
+
+static constexpr Duration kLegacyPollInterval = 1s;
+static constexpr Duration kIdlePollInterval = 60s;  // notices that the legacy backend was installed
+static constexpr Duration kRetryInterval = 1s;
+static constexpr Duration kSyncTimeout = 30s;
+
+static const char* name_of(IpVersion version) { return version == IpVersion::k4 ? "IPv4" : "IPv6"; }
+
+/// Returns whether the item is new.
+template <class T>
+static bool add_once(std::vector<T>& items, const T& item) {
+  if (std::ranges::count(items, item) > 0) return false;
+  items.push_back(item);
+  return true;
+}
+
+HostFirewall::HostFirewall(AsioLoop& loop, Scope& scope, std::string exec_root, FirewallOptions options)
+    : loop_(loop), scope_(scope), exec_root_(std::move(exec_root)), options_(options) {}
+
+Result<> HostFirewall::start() {
+  TRY(saved_, load_state(exec_root_));
+  state_ = saved_;
+  for (auto* names : {&state_.interfaces, &state_.shared_bridges})
+    std::erase_if(*names, [](const std::string& name) { return ::if_nametoindex(name.c_str()) == 0; });
+  require_forwarding(IpVersion::k4);
+  scope_.spawn(run());
+  return {};
+}
+
+void HostFirewall::stop() {
+  stopped_ = true;
+  other_bridges_.stop();
+  for (const auto& [version, watch] : forwarding_watches_) watch->close();
+  wake_.notify(loop_);
+  progress_.notify(loop_);
+}
+
+// ---- declarations
+
+void HostFirewall::declare() {
+  ++declared_;
+  wake_.notify(loop_);
+}
+
+void HostFirewall::add_interface(const std::string& name, Ownership ownership) {
+  if (add_once(ownership == Ownership::kOwn ? state_.interfaces : state_.shared_bridges, name)) declare();
+}
+
+void HostFirewall::remove_interface(const std::string& name) {
+  if (std::erase(state_.interfaces, name) + std::erase(state_.shared_bridges, name) > 0) declare();
+}
+
+void HostFirewall::set_tcp_ports(std::set<uint16_t> ports) {
+  if (std::exchange(tcp_ports_, ports) != ports) declare();
+}
+
+void HostFirewall::set_vxlan_port(uint16_t port) {
+  if (std::exchange(state_.vxlan_port, port) != port) declare();
+}
+
+void HostFirewall::add_encrypted_port(uint16_t port) {
+  if (add_once<int>(state_.encrypted_ports, port)) declare();
+}
+
+void HostFirewall::remove_encrypted_port(uint16_t port) {
+  if (std::erase(state_.encrypted_ports, port) > 0) declare();
+}
+
+void HostFirewall::require_forwarding(IpVersion version) {
+  if (forwarding_required_.insert(version).second) declare();
+}
+
+void HostFirewall::recheck() {
+  needs_recheck_ = true;
+  wake_.notify(loop_);
+}
+
+Task<void> HostFirewall::sync() {
+  const uint64_t declared = declared_;
+  const MonoTime deadline = loop_.now() + kSyncTimeout;
+  while (!stopped_ && reconciled_ < declared && loop_.now() < deadline)
+    (void)co_await progress_.wait(loop_, deadline - loop_.now());
+}
+
+// ---- reconciliation
+
+Task<void> HostFirewall::run() {
+  while (!stopped_) {
+    const uint64_t declared = declared_;
+    needs_recheck_ = false;
+    legacy_fingerprint_ = legacy_fingerprint();
+    const bool succeeded = co_await reconcile();
+    reconciled_ = declared;
+    progress_.notify(loop_);
+    co_await wait_for_change(!succeeded);
+  }
+}
+
+Task<void> HostFirewall::wait_for_change(bool retry) {
+  while (!stopped_ && !needs_recheck_ && reconciled_ == declared_) {
+    const Duration poll_interval = legacy_fingerprint_ ? kLegacyPollInterval : kIdlePollInterval;
+    if (co_await wake_.wait(loop_, retry ? kRetryInterval : poll_interval)) continue;
+    if (retry || legacy_fingerprint() != legacy_fingerprint_) co_return;
+  }
+}
+
+bool HostFirewall::manages(IpVersion version) const {
+  return version == IpVersion::k4 ? options_.iptables : options_.ip6tables;
+}
+
+FilterSpec HostFirewall::filter_spec(IpVersion version) const {
+  FilterSpec spec{
+      .enabled = manages(version), .tcp_ports = tcp_ports_, .esp = !state_.encrypted_ports.empty()};
+  spec.interfaces.insert(state_.interfaces.begin(), state_.interfaces.end());
+  spec.interfaces.insert(state_.shared_bridges.begin(), state_.shared_bridges.end());
+  if (state_.vxlan_port != 0) spec.udp_ports.insert(static_cast<uint16_t>(state_.vxlan_port));
+  for (const int port : state_.encrypted_ports) spec.udp_ports.insert(static_cast<uint16_t>(port));
+  return spec;
+}
+
+Task<Result<>> HostFirewall::save() {
+  if (state_ == saved_) co_return Result<>{};
+  const FirewallState state = state_;
+  CO_TRYV(co_await blocking(loop_, [state, root = exec_root_] { return save_state(root, state); }));
+  saved_ = state;
+  co_return Result<>{};
+}
+
+// Forwarding is enabled last: only once that is recorded, and the rule that drops other traffic is in place.
+Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus& status) {
+  const bool must_check =
+      options_.ip_forward && forwarding_required_.contains(version) && !forwarding_checked_.contains(version);
+  bool must_enable = false;
+  if (must_check) {
+    CO_TRY(const bool is_enabled, is_forwarding(version));
+    must_enable = !is_enabled;
+    state_.enabled_forwarding(version) |= must_enable;
+  }
+  const Result<> saved = co_await save();
+
+  FilterSpec spec = filter_spec(version);
+  spec.hand_over_to_docker = spec.enabled && !options_.ip_forward_no_drop;
+  spec.drop_others = spec.hand_over_to_docker && state_.enabled_forwarding(version);
+  if (spec.drop_others) {
+    CO_TRY(spec.other_bridges, co_await other_bridges_.list());
+  }
+  const auto iptables = co_await reconcile_iptables(loop_, version, spec);
+  if (must_enable && saved && (iptables || !spec.drop_others))
+    CO_TRYV(co_await blocking(loop_, [version] { return enable_forwarding(version); }));
+  CO_TRYV(saved);
+  if (!iptables) co_return fail(iptables.error());
+  if (must_check) forwarding_checked_.insert(version);
+  if (state_.enabled_forwarding(version) && !forwarding_watches_.contains(version))
+    scope_.spawn(release_forwarding_on_write(version));
+
+  for (const auto& backend : iptables->backends) add_once(status.managed, backend);
+  for (const auto& command : iptables->blocking_rules)
+    status.problems.push_back({"a rule in the FORWARD chain drops all container traffic", command});
+  co_return Result<>{};
+}
+
+Task<Result<>> HostFirewall::reconcile_firewalld(FirewallStatus& status) {
+  if (!options_.iptables) co_return co_await firewalld_.uninstall();
+  const FilterSpec filter = filter_spec(IpVersion::k4);
+  Firewalld::Spec spec;
+  spec.interfaces.insert(state_.interfaces.begin(), state_.interfaces.end());
+  for (const uint16_t port : filter.tcp_ports) spec.ports.insert(std::to_string(port) + "/tcp");
+  for (const uint16_t port : filter.udp_ports) spec.ports.insert(std::to_string(port) + "/udp");
+  if (filter.esp) spec.protocols.insert("esp");
+  CO_TRY(const bool is_running, co_await firewalld_.reconcile(std::move(spec)));
+  if (is_running) status.managed.emplace_back("firewalld");
+  co_return Result<>{};
+}
+
+Task<bool> HostFirewall::reconcile() {
+  FirewallStatus status;
+  bool succeeded = true;
+  const auto report = [&](const std::string& action, const Error& error) {
+    status.problems.push_back({"failed to " + action + ": " + error.message, ""});
+    succeeded = false;
+  };
+  for (const IpVersion version : {IpVersion::k4, IpVersion::k6}) {
+    if (version == IpVersion::k6 && !exists("/proc/net/if_inet6")) continue;
+    if (const auto done = co_await reconcile_version(version, status); !done)
+      report(std::string("set up ") + name_of(version) + " forwarding and iptables rules for containers",
+             done.error());
+  }
+  if (const auto done = co_await reconcile_firewalld(status); !done)
+    report("allow container traffic in firewalld", done.error());
+
+  const auto is_managed = [this](const nft::ClosedChain& chain) {
+    const auto& [family, table] = chain.table;
+    if (chain.is_iptables) return manages(family == nft::Family::kIp ? IpVersion::k4 : IpVersion::k6);
+    return table.starts_with("firewalld") && options_.iptables;
+  };
+  const auto closed = co_await blocking(loop_, nft::closed_forward_chains);
+  if (!closed) report("read the nftables rules", closed.error());
+  for (const auto& chain : closed.value_or(std::vector<nft::ClosedChain>{}))
+    if (!is_managed(chain))
+      status.problems.push_back({"chain " + chain.description + " may drop container traffic", chain.remedy});
+  publish(std::move(status));
+  co_return succeeded;
+}
+
+void HostFirewall::publish(FirewallStatus status) {
+  for (const auto& problem : status.problems)
+    if (std::ranges::count(status_.problems, problem) == 0)
+      log::warn("msg=\"a firewall may drop container traffic\" problem=\"{}\" fix=\"{}\"",
+                problem.description, problem.fix);
+  status_ = std::move(status);
+}
+
+// A program that enables forwarding, such as a VPN server, expects the host to route. Without Panal it would.
+Task<void> HostFirewall::release_forwarding_on_write(IpVersion version) {
+  auto watch = watch_forwarding(version);
+  if (!watch) {
+    log::warn("msg=\"failed to watch the IP forwarding setting\" error=\"{}\"", watch.error().message);
+    co_return;
+  }
+  const auto events = std::make_shared<AsyncFd>(loop_, std::move(watch->inotify));
+  forwarding_watches_[version] = events;
+  std::array<char, 4096> buffer;
+  while (!stopped_ && co_await events->readable() != AsyncFd::Ready::kClosed) {
+    bool was_written = false;
+    while (::read(events->get(), buffer.data(), buffer.size()) > 0) was_written = true;
+    if (!was_written || !is_forwarding(version).value_or(false)) continue;
+    log::info(
+        "msg=\"another program enabled IP forwarding; other forwarded traffic is no longer dropped\" "
+        "family={}",
+        name_of(version));
+    state_.enabled_forwarding(version) = false;
+    declare();
+    break;
+  }
+  forwarding_watches_.erase(version);
+}
+
+}  // namespace panal::firewall

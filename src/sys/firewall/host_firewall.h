@@ -1,0 +1,73 @@
+// Lets Panal's traffic through the host's firewall, and enables IP forwarding without making the host a
+// router. A drop in any chain is final, so an accept in Panal's own nftables tables would not be enough.
+//
+// Callers declare interfaces and ports, and one coroutine reconciles iptables and firewalld with them, also
+// whenever another program has changed its rules. The rules stay when the daemon stops.
+#pragma once
+#include <map>
+
+#include "ports/kernel_network.h"
+#include "sys/firewall/filter_plan.h"
+#include "sys/firewall/firewalld.h"
+#include "sys/firewall/options.h"
+#include "sys/firewall/other_bridges.h"
+#include "sys/firewall/state.h"
+
+namespace panal::firewall {
+
+class HostFirewall {
+ public:
+  HostFirewall(AsioLoop& loop, Scope& scope, std::string exec_root, FirewallOptions options);
+
+  Result<> start();
+  void stop();
+
+  /// kShared: the bridge may carry the host's own traffic, so it keeps its firewalld zone.
+  enum class Ownership { kOwn, kShared };
+  void add_interface(const std::string& name, Ownership ownership);
+  void remove_interface(const std::string& name);
+  void set_tcp_ports(std::set<uint16_t> ports);
+  void set_vxlan_port(uint16_t port);
+  void add_encrypted_port(uint16_t port);
+  void remove_encrypted_port(uint16_t port);
+  void require_forwarding(IpVersion version);
+  /// Waits until everything declared so far has been applied, or has failed.
+  Task<void> sync();
+
+  /// Another program has changed its rules.
+  void recheck();
+  const FirewallStatus& status() const { return status_; }
+
+ private:
+  void declare();
+  Task<void> run();
+  Task<void> wait_for_change(bool retry);
+  /// Returns false if a step failed.
+  Task<bool> reconcile();
+  Task<Result<>> reconcile_version(IpVersion version, FirewallStatus& status);
+  Task<Result<>> reconcile_firewalld(FirewallStatus& status);
+  Task<Result<>> save();
+  Task<void> release_forwarding_on_write(IpVersion version);
+  bool manages(IpVersion version) const;
+  FilterSpec filter_spec(IpVersion version) const;
+  void publish(FirewallStatus status);
+
+  AsioLoop& loop_;
+  Scope& scope_;
+  std::string exec_root_;
+  FirewallOptions options_;
+  FirewallState state_, saved_;
+  std::set<uint16_t> tcp_ports_;  // not stored: nothing listens on them without the daemon
+  std::set<IpVersion> forwarding_required_, forwarding_checked_;
+  std::map<IpVersion, std::shared_ptr<AsyncFd>> forwarding_watches_;
+  Firewalld firewalld_{loop_};
+  OtherBridges other_bridges_{loop_, scope_, [this] { recheck(); }};
+  std::optional<std::string> legacy_fingerprint_;
+  FirewallStatus status_;
+  uint64_t declared_ = 0, reconciled_ = 0;  // numbers of declarations
+  bool needs_recheck_ = false;
+  bool stopped_ = false;
+  Event wake_, progress_;
+};
+
+}  // namespace panal::firewall
