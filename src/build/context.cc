@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "build/builder.h"
 #include "image/git_reference.h"
+#include "node/images/redirects.h"
 #include "ports/file_source.h"
 
 namespace panal {
@@ -161,7 +162,7 @@ Task<Result<BuildContext>> Build::fetch_context(std::string url, bool keep_git_d
                    "remote context is neither a URL nor a git repository: " + url.substr(0, 256));
   const std::string file = new_path("remote");
   HttpCall get{.url = url, .save_file = file, .limit_bytes = kMostRemote, .halt = halt_};
-  CO_TRY(HttpAnswer answer, co_await parts_.http.exchange(std::move(get)));
+  CO_TRY(HttpAnswer answer, co_await follow_redirects(parts_.http, std::move(get)));
   if (answer.status != 200)
     co_return fail(Code::kInvalid,
                    "error downloading remote context " + url + ": status " + std::to_string(answer.status));

@@ -12,6 +12,7 @@
 #include "build/stage_run.h"
 #include "image/git_reference.h"
 #include "image/mode_change.h"
+#include "node/images/redirects.h"
 
 namespace panal {
 
@@ -120,7 +121,7 @@ Task<Result<std::string>> StageRun::source_of(const std::string& from) {
   CO_TRY(const auto given, co_await build_.named(from));
   if (given) {
     if (given->image_id.empty())
-      co_return fail(Code::kInvalid, from + " is a folder, and an image is wanted");
+      co_return fail(Code::kInvalid, "build context " + from + " is a directory, but an image is required");
     pin(given->image_id);
     co_return given->image_id;
   }
@@ -128,7 +129,8 @@ Task<Result<std::string>> StageRun::source_of(const std::string& from) {
     const auto& other = build_.results_[*stage];
     if (!other.ended && build_.client_) CO_TRYV(co_await build_.need_stage(*stage));
     if (!other.ended)  // the classic answer tells each stage's steps in order, and its place has passed
-      co_return fail(Code::kInvalid, "stage " + from + " is not built: only an ONBUILD trigger names it");
+      co_return fail(Code::kInvalid,
+                     "stage " + from + " has not been built, because only an ONBUILD trigger refers to it");
     co_return other.image_id;
   }
   auto id = co_await build_.image_named(from, build_.request_.platform, pull_report());
@@ -149,7 +151,7 @@ Task<Result<>> StageRun::download(const Instruction& in, const std::string& url,
   get.progress = [this](int64_t bytes) {
     report_.progress(at_, {.status = "Downloading", .current = bytes});
   };
-  CO_TRY(HttpAnswer answer, co_await parts_.http.exchange(get));
+  CO_TRY(HttpAnswer answer, co_await follow_redirects(parts_.http, get));
   if (answer.status != 200)
     co_return fail(Code::kInternal, "failed to GET " + url + " with status " + std::to_string(answer.status));
   if (const std::string sum = in.flag("checksum"); !sum.empty()) {

@@ -17,6 +17,8 @@ struct FetchJob {
   std::string gzip_of;
   int64_t answer_seconds = 60;
   std::string authorities, certificate, key;  // PEM; see HttpCall
+  std::string host_certs_dir;
+  std::string proxy;  // a URL with an explicit port; empty for a direct connection
 };
 template <class A>
 void fields(A& a, FetchJob& j) {
@@ -29,6 +31,8 @@ void fields(A& a, FetchJob& j) {
   a("authorities", j.authorities);
   a("certificate", j.certificate);
   a("key", j.key);
+  a("host_certs_dir", j.host_certs_dir);
+  a("proxy", j.proxy);
 }
 
 struct FetchLine {

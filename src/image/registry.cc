@@ -10,6 +10,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "image/registry_message.h"
 
 namespace panal {
 
@@ -79,7 +80,7 @@ bool is_insecure(const RegistryOptions& options, const std::string& domain,
 void add_both_ways(std::vector<RegistryEndpoint>& out, const RegistryOptions& options,
                    const std::string& host, bool insecure) {
   out.push_back({"https://" + host, false, insecure, options.certs_dir + "/" + host});
-  if (insecure) out.push_back({"http://" + host, false, false, ""});
+  if (insecure) out.push_back({"http://" + host, false, false, options.certs_dir + "/" + host});
 }
 
 }  // namespace
@@ -252,7 +253,7 @@ std::string registry_error_text(std::string_view body) {
   const Json* errors = object.if_contains("errors");
   if (!errors || !errors->is_array()) {  // token servers
     const Json* details = object.if_contains("details");
-    return details ? str(*details) : "";
+    return details ? printable_message(str(*details)) : "";
   }
   std::string out;
   for (const auto& e : errors->get_array()) {
@@ -260,7 +261,9 @@ std::string registry_error_text(std::string_view body) {
     const Json *code = e.get_object().if_contains("code"), *message = e.get_object().if_contains("message");
     std::string word = lower(code ? str(*code) : "");
     std::ranges::replace(word, '_', ' ');
-    if (!word.empty()) out += (out.empty() ? "" : "\n") + word + ": " + (message ? str(*message) : word);
+    const std::string text = message ? str(*message) : word;
+    if (text.empty() && word.empty()) continue;
+    out += (out.empty() ? "" : "\n") + printable_message(word.empty() ? text : word + ": " + text);
   }
   return out;
 }
@@ -273,9 +276,12 @@ Error registry_error(int status, std::string_view body, const std::string& call)
                     : status == 429 || status >= 500 ? Code::kUnavailable
                                                      : Code::kInternal;
   if (!said.empty()) return {code, said};
-  if (status == 401) return {code, call + ": unauthorized: authentication required"};
-  if (status == 429) return {code, "toomanyrequests: the registry wants fewer requests"};
-  return {code, call + ": unexpected status from the registry: " + std::to_string(status)};
+  const std::string text = foreign_error_text(body);
+  if (status == 401)
+    return {code, call + ": unauthorized: " + (text.empty() ? "authentication required" : text)};
+  if (status == 429) return {code, "toomanyrequests: " + (text.empty() ? "too many requests" : text)};
+  return {code, call + ": unexpected status from the registry: " + std::to_string(status) +
+                    (text.empty() ? "" : ": " + text)};
 }
 
 // Seconds since the epoch. The form of today and the two old ones that a client must still read.
@@ -320,7 +326,7 @@ std::string origin_of(std::string_view url) {
   const size_t scheme = url.find("://");
   if (scheme == std::string_view::npos) return "";
   std::string out = lower(url.substr(0, url.find_first_of("/?#", scheme + 3)));
-  if (const size_t at = out.find('@'); at != std::string::npos)
+  if (const size_t at = out.rfind('@'); at != std::string::npos)
     out = out.substr(0, scheme + 3) + out.substr(at + 1);
   const size_t colon = out.rfind(':');
   if (colon == scheme || out.find(']', colon) != std::string::npos)

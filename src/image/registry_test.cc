@@ -114,6 +114,19 @@ TEST_CASE("errors in Docker's words") {
         "Get \"u\": unexpected status from the registry: 418");
 }
 
+TEST_CASE("an error shows the server's message in any format, without control characters") {
+  const auto message = [](int status, const char* body) {
+    return registry_error(status, body, "Get").message;
+  };
+  CHECK(message(429, "Pull limit reached.\r\n") == "toomanyrequests: Pull limit reached.");
+  CHECK(message(401, R"({"error":"invalid_grant"})") == "Get: unauthorized: invalid_grant");
+  CHECK(message(403, "<Error><Message>Request has expired</Message></Error>")
+            .ends_with("403: Request has expired"));
+  CHECK(message(413, "<html><title>Too Large</title><body>x</body></html>").ends_with("413: Too Large"));
+  CHECK(message(400, R"({"errors":[{"message":"no code"}]})") == "no code");
+  CHECK(message(403, R"({"errors":[{"code":"DENIED","message":"a\u001b[2J\u009bb"}]})") == "denied: a [2J b");
+}
+
 TEST_CASE("where an upload goes on") {
   const std::string url = "http://host:5000/v2/a/blobs/uploads/";
   CHECK(resolve_location(url, "https://other/x?y=z") == "https://other/x?y=z");

@@ -126,14 +126,14 @@ class StrictTest(RegistryCase):
         limit = {"errors": [{"code": "TOOMANYREQUESTS", "message": "You have reached your pull rate limit."}]}
         name = self.registry.strict(5034, {"path": "/manifests/", "method": "GET", "status": 429, "headers": {"Retry-After": "21600"}, "body": limit}) + "/busy:1"
         self.docker("rmi", "-f", self.host.inspect(name.replace("5034", "5033"), "image")["Id"]).check()
-        self.assertFails(self.docker("pull", name), "toomanyrequests: You have reached your pull rate limit. (it asks to be left alone for 6 hours)")
+        self.assertFails(self.docker("pull", name), "toomanyrequests: You have reached your pull rate limit. (retry in 6 hours)")
 
     def test_an_answer_that_takes_long(self):
         """A registry copies a large layer to its storage before it answers: that is waited for, a connection that stands still is not."""
         address = self.registry.strict(5035, {"method": "PUT", "delay": 3})
         folder = self.registry.folder + "/empty"
         self.host.run_in("mkdir", "-p", folder).check()
-        for patience, answer in ((1, '"error":"the connection stands still"'), (30, '"status":4')):
+        for patience, answer in ((1, '"error":"timeout: the server stopped responding"'), (30, '"status":4')):
             job = {"method": "PUT", "url": f"http://{address}/v2/slow/manifests/1", "body": "{}", "dir": folder, "limit_bytes": 1000, "answer_seconds": patience}
             self.assertIn(answer, self.host.run_in(os.path.join(lab.BIN, "panal-unpack"), "fetch", input=json.dumps(job)).check().out)
 

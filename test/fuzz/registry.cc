@@ -4,8 +4,33 @@
 #include "fuzz.h"
 #include "image/index.h"
 #include "image/reference.h"
+#include "image/url.h"
+#include "sys/http/proxy_settings.h"
 
 using namespace panal;
+
+static void check_redirect(const std::string& location) {
+  const std::string from = "https://user:5ecret@host.test/v2/a/blobs/b";
+  (void)repository_of(location);
+  (void)redacted_url(location);
+  const auto target = redirect_target(from, location);
+  if (!target) return;
+  MUST(target->starts_with("http://") || target->starts_with("https://"));
+  MUST(target->find_first_of(" \r\n") == std::string::npos);
+  if (target->contains("5ecret") && !location.contains("5ecret"))
+    MUST(origin_of(*target) == "https://host.test:443");
+}
+
+static void check_proxy_settings(const std::string& text) {
+  if (const auto proxy = parse_proxy(text)) {
+    const auto again = parse_proxy(proxy->url());
+    MUST(again && again->url() == proxy->url());
+  }
+  MUST(bypasses_proxy(text + ",*", {"host.test", 443}));
+  (void)bypasses_proxy(text, {"192.0.2.1", 443});
+  (void)bypasses_proxy(text, {"2001:db8::1", 443});
+  (void)bypasses_proxy("host.test,192.0.2.0/24", {text, 443});
+}
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
@@ -32,6 +57,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string next = resolve_location("http://host:5000/v2/a/blobs/uploads/", text);
   MUST(next.starts_with("http://") || next.starts_with("https://"));
   (void)origin_of(text);
+  check_redirect(text);
+  check_proxy_settings(text);
+  MUST(!registry_error(500, text, "Get").message.contains('\x1b'));
   (void)check_registry_options({.registry_mirrors = {text}, .insecure_registries = {text}});
   return 0;
 }

@@ -13,6 +13,7 @@
 #include "image/progress.h"
 #include "image/reference.h"
 #include "model/container_json.h"
+#include "node/images/redirects.h"
 #include "ports/file_source.h"
 
 namespace panal {
@@ -142,7 +143,7 @@ Task<Result<>> import_url(Api& api, Call& call, std::string url) {
       report({.status = "Importing", .current = now});
     };
     auto fetch = [&]() -> Task<Result<std::string>> {
-      auto response = co_await p.http.exchange(get);
+      auto response = co_await follow_redirects(p.http, get);
       if (!response) co_return fail(Code::kInternal, response.error().message);
       if (response->status != 200) co_return download_error(url, response->status);
       announce();

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "image/config.h"
 #include "image/reference.h"
+#include "node/images/registry_request.h"
 
 namespace panal {
 
@@ -33,6 +34,15 @@ struct ImagePull::Job {
   }
   std::string layer(size_t at) const { return short_digest(parts.layer_digests[at]); }
 };
+
+static constexpr int kMaxIndexDepth = 4;
+
+// Old registries wrote the generic types into manifests, and Docker accepts them.
+static bool is_image_config_type(const std::string& type) {
+  return type == "application/vnd.docker.container.image.v1+json" ||
+         type == "application/vnd.oci.image.config.v1+json" || type == "application/octet-stream" ||
+         type == "application/json" || type == "text/html" || type.empty();
+}
 
 static Error not_found(const ImageRef& ref, Error error, const RegistryAuth& auth) {
   const auto says = [&](const char* what) { return error.message.starts_with(what); };
@@ -75,29 +85,29 @@ Task<Result<>> ImagePull::choose(RegistrySession& session, Job& job) {
   job.top = std::move(*top);
   job.manifest = job.top.text;
   std::string digest = job.top.digest;
-  CO_TRY(const auto entries, parse_index(job.top.text));
-  job.from_index = entries.has_value();
-  if (entries) {
-    const IndexEntry* best = choose_platform(*entries, job.options.platform);
+  job.from_index = false;
+  const ImagePlatform platform = job.options.platform_asked ? job.options.platform : best_host_platform();
+  for (int depth = 0;; ++depth) {
+    CO_TRY(const auto entries, parse_index(job.manifest));
+    if (!entries) break;
+    if (depth == kMaxIndexDepth) co_return fail(Code::kUnsupported, "image indexes are nested too deeply");
+    job.from_index = true;
+    const IndexEntry* best = choose_platform(*entries, platform);
     if (!best)
       co_return fail(Code::kNotFound, "no matching manifest for " + job.options.platform.text() +
                                           " in the manifest list entries");
-    const IndexEntry entry = *best;
-    digest = entry.digest;
+    digest = best->digest;
     job.manifest = images_.known_manifest(digest);
     if (job.manifest.empty()) {
-      CO_TRY(auto one, co_await client_.manifest(session, digest, entry.size_bytes));
+      CO_TRY(auto one, co_await client_.manifest(session, digest, best->size_bytes));
       job.manifest = std::move(one.text);
     }
-    CO_TRY(const auto nested, parse_index(job.manifest));
-    if (nested) co_return fail(Code::kUnsupported, "an index within an index is not supported");
   }
   // What was pushed from here may lie here packed otherwise.
   if (const Image* held = images_.with_manifest(digest)) job.manifest = held->manifest;
   CO_TRY(job.parts, parse_manifest(job.manifest));
   const std::string& type = job.parts.config_media_type;
-  if (!type.empty() && type != "application/vnd.docker.container.image.v1+json" &&
-      type != "application/vnd.oci.image.config.v1+json" && type != "application/octet-stream")
+  if (!is_image_config_type(type))
     co_return fail(Code::kInvalid, "unsupported media type " + type + ": this is not a container image");
   co_return Result<>{};
 }
@@ -113,9 +123,9 @@ Task<Result<>> ImagePull::fetch(RegistrySession& session, Job& job) {
   Image& image = job.image;
   image.layer_digests = job.parts.layer_digests;
   if (image.diff_ids.size() != image.layer_digests.size())
-    co_return fail(Code::kInvalid, "invalid image: the config names " +
-                                       std::to_string(image.diff_ids.size()) + " layers, the manifest " +
-                                       std::to_string(image.layer_digests.size()));
+    co_return fail(Code::kInvalid,
+                   "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
+                       " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
   if (job.options.platform_asked) CO_TRYV(check_platform(job.ref.familiar(), image, job.options.platform));
   std::vector<std::string> blobs = image.layer_digests;
   blobs.insert(blobs.end(), {image.id, layers_.sha256(job.manifest)});
@@ -246,8 +256,7 @@ Task<Result<>> ImagePull::transfer(RegistrySession& session, Job& job, size_t at
     HttpCall get{
         .url = session.url("/blobs/" + digest), .save_file = file, .resume = true, .limit_bytes = size};
     get.progress = [&job, id, size](int64_t now) { job.say(id, "Downloading", now, size); };
-    const std::string text = call_text(get.method, get.url);
-    auto answer = co_await client_.call(session, std::move(get), 1);
+    auto answer = co_await client_.call(session, get, 1);
     if (answer && (answer->status == 200 || answer->status == 206)) {
       job.say(id, "Verifying Checksum");
       if (answer->digest == digest) co_return layers_.adopt_blob(file, digest);
@@ -257,15 +266,14 @@ Task<Result<>> ImagePull::transfer(RegistrySession& session, Job& job, size_t at
     } else if (answer && answer->status == 416) {
       ::unlink(file.c_str());
     } else if (answer && answer->status < 500 && answer->status != 429) {
-      co_return std::unexpected(registry_error(answer->status, answer->body, text));
+      co_return fail(response_error(*answer, get.method, get.url));
     } else if (!answer && answer.error().code != Code::kTimeout &&
                answer.error().code != Code::kUnavailable) {
       co_return std::unexpected(answer.error());
     }
     idle = size_of(file) > before ? 0 : idle + 1;
     if (idle >= patience)
-      co_return answer ? std::unexpected(registry_error(answer->status, answer->body, text))
-                       : std::unexpected(answer.error());
+      co_return answer ? fail(response_error(*answer, get.method, get.url)) : std::unexpected(answer.error());
     CO_TRY(const Duration pause, client_.pause_after(answer, 1s * std::max(1, idle)));
     job.say(id, retrying_text(pause));
     CO_TRYV(co_await client_.rest(session, pause));
@@ -283,7 +291,7 @@ Task<Result<std::string>> ImagePull::pull(ImageRef ref, PullOptions options, Rep
   job.say("", (job.newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") +
                   ref.familiar());
   events_.publish("image", "pull", ref.familiar(), {{"name", ref.familiar_name()}});
-  log::info("msg=\"pulled\" image={} digest={} newer={}", ref.familiar(), job.top.digest, job.newer);
+  log::info("msg=\"pulled image\" image={} digest={} newer={}", ref.familiar(), job.top.digest, job.newer);
   co_return job.id;
 }
 
@@ -332,7 +340,7 @@ Task<Result<std::string>> ImagePull::pull_in_time(ImageRef ref, PullOptions opti
   auto id = co_await pull(ref, std::move(options), heard);
   if (!silent && !answered) loop_.cancel(timer);
   asker->forget(own.get());
-  if (silent) co_return fail(Code::kTimeout, "no answer from " + ref.domain + " within 5 seconds");
+  if (silent) co_return fail(Code::kTimeout, "registry " + ref.domain + " did not respond within 5 seconds");
   co_return id;
 }
 
@@ -376,7 +384,8 @@ Task<Result<std::vector<Image>>> ImagePull::look(ImageRef ref, RegistryAuth auth
       CO_TRY(out.emplace_back(), co_await look_at(session, top->text));
       co_return Result<>{};
     }
-    if (entries->size() > kMostImages) co_return fail(Code::kTooLarge, "too many images under one name");
+    if (entries->size() > kMostImages)
+      co_return fail(Code::kTooLarge, "the image index has more than 256 entries");
     for (const auto& entry : *entries) {
       CO_TRY(auto one, co_await manifest(session, entry.digest));
       CO_TRY(out.emplace_back(), co_await look_at(session, std::move(one.text)));

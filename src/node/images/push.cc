@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "image/reference.h"
+#include "node/images/registry_request.h"
 
 namespace panal {
 
@@ -43,7 +44,8 @@ Result<> ImagePush::prepare(Job& job) const {
   const auto known = repositories(job.ref);
   for (const auto& layer : job.set.layers) {
     if (!layers_.has_blob(layer.blob))
-      return fail(Code::kInternal, "blob " + layer.blob + " of the image is gone");
+      return fail(Code::kInternal,
+                  "blob " + layer.blob + " is missing from the content store: pull or build the image again");
     const std::string file = layers_.blob_path(layer.blob);
     std::error_code error;
     const auto size = static_cast<int64_t>(std::filesystem::file_size(file, error));
@@ -68,15 +70,23 @@ Task<Result<>> ImagePush::reach(RegistrySession& session, Job& job) {
         !upload.elsewhere.empty() && std::ranges::find(session.scopes, scope) == session.scopes.end())
       session.scopes.push_back(scope);
   for (;;) {
-    HttpCall head{.method = "HEAD", .url = session.url("/blobs/" + layers_.sha256(""))};
-    const std::string text = call_text(head.method, head.url);
-    auto answer = co_await client_.call(session, std::move(head));
-    if (answer && (answer->status == 200 || answer->status == 404)) co_return Result<>{};
-    const Error error = answer ? registry_error(answer->status, answer->body, text) : answer.error();
+    HttpCall probe{.method = "HEAD", .url = session.url("/blobs/" + layers_.sha256(""))};
+    auto response = co_await client_.call(session, probe);
+    if (response && response->status >= 500) {
+      probe.method = "GET";  // the response to HEAD has no message
+      response = co_await client_.call(session, probe, 1);
+    }
+    if (response && (response->status == 200 || response->status == 404)) co_return Result<>{};
+    const Error error = response ? response_error(*response, probe.method, probe.url) : response.error();
     const bool refused = error.code != Code::kUnavailable && error.code != Code::kCancelled;
-    if (!refused || session.scopes.size() == own.size()) co_return std::unexpected(error);
+    if (!refused || session.scopes.size() == own.size()) {
+      // The upload is rejected for the same reason, and that response contains the registry's message.
+      if (response && response->status < 500) co_return Result<>{};
+      co_return fail(error);
+    }
     session.scopes = own;
     session.authorization.clear();
+    session.redirect_authorizations.clear();
     for (auto& upload : job.uploads) upload.elsewhere.clear();
   }
 }

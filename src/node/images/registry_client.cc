@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "image/reference.h"
+#include "image/registry_message.h"
+#include "node/images/registry_request.h"
 
 namespace panal {
 
@@ -33,8 +35,8 @@ Task<Result<>> RegistryClient::on_endpoints(ImageRef ref, bool push, RegistryAut
         halt,     ""};
     auto done = co_await work(session);
     if (done || halt->halted()) co_return done;
-    log::debug("msg=\"registry endpoint\" url={} image={} error=\"{}\"", endpoint.url, ref.familiar(),
-               done.error().message);
+    log::debug("msg=\"request to registry endpoint failed\" url={} image={} error=\"{}\"", endpoint.url,
+               ref.familiar(), done.error().message);
     const bool answered = session.answered || done.error().code != Code::kUnavailable;
     last = std::move(done);
     if (answered && !endpoint.mirror) break;
@@ -42,61 +44,25 @@ Task<Result<>> RegistryClient::on_endpoints(ImageRef ref, bool push, RegistryAut
   co_return last;
 }
 
-static Task<Result<>> authorize(HttpClient& http, RegistrySession& session, std::string header,
-                                std::string call, bool offline, std::string* refresh) {
-  const RegistryAuth& auth = session.auth;
-  const std::string basic = "Basic " + base64(auth.username + ":" + auth.password);
-  if (!auth.registry_token.empty()) {
-    session.authorization = "Bearer " + auth.registry_token;
-    co_return Result<>{};
-  }
-  for (const auto& challenge : parse_challenges(header)) {
-    if (challenge.scheme == "basic") {
-      if (auth.username.empty()) co_return fail(Code::kUnauthorized, call + ": no basic auth credentials");
-      session.authorization = basic;
-      co_return Result<>{};
-    }
-    if (challenge.scheme != "bearer") continue;
-    CO_TRY(const TokenRequest wanted, token_request(challenge, session.scopes, auth, offline));
-    HttpCall ask{.method = wanted.form.empty() ? "GET" : "POST",
-                 .url = wanted.url,
-                 .body = wanted.form,
-                 .limit_bytes = RegistryClient::kMaxToken,
-                 .skip_verify = session.endpoint.skip_verify,
-                 .halt = session.halt};
-    if (origin_of(wanted.url) == origin_of(session.endpoint.url)) ask.certs_dir = session.endpoint.certs_dir;
-    if (!wanted.form.empty()) ask.headers["Content-Type"] = "application/x-www-form-urlencoded";
-    if (wanted.with_basic) ask.headers["Authorization"] = basic;
-    const std::string token_call = call_text(ask.method, wanted.url);
-    auto answer = co_await http.exchange(std::move(ask));
-    if (!answer) co_return std::unexpected(wrap(token_call, answer.error()));
-    if (answer->status != 200)
-      co_return std::unexpected(registry_error(answer->status, answer->body, token_call));
-    CO_TRY(const RegistryToken token, parse_token(answer->body));
-    session.authorization = "Bearer " + token.access;
-    if (refresh) *refresh = token.refresh;
-    co_return Result<>{};
-  }
-  co_return fail(Code::kUnauthorized, call + ": unauthorized: authentication required");
-}
-
-static constexpr auto kLongestRest = 2min;
+static constexpr auto kMaxRetryDelay = 2min;
 
 std::string retrying_text(Duration pause) {
   const auto seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(pause).count());
   return "Retrying in " + std::to_string(seconds) + (seconds == 1 ? " second" : " seconds");
 }
 
+static std::optional<std::chrono::seconds> retry_after(const HttpAnswer& response, WallTime now) {
+  const auto header = response.headers.find("retry-after");
+  return header == response.headers.end() ? std::nullopt : parse_retry_after(header->second, now);
+}
+
 Result<Duration> RegistryClient::pause_after(const Result<HttpAnswer>& failed, Duration otherwise) const {
-  if (!failed) return otherwise;
-  const auto header = failed->headers.find("retry-after");
-  const auto asked =
-      header == failed->headers.end() ? std::nullopt : parse_retry_after(header->second, loop_.wall_now());
-  if (!asked) return otherwise;
-  if (*asked > kLongestRest)
+  const auto delay = failed ? retry_after(*failed, loop_.wall_now()) : std::nullopt;
+  if (!delay) return otherwise;
+  if (*delay > kMaxRetryDelay)
     return fail(Code::kUnavailable, registry_error(failed->status, failed->body, "the registry").message +
-                                        " (it asks to be left alone for " + human_duration(*asked) + ")");
-  return std::max<Duration>(*asked, otherwise);
+                                        " (retry in " + human_duration(*delay) + ")");
+  return std::max<Duration>(*delay, otherwise);
 }
 
 Task<Result<>> RegistryClient::rest(const RegistrySession& session, Duration pause) {
@@ -108,45 +74,34 @@ Task<Result<>> RegistryClient::rest(const RegistrySession& session, Duration pau
   co_return Result<>{};
 }
 
+// A 429 without Retry-After is either a burst limit or a quota that lasts for hours, so it gets one retry,
+// and none if the registry reports that the quota is used up. The response to HEAD has no message, so a
+// final one is returned at once and the caller sends a request that gets the message.
+static bool should_retry(const HttpCall& call, const HttpAnswer& response, int attempt, WallTime now) {
+  const int status = response.status;
+  if (status != 429 && status != 502 && status != 503 && status != 504) return false;
+  if (const auto delay = retry_after(response, now)) return call.method != "HEAD" || *delay <= kMaxRetryDelay;
+  if (status != 429) return true;
+  const auto remaining = response.headers.find("ratelimit-remaining");
+  const bool used_up = remaining != response.headers.end() && remaining->second.starts_with("0;");
+  return call.method != "HEAD" && attempt == 1 && !used_up;
+}
+
 Task<Result<HttpAnswer>> RegistryClient::call(RegistrySession& session, HttpCall call, int attempts) {
-  const std::string text = call_text(call.method, call.url);
-  const bool ours =
-      origin_of(call.url) == origin_of(session.endpoint.url);  // credentials are for nobody else
-  call.skip_verify = session.endpoint.skip_verify && ours,
-  call.certs_dir = ours ? session.endpoint.certs_dir : "", call.halt = session.halt;
-  bool proven = false;
+  RegistryRequest request(http_, options_, session);
   for (int attempt = 1;; ++attempt) {
-    HttpCall once = call;
-    if (ours && !session.authorization.empty()) once.headers["Authorization"] = session.authorization;
-    auto answer = co_await http_.exchange(std::move(once));
-    session.answered |= answer && ours;
-    if (!answer && (answer.error().code == Code::kUnavailable || answer.error().code == Code::kForbidden))
-      co_return fail(Code::kUnavailable,
-                     call_text("GET", session.endpoint.url + "/v2/") + ": " + answer.error().message);
-    if (!answer && answer.error().code != Code::kTimeout)
-      co_return std::unexpected(answer.error().code == Code::kCancelled ? answer.error()
-                                                                        : wrap(text, answer.error()));
-    if (answer && answer->status == 401 && ours && !proven) {
-      proven = true;
-      auto header = answer->headers.find("www-authenticate");
-      CO_TRYV(co_await authorize(http_, session, header == answer->headers.end() ? "" : header->second, text,
-                                 false, nullptr));
-      continue;
-    }
-    if (answer && answer->status == 401 &&
-        answer->headers["www-authenticate"].find("insufficient_scope") != std::string::npos)
-      answer->body =
+    auto response = co_await request.send(call);
+    if (response && response->status == 401 &&
+        response->headers["www-authenticate"].contains("insufficient_scope"))
+      response->body =
           R"({"errors":[{"code":"DENIED","message":"requested access to the resource is denied"}]})";
-    const bool busy = answer && (answer->status == 429 || answer->status == 502 || answer->status == 503 ||
-                                 answer->status == 504);
-    if (answer && !busy) co_return answer;
-    if (attempt >= attempts) {
-      if (answer) co_return answer;
-      co_return std::unexpected(wrap(text, answer.error()));
-    }
-    const Duration otherwise = 500ms * (1 << std::min(attempt, 4));
-    CO_TRY(const Duration pause, pause_after(answer, otherwise));
-    if (pause != otherwise && session.say) session.say(retrying_text(pause));
+    const bool retry = response ? should_retry(call, *response, attempt, loop_.wall_now())
+                                : response.error().code == Code::kTimeout;
+    if (!retry || attempt >= attempts) co_return response;
+
+    const Duration backoff = 500ms * (1 << std::min(attempt, 4));
+    CO_TRY(const Duration pause, pause_after(response, backoff));
+    if (pause != backoff && session.say) session.say(retrying_text(pause));
     CO_TRYV(co_await rest(session, pause));
   }
 }
@@ -157,9 +112,8 @@ Task<Result<FetchedManifest>> RegistryClient::manifest(RegistrySession& session,
   HttpCall get{.url = session.url("/manifests/" + reference),
                .headers = {{"Accept", kManifestTypes}},
                .limit_bytes = size >= 0 ? std::min(size, kMaxManifest) : kMaxManifest};
-  const std::string text = call_text(get.method, get.url);
-  CO_TRY(auto answer, co_await call(session, std::move(get)));
-  if (answer.status != 200) co_return std::unexpected(registry_error(answer.status, answer.body, text));
+  CO_TRY(auto answer, co_await call(session, get));
+  if (answer.status != 200) co_return fail(response_error(answer, get.method, get.url));
   FetchedManifest out{std::move(answer.body), "", ""};
   out.digest = sha256(out.text);
   if (by_digest && out.digest != reference)
@@ -169,16 +123,20 @@ Task<Result<FetchedManifest>> RegistryClient::manifest(RegistrySession& session,
 }
 
 Task<Result<std::string>> RegistryClient::manifest_digest(RegistrySession& session, std::string reference) {
-  HttpCall head{.method = "HEAD",
-                .url = session.url("/manifests/" + reference),
-                .headers = {{"Accept", kManifestTypes}}};
-  const std::string text = call_text(head.method, head.url);
-  CO_TRY(auto answer, co_await call(session, std::move(head)));
-  if (answer.status == 429 || answer.status >= 500)
-    co_return std::unexpected(registry_error(answer.status, answer.body, text));
-  const std::string digest = answer.headers["docker-content-digest"];
-  // Any other answer is asked for again in words, which an answer to HEAD has none of.
-  co_return answer.status == 200 && valid_digest(digest) ? digest : "";
+  HttpCall request{.method = "HEAD",
+                   .url = session.url("/manifests/" + reference),
+                   .headers = {{"Accept", kManifestTypes}},
+                   .limit_bytes = kMaxManifest};
+  CO_TRY(auto response, co_await call(session, request));
+  if (response.status >= 500) {
+    // HEAD has already been retried, so one GET is enough to get the registry's message.
+    request.method = "GET";
+    CO_TRY(response, co_await call(session, request, 1));
+    if (response.status != 200) co_return fail(response_error(response, request.method, request.url));
+  }
+  // After any other failure, the caller's GET gets the message.
+  const std::string digest = response.headers["docker-content-digest"];
+  co_return response.status == 200 && valid_digest(digest) ? digest : "";
 }
 
 Task<Result<std::string>> RegistryClient::config(RegistrySession& session, std::string digest, int64_t size) {
@@ -186,9 +144,8 @@ Task<Result<std::string>> RegistryClient::config(RegistrySession& session, std::
     co_return fail(Code::kTooLarge,
                    "image config " + digest + " is larger than " + std::to_string(kMaxConfig) + " bytes");
   HttpCall get{.url = session.url("/blobs/" + digest), .limit_bytes = kMaxConfig};
-  const std::string text = call_text(get.method, get.url);
-  CO_TRY(auto answer, co_await call(session, std::move(get)));
-  if (answer.status != 200) co_return std::unexpected(registry_error(answer.status, answer.body, text));
+  CO_TRY(auto answer, co_await call(session, get));
+  if (answer.status != 200) co_return fail(response_error(answer, get.method, get.url));
   if (sha256(answer.body) != digest)
     co_return fail(Code::kInvalid, "image config verification failed for digest " + digest);
   co_return std::move(answer.body);
@@ -201,8 +158,7 @@ Task<Result<std::vector<std::string>>> RegistryClient::tags(RegistrySession& ses
   while (!url.empty() && out.size() < kMaxTags) {
     HttpCall get{.url = url, .limit_bytes = kMaxManifest};
     CO_TRY(auto answer, co_await call(session, std::move(get)));
-    if (answer.status != 200)
-      co_return std::unexpected(registry_error(answer.status, answer.body, call_text("GET", url)));
+    if (answer.status != 200) co_return fail(response_error(answer, "GET", url));
     CO_TRY(const auto page, parse_tags(answer.body));
     out.insert(out.end(), page.begin(), page.end());
     // RFC 8288: <URL>; rel="next"
@@ -211,8 +167,10 @@ Task<Result<std::vector<std::string>>> RegistryClient::tags(RegistrySession& ses
     const bool next = begin != std::string::npos && end != std::string::npos && begin < end &&
                       link.find("next", end) != std::string::npos;
     const std::string before =
-        std::exchange(url, next ? resolve_location(url, link.substr(begin + 1, end - begin - 1)) : "");
-    if (page.empty() || url == before || origin_of(url) != origin_of(session.endpoint.url)) break;
+        std::exchange(url, next ? resolve_location(answer.url, link.substr(begin + 1, end - begin - 1)) : "");
+    const bool same_registry =
+        origin_of(url) == origin_of(session.endpoint.url) || origin_of(url) == origin_of(answer.url);
+    if (page.empty() || url == before || !same_registry) break;
   }
   co_return out;
 }
@@ -225,7 +183,7 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
   for (const auto& endpoint : list) {
     RegistrySession session{endpoint, "", {"registry:catalog:search"}, auth, halt, ""};
     if (!auth.username.empty() && auth.identity_token.empty())
-      session.authorization = "Basic " + base64(auth.username + ":" + auth.password);
+      session.authorization = basic_authorization(auth);
     HttpCall get{
         .url = add_query(add_query(endpoint.url + "/v1/search", "q", term.term), "n", std::to_string(limit)),
         .headers = {{"X-Docker-Token", "true"}},
@@ -242,40 +200,34 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
 
 Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared_ptr<Halt> halt) {
   std::string server = auth.server_address;
-  if (server.empty() || server.find("index.docker.io") != std::string::npos) server = "docker.io";
   if (const size_t scheme = server.find("://"); scheme != std::string::npos)
     server = server.substr(scheme + 3);
   server = server.substr(0, server.find('/'));
+  if (server.empty() || host_part(server) == "index.docker.io") server = "docker.io";
   const auto list = co_await endpoints(server, false);
   Result<RegistryLogin> last = fail(Code::kInternal, "no endpoint for " + server);
   for (const auto& endpoint : list) {
     RegistrySession session{endpoint, "", {}, auth, halt, ""};
     last = co_await login_at(session);
-    if (last || last.error().code != Code::kUnavailable) break;
+    if (last || session.answered || last.error().code != Code::kUnavailable) break;
   }
   co_return last;
 }
 
 Task<Result<RegistryLogin>> RegistryClient::login_at(RegistrySession& session) {
-  const std::string url = session.endpoint.url + "/v2/", text = call_text("GET", url);
-  RegistryLogin out{"Login Succeeded", ""};
-  HttpCall ping{.url = url,
-                .skip_verify = session.endpoint.skip_verify,
-                .certs_dir = session.endpoint.certs_dir,
-                .halt = session.halt};
-  auto answer = co_await http_.exchange(ping);
-  if (answer && answer->status == 401) {
-    auto proven = co_await authorize(http_, session, answer->headers["www-authenticate"], text, true,
-                                     &out.identity_token);
-    if (!proven) co_return std::unexpected(proven.error());
-    ping.headers["Authorization"] = session.authorization;
-    answer = co_await http_.exchange(ping);
-  }
-  if (!answer) co_return std::unexpected(wrap(text, answer.error()));
-  if (answer->status == 200) co_return out;
-  const std::string status = answer->status == 401 ? "401 Unauthorized" : std::to_string(answer->status);
-  co_return fail(answer->status == 401 ? Code::kUnauthorized : Code::kInternal,
-                 "login attempt to " + url + " failed with status: " + status);
+  const HttpCall ping{.url = session.endpoint.url + "/v2/"};
+  RegistryRequest request(http_, options_, session);
+  request.request_refresh_token();
+  CO_TRY(const HttpAnswer response, co_await request.send(ping));
+  if (response.status == 200) co_return RegistryLogin{"Login Succeeded", request.refresh_token()};
+
+  const bool unauthorized = response.status == 401;
+  std::string message = "login attempt to " + ping.url + " failed with status: " +
+                        (unauthorized ? "401 Unauthorized" : std::to_string(response.status));
+  std::string reason = registry_error_text(response.body);
+  if (reason.empty()) reason = foreign_error_text(response.body);
+  if (!reason.empty()) message += ": " + reason;
+  co_return fail(unauthorized ? Code::kUnauthorized : Code::kInternal, message);
 }
 
 }  // namespace panal

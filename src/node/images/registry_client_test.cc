@@ -143,8 +143,7 @@ TEST_CASE("a registry that wants to be left alone for a while is") {
   f.http.calls.clear();
   asked = "7200";
   const auto refused = f.get("https://host.test/v2/");
-  CHECK(refused.error().message ==
-        "toomanyrequests: the registry wants fewer requests (it asks to be left alone for 2 hours)");
+  CHECK(refused.error().message == "toomanyrequests: too many requests (retry in 2 hours)");
   CHECK(f.http.calls.size() == 1);
 }
 

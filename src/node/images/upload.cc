@@ -1,5 +1,7 @@
 #include "node/images/upload.h"
 
+#include "node/images/registry_request.h"
+
 namespace panal {
 
 // A registry may copy gigabytes to its own storage before it answers. One that is gone is noticed earlier.
@@ -11,8 +13,8 @@ static bool is_done(const Result<HttpAnswer>& answer) {
   return answer && (answer->status == 201 || answer->status == 204);
 }
 
-static Error error_of(const Result<HttpAnswer>& answer, const std::string& call) {
-  return answer ? registry_error(answer->status, answer->body, call) : answer.error();
+static Error error_of(const Result<HttpAnswer>& answer, const std::string& url) {
+  return answer ? response_error(*answer, "PUT", url) : answer.error();
 }
 
 Task<Result<bool>> Uploads::has(std::string digest) {
@@ -30,7 +32,7 @@ Task<bool> Uploads::mount(const Upload& upload, std::string& location) {
                 .answer_within = kMount};
   auto answer = co_await client_.call(session_, std::move(post), 1);
   if (answer && answer->status == 202 && !answer->headers["location"].empty())
-    location = resolve_location(uploads, answer->headers["location"]);
+    location = resolve_location(answer->url, answer->headers["location"]);
   co_return answer && answer->status == 201;
 }
 
@@ -39,8 +41,8 @@ Task<Result<std::string>> Uploads::begin() {
   const std::string url = post.url;
   CO_TRY(auto answer, co_await client_.call(session_, std::move(post)));
   if (answer.status != 202 || answer.headers["location"].empty())
-    co_return std::unexpected(registry_error(answer.status, answer.body, call_text("POST", url)));
-  co_return resolve_location(url, answer.headers["location"]);
+    co_return fail(response_error(answer, "POST", url));
+  co_return resolve_location(answer.url, answer.headers["location"]);
 }
 
 // The whole blob and its digest in one request.
@@ -70,7 +72,7 @@ Task<Result<HttpAnswer>> Uploads::stream(std::string location, const Upload& upl
   if (!answer || answer->status / 100 != 2) co_return answer;
   sent = {answer->sent_digest, answer->sent_bytes, "+gzip"};
   if (const std::string next = answer->headers["location"]; !next.empty())
-    location = resolve_location(location, next);
+    location = resolve_location(answer->url, next);
   HttpCall end{.method = "PUT",
                .url = add_query(std::move(location), "digest", sent.digest),
                .answer_within = kCommit};
@@ -106,7 +108,7 @@ Task<Result<PackedLayer>> Uploads::send(Upload upload, Say say) {
       tell("Pushed");
       co_return sent;
     }
-    const Error error = error_of(answer, call_text("PUT", session_.url("/blobs/uploads/")));
+    const Error error = error_of(answer, session_.url("/blobs/uploads/"));
     const bool again = error.code == Code::kTimeout || error.code == Code::kUnavailable;
     if (!again || attempt >= kAttempts) co_return std::unexpected(error);
     CO_TRY(const Duration pause, client_.pause_after(answer, 1s * attempt));
@@ -121,10 +123,10 @@ Task<Result<>> Uploads::send_manifest(std::string reference, std::string text) {
                .headers = {{"Content-Type", manifest_media_type(text)}},
                .body = std::move(text),
                .answer_within = kCommit};
-  const std::string call = call_text("PUT", put.url);
+  const std::string url = put.url;
   const auto answer = co_await client_.call(session_, std::move(put));
   if (is_done(answer) || (answer && answer->status == 200)) co_return Result<>{};
-  co_return std::unexpected(error_of(answer, call));
+  co_return std::unexpected(error_of(answer, url));
 }
 
 }  // namespace panal

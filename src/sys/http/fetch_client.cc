@@ -5,6 +5,8 @@
 #include "base/fd.h"
 #include "base/json.h"
 #include "image/fetch_job.h"
+#include "image/url.h"
+#include "sys/http/proxy_settings.h"
 #include "sys/loop/async_fd.h"
 #include "sys/process/helper.h"
 
@@ -19,8 +21,33 @@ static Code code_of(const std::string& kind) {
   return kind == "large" ? Code::kTooLarge : Code::kInternal;
 }
 
+// The daemon copies its `proxies` setting to its environment at startup.
+static ProxySettings daemon_proxy_settings() {
+  const auto variable = [](const std::string& name) {
+    const char* value = std::getenv(name.c_str());
+    return std::string(value ? value : "");
+  };
+  ProxySettings settings = proxy_settings(variable);
+  // Go ignores ALL_PROXY, but earlier releases of Panal honored it.
+  const std::string fallback = variable("ALL_PROXY").empty() ? variable("all_proxy") : variable("ALL_PROXY");
+  if (settings.http_proxy.empty()) settings.http_proxy = fallback;
+  if (settings.https_proxy.empty()) settings.https_proxy = fallback;
+  return settings;
+}
+
+static Result<std::string> proxy_url_for(const std::string& url) {
+  const auto target = endpoint_of(url);
+  if (!target) return fail(Code::kInvalid, "invalid URL " + redacted_url(url) + ": check its host and port");
+  const TargetScheme scheme = url.starts_with("https:") ? TargetScheme::kHttps : TargetScheme::kHttp;
+  TRY(auto proxy, select_proxy(daemon_proxy_settings(), scheme, *target));
+  if (!proxy) return "";
+  if (proxy->scheme == "socks5") proxy->scheme = "socks5h";  // as in Go, the proxy resolves the name
+  return proxy->url();
+}
+
 Task<Result<HttpAnswer>> FetchClient::exchange(HttpCall call) {
   if (call.halt && call.halt->halted()) co_return fail(Code::kCancelled, "context canceled");
+  CO_TRY(std::string proxy, proxy_url_for(call.url));
   const std::string room = rooms_ + "/" + hex(entropy_.bytes(8));
   CO_TRYV(make_dirs(room, 0700));
   FetchJob job{call.method,
@@ -38,7 +65,9 @@ Task<Result<HttpAnswer>> FetchClient::exchange(HttpCall call) {
                call.answer_within.count(),
                call.authorities,
                call.certificate,
-               call.key};
+               call.key,
+               call.host_certs_dir,
+               std::move(proxy)};
   const std::string text = to_text(job);
   bool fed = false;
   const Source source = [&]() -> Task<Result<std::string>> {
@@ -48,7 +77,7 @@ Task<Result<HttpAnswer>> FetchClient::exchange(HttpCall call) {
   FetchLine last;
   const Sink sink = [&](std::string_view data) -> Task<Result<>> {
     if (pending.size() + data.size() > kMaxLine)
-      co_return fail(Code::kTooLarge, "panal-unpack fetch says too much");
+      co_return fail(Code::kTooLarge, "the output of panal-unpack fetch exceeds the size limit");
     pending.append(data);
     for (size_t end; (end = pending.find('\n')) != std::string::npos; pending.erase(0, end + 1)) {
       CO_TRY(auto line, from_text<FetchLine>(std::string_view(pending).substr(0, end)));
@@ -67,10 +96,10 @@ Task<Result<HttpAnswer>> FetchClient::exchange(HttpCall call) {
       call.halt->forget(&call);
   };
   auto done = co_await run_helper(loop_, {helper_, "fetch"}, source, sink, running);
-  (void)remove_tree(room);
+  (void)remove_tree(room);  // an empty directory that stays behind is harmless
   if (call.halt && call.halt->halted()) co_return fail(Code::kCancelled, "context canceled");
   if (!done) co_return std::unexpected(done.error());
-  if (!last.last) co_return fail(Code::kInternal, "panal-unpack fetch gave no answer");
+  if (!last.last) co_return fail(Code::kInternal, "panal-unpack fetch exited without a result");
   if (!last.error.empty()) co_return fail(code_of(last.kind), last.error);
   co_return HttpAnswer{last.status, std::move(last.headers),     std::move(last.body), std::move(last.digest),
                        last.size,   std::move(last.sent_digest), last.sent_size};

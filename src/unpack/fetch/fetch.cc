@@ -1,7 +1,7 @@
 // One HTTP exchange for the daemon, with libcurl. libcurl and its forty libraries are loaded here and not
 // linked, so that the other verbs start as fast as before. Files are opened before the process is locked in;
-// from then on it has its descriptors, the network and what name resolution reads. Redirects are followed for
-// GET and HEAD; credentials stay with the host they are for (libcurl).
+// from then on it has its descriptors, the network and what name resolution reads. The daemon follows
+// redirects and selects the proxy.
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -17,16 +17,19 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "image/fetch_job.h"
+#include "image/url.h"
 #include "unpack/digest.h"
+#include "unpack/fetch/certificates.h"
 #include "unpack/fetch/gzip.h"
+#include "unpack/fetch/resolve.h"
 #include "unpack/unpack.h"
 
 namespace panal {
 namespace {
 
-constexpr size_t kMaxJob = 16 << 20, kMaxErrorBody = 64 << 10, kMaxHeaders = 128 << 10,
-                 kMaxCertificates = 16 << 20;
-constexpr long kConnectSeconds = 15, kStillSeconds = 60, kMaxRedirects = 10;
+constexpr size_t kMaxJob = 16 << 20, kMaxErrorBody = 64 << 10, kMaxHeaders = 128 << 10;
+constexpr long kConnectSeconds = 15, kStillSeconds = 60;
+constexpr const char* kStalled = "timeout: the server stopped responding";
 
 // clang-format off: it never settles on this list
 #define CURL_CALLS(X) \
@@ -40,14 +43,15 @@ struct Curl {
   Result<> load() {
     void* library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
     if (!library)
-      return fail(Code::kInternal, std::string("libcurl (Debian's package libcurl4): ") + ::dlerror());
+      return fail(Code::kInternal,
+                  std::string("failed to load libcurl; install the package libcurl4: ") + ::dlerror());
 #define X(call)                                                                    \
   if (!(call = reinterpret_cast<decltype(call)>(::dlsym(library, "curl_" #call)))) \
     return fail(Code::kInternal, "libcurl has no curl_" #call);
     CURL_CALLS(X)
 #undef X
     if (global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-      return fail(Code::kInternal, "libcurl cannot be initialised");
+      return fail(Code::kInternal, "failed to initialize libcurl");
     return {};
   }
 };
@@ -98,7 +102,8 @@ bool Exchange::begin_body() {
   bool goes_on = false;
   if (auto range = answer.headers.find("content-range"); status() == 206 && range != answer.headers.end())
     goes_on = range->second.starts_with("bytes " + std::to_string(held) + "-");
-  if (status() == 206 && !goes_on) return fails("broken", "the server sent another range than asked for");
+  if (status() == 206 && !goes_on)
+    return fails("broken", "the server sent a different byte range than requested");
   if (status() == 200 && held > 0) {
     if (::ftruncate(save.get(), 0) != 0 || ::lseek(save.get(), 0, SEEK_SET) != 0)
       return fails("local", sys_error(errno, "truncate", job.save_file).message);
@@ -117,7 +122,7 @@ bool Exchange::take(std::string_view data) {
   }
   if (size + static_cast<int64_t>(data.size()) > job.limit_bytes)
     return fails("large",
-                 "the answer is larger than the limit of " + std::to_string(job.limit_bytes) + " bytes");
+                 "the response is larger than the limit of " + std::to_string(job.limit_bytes) + " bytes");
   size += static_cast<int64_t>(data.size());
   if (!saves) {
     answer.body += data;
@@ -139,7 +144,7 @@ size_t on_header(char* data, size_t, size_t count, void* user) {
   if (line.starts_with("HTTP/")) x->answer.headers.clear(), x->header_bytes = 0;
   x->header_bytes += static_cast<int64_t>(count);
   if (x->header_bytes > static_cast<int64_t>(kMaxHeaders))
-    return x->fails("large", "the answer's headers are too large"), 0;
+    return x->fails("large", "the response headers are too large"), 0;
   if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
     std::string& value = x->answer.headers[lower(line.substr(0, colon))];
     value += (value.empty() ? "" : ", ") + std::string(trim(line.substr(colon + 1)));
@@ -180,7 +185,7 @@ bool Exchange::goes_on(int64_t received, int64_t sent) {
   }
   const bool answers = received + header_bytes > 0;
   const int64_t patience = !answers && all_sent(sent) ? job.answer_seconds : kStillSeconds;
-  return now - moved_at < std::chrono::seconds(patience) || fails("broken", "the connection stands still");
+  return now - moved_at < std::chrono::seconds(patience) || fails("broken", kStalled);
 }
 
 // libcurl calls it once a second, also when nothing moves.
@@ -191,102 +196,100 @@ int on_progress(void* user, curl_off_t, curl_off_t received, curl_off_t, curl_of
   return x->tell(x->packer ? x->packer->taken_bytes() : sent) ? 0 : 1;
 }
 
-// Files of /etc/docker/certs.d/HOST, as Docker reads them.
-struct Certificates {
-  std::string authorities, shown, key;
-};
-Result<Certificates> read_certificates(const std::string& dir) {
-  Certificates out;
-  if (dir.empty()) return out;
-  for (const auto& name : list_dir(dir)) {
-    const auto take = [&](std::string& into) -> Result<> {
-      TRY(const std::string text, read_file(dir + "/" + name, kMaxCertificates));
-      into += text + "\n";
-      return {};
-    };
-    if (name.ends_with(".crt")) TRYV(take(out.authorities));
-    if (name.ends_with(".cert")) {
-      const std::string key = name.substr(0, name.size() - 5) + ".key";
-      if (!exists(dir + "/" + key))
-        return fail(Code::kInvalid, "missing key " + key + " for client certificate " + name +
-                                        ". CA certificates must use the extension .crt");
-      TRYV(take(out.shown));
-      TRY(out.key, read_file(dir + "/" + key, kMaxCertificates));
-    }
-    if (name.ends_with(".key") && !exists(dir + "/" + name.substr(0, name.size() - 4) + ".cert"))
-      return fail(Code::kInvalid,
-                  "missing client certificate " + name.substr(0, name.size() - 4) + ".cert for key " + name);
-  }
-  return out;
-}
-
 struct Blob : curl_blob {
   explicit Blob(const std::string& text)
       : curl_blob{const_cast<char*>(text.data()), text.size(), CURL_BLOB_COPY} {}
 };
 
-void set_tls(const Exchange& x, const Certificates& c, const std::string& authorities) {
+void set_tls(const Exchange& x, const Certificates& certificates) {
   const auto set = [&](CURLoption option, auto value) { x.curl.easy_setopt(x.easy, option, value); };
-  if (x.job.skip_verify) set(CURLOPT_SSL_VERIFYPEER, 0L), set(CURLOPT_SSL_VERIFYHOST, 0L);
-  Blob all(authorities), shown(c.shown), key(c.key);
-  set(CURLOPT_CAINFO_BLOB, &all);
+  const auto set_pem = [&](CURLoption option, const std::string& pem) {
+    Blob blob(pem);
+    if (!trim(pem).empty()) set(option, &blob);
+  };
+  if (x.job.skip_verify)
+    for (const CURLoption option : {CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST,
+                                    CURLOPT_PROXY_SSL_VERIFYPEER, CURLOPT_PROXY_SSL_VERIFYHOST})
+      set(option, 0L);
+  // The default files do not exist in the sandbox.
+  for (const CURLoption option : {CURLOPT_CAINFO, CURLOPT_PROXY_CAINFO})
+    set(option, static_cast<const char*>(nullptr));
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  if (c.shown.empty()) return;
-  set(CURLOPT_SSLCERT_BLOB, &shown), set(CURLOPT_SSLKEY_BLOB, &key);
+  set(CURLOPT_PROXY_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+  set_pem(CURLOPT_CAINFO_BLOB, certificates.server_cas);
+  set_pem(CURLOPT_PROXY_CAINFO_BLOB, certificates.proxy_cas);
+  set_pem(CURLOPT_SSLCERT_BLOB, certificates.client_certificate);
+  set_pem(CURLOPT_SSLKEY_BLOB, certificates.client_key);
 }
 
-std::string host_of(const std::string& url, bool with_port) {
-  const size_t begin = url.find("://") == std::string::npos ? 0 : url.find("://") + 3;
-  std::string host = url.substr(begin, url.find_first_of("/?#", begin) - begin);
-  if (const size_t colon = host.rfind(':');
-      colon != std::string::npos && host.find(']', colon) == std::string::npos)
-    return with_port ? host : host.substr(0, colon);
-  return with_port ? host + (url.starts_with("https") ? ":443" : ":80") : host;
+long info_of(const Exchange& x, CURLINFO info) {
+  long value = 0;
+  x.curl.easy_getinfo(x.easy, info, &value);
+  return value;
 }
 
-// In the words of the errors that Docker's users know.
-void describe(Exchange& x, CURLcode code, const char* detail) {
+std::string certificate_problem(const std::string& detail, long verdict, const std::string& host) {
+  if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID)
+    return "certificate has expired or is not yet valid";
+  if (detail.contains("host name") || detail.contains("hostname") || detail.contains("subject name"))
+    return "certificate is not valid for " + host;
+  return "certificate signed by unknown authority";
+}
+
+// The messages are Go's, which Docker's users know. `peer` is the proxy, if there is one.
+void describe(Exchange& x, CURLcode code, const char* detail, const HostPort& peer) {
   const std::string text = *detail ? detail : x.curl.easy_strerror(code);
-  const std::string peer = host_of(x.job.url, true), host = host_of(x.job.url, false);
-  long os = 0, verdict = 0;
-  double connected = 0;
-  x.curl.easy_getinfo(x.easy, CURLINFO_OS_ERRNO, &os),
-      x.curl.easy_getinfo(x.easy, CURLINFO_SSL_VERIFYRESULT, &verdict),
-      x.curl.easy_getinfo(x.easy, CURLINFO_CONNECT_TIME, &connected);
+  const std::string via = x.job.proxy.empty() ? "" : "proxyconnect tcp: ";
+  const long tunnel_status = info_of(x, CURLINFO_HTTP_CONNECTCODE);
+  const bool proxy_tls = x.job.proxy.starts_with("https:") && tunnel_status == 0;
+  if (tunnel_status >= 300)
+    return void(x.fails("connect", via + "the proxy " + peer.text() +
+                                       " rejected the connection with status " +
+                                       std::to_string(tunnel_status)));
+  // With TLS 1.3, a server rejects a client certificate after the handshake.
   if (const size_t alert = text.find(" alert ");
-      (code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) &&
-      alert != std::string::npos)  // TLS 1.3 refuses after its handshake
+      (code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) && alert != std::string::npos)
     return void(x.fails("connect",
                         "remote error: tls: " + text.substr(alert + 1, text.find(',', alert) - alert - 1)));
+
   switch (code) {
     case CURLE_COULDNT_RESOLVE_HOST:
-      return void(x.fails("connect", "dial tcp: lookup " + host + ": no such host"));
     case CURLE_COULDNT_RESOLVE_PROXY:
-      return void(x.fails("connect", "proxyconnect tcp: " + text));
-    case CURLE_COULDNT_CONNECT:
-      return void(x.fails("connect", "dial tcp " + peer + ": connect: " +
-                                         (os ? lower(std::strerror(static_cast<int>(os))) : text)));
-    case CURLE_OPERATION_TIMEDOUT:
-      if (connected == 0) return void(x.fails("connect", "dial tcp " + peer + ": i/o timeout"));
-      return void(x.fails("broken", "the connection stands still"));
-    case CURLE_PEER_FAILED_VERIFICATION:
-      return void(x.fails(
-          "verify", std::string("tls: failed to verify certificate: x509: ") +
-                        (verdict == 0 ? "certificate is not valid for " + host
-                         : verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID
-                             ? "certificate has expired or is not yet valid"
-                             : "certificate signed by unknown authority")));
-    case CURLE_SSL_CONNECT_ERROR:
-      return void(x.fails("connect", text.find("wrong version number") != std::string::npos ||
-                                             text.find("packet length too long") != std::string::npos
-                                         ? "http: server gave HTTP response to HTTPS client"
-                                         : "tls: " + text));
+      return void(x.fails("connect", via + "dial tcp: lookup " + peer.host + ": no such host"));
+    case CURLE_PROXY:
+      return void(x.fails("connect", via + text));
+    case CURLE_COULDNT_CONNECT: {
+      const auto error = static_cast<int>(info_of(x, CURLINFO_OS_ERRNO));
+      return void(x.fails("connect", via + "dial tcp " + peer.text() +
+                                         ": connect: " + (error ? lower(std::strerror(error)) : text)));
+    }
+    case CURLE_OPERATION_TIMEDOUT: {
+      double connected = 0;
+      x.curl.easy_getinfo(x.easy, CURLINFO_CONNECT_TIME, &connected);
+      if (connected == 0) return void(x.fails("connect", via + "dial tcp " + peer.text() + ": i/o timeout"));
+      return void(x.fails("broken", kStalled));
+    }
+    case CURLE_PEER_FAILED_VERIFICATION: {
+      const long verdict =
+          info_of(x, proxy_tls ? CURLINFO_PROXY_SSL_VERIFYRESULT : CURLINFO_SSL_VERIFYRESULT);
+      const std::string host = proxy_tls ? peer.host : endpoint_of(x.job.url).value_or(peer).host;
+      return void(x.fails("verify", (proxy_tls ? via : "") + "tls: failed to verify certificate: x509: " +
+                                        certificate_problem(text, verdict, host)));
+    }
+    case CURLE_SSL_CONNECT_ERROR: {
+      const bool plain = text.contains("wrong version number") || text.contains("packet length too long");
+      return void(x.fails("connect",
+                          (proxy_tls ? via : "") +
+                              (plain ? "http: server gave HTTP response to HTTPS client" : "tls: " + text)));
+    }
     case CURLE_PARTIAL_FILE:
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
     case CURLE_HTTP2:
     case CURLE_HTTP2_STREAM:
+      // A server may redirect or reject an upload and close the connection without reading the body.
+      if (x.send && x.status() >= 300) return;
       return void(x.fails("broken", "unexpected EOF: " + text));
     default:
       x.fails("local", text);
@@ -320,25 +323,18 @@ void set_up(Exchange& x, curl_slist*& list) {
   const auto set = [&](CURLoption option, auto value) { x.curl.easy_setopt(x.easy, option, value); };
   const FetchJob& j = x.job;
   set(CURLOPT_URL, j.url.c_str());
-  set(CURLOPT_PROTOCOLS_STR, "http,https"),
-      set(CURLOPT_REDIR_PROTOCOLS_STR, j.url.starts_with("https") ? "https" : "http,https");
+  set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_USERAGENT, (std::string("panal/") + kVersion).c_str());
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
   set(CURLOPT_TCP_KEEPALIVE, 1L);  // ends a wait for a machine that is gone
-  set(CURLOPT_FOLLOWLOCATION, j.method == "GET" || j.method == "HEAD" ? 1L : 0L),
-      set(CURLOPT_MAXREDIRS, kMaxRedirects);
   set(CURLOPT_WRITEFUNCTION, on_body), set(CURLOPT_WRITEDATA, &x), set(CURLOPT_HEADERFUNCTION, on_header),
       set(CURLOPT_HEADERDATA, &x);
   set(CURLOPT_NOPROGRESS, 0L), set(CURLOPT_XFERINFOFUNCTION, on_progress), set(CURLOPT_XFERINFODATA, &x);
-  const char* env = std::getenv("no_proxy");
-  if (!env) env = std::getenv("NO_PROXY");
-  set(CURLOPT_NOPROXY,
-      (std::string("localhost,127.0.0.0/8,::1") + (env ? std::string(",") + env : "")).c_str());
-  // libcurl reads http_proxy in small letters only, as a CGI program should; a daemon is none.
-  if (const char* proxy = std::getenv("HTTP_PROXY");
-      proxy && !std::getenv("http_proxy") && !std::getenv("all_proxy") && j.url.starts_with("http:"))
-    set(CURLOPT_PROXY, proxy);
+  // Empty values keep libcurl from reading the environment.
+  set(CURLOPT_PROXY, j.proxy.c_str());
+  set(CURLOPT_NOPROXY, "");
+  set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   if (x.held > 0) set(CURLOPT_RANGE, (std::to_string(x.held) + "-").c_str());
   if (j.method == "HEAD") {
     set(CURLOPT_NOBODY, 1L);
@@ -369,30 +365,32 @@ Result<> fetch() {
       return fail(Code::kInvalid, "invalid header " + name);
   TRYV(open_files(x));
   TRYV(x.curl.load());
-  Certificates certificates;
-  std::string authorities;
-  if (!x.job.authorities.empty()) {
-    certificates = {"", x.job.certificate, x.job.key};
-    authorities = x.job.authorities;
-  } else if (x.job.url.starts_with("https:")) {
-    TRY(certificates, read_certificates(x.job.certs_dir));
-    authorities = read_file("/etc/ssl/certs/ca-certificates.crt", kMaxCertificates).value_or("") + "\n" +
-                  certificates.authorities;
+  TRY(const Certificates certificates, load_certificates(x.job));
+  const auto peer = endpoint_of(x.job.proxy.empty() ? x.job.url : x.job.proxy);
+  if (!peer) return fail(Code::kInvalid, "invalid URL " + redacted_url(x.job.url));
+  const auto resolved = resolve_for_curl(*peer);
+  if (!resolved) {
+    const std::string via = x.job.proxy.empty() ? "" : "proxyconnect tcp: ";
+    std::puts(
+        to_text(FetchLine{.last = true, .error = via + resolved.error().message, .kind = "connect"}).c_str());
+    return {};
   }
   TRYV(lock_in_online(x.job.dir));
   if (x.packer) TRYV(x.packer->open());
   char detail[CURL_ERROR_SIZE] = "";
   curl_slist* list = nullptr;
   x.easy = x.curl.easy_init();
-  if (!x.easy) return fail(Code::kInternal, "libcurl has no handle");
+  if (!x.easy) return fail(Code::kInternal, "failed to create a libcurl handle");
   set_up(x, list);
-  set_tls(x, certificates, authorities);
+  set_tls(x, certificates);
+  curl_slist* addresses = resolved->empty() ? nullptr : x.curl.slist_append(nullptr, resolved->c_str());
+  x.curl.easy_setopt(x.easy, CURLOPT_RESOLVE, addresses);
   x.curl.easy_setopt(x.easy, CURLOPT_ERRORBUFFER, detail);
   const CURLcode code = x.curl.easy_perform(x.easy);
   if (code != CURLE_OK)
-    describe(x, code, detail);
+    describe(x, code, detail, *peer);
   else if (!x.begun)
-    (void)x.begin_body();  // an empty one
+    (void)x.begin_body();  // for an empty body; a failure is recorded in x.failure
   if (!x.failure.empty()) {
     x.answer.error = x.failure, x.answer.kind = x.failure_kind;
   } else {
@@ -405,7 +403,9 @@ Result<> fetch() {
   }
   x.answer.last = true;
   std::puts(to_text(x.answer).c_str());
-  x.curl.slist_free_all(list), x.curl.easy_cleanup(x.easy);
+  x.curl.easy_cleanup(x.easy);
+  x.curl.slist_free_all(list);
+  x.curl.slist_free_all(addresses);
   return {};
 }
 

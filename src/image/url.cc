@@ -1,0 +1,115 @@
+#include "image/url.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "image/registry.h"
+
+namespace panal {
+namespace {
+
+struct UrlParts {
+  std::string_view scheme;    // with "://"
+  std::string_view userinfo;  // with "@"
+  std::string_view authority;
+  std::string_view path;
+};
+
+UrlParts split_url(std::string_view url) {
+  const auto take = [&url](size_t size) {
+    const std::string_view part = url.substr(0, size);
+    url.remove_prefix(part.size());
+    return part;
+  };
+  UrlParts parts;
+  if (const size_t end = url.find("://"); end != std::string_view::npos) parts.scheme = take(end + 3);
+  const size_t at = url.substr(0, url.find_first_of("/?#")).rfind('@');
+  if (at != std::string_view::npos) parts.userinfo = take(at + 1);
+  parts.authority = take(url.find_first_of("/?#"));
+  parts.path = take(url.find_first_of("?#"));
+  return parts;
+}
+
+// Servers put spaces and UTF-8 in a Location header, and other clients accept that.
+std::string escape_location(std::string_view location) {
+  std::string escaped;
+  for (const char c : location) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte <= ' ' || byte >= 0x7f)
+      escaped += "%" + upper(hex({&c, 1}));
+    else
+      escaped += c;
+  }
+  return escaped;
+}
+
+}  // namespace
+
+std::string authority_of(std::string_view url) { return std::string(split_url(url).authority); }
+
+std::optional<HostPort> endpoint_of(std::string_view url) {
+  const UrlParts parts = split_url(url);
+  std::string_view authority = parts.authority;
+  if (authority.ends_with(':')) authority.remove_suffix(1);
+  const auto endpoint = parse_host_port(lower(authority), lower(parts.scheme) == "https://" ? 443 : 80);
+  if (!endpoint || endpoint->host.empty()) return std::nullopt;
+  return endpoint;
+}
+
+std::string redacted_url(std::string_view url) {
+  const UrlParts parts = split_url(url);
+  return std::string(parts.scheme).append(parts.authority).append(parts.path);
+}
+
+Result<std::string> redirect_target(const std::string& url, std::string_view location) {
+  location = trim(location);
+  std::string target = escape_location(location.substr(0, location.find('#')));
+  const size_t colon = target.find(':');
+  const UrlParts base = split_url(url);
+  if (colon < target.find_first_of("/?")) {
+    target.replace(0, colon, lower(target.substr(0, colon)));
+  } else if (target.starts_with("//")) {
+    target = std::string(base.scheme) + target.substr(2);
+  } else {
+    const std::string path = base.path.empty() ? "/" : std::string(base.path);
+    if (target.empty() || target.starts_with('?'))
+      target.insert(0, path);
+    else if (!target.starts_with('/'))
+      target.insert(0, path.substr(0, path.rfind('/') + 1));
+    target.insert(0, std::string(base.scheme).append(base.authority));
+  }
+
+  if ((!target.starts_with("http://") && !target.starts_with("https://")) || !endpoint_of(target))
+    return fail(Code::kInternal, "the server redirects to \"" + redacted_url(target).substr(0, 200) +
+                                     "\", which is not an HTTP or HTTPS URL");
+  const UrlParts parts = split_url(target);
+  if (parts.userinfo.empty() && may_share_credentials(url, target))
+    target.insert(parts.scheme.size(), base.userinfo);
+  return target;
+}
+
+bool may_share_credentials(std::string_view from, std::string_view to) {
+  const auto source = endpoint_of(from);
+  const auto target = endpoint_of(to);
+  if (!source || !target || source->host != target->host) return false;
+  if (origin_of(from) == origin_of(to)) return true;
+  return from.starts_with("http://") && to.starts_with("https://") && source->port == 80 &&
+         target->port == 443;
+}
+
+std::optional<std::string> repository_of(std::string_view url) {
+  std::string_view path = split_url(url).path;
+  const size_t root = path.find("/v2/");
+  if (root == std::string_view::npos) return std::nullopt;
+  path.remove_prefix(root + 4);
+  if (path.empty()) return "";
+
+  // A repository's own name may contain these words, so the last one ends it.
+  size_t end = 0;
+  for (const char* resource : {"/manifests/", "/blobs/", "/tags/"})
+    if (const size_t at = path.rfind(resource); at != std::string_view::npos) end = std::max(end, at);
+  if (end == 0) return std::nullopt;
+  return std::string(path.substr(0, end));
+}
+
+}  // namespace panal

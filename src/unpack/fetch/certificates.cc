@@ -1,0 +1,70 @@
+#include "unpack/fetch/certificates.h"
+
+#include "base/fd.h"
+#include "base/formats/plain_text.h"
+
+namespace panal {
+
+static constexpr const char* kSystemCas = "/etc/ssl/certs/ca-certificates.crt";
+
+// OpenSSL would skip a certificate that follows a byte order mark.
+static Result<std::string> read_pem(const std::string& path) {
+  TRY(const std::string bytes, read_file(path));
+  return plain_text(bytes).value_or(bytes) + "\n";
+}
+
+static Result<> add_cas(const std::string& dir, std::string& cas) {
+  if (dir.empty()) return {};
+  for (const auto& name : list_dir(dir)) {
+    if (!name.ends_with(".crt")) continue;
+    TRY(const std::string pem, read_pem(dir + "/" + name));
+    cas += pem;
+  }
+  return {};
+}
+
+// The messages are Docker's.
+static Result<> add_client_certificate(const std::string& dir, Certificates& certificates) {
+  if (dir.empty()) return {};
+  for (const auto& name : list_dir(dir)) {
+    const std::string stem = name.substr(0, name.rfind('.'));
+    if (name.ends_with(".key") && !exists(dir + "/" + stem + ".cert"))
+      return fail(Code::kInvalid, "missing client certificate " + stem + ".cert for key " + name);
+    if (!name.ends_with(".cert")) continue;
+    if (!exists(dir + "/" + stem + ".key"))
+      return fail(Code::kInvalid, "missing key " + stem + ".key for client certificate " + name +
+                                      ". CA certificates must use the extension .crt");
+    if (!certificates.client_key.empty()) continue;  // libcurl presents only one certificate
+    TRY(certificates.client_certificate, read_pem(dir + "/" + name));
+    TRY(certificates.client_key, read_pem(dir + "/" + stem + ".key"));
+  }
+  return {};
+}
+
+Result<Certificates> load_certificates(const FetchJob& job) {
+  const bool has_own_cas = !job.authorities.empty();
+  const bool server_uses_cas = job.url.starts_with("https:") && !has_own_cas;
+  const bool proxy_uses_cas = job.proxy.starts_with("https:");
+
+  std::string cas;
+  if (server_uses_cas || proxy_uses_cas) {
+    // Without the system's bundle, only the CAs in certs.d are trusted.
+    cas = read_file(kSystemCas).value_or("") + "\n";
+    TRYV(add_cas(job.certs_dir, cas));
+    TRYV(add_cas(job.host_certs_dir, cas));
+  }
+
+  Certificates certificates;
+  if (proxy_uses_cas) certificates.proxy_cas = cas;
+  if (has_own_cas) {
+    certificates.server_cas = job.authorities;
+    certificates.client_certificate = job.certificate;
+    certificates.client_key = job.key;
+  } else if (server_uses_cas) {
+    certificates.server_cas = std::move(cas);
+    TRYV(add_client_certificate(job.certs_dir, certificates));
+  }
+  return certificates;
+}
+
+}  // namespace panal

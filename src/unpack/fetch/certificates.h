@@ -1,0 +1,20 @@
+// The CAs and the client certificate of one HTTP exchange. They are read before the sandbox is entered.
+#pragma once
+#include <string>
+
+#include "base/result.h"
+#include "image/fetch_job.h"
+
+namespace panal {
+
+/// All members are PEM.
+struct Certificates {
+  std::string server_cas;
+  std::string proxy_cas;
+  std::string client_certificate;
+  std::string client_key;
+};
+
+Result<Certificates> load_certificates(const FetchJob& job);
+
+}  // namespace panal
