@@ -30,9 +30,22 @@ void fields(A& a, ConfigFile& c) {
   a.opt("comment", c.comment), a("config", c.config), a("rootfs", c.rootfs), a.opt("history", c.history);
 }
 
+// Old builders wrote a string where the specification has a list of strings.
+static void wrap_command_strings(Json& file) {
+  const Json* config = file.is_object() ? field_of(file.get_object(), "config") : nullptr;
+  if (!config || !config->is_object()) return;
+  for (const char* key : {"Cmd", "Entrypoint", "Shell"}) {
+    auto* value = const_cast<Json*>(field_of(config->get_object(), key));
+    if (value && value->is_string()) *value = JsonArray(1, *value);
+  }
+}
+
 Result<Image> image_from_config(const std::string& config_json, const std::string& digest,
                                 const Layers& hasher) {
-  auto parsed = from_text<ConfigFile>(config_json);
+  auto json = parse_json(config_json);
+  if (!json) return fail(wrap("image config", json.error()));
+  wrap_command_strings(*json);
+  auto parsed = from_json<ConfigFile>(*json);
   if (!parsed) return fail(wrap("image config", parsed.error()));
   ConfigFile& c = *parsed;
   Image image;
@@ -107,7 +120,7 @@ Result<std::string> repacked_manifest(const std::string& manifest, const std::ve
   TRY(Json json, parse_json(manifest));
   Json* list = json.is_object() ? json.get_object().if_contains("layers") : nullptr;
   if (!list || !list->is_array() || list->get_array().size() != layers.size())
-    return fail(Code::kInvalid, "image manifest: it has not " + std::to_string(layers.size()) + " layers");
+    return fail(Code::kInvalid, "image manifest: expected " + std::to_string(layers.size()) + " layers");
   bool changed = false;
   for (size_t i = 0; i < layers.size(); ++i) {
     Json& one = list->get_array()[i];
@@ -126,7 +139,7 @@ Result<std::string> annotated_manifest(const std::string& manifest,
                                        const std::map<std::string, std::string>& annotations) {
   if (annotations.empty()) return manifest;
   TRY(Json json, parse_json(manifest));
-  if (!json.is_object()) return fail(Code::kInvalid, "image manifest: it is no object");
+  if (!json.is_object()) return fail(Code::kInvalid, "image manifest: expected a JSON object");
   Json& all = json.get_object()["annotations"];
   if (!all.is_object()) all = JsonObject();
   for (const auto& [name, value] : annotations) all.get_object()[name] = value;
@@ -182,7 +195,7 @@ class Finder {
     if (!file) return fail(Code::kInvalid, "invalid archive: " + digest + " is missing");
     if (file->digest != digest)
       return fail(Code::kInvalid,
-                  "invalid archive: the content of " + digest + " is that of " + file->digest);
+                  "invalid archive: the content of " + digest + " has a different digest, " + file->digest);
     return *file;
   }
 
@@ -206,7 +219,7 @@ static Result<ArchiveImage> from_oci_manifest(const Finder& finder, const Descri
   TRY(const std::string text, read_file(file.file, 4 << 20));
   TRY(const auto entries, parse_index(text));
   if (entries && depth < 3) {
-    const IndexEntry* best = choose_platform(*entries, platform.value_or(host_platform()));
+    const IndexEntry* best = choose_platform(*entries, platform.value_or(best_host_platform()));
     if (!best && !platform && entries->size() == 1) best = &entries->front();
     if (!best)
       return fail(Code::kNotFound, "no suitable image for platform " +

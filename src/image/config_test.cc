@@ -67,7 +67,7 @@ TEST_CASE("archives: docker save, OCI layouts, links, and what is missing") {
       {file("index.json", "{\"manifests\":[{\"digest\":\"" + digest('1') + "\"}]}"), std::move(forged)});
   REQUIRE(!refused);
   CHECK(refused.error().message ==
-        "invalid archive: the content of " + digest('1') + " is that of " + digest('9'));
+        "invalid archive: the content of " + digest('1') + " has a different digest, " + digest('9'));
   std::filesystem::remove_all(dir);
 }
 

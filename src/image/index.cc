@@ -92,6 +92,8 @@ static int fitness(const ImagePlatform& given, const ImagePlatform& wanted) {
   if (want.architecture == "arm" && have.variant < want.variant)
     return have.variant.size() > 1 ? have.variant[1] - '0' : 1;
   if (have.variant.empty() && want.architecture != "arm") return 50;
+  if (want.architecture == "amd64" && have.variant.size() == 2 && have.variant < want.variant)
+    return 50 + std::clamp(have.variant[1] - '0', 1, 9);
   return want.variant.empty() && want.architecture != "amd64" ? 10 : 0;
 }
 
@@ -164,22 +166,24 @@ std::string make_index(const std::vector<IndexEntry>& entries) {
 Result<std::optional<std::vector<IndexEntry>>> parse_index(std::string_view json) {
   TRY(const auto parsed, from_text<IndexPart>(json));
   if (parsed.schema == 1 || !parsed.fs_layers.is_null())
-    return fail(Code::kUnsupported,
-                "Docker Image Format v1 and Docker Image manifest version 2, schema 1 are not supported: the "
-                "image must be pushed again by a newer client");
+    return fail(
+        Code::kUnsupported,
+        "Docker Image Format v1 and Docker Image manifest version 2, schema 1 are not supported: push "
+        "the image again with a newer client");
   if (parsed.schema != 2)
     return fail(Code::kInvalid, "unsupported manifest schema version " + std::to_string(parsed.schema));
   if (!parsed.manifests) return std::optional<std::vector<IndexEntry>>();
   if (!parsed.layers.is_null())
-    return fail(Code::kInvalid, "the manifest is an index and an image at once");  // CVE-2021-41190
+    return fail(Code::kInvalid,
+                "invalid manifest: it has both \"manifests\" and \"layers\"");  // CVE-2021-41190
   std::vector<IndexEntry> out;
   for (const auto& e : *parsed.manifests) {
     if (!valid_digest(e.digest)) return fail(Code::kInvalid, "image index: invalid digest");
     IndexEntry entry{e.media_type, e.digest, e.size, {}};
-    if (e.platform)
-      entry.platform = {e.platform->os, e.platform->architecture, e.platform->variant};
-    else
-      entry.platform = host_platform();
+    entry.any_platform = !e.platform || (e.platform->os.empty() && e.platform->architecture.empty());
+    entry.platform = entry.any_platform
+                         ? host_platform()
+                         : ImagePlatform{e.platform->os, e.platform->architecture, e.platform->variant};
     if (entry.platform.os == "unknown") continue;  // attestations
     out.push_back(std::move(entry));
   }
@@ -188,10 +192,16 @@ Result<std::optional<std::vector<IndexEntry>>> parse_index(std::string_view json
 
 const IndexEntry* choose_platform(const std::vector<IndexEntry>& entries, const ImagePlatform& want) {
   const IndexEntry* best = nullptr;
-  int most = 0;
-  for (const auto& e : entries)
-    if (const int fits = fitness(e.platform, want); fits > most) best = &e, most = fits;
-  return best;
+  int best_fitness = 0;
+  for (const auto& entry : entries) {
+    const int fits = entry.any_platform ? 0 : fitness(entry.platform, want);
+    if (fits <= best_fitness) continue;
+    best = &entry;
+    best_fitness = fits;
+  }
+  if (best) return best;
+  const auto fallback = std::ranges::find_if(entries, &IndexEntry::any_platform);
+  return fallback == entries.end() ? nullptr : &*fallback;
 }
 
 }  // namespace panal

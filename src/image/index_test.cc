@@ -32,6 +32,25 @@ TEST_CASE("the image for a platform") {
   CHECK(chosen(all, "linux/s390x") == "none");
 }
 
+TEST_CASE("the newest amd64 variant that the CPU supports is selected") {
+  const std::vector<ImagePlatform> all = {
+      {"linux", "amd64", ""}, {"linux", "amd64", "v4"}, {"linux", "amd64", "v2"}, {"linux", "386", ""}};
+  CHECK(chosen(all, "linux/amd64/v4") == "linux/amd64/v4");
+  CHECK(chosen(all, "linux/amd64/v3") == "linux/amd64/v2");
+  CHECK(chosen(all, "linux/amd64") == "linux/amd64");
+  CHECK(chosen({{"linux", "amd64", "v3"}}, "linux/amd64/v2") == "none");
+}
+
+TEST_CASE("an index entry without a platform is the last resort") {
+  const std::string any = "sha256:" + std::string(64, 'a');
+  const std::string exact = "sha256:" + std::string(64, 'b');
+  const auto entries = parse_index(R"({"manifests":[{"digest":")" + any + R"("},{"digest":")" + exact +
+                                   R"(","platform":{"os":"linux","architecture":"amd64"}}]})");
+  REQUIRE(entries);
+  CHECK(choose_platform(**entries, {"linux", "amd64", "v3"})->digest == exact);
+  CHECK(choose_platform(**entries, {"linux", "s390x", ""})->digest == any);
+}
+
 TEST_CASE("a machine of 64 bits takes an image for 32 when there is no other") {
   CHECK(chosen({{"linux", "386", ""}, {"linux", "s390x", ""}}, "linux/amd64") == "linux/386");
   CHECK(chosen({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/amd64") == "linux/amd64");

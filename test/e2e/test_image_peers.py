@@ -61,7 +61,7 @@ class PeersTest(_Images):
     def test_loaded_on_a_worker(self):
         self.load(5)
         said = self.docker("service", "create", "-d", "--name", "web", "--constraint", "node.hostname==node2", "hostname").check()
-        self.assertIn("on the worker at 10.77.0.5: what that node calls so will run", said.err)
+        self.assertIn("on the worker at 10.77.0.5: tasks will run that node's image", said.err)
         self.cluster.wait_tasks("web", 1, where=lambda row: row["Node"] == "node2")
         self.assertRegex(self.inspect("web")["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"], "@sha256:[0-9a-f]{64}$", "pinned from what a worker has")
         self.assertIsNone(self.image_id(3), "only who runs it has it")

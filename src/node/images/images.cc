@@ -20,7 +20,7 @@ Result<> Images::load() {
         into[id] = std::move(*row);
         continue;
       }
-      log::error("msg=\"image or layer not understood, left alone\" id={}", id);
+      log::error("msg=\"skipping an unreadable image or layer record\" id={}", id);
       damaged_ = true;
     }
   };
@@ -115,8 +115,8 @@ Task<Result<>> Images::unpack_layer(const Image& image, size_t at, std::function
   const int64_t number = next_layer_++;
   auto unpacked = co_await layers_.unpack(layers_.blob_path(digest), digest, number, std::move(progress));
   if (unpacked && unpacked->diff_id != diff_id)
-    unpacked = fail(Code::kInvalid, "layer " + digest + ": its content is " + unpacked->diff_id +
-                                        ", the image says " + diff_id);
+    unpacked = fail(Code::kInvalid, "layer " + digest + " has the diff ID " + unpacked->diff_id +
+                                        ", but the image config lists " + diff_id);
   Result<> stored;
   if (unpacked) {
     Layer row{chain, diff_id, digest, number, unpacked->size_bytes, boot_};
@@ -133,9 +133,9 @@ Task<Result<>> Images::unpack_layer(const Image& image, size_t at, std::function
 
 Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags) {
   if (image.diff_ids.size() != image.layer_digests.size())
-    co_return fail(Code::kInvalid, "invalid image: the config names " +
-                                       std::to_string(image.diff_ids.size()) + " layers, the manifest " +
-                                       std::to_string(image.layer_digests.size()));
+    co_return fail(Code::kInvalid,
+                   "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
+                       " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
   for (size_t i = 0; i < image.chain_ids.size(); ++i) CO_TRYV(co_await unpack_layer(image, i));
   std::set<std::string> names;
   std::vector<std::string> replaced;  // blobs of the same image packed otherwise
@@ -264,7 +264,8 @@ Task<Result<std::string>> Images::adopt(Arrival a) {
     // The configuration names the layers by what they hold, however they are packed.
     CO_TRY(const ManifestParts pushed, parse_manifest(a.pushed));
     if (pushed.config_digest != image.id)
-      co_return fail(Code::kInvalid, "image " + image.id + ": what was pushed is another image");
+      co_return fail(Code::kInvalid,
+                     "image " + image.id + ": the pushed manifest belongs to a different image");
     image.pushed_digest = layers_.sha256(a.pushed);
     image.pushed = std::move(a.pushed);
   }

@@ -92,13 +92,13 @@ Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) 
   if (!found) co_return std::unexpected(none);
   const std::string id = (*found)->id;
   if (auto may = co_await may_have(peer, id); !may) {
-    log::debug("msg=\"image not handed over\" node={} image={} error=\"{}\"", peer.node_id, reference,
-               may.error().message);
+    log::debug("msg=\"refused to send an image to a peer\" node={} image={} error=\"{}\"", peer.node_id,
+               reference, may.error().message);
     co_return std::unexpected(none);
   }
   CO_TRY(const Image* image, images_.find(id));
   for (const auto& digest : image->layer_digests)
-    if (!layers_.has_blob(digest)) co_return fail(Code::kNotFound, "blob " + digest + " is gone");
+    if (!layers_.has_blob(digest)) co_return fail(Code::kNotFound, "blob " + digest + " no longer exists");
   FoundImage reply{image->manifest, image->config_json, image->index, !image->repo_digests.empty(),
                    image->pushed};
   if (!image->from_peer) reply.tagged = std::max<int64_t>(tag_time(*image).time_since_epoch() / 1s, 1);
@@ -132,8 +132,8 @@ std::vector<std::string> ImagePeers::addresses(Ask whom) const {
 
 void ImagePeers::note_from_worker(const std::string& reference, const Found& found) {
   const std::string warning =
-      "image " + reference + " was found on no manager and in no registry, but on the worker at " +
-      found.address.substr(0, found.address.rfind(':')) + ": what that node calls so will run";
+      "image " + reference + " was not found on a manager or in a registry, but on the worker at " +
+      found.address.substr(0, found.address.rfind(':')) + ": tasks will run that node's image";
   log::warn("msg=\"{}\"", warning);
   if (from_workers_.size() >= kMostWarnings) from_workers_.clear();
   from_workers_[layers_.sha256(found.top())] = warning;
@@ -153,7 +153,7 @@ static bool is_for_this_machine(const std::string& config) {
     return value ? str(*value) : "";
   };
   const ImagePlatform platform{text("os"), text("architecture"), text("variant")};
-  return platform.architecture.empty() || platform_fits(platform, host_platform());
+  return platform.architecture.empty() || platform_fits(platform, best_host_platform());
 }
 
 // By a digest it is the same image, whoever has it. A tag that no registry has means the image that a user
@@ -219,7 +219,8 @@ Task<Result<>> ImagePeers::fetch_from_any(std::vector<std::string> addresses, st
   for (const auto& address : addresses) {
     done = co_await fetch_blob(address, digest, halt);
     if (done || halt->halted()) break;
-    log::warn("msg=\"blob from peer\" peer={} digest={} error=\"{}\"", address, digest, done.error().message);
+    log::warn("msg=\"failed to fetch a blob from a peer\" peer={} digest={} error=\"{}\"", address, digest,
+              done.error().message);
   }
   fetching_.erase(digest);
   event->notify(loop_);
@@ -256,7 +257,7 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Found found, std::vector<st
   for (size_t i = 0; i < results.size(); ++i) scope.spawn(one(i));
   co_await scope.join();
   if (halt->halted())
-    co_return fail(Code::kCancelled, "image " + ref.familiar() + ": nobody wants it any more");
+    co_return fail(Code::kCancelled, "image " + ref.familiar() + ": the download was canceled");
   for (auto& r : results)
     if (!r) co_return std::unexpected(wrap("image " + ref.familiar(), r.error()));
   co_return Result<>{};
@@ -343,7 +344,7 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, Fetch from_r
     const std::string known = (*here)->id;
     auto newest = co_await from_registry();
     if (newest || halt->halted()) co_return newest;
-    log::warn("msg=\"the registry was not reached: the image that is here is used\" image={} error=\"{}\"",
+    log::warn("msg=\"failed to reach the registry; using the local image\" image={} error=\"{}\"",
               ref.familiar(), newest.error().message);
     co_return known;
   }
