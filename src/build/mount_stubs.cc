@@ -6,6 +6,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "image/overlay.h"
 
 namespace panal {
 
@@ -13,7 +14,7 @@ namespace {
 
 // Overlayfs notes where a folder was copied from: one that the layers below have stays.
 bool is_below(const std::string& path) {
-  return ::lgetxattr(path.c_str(), "trusted.overlay.origin", nullptr, 0) >= 0;
+  return ::lgetxattr(path.c_str(), overlay_attribute("origin").c_str(), nullptr, 0) >= 0;
 }
 
 bool is_folder(const std::string& path) {

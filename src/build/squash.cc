@@ -7,12 +7,12 @@
 
 #include "base/fd.h"
 #include "base/text.h"
+#include "image/overlay.h"
 
 namespace panal {
 
 namespace {
 
-constexpr const char* kOpaque = "trusted.overlay.opaque";
 constexpr size_t kMaxAttributeBytes = 64 << 10;  // the kernel's limit for a value and for a list of names
 
 std::optional<struct stat> stat_of(const std::string& path) {
@@ -23,7 +23,9 @@ std::optional<struct stat> stat_of(const std::string& path) {
 
 bool is_directory(const std::optional<struct stat>& info) { return info && S_ISDIR(info->st_mode); }
 bool is_whiteout(const struct stat& info) { return S_ISCHR(info.st_mode) && info.st_rdev == 0; }
-bool is_opaque(const std::string& path) { return ::lgetxattr(path.c_str(), kOpaque, nullptr, 0) > 0; }
+bool is_opaque(const std::string& path) {
+  return ::lgetxattr(path.c_str(), overlay_attribute("opaque").c_str(), nullptr, 0) > 0;
+}
 
 Result<> copy_metadata(const std::string& from, const struct stat& info, const std::string& to) {
   if (::chown(to.c_str(), info.st_uid, info.st_gid) != 0 || ::chmod(to.c_str(), info.st_mode & 07777) != 0)
@@ -32,7 +34,7 @@ Result<> copy_metadata(const std::string& from, const struct stat& info, const s
   const ssize_t length = ::llistxattr(from.c_str(), names.data(), names.size());
   names.resize(static_cast<size_t>(std::max<ssize_t>(length, 0)));
   for (const auto& name : split(names, '\0')) {
-    if (name.empty() || name == kOpaque) continue;
+    if (name.empty() || is_overlay_attribute(name)) continue;
     std::string value(kMaxAttributeBytes, '\0');
     const ssize_t size = ::lgetxattr(from.c_str(), name.c_str(), value.data(), value.size());
     if (size < 0 || ::lsetxattr(to.c_str(), name.c_str(), value.data(), static_cast<size_t>(size), 0) != 0)
@@ -64,7 +66,8 @@ Result<> merge(const std::string& from, const std::string& to, const std::string
     }
 
     if (::mkdir(target.c_str(), 0700) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", target));
-    if (replaces && is_directory(in_base) && ::lsetxattr(target.c_str(), kOpaque, "y", 1, 0) != 0)
+    if (replaces && is_directory(in_base) &&
+        ::lsetxattr(target.c_str(), overlay_attribute("opaque").c_str(), "y", 1, 0) != 0)
       return fail(sys_error(errno, "setxattr", target));
     TRYV(merge(source, target, is_directory(in_base) && !is_opaque(target) ? below : ""));
     TRYV(copy_metadata(source, *info, target));

@@ -16,6 +16,7 @@
 #include "unpack/archive_reader.h"
 #include "unpack/content.h"
 #include "unpack/digest.h"
+#include "unpack/tar_headers.h"
 #include "unpack/unpack.h"
 
 namespace panal {
@@ -23,18 +24,22 @@ namespace panal {
 static void print_line(const std::string& path, const std::string& link, const std::string& file,
                        const std::string& digest, int64_t size) {
   JsonObject line;
-  line["path"] = path, line["link"] = link, line["file"] = file, line["digest"] = digest, line["size"] = size;
+  line["path"] = to_utf8(path);  // a JSON manifest cannot refer to any other name
+  line["link"] = to_utf8(link);
+  line["file"] = file;
+  line["digest"] = digest;
+  line["size"] = size;
   std::puts(dump(line).c_str());
 }
 
 /// `holes`: bytes of the whole archive that are in none of its pieces.
-static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, const std::string& file,
-                                                          int64_t& holes) {
+static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64_t entry_size,
+                                                          const std::string& file, int64_t& holes) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", file));
   Digest digest;
   int64_t size = 0;
-  for (;;) {
+  while (size < entry_size) {  // see TarHeaders::next()
     const void* data;
     size_t length;
     la_int64_t offset;
@@ -46,8 +51,8 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, const
       return fail(Code::kInvalid, "archive: a file is larger than the limit");
     holes += std::max<int64_t>(0, offset - size);
     if (holes > kFreeExpansion && holes / kMaxExpansion > archive_filter_bytes(reader, -1))
-      return fail(Code::kInvalid,
-                  "archive: a file expands more than " + std::to_string(kMaxExpansion) + " times");
+      return fail(Code::kInvalid, "archive: a file expands to more than " + std::to_string(kMaxExpansion) +
+                                      " times its compressed size");
     static constexpr std::array<char, 4096> kZeros{};
     while (size < offset) {  // a sparse member: its holes count
       const auto part =
@@ -75,15 +80,16 @@ Result<> unpack_archive(const std::string& dir) {
   if (archive_read_open_fd(reader.get(), 0, 1 << 18) != ARCHIVE_OK)
     return fail(Code::kInvalid, std::string("archive/tar: invalid tar header: ") + error_of(reader.get()));
   int64_t holes = 0;
+  TarHeaders headers;
   for (int64_t n = 0;; ++n) {
     archive_entry* entry = nullptr;
-    const int code = archive_read_next_header(reader.get(), &entry);
+    const int code = headers.next(reader.get(), &entry);
     if (code == ARCHIVE_EOF) return {};
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
       return fail(Code::kInvalid, std::string("archive/tar: invalid tar header: ") + error_of(reader.get()));
     if (n >= kMaxArchiveFiles) return fail(Code::kInvalid, "archive: too many files for an image");
     const char* name = archive_entry_pathname(entry);
-    if (!name) return fail(Code::kInvalid, "archive: a file without a name");
+    if (!name) return fail(Code::kInvalid, "archive: an entry has no name");
     const std::string path = clean_path(name);
     if (const char* link = archive_entry_symlink(entry)) {
       const size_t slash = path.rfind('/');
@@ -96,7 +102,7 @@ Result<> unpack_archive(const std::string& dir) {
       print_line(path, clean_path(hard), "", "", 0);
     } else if (archive_entry_filetype(entry) == AE_IFREG) {
       const std::string file = std::to_string(n);
-      TRY(const auto saved, save_entry(reader.get(), file, holes));
+      TRY(const auto saved, save_entry(reader.get(), archive_entry_size(entry), file, holes));
       print_line(path, "", dir + "/" + file, saved.first, saved.second);
     }
   }
@@ -106,7 +112,7 @@ Result<> save_blob(const std::string& file) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", file));
   const size_t slash = file.rfind('/');
-  if (slash == std::string::npos) return fail(Code::kInvalid, file + ": not a full path");
+  if (slash == std::string::npos) return fail(Code::kInvalid, file + " is not an absolute path");
   TRYV(lock_in({.root = file.substr(0, slash)}));
   Digest digest;
   int64_t size = 0;
@@ -136,7 +142,7 @@ Result<> pack_archive(const std::string& dir) {
     TRY(const Json json, parse_json(line));
     const auto& object = json.as_object();
     const std::string file = str(object.at("file"));
-    if (!file.starts_with(dir + "/")) return fail(Code::kInvalid, file + ": not below " + dir);
+    if (!file.starts_with(dir + "/")) return fail(Code::kInvalid, file + " is outside of " + dir);
     Fd in(::open(file.c_str() + dir.size(), O_RDONLY | O_CLOEXEC));
     struct stat info;
     if (!in || ::fstat(in.get(), &info) != 0) return fail(sys_error(errno, "open", file));

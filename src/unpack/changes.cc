@@ -19,6 +19,7 @@
 #include "base/in_root.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "image/overlay.h"
 #include "unpack/tree_walk.h"
 #include "unpack/unpack.h"
 
@@ -32,7 +33,7 @@ constexpr std::array<const char*, 11> kEngineMade = {
 enum class Kind { kModified, kAdded, kDeleted };  // the API's numbers
 
 bool is_whiteout(const struct stat& info) { return S_ISCHR(info.st_mode) && info.st_rdev == makedev(0, 0); }
-bool is_opaque(int fd) { return attribute(fd, "trusted.overlay.opaque") == "y"; }
+bool is_opaque(int fd) { return attribute(fd, overlay_attribute("opaque").c_str()) == "y"; }
 
 bool same_time(const timespec& a, const timespec& b) {  // an archive may have cut the fraction off
   return a.tv_sec == b.tv_sec && (a.tv_nsec == b.tv_nsec || a.tv_nsec == 0 || b.tv_nsec == 0);
@@ -148,7 +149,7 @@ Result<> Differ::entry(int upper, const std::string& name, const std::string& pa
 }
 
 Result<> Differ::folder(int upper, const std::string& path, const Below& old, bool opaque, int depth) {
-  if (depth > kMaxDepth) return fail(Code::kInvalid, "folders are nested too deep");
+  if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply");
   TRY(const auto names, names_in(upper));
   std::map<std::string, bool> all;  // name -> in the upper folder
   for (const auto& name : names) all[name] = true;

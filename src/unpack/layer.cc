@@ -15,16 +15,20 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/fd.h"
 #include "base/json.h"
+#include "base/path.h"
 #include "base/text.h"
+#include "image/overlay.h"
 #include "unpack/archive_reader.h"
 #include "unpack/content.h"
 #include "unpack/digest.h"
 #include "unpack/paths.h"
+#include "unpack/tar_headers.h"
 #include "unpack/tree_walk.h"
 #include "unpack/unpack.h"
 
@@ -49,7 +53,7 @@ struct Pump {
     if (now - told < std::chrono::milliseconds(100)) return;
     told = now;
     std::printf("{\"at\":%lld}\n", static_cast<long long>(packed_bytes));
-    (void)std::fflush(stdout);
+    (void)std::fflush(stdout);  // a lost progress line is harmless
   }
 };
 
@@ -114,11 +118,13 @@ class Extractor {
 
  private:
   Result<std::string> ensure_directory(const std::string& directory);
-  void clear_way(const std::string& path, bool wants_dir);
+  Result<> clear_way(const std::string& path, bool wants_dir);
   Result<> file(archive* reader, archive_entry* entry, const std::string& path);
   Result<> node(archive_entry* entry, const std::string& path);
   Result<> whiteout(const std::string& dir, const std::string& name);
+  Result<> hard_link(const std::string& target, const std::string& path);
   std::vector<DirTime> dirs_;
+  std::set<std::string> skipped_devices_;
   // The parent of the previous entry, which is nearly always the parent of the next one.
   struct Parent {
     std::string name, resolved;
@@ -146,20 +152,20 @@ Result<std::string> Extractor::ensure_directory(const std::string& directory) {
   return *resolved;
 }
 
-void Extractor::clear_way(const std::string& path, bool wants_dir) {
+Result<> Extractor::clear_way(const std::string& path, bool wants_dir) {
   struct stat info;
-  if (::lstat(path.c_str(), &info) != 0 || (wants_dir && S_ISDIR(info.st_mode))) return;
+  if (::lstat(path.c_str(), &info) != 0 || (wants_dir && S_ISDIR(info.st_mode))) return {};
+  if (path == ".") return fail(Code::kInvalid, "layer: the root must be a directory");
   parent_ = {};
-  if (S_ISDIR(info.st_mode))
-    (void)remove_tree(path);
-  else
-    ::unlink(path.c_str());
+  if (S_ISDIR(info.st_mode)) return remove_tree(path);
+  if (::unlink(path.c_str()) != 0) return fail(sys_error(errno, "unlink", path));
+  return {};
 }
 
 Result<> Extractor::whiteout(const std::string& dir, const std::string& name) {
   const std::string where = dir.empty() ? "." : dir;
   if (name == ".wh..wh..opq") {
-    if (::lsetxattr(where.c_str(), "trusted.overlay.opaque", "y", 1, 0) != 0)
+    if (::lsetxattr(where.c_str(), overlay_attribute("opaque").c_str(), "y", 1, 0) != 0)
       return fail(sys_error(errno, "setxattr", where));
     return {};
   }
@@ -168,7 +174,7 @@ Result<> Extractor::whiteout(const std::string& dir, const std::string& name) {
   if (hidden.empty() || hidden == "." || hidden == "..")
     return fail(Code::kInvalid, "layer: invalid whiteout " + name);
   const std::string path = dir.empty() ? hidden : dir + "/" + hidden;
-  clear_way(path, false);
+  TRYV(clear_way(path, false));
   if (::mknod(path.c_str(), S_IFCHR, makedev(0, 0)) != 0) return fail(sys_error(errno, "mknod", path));
   return {};
 }
@@ -184,10 +190,22 @@ Result<> set_attributes(archive_entry* entry, const std::string& path,
   const char* key;
   const void* value;
   size_t size;
-  while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK)
-    if (std::strncmp(key, "trusted.overlay.", 16) != 0 && set(key, value, size) != 0 && errno != ENOTSUP)
+  while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK) {
+    if (is_overlay_attribute(key) || set(key, value, size) == 0) continue;
+    // Docker also ignores EPERM, which results from user.* on a symlink and trusted.* in a user namespace.
+    if (errno != ENOTSUP && errno != EPERM)
       return fail(sys_error(errno, "setxattr " + std::string(key), path));
+  }
   return {};
+}
+
+Error chown_error(int error, archive_entry* entry, const std::string& path) {
+  Error result = sys_error(error, "chown", path);
+  if (error == EINVAL && in_user_namespace())
+    result.message += ": the owner " + std::to_string(archive_entry_uid(entry)) + ":" +
+                      std::to_string(archive_entry_gid(entry)) +
+                      " is not mapped in the daemon's user namespace; extend the namespace's ID range";
+  return result;
 }
 
 // Most of a layer: as few system calls as it can be done with.
@@ -197,7 +215,7 @@ Result<> Extractor::file(archive* reader, archive_entry* entry, const std::strin
   };
   Fd fd = create();
   if (!fd && errno == EEXIST) {
-    clear_way(path, false);
+    TRYV(clear_way(path, false));
     fd = create();
   }
   if (!fd) return fail(sys_error(errno, "open", path));
@@ -205,13 +223,13 @@ Result<> Extractor::file(archive* reader, archive_entry* entry, const std::strin
     return fail(wrap("layer", written.error()));
   if (::fchown(fd.get(), static_cast<uid_t>(archive_entry_uid(entry)),
                static_cast<gid_t>(archive_entry_gid(entry))) != 0)
-    return fail(sys_error(errno, "chown", path));
+    return fail(chown_error(errno, entry, path));
   if (::fchmod(fd.get(), archive_entry_perm(entry)) != 0) return fail(sys_error(errno, "chmod", path));
   TRYV(set_attributes(entry, path, [&fd](const char* key, const void* value, size_t size) {
     return ::fsetxattr(fd.get(), key, value, size, 0);
   }));
   const timespec times[] = {time_of(entry), time_of(entry)};
-  (void)::futimens(fd.get(), times);
+  if (::futimens(fd.get(), times) != 0) return fail(sys_error(errno, "utimes", path));
   return {};
 }
 
@@ -219,18 +237,18 @@ Result<> Extractor::node(archive_entry* entry, const std::string& path) {
   const mode_t mode = archive_entry_perm(entry);
   switch (archive_entry_filetype(entry)) {
     case AE_IFDIR:
-      clear_way(path, true);
+      TRYV(clear_way(path, true));
       if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", path));
       return {};
     case AE_IFLNK:
-      clear_way(path, false);
+      TRYV(clear_way(path, false));
       if (::symlink(archive_entry_symlink(entry), path.c_str()) != 0)
         return fail(sys_error(errno, "symlink", path));
       return {};
     case AE_IFCHR:
     case AE_IFBLK:
     case AE_IFIFO:
-      clear_way(path, false);
+      TRYV(clear_way(path, false));
       if (::mknod(path.c_str(), archive_entry_filetype(entry) | mode, archive_entry_rdev(entry)) != 0)
         return fail(sys_error(errno, "mknod", path));
       return {};
@@ -239,38 +257,40 @@ Result<> Extractor::node(archive_entry* entry, const std::string& path) {
   }
 }
 
+Result<> Extractor::hard_link(const std::string& target, const std::string& path) {
+  if (skipped_devices_.contains(target)) return {};
+  TRYV(clear_way(path, false));
+  if (::linkat(AT_FDCWD, target.c_str(), AT_FDCWD, path.c_str(), 0) != 0)
+    return fail(Code::kInvalid, sys_error(errno, "link", path).message);
+  return {};
+}
+
+// As in Docker, a name is cleaned as text, and ".." at the root stays at the root.
 Result<> Extractor::entry(archive* reader, archive_entry* entry) {
   const char* name = archive_entry_pathname(entry);
-  if (!name) return fail(Code::kInvalid, "layer: an entry without a name");
-  std::vector<std::string> parts;
-  for (auto& part : split(name, '/')) {
-    if (part == "..") return fail(Code::kInvalid, std::string("layer: refused path ") + name);
-    if (!part.empty() && part != ".") parts.push_back(part);
-  }
+  if (!name) return fail(Code::kInvalid, "layer: an entry has no name");
+  const std::string path = clean_path(name);
   std::string at = ".";
-  if (!parts.empty()) {
-    const std::string base = std::move(parts.back());
-    parts.pop_back();
-    TRY(const std::string parent, ensure_directory(join(parts, "/")));
+  if (!path.empty()) {
+    const std::string base = base_name(path);
+    TRY(const std::string parent, ensure_directory(folder_of(path)));
     if (base.starts_with(".wh.")) return whiteout(parent, base);
     at = below(parent, base);
   }
-  if (const char* link = archive_entry_hardlink(entry)) {
-    std::vector<std::string> target;
-    for (auto& part : split(link, '/')) {
-      if (part == "..") return fail(Code::kInvalid, std::string("layer: refused link ") + link);
-      if (!part.empty() && part != ".") target.push_back(part);
-    }
-    clear_way(at, false);
-    if (::linkat(AT_FDCWD, join(target, "/").c_str(), AT_FDCWD, at.c_str(), 0) != 0)
-      return fail(Code::kInvalid, sys_error(errno, "link", at).message);
+  if (const char* target = archive_entry_hardlink(entry)) return hard_link(clean_path(target), at);
+
+  const auto type = archive_entry_filetype(entry);
+  if (type == AE_IFREG) return file(reader, entry, at);
+  // A user namespace cannot create devices. The device 0:0 is a whiteout, which it can create.
+  const bool is_device = type == AE_IFBLK || (type == AE_IFCHR && archive_entry_rdev(entry) != 0);
+  if (is_device && in_user_namespace()) {
+    skipped_devices_.insert(path);
     return {};
   }
-  if (archive_entry_filetype(entry) == AE_IFREG) return file(reader, entry, at);
   TRYV(node(entry, at));
   if (::lchown(at.c_str(), static_cast<uid_t>(archive_entry_uid(entry)),
                static_cast<gid_t>(archive_entry_gid(entry))) != 0)
-    return fail(sys_error(errno, "chown", at));
+    return fail(chown_error(errno, entry, at));
   if (archive_entry_filetype(entry) != AE_IFLNK && ::chmod(at.c_str(), archive_entry_perm(entry)) != 0)
     return fail(sys_error(errno, "chmod", at));
   TRYV(set_attributes(entry, at, [&at](const char* key, const void* value, size_t size) {
@@ -307,8 +327,9 @@ Result<> take_apart(Pump& pump, Extractor& extractor) {
     archive_read_support_format_empty(reader.get());
     if (archive_read_open(reader.get(), &pump, nullptr, read_plain, nullptr) != ARCHIVE_OK)
       return fail(Code::kInvalid, std::string("layer: ") + error_of(reader.get()));
+    TarHeaders headers;
     for (int64_t n = 0;; ++n) {
-      const int code = archive_read_next_header(reader.get(), &entry);
+      const int code = headers.next(reader.get(), &entry);
       if (code == ARCHIVE_EOF) break;
       if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
         return fail(Code::kInvalid, std::string("layer: ") + error_of(reader.get()));

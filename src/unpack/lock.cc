@@ -13,11 +13,14 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/as_user.h"
 #include "base/fd.h"
 #include "base/in_root.h"
+#include "image/overlay.h"
 #include "unpack/unpack.h"
 
 namespace panal {
@@ -133,31 +136,49 @@ Result<> keep_capabilities(uint64_t keep) {
   return {};
 }
 
-void set_limits() {
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    files.rlim_cur = std::min<rlim_t>(files.rlim_max, 4 * kMaxDepth);
-    (void)::setrlimit(RLIMIT_NOFILE, &files);
-  }
-  constexpr rlimit kNone{0, 0};
-  (void)::setrlimit(RLIMIT_CORE, &kNone);
+// Each limit only lowers what the process inherited.
+Result<> lower_limit(int resource, rlim_t value) {
+  rlimit limit{};
+  if (::getrlimit(resource, &limit) != 0) return fail(sys_error(errno, "getrlimit"));
+  limit.rlim_max = std::min(limit.rlim_max, value);
+  limit.rlim_cur = limit.rlim_max;
+  if (::setrlimit(resource, &limit) != 0) return fail(sys_error(errno, "setrlimit"));
+  return {};
+}
+
+Result<> set_limits() {
 #if !__has_feature(address_sanitizer)
-  constexpr rlimit kMemory{2ul << 30, 2ul << 30};  // an archive may ask for a dictionary of any size
-  (void)::setrlimit(RLIMIT_DATA, &kMemory);
+  TRYV(lower_limit(RLIMIT_DATA, 2ul << 30));  // an archive may ask for a dictionary of any size
 #endif
+  TRYV(lower_limit(RLIMIT_NOFILE, 4 * kMaxDepth));
+  return lower_limit(RLIMIT_CORE, 0);
+}
+
+// libseccomp returns a negative number for a call that this architecture does not have.
+Result<> deny_call(scmp_filter_ctx filter, const char* name, int error = EPERM,
+                   std::optional<scmp_arg_cmp> condition = std::nullopt) {
+  const int call = seccomp_syscall_resolve_name(name);
+  if (call == __NR_SCMP_ERROR)
+    return fail(Code::kInternal, std::string("seccomp: unknown system call ") + name);
+  const int added = seccomp_rule_add_array(filter, SCMP_ACT_ERRNO(static_cast<uint32_t>(error)), call,
+                                           condition ? 1 : 0, condition ? &*condition : nullptr);
+  if (added != 0 && call >= 0) return fail(sys_error(-added, "seccomp: deny", name));
+  return {};
 }
 
 Result<> filter_calls(Network network) {
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return fail(sys_error(errno, "prctl"));
-  scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
-  if (!filter) return fail(Code::kInternal, "seccomp: no filter");
-  if (network == Network::kNone)
+  const std::unique_ptr<void, decltype(&seccomp_release)> owned(seccomp_init(SCMP_ACT_ALLOW),
+                                                                seccomp_release);
+  scmp_filter_ctx filter = owned.get();
+  if (!filter) return fail(Code::kInternal, "failed to create a seccomp filter");
+  if (network == Network::kNone) {
     for (const char* name : {"socket", "connect", "bind", "sendto", "sendmsg", "clone", "clone3"})
-      (void)seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), seccomp_syscall_resolve_name(name), 0);
-  else {  // names are resolved in a thread; glibc asks for one with clone when there is no clone3
-    (void)seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), seccomp_syscall_resolve_name("clone3"), 0);
-    (void)seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), seccomp_syscall_resolve_name("clone"), 1,
-                           SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0));
+      TRYV(deny_call(filter, name));
+  } else {
+    // libcurl resolves names in a thread. Without clone3, glibc starts it with clone.
+    TRYV(deny_call(filter, "clone3", ENOSYS));
+    TRYV(deny_call(filter, "clone", EPERM, SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)));
   }
   for (const char* name : {"listen",
                            "accept",
@@ -216,12 +237,9 @@ Result<> filter_calls(Network network) {
                            "syslog",
                            "iopl",
                            "ioperm",
-                           "kexec_file_load"}) {
-    const int call = seccomp_syscall_resolve_name(name);
-    if (call != __NR_SCMP_ERROR) (void)seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), call, 0);
-  }
+                           "kexec_file_load"})
+    TRYV(deny_call(filter, name));
   const int loaded = seccomp_load(filter);
-  seccomp_release(filter);
   if (loaded != 0) return fail(sys_error(-loaded, "seccomp"));
   return {};
 }
@@ -229,13 +247,14 @@ Result<> filter_calls(Network network) {
 }  // namespace
 
 Result<> lock_in(const TreeJob& tree, Attributes attributes) {
+  (void)in_user_namespace();  // the result is cached, because the sandbox has no /proc
   const Fd users(tree.user_ns.empty() ? -1 : ::open(tree.user_ns.c_str(), O_RDONLY | O_CLOEXEC));
   if (!users && !tree.user_ns.empty()) return broken("panal-unpack", sys_error(errno, "open", tree.user_ns));
   if (auto changed = change_root(tree, Network::kNone); !changed)
     return broken("panal-unpack", changed.error());
   if (users)
     if (auto entered = enter_user_namespace(users); !entered) return broken("panal-unpack", entered.error());
-  set_limits();
+  TRYV(set_limits());
   TRYV(keep_capabilities(capabilities_for(attributes)));
   return filter_calls(Network::kNone);
 }
@@ -247,7 +266,7 @@ Result<> lock_in_online(const std::string& dir) {
     if (exists(path)) tree.binds.push_back({path, path, true});
   if (auto changed = change_root(tree, Network::kHosts); !changed)
     return broken("panal-unpack", changed.error());
-  set_limits();
+  TRYV(set_limits());
   TRYV(keep_capabilities(0));
   return filter_calls(Network::kHosts);
 }

@@ -8,6 +8,7 @@
 //   it is, at last diff id and size
 // - store BLOB DIR: standard input is a layer; it becomes BLOB, and is unpacked into DIR as by `layer`
 // - pack DIR: standard input has JSON lines {path, file, link} of files below DIR; writes a tar of them
+// - populate ROOT PATH DIR: copies the directory PATH of the file system ROOT into the empty volume DIR
 //
 // and on a container's files, as TREE (image/tree_job.h, JSON) lays them out:
 //
@@ -52,6 +53,7 @@ Result<> run(const std::vector<std::string>& words) {
   if (verb == "layer" && given == 4) return unpack_layer(words[1], words[2], words[3]);
   if (verb == "store" && given == 3) return store_layer(words[1], words[2]);
   if (verb == "pack" && given == 2) return pack_archive(words[1]);
+  if (verb == "populate" && given == 4) return populate_volume(words[1], words[2], words[3]);
   if (verb == "fetch" && given == 1) return fetch();
   const bool on_path = (verb == "stat" || verb == "get" || verb == "put") && given == 3;
   if (!on_path &&
@@ -59,7 +61,8 @@ Result<> run(const std::vector<std::string>& words) {
         given == 2))
     return fail(Code::kInternal,
                 "usage: panal-unpack archive DIR | blob FILE | layer BLOB DIGEST DIR | store BLOB DIR | "
-                "pack DIR | stat|get|put TREE PATH | export|upper|changes|digest|copy TREE | fetch");
+                "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
+                "export|upper|changes|digest|copy TREE | fetch");
   TRY(const auto job, from_text<TreeJob>(words[1]));
   if (verb == "stat") return stat_path(job, words[2]);
   if (verb == "get") return get_path(job, words[2]);
@@ -88,7 +91,7 @@ int status_of(Code code) {
 
 int main(int argc, char** argv) {
   using namespace panal;
-  ::setlocale(LC_CTYPE, "C.UTF-8");  // libarchive takes names in pax headers for text
+  ::setlocale(LC_CTYPE, "C.UTF-8");  // in other locales, libarchive marks non-ASCII names as binary
   ::umask(0);
   const Result<> result = run({argv + 1, argv + argc});
   if (result) return std::fflush(stdout) == 0 ? 0 : 1;

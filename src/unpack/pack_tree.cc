@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "image/overlay.h"
 #include "unpack/paths.h"
 #include "unpack/tar_writer.h"
 #include "unpack/tree_walk.h"
@@ -92,13 +93,14 @@ Result<> TreePacker::add(int dir, const std::string& name, const std::string& pa
   }
   TRYV(tar_.head(entry.get()));
   if (S_ISREG(info.st_mode)) return tar_.content(fd.get(), info.st_size, path);
-  if (S_ISDIR(info.st_mode) && keep_ == Keep::kLayer && attribute(fd.get(), "trusted.overlay.opaque") == "y")
+  if (S_ISDIR(info.st_mode) && keep_ == Keep::kLayer &&
+      attribute(fd.get(), overlay_attribute("opaque").c_str()) == "y")
     TRYV(put_mark(path + "/.wh..wh..opq"));
   return S_ISDIR(info.st_mode) ? add_children(fd.get(), path, depth + 1) : Result<>{};
 }
 
 Result<> TreePacker::add_children(int dir, const std::string& path, int depth) {
-  if (depth > kMaxDepth) return fail(Code::kInvalid, "folders are nested too deep for an archive");
+  if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply for an archive");
   TRY(const auto names, names_in(dir));
   for (const auto& name : names)
     TRYV(add(dir, name, path.empty() ? name : path.ends_with('/') ? path + name : path + "/" + name, depth));

@@ -21,9 +21,11 @@
 #include "base/json.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "image/overlay.h"
 #include "unpack/archive_reader.h"
 #include "unpack/content.h"
 #include "unpack/paths.h"
+#include "unpack/tar_headers.h"
 #include "unpack/tree_walk.h"
 #include "unpack/unpack.h"
 
@@ -194,7 +196,7 @@ Result<> Placer::make(archive* reader, archive_entry* entry, const Place& at) {
     if (::mknodat(at.dir, name, kind | archive_entry_perm(entry), archive_entry_rdev(entry)) != 0)
       return fail(sys_error(errno, "mknod", at.path));
   } else {
-    return fail(Code::kInvalid, "unhandled kind of entry: " + quoted(at.path));
+    return fail(Code::kInvalid, "unsupported file type in the archive: " + quoted(at.path));
   }
   if (::fchownat(at.dir, name, uid(entry), gid(entry), AT_SYMLINK_NOFOLLOW) != 0)
     return fail(sys_error(errno, "chown", at.path));
@@ -209,6 +211,9 @@ Result<> Placer::entry(archive* reader, archive_entry* entry) {
   const auto path = shown_ == "/" ? std::optional(clean_path(name)) : inside_path(name);
   if (!path) return fail(Code::kInvalid, quoted(name) + " is outside of " + quoted(shown_));
   if (path->empty()) return {};  // the folder itself stays as it is
+  // As in Docker, devices are skipped in a user namespace, which cannot create them.
+  const auto kind = archive_entry_filetype(entry);
+  if ((kind == AE_IFCHR || kind == AE_IFBLK) && (in_user_namespace() || !job_.user_ns.empty())) return {};
   TRY(const Place at, place(*path));
   const char* hard = archive_entry_hardlink(entry);
   const bool is_dir = !hard && archive_entry_filetype(entry) == AE_IFDIR;
@@ -252,12 +257,13 @@ Result<> put_path(const TreeJob& job, const std::string& asked) {
   archive_read_support_format_empty(reader.get());
   if (archive_read_open_fd(reader.get(), 0, 1 << 18) != ARCHIVE_OK) return fail(bad_tar(reader.get()));
   Placer placer(std::move(folder), "/" + inside_path(path).value_or(""), job);
+  TarHeaders headers;
   for (int64_t n = 0;; ++n) {
     archive_entry* entry = nullptr;
-    const int code = archive_read_next_header(reader.get(), &entry);
+    const int code = headers.next(reader.get(), &entry);
     if (code == ARCHIVE_EOF) break;
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return fail(bad_tar(reader.get()));
-    if (n >= kMaxEntries) return fail(Code::kInvalid, "too many entries");
+    if (n >= kMaxEntries) return fail(Code::kInvalid, "the archive has too many entries");
     if (auto placed = placer.entry(reader.get(), entry); !placed) {
       if (placed.error().code != Code::kInvalid) return fail(Code::kInternal, placed.error().message);
       const Error bad = bad_tar(reader.get());

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "base/text.h"
+#include "image/overlay.h"
 #include "unpack/unpack.h"
 
 namespace panal {
@@ -16,16 +17,16 @@ namespace panal {
 Result<std::vector<std::string>> names_in(int dir) {
   std::unique_ptr<DIR, int (*)(DIR*)> list(
       ::fdopendir(::openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)), ::closedir);
-  if (!list) return fail(sys_error(errno, "open folder"));
+  if (!list) return fail(sys_error(errno, "opendir"));
   std::vector<std::string> names;
   for (;;) {
     errno = 0;
     const dirent* entry = ::readdir(list.get());
-    if (!entry && errno) return fail(sys_error(errno, "read folder"));
+    if (!entry && errno) return fail(sys_error(errno, "readdir"));
     if (!entry) break;
     const std::string name = entry->d_name;
     if (name == "." || name == "..") continue;
-    if (names.size() >= kMaxEntries) return fail(Code::kInvalid, "a folder holds too many files");
+    if (names.size() >= kMaxEntries) return fail(Code::kInvalid, "a directory contains too many files");
     names.push_back(name);
   }
   std::ranges::sort(names);
@@ -56,7 +57,7 @@ std::string attribute(int fd, const char* name) {
 }
 
 bool is_kept_attribute(const std::string& name) {
-  return name == "security.capability" || name.starts_with("user.");
+  return name == "security.capability" || (name.starts_with("user.") && !is_overlay_attribute(name));
 }
 
 std::vector<std::pair<std::string, std::string>> kept_attributes(int fd) {

@@ -28,6 +28,7 @@ Result<> pack_upper(const TreeJob& job);
 Result<> print_changes(const TreeJob& job);
 Result<> digest_sources(const TreeJob& job);
 Result<> copy_sources(const TreeJob& job);
+Result<> populate_volume(const std::string& root, const std::string& path, const std::string& volume);
 Result<> fetch();
 
 /// Drops everything this process does not need any more. From here on `tree.root` (or an empty root in

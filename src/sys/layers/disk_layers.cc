@@ -13,8 +13,8 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "image/overlay.h"
 #include "sys/process/helper.h"
-#include "sys/process/spawn.h"
 
 namespace panal {
 
@@ -52,7 +52,7 @@ Task<Result<std::string>> DiskLayers::helper(std::vector<std::string> words, Sou
   std::string output;
   Sink sink = [&output](std::string_view data) -> Task<Result<>> {
     if (output.size() + data.size() > kMaxHelperOutput)
-      co_return fail(Code::kTooLarge, "panal-unpack says too much");
+      co_return fail(Code::kTooLarge, "the output of panal-unpack exceeds the size limit");
     output.append(data);
     co_return Result<>{};
   };
@@ -96,7 +96,7 @@ Task<Result<ArchiveFile>> DiskLayers::save_blob(Source source, std::string file)
 Task<Result<StoredLayer>> DiskLayers::fill_layer(std::vector<std::string> words, int64_t number,
                                                  Source source, std::function<void(int64_t)> progress) {
   const std::string dir = layer_dir(number);
-  (void)remove_tree(dir);
+  CO_TRYV(remove_tree(dir));  // files of an earlier attempt must not become part of the layer
   CO_TRYV(make_dirs(dir, 0755));
   words.insert(words.begin(), helper_);
   words.push_back(dir);
@@ -111,11 +111,12 @@ Task<Result<StoredLayer>> DiskLayers::fill_layer(std::vector<std::string> words,
     co_return Result<>{};
   };
   auto done = co_await run_helper(loop_, std::move(words), std::move(source), sink);
-  if (done && last.digest.empty()) done = fail(Code::kInternal, "panal-unpack gave no answer for a layer");
+  if (done && last.digest.empty())
+    done = fail(Code::kInternal, "panal-unpack exited without a result for the layer");
   if (done) co_return StoredLayer{{"", "", "", last.blob, last.blob_size}, {last.digest, last.size}};
   if (done.error().code != Code::kInvalid)
     done.error().code = Code::kInternal;  // no client has named these files
-  (void)co_await remove_layer(number);
+  (void)co_await remove_layer(number);    // the next startup removes a layer without a record
   co_return std::unexpected(done.error());
 }
 
@@ -224,13 +225,13 @@ void DiskLayers::unmount_shm(const std::string& dir) {
 
 std::string DiskLayers::new_ingest_dir() {
   const std::string dir = root_ + "/ingest/" + hex(entropy_.bytes(8));
-  (void)make_dirs(dir, 0700);
+  (void)make_dirs(dir, 0700);  // the first write to the directory reports the failure
   return dir;
 }
 
 Task<void> DiskLayers::drop_ingest(std::string dir) {
   auto work = [dir] { return remove_tree(dir); };
-  (void)co_await blocking(loop_, work, Lane::kLong);
+  (void)co_await blocking(loop_, work, Lane::kLong);  // open() removes what is left
 }
 
 // A folder that the kernel makes in a mount's work folder says that what it wrote may not be on the disk. It
@@ -280,7 +281,8 @@ Task<Result<>> DiskLayers::mount_over(std::string dir, std::string lower) {
 Task<Result<>> DiskLayers::mount_layers(std::string dir, std::string lower, Lasts lasts, Ids ids) {
   const std::string own = ids == Ids::kMapped ? mapped(dir) : dir;
   // With index=on, the default of some kernels, the topmost lower layer may not change between two mounts.
-  const std::string upper = ",index=off,upperdir=" + own + "/diff,workdir=" + own + "/work";
+  const std::string upper = ",index=off,upperdir=" + own + "/diff,workdir=" + own + "/work" +
+                            (in_user_namespace() ? ",userxattr" : "");
   auto work = [dir, lower, upper, lasts, map = map_of(ids)]() -> Result<> {
     const std::string options = "lowerdir=" + lower + upper;
     if (options.size() + kVolatile.size() < kMostOptions)
@@ -314,7 +316,7 @@ Task<Result<>> DiskLayers::unmount_rootfs(std::string dir) {
 
 Task<Result<>> DiskLayers::remove_rootfs(std::string dir) {
   auto work = [dir] {
-    (void)unmount_overlay(dir);
+    (void)unmount_overlay(dir);  // remove_tree() fails if the mount is still there
     return remove_tree(dir);
   };
   co_return co_await blocking(loop_, work, Lane::kLong);
@@ -347,38 +349,45 @@ static std::string copy_mark(const std::string& target) {
   return target.substr(0, slash + 1) + ".filling-" + target.substr(slash + 1);
 }
 
+// A mark that stays would make the next start delete the volume's data.
+static Result<> remove_mark(const std::string& mark) {
+  if (::unlink(mark.c_str()) != 0) return fail(sys_error(errno, "unlink", mark));
+  return {};
+}
+
 static Result<> empty_folder(const std::string& folder) {
   for (const auto& name : list_dir(folder)) TRYV(remove_tree(folder + "/" + name));
   return {};
 }
 
+// Containers that share a new volume may start at the same time. Each waits for the first one's copy.
 Task<Result<>> DiskLayers::copy_up(std::string root, std::string path, std::string target) {
-  const std::string mark = copy_mark(target);
-  auto clear = [target] { return empty_folder(target); };
-  if (exists(mark)) CO_TRYV(co_await blocking(loop_, clear, Lane::kLong));
-  std::error_code error;
-  if (!std::filesystem::is_empty(target, error) || error) co_return Result<>{};
-  CO_TRYV(write_file(mark, ""));
-  auto done = co_await copy_tree(std::move(root), std::move(path), target);
-  if (!done) (void)co_await blocking(loop_, clear, Lane::kLong);
-  if (done || list_dir(target).empty()) ::unlink(mark.c_str());
+  while (!populating_.insert(target).second) (void)co_await populated_.wait(loop_);
+  auto done = co_await populate_if_empty(std::move(root), std::move(path), target);
+  populating_.erase(target);
+  populated_.notify(loop_);
   co_return done;
 }
 
-Task<Result<>> DiskLayers::copy_tree(std::string root, std::string path, std::string target) {
-  CO_TRY(const Fd top, open_root(root));
-  auto fd = open_in_root(top.get(), path, O_PATH | O_DIRECTORY);
-  if (!fd) co_return Result<>{};  // the image has nothing there
-  CO_TRY(const std::string real, path_of(*fd));
-  CO_TRY(const auto output,
-         co_await run_program(loop_, {"cp", "-a", "--reflink=auto", real + "/.", target + "/"}, {}, 600s));
-  if (output.status != 0)
-    co_return fail(Code::kInternal, "copy " + path + " into the volume: " + std::string(trim(output.err)));
-  struct stat info;
-  if (::stat(real.c_str(), &info) == 0) {
-    (void)!::chown(target.c_str(), info.st_uid, info.st_gid);
-    ::chmod(target.c_str(), info.st_mode & 07777);
+Task<Result<>> DiskLayers::populate_if_empty(std::string root, std::string path, std::string target) {
+  const std::string mark = copy_mark(target);
+  auto clear = [target] { return empty_folder(target); };
+  if (exists(mark)) {
+    CO_TRYV(co_await blocking(loop_, clear, Lane::kLong));
+    CO_TRYV(remove_mark(mark));
   }
+  std::error_code error;
+  if (!std::filesystem::is_empty(target, error) || error) co_return Result<>{};
+  CO_TRY(const Fd top, open_root(root));
+  if (!open_in_root(top.get(), path, O_PATH | O_DIRECTORY))
+    co_return Result<>{};  // the image has nothing there
+
+  CO_TRYV(write_file(mark, ""));
+  const auto copied = co_await helper({"populate", root, path, target}, {});
+  // If the partial copy cannot be removed, the mark stays, and the next start tries again.
+  if (copied || co_await blocking(loop_, clear, Lane::kLong)) CO_TRYV(remove_mark(mark));
+  if (!copied)
+    co_return fail(Code::kInternal, "copy " + path + " into the volume: " + copied.error().message);
   co_return Result<>{};
 }
 

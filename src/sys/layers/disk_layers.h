@@ -3,6 +3,8 @@
 //   directories ingest/<id>/         unfinished work, emptied at start
 // Archives are opened only by panal-unpack, a process of its own.
 #pragma once
+#include <set>
+
 #include "model/id_map.h"
 #include "ports/entropy.h"
 #include "ports/layers.h"
@@ -60,7 +62,7 @@ class DiskLayers final : public Layers {
   /// `words`: a verb of the helper and what it takes before the layer's folder.
   Task<Result<StoredLayer>> fill_layer(std::vector<std::string> words, int64_t number, Source source,
                                        std::function<void(int64_t)> progress);
-  Task<Result<>> copy_tree(std::string root, std::string path, std::string target);
+  Task<Result<>> populate_if_empty(std::string root, std::string path, std::string target);
   /// Runs the helper, feeding `source` to its standard input; its standard output comes back.
   Task<Result<std::string>> helper(std::vector<std::string> words, Source source);
   const IdMap& map_of(Ids ids) const;
@@ -70,7 +72,9 @@ class DiskLayers final : public Layers {
   Entropy& entropy_;
   std::string root_, helper_;
   IdMap ids_;
-  std::string view_;  // the data root with owners mapped
+  std::string view_;                  // the data root with owners mapped
+  std::set<std::string> populating_;  // targets of copy_up() in progress
+  Event populated_;
 };
 
 std::string sha256_hex(std::string_view data);

@@ -96,7 +96,7 @@ Task<Result<>> DiskLayers::mount_device(std::string device, std::string type, st
   const auto work = [&]() -> Result<> {
     MountWords words = parse_options(options);
     TRYV(resolve_address(type, words.data));
-    (void)unmount(target);  // one left over from an earlier life of the daemon
+    TRYV(unmount(target));  // left over from an earlier run of the daemon
     if (::mount(device.c_str(), target.c_str(), type.c_str(), words.flags, words.data.c_str()) != 0)
       return fail(
           sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(words.data)));
@@ -104,7 +104,7 @@ Task<Result<>> DiskLayers::mount_device(std::string device, std::string type, st
     if ((changed && ::mount("", target.c_str(), "", words.flags | MS_REMOUNT, nullptr) != 0) ||
         (words.propagation && ::mount("", target.c_str(), "", words.propagation, nullptr) != 0)) {
       auto error = sys_error(errno, "mount " + device + ":" + target);
-      (void)unmount(target);
+      (void)unmount(target);  // the mount has already failed, so no container uses it
       return fail(std::move(error));
     }
     return {};
@@ -130,7 +130,7 @@ Result<> DiskLayers::bind_in_root(const std::string& root, const std::string& pa
   TRY(const Fd found, open_in_root(top.get(), path, O_PATH));
   struct stat s{};
   if (::fstat(found.get(), &s) != 0) return fail(sys_error(errno, "stat", path));
-  (void)unmount(target);
+  TRYV(unmount(target));
   TRYV(S_ISDIR(s.st_mode) ? make_dirs(target, 0700) : write_file(target, "", 0600));
   const std::string source = "/proc/self/fd/" + std::to_string(found.get());
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)

@@ -23,7 +23,11 @@ bool is_archive(int fd) {
 std::unexpected<Error> ArchiveReader::failed() { return fail(wrap(name_, bad_tar(reader_.get()))); }
 
 Result<> ArchiveReader::open(int fd, const std::string& name) {
-  reader_ = tar_reader(), name_ = name, entries_ = 0, bytes_ = 0;
+  reader_ = tar_reader();
+  headers_ = {};
+  name_ = name;
+  entries_ = 0;
+  bytes_ = 0;
   struct stat info;
   if (::fstat(fd, &info) != 0 || ::lseek(fd, 0, SEEK_SET) != 0) return fail(sys_error(errno, "lseek", name));
   packed_bytes_ = info.st_size;
@@ -34,15 +38,16 @@ Result<> ArchiveReader::open(int fd, const std::string& name) {
 // The layer holds what is sparse in full, so an entry is as large as it says.
 Result<archive_entry*> ArchiveReader::next() {
   archive_entry* entry = nullptr;
-  const int code = archive_read_next_header(reader_.get(), &entry);
+  const int code = headers_.next(reader_.get(), &entry);
   if (code == ARCHIVE_EOF) return nullptr;
   if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return failed();
   const int64_t size = archive_entry_size(entry);
   if (++entries_ > kMaxEntries) return fail(Code::kInvalid, name_ + ": too many entries");
   if (size < 0 || size > kMaxLayerBytes || (bytes_ += size) > kMaxLayerBytes)
-    return fail(Code::kInvalid, name_ + ": larger than the limit");
+    return fail(Code::kInvalid, name_ + ": the content exceeds the size limit");
   if (bytes_ > kFreeExpansion && bytes_ / kMaxExpansion > packed_bytes_)
-    return fail(Code::kInvalid, name_ + ": expands more than " + std::to_string(kMaxExpansion) + " times");
+    return fail(Code::kInvalid, name_ + ": the archive expands to more than " +
+                                    std::to_string(kMaxExpansion) + " times its compressed size");
   return entry;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "unpack/archive_reader.h"
+#include "unpack/tar_headers.h"
 #include "unpack/tar_writer.h"
 
 namespace panal {
@@ -25,6 +26,7 @@ class ArchiveReader {
   std::unexpected<Error> failed();
 
   Reader reader_{nullptr, archive_read_free};
+  TarHeaders headers_;
   std::string name_, chunk_ = std::string(1 << 18, '\0');
   int64_t packed_bytes_ = 0, entries_ = 0, bytes_ = 0;  // bytes_: of all entries so far, as they say
 };

@@ -112,7 +112,7 @@ TEST_CASE("copy: a bomb is refused before it is written") {
   Desk d;
   tar(d.at("src/x.tar"), {{"zeros", std::string(80 << 20, '\0')}}, archive_write_add_filter_bzip2);
   d.from({"x.tar"}, "/to"), d.job.sources[0].unpack = true;
-  CHECK(d.error() == "x.tar: expands more than 2000 times");
+  CHECK(d.error() == "x.tar: the archive expands to more than 2000 times its compressed size");
 }
 
 }  // namespace panal

@@ -72,7 +72,7 @@ Result<> LayerWriter::put_made(const std::string& path, const CopyItem& item) {
 
 Result<> LayerWriter::put_text(const std::string& path, const CopyItem& item) {
   const auto content = unbase64(job_.texts[item.source].content);
-  if (!content) return fail(Code::kInternal, "a here-document is no base64");
+  if (!content) return fail(Code::kInternal, "a here-document is not valid base64");
   struct stat info = fresh(S_IFREG | 0644, std::ssize(*content));
   set_mode(info);
   set_entry(entry_.get(), path, info);
@@ -149,7 +149,8 @@ Result<> LayerWriter::put_archive(size_t archive) {
   for (int64_t number = 0; !wanted.empty(); ++number) {
     TRY(archive_entry* const entry, reader.next());
     if (!entry)
-      return fail(Code::kInternal, plan_.archives()[archive].name + ": has changed while it was read");
+      return fail(Code::kInternal,
+                  plan_.archives()[archive].name + ": the file changed while it was being read");
     const auto it = wanted.find(number);
     if (it == wanted.end()) continue;
     TRYV(put_entry(reader, entry, it->second));

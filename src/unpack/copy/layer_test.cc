@@ -106,7 +106,8 @@ TEST_CASE("copy: what stands in the way") {
   CHECK(d.from({"a"}, "/e/").error() == "cannot replace to directory /e/a with file");
   CHECK(d.from({"a"}, "/file").layer()["file"].content == "1");
   d.file("src/.wh.x");
-  CHECK(d.from({".wh.x"}, "/").error() == "/.wh.x: a layer cannot hold a file whose name begins with .wh.");
+  CHECK(d.from({".wh.x"}, "/").error() ==
+        "/.wh.x: a layer cannot contain a file whose name begins with .wh.");
 }
 
 TEST_CASE("copy: symlinks of the root below") {
@@ -178,7 +179,7 @@ TEST_CASE("copy: here-documents") {
   CHECK(l["x/a"].content == "2");
   CHECK(l["x/a"].mode == (S_IFREG | 0600));
   d.job.texts = {{"../a", ""}};
-  CHECK(d.from({}, "/x/").error() == "invalid name of a here-document: ../a");
+  CHECK(d.from({}, "/x/").error() == "invalid here-document name: ../a");
 }
 
 TEST_CASE("copy: WORKDIR makes a folder") {

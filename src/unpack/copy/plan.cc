@@ -87,7 +87,7 @@ Result<> CopyPlan::make_folders_above(const std::string& path) {
 
 Result<> CopyPlan::put(const std::string& path, CopyItem item) {
   if (item.from != From::kBase && path.compare(path.rfind('/') + 1, 4, ".wh.") == 0)
-    return fail(Code::kInvalid, "/" + path + ": a layer cannot hold a file whose name begins with .wh.");
+    return fail(Code::kInvalid, "/" + path + ": a layer cannot contain a file whose name begins with .wh.");
   if (!S_ISDIR(item.kind))
     items_.erase(items_.lower_bound(path + "/"), items_.lower_bound(path + "0"));  // '0' follows '/'
   items_.insert_or_assign(path, std::move(item));
@@ -195,7 +195,7 @@ Result<> CopyPlan::add_entry(archive_entry* entry, int64_t number) {
                 .kind = static_cast<mode_t>(archive_entry_filetype(entry))};
   if (item.kind != S_IFREG && item.kind != S_IFDIR && item.kind != S_IFLNK && item.kind != S_IFCHR &&
       item.kind != S_IFBLK && item.kind != S_IFIFO)
-    return fail(Code::kInvalid, "unhandled kind of entry: " + std::string(name));
+    return fail(Code::kInvalid, "unsupported file type in the archive: " + std::string(name));
   if (const char* target = archive_entry_symlink(entry); target && S_ISLNK(item.kind)) item.link = target;
   if (item.kind == S_IFDIR) {
     TRY(const There there, look(path));

@@ -153,7 +153,7 @@ Result<std::vector<std::string>> Taker::matches(size_t tree, const std::string& 
 
 /// What a folder holds. One that is left out is there all the same when something in it is not.
 Result<> Taker::walk(const Walk& w, int dir, const CopyNode& folder, const std::string& relative, int depth) {
-  if (depth > kMaxDepth) return fail(Code::kInvalid, "folders are nested too deep to be copied");
+  if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply to be copied");
   TRY(const auto names, names_in(dir));
   for (const auto& name : names) {
     struct stat info;
@@ -213,7 +213,7 @@ Result<bool> Taker::take_one(const CopyJobSource& source, const std::string& pat
 
 Result<> Taker::take_source(const CopyJobSource& source) {
   if (source.tree < 0 || source.tree >= std::ssize(trees_))
-    return fail(Code::kInternal, "a source of a tree that is not there");
+    return fail(Code::kInternal, "a copy source refers to an unknown directory tree");
   if (job_.parents) return take_parents(source);
   const auto tree = static_cast<size_t>(source.tree);
   const std::string path = clean_path(source.pattern);
@@ -303,12 +303,12 @@ Result<std::vector<CopyTaken>> Taker::take() {
   bool cut = job_.destination.contains('\0');
   for (const auto& source : job_.sources) cut |= source.pattern.contains('\0');
   for (const auto& text : job_.texts) cut |= text.name.contains('\0');
-  if (cut) return fail(Code::kInvalid, "a path cannot hold a NUL");
+  if (cut) return fail(Code::kInvalid, "a path cannot contain a NUL byte");
   for (const auto& source : job_.sources) TRYV(take_source(source));
   for (size_t i = 0; i < job_.texts.size(); ++i) {
     const std::string& name = job_.texts[i].name;
     if (name.empty() || name == "." || name == ".." || name.find('/') != std::string::npos)
-      return fail(Code::kInvalid, "invalid name of a here-document: " + name);
+      return fail(Code::kInvalid, "invalid here-document name: " + name);
     taken_.push_back({CopyTaken::Kind::kText, i, {{"", name, S_IFREG}}});
   }
   if (job_.one_by_one) return std::move(taken_);
@@ -330,7 +330,7 @@ Fd open_plain(int root, const std::string& path, uint64_t flags) {
 
 Result<std::vector<CopyTaken>> take_sources(const CopyJob& job, const std::vector<Fd>& trees) {
   if (job.trees.size() != trees.size())
-    return fail(Code::kInternal, "as many trees as the job names are needed");
+    return fail(Code::kInternal, "the number of directory trees does not match the copy job");
   return Taker(job, trees).take();
 }
 
