@@ -9,7 +9,6 @@ import tarfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-import lab
 from case import EngineCase
 from mock_registry import OpenRegistry
 from mock_web import MockWebCase
