@@ -1,70 +1,101 @@
-// Users and groups of an image, as moby/sys/user resolves them.
+// Resolves the users and groups of an image. An ID that cannot be parsed is an error, never root.
+#include <algorithm>
+
 #include "base/text.h"
 #include "engine/oci.h"
 
 namespace panal {
+namespace {
 
-static std::vector<std::vector<std::string>> rows(const std::string& text, size_t columns) {
-  std::vector<std::vector<std::string>> out;
+using Row = std::vector<std::string>;
+constexpr size_t kName = 0, kId = 2, kPrimaryGroup = 3, kMembers = 3, kHome = 5;
+constexpr const char* kOutOfRange = "uids and gids must be in range 0-2147483647";
+
+std::vector<Row> rows(const std::string& text, size_t min_columns) {
+  std::vector<Row> out;
   for (const auto& line : split(text, '\n')) {
     auto row = split(trim(line), ':');
-    if (row.size() >= columns && !row[0].starts_with('#')) out.push_back(std::move(row));
+    if (row.size() >= min_columns && !row[kName].starts_with('#')) out.push_back(std::move(row));
   }
   return out;
 }
 
-static std::optional<uint32_t> number(const std::string& text) {
-  const auto n = parse_int(text);
-  return n && *n >= 0 && *n <= 0x7fffffff ? std::optional<uint32_t>(static_cast<uint32_t>(*n)) : std::nullopt;
+bool is_number(std::string_view text) {
+  if (text.starts_with('-')) text.remove_prefix(1);
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
-static Result<uint32_t> find_group(const std::vector<std::vector<std::string>>& groups,
-                                   const std::string& name) {
-  for (const auto& row : groups)
-    if (row[0] == name) return number(row[2]).value_or(0);
-  if (auto id = number(name)) return *id;
-  return fail(Code::kInvalid, "Unable to find group " + name);
+Result<uint32_t> parse_id(const std::string& text) {
+  const auto id = parse_int(text);
+  if (!id || *id < 0 || *id > INT32_MAX) return fail(Code::kInvalid, kOutOfRange);
+  return static_cast<uint32_t>(*id);
 }
+
+Result<uint32_t> id_in(const Row& row, size_t column, const std::string& file) {
+  if (const auto id = parse_id(row[column])) return *id;
+  return fail(Code::kInvalid, "invalid ID \"" + row[column].substr(0, 64) + "\" for " +
+                                  row[kName].substr(0, 64) + " in " + file + ": " + kOutOfRange);
+}
+
+// A number is always an ID. Otherwise an image could make `--user 1000` root with an entry named "1000".
+Result<ResolvedUser> find_user(const std::vector<Row>& users, const std::string& user, std::string& name) {
+  ResolvedUser out;
+  const bool by_id = is_number(user);
+  if (by_id) {
+    TRY(out.uid, parse_id(user));
+  }
+  const auto row = std::ranges::find_if(
+      users, [&](const Row& r) { return by_id ? parse_int(r[kId]) == int64_t{out.uid} : r[kName] == user; });
+  if (row == users.end() && by_id) return out;
+  if (row == users.end())
+    return fail(Code::kInvalid, "unable to find user " + user + ": no matching entries in passwd file");
+
+  TRY(out.uid, id_in(*row, kId, "/etc/passwd"));
+  TRY(out.gid, id_in(*row, kPrimaryGroup, "/etc/passwd"));
+  if (row->size() > kHome && !(*row)[kHome].empty()) out.home = (*row)[kHome];
+  name = (*row)[kName];
+  return out;
+}
+
+Result<uint32_t> find_group(const std::vector<Row>& groups, const std::string& group,
+                            std::string if_missing) {
+  if (is_number(group)) return parse_id(group);
+  for (const Row& row : groups)
+    if (row[kName] == group) return id_in(row, kId, "/etc/group");
+  return fail(Code::kInvalid, std::move(if_missing));
+}
+
+Result<std::vector<uint32_t>> groups_of(const std::vector<Row>& groups, const std::string& user) {
+  std::vector<uint32_t> out;
+  for (const Row& row : groups) {
+    if (row.size() <= kMembers) continue;
+    const auto members = split(row[kMembers], ',');
+    if (std::ranges::find(members, user) == members.end()) continue;
+    TRY(const uint32_t id, id_in(row, kId, "/etc/group"));
+    out.push_back(id);
+  }
+  return out;
+}
+
+}  // namespace
 
 Result<ResolvedUser> resolve_user(const std::string& text, const std::vector<std::string>& extra_groups,
                                   const std::string& passwd, const std::string& group) {
-  const auto users = rows(passwd, 6), groups = rows(group, 3);
+  const auto groups = rows(group, kId + 1);
   const size_t colon = text.find(':');
-  std::string user = text.substr(0, colon),
-              wanted_group = colon == std::string::npos ? "" : text.substr(colon + 1);
-  if (user.empty()) user = "0";
-  ResolvedUser out;
+  const std::string user = text.substr(0, colon);
+  const std::string wanted_group = colon == std::string::npos ? "" : text.substr(colon + 1);
+
   std::string name;
-  bool found = false;
-  for (const auto& row : users)
-    if (row[0] == user || (number(user) && row[2] == user)) {
-      out.uid = number(row[2]).value_or(0), out.gid = number(row[3]).value_or(0),
-      out.home = row[5].empty() ? "/" : row[5], name = row[0];
-      found = true;
-      break;
-    }
-  if (!found) {
-    const auto id = number(user);
-    if (!id && parse_int(user)) return fail(Code::kInvalid, "uids and gids must be in range 0-2147483647");
-    if (!id)
-      return fail(Code::kInvalid, "unable to find user " + user + ": no matching entries in passwd file");
-    out.uid = *id;
-  }
+  TRY(ResolvedUser out, find_user(rows(passwd, kPrimaryGroup + 1), user.empty() ? "0" : user, name));
   if (!wanted_group.empty()) {
-    auto id = find_group(groups, wanted_group);
-    if (!id)
-      return fail(Code::kInvalid,
-                  "unable to find group " + wanted_group + ": no matching entries in group file");
-    out.gid = *id;
+    TRY(out.gid, find_group(groups, wanted_group,
+                            "unable to find group " + wanted_group + ": no matching entries in group file"));
   } else if (!name.empty()) {
-    for (const auto& row : groups) {
-      if (row.size() < 4) continue;
-      for (const auto& member : split(row[3], ','))
-        if (member == name) out.groups.push_back(number(row[2]).value_or(0));
-    }
+    TRY(out.groups, groups_of(groups, name));
   }
   for (const auto& extra : extra_groups) {
-    TRY(const uint32_t id, find_group(groups, extra));
+    TRY(const uint32_t id, find_group(groups, extra, "Unable to find group " + extra));
     out.groups.push_back(id);
   }
   return out;

@@ -47,4 +47,29 @@ TEST_CASE("unknown names get Docker's errors") {
   CHECK(resolve_user("0", {}, "", "")->home == "/");
 }
 
+TEST_CASE("users: an invalid ID in the image never becomes root") {
+  for (const std::string id : {"3000000000", "4294967296", "99999999999999999999", "-1", "", "abc", "1x"}) {
+    CAPTURE(id);
+    CHECK(!resolve_user("big", {}, "big:x:" + id + ":5::/:/bin/sh", ""));
+    CHECK(!resolve_user("big", {}, "big:x:5:" + id + "::/:/bin/sh", ""));
+    const std::string group = "big:x:" + id + ":web";
+    CHECK(!resolve_user("5:big", {}, kPasswd, group));
+    CHECK(!resolve_user("5", {"big"}, kPasswd, group));
+    CHECK(!resolve_user("web", {}, kPasswd, group));
+    CHECK(resolve_user("5", {}, "big:x:" + id + ":5::/:/bin/sh\n" + kPasswd, group).has_value());
+  }
+}
+
+TEST_CASE("users: a number is an ID even if an entry has it as its name") {
+  const std::string passwd = "1000:x:0:0::/:\n4294967296:x:0:0::/:\n99999999999999999999:x:0:0::/:\n";
+  const auto user = resolve_user("1000:1000", {"1000"}, passwd, "1000:x:0:");
+  REQUIRE(user.has_value());
+  CHECK(user->uid == 1000);
+  CHECK(user->gid == 1000);
+  CHECK(user->groups == std::vector<uint32_t>{1000});
+  CHECK(!resolve_user("4294967296", {}, passwd, ""));
+  CHECK(!resolve_user("99999999999999999999", {}, passwd, ""));
+  CHECK(resolve_user("8", {}, "short:x:8:9", "")->gid == 9);
+}
+
 }  // namespace panal

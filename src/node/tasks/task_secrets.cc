@@ -1,11 +1,35 @@
 // Secrets and configs of a task, as files in memory that are bound into its container.
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/fd.h"
+#include "base/text.h"
 #include "node/tasks/task_executor.h"
 #include "swarm/task_template.h"
 
 namespace panal {
+
+// Returns the ID on the host. An empty value means root.
+static Result<uint32_t> host_id(const std::vector<IdRange>& map, const std::string& text,
+                                const std::string& field) {
+  const std::optional<int64_t> id = text.empty() ? 0 : parse_int(text);
+  if (!id || *id < 0 || *id >= UINT32_MAX)
+    return fail(Code::kInvalid, "invalid " + field + " \"" + text + "\": use a numeric ID");
+  const auto inside = static_cast<uint32_t>(*id);
+  if (map.empty()) return inside;
+  if (const auto outside = id_outside(map, inside)) return *outside;
+  return fail(Code::kInvalid,
+              field + " " + text + " is outside the range that userns-remap maps on this node");
+}
+
+static Result<> set_owner_and_mode(const std::string& file, const NamedReference& reference,
+                                   const IdMap& ids) {
+  TRY(const uint32_t uid, host_id(ids.uids, reference.uid, "uid"));
+  TRY(const uint32_t gid, host_id(ids.gids, reference.gid, "gid"));
+  if (::chmod(file.c_str(), reference.mode & 07777) != 0) return fail(sys_error(errno, "chmod", file));
+  if (::chown(file.c_str(), uid, gid) != 0) return fail(sys_error(errno, "chown", file));
+  return {};
+}
 
 // What a template names of other secrets and configs is as they were stored: none is filled in for another.
 Result<std::string> TaskExecutor::content_of(const SecretObject& object, const ClusterTask& t,
@@ -42,12 +66,8 @@ Task<Result<>> TaskExecutor::write_secrets(const ClusterTask& t, TaskContainer& 
           dir + "/" +
           std::to_string(host.mounts.size());  // one object may be asked for twice, with different owners
       TRYV(write_file(file, content, static_cast<int>(r.mode & 0777)));
-      ::chmod(file.c_str(), r.mode & 07777);
-      const auto outside = [](const std::vector<IdRange>& map, const std::string& id) {
-        const auto number = static_cast<uint32_t>(std::atoi(id.c_str()));
-        return map.empty() ? number : id_outside(map, number).value_or(0);
-      };
-      (void)!::chown(file.c_str(), outside(parts_.ids.uids, r.uid), outside(parts_.ids.gids, r.gid));
+      if (const auto owned = set_owner_and_mode(file, r, parts_.ids); !owned)
+        return fail(wrap(kind + " " + r.name, owned.error()));
       const std::string target = r.file_name.starts_with('/') ? r.file_name : root + r.file_name;
       Mount m;
       m.type = "bind";
