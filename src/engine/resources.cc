@@ -53,6 +53,10 @@ Result<> check_resources(const HostConfig& h, const HostLimits& machine) {
     return fail(Code::kInvalid, "Conflicting options: Nano CPUs and CPU Period cannot both be set.");
   if (h.nano_cpus > 0 && h.cpu_quota > 0)
     return fail(Code::kInvalid, "Conflicting options: Nano CPUs and CPU Quota cannot both be set.");
+  if (h.nano_cpus > 0 && !machine.cpu_quota)
+    return fail(Code::kInvalid,
+                "NanoCPUs can not be set, as your kernel does not support CPU CFS scheduler or the cgroup is "
+                "not mounted");
   if (h.nano_cpus < 0 || (machine.cpus > 0 && h.nano_cpus > machine.cpus * 1'000'000'000LL)) {
     const std::string cpus = std::to_string(machine.cpus);
     return fail(Code::kInvalid, machine.cpus == 0 ? "invalid NanoCPUs"
@@ -81,33 +85,75 @@ Result<> check_resources(const HostConfig& h, const HostLimits& machine) {
   return check_set(h.cpuset_mems, machine.cpuset_mems, "mems", "memory nodes");
 }
 
-std::vector<std::string> fit_resources(HostConfig& h, const HostLimits& machine, bool cgroup_v2) {
-  std::vector<std::string> warnings;
-  if (h.oom_kill_disable.value_or(false)) {
-    if (cgroup_v2)
-      warnings.push_back("Your kernel does not support OomKillDisable. OomKillDisable discarded."),
-          h.oom_kill_disable.reset();
-    else if (h.memory == 0)
-      warnings.push_back(
-          "OOM killer is disabled for the container, but no memory limit is set, this can result in the "
-          "system running out of resources.");
+// The texts of these warnings are Docker's, because users search for them.
+static std::string unsupported(std::string_view feature, std::string_view outcome) {
+  return "Your kernel does not support " + std::string(feature) + " or the cgroup is not mounted. " +
+         std::string(outcome) + ".";
+}
+
+static void fit_memory(HostConfig& h, const HostLimits& machine, bool cgroup_v2,
+                       std::vector<std::string>& warnings) {
+  if (h.memory > 0 && !machine.memory) {
+    warnings.push_back(unsupported("memory limit capabilities", "Limitation discarded"));
+    h.memory = 0;
+    h.memory_swap = -1;
   }
-  if (h.memory_swappiness && *h.memory_swappiness == -1) h.memory_swappiness.reset();
-  if (h.memory_swappiness && cgroup_v2) {
+  if (h.memory > 0 && h.memory_swap != -1 && !machine.swap) {
+    warnings.push_back(unsupported("swap limit capabilities", "Memory limited without swap"));
+    h.memory_swap = -1;
+  }
+  if (h.memory_reservation > 0 && !machine.memory) {
+    warnings.push_back(unsupported("memory soft limit capabilities", "Limitation discarded"));
+    h.memory_reservation = 0;
+  }
+
+  const bool has_v1_settings = machine.memory && !cgroup_v2;
+  if (h.oom_kill_disable.value_or(false) && !has_v1_settings) {
+    warnings.push_back("Your kernel does not support OomKillDisable. OomKillDisable discarded.");
+    h.oom_kill_disable.reset();
+  }
+  if (h.oom_kill_disable.value_or(false) && h.memory == 0)
     warnings.push_back(
-        "Your kernel does not support memory swappiness capabilities or the cgroup is not mounted. Memory "
-        "swappiness discarded.");
+        "OOM killer is disabled for the container, but no memory limit is set, this can result in the "
+        "system running out of resources.");
+  if (h.memory_swappiness == -1) h.memory_swappiness.reset();
+  if (h.memory_swappiness && !has_v1_settings) {
+    warnings.push_back(unsupported("memory swappiness capabilities", "Memory swappiness discarded"));
     h.memory_swappiness.reset();
   }
+}
+
+static void fit_cpu(HostConfig& h, const HostLimits& machine, std::vector<std::string>& warnings) {
+  if (h.cpu_shares > 0 && !machine.cpu_shares) {
+    warnings.push_back(unsupported("CPU shares", "Shares discarded"));
+    h.cpu_shares = 0;
+  }
+  if ((h.cpu_period != 0 || h.cpu_quota != 0) && !machine.cpu_quota) {
+    warnings.push_back("Your kernel does not support CPU CFS scheduler. CPU period/quota discarded.");
+    h.cpu_period = 0;
+    h.cpu_quota = 0;
+  }
+  if ((!h.cpuset_cpus.empty() || !h.cpuset_mems.empty()) && !machine.cpuset) {
+    warnings.push_back(unsupported("cpuset", "Cpuset discarded"));
+    h.cpuset_cpus.clear();
+    h.cpuset_mems.clear();
+  }
+}
+
+std::vector<std::string> fit_resources(HostConfig& h, const HostLimits& machine, bool cgroup_v2) {
+  std::vector<std::string> warnings;
+  fit_memory(h, machine, cgroup_v2, warnings);
+  if (h.pids_limit > 0 && !machine.pids) {
+    warnings.push_back(unsupported("PIDs limit capabilities", "PIDs limit discarded"));
+    h.pids_limit.reset();
+  }
+  fit_cpu(h, machine, warnings);
   if (!machine.blkio_weight && h.blkio.weight) {
-    warnings.push_back(
-        "Your kernel does not support Block I/O weight or the cgroup is not mounted. Weight discarded.");
+    warnings.push_back(unsupported("Block I/O weight", "Weight discarded"));
     h.blkio.weight = 0;
   }
   if (!machine.blkio_weight_device && !h.blkio.weights.empty()) {
-    warnings.push_back(
-        "Your kernel does not support Block I/O weight_device or the cgroup is not mounted. Weight-device "
-        "discarded.");
+    warnings.push_back(unsupported("Block I/O weight_device", "Weight-device discarded"));
     h.blkio.weights.clear();
   }
   return warnings;

@@ -142,4 +142,38 @@ TEST_CASE("what the kernel cannot do is dropped with Docker's warnings") {
   CHECK(fit_resources(plain, machine, true).empty());
 }
 
+TEST_CASE("resources: limits of missing cgroup controllers are discarded with a warning") {
+  HostConfig wanted;
+  wanted.memory = 64 << 20;
+  wanted.memory_reservation = 32 << 20;
+  wanted.cpu_shares = 512;
+  wanted.cpu_quota = 50000;
+  wanted.cpuset_cpus = "0";
+  wanted.pids_limit = 10;
+  HostConfig host = wanted;
+  CHECK(fit_resources(host, kMachine, true).empty());
+
+  HostLimits machine = kMachine;
+  machine.swap = false;
+  CHECK(fit_resources(host, machine, false).size() == 1);
+  CHECK(host.memory == wanted.memory);
+  CHECK(host.memory_swap == -1);
+
+  machine.memory = machine.cpu_shares = machine.cpu_quota = machine.cpuset = machine.pids = false;
+  for (const bool cgroup_v2 : {false, true}) {
+    host = wanted;
+    host.oom_kill_disable = true;
+    host.memory_swappiness = 10;
+    const auto warnings = fit_resources(host, machine, cgroup_v2);
+    REQUIRE(warnings.size() == 8);
+    CHECK(warnings[0] ==
+          "Your kernel does not support memory limit capabilities or the cgroup is not mounted. Limitation "
+          "discarded.");
+    CHECK(dump(resources_json(host, cgroup_v2, {})) == "{}");
+    CHECK(fit_resources(host, machine, cgroup_v2).empty());
+  }
+  host.nano_cpus = 1'000'000'000;
+  CHECK(!check_resources(host, machine));
+}
+
 }  // namespace panal

@@ -2,10 +2,12 @@
 #include <algorithm>
 
 #include "base/fd.h"
+#include "base/log.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "image/reference.h"
 #include "node/containers/containers.h"
+#include "node/containers/create/masked_paths.h"
 #include "node/containers/create/names.h"
 #include "node/containers/mount_id.h"
 
@@ -59,7 +61,8 @@ Result<> merge_image(ContainerConfig& config, const Image& image) {
 static void fill_defaults(HostConfig& host) {
   if (host.network_mode.empty()) host.network_mode = "default";
   if (host.restart_policy.name.empty()) host.restart_policy.name = "no";
-  if (!host.privileged && !host.masked_paths) host.masked_paths = default_masked_paths();
+  static const std::vector<std::string> masked_paths = host_masked_paths("/sys/devices/system/cpu");
+  if (!host.privileged && !host.masked_paths) host.masked_paths = masked_paths;
   if (!host.privileged && !host.readonly_paths) host.readonly_paths = default_readonly_paths();
   if (host.pids_limit.value_or(1) <= 0) host.pids_limit.reset();
   if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
@@ -195,6 +198,8 @@ Task<Result<CreateResult>> Containers::create(std::string name, ContainerConfig 
   CreateResult result;
   Container c;
   result.warnings = fit_resources(host, paths_.machine, paths_.cgroup_v2);
+  if (made_for == MadeFor::kSwarm)  // No client receives the warnings of a task.
+    for (const auto& warning : result.warnings) log::warn("msg=\"{}\" container={}", warning, name);
   c.image_id = image.id;
   c.image_ref = config.image;
   c.created = loop_.wall_now();
@@ -208,7 +213,8 @@ Task<Result<CreateResult>> Containers::create(std::string name, ContainerConfig 
   set_program(c, config);
   fill_defaults(host);
   if (host.init.value_or(paths_.defaults.init) && !exists(paths_.init_path))
-    co_return fail(Code::kInvalid, "--init needs " + paths_.init_path + ": install the package tini");
+    co_return fail(Code::kInvalid,
+                   "--init requires " + paths_.init_path + ", which is missing: install the tini package");
   c.config = std::move(config);
   c.host = std::move(host);
   CO_TRYV(choose_networks(c, std::move(endpoints), made_for));

@@ -1,0 +1,12 @@
+// The paths that a container cannot read unless it is privileged or lists its own.
+#pragma once
+#include <string>
+#include <vector>
+
+namespace panal {
+
+/// The fixed paths, and the thermal_throttle directory of each CPU in `cpu_dir` that has one. Its counters
+/// are a side channel that reveals what other containers do.
+std::vector<std::string> host_masked_paths(const std::string& cpu_dir);
+
+}  // namespace panal
