@@ -84,7 +84,7 @@ Result<std::unique_ptr<Monitor>> CrunRuntime::begin(MonitorStart spec) {
 }
 
 Spawn CrunRuntime::monitor_command(const MonitorStart& spec) {
-  Spawn what = conmon(spec.id, spec.bundle, fix_streams(spec));
+  Spawn what = conmon(spec.id, spec.bundle, fix_streams(spec, daemon_oom_score()));
   what.argv.insert(
       what.argv.end(),
       {"-u", spec.id, "-n", spec.id, "-P", spec.bundle + "/conmon.pid", "--exit-dir", paths_.exits, "-l",
@@ -136,7 +136,7 @@ Result<> CrunRuntime::show_from_memory(Launch& it, const std::string& text) {
 Task<void> CrunRuntime::launch(std::shared_ptr<Launch> it, Spawn what, std::vector<Fd> theirs) {
   while (given_up_.contains(it->id) && !it->unwanted) co_await seen_off_.wait(loop_);  // an earlier one
   if (it->unwanted)
-    it->child = fail(Code::kCancelled, "nobody needs this monitor");
+    it->child = fail(Code::kCancelled, "the container monitor is no longer needed");
   else if (!it->of_exec)
     it->child = prepare_bundle(*it);
   if (it->child) it->child = co_await blocking(loop_, [&what] { return spawn(what); });
@@ -170,7 +170,7 @@ static void end_by_force(const std::string& id, const std::string& bundle) {
   if (!pid || *pid <= 1) return;
   const auto words = read_file("/proc/" + std::to_string(*pid) + "/cmdline", 65536);
   if (!words || !words->contains(id)) return;
-  log::warn("msg=\"a container monitor that nobody needs does not end by itself\" container={}", id);
+  log::warn("msg=\"killing an unused container monitor that did not exit\" container={}", id);
   ::kill(static_cast<pid_t>(*pid), SIGKILL);
 }
 
@@ -201,7 +201,7 @@ Task<void> CrunRuntime::gone(std::string id) {
 static Result<> make_room(const Fd& pipe, size_t bytes) {
   if (::fcntl(pipe.get(), F_GETPIPE_SZ) < static_cast<int>(bytes) &&
       ::fcntl(pipe.get(), F_SETPIPE_SZ, static_cast<int>(bytes)) < 0)
-    return fail(sys_error(errno, "hand over a configuration of " + std::to_string(bytes) + " bytes"));
+    return fail(sys_error(errno, "pass a container configuration of " + std::to_string(bytes) + " bytes"));
   return {};
 }
 
@@ -250,11 +250,13 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Monitor> monitor, RuntimeC
   loop_.cancel(deadline);
   if (own) empty(it->left);
   if (it->has_secrets) CO_TRYV(put_config(it->bundle, spec.config_json));
-  if (!line) co_return fail(Code::kTimeout, "the container monitor gave no answer: " + line.error().message);
+  if (!line)
+    co_return fail(Code::kTimeout, "the container monitor (conmon) did not respond: " + line.error().message);
   CO_TRY(const auto answer, parse_conmon_line(*line));
   if (answer.data <= 0)
     co_return std::unexpected(
-        runtime_error(answer.message.empty() ? "the runtime gave no reason" : answer.message, spec.program));
+        runtime_error(answer.message.empty() ? "the runtime failed without an error message" : answer.message,
+                      spec.program));
   watch(it->id, it->bundle, static_cast<int>(answer.data));
   if (own && !spec.seccomp.empty() && !filters_.contains(spec.seccomp))
     if (const auto made = read_file(paths_.state + "/" + it->id + "/seccomp.bpf", kBiggestFilter);
@@ -291,7 +293,7 @@ class ConmonExec final : public RunningExec {
 Result<std::unique_ptr<Monitor>> CrunRuntime::begin_exec(const ExecStart& spec) {
   expect_start();
   TRYV(make_dirs(spec.dir + "/exit", 0700));
-  Spawn what = conmon(spec.container_id, spec.dir, fix_streams(spec));
+  Spawn what = conmon(spec.container_id, spec.dir, fix_streams(spec, daemon_oom_score()));
   what.argv.insert(what.argv.end(), {"-u", spec.exec_id, "-P", spec.dir + "/conmon.pid", "-e",
                                      "--exec-process-spec", config_path(), "--exit-dir", spec.dir + "/exit",
                                      "-l", "none", "--runtime-arg", "--log=" + spec.dir + "/log"});
@@ -338,7 +340,8 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Mon
   if (!answer || answer->data < 0) {
     // A terminal exec that could not start leaves its reason in crun's own log only.
     std::string reason = answer ? answer->message : std::string();
-    if (reason.empty()) reason = read_file(spec.dir + "/log").value_or("the runtime gave no reason");
+    if (reason.empty())
+      reason = read_file(spec.dir + "/log").value_or("the runtime failed without an error message");
     co_return std::unexpected(runtime_error(reason, spec.program));
   }
   result->pid_ = static_cast<int>(answer->data);

@@ -13,8 +13,14 @@ struct StreamFix {
   std::string before, after;  // script around crun's command line
   bool none() const { return before.empty() && after.empty(); }
 };
-StreamFix fix_streams(const MonitorStart& spec);
-StreamFix fix_streams(const ExecStart& spec);
+
+/// Whether the daemon has an oom_score_adj other than 0. Some conmon versions pass it on to the runtime, so
+/// the shell resets it: a container must not inherit the daemon's protection from the OOM killer.
+enum class DaemonOomScore { kDefault, kAdjusted };
+DaemonOomScore daemon_oom_score();
+
+StreamFix fix_streams(const MonitorStart& spec, DaemonOomScore daemon = DaemonOomScore::kDefault);
+StreamFix fix_streams(const ExecStart& spec, DaemonOomScore daemon = DaemonOomScore::kDefault);
 
 /// What conmon is to run as its runtime...
 std::string runtime_program(const StreamFix& fix, const std::string& program);

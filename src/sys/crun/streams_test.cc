@@ -33,8 +33,16 @@ TEST_CASE(
   CHECK(runtime_program(start(false, false, false), "/crun") == "/crun");
   add_runtime_script(words, start(true, false, false), "/crun");
   CHECK(words == std::vector<std::string>{"--runtime-arg", "-c", "--runtime-arg",
-                                          "exec /crun \"$@\" <<.\n.\n", "--runtime-arg", "crun"});
+                                          "exec \"$0\" \"$@\" <<.\n.\n", "--runtime-arg", "/crun"});
   CHECK(runtime_program(start(true, false, false), "/crun") == "/bin/sh");
+}
+
+TEST_CASE("containers and execs do not inherit the daemon's oom_score_adj") {
+  CHECK(fix_streams(MonitorStart{}, DaemonOomScore::kAdjusted).before.contains("echo 0 >"));
+  ExecStart exec;
+  CHECK(fix_streams(exec, DaemonOomScore::kAdjusted).before.contains("echo 0 >"));
+  exec.oom_score_adj = 200;
+  CHECK(fix_streams(exec, DaemonOomScore::kAdjusted).before.contains("echo 200 >"));
 }
 
 }  // namespace panal
