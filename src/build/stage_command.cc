@@ -123,6 +123,8 @@ Task<Result<>> StageRun::prepare_cache(const RunMount& wish, RunMounts& mounts) 
 static Result<> give(const std::string& file, const std::string& dir, const RunMount& wish, uint32_t mode) {
   struct stat root{};
   if (::stat(dir.c_str(), &root) != 0) return fail(sys_error(errno, "stat", dir));
+  if (wish.uid > INT32_MAX || wish.gid > INT32_MAX)  // The sums below would wrap around to root.
+    return fail(Code::kInvalid, "uids and gids must be in range 0-2147483647");
   if (::chown(file.c_str(), root.st_uid + wish.uid, root.st_gid + wish.gid) != 0 ||
       ::chmod(file.c_str(), wish.mode.value_or(mode)) != 0)
     return fail(sys_error(errno, "chown", file));
@@ -156,7 +158,9 @@ Task<Result<>> StageRun::prepare_secret(const RunMount& wish, RunMounts& mounts)
   if (!data) co_return Result<>{};
   if (!wish.env.empty()) {
     if (data->contains('\0'))
-      co_return fail(Code::kInvalid, "secret " + id + " is no text: it cannot be the variable " + wish.env);
+      co_return fail(Code::kInvalid, "secret " + id +
+                                         " contains a NUL byte, so it cannot be the value of the variable " +
+                                         wish.env + "; mount it as a file");
     mounts.secret_environment.push_back(wish.env + "=" + *data);
     if (wish.target.empty()) co_return Result<>{};
   }
@@ -216,9 +220,10 @@ Task<Result<>> StageRun::prepare_mounts(const Instruction& in, RunMounts& mounts
           co_return fail(Code::kUnsupported,
                          wish.type == RunMount::Type::kSsh
                              ? "no SSH key \"" + (wish.id.empty() ? "default" : wish.id) +
-                                   "\" forwarded from the client: the classic builder's API has no way to"
+                                   "\" forwarded from the client: the classic builder does not support SSH "
+                                   "mounts; use BuildKit"
                              : "secret " + (wish.id.empty() ? wish.target : wish.id) +
-                                   ": not found: the classic builder's API has no way to hand it over");
+                                   ": not found: the classic builder does not support secrets; use BuildKit");
         break;
     }
   }
@@ -264,19 +269,29 @@ void StageRun::add_surroundings(ContainerConfig& config) const {
   if (given != args.end() && given->second) config.hostname = *given->second;
 }
 
+// Only the client can grant access to the host's network, never the Dockerfile or a base image's ONBUILD.
+static Result<std::string> network_mode_of(const Instruction& in, const BuildRequest& request) {
+  const std::string network = in.flag("network");
+  if (network.empty() || network == "default") return request.network;
+  if (network != "none" && network != "host")
+    return fail(Code::kInvalid, "unsupported network mode " + network);
+  if (network == "host" && !request.allow_host_network && request.network != "host")
+    return fail(Code::kForbidden,
+                "network.host is not allowed: to let RUN use the host's network, build with --allow "
+                "network.host or --network host");
+  return network;
+}
+
 Task<Result<>> StageRun::run_command(const Instruction& in) {
   if (image_id_.empty())
-    co_return fail(Code::kInvalid, "RUN has nothing to run in: the stage begins with scratch and is empty");
+    co_return fail(
+        Code::kInvalid,
+        "RUN has nothing to run in: the stage is based on scratch and has no files; use another base image");
   if (!in.flag("security").empty() && in.flag("security") != "sandbox")
     co_return fail(Code::kUnsupported, "RUN --security=" + in.flag("security") + " is not supported");
   ContainerConfig config;
   HostConfig host = build_.request_.host;
-  host.network_mode = build_.request_.network;
-  if (const std::string network = in.flag("network"); !network.empty()) {
-    if (network != "default" && network != "none" && network != "host")
-      co_return fail(Code::kInvalid, "unsupported network mode " + network);
-    if (network != "default") host.network_mode = network;
-  }
+  CO_TRY(host.network_mode, network_mode_of(in, build_.request_));
   std::vector<std::string> words =
       draft_.config.shell.empty() ? std::vector<std::string>{"/bin/sh", "-c"} : draft_.config.shell;
   if (in.exec_form)
@@ -303,7 +318,7 @@ Task<Result<>> StageRun::run_command(const Instruction& in) {
     if (script) {
       const std::string file = build_.new_path("script"), target = "/dev/pipes/" + in.heredocs[0].name;
       CO_TRYV(write_file(file, words.back(), 0755));
-      (void)::chmod(file.c_str(), 0755);
+      if (::chmod(file.c_str(), 0755) != 0) co_return fail(sys_error(errno, "chmod", file));
       mounts.mounts.push_back(bind_mount(file, target, true));
       words = {target};
       script_file = target;
@@ -374,7 +389,7 @@ Task<Result<int>> StageRun::run_container(const std::string& created_by, const s
     (void)co_await parts_.containers.leave_to_user(live);
   } else {
     if (auto gone = co_await parts_.containers.remove(live, true, true); !gone)
-      log::warn("msg=\"remove a build's container\" container={} error=\"{}\"", made.id,
+      log::warn("msg=\"failed to remove a build container\" container={} error=\"{}\"", made.id,
                 gone.error().message);
     if (code && *code == 0) co_await report_.removed(at_, made.id);
   }

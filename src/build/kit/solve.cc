@@ -110,11 +110,12 @@ static Result<> check_platforms(const std::vector<KitOutput>& outputs, bool seve
     if (!several && !output.index_annotations.empty())
       return fail(Code::kInvalid, "index annotations not supported for single platform export");
     if (several && output.kind == KitOutput::Kind::kImage && !output.push)
-      return fail(Code::kUnsupported,
-                  "an image of several platforms cannot be kept here: use --push, or --output type=oci");
+      return fail(
+          Code::kUnsupported,
+          "the local image store cannot hold a multi-platform image: use --push or --output type=oci");
     if (several && output.platform_split == false)
       return fail(Code::kUnsupported,
-                  "--output with platform-split=false is not supported for several platforms");
+                  "--output with platform-split=false is not supported for multi-platform builds");
   }
   return {};
 }
@@ -126,6 +127,9 @@ Result<std::vector<BuildRequest>> KitSolve::read_request() {
   TRY(cache_imports_, kit_cache_imports(*request, option("cache-from")));
   for (const auto& output : outputs_)
     if (!output.source_date_epoch.empty()) defaults.args["SOURCE_DATE_EPOCH"] = output.source_date_epoch;
+  const auto& granted = request->entitlements();
+  if (std::find(granted.begin(), granted.end(), "network.host") != granted.end())
+    defaults.allow_host_network = true;
   TRY(KitRequests requests, kit_build_requests(options_, defaults));
   several_ = requests.builds.size() > 1;
   TRYV(check_platforms(outputs_, several_));
@@ -177,7 +181,7 @@ Task<Result<>> KitSolve::open(KitOptions options, std::map<std::string, std::sha
   const std::string address = option("context");
   if (several_ && is_upload(address))
     co_return fail(Code::kUnsupported,
-                   "several platforms of a context from standard input are not supported yet");
+                   "multi-platform builds with a context from standard input are not supported yet");
   const auto names = names_kept(outputs_);
   for (auto& wish : wishes) {
     wish.keep_image = !several_ && keeps_image(outputs_);
