@@ -52,9 +52,17 @@ set(UNPACK_LIBRARIES ${ARCHIVE_STATIC} lzma bz2 zstd z ${CRYPTO_STATIC})
 pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # headers: panal-unpack loads the library where it needs it
 pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp)
 pkg_check_modules(RAFT REQUIRED raft)
-pkg_check_modules(PROTOBUF REQUIRED IMPORTED_TARGET protobuf-lite)
-if(RAFT_VERSION VERSION_LESS 0.22.1)
-  message(FATAL_ERROR "libraft ${RAFT_VERSION} breaks Raft's safety; 0.22.1 is needed (scripts/setup installs it)")
+# The names of the shared protobuf, RE2 and {fmt} libraries differ between distributions, so a build on Debian 12 links them
+# statically, and its package also runs on later releases.
+pkg_check_modules(PROTOBUF REQUIRED protobuf-lite)
+find_library(PROTOBUF_STATIC libprotobuf-lite.a REQUIRED)
+if(RE2_LIBRARIES STREQUAL re2)  # Newer versions need Abseil and stay shared.
+  find_library(RE2_STATIC libre2.a REQUIRED)
+  set(RE2_LIBRARIES ${RE2_STATIC})
+endif()
+# Earlier versions violate Raft's safety, and src/sys/raft/shim.c writes to the internal structures of this one.
+if(NOT RAFT_VERSION VERSION_EQUAL 0.22.1)
+  message(FATAL_ERROR "Panal requires exactly libraft 0.22.1, but found ${RAFT_VERSION}; see docs/internals/dependencies.md")
 endif()
 
 # The precompiled header keeps no times, so that ccache finds what a build in another clone at this path left.
@@ -165,16 +173,29 @@ foreach(name wire kit)
 endforeach()
 add_library(panal_wire STATIC ${messages})
 target_compile_options(panal_wire PRIVATE -w)
-target_link_libraries(panal_wire PUBLIC PkgConfig::PROTOBUF)
+target_link_libraries(panal_wire PUBLIC ${PROTOBUF_STATIC})
 
 add_library(panal_raft_shim STATIC src/sys/raft/shim.c)
 # The archive file: Debian 12's own shared one is the unsafe 0.15, and a package must run on a machine without backports.
 find_library(RAFT_STATIC libraft.a REQUIRED)
 target_link_libraries(panal_raft_shim PUBLIC ${RAFT_STATIC})
 
-panal_floor(base USES fmt PkgConfig::YAML)
+pkg_check_modules(FMT REQUIRED fmt)
+if(FMT_VERSION VERSION_LESS 10)
+  add_library(panal_fmt STATIC cmake/fmt.cc)
+  set(FMT_LIBRARIES panal_fmt)
+endif()
+
+# The web UI, as page/build has bundled it.
+file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/page/built/*)
+add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/gen/page_files.cc
+  COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/page.py ${CMAKE_SOURCE_DIR}/page/built ${CMAKE_BINARY_DIR}/gen/page_files.cc
+  DEPENDS ${page_files} ${CMAKE_SOURCE_DIR}/cmake/page.py)
+add_library(panal_page STATIC ${CMAKE_BINARY_DIR}/gen/page_files.cc)
+
+panal_floor(base USES ${FMT_LIBRARIES} PkgConfig::YAML)
 panal_floor(model USES panal_base panal_wire)
-panal_floor(ports USES panal_model)
+panal_floor(ports USES panal_model panal_page z)
 panal_floor(compose USES panal_model)
 panal_floor(kit USES panal_ports)
 panal_floor(raft USES panal_ports)
@@ -187,13 +208,7 @@ panal_floor(swarm USES panal_store panal_engine panal_image panal_network ${TIME
 panal_floor(node USES panal_swarm panal_dockerfile z)
 panal_library(apart "${apart}" panal_node ${RE2_LIBRARIES})
 panal_floor(build USES panal_apart panal_kit)
-# The page's files stand in the repository as page/build has made them.
-file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/page/built/*)
-add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/gen/page_files.cc
-  COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/page.py ${CMAKE_SOURCE_DIR}/page/built ${CMAKE_BINARY_DIR}/gen/page_files.cc
-  DEPENDS ${page_files} ${CMAKE_SOURCE_DIR}/cmake/page.py)
-add_library(panal_page STATIC ${CMAKE_BINARY_DIR}/gen/page_files.cc)
-panal_floor(api USES panal_build panal_page z)
+panal_floor(api USES panal_build z)
 panal_floor(sys USES panal_node panal_raft_shim PkgConfig::NGHTTP2 PkgConfig::SQLITE PkgConfig::MNL OpenSSL::SSL OpenSSL::Crypto z)
 panal_floor(daemon USES panal_api panal_sys)
 panal_floor(cli USES panal_sys ${UNPACK_LIBRARIES})
@@ -230,9 +245,8 @@ if(NOT PANAL_SANITIZE)
   target_link_options(panal-unpack PRIVATE -static-libstdc++ -static-libgcc)  # as libarchive: quicker to load
 endif()
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/cli/main.cc)
-  # First the archive of protobuf, and the C++ library inside: half of a short command's time went into loading libraries.
-  find_library(PROTOBUF_STATIC libprotobuf-lite.a REQUIRED)
-  panal_program(panal src/cli/main.cc ${PROTOBUF_STATIC} panal_cli panal_lab)
+  panal_program(panal src/cli/main.cc panal_cli panal_lab)
+  # Loading libraries took half of a short command's time.
   if(NOT PANAL_SANITIZE)
     target_link_options(panal PRIVATE -static-libstdc++ -static-libgcc)
   endif()

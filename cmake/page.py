@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The page's files as a source file, packed: page.py FOLDER OUT.cc. The daemon has them built in (src/api/page/files.h)."""
+"""The page's files as a source file, packed: page.py FOLDER OUT.cc. See src/ports/web/page_files.h."""
 import gzip
 import hashlib
 import os
@@ -41,7 +41,7 @@ def source(folder: str) -> str:
         texts.append(f"static constexpr char k{number}[] =\n{literal(packed)};")
         tag = hashlib.sha256(data).hexdigest()[:20]
         rows.append(f'      {{"{name}", "{kind}", "{tag}", {{k{number}, sizeof k{number} - 1}}, {len(data)}}},')
-    return "\n".join(['#include "api/page/files.h"', "", "namespace panal {", "", *texts, "", "std::span<const PageFile> page_files() {",
+    return "\n".join(['#include "ports/web/page_files.h"', "", "namespace panal {", "", *texts, "", "std::span<const PageFile> page_files() {",
                       "  static constexpr PageFile kAll[] = {", *rows, "  };", "  return kAll;", "}", "", "}  // namespace panal", ""])
 
 

@@ -126,7 +126,7 @@ class GuardTest(EngineCase):
         page = Page(self.host, "--no-browser")
         self.assertEqual([page.ask("POST", "/session", {"code": "AAAAAAAA"}).status for _ in range(5)], [403, 403, 403, 403, 410])
         refused = page.ask("POST", "/session", {"code": page.code})
-        self.assertEqual((refused.status, refused.message), (410, "this code counts no more: press Enter where panal ui runs for another one"))
+        self.assertEqual((refused.status, refused.message), (410, "the access code has expired: press Enter in the terminal of panal ui to get a new one"))
         page.stream.read_until("Press Enter for another one.\n")
         page.stream.send("\n")
         page.code = page.next_code()
@@ -146,7 +146,7 @@ class GuardTest(EngineCase):
         self.assertEqual(page.socket("/engine/panal/changes", Origin="http://example.com").status, 403)
         for protocol in ("panal", "panal, " + "0" * 64):
             self.assertEqual(page.socket("/engine/panal/changes", Sec_WebSocket_Protocol=protocol).receive(),
-                             (8, (4401).to_bytes(2, "big") + b"no session: enter with the code that panal ui shows"))
+                             (8, (4401).to_bytes(2, "big") + b"not logged in: enter the access code that panal ui printed"))
 
     def test_headers_of_every_answer(self):
         page = Page(self.host, "--no-browser").enter()
@@ -227,11 +227,11 @@ class GuardTest(EngineCase):
     def test_the_engine_comes_back(self):
         page = Page(self.host, "--no-browser").enter()
         self.host.stop()
-        self.assertIn("does not answer", page.ask("GET", "/engine/info").message)
+        self.assertIn("cannot connect to the daemon", page.ask("GET", "/engine/info").message)
         self.host.start()
         self.assertEqual(page.ask("GET", "/engine/info").status, 200)
         page.stream.process.terminate()
-        self.assertIn("The page is closed.", page.stream.finish().check().out)
+        self.assertIn("The web UI has stopped.", page.stream.finish().check().out)
 
 
 class ShownTest(EngineCase):
@@ -255,8 +255,8 @@ class ShownTest(EngineCase):
     def test_what_is_refused(self) -> None:
         with open(os.path.join(self.host.scratch, "other"), "w") as file:
             file.write("no key\n")
-        for flags, words in ((["--show", "0.0.0.0"], "give the address of this machine that others open"), (["--show", "wall"], "give the address"),
-                             (["--show-key", "a"], "give both"), (["--show", "127.0.0.1", "--show-key", file.name], "there is no key in it")):
+        for flags, words in ((["--show", "0.0.0.0"], "use the IP address that viewers will connect to"), (["--show", "wall"], "use the IP address"),
+                             (["--show-key", "a"], "requires --show"), (["--show", "127.0.0.1", "--show-key", file.name], "does not contain a key")):
             with self.subTest(flags):
                 refused = subprocess.run([PANAL, "ui", "--no-browser", *flags], env=self.host.environment(), capture_output=True, text=True, timeout=LONGEST_WAIT * SLOW)
                 self.assertNotEqual(refused.returncode, 0)

@@ -67,7 +67,7 @@ class SwarmRegistryTest(SwarmCase):
         made = page.ask("POST", "/engine/services/create", spec, X_Panal_Login=name).expect(201)
         self.cluster.wait_tasks("clicked", 3)
         unknown = page.ask("POST", "/engine/services/create", {**spec, "Name": "other"}, X_Panal_Login="registry.invalid/a:1")
-        self.assertEqual((unknown.status, unknown.message), (400, "no login is stored here for registry.invalid/a:1: panal login registry.invalid"))
+        self.assertEqual((unknown.status, unknown.message), (400, "no credentials are stored for registry.invalid/a:1: run panal login registry.invalid"))
         for answer in (known, pulled, made, unknown, page.ask("GET", "/engine/services/clicked")):
             said = answer.body.decode() + str(answer.headers)
             self.assertNotIn(PASSWORD, said)

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cli/ui/guard.h"
+#include "cli/ui/response_head.h"
 #include "cli/ui/socket_exchange.h"
 #include "sys/http/parser.h"
 #include "sys/loop/async_fd.h"
@@ -61,16 +62,16 @@ class Passage {
  public:
   /// A client may end what it says and still listen: `half`; not one that speaks WebSocket.
   enum class End { kHalf, kWhole };
-  Passage(AsioLoop& loop, panal::Stream& client, panal::Stream& engine, End end)
-      : loop_(loop), client_(client), engine_(engine), end_(end) {}
+  Passage(AsioLoop& loop, panal::Stream& client, panal::Stream& engine, End end, bool may_upgrade)
+      : loop_(loop), client_(client), engine_(engine), end_(end), may_upgrade_(may_upgrade) {}
 
   /// `refuse` answers the client where the engine has not.
-  Task<void> run(std::string head, std::string added, std::function<Task<void>()> refuse) {
+  Task<void> run(std::string head, std::string added, std::function<Task<void>(Error)> refuse) {
     Scope ways;
     ways.spawn(up(std::move(head)));
     ways.spawn(watch());
-    const bool answered = co_await down(std::move(added));
-    if (!answered) co_await refuse();
+    const auto answered = co_await down(std::move(added));
+    if (!answered) co_await refuse(answered.error());
     over_ = true;
     client_.close_write();
     if (ended_) client_.close();
@@ -101,41 +102,46 @@ class Passage {
     engine_.close();
   }
 
-  /// False where no answer came.
-  Task<bool> down(std::string added) {
-    auto head = co_await answer_head(added);
-    bool goes_on = head && co_await client_.write(*head);
+  /// Fails if the client has received nothing, because the daemon sent no acceptable response.
+  Task<Result<>> down(std::string added) {
+    CO_TRY(const std::string head, co_await answer_head(added));
+    bool goes_on = (co_await client_.write(head)).has_value();
     std::string chunk(kChunk, '\0');
     while (goes_on) {
       const auto n = co_await engine_.read(chunk);
       goes_on = n && *n > 0 && co_await client_.write(std::string_view(chunk).substr(0, *n));
     }
-    co_return head.has_value();
+    co_return Result<>{};
   }
 
   /// The begin of the answer, with more headers; "100 Continue" and its like go before it.
-  Task<std::optional<std::string>> answer_head(std::string_view added) {
+  Task<Result<std::string>> answer_head(std::string_view added) {
     std::string all, chunk(kChunk, '\0');
     size_t begin = 0;
+    int status = 0;
     for (;;) {
       const size_t end = all.find("\r\n\r\n", begin);
       if (end != all.npos) {
-        const std::string_view status = std::string_view(all).substr(std::min(begin + 9, end), 3);
-        if (!status.starts_with('1') || status == "101") break;
+        CO_TRY(status, check_response_head(std::string_view(all).substr(begin, end + 4 - begin)));
+        if (status >= 200 || status == 101) break;
         begin = end + 4;
         continue;
       }
       const auto n = co_await engine_.read(chunk);
-      if (!n || *n == 0 || all.size() > kLongestHead) co_return std::nullopt;
+      if (!n || *n == 0 || all.size() > kLongestHead)
+        co_return fail(Code::kUnavailable, "closed the connection");
       all.append(chunk, 0, *n);
     }
-    all.insert(all.find("\r\n", begin) + 2, added);
+    // If the browser reused this connection, the daemon could answer its request for a script.
+    const std::string closing = status == 101 && may_upgrade_ ? "" : "Connection: close\r\n";
+    all.insert(all.find("\r\n", begin) + 2, closing + std::string(added));
     co_return all;
   }
 
   AsioLoop& loop_;
   panal::Stream &client_, &engine_;
   const End end_;
+  const bool may_upgrade_;
   bool ended_ = false, over_ = false;  // what the client says; what the engine answers
 };
 
@@ -168,7 +174,7 @@ static Task<void> copy_answer(HttpExchange& http, panal::Stream& engine, std::st
   if (http.started()) co_return;
   const bool refused = parser.header_done();
   co_await http.reply(refused ? parser.head().status : 503,
-                      refused ? body : error_text("the engine has closed the connection"));
+                      refused ? body : error_text("the daemon closed the connection"));
 }
 
 Task<void> refuse(HttpExchange& http, Error why) {
@@ -181,7 +187,7 @@ static Task<std::unique_ptr<FdStream>> reach(AsioLoop& loop, HttpExchange& http,
   const std::function<Result<Fd>()> connect = [engine = std::move(engine)] { return dial(engine); };
   auto connected = co_await blocking(loop, connect, Lane::kRemote);
   if (connected) co_return std::make_unique<FdStream>(loop, std::move(*connected));
-  const std::string why = "the engine at " + where + " does not answer: " + connected.error().message;
+  const std::string why = "cannot connect to the daemon at " + where + ": " + connected.error().message;
   co_await refuse(http, {Code::kUnavailable, why});
   co_return nullptr;
 }
@@ -200,12 +206,13 @@ Task<void> forward(AsioLoop& loop, HttpExchange& http, Address engine, std::stri
   const HttpRequest& request = http.request();
   if (wants_socket_of_answer(request))
     co_return co_await copy_answer(http, stream, head_for_engine(request, target, more, false));
-  const std::string head = head_for_engine(request, target, more, request.headers.contains("upgrade"));
+  const bool upgrades = request.headers.contains("upgrade");
+  const std::string head = head_for_engine(request, target, more, upgrades);
   const std::string added = added_headers(request);
   const auto end = is_websocket(request) ? Passage::End::kWhole : Passage::End::kHalf;
-  Passage passage(loop, *http.pass_on(), stream, end);
-  const std::function<Task<void>()> refuse = [&http, where]() -> Task<void> {
-    co_await http.reply(503, error_text("the engine at " + where + " has closed the connection"));
+  Passage passage(loop, *http.pass_on(), stream, end, upgrades);
+  const std::function<Task<void>(Error)> refuse = [&http, where](Error why) -> Task<void> {
+    co_await http.reply(503, error_text("the daemon at " + where + " " + why.message));
   };
   co_await passage.run(head, added, refuse);
 }

@@ -38,13 +38,13 @@ std::string token_of(const HttpRequest& r) {
 // A name that somebody else has pointed at this machine is none of the hosts.
 static std::optional<Error> refusal_of_name(const HttpRequest& r, const std::vector<std::string>& hosts) {
   if (std::ranges::find(hosts, lower(r.header("host"))) != hosts.end()) return std::nullopt;
-  return Error{Code::kForbidden, "this server is http://" + hosts.front() + " and answers to no other name"};
+  return Error{Code::kForbidden, "invalid Host header: open the web UI at http://" + hosts.front()};
 }
 
 static std::optional<Error> refusal_of_origin(const HttpRequest& r) {
   const std::string origin = r.header("origin");
   if (origin.empty() || origin == "http://" + lower(r.header("host"))) return std::nullopt;
-  return Error{Code::kForbidden, "another site's page may not use this server"};
+  return Error{Code::kForbidden, "requests from other websites are not allowed"};
 }
 
 std::optional<Error> refusal_of_others(const HttpRequest& r, const std::vector<std::string>& hosts) {
@@ -61,7 +61,7 @@ std::optional<Error> refusal(const HttpRequest& r, uint16_t port, const Entrance
       r.header("origin") == "null" && r.path == "/session" && r.method == "POST" && is_form(r);
   if (auto why = is_opening ? refusal_of_name(r, hosts) : refusal_of_others(r, hosts)) return why;
   if (needs_token(r) && !entrance.knows(token_of(r)))
-    return Error{Code::kUnauthorized, "no session: enter with the code that panal ui shows"};
+    return Error{Code::kUnauthorized, "not logged in: enter the access code that panal ui printed"};
   return std::nullopt;
 }
 

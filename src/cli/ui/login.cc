@@ -23,7 +23,7 @@ Result<Headers> login_for(const LoginWish& wish, const std::string& settings) {
   if (wish.is_asked_for && found.empty()) {
     const std::string registry = registry_of_image(wish.image);
     const std::string at = registry == kDockerHub ? "" : " " + registry;
-    return fail(Code::kInvalid, "no login is stored here for " + wish.image + ": panal login" + at);
+    return fail(Code::kInvalid, "no credentials are stored for " + wish.image + ": run panal login" + at);
   }
   return found;
 }

@@ -7,6 +7,7 @@
 #include "cli/ui/guard.h"
 #include "cli/ui/login.h"
 #include "cli/ui/socket_exchange.h"
+#include "ports/web/page_files.h"
 
 namespace panal::cli {
 
@@ -36,7 +37,7 @@ Task<void> PageServer::answer_entered(HttpExchange& http) {
   if (r.path.starts_with("/engine")) co_return co_await ask_engine(http);
   if (r.path.starts_with("/stacks")) co_return co_await parts_.stacks->answer(http);
   if (parts_.playground) co_return co_await parts_.playground->answer(http);
-  co_await refuse(http, {Code::kNotFound, "this program has no playground"});
+  co_await refuse(http, {Code::kNotFound, "this client does not support labs"});
 }
 
 Task<void> PageServer::ask_engine(HttpExchange& http) {
@@ -51,14 +52,15 @@ Task<void> PageServer::ask_engine(HttpExchange& http) {
   co_await forward(parts_.loop, http, parts_.engine, target, std::move(login));
 }
 
-// ---- the page's files, which the engine has
-
+// The files come from this program, never from the daemon: the scripts hold the session token, which gives
+// access to the user's registry credentials and to the lab's terminals.
 Task<void> PageServer::send_file(HttpExchange& http) {
   const HttpRequest& r = http.request();
   if (r.method != "GET" && r.method != "HEAD")
     co_return co_await refuse(http, {Code::kNotFound, "page not found"});
-  const std::string target = r.path == "/" ? "/index.html" : engine_target(r, "");
-  co_await forward(parts_.loop, http, parts_.engine, "/panal/page" + target);
+  const auto sent = co_await send_page_file(
+      http, r.path == "/" ? "index.html" : r.path.substr(r.path.starts_with('/') ? 1 : 0));
+  if (!sent) co_await refuse(http, sent.error());
 }
 
 // ---- entering
@@ -66,8 +68,9 @@ Task<void> PageServer::send_file(HttpExchange& http) {
 /// 410: the right one would do no more, either.
 static Task<void> refuse_code(HttpExchange& http, const Entrance& entrance) {
   if (entrance.has_code())
-    co_return co_await refuse(http, {Code::kForbidden, "this is not the code that panal ui shows"});
-  const char* why = "this code counts no more: press Enter where panal ui runs for another one";
+    co_return co_await refuse(http,
+                              {Code::kForbidden, "wrong access code: enter the code that panal ui printed"});
+  const char* why = "the access code has expired: press Enter in the terminal of panal ui to get a new one";
   co_await http.reply(410, dump(JsonObject{{"message", why}}) + "\n");
 }
 
@@ -79,15 +82,16 @@ Task<void> PageServer::enter(HttpExchange& http) {
   if (is_form(r)) co_return co_await enter_by_form(http, *body);
   const auto json = parse_json(*body);
   if (!lower(r.header("content-type")).starts_with("application/json") || !json)
-    co_return co_await refuse(http, {Code::kInvalid, "a code comes as {\"code\": \"...\"}"});
+    co_return co_await refuse(
+        http, {Code::kInvalid, "the request body must be JSON in the form {\"code\": \"...\"}"});
   const bool counted = entrance_.has_code();
   const auto token = entrance_.enter_by_code(text_at(*json, {"code"}));
   if (token) {
-    parts_.tell("A browser has entered.");
+    parts_.tell("A browser logged in.");
     co_return co_await http.reply(200, dump(JsonObject{{"token", *token}}) + "\n");
   }
   if (counted && !entrance_.has_code())
-    parts_.tell("Too many wrong codes: this one counts no more. Press Enter for another one.");
+    parts_.tell("The access code expired after too many wrong attempts. Press Enter to get a new one.");
   co_await refuse_code(http, entrance_);
 }
 
@@ -103,11 +107,8 @@ Task<void> PageServer::enter_by_form(HttpExchange& http, const std::string& form
   const auto token = entrance_.enter_by_key(code_in(form));
   if (!token) co_return co_await refuse_code(http, entrance_);
   parts_.on_key();
-  parts_.tell("The browser has entered.");
-  const std::function<Result<std::string>()> read = [this] {
-    return Engine(parts_.engine, {}, "").call("GET", "/panal/page/index.html");
-  };
-  auto page = co_await blocking(parts_.loop, read, Lane::kRemote);
+  parts_.tell("The browser logged in.");
+  auto page = read_page_file("index.html");
   if (!page) co_return co_await refuse(http, page.error());
   constexpr std::string_view kPlace = "<meta name=\"session\" content=\"";
   if (const size_t at = page->find(kPlace); at != page->npos) page->insert(at + kPlace.size(), *token);

@@ -75,7 +75,7 @@ Task<Result<>> SocketExchange::begin(int, std::string) { return open(); }
 
 Task<Result<>> SocketExchange::write(std::string_view data) {
   if (data.empty()) co_return Result<>{};
-  if (closed_) co_return fail(Code::kCancelled, "client is gone");
+  if (closed_) co_return fail(Code::kCancelled, "the client disconnected");
   co_return co_await socket_->write(data);
 }
 
@@ -85,10 +85,10 @@ Task<Result<>> SocketExchange::end() {
 }
 
 Task<Result<panal::Stream*>> SocketExchange::hijack(std::string) {
-  co_return fail(Code::kUnsupported, "a socket of an answer cannot be taken over");
+  co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }
 Task<Result<panal::Stream*>> SocketExchange::upgrade(std::string) {
-  co_return fail(Code::kUnsupported, "a socket of an answer cannot be taken over");
+  co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }
 
 }  // namespace panal::cli

@@ -28,13 +28,13 @@ void say(const std::string& line) {
   std::fflush(stdout);
 }
 
-/// An engine that is not Panal's has no page, nor has an older one.
+/// A daemon that has this route also has the other routes that the web UI needs.
 Result<> check_engine(Engine& engine) {
   const auto page = engine.call("GET", "/panal/page/index.html");
   if (page) return {};
   if (page.error().code != Code::kNotFound) return std::unexpected(page.error());
-  return fail(Code::kUnsupported, "the engine at " + engine.address().host +
-                                      " has no page: it is not Panal's, or older than 0.5.0");
+  return fail(Code::kUnsupported, "the daemon at " + engine.address().host +
+                                      " does not support the web UI, which requires Panal 0.5.0 or later");
 }
 
 /// Who names no engine, and has none on this machine, sees the playground's cluster.
@@ -45,9 +45,10 @@ Result<> find_engine(Session& s) {
   if (found || found.error().code != Code::kUnavailable || is_named || !find_playground) return found;
   const std::string host = find_playground(s.args.get("lab"), s.folder);
   if (host.empty())
-    return fail(Code::kUnavailable,
-                found.error().message + " `panal lab up` makes a cluster to try, which this shows then.");
-  say("No daemon runs on this machine: this is the cluster of the playground.");
+    return fail(
+        Code::kUnavailable,
+        found.error().message + " To try the web UI without a daemon, create a lab with `panal lab up`.");
+  say("No daemon is running on this machine, so the web UI shows the lab.");
   s.choice.host = host;
   s.engine = Engine({.host = host}, s.config.headers(), "");
   return check_engine(s.engine);
@@ -67,20 +68,21 @@ class Opening {
 
   /// `viewers`: the address for those who may only look; empty: there is none.
   void introduce(const std::string& viewers, bool with_browser) {
-    say("The cluster's page:  " + address_);
+    say("Web UI:  " + address_);
     show_code();
-    say("\nThe code opens it once, in one browser; press Enter for another code.\n"
-        "The page is there as long as this command runs: Ctrl-C ends it.");
+    say("\nThe access code is valid for one login. Press Enter to get a new one.\n"
+        "Press Ctrl+C to stop the web UI.");
     if (!viewers.empty())
-      say("\nFor others, to look only:  " + viewers +
-          "\nIt is not encrypted. Whoever has this address sees the cluster, without logs and settings.");
+      say("\nRead-only view:  " + viewers +
+          "\nThe view is not encrypted. Anyone who has this URL can see the cluster, except for logs and "
+          "settings.");
     if (!with_browser) return;
     if (const auto opened = file_.open(address_, server_.entrance().new_key()); !opened)
       complain(opened.error().message);
     loop_.call_after(kBrowserTime, [this] { file_.remove(); });
   }
 
-  void show_code() { say("Code:                " + server_.entrance().new_code()); }
+  void show_code() { say("Code:    " + server_.entrance().new_code()); }
 
   /// Returns when the loop may end.
   Task<void> end() {
@@ -122,7 +124,8 @@ Task<void> end_by_signal(AsioLoop& loop, Opening& opening, Signals& signals) {
 
 Result<int> show_page(Session& s) {
   const int64_t port = s.args.number("port");
-  if (port > 65535) return fail(Code::kInvalid, "--port: " + std::to_string(port) + " is no port");
+  if (port > 65535)
+    return fail(Code::kInvalid, "invalid --port " + std::to_string(port) + ": the maximum is 65535");
   TRYV(find_engine(s));
   TRY(Listening own, listen_at("127.0.0.1", static_cast<uint16_t>(port)));
 
@@ -131,7 +134,7 @@ Result<int> show_page(Session& s) {
   if (s.args.has("show")) {
     TRY(viewers, Viewers::open(loop, s.engine, {s.args.get("show"), s.args.get("show-key")}));
   } else if (s.args.has("show-key")) {
-    return fail(Code::kInvalid, "--show-key keeps the key of what --show opens: give both");
+    return fail(Code::kInvalid, "--show-key requires --show");
   }
   const PlaygroundWish wish{s.args.get("lab"), s.folder, s.engine.address().host};
   auto playground = open_playground ? open_playground(loop, wish) : nullptr;
@@ -144,16 +147,18 @@ Result<int> show_page(Session& s) {
   opening.introduce(viewers ? viewers->address() : "", !s.args.on("no-browser") && BrowserFile::may_open());
   watch_keys(loop, [&opening] { opening.show_code(); });
   loop.run();
-  say("\nThe page is closed.");
+  say("\nThe web UI has stopped.");
   ::_exit(0);  // nobody waits for what is still open
 }
 
 constexpr Flag kPage[] = {
-    {"lab", 0, Kind::kText, "The playground that the page shows", "lab"},
-    {"no-browser", 0, Kind::kSwitch, "Only show the address and the code"},
-    {"port", 0, Kind::kCount, "The port of this machine that it is on; 0: any", "0"},
-    {"show", 0, Kind::kText, "Let others look, not act, at this address of the machine: 192.168.1.5:8090"},
-    {"show-key", 0, Kind::kText, "The file that keeps that address's key, so that it stays the same"},
+    {"lab", 0, Kind::kText, "Name of the lab that the web UI shows", "lab"},
+    {"no-browser", 0, Kind::kSwitch, "Print the URL and the access code instead of opening a browser"},
+    {"port", 0, Kind::kCount, "Local port to listen on, or 0 for any free port", "0"},
+    {"show", 0, Kind::kText,
+     "Also serve a read-only view for other people on this address (IP[:PORT], default port 7262)"},
+    {"show-key", 0, Kind::kText,
+     "Store the key of the read-only view in this file, so that its URL survives restarts"},
 };
 
 }  // namespace
@@ -165,7 +170,7 @@ void offer_playground(OpenPlayground open, FindPlayground find) {
 
 Table page_commands() {
   static const Command kAll[] = {
-      {"ui", "", "", "Open the cluster's page in a browser", {kPage}, show_page},
+      {"ui", "", "", "Open the web UI in a browser", {kPage}, show_page},
   };
   return kAll;
 }

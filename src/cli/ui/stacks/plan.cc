@@ -16,7 +16,8 @@ class Rehearsed {
 
   Result<std::string> change(const std::string& method, const std::string& path, const std::string& body) {
     const std::vector<std::string> parts = split(path.substr(0, path.find('?')), '/');
-    if (parts.size() < 3) return fail(Code::kUnsupported, method + " " + path + ": not rehearsed");
+    if (parts.size() < 3)
+      return fail(Code::kUnsupported, method + " " + path + ": this request is not supported in a preview");
     const std::string kind = parts[1].substr(0, parts[1].size() - 1), &id = parts[2];
     if (method == "DELETE") {
       TRY(const Json there, engine_.get("/" + parts[1] + "/" + id));

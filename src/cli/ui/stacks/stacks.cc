@@ -31,7 +31,7 @@ Result<StackRequest> request_in(const std::string& body) {
   for (const auto& [name, value] : object_at(json, {"values"})) out.sent.values[name] = str(value);
   out.prunes = text_at(json, {"prune"}) == "true";
   out.hands_login = text_at(json, {"login"}) == "true";
-  if (out.sent.stack.empty()) return fail(Code::kInvalid, "a stack needs a name");
+  if (out.sent.stack.empty()) return fail(Code::kInvalid, "a stack name is required");
   return out;
 }
 
@@ -160,11 +160,14 @@ Task<Result<>> Stacks::answer_known(HttpExchange& http) {
     wish.tell = tell;
     wish.warn = warn;
     wish.read = [](const std::string& path) -> Result<std::string> {
-      return fail(Code::kForbidden, path + ": the page reads no files");
+      return fail(
+          Code::kForbidden,
+          path + ": a stack that is deployed from the web UI cannot refer to files; use panal stack deploy");
     };
     wish.is_given_up = [&course] { return course.is_given_up.load(); };
     TRY(const int code, deploy_project(session, project, wish));
-    if (code != 0) return fail(Code::kInternal, "a service that others wait for was rolled back");
+    if (code != 0)
+      return fail(Code::kInternal, "the update of a service that other services depend on was rolled back");
     return {};
   });
 }

@@ -28,10 +28,10 @@ static ViewersWish wish_of(const HttpRequest& r) {
 Result<ViewersWish> viewers_wish(const HttpRequest& r, const ViewersDoor& door) {
   if (auto why = refusal_of_others(r, door.hosts)) return fail(std::move(*why));
   ViewersWish wish = r.method == "GET" && !r.has_body ? wish_of(r) : ViewersWish{};
-  if (wish.file.empty() && wish.target.empty())
-    return fail(Code::kForbidden, "this address only shows the cluster");
+  if (wish.file.empty() && wish.target.empty()) return fail(Code::kForbidden, "this view is read-only");
   if (wish.file.empty() && !is_same_secret(door.key, token_of(r)))
-    return fail(Code::kUnauthorized, "no key: open the whole address that panal ui --show prints");
+    return fail(Code::kUnauthorized,
+                "the key is missing or wrong: open the complete URL that panal ui --show printed");
   return wish;
 }
 

@@ -49,6 +49,13 @@ std::string_view known_error(std::string_view error) {
   return found == kKnown.end() ? "" : *found;
 }
 
+/// "what" quotes the service's spec, such as a constraint on node labels. Only a port number is public.
+void hide_requirement(JsonObject& obstacle) {
+  const Json* reason = obstacle.if_contains("reason");
+  if ((reason && str(*reason) == "port") || obstacle.erase("what") == 0) return;
+  obstacle["reason"] = "other";  // The web UI's text for the real reason needs "what".
+}
+
 JsonObject only(const JsonObject& object, std::span<const Field> fields);
 
 /// Null: nothing of it may be seen.
@@ -71,6 +78,7 @@ JsonObject only(const JsonObject& object, std::span<const Field> fields) {
     const Json* found = object.if_contains(field.name);
     if (Json kept = found ? only(*found, field) : Json(); !kept.is_null()) out[field.name] = std::move(kept);
   }
+  if (fields.data() == kObstacle) hide_requirement(out);
   const Json* error = fields.data() == kTask ? object.if_contains("error") : nullptr;
   const std::string known(known_error(error ? str(*error) : ""));
   if (!known.empty()) out["error"] = known;

@@ -33,6 +33,17 @@ TEST_CASE("viewers: texts of users and programs, and what nobody knows yet, stay
   CHECK(line_for_viewers(R"(["HIDDEN"])").empty());
 }
 
+TEST_CASE("viewers: the reason why a task is pending does not quote its constraints") {
+  const auto shown = [](const std::string& obstacle) {
+    return line_for_viewers(R"({"tasks":[{"why":{"nodes":[)" + obstacle + "]}}]}");
+  };
+  CHECK(shown(R"({"reason":"constraint","what":"node.labels.customer==x"})") ==
+        shown(R"({"reason":"other"})"));
+  CHECK(!shown(R"({"reason":"resource","what":"HIDDEN"})").contains("HIDDEN"));
+  CHECK(!shown(R"({"what":"HIDDEN"})").contains("HIDDEN"));
+  CHECK(shown(R"({"reason":"port","what":"80/tcp"})").contains("80/tcp"));
+}
+
 TEST_CASE("viewers: errors that the page has words for are told by these alone") {
   CHECK(line_for_viewers(R"({"tasks":[{"error":"task: non-zero exit (137): out of memory, HIDDEN"}]})") ==
         "{\"tasks\":[{\"error\":\"out of memory\"}]}\n");

@@ -18,6 +18,7 @@
 #include "cli/ui/listen.h"
 #include "cli/ui/socket_exchange.h"
 #include "cli/ui/viewers/rows.h"
+#include "ports/web/page_files.h"
 
 namespace panal::cli {
 
@@ -42,10 +43,11 @@ static std::string own_addresses() {
 static Result<HostPort> place_of(const std::string& text) {
   const auto place = parse_host_port(text, Viewers::kPort);
   if (place && is_ip(place->host) && !is_any_ip(place->host)) return *place;
-  return fail(Code::kInvalid, "--show " + text +
-                                  ": give the address of this machine that others open, with :PORT or "
-                                  "without. It has " +
-                                  own_addresses());
+  return fail(
+      Code::kInvalid,
+      "invalid --show " + text +
+          ": use the IP address that viewers will connect to, with an optional :PORT; this machine has " +
+          own_addresses());
 }
 
 static constexpr size_t kKeyLength = 16;  // of 80 bits, which nobody finds by asking
@@ -62,58 +64,41 @@ static Result<std::string> key_in(const std::string& path) {
   TRY(const std::string text, read_file(path, 4096));
   const std::string key(trim(text));
   if (is_typed_key(key, kKeyLength)) return key;
-  return fail(Code::kInvalid, "--show-key " + path + ": there is no key in it. One is made where no file is");
+  return fail(Code::kInvalid, "invalid --show-key " + path +
+                                  ": the file does not contain a key; name a new file to generate one");
+}
+
+static Result<std::string> read_only_index() {
+  TRY(std::string page, read_page_file("index.html"));
+  constexpr std::string_view kPlace = "<meta name=\"viewer\" content=\"";
+  const size_t at = page.find(kPlace);
+  if (at == page.npos) return fail(Code::kInternal, "this build of the web UI has no read-only view");
+  return page.insert(at + kPlace.size(), "yes");
 }
 
 Result<std::unique_ptr<Viewers>> Viewers::open(AsioLoop& loop, Engine& engine, const Wish& wish) {
   TRY(const HostPort at, place_of(wish.place));
-  TRY(Files files, read_files(engine));
+  TRY(std::string index, read_only_index());
   auto listening = listen_at(at.host, at.port);
   if (!listening) return fail(wrap("--show", listening.error()));
   TRY(std::string key, wish.key_file.empty() ? typed_key(kKeyLength) : key_in(wish.key_file));
   const std::string host = at.host.contains(':') ? "[" + at.host + "]" : at.host;
   ViewersDoor door{hosts_of(host, listening->port), std::move(key)};
-  std::unique_ptr<Viewers> out(new Viewers(loop, engine.address(), std::move(door), std::move(files)));
+  std::unique_ptr<Viewers> out(new Viewers(loop, engine.address(), std::move(door), std::move(index)));
   out->http_.listen(std::move(listening->socket), HttpServer::From::kAnywhere);
   return out;
 }
 
-Viewers::Viewers(AsioLoop& loop, Address engine, ViewersDoor door, Files files)
+Viewers::Viewers(AsioLoop& loop, Address engine, ViewersDoor door, std::string index)
     : loop_(loop),
       engine_(std::move(engine)),
       door_(std::move(door)),
-      files_(std::move(files)),
+      index_(std::move(index)),
       http_(loop, [this](HttpExchange& http) { return answer(http); }) {}
 
-// ---- the page's files
-
-Result<Viewers::Files> Viewers::read_files(Engine& engine) {
-  Files out;
-  TRY(std::string page, engine.call("GET", "/panal/page/index.html"));
-  constexpr std::string_view kPlace = "<meta name=\"viewer\" content=\"";
-  const size_t at = page.find(kPlace);
-  if (at == page.npos)
-    return fail(Code::kUnsupported,
-                "the engine's page is older than this program and cannot be shown to others");
-  out["index.html"] = page.insert(at + kPlace.size(), "yes");
-  for (const std::string_view name : kViewersFiles) {
-    const std::string path = "/panal/page/" + std::string(name);
-    TRY(out[std::string(name)], engine.call("GET", path, {}, {{"Accept-Encoding", "gzip"}}));
-  }
-  return out;
-}
-
-static std::string type_of(const std::string& name) {
-  if (name.ends_with(".js")) return "text/javascript";
-  if (name.ends_with(".css")) return "text/css";
-  if (name.ends_with(".svg")) return "image/svg+xml";
-  return name.ends_with(".html") ? "text/html; charset=utf-8" : "text/plain; charset=utf-8";
-}
-
 Task<void> Viewers::send_file(HttpExchange& http, const std::string& name) {
-  const std::string& body = files_.at(name);
-  if (body.starts_with("\x1f\x8b")) http.add_header("Content-Encoding", "gzip");
-  co_await http.reply(200, body, type_of(name));
+  if (name == "index.html") co_return co_await http.reply(200, index_, "text/html; charset=utf-8");
+  if (const auto sent = co_await send_page_file(http, name); !sent) co_await refuse(http, sent.error());
 }
 
 // ---- requests
@@ -131,7 +116,7 @@ Task<void> Viewers::answer(HttpExchange& http) {
   if (lacks_key)
     co_await refuse(socket, wish.error());
   else if (streams_ >= kMostStreams)
-    co_await refuse(socket, {Code::kUnavailable, "as many look as this server takes"});
+    co_await refuse(socket, {Code::kUnavailable, "too many viewers are connected; try again later"});
   else
     co_await stream(socket, *wish);
   co_await socket.leave();

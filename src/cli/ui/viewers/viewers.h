@@ -1,7 +1,6 @@
 // The page for others, to look only: a server of its own, which knows two routes of the engine and no more.
 // It speaks plain HTTP and stands as long as `panal ui` runs.
 #pragma once
-#include <map>
 #include <memory>
 #include <string>
 
@@ -21,16 +20,13 @@ class Viewers {
     std::string place;     // "192.168.1.5" or "192.168.1.5:8090", as others type it
     std::string key_file;  // that keeps the key from one start to the next; empty: each has its own
   };
-  /// Fails where the engine's page is older.
   static Result<std::unique_ptr<Viewers>> open(AsioLoop& loop, Engine& engine, const Wish& wish);
 
   /// With the key: whoever has it may look.
   std::string address() const { return "http://" + door_.hosts.front() + "/#" + door_.key; }
 
  private:
-  using Files = std::map<std::string, std::string>;
-  Viewers(AsioLoop& loop, Address engine, ViewersDoor door, Files files);
-  static Result<Files> read_files(Engine& engine);
+  Viewers(AsioLoop& loop, Address engine, ViewersDoor door, std::string index);
   Task<void> answer(HttpExchange& http);
   Task<void> send_file(HttpExchange& http, const std::string& name);
   Task<void> stream(HttpExchange& http, const ViewersWish& wish);
@@ -38,7 +34,7 @@ class Viewers {
   AsioLoop& loop_;
   const Address engine_;
   const ViewersDoor door_;
-  const Files files_;  // read once, so that nobody asks the engine for them; all but the page itself packed
+  const std::string index_;  // index.html, marked as read-only
   int streams_ = 0;
   HttpServer http_;
 };
