@@ -22,7 +22,7 @@ using Writer = std::unique_ptr<archive, int (*)(archive*)>;
 
 std::unexpected<Error> broken(archive* a, const std::string& what) {
   const char* why = archive_error_string(a);
-  return fail(Code::kInternal, what + ": " + (why ? why : "the archive is broken"));
+  return fail(Code::kInternal, what + ": " + (why ? why : "the archive is corrupt"));
 }
 
 /// Walks a tree in the order of its names.

@@ -29,7 +29,8 @@ class Unpacker {
     archive_read_support_format_tar(in.get());
     const auto broken = [&] {
       const char* why = archive_error_string(in.get());
-      return fail(Code::kInternal, std::string("read the archive: ") + (why ? why : "it is broken"));
+      return fail(Code::kInternal,
+                  std::string("failed to read the archive: ") + (why ? why : "it is corrupt"));
     };
     if (archive_read_open_fd(in.get(), from, 65536) != ARCHIVE_OK) return broken();
     archive_entry* entry = nullptr;
@@ -79,9 +80,13 @@ class Unpacker {
     if (::unlinkat(folder.get(), name.c_str(), 0) != 0 && errno == EISDIR)
       return fail(Code::kConflict, "cannot overwrite directory \"" + path + "\" with non-directory");
     TRYV(make(in, entry, folder.get(), name, path));
-    // Only root can give files away; for other users the copy stays their own.
-    if (keeps_owner_) (void)!::fchownat(folder.get(), name.c_str(), uid, gid, AT_SYMLINK_NOFOLLOW);
-    if (kind != AE_IFLNK && !archive_entry_hardlink(entry)) ::fchmodat(folder.get(), name.c_str(), mode, 0);
+    // Only root can change the owner. A file that stays the user's must not become setuid for that user.
+    const bool has_wrong_owner =
+        keeps_owner_ && ::fchownat(folder.get(), name.c_str(), uid, gid, AT_SYMLINK_NOFOLLOW) != 0;
+    const mode_t allowed = has_wrong_owner ? mode & ~static_cast<mode_t>(S_ISUID | S_ISGID) : mode;
+    // If this fails, as on FAT, the file keeps the private mode that it was created with.
+    if (kind != AE_IFLNK && !archive_entry_hardlink(entry))
+      ::fchmodat(folder.get(), name.c_str(), allowed, 0);
     const timespec times[] = {time, time};
     ::utimensat(folder.get(), name.c_str(), times, AT_SYMLINK_NOFOLLOW);
     return {};
@@ -102,7 +107,7 @@ class Unpacker {
     } else {
       done = ::mknodat(folder, name.c_str(), kind | 0600, archive_entry_rdev(entry));
     }
-    if (done != 0) return fail(sys_error(errno, "make", path));
+    if (done != 0) return fail(sys_error(errno, "create", path));
     return {};
   }
 
@@ -113,7 +118,7 @@ class Unpacker {
     for (;;) {
       const la_ssize_t n = archive_read_data(in, data.data(), data.size());
       if (n == 0) return {};
-      if (n < 0) return fail(Code::kInternal, "read " + path + " from the archive: it is broken");
+      if (n < 0) return fail(Code::kInternal, "failed to read " + path + ": the archive is corrupt");
       TRYV(write_all(file.get(), {data.data(), static_cast<size_t>(n)}));
       bytes_ += n;
     }

@@ -23,9 +23,13 @@ constexpr std::string_view kOpen = "panal swarm backup\n", kSealed = "panal swar
 constexpr size_t kMostBytes = 1 << 30;
 
 constexpr Flag kPlace[] = {
-    {"advertise-addr", 0, Kind::kText, "Address or interface at which others reach this node"},
-    {"data-path-addr", 0, Kind::kText, "Address or interface for the containers' traffic"},
-    {"listen-addr", 0, Kind::kText, "Address on which this node listens", "0.0.0.0:2377"},
+    {"advertise-addr", 0, Kind::kText,
+     "Address that other nodes use to reach this node (IP or INTERFACE, with an optional :PORT)"},
+    {"data-path-addr", 0, Kind::kText,
+     "IP address or interface for overlay network traffic (default: the advertised address)"},
+    {"listen-addr", 0, Kind::kText,
+     "Address to listen on for swarm management traffic (IP or INTERFACE, with an optional :PORT)",
+     "0.0.0.0:2377"},
 };
 
 // The backup itself shows whether autolock is on: it is a header line followed by the cluster's tables, which
@@ -42,7 +46,7 @@ Result<std::string> unlock_key_in(std::string_view backup) {
 Result<int> save(Session& s) {
   const std::string& file = s.args.words[0];
   if (file == "-" && ::isatty(1))
-    return fail(Code::kInvalid, "a backup is nothing for a terminal: name a file");
+    return fail(Code::kInvalid, "cannot write a backup to a terminal: name a file or redirect the output");
   std::string text;
   TRYV(s.engine.stream("GET", "/swarm/backup", [&](std::string_view data) {
     text += data;
@@ -62,7 +66,7 @@ Result<int> save(Session& s) {
   }
   TRYV(write_output_file(file, 0600, [&](int fd) { return write_all(fd, text); }));
   if (unlock_key.empty())
-    std::fprintf(stderr, "%s holds the swarm's secrets and its authority's key: keep it as safe as those.\n",
+    std::fprintf(stderr, "%s contains the swarm's secrets and its CA key, unencrypted. Store it securely.\n",
                  file.c_str());
   return 0;
 }
@@ -70,15 +74,15 @@ Result<int> save(Session& s) {
 Result<std::string> opened(const std::string& text) {
   if (text.starts_with(kOpen)) return text.substr(kOpen.size());
   const size_t line = text.starts_with(kSealed) ? text.find('\n', kSealed.size()) : std::string::npos;
-  if (line == std::string::npos) return fail(Code::kInvalid, "this is no backup of a swarm");
+  if (line == std::string::npos) return fail(Code::kInvalid, "the file is not a swarm backup");
   const std::string name = unbase64(text.substr(kSealed.size(), line - kSealed.size())).value_or("");
   const std::string key(trim(ask(::isatty(0) ? "Enter unlock key: " : "", true)));
   const VaultKey vault_key = key_of_text(key);
-  if (key_named(name) != vault_key.id) return fail(Code::kInvalid, "this is no backup of a swarm");
+  if (key_named(name) != vault_key.id) return fail(Code::kInvalid, "the file is not a swarm backup");
   auto out = seal_of_name(vault_key, name)->open(0, std::string_view(text).substr(line + 1));
   if (!out)
     return fail(Code::kInvalid,
-                "this unlock key does not open the backup: it is another one, or the file was changed");
+                "this unlock key does not open the backup: the key is wrong or the file was modified");
   return out;
 }
 
@@ -91,9 +95,8 @@ Result<int> restore(Session& s) {
                             "&datapath=" + url_encode(s.args.get("data-path-addr"));
   TRYV(s.engine.call("POST", "/swarm/restore" + query, backup));
   std::puts(
-      "The swarm runs again, with this node as its only manager. Nodes that find it at its old address take "
-      "part\n"
-      "again by themselves; the others leave and join anew.");
+      "The swarm is restored, with this node as its only manager. Other nodes reconnect automatically\n"
+      "if this node has its old address. Otherwise, they must leave the swarm and join it again.");
   return 0;
 }
 
@@ -145,28 +148,33 @@ Result<int> roll_back(Session& s) {
 
 Table care_commands() {
   static const Command kAll[] = {
-      {"swarm backup", "", "FILE|-", "Save the swarm while it runs", {}, save},
-      {"swarm restore", "", "FILE|-", "Begin a saved swarm anew, on this node", {kPlace}, restore},
+      {"swarm backup", "", "FILE|-", "Save the state of a running swarm to a file", {}, save},
+      {"swarm restore",
+       "",
+       "FILE|-",
+       "Restore a swarm from a backup, with this node as its only manager",
+       {kPlace},
+       restore},
       {"swarm managers",
        "",
        "[COUNT]",
-       "How many managers the swarm keeps; 0: you promote them",
+       "Show or set the number of managers that the swarm maintains automatically (0 turns this off)",
        {},
        set_managers},
       {"secret update",
        "",
        "SECRET FILE|-",
-       "Give a secret other content, and its services",
+       "Replace the content of a secret and update the services that use it",
        {},
        change_content},
-      {"secret rollback", "", "SECRET", "Give a secret its last content again", {}, roll_back},
+      {"secret rollback", "", "SECRET", "Restore the previous content of a secret", {}, roll_back},
       {"config update",
        "",
        "CONFIG FILE|-",
-       "Give a config other content, and its services",
+       "Replace the content of a config and update the services that use it",
        {},
        change_content},
-      {"config rollback", "", "CONFIG", "Give a config its last content again", {}, roll_back},
+      {"config rollback", "", "CONFIG", "Restore the previous content of a config", {}, roll_back},
   };
   return kAll;
 }
