@@ -238,14 +238,10 @@ class IsolationTest(RunCase):
 
 @unittest.skipIf(lab.IS_DOCKERD, "its profile is built in")
 class SeccompDefaultTest(OwnHostCase):
-    def test_missing_profile_is_said_and_not_passed_over(self):
-        self.host.run_in("mount", "-t", "tmpfs", "none", "/usr/share/containers").check()
+    def test_the_profile_needs_no_other_package(self):
+        self.host.run_in("sh", "-c", "[ ! -d /usr/share/containers ] || mount -t tmpfs none /usr/share/containers").check()
         self.host.restart()
-        self.assertIn("containers that are neither privileged nor unconfined are refused", self.host.engine_log())
-        self.assertIn("golang-github-containers-common", "".join(self.host.api("GET", "/info").json["Warnings"]))
-        self.assertFails(self.docker("run", "--rm", "alpine", "true"), "install the package golang-github-containers-common", code=125)
-        self.docker("run", "--rm", "--security-opt", "seccomp=unconfined", "alpine", "true").check()
-        self.docker("run", "--rm", "--privileged", "alpine", "true").check()
+        self.assertEqual(self.docker("run", "--rm", "alpine", "grep", "-w", "Seccomp", "/proc/self/status").check().line.split()[1], "2")
 
     def test_profile_of_the_daemon(self):
         path = self.host.scratch + "/profile.json"
