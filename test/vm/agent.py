@@ -1,6 +1,6 @@
 """Inside the machine of `run`: does what comes over the virtio port, one command at a time, a newer one ends the one before.
 
-Each request is a JSON line {argv, id, boot}; the answers are {hello} once, {id, out} and {id, code}.
+Each request is a JSON line {argv, package, id, boot}; the answers are {hello} once, {id, out} and {id, code}.
 """
 
 import json
@@ -48,6 +48,8 @@ def start(request):
                 os.symlink("/panal/build/bin/" + name, "/usr/local/bin/" + name)
     environment = {"HOME": "/root", "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8",
                    "PANAL_VM_BOOT": str(request["boot"]), "PANAL_E2E_SLOW": words["panal.slow"]}
+    if request["package"] and mount("9p", "package", "/run/host/package", "ro,trans=virtio,version=9p2000.L,msize=512000"):
+        environment["PANAL_VM_PACKAGE"] = "/run/host/package/" + request["package"]
     return subprocess.Popen(request["argv"], cwd="/panal", env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                             stderr=subprocess.STDOUT, start_new_session=True)
 
