@@ -68,6 +68,14 @@ static void fill_defaults(HostConfig& host) {
   if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
 }
 
+// The warnings are also logged, because no client receives those of a swarm task.
+static std::vector<std::string> fit_and_log(HostConfig& host, const HostLimits& machine, bool cgroup_v2,
+                                            const std::string& name) {
+  auto warnings = fit_resources(host, machine, cgroup_v2);
+  for (const auto& warning : warnings) log::warn("msg=\"{}\" container={}", warning, name);
+  return warnings;
+}
+
 static void set_program(Container& c, ContainerConfig& config) {
   if (!config.working_dir.empty()) config.working_dir = "/" + clean_path(config.working_dir);
   std::vector<std::string> words;
@@ -197,9 +205,7 @@ Task<Result<CreateResult>> Containers::create(std::string name, ContainerConfig 
   const Image image = *found;
   CreateResult result;
   Container c;
-  result.warnings = fit_resources(host, paths_.machine, paths_.cgroup_v2);
-  if (made_for == MadeFor::kSwarm)  // No client receives the warnings of a task.
-    for (const auto& warning : result.warnings) log::warn("msg=\"{}\" container={}", warning, name);
+  result.warnings = fit_and_log(host, paths_.machine, paths_.cgroup_v2, name);
   c.image_id = image.id;
   c.image_ref = config.image;
   c.created = loop_.wall_now();
