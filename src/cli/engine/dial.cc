@@ -103,8 +103,7 @@ Result<Fd> dial(const Address& address) {
   const std::string port = to.port.empty() ? "2375" : to.port;
   if (!address.tls) return dial_tcp(name, port);
   TRY(const auto proxy, proxy_for(address));
-  TRY(Fd fd,
-      proxy ? dial_tcp(proxy->address.host, std::to_string(proxy->address.port)) : dial_tcp(name, port));
+  TRY(Fd fd, proxy ? connect_to_proxy(*proxy, address) : dial_tcp(name, port));
   if (proxy) TRYV(open_tunnel(fd.get(), *proxy, *tcp_endpoint(address)));
   return secure(std::move(fd), address, name);
 }

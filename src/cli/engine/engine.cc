@@ -72,7 +72,7 @@ Result<std::optional<Proxy>> forwarding_proxy(const Address& address, const std:
 Result<Fd> connect_for_request(const Engine& engine, const std::string& upgrade) {
   TRY(const auto proxy, forwarding_proxy(engine.address(), upgrade));
   if (!proxy) return engine.connect();
-  auto fd = dial({.host = "tcp://" + proxy->address.text()});
+  auto fd = connect_to_proxy(*proxy, engine.address());
   if (!fd) return fail(wrap("cannot connect to the proxy for " + engine.address().host, fd.error()));
   return fd;
 }

@@ -1,37 +1,10 @@
 #include "cli/engine/proxy.h"
 
-#include <algorithm>
-
 #include "base/text.h"
 #include "cli/engine/config.h"
-#include "cli/wishes/addresses.h"
+#include "sys/http/proxy_settings.h"
 
 namespace panal::cli {
-
-static std::string variable(const std::string& name) {
-  const std::string value = environment(name.c_str());
-  return value.empty() ? environment(lower(name).c_str()) : value;
-}
-
-// An entry of NO_PROXY is "*", a subnet, an address or a domain; the last two may have a port. A domain with
-// a leading dot matches only its subdomains.
-static bool excludes(std::string entry, const HostPort& target) {
-  if (entry == "*") return true;
-  if (entry.contains('/')) return subnet_contains(entry, target.host);
-  if (entry.starts_with("*.")) entry.erase(0, 1);
-  const auto pattern = parse_host_port(entry, target.port);
-  if (!pattern || pattern->host.empty() || pattern->port != target.port) return false;
-  const std::string host = lower(target.host);
-  if (pattern->host.starts_with('.')) return host.ends_with(pattern->host);
-  return host == pattern->host || (!is_ip(host) && host.ends_with("." + pattern->host));
-}
-
-static bool bypasses_proxy(const HostPort& target) {
-  if (target.host.empty() || target.host == "localhost") return true;
-  if (subnet_contains("127.0.0.0/8", target.host) || subnet_contains("::1/128", target.host)) return true;
-  return std::ranges::any_of(split(variable("NO_PROXY"), ','),
-                             [&](const std::string& entry) { return excludes(lower(trim(entry)), target); });
-}
 
 std::optional<HostPort> tcp_endpoint(const Address& address) {
   constexpr std::string_view kScheme = "tcp://";
@@ -40,26 +13,27 @@ std::optional<HostPort> tcp_endpoint(const Address& address) {
 }
 
 Result<std::optional<Proxy>> proxy_for(const Address& address) {
-  const std::string name = address.tls ? "HTTPS_PROXY" : "HTTP_PROXY";
-  std::string url = variable(name);
   const auto target = tcp_endpoint(address);
-  if (url.empty() || !target || bypasses_proxy(*target)) return std::nullopt;
-  if (lower(url).starts_with("http://")) url.erase(0, 7);
-  if (url.contains("://"))
-    return fail(Code::kInvalid,
-                name + " must be an http:// URL; to connect directly, add " + target->host + " to NO_PROXY");
-  url.resize(std::min(url.find('/'), url.size()));
-  Proxy out;
-  if (const size_t at = url.rfind('@'); at != url.npos) {
-    const std::string user = url_decode(url.substr(0, at));
-    out.authorization =
-        "Proxy-Authorization: Basic " + base64(user.contains(':') ? user : user + ":") + "\r\n";
-    url.erase(0, at + 1);
-  }
-  const auto endpoint = parse_host_port(url, 80);
-  if (!endpoint) return fail(Code::kInvalid, name + " is not a valid proxy address");
-  out.address = *endpoint;
-  return out;
+  if (!target) return std::nullopt;
+  const auto settings = proxy_settings([](const std::string& name) { return environment(name.c_str()); });
+  TRY(const auto server,
+      select_proxy(settings, address.tls ? TargetScheme::kHttps : TargetScheme::kHttp, *target));
+  if (!server) return std::nullopt;
+  if (server->scheme != "http" && server->scheme != "https")
+    return fail(Code::kInvalid, std::string(address.tls ? "HTTPS_PROXY" : "HTTP_PROXY") +
+                                    " must be an http:// or https:// URL; to connect directly, add " +
+                                    target->host + " to NO_PROXY");
+  Proxy proxy{.address = server->address, .tls = server->scheme == "https"};
+  if (server->has_credentials())
+    proxy.authorization =
+        "Proxy-Authorization: Basic " + base64(server->username + ":" + server->password) + "\r\n";
+  return proxy;
+}
+
+Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon) {
+  TRY(Fd fd, dial({.host = "tcp://" + proxy.address.text()}));
+  if (!proxy.tls) return fd;
+  return secure(std::move(fd), daemon.tls ? daemon : Address{}, proxy.address.host);
 }
 
 Result<> open_tunnel(int fd, const Proxy& proxy, const HostPort& target) {
