@@ -8,9 +8,10 @@ namespace panal::cli {
 
 std::span<const Table> all_commands() {
   static const Table kAll[] = {
-      container_commands(), container_streams(), image_commands(),  network_commands(), volume_commands(),
-      system_commands(),    context_commands(),  swarm_commands(),  node_commands(),    service_commands(),
-      stack_commands(),     secret_commands(),   config_commands(), care_commands(),    page_commands(),
+      container_commands(), container_streams(), image_commands(),   network_commands(),
+      volume_commands(),    system_commands(),   context_commands(), swarm_commands(),
+      node_commands(),      service_commands(),  stack_commands(),   secret_commands(),
+      config_commands(),    care_commands(),     page_commands(),    doctor_commands(),
   };
   return kAll;
 }
