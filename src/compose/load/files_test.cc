@@ -105,7 +105,7 @@ TEST_CASE("what cannot be read says where and what helps") {
   CHECK(complaint(project_of("services:\n  s: {image: b\xfcro}\n")) ==
         "/p/shop/compose.yaml: line 2, column 15: byte 0xfc is not valid UTF-8: save the file as UTF-8");
   CHECK(complaint(project_of("services:\n\ts:\n"))
-            .starts_with("/p/shop/compose.yaml:2:1: found character that cannot start any token (a tab? "));
+            .starts_with("/p/shop/compose.yaml:2:1: found character that cannot start any token (indent "));
   CHECK(complaint(project_of("\n")) == "/p/shop/compose.yaml: empty compose file");
   CHECK(complaint(project_of("services:\n  s:\n    image: a\n    image: b\n")) ==
         "/p/shop/compose.yaml:4:5: mapping key \"image\" already defined at line 3");
