@@ -5,7 +5,7 @@ returns, and no container exits by itself while another command runs, so the res
 """
 
 IDLE = """sh -c 'trap exit TERM USR1; sleep 600 & wait'"""
-CONTAINERS = ("ca", "cb", "cc")
+CONTAINERS = ("xa", "xb", "xc")  # not hexadecimal, so that no name is a prefix of an ID
 NETWORKS = ("na", "nb")
 VOLUMES = ("va", "vb")
 ALIASES = ("alias1", "host1")

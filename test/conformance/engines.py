@@ -39,6 +39,12 @@ def in_any_order(items):
     return sorted(items, key=lambda item: json.dumps(item, sort_keys=True))
 
 
+def without_implicit_unpause(actions):
+    """Docker emits `unpause` at a random point while it stops a paused container. See "stop-paused-event" in differences.toml."""
+    return [action for index, action in enumerate(actions)
+            if action != "unpause" or not {"kill", "die", "stop"} & set(actions[max(index - 1, 0):index + 2])]
+
+
 class Side:
     """One engine, or one swarm, with the stock client in front of it."""
 
@@ -155,7 +161,7 @@ class Side:
             actions.append(event["Action"])
             if actions[-2:] == ["stop", "die"]:  # Docker emits these two from different goroutines, in either order.
                 actions[-2:] = ["die", "stop"]
-        self.record("events", by_object)
+        self.record("events", {name: without_implicit_unpause(actions) for name, actions in by_object.items()})
 
     def wait_until_consistent(self):
         """Docker can respond to `kill` before it has processed the exit, and updates its container list after its containers."""

@@ -64,12 +64,32 @@ def unordered(item):
     return result
 
 
-def inspect(side, name):
-    return side.api("GET", f"/containers/{name}/json", arrange=unordered)
+def without_stale_endpoints(container):
+    """Keeps only the network names of a container that is not running. See "stopped-container-endpoints" in differences.toml."""
+    state = container["State"] if isinstance(container["State"], str) else container["State"]["Status"]
+    if state in ("running", "paused"):
+        return unordered(container)
+    return unordered({**container, "NetworkSettings": sorted(container["NetworkSettings"]["Networks"])})
 
 
-def snapshot(side):
-    side.api("GET", "/containers/json?all=1", arrange=by_name)
+def inspect(side, name, arrange=unordered):
+    return side.api("GET", f"/containers/{name}/json", arrange=arrange)
+
+
+def diverges_by_design(side, command):
+    """Whether the command would meet a listed difference after which the two engines have different state."""
+    words = command.split()
+    if words[0] != "network":
+        return False
+    stopped = {item["Names"][0][1:]: item["NetworkSettings"]["Networks"] for item in side.get("/containers/json?all=1") if item["State"] not in ("running", "paused")}
+    if words[1] == "connect":  # "connect-missing-network"
+        return words[-1] in stopped and words[-2] not in (network["Name"] for network in side.get("/networks"))
+    affected = {"prune": engine_commands.NETWORKS, "rm": words[-1:]}.get(words[1], ())  # "network-of-stopped-container"
+    return any(name in networks for name in affected for networks in stopped.values())
+
+
+def snapshot(side, arrange=unordered):
+    side.api("GET", "/containers/json?all=1", arrange=lambda containers: by_name(map(arrange, containers)))
     side.api("GET", "/networks", arrange=by_name)
     side.api("GET", "/volumes", arrange=lambda body: {**body, "Volumes": by_name(body["Volumes"])})
     side.api("GET", "/images/json", arrange=by_name)
@@ -85,12 +105,13 @@ class Engine(EngineSuite):
 
         def scenario(side):
             for command, output in commands:
-                side.attempt(command, output)
-                side.wait_until_consistent()
+                if not diverges_by_design(side, command):
+                    side.attempt(command, output)
+                    side.wait_until_consistent()
             side.events()
-            snapshot(side)
+            snapshot(side, without_stale_endpoints)
             for name in engine_commands.CONTAINERS:
-                if inspect(side, name).get("State", {}).get("Status") == "running":
+                if inspect(side, name, without_stale_endpoints).get("State", {}).get("Status") == "running":
                     side.look_inside(name)
                     for other in (*engine_commands.CONTAINERS, *engine_commands.ALIASES):
                         side.resolve(name, other)

@@ -3,9 +3,10 @@
 The services have no replicas, so that only the commands change their specs. The fixed scenarios cover running tasks.
 """
 
-SERVICES = ("sa", "sb")
-NETWORKS = ("na", "nb")
-FILES = ("fa", "fb")
+# No name may be a possible prefix of an ID, because the engines also look up objects by such prefixes.
+SERVICES = ("s-a", "s-b")
+NETWORKS = ("n_a", "n_b")
+FILES = ("f_a", "f_b")
 COMMAND_COUNT = 10
 
 # (flag of `service create`, flag of `service update`, flag that removes the value, values)
@@ -15,10 +16,10 @@ LIST_OPTIONS = (
     ("--container-label", "--container-label-add", "--container-label-rm", ("c=1",)),
     ("--constraint", "--constraint-add", "--constraint-rm", ("node.role==worker", "node.labels.zone!=a")),
     ("--placement-pref", "--placement-pref-add", "--placement-pref-rm", ("spread=node.labels.zone",)),
-    ("--network", "--network-add", "--network-rm", (*NETWORKS, "name=na,alias=alias1")),
+    ("--network", "--network-add", "--network-rm", (*NETWORKS, "name=n_a,alias=alias1")),
     ("--publish", "--publish-add", None, ("8080:80", "8081:53/udp", "published=8082,target=80,mode=host", "81")),
     ("--mount", "--mount-add", None, ("src=va,dst=/data", "type=tmpfs,dst=/t,tmpfs-size=1m", "type=bind,src=/etc,dst=/e,readonly", "dst=/anonymous,volume-nocopy")),
-    ("--secret", "--secret-add", "--secret-rm", (*FILES, "source=fa,target=other,mode=0400,uid=5")),
+    ("--secret", "--secret-add", "--secret-rm", (*FILES, "source=f_a,target=other,mode=0400,uid=5")),
     ("--config", "--config-add", "--config-rm", FILES),
     ("--host", "--host-add", "--host-rm", ("extra:192.0.2.9",)),
     ("--dns", "--dns-add", "--dns-rm", ("192.0.2.53",)),
@@ -56,7 +57,7 @@ def command(rng):
         (3, create_service(rng, service)), (8, f"service update -d --no-resolve-image {service_options(rng, True)} {service}"),
         (1, f"service update -d --no-resolve-image --force {service}"), (2, f"service rollback -d {service}"), (1, f"service rm {service}"),
         (1, f"network create -d overlay {network}"), (1, f"network rm {network}"), (1, f"{kind} create -l team=a {file} content"), (1, f"{kind} rm {file}"),
-        (1, f"service ls -f {rng.choice(('name=s', 'name=sa', 'label=team', 'label=team=b', 'mode=global'))} --format '{{{{.Name}}}} {{{{.Replicas}}}}'"),
+        (1, f"service ls -f {rng.choice(('name=s', 'name=s-a', 'label=team', 'label=team=b', 'mode=global'))} --format '{{{{.Name}}}} {{{{.Replicas}}}}'"),
     )
     return rng.choices([line for _, line in weighted], [weight for weight, _ in weighted])[0]
 

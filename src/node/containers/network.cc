@@ -163,7 +163,8 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
   CO_TRYV(check_not_removed(*live));
   CO_TRYV(check_endpoint(endpoint));
   const auto n = networks_.find(network);
-  if (!n && !is_up(c.state.phase) && !networks_.in_cluster()) co_return std::unexpected(n.error());
+  if (!n && !networks_.in_cluster()) co_return std::unexpected(n.error());
+  if (n) CO_TRYV(check_endpoint_on(**n, endpoint));
   const std::string name = n ? (*n)->name : network,
                     driver = n ? (*n)->driver : "";  // one of the cluster's may not be known here yet
   if (c.networks.contains(name) && is_up(c.state.phase))
@@ -178,10 +179,7 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
                    "(none) mode");
   if (driver == "host" || driver == "null")
     co_return fail(Code::kInvalid, "container cannot be connected to network " + name);
-  if (n) {
-    CO_TRYV(check_endpoint_on(**n, endpoint));
-    endpoint.network_id = (*n)->id;
-  }
+  if (n) endpoint.network_id = (*n)->id;
   if (!is_up(c.state.phase)) {
     // As in Docker, a repeated request replaces the settings only on a network of the swarm.
     if (c.networks.contains(name) && n && (*n)->scope != "swarm") co_return Result<>{};
