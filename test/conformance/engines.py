@@ -131,8 +131,9 @@ class Side:
         self.record(route(method, path), value, step, lambda value: {**value, "body": arrange(value["body"])} if arrange and succeeded else value)
         return parsed
 
-    def look_inside(self, container, node=1):
+    def look_inside(self, container, node=1, without=None):
         view = inside.parse(self.hosts[node - 1].exec(container, "sh", "-c", inside.SCRIPT).out)
+        view.pop(without, None)
         self.record("inside", view, f"inside {container}", inside.canonical)
 
     def lookup(self, container, name, node=1, kind="A"):
@@ -148,10 +149,12 @@ class Side:
         self._events_since = now
         return [json.loads(line) for line in response.body.splitlines()]
 
-    def events(self):
-        """Records, for each object, its events since the last call in their order."""
+    def events(self, ignored=()):
+        """Records, for each object, its events since the last call in their order, except for the ignored actions."""
         by_object = {}
         for event in self.take_events():
+            if event["Action"] in ignored:
+                continue
             if event["Type"] == "container" and event["Action"] == "create":
                 self._created.add(event["Actor"]["ID"])
             elif event["Type"] == "container" and event["Action"] == "destroy" and event["Actor"]["ID"] not in self._created:

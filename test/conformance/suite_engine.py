@@ -5,7 +5,9 @@ import json
 import urllib.parse
 
 import engine_commands
-from engines import EngineSuite, in_any_order
+import engine_sequence
+from engine_state import by_name, inspect, snapshot
+from engines import EngineSuite
 from normalize import shape
 from suite import current_clients
 
@@ -46,53 +48,7 @@ INVALID_REQUESTS = (
     ("POST", "/networks/host/connect", {"Container": "up"}), ("POST", "/networks/bridge/disconnect", {"Container": "up"}),
     ("POST", "/volumes/create", {"Name": "a/b"}), ("POST", "/volumes/create", {"Name": "opts", "DriverOpts": {"nosuch": "1"}}), ("DELETE", "/volumes/used"), ("DELETE", "/volumes/none?force=1"),
 )
-UNORDERED = ("Mounts", "Binds", "RepoTags", "Names", "Ports")
 INFO_MEASUREMENTS = ("ID", "NFd", "NGoroutines", "NEventsListener")
-
-
-def by_name(items):
-    return {item.get("Name") or (item.get("Names") or item.get("RepoTags") or ["untagged"])[0]: unordered(item) for item in items}
-
-
-def unordered(item):
-    """Docker builds these lists from maps, so their order is random."""
-    result = {}
-    for key, value in item.items():
-        if isinstance(value, dict):
-            value = unordered(value)
-        result[key] = in_any_order(value) if key in UNORDERED and isinstance(value, list) else value
-    return result
-
-
-def without_stale_endpoints(container):
-    """Keeps only the network names of a container that is not running. See "stopped-container-endpoints" in differences.toml."""
-    state = container["State"] if isinstance(container["State"], str) else container["State"]["Status"]
-    if state in ("running", "paused"):
-        return unordered(container)
-    return unordered({**container, "NetworkSettings": sorted(container["NetworkSettings"]["Networks"])})
-
-
-def inspect(side, name, arrange=unordered):
-    return side.api("GET", f"/containers/{name}/json", arrange=arrange)
-
-
-def diverges_by_design(side, command):
-    """Whether the command would meet a listed difference after which the two engines have different state."""
-    words = command.split()
-    if words[0] != "network":
-        return False
-    stopped = {item["Names"][0][1:]: item["NetworkSettings"]["Networks"] for item in side.get("/containers/json?all=1") if item["State"] not in ("running", "paused")}
-    if words[1] == "connect":  # "connect-missing-network"
-        return words[-1] in stopped and words[-2] not in (network["Name"] for network in side.get("/networks"))
-    affected = {"prune": engine_commands.NETWORKS, "rm": words[-1:]}.get(words[1], ())  # "network-of-stopped-container"
-    return any(name in networks for name in affected for networks in stopped.values())
-
-
-def snapshot(side, arrange=unordered):
-    side.api("GET", "/containers/json?all=1", arrange=lambda containers: by_name(map(arrange, containers)))
-    side.api("GET", "/networks", arrange=by_name)
-    side.api("GET", "/volumes", arrange=lambda body: {**body, "Volumes": by_name(body["Volumes"])})
-    side.api("GET", "/images/json", arrange=by_name)
 
 
 class Engine(EngineSuite):
@@ -102,20 +58,7 @@ class Engine(EngineSuite):
     def generate(self, rng, check):
         commands = engine_commands.generate(rng)
         check.note("\n".join("docker " + command for command, _ in commands))
-
-        def scenario(side):
-            for command, output in commands:
-                if not diverges_by_design(side, command):
-                    side.attempt(command, output)
-                    side.wait_until_consistent()
-            side.events()
-            snapshot(side, without_stale_endpoints)
-            for name in engine_commands.CONTAINERS:
-                if inspect(side, name, without_stale_endpoints).get("State", {}).get("Status") == "running":
-                    side.look_inside(name)
-                    for other in (*engine_commands.CONTAINERS, *engine_commands.ALIASES):
-                        side.resolve(name, other)
-        self.compare(check, scenario)
+        self.compare(check, lambda side: engine_sequence.play(side, commands))
 
     def scenario_system(self, side):
         headers = side.hosts[0].api("GET", "/_ping").headers

@@ -8,9 +8,9 @@ import urllib.parse
 
 import swarm_commands
 from engine_commands import IDLE
+from engine_state import by_name, unordered
 from engines import EngineSuite, in_any_order
 from suite import current_clients
-from suite_engine import by_name, unordered
 
 CREATE = "service create -d --no-resolve-image"
 STACK = f"""

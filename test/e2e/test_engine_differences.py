@@ -9,28 +9,36 @@ IDLE = ("alpine", "sh", "-c", "trap exit TERM; sleep 600 & wait")
 
 
 class DifferencesTest(EngineCase):
-    def container_events(self, since):
+    def events(self, since, kind="container"):
         response = self.host.api("GET", f"/events?since={since:.9f}&until={time.time():.9f}").expect()
         events = [json.loads(line) for line in response.body.splitlines()]
-        return [(event["Action"], event["Actor"]["Attributes"]["name"]) for event in events if event["Type"] == "container"]
+        return [(event["Action"], event["Actor"]["Attributes"]["name"]) for event in events if event["Type"] == kind]
 
     def test_failed_create_emits_no_events(self):
         since = time.time()
         self.assertFails(self.docker("create", "--name", "failed", "--volumes-from", "missing", "alpine"), "missing")
         self.docker("create", "--name", "created", "alpine").check()
-        self.assertEqual(self.container_events(since), [("create", "created")])
+        self.assertEqual(self.events(since), [("create", "created")])
 
     def test_stop_of_a_paused_container(self):
         self.docker("run", "-d", "--name", "app", *IDLE).check()
         self.docker("pause", "app").check()
         since = time.time()
         self.docker("stop", "app").check()
-        self.assertEqual([action for action, _ in self.container_events(since)], ["kill", "die", "stop"])
+        self.assertEqual([action for action, _ in self.events(since)], ["kill", "die", "stop"])
 
     def test_failed_start_keeps_no_address(self):
         self.docker("network", "create", "front").check()
+        since = time.time()
         self.assertFails(self.docker("run", "-d", "--name", "app", "--network", "front", "--network", "missing", *IDLE), "missing", code=125)
         self.assertEqual(self.host.inspect("app")["NetworkSettings"]["Networks"]["front"]["IPAddress"], "")
+        actions = [action for action, _ in self.events(since, "network")]
+        self.assertEqual(actions.count("connect"), actions.count("disconnect"))
+
+    def test_expose_filter_matches_only_running_containers(self):
+        self.docker("create", "--name", "stopped", "--expose", "81", *IDLE).check()
+        self.docker("run", "-d", "--name", "running", "--expose", "81", *IDLE).check()
+        self.assertEqual(self.docker("ps", "-a", "-f", "expose=81", "--format", "{{.Names}}").check().lines, ["running"])
 
     def test_connect_to_a_missing_network(self):
         self.docker("create", "--name", "stopped", *IDLE).check()
@@ -45,3 +53,12 @@ class DifferencesTest(EngineCase):
         self.docker("network", "rm", "front").check()
         self.docker("network", "create", "front").check()
         self.docker("start", "-a", "app").check()
+
+    def test_resolver_after_the_last_disconnect(self):
+        self.docker("network", "create", "front").check()
+        self.docker("run", "-d", "--name", "app", *IDLE).check()
+        before = self.host.exec("app", "cat", "/etc/resolv.conf").out
+        self.docker("network", "connect", "front", "app").check()
+        self.assertIn("127.0.0.11", self.host.exec("app", "cat", "/etc/resolv.conf").out)
+        self.docker("network", "disconnect", "front", "app").check()
+        self.assertEqual(self.host.exec("app", "cat", "/etc/resolv.conf").out, before)

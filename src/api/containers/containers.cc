@@ -127,9 +127,10 @@ static Result<> check_filters(const Filters& f) {
   return {};
 }
 
-// Either is enough, as in Docker.
+// As in Docker, only running containers have ports, and a match of either filter is enough.
 static bool port_fits(const Filters& f, const Container& c) {
   if (!f.has("publish") && !f.has("expose")) return true;
+  if (!is_up(c.state.phase)) return false;
   const auto fits = [&](const char* key, int port, const std::string& protocol) {
     return f.has(key) && f.any(key, [&](const std::string& v) {
       const auto range = parse_port_filter(v);
