@@ -102,9 +102,9 @@ class ImageFormatTest(MockWebCase):
         for name, data in files.items():
             with open(context.encode() + b"/" + name, "wb") as file:
                 file.write(data)
-        for client in self.docker, self.panal:
-            with self.subTest(client.__name__):
-                client("build", "--no-cache", "-t", "built", context).check()
+        for client, build in (self.docker, ["build"]), (self.docker, ["buildx", "build"]), (self.panal, ["build"]):
+            with self.subTest(client=client.__name__, build=build):
+                client(*build, "--no-cache", "-t", "built", context).check()
                 container = self.create("built")
                 self.assertEqual((self.files(container), self.files(container, "added")), (expected, expected))
                 client("cp", context + "/d", container + ":/copied").check()

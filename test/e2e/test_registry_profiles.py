@@ -3,6 +3,8 @@
 These tests also pass with PANAL_E2E_ENGINE set to dockerd, which keeps the profiles from encoding Panal's own expectations.
 """
 
+import gzip
+import json
 import unittest
 import urllib.parse
 
@@ -47,20 +49,21 @@ class ProfileTest(_ProfileCase):
         for number, profile in enumerate(PROFILES):
             with self.subTest(profile.__name__):
                 registry = self.start(profile)
-                image = self.prefix + "team/app:1"
                 self.login(WRITER).check()
                 digest = self.push("team/app:1").check().lines[-1].split()[2]
-                self.assertIn(("team/app", digest), registry.manifests)
+                pushed = json.loads(registry.manifests["team/app", digest][1])
 
                 # Each image has a new layer, so that the pull has to download a blob.
                 registry.add_image("team/data", "1", [tar_of({"file": profile.__name__.encode()})])
                 self.assertIn("Pull complete", self.docker("pull", self.prefix + "team/data:1").check().out)
 
-                service = f"app{number}"
+                layers = [gzip.decompress(registry.blobs[layer["digest"]]) for layer in pushed["layers"]]
+                config = json.loads(registry.blobs[pushed["config"]["digest"]])["config"]
+                digest = registry.add_image("team/app", "2", [*layers, tar_of({"task": profile.__name__.encode()})], config)["digest"]
+                service, image = f"app{number}", self.prefix + "team/app:2"
                 self.docker("service", "create", "-d", "--name", service, "--with-registry-auth", image).check()
                 self.assertEqual(self.host.inspect(service, "service")["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"], f"{image}@{digest}")
                 until(lambda: any(c["Labels"]["com.docker.swarm.service.name"] == service for c in self.host.containers(all=False)), "the task runs", 15)
-                self.assertIn(f"{self.prefix}team/app@{digest}", self.host.inspect("hostname", "image")["RepoDigests"])
                 self.host.api("DELETE", "/services/" + service).expect()
                 until(lambda: not self.host.containers(), "the task is removed")
 
