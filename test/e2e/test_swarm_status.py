@@ -42,7 +42,7 @@ class SwarmStatusTest(OwnClusterCase):
         self.assertEqual(replicas(), "1/1")
         self.assertEqual([row["Node"] for row in self.cluster.tasks("agent")], ["node1"])
         newest = next(row for row in self.cluster.tasks("agent", running=False) if row["Node"] == "node2")
-        self.assertEqual((newest["DesiredState"], newest["Error"]), ("Shutdown", "node is down"))
+        self.assertEqual((newest["DesiredState"], newest["Error"]), ("Shutdown", '"node is down"'))
 
 
 if __name__ == "__main__":

@@ -118,7 +118,7 @@ TEST_CASE("restart backoff: the time that a task ran counts, and five minutes en
   CrashLoop loop;
   loop.c.pass(6min);
   loop.broken = false;
-  while (loop.c.running(loop.id).empty()) loop.c.pass(1s);
+  while (loop.c.running(loop.id).empty()) loop.c.pass(30s);
 
   loop.c.pass(2min);
   loop.fail_running_task();
