@@ -111,7 +111,7 @@ TEST_CASE("what no worker could run is refused with the reason") {
   CHECK(error_of([](TaskSpec& t) {
           t.container.mounts = {mount("volume", "v", "/v")};
           t.container.mounts[0].driver_name = "rexray";
-        }).starts_with("the volume driver rexray is not supported yet"));
+        }).starts_with("volume driver rexray is not supported yet"));
   CHECK(error_of([](TaskSpec& t) { t.container.mounts = {mount("tmpfs", "x", "/v")}; }) ==
         "invalid mount config for type \"tmpfs\": field Source must not be specified");
 }
