@@ -129,9 +129,9 @@ class FirewallStartsLaterTest(OwnHostCase):
         self.assertFalse(routes(self.host))
         inside = namespace_of(self.host, "web")
         ping = ("/usr/bin/python3", "-c", "import socket; s = socket.socket(type=socket.SOCK_RAW, proto=1); s.settimeout(0.5);"
-                f"s.sendto(bytes.fromhex('0800f7ff00000000'), ('{firewalls.FAR_ADDRESS}', 0)); s.recv(99)")
+                f"s.sendto(bytes.fromhex('0800f7ff00000000'), ('{firewalls.FAR_ADDRESS}', 0)); assert s.recv(99)[20] == 0, 'rejected'")
         until(lambda: self.host.run_in("nsenter", "--net=" + inside, *ping).code == 0, "the container pings the far network")
-        self.assertIn("timed out", self.host.run_in(*ping, netns="client").err)
+        self.assertRegex(self.host.run_in(*ping, netns="client").err, "timed out|rejected")
 
     def test_ufw(self):
         self.host.enable_ufw()

@@ -156,15 +156,19 @@ class MeshRulesTest(SwarmCase):
         self.cluster.wait_tasks("web", 2)
         for node in (1, 2):
             self.cluster.get_when_up(node, 8080)
+
+        def both_tasks_respond_through_both_nodes():
+            try:
+                return all(len({self.cluster.get(asked, 8080) for _ in range(8)}) == 2 for asked in (1, 2))
+            except OSError:
+                return False
+
         for node in (1, 2):
             host = self.cluster.host(node)
             for inside in ([], ["nsenter", "--net=" + host.exec_root + "/netns/ingress"]):
                 with self.subTest(node=node, sandbox=bool(inside)):
                     host.run_in(*inside, "nft", "flush", "ruleset").check()
-                    time.sleep(1)
-                    for asked in (1, 2):
-                        for _ in range(4):
-                            self.assertIn("Saludos", self.cluster.get(asked, 8080))
+                    until(both_tasks_respond_through_both_nodes, "the mesh works again")
 
 
 if __name__ == "__main__":

@@ -36,7 +36,8 @@ Result<> HostFirewall::start() {
   for (auto* names : {&state_.interfaces, &state_.shared_bridges})
     std::erase_if(*names, [](const std::string& name) { return ::if_nametoindex(name.c_str()) == 0; });
   require_forwarding(IpVersion::k4);
-  scope_.spawn(run());
+  scope_.spawn(run_iptables());
+  scope_.spawn(run_firewalld());
   return {};
 }
 
@@ -84,36 +85,62 @@ void HostFirewall::require_forwarding(IpVersion version) {
 }
 
 void HostFirewall::recheck() {
-  needs_recheck_ = true;
+  iptables_reconciler_.needs_recheck = true;
+  firewalld_reconciler_.needs_recheck = true;
   wake_.notify(loop_);
 }
 
 Task<void> HostFirewall::sync() {
   const uint64_t declared = declared_;
   const MonoTime deadline = loop_.now() + kSyncTimeout;
-  while (!stopped_ && reconciled_ < declared && loop_.now() < deadline)
-    (void)co_await progress_.wait(loop_, deadline - loop_.now());
+  for (const Reconciler* reconciler : {&firewalld_reconciler_, &iptables_reconciler_})
+    while (!stopped_ && reconciler->reconciled < declared && loop_.now() < deadline)
+      (void)co_await progress_.wait(loop_, deadline - loop_.now());
+}
+
+FirewallStatus HostFirewall::status() const {
+  FirewallStatus out = iptables_reconciler_.status;
+  std::ranges::copy(firewalld_reconciler_.status.managed, std::back_inserter(out.managed));
+  std::ranges::copy(firewalld_reconciler_.status.problems, std::back_inserter(out.problems));
+  return out;
 }
 
 // ---- reconciliation
 
-Task<void> HostFirewall::run() {
+bool HostFirewall::is_idle(const Reconciler& reconciler) const {
+  return !stopped_ && !reconciler.needs_recheck && reconciler.reconciled == declared_;
+}
+
+Task<void> HostFirewall::run_iptables() {
   while (!stopped_) {
     const uint64_t declared = declared_;
-    needs_recheck_ = false;
-    legacy_fingerprint_ = legacy_fingerprint();
-    const bool succeeded = co_await reconcile();
-    reconciled_ = declared;
-    progress_.notify(loop_);
-    co_await wait_for_change(!succeeded);
+    iptables_reconciler_.needs_recheck = false;
+    const auto fingerprint = legacy_fingerprint();
+    FirewallStatus status;
+    const bool succeeded = co_await reconcile_filters(status);
+    publish(iptables_reconciler_, declared, std::move(status));
+
+    const Duration poll_interval = fingerprint ? kLegacyPollInterval : kIdlePollInterval;
+    while (is_idle(iptables_reconciler_)) {
+      const bool was_woken = co_await wake_.wait(loop_, succeeded ? poll_interval : kRetryInterval);
+      if (!was_woken && (!succeeded || legacy_fingerprint() != fingerprint)) break;
+    }
   }
 }
 
-Task<void> HostFirewall::wait_for_change(bool retry) {
-  while (!stopped_ && !needs_recheck_ && reconciled_ == declared_) {
-    const Duration poll_interval = legacy_fingerprint_ ? kLegacyPollInterval : kIdlePollInterval;
-    if (co_await wake_.wait(loop_, retry ? kRetryInterval : poll_interval)) continue;
-    if (retry || legacy_fingerprint() != legacy_fingerprint_) co_return;
+Task<void> HostFirewall::run_firewalld() {
+  while (!stopped_) {
+    const uint64_t declared = declared_;
+    firewalld_reconciler_.needs_recheck = false;
+    FirewallStatus status;
+    const Result<> done = co_await reconcile_firewalld(status);
+    if (!done)
+      status.problems.push_back(
+          {"failed to allow container traffic in firewalld: " + done.error().message, ""});
+    publish(firewalld_reconciler_, declared, std::move(status));
+
+    const std::optional<Duration> timeout = done ? std::nullopt : std::optional(kRetryInterval);
+    if (is_idle(firewalld_reconciler_)) (void)co_await wake_.wait(loop_, timeout);
   }
 }
 
@@ -185,8 +212,7 @@ Task<Result<>> HostFirewall::reconcile_firewalld(FirewallStatus& status) {
   co_return Result<>{};
 }
 
-Task<bool> HostFirewall::reconcile() {
-  FirewallStatus status;
+Task<bool> HostFirewall::reconcile_filters(FirewallStatus& status) {
   bool succeeded = true;
   const auto report = [&](const std::string& action, const Error& error) {
     status.problems.push_back({"failed to " + action + ": " + error.message, ""});
@@ -198,8 +224,6 @@ Task<bool> HostFirewall::reconcile() {
       report(std::string("set up ") + name_of(version) + " forwarding and iptables rules for containers",
              done.error());
   }
-  if (const auto done = co_await reconcile_firewalld(status); !done)
-    report("allow container traffic in firewalld", done.error());
 
   const auto is_managed = [this](const nft::ClosedChain& chain) {
     const auto& [family, table] = chain.table;
@@ -211,16 +235,17 @@ Task<bool> HostFirewall::reconcile() {
   for (const auto& chain : closed.value_or(std::vector<nft::ClosedChain>{}))
     if (!is_managed(chain))
       status.problems.push_back({"chain " + chain.description + " may drop container traffic", chain.remedy});
-  publish(std::move(status));
   co_return succeeded;
 }
 
-void HostFirewall::publish(FirewallStatus status) {
+void HostFirewall::publish(Reconciler& reconciler, uint64_t declared, FirewallStatus status) {
   for (const auto& problem : status.problems)
-    if (std::ranges::count(status_.problems, problem) == 0)
+    if (std::ranges::count(reconciler.status.problems, problem) == 0)
       log::warn("msg=\"a firewall may drop container traffic\" problem=\"{}\" fix=\"{}\"",
                 problem.description, problem.fix);
-  status_ = std::move(status);
+  reconciler.status = std::move(status);
+  reconciler.reconciled = declared;
+  progress_.notify(loop_);
 }
 
 // A program that enables forwarding, such as a VPN server, expects the host to route. Without Panal it would.

@@ -1,7 +1,7 @@
 // Lets Panal's traffic through the host's firewall, and enables IP forwarding without making the host a
 // router. A drop in any chain is final, so an accept in Panal's own nftables tables would not be enough.
 //
-// Callers declare interfaces and ports, and one coroutine reconciles iptables and firewalld with them, also
+// Callers declare interfaces and ports, and two coroutines reconcile iptables and firewalld with them, also
 // whenever another program has changed its rules. The rules stay when the daemon stops.
 #pragma once
 #include <map>
@@ -36,21 +36,29 @@ class HostFirewall {
 
   /// Another program has changed its rules.
   void recheck();
-  const FirewallStatus& status() const { return status_; }
+  FirewallStatus status() const;
 
  private:
+  /// firewalld has its own, because its commands take seconds, and its reload flushes iptables meanwhile.
+  struct Reconciler {
+    uint64_t reconciled = 0;  // the number of declarations that it has handled
+    bool needs_recheck = false;
+    FirewallStatus status;
+  };
+
   void declare();
-  Task<void> run();
-  Task<void> wait_for_change(bool retry);
+  bool is_idle(const Reconciler& reconciler) const;
+  Task<void> run_iptables();
+  Task<void> run_firewalld();
   /// Returns false if a step failed.
-  Task<bool> reconcile();
+  Task<bool> reconcile_filters(FirewallStatus& status);
   Task<Result<>> reconcile_version(IpVersion version, FirewallStatus& status);
   Task<Result<>> reconcile_firewalld(FirewallStatus& status);
   Task<Result<>> save();
   Task<void> release_forwarding_on_write(IpVersion version);
   bool manages(IpVersion version) const;
   FilterSpec filter_spec(IpVersion version) const;
-  void publish(FirewallStatus status);
+  void publish(Reconciler& reconciler, uint64_t declared, FirewallStatus status);
 
   AsioLoop& loop_;
   Scope& scope_;
@@ -62,10 +70,8 @@ class HostFirewall {
   std::map<IpVersion, std::shared_ptr<AsyncFd>> forwarding_watches_;
   Firewalld firewalld_{loop_};
   OtherBridges other_bridges_{loop_, scope_, [this] { recheck(); }};
-  std::optional<std::string> legacy_fingerprint_;
-  FirewallStatus status_;
-  uint64_t declared_ = 0, reconciled_ = 0;  // numbers of declarations
-  bool needs_recheck_ = false;
+  Reconciler iptables_reconciler_, firewalld_reconciler_;
+  uint64_t declared_ = 0;  // the number of declarations
   bool stopped_ = false;
   Event wake_, progress_;
 };
