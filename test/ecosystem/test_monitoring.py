@@ -1,5 +1,6 @@
 """examples/monitoring, deployed as its page says: Debian's Prometheus scrapes a manager and alerts when a node dies."""
 
+import http.client
 import json
 import re
 import unittest
@@ -18,9 +19,12 @@ class MonitoringExampleTest(OwnClusterCase):
     engine_flags = ("--metrics-addr", "127.0.0.1:9323")
 
     def prometheus(self, path):
+        connection = http.client.HTTPConnection("127.0.0.1", 9090)
         try:
-            return json.loads(net.get(self.cluster.host(1), "127.0.0.1", 9090, "/api/v1/" + path, netns="host"))["data"]
-        except (OSError, ValueError):
+            with net.connect(self.cluster.host(1), "127.0.0.1", 9090, netns="host") as connection.sock:
+                connection.request("GET", "/api/v1/" + path)
+                return json.load(connection.getresponse()).get("data")
+        except (OSError, ValueError):  # it is still starting
             return None
 
     def firing(self):

@@ -7,14 +7,13 @@
 #include "base/text.h"
 #include "network/subnet.h"
 #include "node/diagnostics/commands.h"
+#include "node/disk/disk_warning.h"
 
 namespace panal {
 namespace {
 
 using Problems = std::vector<Problem>;
 
-constexpr int kFullDiskPercent = 85;
-constexpr int64_t kAmpleDiskBytes = 20LL << 30;
 constexpr const char* kRestart = "systemctl restart panal";
 
 void check_kernel_modules(const HostFacts& facts, Problems& out) {
@@ -152,12 +151,10 @@ void check_storage(const HostFacts& facts, Problems& out) {
                      root, storage.file_system),
          "Set data-root to a directory on ext4, XFS or Btrfs.",
          {"editor " + shell_quote(facts.config_file), kRestart}});
-  if (!storage.space) return;
+  if (!storage.space || !is_almost_full(*storage.space)) return;
 
   const DiskSpace& space = *storage.space;
-  const bool lacks_bytes =
-      space.bytes_percent() >= kFullDiskPercent && space.available_bytes < kAmpleDiskBytes;
-  if (!lacks_bytes && space.inodes_percent() < kFullDiskPercent) return;
+  const bool lacks_bytes = space.bytes_percent() >= space.inodes_percent();
   const std::string message =
       lacks_bytes ? fmt::format("The disk of the data root {} is {}% full, with {} left.", root,
                                 space.bytes_percent(), human_size(static_cast<double>(space.available_bytes)))
