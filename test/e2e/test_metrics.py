@@ -7,6 +7,7 @@ import signal
 import socket
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import lab
 import net
@@ -180,10 +181,10 @@ class LargeScrapeTest(OwnClusterCase):
 
     def test_5000_services_take_less_than_200_ms(self):
         host, services, scrapes = self.cluster.host(1), 5000, 10
-        template = {"ContainerSpec": {"Image": "none"}, "Placement": {"Constraints": ["node.labels.none==1"]}}
-        for number in range(services):
-            host.api("POST", "/services/create", {"Name": f"shop_service-{number}", "Labels": {"com.docker.stack.namespace": "shop"}, "TaskTemplate": template}).expect()
-        scrape = until(lambda: (found := Scrape(host)).value("swarm_manager_tasks_total", state="pending") == services and found, "all tasks exist", 120)
+        spec = {"Labels": {"com.docker.stack.namespace": "shop"}, "TaskTemplate": {"ContainerSpec": {"Image": "none"}}, "Mode": {"Replicated": {"Replicas": 0}}}
+        with ThreadPoolExecutor(32) as pool:  # concurrent writes share a commit
+            list(pool.map(lambda number: host.api("POST", "/services/create", {**spec, "Name": f"shop_service-{number}"}).expect(), range(services)))
+        scrape = Scrape(host)
         self.assertEqual(len(scrape.by("panal_service_desired_tasks", "service")), services)
 
         before = self.cpu_seconds(host)

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <unordered_map>
+
 #include "swarm/service/jobs.h"
 #include "swarm/service/replicas.h"
 
@@ -76,27 +78,35 @@ void write_services(Exposition& out, const Store& store, const ClusterCounters& 
 
 struct SlotRow {
   const ClusterTask* task = nullptr;
+  const Node* node = nullptr;
   const TaskSample* sample = nullptr;
 };
 
+std::string slot_name(const ClusterTask& task) {
+  return task.slot ? std::to_string(task.slot) : task.node_id;
+}
+
 // During a start-first update a slot has two tasks. The newer one represents it.
 void write_slots(Exposition& out, const Store& store, const NodeSamples& samples) {
-  std::map<std::pair<std::string, std::string>, SlotRow> slots;  // by service name and slot
-  for (const auto& [node_id, node_sample] : samples)
+  std::unordered_map<std::string, SlotRow> slots;  // by "SERVICE.SLOT"
+  for (const auto& [node_id, node_sample] : samples) {
+    const Node* node = store.node(node_id);
+    if (!node) continue;
     for (const auto& [task_id, sample] : node_sample.tasks) {
       const ClusterTask* task = store.task(task_id);
       if (!task || task->node_id != node_id || terminal(task->status.state)) continue;
-      if (!store.node(node_id) || !store.service(task->service_id)) continue;
-      SlotRow& row = slots[{task->service_name, task->slot ? std::to_string(task->slot) : node_id}];
-      if (!row.task || row.task->meta.born < task->meta.born) row = {task, &sample};
+      SlotRow& row = slots[task->service_name + "." + slot_name(*task)];
+      if (!row.task || row.task->meta.born < task->meta.born) row = {task, node, &sample};
     }
+  }
 
   std::vector<std::pair<MetricLabels, const TaskSample*>> rows;
-  for (const auto& [key, row] : slots) {
-    const std::string& hostname = store.node(row.task->node_id)->description.hostname;
-    rows.emplace_back(MetricLabels{{"service", key.first}, {"slot", key.second}, {"node", hostname}},
+  rows.reserve(slots.size());
+  for (const auto& [key, row] : slots)
+    rows.emplace_back(MetricLabels{{"service", row.task->service_name},
+                                   {"slot", slot_name(*row.task)},
+                                   {"node", row.node->description.hostname}},
                       row.sample);
-  }
   out.metric("panal_slot_cpu_seconds_total", kCounter, "CPU time used by the slot's current task.");
   for (const auto& [labels, sample] : rows) out.sample(static_cast<double>(sample->cpu_ns) / 1e9, labels);
   out.metric("panal_slot_memory_bytes", kGauge, "Memory used by the slot's current task.");

@@ -8,8 +8,18 @@
 
 namespace panal {
 
+static bool is_plain(std::string_view value) {
+  for (const char *c = value.data(), *end = c + value.size(); c != end; ++c)
+    if (*c < ' ' || *c > '~' || *c == '\\' || *c == '"') return false;
+  return true;
+}
+
 // Prometheus rejects the whole response if one value is not valid UTF-8.
 static void append_escaped(std::string& out, std::string_view value) {
+  if (is_plain(value)) {
+    out += value;
+    return;
+  }
   for (const char c : to_utf8(value)) {
     if (c == '\\' || c == '"' || c == '\n') out += '\\';
     out += c == '\n' ? 'n' : c;
@@ -43,11 +53,15 @@ void Exposition::sample(double value, const MetricLabels& labels, const MetricLa
     text_ += more.text();
     text_ += '}';
   }
+  if (value == 0) {  // most failure counters
+    text_.append(" 0\n", 3);
+    return;
+  }
   char digits[400];  // enough for every double in fixed notation
-  const char* end = std::to_chars(digits, digits + sizeof digits, value, std::chars_format::fixed).ptr;
-  text_ += ' ';
+  digits[0] = ' ';
+  char* end = std::to_chars(digits + 1, digits + sizeof digits - 1, value, std::chars_format::fixed).ptr;
+  *end++ = '\n';
   text_.append(digits, static_cast<size_t>(end - digits));
-  text_ += '\n';
 }
 
 void Exposition::gauge(std::string_view name, std::string_view help, double value,
