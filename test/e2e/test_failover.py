@@ -244,7 +244,7 @@ class QuorumTest(_Failover):
         for words in (("node", "ls"), ("info",)):
             said = str(self.docker(*words, node=left, timeout=120))
             self.assertIn(f"1 of 3 managers are available: start node{gone[0]} or node{gone[1]} again.", said)
-            self.assertIn("go on with this one alone: docker swarm init --force-new-cluster", said)
+            self.assertIn("make this node the only manager: docker swarm init --force-new-cluster", said)
         for number in gone:
             self.cluster.power_on(number)
         self.cluster.wait_manager(left)
