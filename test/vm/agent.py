@@ -38,7 +38,7 @@ def bring(source, target, parts):
 def start(request):
     with open("/proc/cmdline") as file:
         words = dict(word.partition("=")[::2] for word in file.read().split())
-    bring("/run/host/repo", "/panal", SHARED)
+    bring("/run/host/repo", "/panal", SHARED if words["panal.fresh"] == "0" else ["test/vm", "examples"])
     lay_over("cache0", "/var/cache/panal-test")
     lay_over("cache1", "/var/cache/panal-demo")
     if words["panal.fresh"] == "0":
