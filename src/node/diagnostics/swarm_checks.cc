@@ -38,7 +38,7 @@ void check_managers(const Store& store, const SwarmFacts& facts, Problems& out) 
     out.push_back(
         {"quorum",
          "The swarm has no leader, so it cannot change services or replace failed tasks.",
-         "Bring more than half of the managers back. Only if they are lost for good, run this on one "
+         "Bring more than half of the managers back. Only if they are lost permanently, run this on one "
          "manager that is left.",
          {"panal swarm init --force-new-cluster"}});
     return;
