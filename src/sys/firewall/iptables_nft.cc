@@ -150,7 +150,6 @@ class RuleWriter : public nft::Rule {
       const uint16_t value = htons(port);
       load(NFT_PAYLOAD_TRANSPORT_HEADER, kPortOffset, sizeof value).equals(&value, sizeof value);
     }
-    expression("counter", [] {});
     verdict(rule.target);
     end();
   }

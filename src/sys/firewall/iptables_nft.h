@@ -1,5 +1,6 @@
 // The filter table of iptables' nftables backend, through netlink, so that the iptables program need not be
-// installed. Rules use only expressions that both iptables and nft can list and restore. Blocking.
+// installed. Rules use only expressions that both iptables and nft can list and restore. They have no
+// counters, so traffic does not change a saved ruleset. Blocking.
 #pragma once
 #include "base/result.h"
 #include "sys/firewall/filter_table.h"
