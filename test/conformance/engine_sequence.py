@@ -34,6 +34,19 @@ def start_has_failed(side):
     return any(side.get(f"/containers/{item['Id']}/json")["State"]["Error"] for item in side.get("/containers/json?all=1"))
 
 
+def look_inside(side, name, container, was_disconnected):
+    networks, primary = container["NetworkSettings"]["Networks"].keys(), container["HostConfig"]["NetworkMode"]
+    masked = []
+    if primary in networks and primary != min(networks):
+        masked.append("routes")  # "default-route-stays"
+    if was_disconnected and networks <= {"bridge"}:
+        masked.append("resolv.conf")  # "resolver-after-disconnect"
+    side.look_inside(name, without=masked)
+    if "resolv.conf" not in masked:
+        for other in (*engine_commands.CONTAINERS, *engine_commands.ALIASES):
+            side.resolve(name, other)
+
+
 def play(side, commands):
     ignored_events, disconnected = (), set()
     for command, output in commands:
@@ -49,11 +62,5 @@ def play(side, commands):
     snapshot(side, without_stale_endpoints)
     for name in engine_commands.CONTAINERS:
         container = inspect(side, name, without_stale_endpoints)
-        if container.get("State", {}).get("Status") != "running":
-            continue
-        if container["Id"] in disconnected and container["NetworkSettings"]["Networks"].keys() <= {"bridge"}:
-            side.look_inside(name, without="resolv.conf")  # "resolver-after-disconnect"
-            continue
-        side.look_inside(name)
-        for other in (*engine_commands.CONTAINERS, *engine_commands.ALIASES):
-            side.resolve(name, other)
+        if container.get("State", {}).get("Status") == "running":
+            look_inside(side, name, container, container["Id"] in disconnected)

@@ -131,10 +131,9 @@ class Side:
         self.record(route(method, path), value, step, lambda value: {**value, "body": arrange(value["body"])} if arrange and succeeded else value)
         return parsed
 
-    def look_inside(self, container, node=1, without=None):
+    def look_inside(self, container, node=1, without=()):
         view = inside.parse(self.hosts[node - 1].exec(container, "sh", "-c", inside.SCRIPT).out)
-        view.pop(without, None)
-        self.record("inside", view, f"inside {container}", inside.canonical)
+        self.record("inside", view, f"inside {container}", lambda view: {key: value for key, value in inside.canonical(view).items() if key not in without})
 
     def lookup(self, container, name, node=1, kind="A"):
         return inside.dns_answers(self.hosts[node - 1].exec(container, "nslookup", "-timeout=1", "-retry=1", f"-type={kind}", name).out)

@@ -62,3 +62,11 @@ class DifferencesTest(EngineCase):
         self.assertIn("127.0.0.11", self.host.exec("app", "cat", "/etc/resolv.conf").out)
         self.docker("network", "disconnect", "front", "app").check()
         self.assertEqual(self.host.exec("app", "cat", "/etc/resolv.conf").out, before)
+
+    def test_default_route_stays_on_the_first_network(self):
+        for name in ("a", "b"):
+            self.docker("network", "create", name).check()
+        self.docker("run", "-d", "--name", "app", "--network", "b", *IDLE).check()
+        self.docker("network", "connect", "a", "app").check()
+        gateway = self.host.inspect("app")["NetworkSettings"]["Networks"]["b"]["Gateway"]
+        self.assertIn(f"default via {gateway} ", self.host.exec("app", "ip", "route").out)

@@ -89,7 +89,7 @@ Result<Networks::Place> Networks::choose_address(const Network& n, bool six, con
 }
 
 static Networks::Member member_of(const Container& c, const Endpoint& e, const Network& n) {
-  Networks::Member m{c.id, c.name, e.endpoint_id, e.mac_address, "", "", {}, ""};
+  Networks::Member m{c.id, c.name, e.endpoint_id, e.mac_address, "", "", {}, "", e.gateway_priority};
   if (!e.ip_address.empty()) m.address_cidr = e.ip_address + "/" + std::to_string(e.ip_prefix_len);
   if (!e.ip6_address.empty()) m.address6_cidr = e.ip6_address + "/" + std::to_string(e.ip6_prefix_len);
   // Unrelated containers share these networks, so they have no DNS names.

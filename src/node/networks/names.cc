@@ -69,8 +69,8 @@ static std::optional<std::vector<std::string>> resolve_member(
   return out;
 }
 
-// Links come first, then the container's own stack on any of its networks, then everything else. Overlay
-// networks come before local ones, as in Docker.
+// Links come first, then the container's own stack on any of its networks, then everything else. The networks
+// are searched in Docker's order: overlays first, then by gateway priority, internal ones last, then by name.
 std::optional<std::vector<std::string>> Networks::resolve(const std::string& container_id,
                                                           const std::string& name) const {
   const auto connected = networks_of_.find(container_id);
@@ -88,7 +88,11 @@ std::optional<std::vector<std::string>> Networks::resolve(const std::string& con
       places.emplace_back(&network->second, &self->second);
   }
   if (places.empty()) return std::nullopt;
-  std::ranges::stable_partition(places, [](const auto& place) { return place.first->driver == "overlay"; });
+  std::ranges::sort(places, {}, [](const auto& place) {
+    const auto& [network, self] = place;
+    return std::tuple(network->driver != "overlay", -int64_t{self->gateway_priority}, network->internal,
+                      std::string_view(network->name));
+  });
 
   const auto search = [&](const std::string& stack) {
     std::optional<std::vector<std::string>> known;

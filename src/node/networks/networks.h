@@ -72,6 +72,7 @@ class Networks {
     std::string container_id, container_name, endpoint_id, mac, address_cidr, address6_cidr;
     std::vector<std::string> names;  // what DNS answers on this network
     std::string stack;
+    int gateway_priority = 0;
   };
   const std::map<std::string, Member>& members(const std::string& network_id) const;
 
