@@ -31,7 +31,7 @@ template <class A>
 void fields(A& a, ConfigReference& r) {
   FileTarget file{r};
   a("File", file), a("ConfigID", r.id), a("ConfigName", r.name);
-  a.refuse("Runtime", "it is for credentials of Windows");
+  a.refuse("Runtime", "it applies only to Windows");
 }
 /// Reads or writes a list of references under the names of one kind.
 template <class R, class A>
@@ -73,7 +73,7 @@ struct LimitPart {
 template <class A>
 void fields(A& a, LimitPart& p) {
   a.opt("NanoCPUs", p.l.nano_cpus), a.opt("MemoryBytes", p.l.memory_bytes), a.opt("Pids", p.l.pids);
-  a.refuse("GenericResources", "they are reserved, not limited");
+  a.refuse("GenericResources", "generic resources can be reserved, but not limited");
 }
 struct ReservationPart {
   ResourceLimits l;

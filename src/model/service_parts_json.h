@@ -50,7 +50,7 @@ void fields(A& a, AppArmorChoice& s) {
 }
 template <class A>
 void fields(A& a, SelinuxContext& s) {
-  constexpr const char* kInstead = "containers run without SELinux labels here";
+  constexpr const char* kInstead = "Panal runs containers without SELinux labels";
   a.opt("Disable", s.disable);
   for (const char* name : {"User", "Role", "Type", "Level"}) a.refuse(name, kInstead);
 }
@@ -60,7 +60,7 @@ void fields(A& a, Privileges& p) {
   a.opt("AppArmor", p.apparmor);
   a.opt("SELinuxContext", p.selinux);
   a.opt("NoNewPrivileges", p.no_new_privileges);
-  a.refuse("CredentialSpec", "it is for Windows");
+  a.refuse("CredentialSpec", "it applies only to Windows");
 }
 
 }  // namespace panal

@@ -1,7 +1,7 @@
 // Why no node takes a task, in words that say what would help; behind them, in brackets, Docker's own:
 //
-//   no suitable node: 2 lack label zone=a, 1 is drained (scheduling constraints not satisfied on 2 nodes;
-//   ...)
+//   no suitable node: 2 nodes lack label zone=a, 1 node is drained (scheduling constraints not satisfied
+//   on 2 nodes; ...)
 //
 // Pure.
 #pragma once
