@@ -72,7 +72,9 @@ def container_of(task):
 
 
 def service_view(service):
-    """Docker's order of virtual IPs is random, and the progress of an update depends on timing."""
+    """The order of virtual IPs is random in Docker, as is that of variables after `--env-add`. The progress of an update depends on timing."""
+    for spec in ("Spec", "PreviousSpec"):
+        service.get(spec, {}).get("TaskTemplate", {}).get("ContainerSpec", {}).get("Env", []).sort()
     endpoint = {**service["Endpoint"], "VirtualIPs": in_any_order(service["Endpoint"].get("VirtualIPs", []))}
     return {**{key: value for key, value in service.items() if key != "UpdateStatus"}, "Endpoint": endpoint}
 

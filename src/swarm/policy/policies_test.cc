@@ -73,7 +73,7 @@ TEST_CASE("schedule") {
   CHECK(t->running == StillRunning::kReplace);
   CHECK(rfc3339(*t->cron.next(*parse_rfc3339("2026-12-20T05:44:34Z"))) == "2026-12-21T02:00:00Z");
   job.labels["panal.schedule"] = "0 3 * *";
-  CHECK(why(job).starts_with("label panal.schedule: \"0 3 * *\" is no schedule"));
+  CHECK(why(job).starts_with("label panal.schedule: \"0 3 * *\" is not a valid cron schedule"));
 }
 
 TEST_CASE("follow-tag") {
