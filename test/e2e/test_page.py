@@ -127,7 +127,7 @@ class GuardTest(EngineCase):
         self.assertEqual([page.ask("POST", "/session", {"code": "AAAAAAAA"}).status for _ in range(5)], [403, 403, 403, 403, 410])
         refused = page.ask("POST", "/session", {"code": page.code})
         self.assertEqual((refused.status, refused.message), (410, "the access code has expired: press Enter in the terminal of panal ui to get a new one"))
-        page.stream.read_until("Press Enter for another one.\n")
+        page.stream.read_until("wrong attempts. Press Enter to get a new one.\n")
         page.stream.send("\n")
         page.code = page.next_code()
         self.assertEqual(page.enter().ask("GET", "/engine/_ping").status, 200)
