@@ -132,13 +132,13 @@ Result<> PathPatterns::add(std::string text) {
   if (out.parts.back() == "**" &&
       std::ranges::any_of(out.parts, [](const auto& part) { return part != "**"; }))
     out.parts.emplace_back("*");  // "a/**": all that is in it, not the folder
-  if (out.parts.size() > kMostParts) return fail(Code::kInvalid, "the file has too many patterns");
+  if (out.parts.size() > kMostParts) return fail(Code::kInvalid, "a pattern has too many path components");
   size_t mixed = 0;  // each doubles what add_plain() makes of it
   for (const auto& part : out.parts)
     for (size_t at = part == "**" ? std::string::npos : part.find("**"); at != std::string::npos;
          at = part.find("**", at + 2))
       ++mixed;
-  if (mixed > kMostMixed) return fail(Code::kInvalid, "the file has too many patterns");
+  if (mixed > kMostMixed) return fail(Code::kInvalid, "a pattern has too many ** wildcards");
   for (const auto& part : out.parts)
     if (!check_component(part))
       return fail(Code::kInvalid,
@@ -148,7 +148,7 @@ Result<> PathPatterns::add(std::string text) {
 
 // Docker reads "a**b" as "a", then any folders or none, then "b": "ab" and "ax/y/b", but not "axb".
 Result<> PathPatterns::add_plain(Pattern pattern) {
-  if (patterns_.size() >= kMostPatterns) return fail(Code::kInvalid, "the file has too many patterns");
+  if (patterns_.size() >= kMostPatterns) return fail(Code::kInvalid, "too many patterns");
   auto& parts = pattern.parts;
   const auto mixed = std::ranges::find_if(
       parts, [](const std::string& part) { return part != "**" && part.contains("**"); });
