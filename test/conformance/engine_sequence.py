@@ -43,8 +43,7 @@ def look_inside(side, name, container, was_disconnected):
         masked.append("resolv.conf")  # "resolver-after-disconnect"
     side.look_inside(name, without=masked)
     if "resolv.conf" not in masked:
-        for other in (*engine_commands.CONTAINERS, *engine_commands.ALIASES):
-            side.resolve(name, other)
+        side.resolve_all(name, (*engine_commands.CONTAINERS, *engine_commands.ALIASES))
 
 
 def play(side, commands):

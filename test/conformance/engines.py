@@ -141,6 +141,13 @@ class Side:
     def resolve(self, container, name, node=1, kind="A"):
         self.record("dns", self.lookup(container, name, node, kind), f"{container} resolves {name} ({kind})", sorted)
 
+    def resolve_all(self, container, names):
+        """Like resolve() for each name, in one exec."""
+        script = "; ".join(f"nslookup -timeout=1 -retry=1 -type=A {name}; echo ---" for name in names)
+        outputs = self.hosts[0].exec(container, "sh", "-c", script).out.split("---\n")
+        for name, output in zip(names, outputs[:-1], strict=True):
+            self.record("dns", inside.dns_answers(output), f"{container} resolves {name} (A)", sorted)
+
     def take_events(self):
         """Returns the events since the last call. Docker remembers only 256."""
         now = time.time()
