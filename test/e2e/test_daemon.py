@@ -276,6 +276,16 @@ class SystemdTest(DaemonCase):
         until(lambda: not self.host.engine_is_alive(), "it ends")
         self.assertTrue(os.path.exists(self.handed), "the socket is systemd's to remove")
 
+    def test_unread_watchdog_pings_do_not_block_the_daemon(self):
+        self.host.engine_flags = ["-H", "fd://"]
+        self.host.start()
+        self.heard("READY=1")
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender, self.assertRaises(BlockingIOError):
+            while True:
+                sender.sendto(b"filler", socket.MSG_DONTWAIT, self.notify.getsockname())
+        self.docker("run", "--rm", "alpine", "sleep", "0.5").check()
+        self.notify.close()
+
     def test_by_name_and_none(self):
         self.host.engine_flags = ["-H", "fd://api"]
         self.host.start()

@@ -52,9 +52,10 @@ void Supervisor::notify(std::string_view state) const {
   std::memcpy(address.sun_path, notify_path_.data(), notify_path_.size());
   if (address.sun_path[0] == '@') address.sun_path[0] = '\0';
   const Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  // The next ping replaces a dropped one, whereas waiting for a full queue would block the event loop.
+  const int flags = MSG_NOSIGNAL | (state == "WATCHDOG=1" ? MSG_DONTWAIT : 0);
   if (fd)
-    (void)!::sendto(fd.get(), state.data(), state.size(), MSG_NOSIGNAL,
-                    reinterpret_cast<const sockaddr*>(&address),
+    (void)!::sendto(fd.get(), state.data(), state.size(), flags, reinterpret_cast<const sockaddr*>(&address),
                     static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + notify_path_.size()));
 }
 
