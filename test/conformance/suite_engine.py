@@ -183,6 +183,9 @@ class Engine(EngineSuite):
                         "run --rm --volumes-from app:ro alpine touch /anonymous/x", "run --rm --mount src=named,dst=/v,volume-subpath=missing alpine true", "volume rm memory",
                         "volume ls -q -f dangling=true", "volume ls -q -f label=a", "rm -v app"):
             side.attempt(command, sorted)
+        side.docker("create --name owner -v named:/v alpine")
+        side.docker("create --name borrower --volumes-from owner alpine")
+        inspect(side, "borrower")
         side.api("GET", "/volumes/named")
         side.api("GET", "/volumes/memory")
         side.api("POST", "/volumes/prune")

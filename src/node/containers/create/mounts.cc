@@ -217,6 +217,7 @@ Result<> Containers::take_mounts_from_others(Container& c, const std::set<std::s
       if (own.contains(m.destination)) continue;
       if (!targets.insert(m.destination).second)
         std::erase_if(c.mounts, [&](const MountPoint& other) { return other.destination == m.destination; });
+      if (m.type != "tmpfs") m.mode.clear();  // As in Docker. The mode of a tmpfs holds its mount options.
       c.mounts.push_back(std::move(m));
     }
   }
