@@ -208,6 +208,19 @@ static std::string why_refused(long verdict, const std::string& host) {
   return "tls: failed to verify certificate: x509: " + why;
 }
 
+// Data that arrives at a closed socket resets the connection, and the client then reports the reset instead
+// of the reason for its rejection.
+static Task<void> wait_for_peer_to_close(Loop& loop, AsyncFd& fd) {
+  ::shutdown(fd.get(), SHUT_WR);
+  const MonoTime deadline = loop.now() + 1s;
+  std::array<char, 4096> discarded{};
+  for (Duration left = 1s; left > 0s && !fd.closed(); left = deadline - loop.now()) {
+    const ssize_t size = ::recv(fd.get(), discarded.data(), discarded.size(), MSG_DONTWAIT);
+    if (size == 0 || (size < 0 && errno != EAGAIN)) break;
+    co_await fd.readable(left);
+  }
+}
+
 Task<Result<>> TlsStream::handshake(Duration timeout) {
   const MonoTime end = loop_.now() + timeout;
   for (;;) {
@@ -221,14 +234,14 @@ Task<Result<>> TlsStream::handshake(Duration timeout) {
       static constexpr std::string_view kPlain =
           "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
       (void)!::send(fd_.get(), kPlain.data(), kPlain.size(), MSG_NOSIGNAL);
-      for (std::array<char, 4096> rest; ::recv(fd_.get(), rest.data(), rest.size(), MSG_DONTWAIT) > 0;) {
-      }  // unread, it would reset the connection
     }
     if (want != SSL_ERROR_WANT_READ && want != SSL_ERROR_WANT_WRITE) {
       const long verdict = SSL_get_verify_result(ssl_);
       if (!host_.empty() && verdict != X509_V_OK)
         co_return fail(Code::kUnavailable, why_refused(verdict, host_));
-      co_return std::unexpected(tls_error("tls handshake"));
+      Error error = tls_error("tls handshake");
+      if (side_ == Side::kWebServer) co_await wait_for_peer_to_close(loop_, fd_);
+      co_return std::unexpected(std::move(error));
     }
     const Duration left = end - loop_.now();
     if (left <= 0s) co_return fail(Code::kTimeout, "tls handshake: i/o timeout");
