@@ -42,6 +42,7 @@ CURRENT_CLIENTS = os.path.join(REPO, "build", "clients-current", "usr")  # from 
 if os.environ.get("PANAL_E2E_CLIENTS") == "current":
     CLIENTS = CURRENT_CLIENTS
 DOCKER = os.environ.get("PANAL_E2E_CLIENT") or (os.path.join(CLIENTS, "bin", "docker") if os.path.exists(CLIENTS) else shutil.which("docker") or "/usr/local/bin/docker")
+REFERENCE_CLI = DOCKER  # for tests that compare the output of `panal` with that of the stock client
 FAST_CLI = os.path.join(REPO, "build", "clients-fast", "bin", "docker")  # see test/clients
 if os.environ.get("PANAL_E2E_CLIENTS") == "fast" and os.path.exists(FAST_CLI):
     DOCKER = os.environ.get("PANAL_E2E_CLIENT") or FAST_CLI

@@ -225,7 +225,7 @@ COPY --chmod=+w,go-x tool /changed
 """).check()
         stat = self.run_built("stat", "-c", "%n %a %u:%g %Y", "/plain", "/named", "/numbers", "/mode").lines
         self.assertEqual(self.run_built("stat", "-c", "%a", "/sym/made/tool", "/sym/made/Dockerfile", "/changed").lines, ["755", "644", "740"])
-        self.assertFails(self.build("FROM alpine\nCOPY --chmod=u+z tool /\n"), "Dockerfile:2: invalid chmod parameter: 'u+z': 'z' is none of")
+        self.assertFails(self.build("FROM alpine\nCOPY --chmod=u+z tool /\n"), "Dockerfile:2: invalid chmod parameter: 'u+z': unexpected character 'z'")
         self.assertFails(self.build("FROM alpine\nCOPY --chmod=789 tool /\n"), "invalid chmod parameter: '789'. it should be octal string and between 0 and 07777")
         self.assertEqual(stat, ["/plain 751 0:0 1600000000", "/named 751 1234:1234 1600000000", "/numbers 751 55:66 1600000000", "/mode 640 0:0 1600000000"])
         self.assertEqual(self.run_built("stat", "-c", "%a %u:%g", "/dir/tool", "/dir").lines, ["700 1234:0", "700 1234:0"][:1] + self.run_built("stat", "-c", "%a %u:%g", "/dir").lines)

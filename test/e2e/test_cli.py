@@ -72,7 +72,7 @@ class SideBySideTest(EngineCase):
 
         def both(line):
             words = shlex.split(line)
-            return [shown(run(program, *words, environment=self.host.environment())) for program in (lab.DOCKER, self.panal_program)]
+            return [shown(run(program, *words, environment=self.host.environment())) for program in (lab.REFERENCE_CLI, self.panal_program)]
         execs = [line for line in lines if line.startswith("exec ")]  # Run apart, because `top` and `stats` would see their processes.
         for batch in ([line for line in lines if line not in execs], execs):
             with concurrent.futures.ThreadPoolExecutor(4) as pool:
@@ -302,14 +302,14 @@ class SentTest(_Case):
             self.assertIn("IMAGE ", text, done.stderr)
             return [line.rstrip() for line in text[text.index("IMAGE "):].splitlines() if line.strip()]
         ours = tree(PANAL)
-        self.assertEqual(ours, tree(lab.DOCKER))
+        self.assertEqual(ours, tree(lab.REFERENCE_CLI))
         self.assertRegex(ours[-2], "├─ linux/amd64 +amd64amd64am +1.5MB +500kB +U")
 
     def test_requests(self):
         server, environment = self.recorder()
         for line in self.LINES:
             sent = []
-            for program in (lab.DOCKER, PANAL):
+            for program in (lab.REFERENCE_CLI, PANAL):
                 result = run(program, *shlex.split(line), environment=environment)
                 self.assertIn(b"recorded", result.stderr, line)
                 sent.append([bare(body) for body in server.bodies])

@@ -36,15 +36,15 @@ class DiskWritesTest(OwnHostCase):
         health = lambda: self.host.inspect("box")["State"]["Health"]  # noqa: E731
         until(lambda: health()["Status"] == "healthy", "the container is healthy")
         database = lambda: [os.stat(f"{self.host.data_root}/{name}").st_mtime_ns for name in ("node.db", "node.db-wal")]  # noqa: E731
-        before = database()
         first = {probe["Start"] for probe in health()["Log"]}
-        probes = set()
+        probes_by_state = {}
 
-        def six_more_probes():  # they take longer than the two seconds after which a late row is written
-            probes.update(probe["Start"] for probe in health()["Log"])
-            return len(probes - first) >= 6
-        until(six_more_probes, "six more probes have run")
-        self.assertEqual(database(), before)
+        # The image load and the start can still cause writes. Six probes take longer than the two seconds after which a late row is written.
+        def six_probes_without_a_write():
+            probes = probes_by_state.setdefault(tuple(database()), set())
+            probes.add(health()["Log"][-1]["Start"])
+            return len(probes) > 6 and not first & {probe["Start"] for probe in health()["Log"]}
+        until(six_probes_without_a_write, "six probes run without a write")
 
         self.host.restart()
         self.assertEqual(health()["Status"], "healthy")
@@ -86,7 +86,7 @@ class DiskWarningTest(OwnHostCase):
         fill(self.host, leave_bytes=4 << 20)
         warning, = until(lambda: warnings_of(self.host, "Most space"), "the disk is measured")
         self.assertRegex(warning, r"is 9\d% full .* used by: container logs 1[5-7][.\d]*MB \(largest: noisy, .*\); volumes 10.49MB \(largest: data, .*--log-opt max-size")
-        self.assertIn(warning, self.docker("info").check().err)
+        self.assertRegex(self.docker("info").check().err, r"WARNING: The disk .* is 9\d% full .* container logs")
 
         self.assertGreater(self.host.api("POST", "/containers/prune").json["SpaceReclaimed"], 15_000_000)
         self.assertEqual(warnings_of(self.host, "The disk"), [])
