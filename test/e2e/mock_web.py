@@ -27,6 +27,7 @@ from typing import Any
 import lab
 import net
 from case import EngineCase
+from talk import until
 
 PRIVATE_PORT = 5443
 PROXY_PORT, TLS_PROXY_PORT = 3128, 3129
@@ -197,6 +198,7 @@ class MockWebCase(EngineCase):
         cls.host.__enter__()
         cls.web = MockWeb(cls.host, cls.names)
         cls.addClassCleanup(cls.web.close)
+        until(lambda: cls.host.run_in("getent", "ahostsv4", cls.names[0]).code == 0, "the new link carries DNS queries")
         shutil.copy(cls.web.public_ca, cls.host.folder + "/private/etc/ssl/certs/ca-certificates.crt")
         if lab.IS_DOCKERD:
             cls.host.restart()  # it reads the trust store only once
