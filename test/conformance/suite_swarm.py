@@ -72,9 +72,11 @@ def container_of(task):
 
 
 def service_view(service):
-    """The order of virtual IPs is random in Docker, as is that of variables after `--env-add`. The progress of an update depends on timing."""
+    """Docker orders virtual IPs at random, and its client does the same with variables and networks. The progress of an update depends on timing."""
     for spec in ("Spec", "PreviousSpec"):
-        service.get(spec, {}).get("TaskTemplate", {}).get("ContainerSpec", {}).get("Env", []).sort()
+        task = service.get(spec, {}).get("TaskTemplate", {})
+        task.get("ContainerSpec", {}).get("Env", []).sort()
+        task.get("Networks", []).sort(key=lambda network: network["Target"])
     endpoint = {**service["Endpoint"], "VirtualIPs": in_any_order(service["Endpoint"].get("VirtualIPs", []))}
     return {**{key: value for key, value in service.items() if key != "UpdateStatus"}, "Endpoint": endpoint}
 
