@@ -34,7 +34,7 @@ def start_has_failed(side):
     return any(side.get(f"/containers/{item['Id']}/json")["State"]["Error"] for item in side.get("/containers/json?all=1"))
 
 
-def look_inside(side, name, container, was_disconnected):
+def look_inside(side, name, container, was_disconnected, after_rename):
     networks, primary = container["NetworkSettings"]["Networks"].keys(), container["HostConfig"]["NetworkMode"]
     masked = []
     if primary in networks and primary != min(networks):
@@ -42,12 +42,12 @@ def look_inside(side, name, container, was_disconnected):
     if was_disconnected and networks <= {"bridge"}:
         masked.append("resolv.conf")  # "resolver-after-disconnect"
     side.look_inside(name, without=masked)
-    if "resolv.conf" not in masked:
+    if "resolv.conf" not in masked and not (after_rename and "bridge" in networks):  # "dns-names-on-default-bridge"
         side.resolve_all(name, (*engine_commands.CONTAINERS, *engine_commands.ALIASES))
 
 
 def play(side, commands):
-    ignored_events, disconnected = (), set()
+    ignored_events, disconnected, renamed = (), set(), False
     for command, output in commands:
         if diverges_by_design(side, command):
             continue
@@ -56,10 +56,11 @@ def play(side, commands):
             ignored_events = ("connect", "disconnect", "mount", "unmount")  # "failed-start-events"
         if not failed and command.startswith("network disconnect"):
             disconnected.add(side.get(f"/containers/{command.split()[-1]}/json")["Id"])
+        renamed |= not failed and command.startswith("rename")
         side.wait_until_consistent()
     side.events(ignored_events)
     snapshot(side, without_stale_endpoints)
     for name in engine_commands.CONTAINERS:
         container = inspect(side, name, without_stale_endpoints)
         if container.get("State", {}).get("Status") == "running":
-            look_inside(side, name, container, container["Id"] in disconnected)
+            look_inside(side, name, container, container["Id"] in disconnected, renamed)
