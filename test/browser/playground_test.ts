@@ -21,6 +21,7 @@ onPage('the tour through a real playground, by clicks', { serve, mayComplain: /s
   page.setDefaultTimeout(longestMs);
   await enterCode(page, opened?.code ?? '');
   await startPlayground(page, 'Lab', '1 manager, 2 workers');
+  await page.locator('.xterm-rows', { hasText: 'node1 $' }).waitFor(); // The terminal takes the focus when it opens.
   await page.getByRole('textbox', { name: 'Image on this computer or in a registry' }).fill('own:1');
   await button(page, 'lab-bring').click();
   await page.getByText('Imported own:1 into the lab').waitFor();

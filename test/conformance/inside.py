@@ -8,7 +8,7 @@ SECTIONS = {
     "dev": "stat -c '%n %F %a %t:%T' /dev/*",
     "hosts": "cat /etc/hosts",
     "resolv.conf": "grep -v '^#' /etc/resolv.conf",
-    "hostname": "hostname; cat /etc/hostname; hostname -i",
+    "hostname": "hostname; cat /etc/hostname; hostname -i 2>&1",
     "identity": "id; umask; pwd",
     "environment": "env",
     "status": "grep -E '^(Cap|NoNewPrivs|Seccomp:|SigBlk)' /proc/self/status; echo oom_score_adj: $(cat /proc/self/oom_score_adj)",
