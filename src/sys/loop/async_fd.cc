@@ -314,7 +314,11 @@ Task<Result<>> wait_pid(AsioLoop& loop, int pid, std::optional<Duration> timeout
     co_return fail(sys_error(errno, "pidfd_open"));
   }
   AsyncFd watched(loop, std::move(fd));
-  const auto ready = co_await watched.readable(timeout);
+  auto ready = co_await watched.readable(timeout);
+  // A wakeup does not prove that the process has exited, and callers block in waitpid after this returns.
+  pollfd exited{.fd = watched.get(), .events = POLLIN};
+  while (ready == AsyncFd::Ready::kYes && ::poll(&exited, 1, 0) == 0)
+    ready = co_await watched.readable(timeout);
   if (ready == AsyncFd::Ready::kTimeout)
     co_return fail(Code::kTimeout, "process " + std::to_string(pid) + " is still running");
   if (ready == AsyncFd::Ready::kClosed)
