@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The page's files as a source file, packed: page.py FOLDER OUT.cc. See src/ports/web/page_files.h."""
+"""The page's files as a source file, packed: page.py FOLDER OUT.cc. See src/io/ui_files.h."""
 import gzip
 import hashlib
 import os

@@ -9,14 +9,14 @@
 
 #include <cstdio>
 
+#include "agent/agent.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
-#include "node/cluster/join_messages.h"
-#include "node/cluster/worker.h"
-#include "pretended.h"
-#include "sparing.h"
-#include "swarm/join_token.h"
+#include "ca/join_token.h"
+#include "fake_executor.h"
+#include "filtering_transport.h"
+#include "node/join_messages.h"
 #include "sys/loop/asio_loop.h"
 #include "sys/rpc/grpc_transport.h"
 #include "sys/tls/openssl_crypto.h"

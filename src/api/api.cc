@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "api/cluster/task_requests.h"
-#include "api/page/look.h"
-#include "api/page/page.h"
+#include "api/cluster/task_proxy.h"
+#include "api/ui/node_query.h"
+#include "api/ui/routes.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "build/builder.h"
-#include "model/runtime_program.h"
-#include "model/service_parts.h"
-#include "node/containers/containers.h"
-#include "node/images/push.h"
-#include "ports/file_watch.h"
-#include "ports/stream.h"
+#include "engine/containers/containers.h"
+#include "engine/images/push.h"
+#include "io/file_watch.h"
+#include "io/stream.h"
+#include "model/named_runtime.h"
+#include "model/task_options.h"
 
 namespace re2 {
 class RE2;

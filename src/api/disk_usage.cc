@@ -5,7 +5,7 @@
 #include "api/body.h"
 #include "api/containers/view.h"
 #include "base/json.h"
-#include "node/disk/disk_usage.h"
+#include "engine/disk/disk_usage.h"
 
 namespace panal {
 

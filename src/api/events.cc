@@ -4,8 +4,8 @@
 #include "api/api.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "node/cluster/swarm_node.h"
 #include "node/cluster_events.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

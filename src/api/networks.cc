@@ -4,10 +4,10 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/cluster_networks.h"
-#include "api/cluster/network_users.h"
+#include "api/cluster/network_inspect.h"
 #include "model/image_json.h"
 #include "network/bridge_options.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

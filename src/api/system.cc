@@ -7,10 +7,10 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "base/version.h"
-#include "model/service_parts_json.h"
-#include "node/cluster/swarm_view.h"
-#include "node/containers/host_devices.h"
-#include "node/disk/disk_usage.h"
+#include "engine/containers/host_devices.h"
+#include "engine/disk/disk_usage.h"
+#include "model/task_options_json.h"
+#include "node/swarm_info.h"
 
 namespace panal {
 

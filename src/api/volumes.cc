@@ -2,7 +2,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "base/text.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

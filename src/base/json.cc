@@ -6,7 +6,7 @@
 #include <charconv>
 #include <cmath>
 
-#include "base/formats/json_complaint.h"
+#include "base/json_syntax_error.h"
 
 #include <boost/json/src.hpp>
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "base/fd.h"
-#include "base/formats/plain_text.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/text_encoding.h"
 #include "build/squash.h"
-#include "build/stage_run.h"
+#include "build/stage_builder.h"
 #include "image/reference.h"
 
 namespace panal {

@@ -11,14 +11,14 @@
 #include <memory>
 #include <optional>
 
-#include "build/cache_mounts.h"
-#include "build/client.h"
-#include "build/report.h"
+#include "build/build_client.h"
+#include "build/cache/mounts.h"
+#include "build/reporter.h"
 #include "dockerfile/plan.h"
-#include "node/containers/containers.h"
-#include "node/images/peers.h"
-#include "node/images/pull.h"
-#include "ports/repositories.h"
+#include "engine/containers/containers.h"
+#include "engine/images/peers.h"
+#include "engine/images/pull.h"
+#include "io/git_client.h"
 
 namespace panal {
 

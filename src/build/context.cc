@@ -1,13 +1,13 @@
 // Where a build's files come from: a tar in the request, or an address.
 #include <fcntl.h>
 
+#include "base/archive_magic.h"
 #include "base/fd.h"
-#include "base/formats/archive_magic.h"
 #include "base/text.h"
 #include "build/builder.h"
+#include "engine/images/registry/redirects.h"
 #include "image/git_reference.h"
-#include "node/images/redirects.h"
-#include "ports/file_source.h"
+#include "io/file_source.h"
 
 namespace panal {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/engine/config.h"
 #include "cli/flags.h"
+#include "client/config.h"
 
 namespace panal {
 

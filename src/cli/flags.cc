@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/words/suggest.h"
+#include "base/suggest.h"
 
 namespace panal {
 

@@ -9,22 +9,22 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "cli/command/help.h"
+#include "cli/command/parse.h"
+#include "cli/command/session.h"
+#include "cli/command/suggest.h"
+#include "cli/command/unsupported.h"
 #include "cli/commands.h"
+#include "cli/completion.h"
 #include "cli/compose/compose.h"
 #include "cli/compose/standalone.h"
-#include "cli/files/stdio.h"
-#include "cli/line/complete.h"
-#include "cli/line/help.h"
-#include "cli/line/markdown.h"
-#include "cli/line/missing.h"
-#include "cli/line/parse.h"
-#include "cli/line/suggest.h"
+#include "cli/markdown_reference.h"
+#include "cli/options/validation.h"
 #include "cli/plugins.h"
-#include "cli/projects.h"
-#include "cli/session.h"
-#include "cli/system/identity.h"
+#include "cli/stack/deploy.h"
+#include "cli/system/client_version.h"
+#include "cli/terminal/stdio.h"
 #include "cli/ui/ui.h"
-#include "cli/wishes/validation.h"
 
 namespace panal::cli {
 

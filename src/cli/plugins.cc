@@ -13,8 +13,8 @@
 #include <filesystem>
 
 #include "base/path.h"
-#include "cli/session.h"
-#include "cli/talk/signals.h"
+#include "cli/command/session.h"
+#include "cli/terminal/signals.h"
 
 namespace panal::cli {
 

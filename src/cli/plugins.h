@@ -1,6 +1,6 @@
 // Programs that add commands to Docker's client, such as compose and buildx, where they are installed.
 #pragma once
-#include "cli/engine/config.h"
+#include "client/config.h"
 
 namespace panal::cli {
 

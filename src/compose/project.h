@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "base/formats/yaml_tree.h"
-#include "compose/load/variables.h"
+#include "base/yaml_tree.h"
+#include "compose/load/interpolation.h"
 #include "compose/spec/dialect.h"
 
 namespace panal::compose {

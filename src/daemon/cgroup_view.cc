@@ -14,7 +14,7 @@
 #include "base/fd.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "daemon/confinement.h"
+#include "daemon/security_profiles.h"
 
 namespace panal {
 

@@ -4,7 +4,7 @@
 #pragma once
 #include <string>
 
-#include "engine/resources.h"
+#include "container/resources.h"
 
 namespace panal {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "daemon/settings/options.h"
+#include "daemon/config/options.h"
 
 namespace panal {
 

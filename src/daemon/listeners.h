@@ -1,8 +1,8 @@
 // Opens what the settings say the API listens on: unix sockets, TCP, and sockets that systemd hands over.
 #pragma once
-#include "daemon/settings/options.h"
+#include "daemon/config/options.h"
 #include "sys/http/server.h"
-#include "sys/process/supervisor.h"
+#include "sys/process/systemd.h"
 
 namespace panal {
 

@@ -2,7 +2,7 @@
 
 #include "api/doctor/doctor.h"
 #include "base/log.h"
-#include "daemon/diagnostics/host_facts.h"
+#include "daemon/host_facts.h"
 #include "sys/diagnostics/socket_probes.h"
 #include "sys/tls/openssl_crypto.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 #include "api/doctor/node_inspector.h"
 #include "api/metrics/metrics_endpoint.h"
-#include "daemon/settings/options.h"
+#include "daemon/config/options.h"
 #include "sys/http/server.h"
 
 namespace panal {

@@ -7,7 +7,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
-#include "engine/oci.h"
+#include "container/oci_spec.h"
 #include "network/address.h"
 
 namespace panal {

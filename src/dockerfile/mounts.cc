@@ -1,7 +1,7 @@
 #include "dockerfile/mounts.h"
 
+#include "base/suggest.h"
 #include "base/text.h"
-#include "base/words/suggest.h"
 
 namespace panal {
 

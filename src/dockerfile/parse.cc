@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/json.h"
+#include "base/suggest.h"
 #include "base/text.h"
-#include "base/words/suggest.h"
 
 namespace panal {
 

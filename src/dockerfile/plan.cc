@@ -4,8 +4,8 @@
 #include <set>
 
 #include "base/path.h"
+#include "base/suggest.h"
 #include "base/text.h"
-#include "base/words/suggest.h"
 #include "dockerfile/mounts.h"
 #include "image/index.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/formats/plain_text.h"
 #include "base/text.h"
+#include "base/text_encoding.h"
 
 namespace panal {
 

@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "image/index.h"
+#include "io/layer_store.h"
 #include "model/image.h"
-#include "ports/layers.h"
 
 namespace panal {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/formats/host_port.h"
+#include "base/host_port.h"
 #include "base/result.h"
 
 namespace panal {

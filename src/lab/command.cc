@@ -11,7 +11,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "cli/commands.h"
-#include "cli/line/complete.h"
+#include "cli/completion.h"
 #include "lab/image/copy.h"
 #include "lab/lab.h"
 

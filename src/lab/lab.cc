@@ -11,7 +11,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "lab/image/images.h"
+#include "lab/image/demo_images.h"
 #include "lab/process.h"
 #include "sys/netlink/rtnl.h"
 

@@ -12,7 +12,7 @@
 #include <filesystem>
 
 #include "base/text.h"
-#include "cli/engine/engine.h"
+#include "client/client.h"
 #include "lab/lab.h"
 #include "lab/mounts.h"
 #include "lab/process.h"

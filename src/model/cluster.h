@@ -3,7 +3,7 @@
 #pragma once
 #include "model/container.h"
 #include "model/image.h"
-#include "model/service_parts.h"
+#include "model/task_options.h"
 
 namespace panal {
 

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "model/cluster.h"
 #include "model/image_json.h"
-#include "model/service_parts_json.h"
+#include "model/task_options_json.h"
 
 namespace panal {
 

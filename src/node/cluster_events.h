@@ -2,7 +2,7 @@
 #pragma once
 #include <vector>
 
-#include "node/events.h"
+#include "engine/events.h"
 #include "store/store.h"
 
 namespace panal {

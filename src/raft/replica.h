@@ -11,7 +11,7 @@
 #include <set>
 
 #include "raft/disk.h"
-#include "raft/machine.h"
+#include "raft/state_machine.h"
 
 namespace panal::raft {
 

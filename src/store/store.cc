@@ -4,7 +4,7 @@
 
 #include "model/cluster_json.h"
 #include "store/rules.h"
-#include "store/state.h"
+#include "store/snapshot.h"
 
 namespace panal {
 

@@ -1,8 +1,8 @@
 #include "swarm/assignments.h"
 
-#include "swarm/board.h"
+#include "manager/assignment_cache.h"
 
-#include "swarm/cluster_test.h"
+#include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
 using test::Cluster;

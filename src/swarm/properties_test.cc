@@ -3,8 +3,8 @@
 // back. A failure names its seed: PANAL_SEED=446 PANAL_SEEDS=446 PANAL_TRACE=1 repeats it and shows what
 // stood there at the end.
 #include "network/address.h"
-#include "swarm/cluster_test.h"
-#include "swarm/policy/policies.h"
+#include "swarm/spec/policies.h"
+#include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
 using test::Cluster;

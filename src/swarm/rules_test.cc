@@ -1,6 +1,6 @@
 #include "store/rules.h"
 
-#include "swarm/cluster_test.h"
+#include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
 using test::Cluster;

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "base/formats/file_mode.h"
+#include "base/file_mode.h"
 #include "base/result.h"
 
 namespace panal {

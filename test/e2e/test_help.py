@@ -53,7 +53,7 @@ class HelpTest(_Case):
     def test_the_front_page_groups_every_command_by_task(self):
         sections = re.findall(r"^([A-Z].*):$", self.front, re.M)
         self.assertEqual(sections[0], "Common commands")
-        self.assertNotIn("Other commands", sections, "add the new command to a section in src/cli/line/help.cc")
+        self.assertNotIn("Other commands", sections, "add the new command to a section in src/cli/command/help.cc")
 
     def test_the_examples_are_valid_command_lines(self):
         examples = [(page, line) for page in self.pages for line in re.findall(r"^  \$ (.*)", page, re.M) if not line.startswith("panal lab")]

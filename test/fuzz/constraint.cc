@@ -1,5 +1,5 @@
 // Placement constraints: what parses can be asked of any node.
-#include "swarm/constraint.h"
+#include "swarm/scheduler/constraint.h"
 #include "fuzz.h"
 
 using namespace panal;

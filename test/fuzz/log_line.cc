@@ -1,6 +1,6 @@
 // A line of a log file a container may have had a hand in.
+#include "engine/logs/json_lines.h"
 #include "fuzz.h"
-#include "node/logs/json_lines.h"
 
 using namespace panal;
 

@@ -1,5 +1,5 @@
 // The daemon's command line: one argument per line. What is accepted can be read again beside its own flags.
-#include "daemon/settings/options.h"
+#include "daemon/config/options.h"
 #include "base/text.h"
 #include "fuzz.h"
 

@@ -1,5 +1,5 @@
 // Targets of API requests: path, version and query; filters; the options of logs.
-#include "api/containers/pump.h"
+#include "api/containers/streams.h"
 #include "fuzz.h"
 #include "sys/http/server.h"
 

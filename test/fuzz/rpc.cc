@@ -1,7 +1,7 @@
 // gRPC frames from a peer that may be anything: our side neither crashes nor keeps a stream waiting when the
 // connection is gone. The first byte chooses our side, how many streams we open and the size of the pieces.
+#include "fuzz_stream.h"
 #include "sys/rpc/h2.h"
-#include "wire.h"
 
 using namespace panal;
 

@@ -1,7 +1,7 @@
 // A whole connection to the API's HTTP server, several requests one after the other: every exchange ends,
 // whatever its handler does. The first byte chooses what the handler does and the size of the pieces.
+#include "fuzz_stream.h"
 #include "sys/http/server.h"
-#include "wire.h"
 
 using namespace panal;
 

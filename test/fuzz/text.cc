@@ -1,7 +1,7 @@
 // The small parsers that see users' words: times, durations, sizes, addresses, signals, users.
 #include "base/text.h"
 #include "base/time.h"
-#include "engine/oci.h"
+#include "container/oci_spec.h"
 #include "fuzz.h"
 #include "network/address.h"
 

@@ -1,6 +1,6 @@
 // Join tokens: what is accepted is what make_join_token() writes.
+#include "ca/join_token.h"
 #include "fuzz.h"
-#include "swarm/join_token.h"
 
 using namespace panal;
 

@@ -1,5 +1,5 @@
 // Frames of a client that attached by websocket: taken apart alike however they arrive.
-#include "ports/web/websocket.h"
+#include "io/websocket.h"
 #include "fuzz.h"
 
 using namespace panal;

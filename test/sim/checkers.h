@@ -4,7 +4,7 @@
 #pragma once
 #include <unordered_map>
 
-#include "sim/asking/asking.h"
+#include "sim/policies/policy_checker.h"
 #include "sim/services/rollout_checker.h"
 #include "sim/world.h"
 

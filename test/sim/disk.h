@@ -8,7 +8,7 @@
 #include <map>
 #include <optional>
 
-#include "ports/disk/durable_files.h"
+#include "io/durable_files.h"
 #include "sim/random.h"
 
 namespace panal::sim {

@@ -3,7 +3,7 @@
 // "app" runs, "flaky" fails now and then, "slow" passes its health check late, "broken" does not start,
 // "missing" cannot be pulled, "batch" ends with success; so does its digest: "@sha256:bad..." does not start.
 #pragma once
-#include "node/tasks/executor.h"
+#include "agent/executor.h"
 #include "sim/random.h"
 #include "sim/timeline.h"
 

@@ -7,9 +7,9 @@
 #include <cstring>
 #include <ctime>
 
-#include "sim/lock/key_holders.h"
+#include "sim/unlocker.h"
 #include "sim/workload.h"
-#include "swarm/service/restart.h"
+#include "swarm/spec/restart_policy.h"
 
 using namespace panal;
 using namespace panal::sim;

@@ -6,9 +6,9 @@
 #include <deque>
 #include <set>
 
-#include "ports/mutex.h"
-#include "ports/rpc/rpc_methods.h"
-#include "sim/authority/certificates.h"
+#include "io/async_mutex.h"
+#include "io/rpc/rpc_methods.h"
+#include "sim/certificates.h"
 #include "sim/random.h"
 #include "sim/timeline.h"
 

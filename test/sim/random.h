@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/time.h"
-#include "ports/entropy.h"
+#include "io/entropy.h"
 
 namespace panal::sim {
 

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "ports/loop.h"
+#include "io/loop.h"
 
 namespace panal::sim {
 

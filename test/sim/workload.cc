@@ -4,13 +4,13 @@
 
 #include "base/log.h"
 #include "model/cluster_json.h"
-#include "node/cluster/lock/unlock_key.h"
-#include "sim/asking/asking.h"
+#include "node/unlock_key.h"
+#include "sim/policies/policy_checker.h"
 #include "sim/services/specs.h"
-#include "swarm/allocator.h"
-#include "swarm/policy/managers.h"
-#include "swarm/policy/timetable.h"
-#include "swarm/update.h"
+#include "swarm/allocator/allocator.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/policy/job_schedule.h"
+#include "swarm/policy/manager_count.h"
 
 namespace panal::sim {
 

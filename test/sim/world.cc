@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "sys/disk/file_vault.h"
 #include "sys/disk/raft_files.h"
-#include "sys/disk/vault/file_vault.h"
 #include "sys/raft/libraft_core.h"
 
 namespace panal::sim {

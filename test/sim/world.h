@@ -6,13 +6,13 @@
 #include <functional>
 #include <set>
 
-#include "node/cluster/swarm_node.h"
-#include "sim/asking/demand.h"
-#include "sim/asking/registry.h"
-#include "sim/authority/outside.h"
+#include "node/swarm_node.h"
 #include "sim/disk.h"
+#include "sim/external_ca.h"
 #include "sim/machine.h"
 #include "sim/network.h"
+#include "sim/policies/demand.h"
+#include "sim/policies/registry.h"
 #include "sim/recorded_log.h"
 
 namespace panal::sim {

@@ -5,10 +5,10 @@
 
 #include "base/log.h"
 #include "sim/disk.h"
+#include "sys/disk/file_vault.h"
 #include "sys/disk/raft_files.h"
-#include "sys/disk/vault/file_vault.h"
 
-#include "ports/loop_test.h"
+#include "io/loop_test.h"
 #undef CHECK
 #include <doctest/doctest.h>
 

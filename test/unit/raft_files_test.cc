@@ -8,7 +8,7 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "ports/loop_test.h"
+#include "io/loop_test.h"
 #include "raft/codec.h"
 #include "sys/disk/raft_records.h"
 #undef CHECK

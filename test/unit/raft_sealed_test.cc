@@ -1,10 +1,10 @@
 // sys/disk/raft_files with a vault: what lies there tells nothing without the keys, whoever wrote it.
-#include "ports/loop_test.h"
+#include "io/loop_test.h"
 #include "raft/codec.h"
 #include "sim/disk.h"
+#include "sys/disk/file_vault.h"
 #include "sys/disk/raft_files.h"
 #include "sys/disk/raft_records.h"
-#include "sys/disk/vault/file_vault.h"
 #undef CHECK
 #include <doctest/doctest.h>
 

@@ -5,9 +5,9 @@
 #include <ctime>
 #include <numeric>
 
-#include "swarm/plan/planner.h"
-#include "swarm/plan/seeded_test.h"
-#include "swarm/update.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/planner.h"
+#include "swarm/testing/seeded_entropy_test.h"
 
 namespace panal {
 namespace {

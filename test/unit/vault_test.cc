@@ -1,9 +1,9 @@
-#include "sys/disk/vault/file_vault.h"
+#include "sys/disk/file_vault.h"
 
 #include <doctest/doctest.h>
 
 #include "sim/disk.h"
-#include "sys/disk/vault/aes_seal.h"
+#include "sys/disk/aes_seal.h"
 
 namespace panal {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "commands.h"
 #include "filters.h"
 #include "redis.h"
-#include "roles.h"
 
 using namespace pipeline;
 

@@ -2,8 +2,8 @@
 #include <cstdio>
 #include <thread>
 
+#include "commands.h"
 #include "queue.h"
-#include "roles.h"
 
 namespace pipeline {
 

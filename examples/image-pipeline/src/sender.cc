@@ -5,8 +5,8 @@
 #include <map>
 
 #include "batch.h"
+#include "commands.h"
 #include "filters.h"
-#include "roles.h"
 
 namespace pipeline {
 namespace {

@@ -7,9 +7,9 @@
 #include <mutex>
 #include <thread>
 
+#include "commands.h"
 #include "filters.h"
 #include "queue.h"
-#include "roles.h"
 
 namespace pipeline {
 namespace {

@@ -1,9 +1,9 @@
 // /swarm/unlock and /swarm/unlockkey.
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/swarm_parts.h"
-#include "node/cluster/lock/unlock_key.h"
-#include "swarm/fit/releases.h"
+#include "api/cluster/common.h"
+#include "node/unlock_key.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 

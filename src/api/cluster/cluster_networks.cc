@@ -1,15 +1,15 @@
 #include "api/cluster/cluster_networks.h"
 
-#include "api/cluster/swarm_parts.h"
+#include "api/cluster/common.h"
 #include "base/text.h"
-#include "network/overlay/paired.h"
 #include "network/overlay_options.h"
-#include "node/cluster/swarm_node.h"
+#include "network/paired_ipv6.h"
+#include "node/swarm_node.h"
 #include "store/rules.h"
-#include "swarm/allocator.h"
-#include "swarm/fit/data_keys.h"
-#include "swarm/fit/ipv6_pool.h"
-#include "swarm/fit/releases.h"
+#include "swarm/allocator/allocator.h"
+#include "swarm/allocator/encryption_keys.h"
+#include "swarm/allocator/ipv6_pool.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 

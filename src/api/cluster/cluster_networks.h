@@ -1,7 +1,7 @@
 // The cluster's networks as the network resource shows them.
 #pragma once
 #include "api/api.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

@@ -1,9 +1,9 @@
 #include "api/cluster/job_status.h"
 
 #include "base/time.h"
-#include "swarm/fit/releases.h"
-#include "swarm/policy/timetable.h"
-#include "swarm/service/jobs.h"
+#include "swarm/orchestrator/jobs.h"
+#include "swarm/policy/job_schedule.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 

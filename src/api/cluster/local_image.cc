@@ -3,9 +3,9 @@
 #include "image/config.h"
 #include "image/reference.h"
 #include "image/registry.h"
-#include "node/cluster/swarm_node.h"
-#include "swarm/policy/timetable.h"
-#include "swarm/update.h"
+#include "node/swarm_node.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/policy/job_schedule.h"
 
 namespace panal {
 

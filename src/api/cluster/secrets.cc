@@ -1,14 +1,14 @@
 // /secrets and /configs. Both are the same kind of object, but the API never returns a secret's data.
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/own/file_versions.h"
+#include "api/cluster/common.h"
 #include "api/cluster/service_checks.h"
-#include "api/cluster/swarm_parts.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "engine/volumes/volumes.h"
 #include "model/cluster_json.h"
-#include "node/volumes/volumes.h"
-#include "swarm/policy/label_places.h"
+#include "swarm/control/secret_versions.h"
+#include "swarm/spec/label_scope.h"
 
 namespace panal {
 

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
+#include "agent/task_container.h"
 #include "network/endpoint_options.h"
-#include "node/tasks/task_container.h"
 #include "store/rules.h"
-#include "swarm/constraint.h"
-#include "swarm/fit/releases.h"
-#include "swarm/task_template.h"
+#include "swarm/scheduler/constraint.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/spec/task_template.h"
 
 namespace panal {
 

@@ -1,7 +1,7 @@
 // What a service cannot have is refused when it is written, never by its tasks. services.cc has the rest.
 #pragma once
 #include "api/api.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

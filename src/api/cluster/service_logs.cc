@@ -4,9 +4,9 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/swarm_parts.h"
-#include "api/containers/pump.h"
-#include "base/formats/host_port.h"
+#include "api/cluster/common.h"
+#include "api/containers/streams.h"
+#include "base/host_port.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "model/swarm_ports.h"

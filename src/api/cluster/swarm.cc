@@ -3,15 +3,15 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/swarm_parts.h"
+#include "api/cluster/common.h"
 #include "api/plugins.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
-#include "node/cluster/lock/unlock_key.h"
-#include "node/cluster/swarm_view.h"
-#include "swarm/fit/releases.h"
-#include "swarm/policy/label_places.h"
-#include "swarm/policy/managers.h"
+#include "node/swarm_info.h"
+#include "node/unlock_key.h"
+#include "swarm/policy/manager_count.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/spec/label_scope.h"
 
 namespace panal {
 

@@ -1,10 +1,10 @@
 // The swarm's settings as users write them: Spec of /swarm/init and /swarm/update.
 #include "api/api.h"
-#include "api/cluster/swarm_parts.h"
-#include "engine/log_options.h"
+#include "api/cluster/common.h"
+#include "container/logs/log_options.h"
 #include "model/cluster_json.h"
-#include "node/cluster/swarm_view.h"
-#include "swarm/policy/managers.h"
+#include "node/swarm_info.h"
+#include "swarm/policy/manager_count.h"
 
 namespace panal {
 

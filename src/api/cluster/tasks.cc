@@ -2,14 +2,14 @@
 #include <algorithm>
 
 #include "api/api.h"
+#include "api/cluster/common.h"
 #include "api/cluster/job_status.h"
 #include "api/cluster/spec_view.h"
-#include "api/cluster/swarm_parts.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
-#include "swarm/fit/data_keys.h"
-#include "swarm/service/replicas.h"
-#include "swarm/service/restart.h"
+#include "swarm/allocator/encryption_keys.h"
+#include "swarm/orchestrator/replica_count.h"
+#include "swarm/spec/restart_policy.h"
 
 namespace panal {
 

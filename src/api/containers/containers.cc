@@ -6,9 +6,9 @@
 #include "api/containers/create_body_json.h"
 #include "api/containers/view.h"
 #include "base/text.h"
+#include "engine/disk/disk_usage.h"
 #include "image/index.h"
 #include "model/container_json.h"
-#include "node/disk/disk_usage.h"
 
 namespace panal {
 

@@ -3,10 +3,10 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/task_requests.h"
-#include "api/containers/pump.h"
+#include "api/cluster/task_proxy.h"
+#include "api/containers/streams.h"
 #include "base/text.h"
-#include "ports/web/websocket.h"
+#include "io/websocket.h"
 
 namespace panal {
 

@@ -1,7 +1,7 @@
 // Containers: logs. The files and their turns are those of node/logs/.
 #include "api/api.h"
 #include "api/body.h"
-#include "api/containers/pump.h"
+#include "api/containers/streams.h"
 #include "base/text.h"
 
 namespace panal {

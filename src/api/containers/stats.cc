@@ -3,8 +3,8 @@
 #include "api/body.h"
 #include "base/fd.h"
 #include "base/text.h"
-#include "engine/top.h"
-#include "node/containers/network_owner.h"
+#include "container/top.h"
+#include "engine/containers/network_owner.h"
 
 namespace panal {
 

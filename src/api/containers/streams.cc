@@ -3,11 +3,11 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/containers/pump.h"
+#include "api/containers/streams.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "node/logs/logs.h"
-#include "ports/web/websocket.h"
+#include "engine/logs/log_reader.h"
+#include "io/websocket.h"
 
 namespace panal {
 

@@ -1,9 +1,9 @@
 #include "api/containers/view.h"
 
 #include "base/text.h"
+#include "engine/containers/network_owner.h"
+#include "engine/logs/json_log.h"
 #include "model/container_json.h"
-#include "node/containers/network_owner.h"
-#include "node/logs/json_log.h"
 
 namespace panal {
 

@@ -2,7 +2,7 @@
 
 #include "api/doctor/swarm_survey.h"
 #include "base/json.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

@@ -2,9 +2,9 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "doctor/certificate_file.h"
 #include "model/swarm_ports.h"
-#include "node/cluster/swarm_node.h"
-#include "node/diagnostics/certificate_file.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

@@ -5,10 +5,10 @@
 // The JSON keys of the messages are frozen. Lives as long as the daemon.
 #pragma once
 #include "api/api.h"
-#include "node/diagnostics/commands.h"
-#include "node/diagnostics/host_checks.h"
-#include "ports/crypto.h"
-#include "ports/diagnostics/network_probes.h"
+#include "doctor/fix_commands.h"
+#include "doctor/host_checks.h"
+#include "io/crypto.h"
+#include "io/network_probes.h"
 
 namespace panal {
 

@@ -1,7 +1,7 @@
 #include "api/doctor/swarm_survey.h"
 
 #include "model/swarm_ports.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 namespace {

@@ -1,7 +1,7 @@
 // Takes all nodes of a swarm through the steps of `panal doctor`, and gathers their results.
 #pragma once
 #include "api/doctor/node_inspector.h"
-#include "node/diagnostics/swarm_checks.h"
+#include "doctor/swarm_checks.h"
 
 namespace panal {
 

@@ -7,9 +7,9 @@
 #include "api/images/buildkit_builds.h"
 #include "base/text.h"
 #include "build/builder.h"
-#include "build/cache_filter.h"
-#include "build/kit/kit.h"
-#include "build/transcript.h"
+#include "build/buildkit/server.h"
+#include "build/cache/filter.h"
+#include "build/classic_progress.h"
 #include "image/registry.h"
 #include "model/container_json.h"
 

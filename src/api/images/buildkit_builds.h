@@ -2,7 +2,7 @@
 // it, and so does the docker CLI before version 23.
 #pragma once
 #include "api/api.h"
-#include "build/kit/kit.h"
+#include "build/buildkit/server.h"
 
 namespace panal {
 

@@ -4,7 +4,7 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/images/platform.h"
+#include "api/images/platform_param.h"
 #include "base/text.h"
 #include "image/progress.h"
 #include "image/reference.h"

@@ -4,7 +4,7 @@
 #include "api/api.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "node/images/registry_client.h"
+#include "engine/images/registry/client.h"
 
 namespace panal {
 

@@ -5,16 +5,16 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/swarm_parts.h"
-#include "api/images/platform.h"
+#include "api/cluster/common.h"
+#include "api/images/platform_param.h"
 #include "base/fd.h"
 #include "base/text.h"
+#include "engine/images/registry/redirects.h"
 #include "image/config.h"
 #include "image/progress.h"
 #include "image/reference.h"
+#include "io/file_source.h"
 #include "model/container_json.h"
-#include "node/images/redirects.h"
-#include "ports/file_source.h"
 
 namespace panal {
 

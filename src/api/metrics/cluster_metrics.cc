@@ -4,8 +4,8 @@
 
 #include <unordered_map>
 
-#include "swarm/service/jobs.h"
-#include "swarm/service/replicas.h"
+#include "swarm/orchestrator/jobs.h"
+#include "swarm/orchestrator/replica_count.h"
 
 namespace panal {
 namespace {

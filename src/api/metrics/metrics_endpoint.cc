@@ -2,7 +2,7 @@
 
 #include "api/metrics/cluster_metrics.h"
 #include "base/version.h"
-#include "node/cluster/swarm_node.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

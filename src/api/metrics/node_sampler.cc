@@ -1,11 +1,11 @@
 #include "api/metrics/node_sampler.h"
 
-#include "base/formats/host_port.h"
+#include "agent/task_container.h"
+#include "base/host_port.h"
 #include "base/json.h"
-#include "node/cluster/swarm_node.h"
-#include "node/diagnostics/certificate_file.h"
-#include "node/disk/disk_space.h"
-#include "node/tasks/task_container.h"
+#include "doctor/certificate_file.h"
+#include "engine/disk/disk_space.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 

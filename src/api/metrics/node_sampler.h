@@ -6,7 +6,7 @@
 #pragma once
 #include "api/api.h"
 #include "api/metrics/cluster_counters.h"
-#include "ports/crypto.h"
+#include "io/crypto.h"
 
 namespace panal {
 

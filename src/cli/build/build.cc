@@ -6,12 +6,12 @@
 
 #include "base/fd.h"
 #include "base/text.h"
-#include "cli/build/serve/blobs.h"
-#include "cli/build/show/answers.h"
+#include "cli/build/progress/subrequest.h"
+#include "cli/build/session/content_store.h"
 #include "cli/build/solve.h"
 #include "cli/files/output_file.h"
-#include "cli/show/pretty.h"
-#include "cli/show/values.h"
+#include "cli/format/json.h"
+#include "cli/format/values.h"
 
 namespace panal::cli {
 

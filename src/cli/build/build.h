@@ -1,6 +1,6 @@
 // What `panal build` consists of, by file.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

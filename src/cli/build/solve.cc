@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "cli/talk/signals.h"
+#include "cli/terminal/signals.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal::cli {

@@ -5,8 +5,8 @@
 //   Control.Status     tells meanwhile how it goes
 //   LLBBridge.Solve    has the Dockerfile read; LLBBridge.Return gives back what came of that
 #pragma once
-#include "cli/build/show/display.h"
-#include "cli/build/wish/wish.h"
+#include "cli/build/progress/display.h"
+#include "cli/build/request/build_request.h"
 
 namespace panal::cli {
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/suggest.h"
 #include "base/text.h"
-#include "base/words/suggest.h"
-#include "cli/compose/engine.h"
-#include "cli/compose/rehearsal.h"
-#include "cli/line/help.h"
-#include "cli/line/missing.h"
-#include "cli/line/parse.h"
+#include "cli/command/help.h"
+#include "cli/command/parse.h"
+#include "cli/command/unsupported.h"
+#include "cli/compose/containers.h"
+#include "cli/compose/dry_run.h"
 
 namespace panal::compose {
 namespace {

@@ -3,8 +3,8 @@
 #pragma once
 #include <functional>
 
+#include "cli/command/command.h"
 #include "cli/compose/api.h"
-#include "cli/line/command.h"
 #include "compose/project.h"
 
 namespace panal::compose {

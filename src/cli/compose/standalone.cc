@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/command/help.h"
 #include "cli/compose/compose.h"
-#include "cli/line/help.h"
 
 namespace panal::compose {
 

@@ -1,6 +1,6 @@
 #include "cli/container/commands.h"
-#include "cli/image/names.h"
-#include "cli/wishes/texts.h"
+#include "cli/image/reference.h"
+#include "cli/options/key_values.h"
 
 namespace panal::cli {
 

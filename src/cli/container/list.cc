@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "cli/container/ports.h"
-#include "cli/show/go_record.h"
-#include "cli/show/values.h"
+#include "cli/format/go_record.h"
+#include "cli/format/values.h"
 
 namespace panal::cli {
 

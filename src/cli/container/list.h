@@ -1,6 +1,6 @@
 // Containers as a list's rows.
 #pragma once
-#include "cli/show/list.h"
+#include "cli/format/list.h"
 
 namespace panal::cli {
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "cli/engine/engine.h"
+#include "client/client.h"
 
 namespace panal::cli {
 

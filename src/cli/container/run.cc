@@ -5,12 +5,12 @@
 #include <cstdio>
 
 #include "base/fd.h"
+#include "cli/command/help.h"
+#include "cli/container/attach.h"
 #include "cli/container/commands.h"
-#include "cli/container/create/body.h"
-#include "cli/container/talks.h"
-#include "cli/engine/credentials.h"
-#include "cli/image/names.h"
-#include "cli/line/help.h"
+#include "cli/container/create_request.h"
+#include "cli/image/reference.h"
+#include "client/credentials.h"
 #include "compose/plan/requests.h"
 
 namespace panal::cli {

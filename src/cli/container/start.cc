@@ -3,11 +3,11 @@
 
 #include <cstdio>
 
+#include "cli/attach/hijack.h"
+#include "cli/container/attach.h"
 #include "cli/container/commands.h"
-#include "cli/container/talks.h"
-#include "cli/talk/talk.h"
-#include "cli/talk/terminal.h"
-#include "cli/wishes/texts.h"
+#include "cli/options/key_values.h"
+#include "cli/terminal/terminal.h"
 
 namespace panal::cli {
 

@@ -12,9 +12,9 @@
 
 #include "cli/container/commands.h"
 #include "cli/container/memory.h"
-#include "cli/files/stdio.h"
-#include "cli/show/list.h"
-#include "cli/show/values.h"
+#include "cli/format/list.h"
+#include "cli/format/values.h"
+#include "cli/terminal/stdio.h"
 
 namespace panal::cli {
 

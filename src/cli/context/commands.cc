@@ -7,13 +7,13 @@
 
 #include "base/fd.h"
 #include "base/path.h"
-#include "cli/files/pipe.h"
+#include "cli/command/tables.h"
+#include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
-#include "cli/line/tables.h"
-#include "cli/show/inspect.h"
-#include "cli/show/list.h"
-#include "cli/show/values.h"
-#include "cli/wishes/mount.h"
+#include "cli/format/inspect.h"
+#include "cli/format/list.h"
+#include "cli/format/values.h"
+#include "cli/options/mount.h"
 
 namespace panal::cli {
 

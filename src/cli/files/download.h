@@ -1,6 +1,6 @@
 // What save and export have in common.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

@@ -4,11 +4,11 @@
 #include <cstdlib>
 
 #include "cli/container/list.h"
+#include "cli/format/inspect.h"
+#include "cli/format/list.h"
+#include "cli/format/values.h"
 #include "cli/image/commands.h"
-#include "cli/image/names.h"
-#include "cli/show/inspect.h"
-#include "cli/show/list.h"
-#include "cli/show/values.h"
+#include "cli/image/reference.h"
 
 namespace panal::cli {
 

@@ -7,14 +7,14 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "cli/container/talks.h"
-#include "cli/engine/credentials.h"
+#include "cli/container/attach.h"
 #include "cli/files/download.h"
+#include "cli/format/json_progress.h"
+#include "cli/format/values.h"
 #include "cli/image/commands.h"
-#include "cli/image/names.h"
-#include "cli/show/progress.h"
-#include "cli/show/values.h"
-#include "cli/talk/terminal.h"
+#include "cli/image/reference.h"
+#include "cli/terminal/terminal.h"
+#include "client/credentials.h"
 
 namespace panal::cli {
 

@@ -6,8 +6,8 @@
 #include <array>
 #include <cstdio>
 
+#include "cli/format/values.h"
 #include "cli/image/commands.h"
-#include "cli/show/values.h"
 
 namespace panal::cli {
 

@@ -2,15 +2,15 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/command/tables.h"
 #include "cli/container/list.h"
-#include "cli/line/tables.h"
-#include "cli/show/go_record.h"
-#include "cli/show/inspect.h"
-#include "cli/show/list.h"
-#include "cli/show/values.h"
+#include "cli/format/go_record.h"
+#include "cli/format/inspect.h"
+#include "cli/format/list.h"
+#include "cli/format/values.h"
+#include "cli/options/addresses.h"
+#include "cli/options/key_values.h"
 #include "cli/system/prune.h"
-#include "cli/wishes/addresses.h"
-#include "cli/wishes/texts.h"
 
 namespace panal::cli {
 

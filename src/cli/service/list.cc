@@ -1,9 +1,9 @@
 #include <algorithm>
 
 #include "cli/container/list.h"
+#include "cli/format/values.h"
+#include "cli/options/service_ports.h"
 #include "cli/service/commands.h"
-#include "cli/service/ports.h"
-#include "cli/show/values.h"
 
 namespace panal::cli {
 

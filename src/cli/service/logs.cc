@@ -3,11 +3,11 @@
 #include <cstdio>
 
 #include "base/fd.h"
-#include "cli/container/frames.h"
-#include "cli/files/stdio.h"
+#include "cli/attach/stream_copier.h"
+#include "cli/format/values.h"
 #include "cli/service/commands.h"
 #include "cli/service/tasks.h"
-#include "cli/show/values.h"
+#include "cli/terminal/stdio.h"
 
 namespace panal::cli {
 

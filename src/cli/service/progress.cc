@@ -9,11 +9,11 @@
 #include <cstdio>
 #include <map>
 
-#include "cli/service/wait/outcome.h"
-#include "cli/service/wait/verdict.h"
-#include "cli/session.h"
-#include "cli/show/values.h"
-#include "cli/talk/signals.h"
+#include "cli/command/session.h"
+#include "cli/format/values.h"
+#include "cli/service/outcome.h"
+#include "cli/service/stall_detector.h"
+#include "cli/terminal/signals.h"
 
 namespace panal::cli {
 

@@ -2,7 +2,7 @@
 #pragma once
 #include <functional>
 
-#include "cli/engine/engine.h"
+#include "client/client.h"
 
 namespace panal::cli {
 

@@ -1,10 +1,10 @@
 #include "cli/service/spec.h"
 
-#include "cli/line/suggest.h"
-#include "cli/show/values.h"
-#include "cli/wishes/health.h"
-#include "cli/wishes/resources.h"
-#include "cli/wishes/texts.h"
+#include "cli/command/suggest.h"
+#include "cli/format/values.h"
+#include "cli/options/health.h"
+#include "cli/options/key_values.h"
+#include "cli/options/resources.h"
 
 namespace panal::cli {
 

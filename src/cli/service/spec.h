@@ -1,6 +1,6 @@
 // A service's spec as flags change it: for create from nothing, for update from what the swarm has.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

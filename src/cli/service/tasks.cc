@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "cli/container/list.h"
+#include "cli/format/values.h"
 #include "cli/service/commands.h"
-#include "cli/show/values.h"
 
 namespace panal::cli {
 

@@ -1,6 +1,6 @@
 // Tasks as lists show them, for services, stacks and nodes.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/command/tables.h"
 #include "cli/container/list.h"
-#include "cli/line/tables.h"
-#include "cli/projects.h"
+#include "cli/format/values.h"
 #include "cli/service/commands.h"
 #include "cli/service/tasks.h"
-#include "cli/show/values.h"
+#include "cli/stack/deploy.h"
 #include "cli/stack/removal.h"
 
 namespace panal::cli {

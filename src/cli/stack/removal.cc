@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/show/values.h"
+#include "cli/format/values.h"
 
 namespace panal::cli {
 

@@ -1,7 +1,7 @@
 // Takes a stack away: what has its label.
 #pragma once
-#include "cli/compose/steps/stack.h"
-#include "cli/engine/engine.h"
+#include "cli/compose/operations/stack_deploy.h"
+#include "client/client.h"
 
 namespace panal::cli {
 

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/command/tables.h"
 #include "cli/container/list.h"
-#include "cli/line/tables.h"
+#include "cli/format/inspect.h"
+#include "cli/format/values.h"
 #include "cli/service/tasks.h"
-#include "cli/show/inspect.h"
-#include "cli/show/values.h"
 
 namespace panal::cli {
 

@@ -4,13 +4,13 @@
 #include <cstdio>
 
 #include "base/fd.h"
-#include "cli/line/tables.h"
+#include "cli/command/tables.h"
+#include "cli/format/values.h"
+#include "cli/options/key_values.h"
+#include "cli/options/mount.h"
+#include "cli/options/resources.h"
 #include "cli/service/spec.h"
-#include "cli/show/values.h"
-#include "cli/talk/terminal.h"
-#include "cli/wishes/mount.h"
-#include "cli/wishes/resources.h"
-#include "cli/wishes/texts.h"
+#include "cli/terminal/terminal.h"
 
 namespace panal::cli {
 

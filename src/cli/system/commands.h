@@ -1,6 +1,6 @@
 // What the commands on the engine as a whole do, by file.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

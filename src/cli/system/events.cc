@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/container/frames.h"
+#include "cli/attach/stream_copier.h"
 #include "cli/container/list.h"
-#include "cli/files/stdio.h"
-#include "cli/show/functions.h"
-#include "cli/show/inspect.h"
-#include "cli/show/values.h"
+#include "cli/format/inspect.h"
+#include "cli/format/template_functions.h"
+#include "cli/format/values.h"
 #include "cli/system/commands.h"
+#include "cli/terminal/stdio.h"
 
 namespace panal::cli {
 

@@ -3,9 +3,9 @@
 #include <cstdio>
 
 #include "base/version.h"
-#include "cli/show/functions.h"
-#include "cli/show/inspect.h"
-#include "cli/show/values.h"
+#include "cli/format/inspect.h"
+#include "cli/format/template_functions.h"
+#include "cli/format/values.h"
 #include "cli/system/commands.h"
 
 namespace panal::cli {

@@ -1,5 +1,5 @@
 // `inspect` of a name that may be anything's.
-#include "cli/show/inspect.h"
+#include "cli/format/inspect.h"
 
 #include "cli/system/commands.h"
 

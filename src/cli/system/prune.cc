@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "cli/container/list.h"
-#include "cli/show/values.h"
+#include "cli/format/values.h"
 
 namespace panal::cli {
 

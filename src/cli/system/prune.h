@@ -1,6 +1,6 @@
 // Removing what nobody uses, of each noun and of all.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

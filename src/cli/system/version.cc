@@ -1,12 +1,12 @@
 #include <cstdio>
 
 #include "base/version.h"
-#include "cli/show/functions.h"
-#include "cli/show/inspect.h"
-#include "cli/show/pretty.h"
-#include "cli/show/values.h"
+#include "cli/format/inspect.h"
+#include "cli/format/json.h"
+#include "cli/format/template_functions.h"
+#include "cli/format/values.h"
+#include "cli/system/client_version.h"
 #include "cli/system/commands.h"
-#include "cli/system/identity.h"
 
 namespace panal::cli {
 

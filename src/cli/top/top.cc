@@ -10,10 +10,10 @@
 #include <thread>
 
 #include "base/text.h"
-#include "cli/show/values.h"
-#include "cli/talk/signals.h"
-#include "cli/talk/terminal.h"
-#include "cli/top/scene.h"
+#include "cli/format/values.h"
+#include "cli/terminal/signals.h"
+#include "cli/terminal/terminal.h"
+#include "cli/top/view.h"
 
 namespace panal::cli {
 

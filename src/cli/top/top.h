@@ -1,6 +1,6 @@
 // `panal top`: the cluster, live.
 #pragma once
-#include "cli/session.h"
+#include "cli/command/session.h"
 
 namespace panal::cli {
 

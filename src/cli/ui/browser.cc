@@ -14,7 +14,7 @@
 
 #include "base/fd.h"
 #include "base/text.h"
-#include "cli/engine/config.h"
+#include "client/config.h"
 
 namespace panal::cli {
 

@@ -2,12 +2,12 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cli/engine/engine.h"
-#include "cli/ui/forward.h"
-#include "cli/ui/guard.h"
-#include "cli/ui/login.h"
-#include "cli/ui/socket_exchange.h"
-#include "ports/web/page_files.h"
+#include "cli/ui/proxy.h"
+#include "cli/ui/registry_auth.h"
+#include "cli/ui/request_guard.h"
+#include "cli/ui/websocket_exchange.h"
+#include "client/client.h"
+#include "io/ui_files.h"
 
 namespace panal::cli {
 

@@ -4,10 +4,10 @@
 #include <memory>
 #include <string>
 
-#include "cli/engine/dial.h"
-#include "cli/ui/entrance.h"
-#include "cli/ui/playground.h"
-#include "cli/ui/stacks/stacks.h"
+#include "cli/ui/authenticator.h"
+#include "cli/ui/lab_handler.h"
+#include "cli/ui/stack_handler.h"
+#include "client/dial.h"
 #include "sys/http/server.h"
 
 namespace panal::cli {

@@ -6,13 +6,13 @@
 #include <cstdio>
 #include <thread>
 
-#include "cli/line/tables.h"
-#include "cli/session.h"
-#include "cli/talk/signals.h"
+#include "cli/command/session.h"
+#include "cli/command/tables.h"
+#include "cli/terminal/signals.h"
 #include "cli/ui/browser.h"
 #include "cli/ui/listen.h"
 #include "cli/ui/server.h"
-#include "cli/ui/viewers/viewers.h"
+#include "cli/ui/viewer/server.h"
 
 namespace panal::cli {
 

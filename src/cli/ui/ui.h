@@ -1,6 +1,6 @@
 // panal ui: the cluster's page in a browser.
 #pragma once
-#include "cli/ui/playground.h"
+#include "cli/ui/lab_handler.h"
 
 namespace panal::cli {
 

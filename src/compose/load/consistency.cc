@@ -1,9 +1,9 @@
 #include <algorithm>
 
+#include "base/suggest.h"
 #include "base/text.h"
-#include "base/words/suggest.h"
 #include "compose/load/dependency_order.h"
-#include "compose/load/finish.h"
+#include "compose/load/finalize.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {

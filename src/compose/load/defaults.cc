@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "compose/load/finish.h"
+#include "compose/load/finalize.h"
 #include "compose/spec/map_index.h"
 #include "compose/spec/scalars.h"
 

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "compose/load/env_lines.h"
-#include "compose/load/finish.h"
-#include "compose/load/surroundings.h"
+#include "compose/load/discovery.h"
+#include "compose/load/env_file.h"
+#include "compose/load/finalize.h"
 #include "compose/spec/map_index.h"
 #include "compose/spec/scalars.h"
 

@@ -5,9 +5,9 @@
 
 #include "base/text.h"
 #include "compose/load/dependency_order.h"
-#include "compose/load/finish.h"
-#include "compose/load/surroundings.h"
-#include "compose/shape/merge.h"
+#include "compose/load/discovery.h"
+#include "compose/load/finalize.h"
+#include "compose/normalize/merge.h"
 #include "compose/spec/scalars.h"
 #include "compose/spec/security_option.h"
 

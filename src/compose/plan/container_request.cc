@@ -1,9 +1,9 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "compose/plan/convert.h"
 #include "compose/plan/host_config.h"
 #include "compose/plan/labels.h"
-#include "compose/plan/parts.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {

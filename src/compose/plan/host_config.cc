@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "base/text.h"
-#include "compose/plan/parts.h"
+#include "compose/plan/convert.h"
 #include "compose/spec/security_option.h"
 
 namespace panal::compose {

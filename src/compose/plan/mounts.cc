@@ -1,8 +1,8 @@
 #include <set>
 
 #include "base/text.h"
+#include "compose/plan/convert.h"
 #include "compose/plan/host_config.h"
-#include "compose/plan/parts.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {

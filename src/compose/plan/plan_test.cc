@@ -1,5 +1,5 @@
 #include "compose/load/project_test.h"
-#include "compose/plan/changes.h"
+#include "compose/plan/convergence.h"
 #include "compose/plan/requests.h"
 
 namespace panal::compose {

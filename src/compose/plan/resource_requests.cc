@@ -1,7 +1,7 @@
+#include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
-#include "compose/plan/parts.h"
 #include "compose/plan/requests.h"
-#include "compose/print/hash.h"
+#include "compose/print/config_hash.h"
 
 namespace panal::compose {
 namespace {

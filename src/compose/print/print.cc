@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "compose/print/hash.h"
+#include "compose/print/config_hash.h"
 
 namespace panal::compose {
 namespace {

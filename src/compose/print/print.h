@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 
-#include "base/formats/yaml_tree.h"
+#include "base/yaml_tree.h"
 
 namespace panal::compose {
 

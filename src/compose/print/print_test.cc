@@ -1,5 +1,5 @@
 #include "compose/load/project_test.h"
-#include "compose/print/hash.h"
+#include "compose/print/config_hash.h"
 
 namespace panal::compose {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "base/formats/yaml_tree.h"
+#include "base/yaml_tree.h"
 
 namespace panal::compose {
 

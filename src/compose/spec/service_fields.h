@@ -1,6 +1,6 @@
 // A service, in the order in which Docker Compose writes it: hashes depend on it.
 #pragma once
-#include "compose/spec/parts.h"
+#include "compose/spec/nested_fields.h"
 
 namespace panal::compose {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/formats/yaml_tree.h"
+#include "base/yaml_tree.h"
 
 namespace panal::compose {
 

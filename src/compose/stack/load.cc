@@ -3,11 +3,11 @@
 // name fields and variables but never values, which may be passwords.
 #include <algorithm>
 
-#include "compose/plan/parts.h"
+#include "compose/normalize/merge.h"
+#include "compose/plan/convert.h"
 #include "compose/plan/requests.h"
-#include "compose/shape/merge.h"
 #include "compose/spec/map_index.h"
-#include "compose/stack/differences.h"
+#include "compose/stack/diff.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {

@@ -1,6 +1,6 @@
 #include "compose/stack/mounts.h"
 
-#include "compose/plan/parts.h"
+#include "compose/plan/convert.h"
 #include "compose/spec/map_index.h"
 #include "compose/stack/stack.h"
 

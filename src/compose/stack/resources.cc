@@ -1,6 +1,6 @@
 // Networks, secrets and configs of a stack.
 #include "base/text.h"
-#include "compose/plan/parts.h"
+#include "compose/plan/convert.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {

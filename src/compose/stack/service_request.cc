@@ -2,7 +2,7 @@
 #include <cmath>
 
 #include "base/text.h"
-#include "compose/plan/parts.h"
+#include "compose/plan/convert.h"
 #include "compose/spec/map_index.h"
 #include "compose/stack/mounts.h"
 #include "compose/stack/privileges.h"

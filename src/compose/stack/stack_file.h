@@ -1,6 +1,6 @@
 // The output of `panal stack config`.
 #pragma once
-#include "base/formats/yaml_tree.h"
+#include "base/yaml_tree.h"
 
 namespace panal::compose {
 

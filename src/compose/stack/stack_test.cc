@@ -1,6 +1,6 @@
 #include "compose/stack/stack.h"
 #include "compose/load/project_test.h"
-#include "compose/stack/node_wait.h"
+#include "compose/stack/placement_wait.h"
 
 namespace panal::compose {
 

@@ -10,7 +10,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "cli/image/commands.h"
-#include "cli/image/names.h"
+#include "cli/image/reference.h"
 
 namespace panal {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/engine/config.h"
+#include "client/config.h"
 
 namespace panal {
 

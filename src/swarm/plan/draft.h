@@ -8,7 +8,7 @@
 #include <functional>
 #include <unordered_map>
 
-#include "ports/entropy.h"
+#include "io/entropy.h"
 #include "swarm/plan/inventory.h"
 
 namespace panal {

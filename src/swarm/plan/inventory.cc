@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "swarm/scheduler.h"
+#include "swarm/scheduler/scheduler.h"
 
 namespace panal {
 

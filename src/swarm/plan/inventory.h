@@ -7,7 +7,7 @@
 
 #include "network/address.h"
 #include "store/store.h"
-#include "swarm/plan/numbers.h"
+#include "swarm/plan/number_pool.h"
 
 namespace panal {
 

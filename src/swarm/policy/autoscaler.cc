@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "swarm/policy/policies.h"
-#include "swarm/service/slots.h"
-#include "swarm/update.h"
+#include "swarm/orchestrator/service_slots.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/spec/policies.h"
 
 namespace panal {
 

@@ -1,7 +1,7 @@
 #include "swarm/policy/autoscaler.h"
 
-#include "swarm/cluster_test.h"
-#include "swarm/policy/policies.h"
+#include "swarm/spec/policies.h"
+#include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
 using test::Cluster;

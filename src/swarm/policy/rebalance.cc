@@ -1,10 +1,10 @@
 #include "swarm/policy/rebalance.h"
 
-#include "swarm/policy/policies.h"
-#include "swarm/scheduler.h"
-#include "swarm/service/rollout.h"
-#include "swarm/service/slots.h"
-#include "swarm/update.h"
+#include "swarm/orchestrator/rollout.h"
+#include "swarm/orchestrator/service_slots.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/policies.h"
 
 namespace panal {
 

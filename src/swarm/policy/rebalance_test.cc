@@ -1,8 +1,8 @@
 #include "swarm/policy/rebalance.h"
 
-#include "swarm/cluster_test.h"
-#include "swarm/policy/policies.h"
-#include "swarm/service/rollout.h"
+#include "swarm/orchestrator/rollout.h"
+#include "swarm/spec/policies.h"
+#include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
 using test::Cluster;

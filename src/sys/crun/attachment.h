@@ -1,6 +1,6 @@
 // Internal to sys/crun: the attach socket of a conmon.
 #pragma once
-#include "ports/runtime.h"
+#include "io/runtime.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal {

@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 
-#include "ports/runtime.h"
+#include "io/runtime.h"
 
 namespace panal {
 

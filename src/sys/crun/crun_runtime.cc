@@ -13,10 +13,10 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "ports/capabilities.h"
+#include "io/capabilities.h"
 #include "sys/crun/attachment.h"
-#include "sys/crun/groups.h"
-#include "sys/crun/streams.h"
+#include "sys/crun/cgroups.h"
+#include "sys/crun/runtime_wrapper.h"
 #include "sys/process/spawn.h"
 
 namespace panal {

@@ -5,12 +5,12 @@
 #include <map>
 #include <set>
 
-#include "ports/runtime.h"
-#include "sys/crun/groups.h"
-#include "sys/crun/other_runtimes.h"
-#include "sys/crun/runtime_file.h"
+#include "io/runtime.h"
+#include "sys/crun/cgroups.h"
+#include "sys/crun/custom_runtimes.h"
+#include "sys/crun/runtime_binary.h"
+#include "sys/crun/runtime_wrapper.h"
 #include "sys/crun/slim_library.h"
-#include "sys/crun/streams.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal {

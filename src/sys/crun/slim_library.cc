@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "base/log.h"
-#include "sys/crun/runtime_file.h"
+#include "sys/crun/runtime_binary.h"
 
 namespace panal {
 

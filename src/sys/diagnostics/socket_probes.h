@@ -1,6 +1,6 @@
 // NetworkProbes on Linux sockets, and a probe for DNS servers.
 #pragma once
-#include "ports/diagnostics/network_probes.h"
+#include "io/network_probes.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {

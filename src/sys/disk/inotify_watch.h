@@ -1,6 +1,6 @@
 // FileWatch on inotify(7).
 #pragma once
-#include "ports/file_watch.h"
+#include "io/file_watch.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {

@@ -1,6 +1,6 @@
 // ports/disk/durable_files.h on system calls.
 #pragma once
-#include "ports/disk/durable_files.h"
+#include "io/durable_files.h"
 
 namespace panal {
 

@@ -6,12 +6,12 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "raft/codec.h"
+#include "sys/disk/aes_seal.h"
+#include "sys/disk/file_remover.h"
 #include "sys/disk/posix_files.h"
 #include "sys/disk/raft_records.h"
 #include "sys/disk/raft_segment.h"
-#include "sys/disk/raft_state.h"
-#include "sys/disk/removals.h"
-#include "sys/disk/vault/aes_seal.h"
+#include "sys/disk/raft_snapshot_file.h"
 
 namespace panal {
 namespace {

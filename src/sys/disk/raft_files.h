@@ -6,9 +6,9 @@
 // beyond 64 MiB; drop_prefix() deletes whole segments. Appends are group-committed on the loop's pool.
 // With a vault all but the vote is sealed, and load() seals what it finds plain or with an older key.
 #pragma once
-#include "ports/disk/durable_files.h"
-#include "ports/disk/vault.h"
-#include "ports/loop.h"
+#include "io/durable_files.h"
+#include "io/loop.h"
+#include "io/vault.h"
 #include "raft/disk.h"
 
 namespace panal {

@@ -4,7 +4,7 @@
 
 #include <cstring>
 
-#include "sys/disk/vault/aes_seal.h"
+#include "sys/disk/aes_seal.h"
 
 namespace panal {
 

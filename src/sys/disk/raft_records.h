@@ -4,8 +4,8 @@
 #pragma once
 #include <optional>
 
-#include "ports/disk/durable_files.h"
-#include "ports/disk/vault.h"
+#include "io/durable_files.h"
+#include "io/vault.h"
 
 namespace panal {
 

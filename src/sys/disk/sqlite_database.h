@@ -4,8 +4,8 @@
 #pragma once
 #include <memory>
 
-#include "ports/database.h"
-#include "ports/loop.h"
+#include "io/database.h"
+#include "io/loop.h"
 
 namespace panal {
 

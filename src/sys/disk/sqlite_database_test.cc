@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "ports/loop_test.h"
+#include "io/loop_test.h"
 
 namespace panal {
 namespace {

@@ -6,7 +6,7 @@
 #pragma once
 #include <map>
 
-#include "ports/kernel_network.h"
+#include "io/kernel_network.h"
 #include "sys/firewall/filter_plan.h"
 #include "sys/firewall/firewalld.h"
 #include "sys/firewall/options.h"

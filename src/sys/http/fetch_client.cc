@@ -8,7 +8,7 @@
 #include "image/url.h"
 #include "sys/http/proxy_settings.h"
 #include "sys/loop/async_fd.h"
-#include "sys/process/helper.h"
+#include "sys/process/unpack_process.h"
 
 namespace panal {
 

@@ -1,7 +1,7 @@
 // HttpClient on `panal-unpack fetch`: each exchange is a process of its own in an empty folder of its own.
 #pragma once
-#include "ports/entropy.h"
-#include "ports/http_client.h"
+#include "io/entropy.h"
+#include "io/http_client.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {

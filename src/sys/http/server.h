@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "base/task.h"
-#include "ports/stream.h"
+#include "io/stream.h"
 #include "sys/loop/async_fd.h"
 #include "sys/tls/tls_stream.h"
 

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/fd.h"
 #include "base/text.h"
-#include "sys/layers/disk_layers.h"
+#include "sys/layers/disk_layer_store.h"
 
 namespace panal {
 

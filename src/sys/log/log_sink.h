@@ -1,6 +1,6 @@
 // Sockets to the programs that take logs.
 #pragma once
-#include "ports/log_sink.h"
+#include "io/log_sink.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {

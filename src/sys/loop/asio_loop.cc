@@ -6,7 +6,7 @@
 #include <thread>
 #include <unordered_map>
 
-#include "sys/loop/state.h"
+#include "sys/loop/loop_context.h"
 
 namespace panal {
 

@@ -3,7 +3,7 @@
 #pragma once
 #include <memory>
 
-#include "ports/loop.h"
+#include "io/loop.h"
 
 namespace panal {
 

@@ -15,7 +15,7 @@
 #include <cstring>
 
 #include "base/text.h"
-#include "sys/loop/state.h"
+#include "sys/loop/loop_context.h"
 
 namespace panal {
 

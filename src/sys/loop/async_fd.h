@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/fd.h"
-#include "ports/stream.h"
+#include "io/stream.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {

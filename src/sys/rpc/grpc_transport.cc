@@ -4,7 +4,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "base/formats/host_port.h"
+#include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "sys/rpc/h2_streams.h"

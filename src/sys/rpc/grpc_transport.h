@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
-#include "ports/rpc/rpc_methods.h"
+#include "io/rpc/rpc_methods.h"
+#include "sys/rpc/connection_limiter.h"
 #include "sys/rpc/h2.h"
-#include "sys/rpc/visitors.h"
 #include "sys/tls/tls_stream.h"
 
 namespace panal {

@@ -1,6 +1,6 @@
 // Grpc on H2Connection.
 #pragma once
-#include "ports/rpc/grpc.h"
+#include "io/rpc/grpc.h"
 #include "sys/rpc/h2.h"
 
 namespace panal {

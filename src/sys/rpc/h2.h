@@ -9,9 +9,9 @@
 #include <map>
 #include <memory>
 
-#include "ports/event.h"
-#include "ports/rpc/transport.h"
-#include "ports/stream.h"
+#include "io/event.h"
+#include "io/rpc/transport.h"
+#include "io/stream.h"
 #include "sys/loop/asio_loop.h"
 
 struct nghttp2_session;

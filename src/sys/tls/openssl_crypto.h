@@ -2,7 +2,7 @@
 #pragma once
 #include <memory>
 
-#include "ports/crypto.h"
+#include "io/crypto.h"
 
 namespace panal {
 std::unique_ptr<Crypto> make_openssl_crypto();

@@ -4,7 +4,7 @@
 #include <functional>
 #include <memory>
 
-#include "ports/rpc/transport.h"
+#include "io/rpc/transport.h"
 #include "sys/loop/async_fd.h"
 
 struct ssl_ctx_st;

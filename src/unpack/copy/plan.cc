@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "unpack/copy/archive.h"
+#include "unpack/copy/local_archive.h"
 #include "unpack/paths.h"
 #include "unpack/tree_walk.h"
 

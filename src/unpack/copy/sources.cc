@@ -11,7 +11,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "dockerfile/ignore.h"
-#include "unpack/copy/archive.h"
+#include "unpack/copy/local_archive.h"
 #include "unpack/paths.h"
 #include "unpack/tree_walk.h"
 #include "unpack/unpack.h"

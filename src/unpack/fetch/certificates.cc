@@ -1,7 +1,7 @@
 #include "unpack/fetch/certificates.h"
 
 #include "base/fd.h"
-#include "base/formats/plain_text.h"
+#include "base/text_encoding.h"
 
 namespace panal {
 

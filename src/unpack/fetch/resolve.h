@@ -3,7 +3,7 @@
 #pragma once
 #include <string>
 
-#include "base/formats/host_port.h"
+#include "base/host_port.h"
 #include "base/result.h"
 
 namespace panal {

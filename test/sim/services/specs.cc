@@ -1,7 +1,7 @@
 #include "sim/services/specs.h"
 
-#include "sim/asking/asking.h"
 #include "sim/machine.h"
+#include "sim/policies/policy_checker.h"
 
 namespace panal::sim {
 

@@ -6,11 +6,11 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/compose/compose.h"
-#include "cli/compose/engine.h"
-#include "cli/engine/engine.h"
-#include "cli/image/names.h"
-#include "compose/load/variables.h"
-#include "compose/print/hash.h"
+#include "cli/compose/containers.h"
+#include "cli/image/reference.h"
+#include "client/client.h"
+#include "compose/load/interpolation.h"
+#include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 
 namespace panal::compose {

@@ -8,12 +8,12 @@
 
 #include "base/text.h"
 #include "cli/compose/commands/up_swarm.h"
-#include "cli/compose/follow.h"
-#include "cli/compose/keys.h"
-#include "cli/compose/steps/up.h"
-#include "cli/compose/steps/watch.h"
-#include "cli/files/stdio.h"
-#include "compose/plan/parts.h"
+#include "cli/compose/keyboard_menu.h"
+#include "cli/compose/log_follower.h"
+#include "cli/compose/operations/converger.h"
+#include "cli/compose/operations/watch.h"
+#include "cli/terminal/stdio.h"
+#include "compose/plan/convert.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cli/compose/choose.h"
 #include "cli/compose/commands/up_swarm.h"
+#include "cli/compose/selection.h"
 
 namespace panal::compose {
 namespace {

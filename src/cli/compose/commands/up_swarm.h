@@ -1,6 +1,6 @@
 #pragma once
-#include "cli/compose/steps/stack.h"
-#include "cli/compose/steps/up.h"
+#include "cli/compose/operations/converger.h"
+#include "cli/compose/operations/stack_deploy.h"
 
 namespace panal::compose {
 

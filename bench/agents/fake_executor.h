@@ -1,0 +1,37 @@
+// What a simulated node has instead of an engine: containers that are names in a list, and run at once until
+// they are stopped.
+#pragma once
+#include "agent/executor.h"
+#include "io/event.h"
+#include "io/loop.h"
+
+namespace panal::agents {
+
+class PretendedEngine final : public Executor {
+ public:
+  PretendedEngine(Loop& loop, std::string hostname) : loop_(loop), hostname_(std::move(hostname)) {}
+
+  Task<Result<std::string>> prepare(ClusterTask task) override;
+  Task<Result<>> start(std::string container_id) override;
+  Task<Result<Exit>> wait(std::string container_id,
+                          std::function<void(bool healthy, int pid)> on_health) override;
+  Task<Result<>> stop(std::string container_id) override;
+  Task<Result<>> remove(std::string container_id) override;
+  std::map<std::string, std::string> existing() override { return {}; }
+  Stage stage(const std::string& container_id) override;
+  Task<Result<>> program(const Assignments&) override { co_return Result<>{}; }
+  NodeDescription describe() override;
+
+ private:
+  struct Container {
+    Stage stage = Stage::kNotStarted;
+    Event ended;
+  };
+  std::shared_ptr<Container> find(const std::string& id) const;
+
+  Loop& loop_;
+  const std::string hostname_;
+  std::map<std::string, std::shared_ptr<Container>> containers_;
+};
+
+}  // namespace panal::agents

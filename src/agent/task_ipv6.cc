@@ -1,0 +1,41 @@
+// Does a task take what comes to its published ports over IPv6? Then clients there reach it as those of IPv4
+// do, with their own addresses. Else their connections are relayed.
+#include <algorithm>
+
+#include "agent/task_executor.h"
+#include "base/fd.h"
+#include "base/text.h"
+#include "engine/networks/listening_ports.h"
+
+namespace panal {
+
+// An earlier release gave its tasks no such address.
+static bool has_mesh_address(const std::string& folder) {
+  const std::string addresses = read_file(folder + "/if_inet6").value_or("");
+  const auto lines = split(addresses, '\n');
+  return std::ranges::any_of(lines, [](const auto& line) { return line.starts_with("fd70616e616c0000"); });
+}
+
+bool TaskExecutor::serves_ipv6(const std::string& container_id) {
+  const auto live = parts_.containers.find(container_id);
+  if (!live) return false;
+  const Container& c = (*live)->c;
+  const auto label = c.config.labels.find(kServiceLabel);
+  const std::string folder = "/proc/" + std::to_string(c.state.pid) + "/net";
+  if (c.state.pid == 0 || label == c.config.labels.end() || !has_mesh_address(folder)) return false;
+  const auto heard = [&](const char* table, SocketIs state) {
+    return listening_ports(read_file(folder + table).value_or(""), ListensAt::kNotLoopback, state);
+  };
+  const std::set<uint16_t> tcp = heard("/tcp6", SocketIs::kListening);
+  const std::set<uint16_t> udp = heard("/udp6", SocketIs::kUnconnected);
+  const auto service = std::ranges::find(now_.mesh_services, label->second,
+                                         [](const Service& s) -> const auto& { return s.meta.id; });
+  if (service == now_.mesh_services.end()) return false;
+  return std::ranges::all_of(service->ports, [&](const PortConfig& p) {
+    const auto port = static_cast<uint16_t>(p.target);
+    if (p.mode != "ingress") return true;
+    return (p.protocol == "tcp" && tcp.contains(port)) || (p.protocol == "udp" && udp.contains(port));
+  });
+}
+
+}  // namespace panal

@@ -1,0 +1,79 @@
+// From a task's start to its end: when it counts as running, and how it ended.
+#include <algorithm>
+
+#include "agent/task_executor.h"
+#include "base/text.h"
+#include "engine/networks/listening_ports.h"
+
+namespace panal {
+
+// Swarm sends clients to a task without a health check as soon as its program runs, which may not listen yet:
+// requests are refused in each update. Here it counts as running when it listens on the TCP ports that lead
+// to it. Who is reached by other services only publishes none: then it is one of those that the image
+// exposes, or else any. A program that never listens is not waited for longer than this; neither is one that
+// takes longer: that is what a health check is for.
+static constexpr Duration kListenPatience = 5s, kPatienceForAny = 500ms, kFirstLook = 2ms,
+                          kLongestPause = 200ms;
+
+static void add_tcp_port(std::set<uint16_t>& ports, std::string_view port) {
+  if (port.ends_with("/tcp"))
+    ports.insert(static_cast<uint16_t>(parse_int(port.substr(0, port.size() - 4)).value_or(0)));
+}
+
+std::set<uint16_t> TaskExecutor::published_ports(const Container& c) const {
+  std::set<uint16_t> out;
+  for (const auto& [port, bindings] : c.host.port_bindings) add_tcp_port(out, port);
+  const auto label = c.config.labels.find(kServiceLabel);
+  if (label == c.config.labels.end()) return out;
+  for (const auto& service : now_.mesh_services)
+    if (service.meta.id == label->second)
+      for (const auto& p : service.ports)
+        if (p.mode == "ingress" && p.protocol == "tcp") out.insert(static_cast<uint16_t>(p.target));
+  return out;
+}
+
+bool TaskExecutor::takes_connections(const Container& c, Duration waited) const {
+  if (!c.state.health.empty() || waited >= kListenPatience) return true;
+  if (const auto published = published_ports(c); !published.empty())
+    return listens_on(c.state.pid, published);
+  const bool reachable =
+      std::ranges::any_of(c.networks, [&](const auto& n) { return overlays_.contains(n.second.network_id); });
+  if (!reachable) return true;
+  std::set<uint16_t> exposed;
+  for (const auto& [port, nothing] : c.config.exposed_ports) add_tcp_port(exposed, port);
+  return (exposed.empty() && waited >= kPatienceForAny) || listens_for_others(c.state.pid, exposed);
+}
+
+Task<Result<Executor::Exit>> TaskExecutor::wait(std::string id, std::function<void(bool, int)> on_health) {
+  CO_TRY(const LivePtr live, parts_.containers.find(id));
+  const uint64_t life = live->exits;
+  const MonoTime began = parts_.loop.now();
+  std::optional<Duration> pause = kFirstLook;  // until it listens
+  while (live->exits == life && live->c.state.phase != Phase::kExited && !live->removed) {
+    if (interrupted_) co_return fail(Code::kCancelled, "the swarm agent is shutting down");
+    const std::string& health = live->c.state.health;
+    if (health == "unhealthy") {  // Swarm replaces a task that fails its check
+      if (const auto stopped = co_await stop(id); !stopped && interrupted_)
+        co_return std::unexpected(stopped.error());
+      const int code = live->c.state.exit_code;
+      const std::string exit = code == 0 ? "" : "non-zero exit (" + std::to_string(code) + "): ";
+      co_return Exit{code, "task: " + exit + "dockerexec: unhealthy container"};
+    }
+    if (live->c.state.phase == Phase::kRunning) {
+      if (pause && takes_connections(live->c, parts_.loop.now() - began)) pause.reset();
+      if (!pause) on_health(health.empty() || health == "healthy", live->c.state.pid);
+    }
+    (void)co_await live->changed.wait(parts_.loop, pause);
+    if (pause) pause = std::min<Duration>(*pause * 2, kLongestPause);
+  }
+  // "docker restart": the swarm starts another in its place.
+  if (live->c.wish == Wish::kAgain)
+    co_return Exit{live->c.state.exit_code, "task: the container was restarted manually"};
+  std::string error =
+      live->c.state.oom_killed && live->c.state.exit_code != 0
+          ? "task: non-zero exit (" + std::to_string(live->c.state.exit_code) + "): out of memory"
+          : "";
+  co_return Exit{live->c.state.exit_code, error};
+}
+
+}  // namespace panal

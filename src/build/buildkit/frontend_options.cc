@@ -1,0 +1,164 @@
+#include "build/buildkit/frontend_options.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace panal {
+
+namespace {
+
+Result<int64_t> number(const std::string& name, const std::string& text) {
+  const auto n = parse_int(text);
+  if (!n) return fail(Code::kInvalid, "invalid value for " + name + ": " + text.substr(0, 64));
+  return *n;
+}
+
+// "nofile=1024:2048,nproc=100"
+Result<std::vector<Ulimit>> ulimits(const std::string& text) {
+  std::vector<Ulimit> out;
+  for (const auto& word : split(text, ',')) {
+    if (word.empty()) continue;
+    const size_t equals = word.find('='), colon = word.find(':');
+    if (equals == std::string::npos) return fail(Code::kInvalid, "invalid ulimit: " + word.substr(0, 64));
+    Ulimit limit;
+    limit.name = word.substr(0, equals);
+    TRY(limit.soft,
+        number("ulimit", word.substr(equals + 1, colon == std::string::npos ? colon : colon - equals - 1)));
+    limit.hard = limit.soft;
+    if (colon != std::string::npos) {
+      TRY(limit.hard, number("ulimit", word.substr(colon + 1)));
+    }
+    out.push_back(std::move(limit));
+  }
+  return out;
+}
+
+// "name=address,other=address"
+Result<std::vector<std::string>> hosts(const std::string& text) {
+  std::vector<std::string> out;
+  for (const auto& word : split(text, ',')) {
+    if (word.empty()) continue;
+    const size_t equals = word.find('=');
+    if (equals == std::string::npos) return fail(Code::kInvalid, "invalid host: " + word.substr(0, 256));
+    out.push_back(word.substr(0, equals) + ":" + word.substr(equals + 1));
+  }
+  return out;
+}
+
+/// Takes a limit of the RUN containers; false: the option is something else.
+Result<bool> take_limit(HostConfig& host, const std::string& name, const std::string& value) {
+  static const std::map<std::string, int64_t HostConfig::*> kNumbers = {
+      {"shm-size", &HostConfig::shm_size},    {"memory", &HostConfig::memory},
+      {"memswap", &HostConfig::memory_swap},  {"cpushares", &HostConfig::cpu_shares},
+      {"cpuperiod", &HostConfig::cpu_period}, {"cpuquota", &HostConfig::cpu_quota}};
+  static const std::map<std::string, std::string HostConfig::*> kTexts = {
+      {"cgroup-parent", &HostConfig::cgroup_parent},
+      {"cpusetcpus", &HostConfig::cpuset_cpus},
+      {"cpusetmems", &HostConfig::cpuset_mems}};
+  if (const auto it = kNumbers.find(name); it != kNumbers.end()) {
+    TRY(host.*it->second, number(name, value.empty() ? "0" : value));
+    return true;
+  }
+  const auto it = kTexts.find(name);
+  if (it != kTexts.end()) host.*it->second = value;
+  return it != kTexts.end();
+}
+
+// These options locate an input and are read where it is needed, or they describe the client.
+bool is_read_elsewhere(const std::string& name) {
+  static const std::set<std::string> kNames = {
+      "cache-from",    "cache-imports",  "cmdline",  "context",   "contextkey", "dockerfilekey",
+      "frontend.caps", "multi-platform", "platform", "requestid", "source"};
+  constexpr std::string_view kPrefixes[] = {
+      "context:", "input:", "input-metadata:", "local-sessionid:", "sharedkey:", "vcs:"};
+  return kNames.contains(name) ||
+         std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
+// An attestation that is switched off, or that is wanted only where it costs nothing, needs no work.
+Result<> check_attestation(const std::string& name, const std::string& value) {
+  for (const auto& word : split(value, ','))
+    if (word == "disabled=true" || word == "inline-only=true") return {};
+  return fail(Code::kUnsupported, "the attestation " + name.substr(0, 64) + " is not supported");
+}
+
+/// Takes one option; false: it is not known.
+Result<bool> take(BuildRequest& out, const std::string& name, const std::string& value) {
+  const auto is = [&](std::string_view prefix) { return name.starts_with(prefix); };
+  if (is("build-arg:")) {
+    out.args[name.substr(10)] = value;
+  } else if (is("label:")) {
+    out.labels[name.substr(6)] = value;
+  } else if (name == "filename") {
+    if (!value.empty()) out.dockerfile = value;
+  } else if (name == "target") {
+    out.target = value;
+  } else if (name == "image-resolve-mode") {
+    out.pull = value == "pull";
+  } else if (name == "no-cache") {
+    out.no_cache = value.empty();
+    for (const auto& stage : split(lower(value), ','))
+      if (!stage.empty()) out.no_cache_stages.insert(stage);
+  } else if (name == "force-network-mode") {
+    out.network = value == "sandbox" || value.empty() ? "default" : value;
+  } else if (name == "add-hosts") {
+    TRY(out.host.extra_hosts, hosts(value));
+  } else if (name == "ulimit") {
+    TRY(out.host.ulimits, ulimits(value));
+  } else if (name == "hostname") {
+    if (!value.empty()) out.args.try_emplace("BUILDKIT_SANDBOX_HOSTNAME", value);
+  } else if (is("attest:")) {
+    TRYV(check_attestation(name.substr(7), value));
+  } else if (name == "contextsubdir") {
+    if (!value.empty()) return fail(Code::kUnsupported, "the build option contextsubdir is not supported");
+  } else if (!is_read_elsewhere(name)) {
+    return take_limit(out.host, name, value);
+  }
+  return true;
+}
+
+}  // namespace
+
+static constexpr size_t kMostPlatforms = 32;  // there are not as many that anybody builds for
+
+Result<KitRequests> kit_build_requests(const KitOptions& options, BuildRequest base) {
+  KitRequests out;
+  for (const auto& [name, value] : options) {
+    TRY(const bool known, take(base, name, value));
+    if (!known) out.ignored.push_back(name.substr(0, 128));
+  }
+  std::set<std::string> names;
+  const auto it = options.find("platform");
+  for (const auto& name : split(it == options.end() ? "" : it->second, ',')) {
+    if (name.empty()) continue;
+    TRY(const ImagePlatform platform, parse_platform(name));
+    if (!names.insert(platform.text()).second) continue;
+    if (names.size() > kMostPlatforms)
+      return fail(Code::kInvalid, "too many platforms in one build: split it into several builds");
+    out.builds.push_back(base);
+    out.builds.back().platform = platform;
+  }
+  if (out.builds.empty()) out.builds.push_back(std::move(base));
+  return out;
+}
+
+KitOptions with_git_inputs_as_addresses(KitOptions options) {
+  constexpr std::string_view kPrefix = "input:";
+  for (const auto& [name, address] : KitOptions(options))
+    if (name == "input:context" || name.starts_with("input:context:"))
+      options[name.substr(kPrefix.size())] = address;
+  return options;
+}
+
+// BUILDKIT_SYNTAX names the frontend as an image, like `# syntax=`. The builder implements the language
+// itself, so any release or mirror of that image will do.
+Result<> check_frontend(const std::string& frontend, const KitOptions& options) {
+  if (frontend.empty() || frontend == "dockerfile.v0") return {};
+  const auto source = options.find("source");
+  const std::string name = frontend == "gateway.v0" && source != options.end() ? source->second : frontend;
+  if (frontend == "gateway.v0" && name.contains("docker/dockerfile")) return {};
+  return fail(Code::kUnsupported, "the frontend " + name.substr(0, 128) + " is not supported");
+}
+
+}  // namespace panal

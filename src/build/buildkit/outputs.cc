@@ -1,0 +1,130 @@
+#include "build/buildkit/outputs.h"
+
+#include <set>
+
+#include "base/text.h"
+
+namespace panal {
+
+namespace {
+
+std::unexpected<Error> unsupported(const std::string& what) {
+  return fail(Code::kUnsupported, what.substr(0, 128) + " is not supported");
+}
+
+std::optional<KitOutput::Kind> kind_of(const std::string& type) {
+  if (type == "moby" || type == "image") return KitOutput::Kind::kImage;
+  if (type == "local") return KitOutput::Kind::kFolder;
+  if (type == "tar") return KitOutput::Kind::kTar;
+  if (type == "docker" || type == "oci") return KitOutput::Kind::kArchive;
+  return std::nullopt;
+}
+
+/// "annotation.KEY", "annotation-manifest[linux/arm64].KEY", "annotation-index.KEY"; false for any other.
+bool take_annotation(KitOutput& out, std::string_view name, const std::string& value) {
+  if (constexpr std::string_view kIndex = "annotation-index."; name.starts_with(kIndex)) {
+    out.index_annotations[std::string(name.substr(kIndex.size()))] = value;
+    return true;
+  }
+  for (const std::string_view begin : {"annotation", "-manifest"})
+    if (name.starts_with(begin)) name.remove_prefix(begin.size());
+  std::string platform;
+  if (const size_t close = name.find("]."); name.starts_with('[') && close != name.npos) {
+    platform = name.substr(1, close - 1);
+    name.remove_prefix(close + 1);
+  }
+  if (!name.starts_with('.') || name.size() == 1) return false;
+  out.annotations[platform][std::string(name.substr(1))] = value;
+  return true;
+}
+
+// Options that concern the client, attestations or an image store that this engine does not have, and
+// options whose value describes what the engine does anyway.
+bool is_hint(const std::string& name, const std::string& value) {
+  static const std::set<std::string> kAnyValue = {"attestation-inline",
+                                                  "attestation-prefix",
+                                                  "buildinfo",
+                                                  "buildinfo-attrs",
+                                                  "compression-level",
+                                                  "context",
+                                                  "danging-name-empty-only",
+                                                  "dangling-name-prefix",
+                                                  "force-compression",
+                                                  "load",
+                                                  "name-canonical",
+                                                  "oci-artifact",
+                                                  "prefer-image-digest",
+                                                  "prefer-nondist-layers",
+                                                  "registry.insecure",
+                                                  "rewrite-timestamp",
+                                                  "store",
+                                                  "unpack"};
+  if (name == "compression") return value == "gzip";
+  if (name == "oci-mediatypes") return value.empty() || parse_bool(value) == true;
+  if (name == "mode") return value == "copy" || value == "delete";  // the client deletes the other files
+  return kAnyValue.contains(name);
+}
+
+// An option without a value is true.
+Result<bool> boolean(const std::string& name, const std::string& value) {
+  const auto parsed = value.empty() ? true : parse_bool(value);
+  if (!parsed)
+    return fail(Code::kInvalid, "non-bool value specified for " + name + ": " + value.substr(0, 64));
+  return *parsed;
+}
+
+Result<> take(KitOutput& out, const std::string& name, const std::string& value) {
+  using Kind = KitOutput::Kind;
+  const bool files = out.kind == Kind::kFolder || out.kind == Kind::kTar;
+  if (name == "name" && !files) {
+    for (const auto& one : split(value, ','))
+      if (!one.empty()) out.names.push_back(one);
+  } else if (name.starts_with("annotation") && !files) {
+    if (!take_annotation(out, name, value)) return unsupported("--output with " + name + "=" + value);
+  } else if (name == "push" && out.kind == Kind::kImage) {
+    TRY(out.push, boolean(name, value));
+  } else if (name == "push-by-digest" && out.kind == Kind::kImage) {
+    TRY(out.by_digest, boolean(name, value));
+  } else if (name == "platform-split" && files) {
+    TRY(out.platform_split, boolean(name, value));
+  } else if (name == "tar" && out.kind == Kind::kArchive) {
+    if (parse_bool(value) == false) out.kind = Kind::kLayout;
+  } else if (name == "source-date-epoch") {
+    out.source_date_epoch = value;
+  } else if (!is_hint(name, value)) {
+    out.ignored.push_back((name + "=" + value).substr(0, 128));
+  }
+  return {};
+}
+
+Result<> check_request(const kit::SolveRequest& request) {
+  for (const auto& entitlement : request.entitlements())
+    if (entitlement != "network.host") return unsupported("--allow " + entitlement);
+  if (request.source_policy().rules_size() > 0) return unsupported("a source policy");
+  if (request.proxy_network()) return unsupported("the proxy network");
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<KitOutput>> kit_outputs(const kit::SolveRequest& request) {
+  TRYV(check_request(request));
+  std::vector<KitOutput> out;
+  std::vector<kit::Typed> exporters(request.exporters().begin(), request.exporters().end());
+  if (exporters.empty() && !request.first_exporter().empty()) {
+    exporters.emplace_back().set_type(request.first_exporter());
+    *exporters.back().mutable_attributes() = request.first_attributes();
+  }
+  for (const auto& exporter : exporters) {
+    const auto kind = kind_of(exporter.type());
+    if (!kind) return unsupported("--output type=" + exporter.type());
+    KitOutput& output = out.emplace_back();
+    output.kind = *kind;
+    for (const auto& [name, value] : exporter.attributes()) TRYV(take(output, name, value));
+    if (output.push && output.names.empty())
+      return fail(Code::kInvalid, "tag is needed when pushing to registry");
+  }
+  return out;
+}
+
+}  // namespace panal

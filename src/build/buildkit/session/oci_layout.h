@@ -1,0 +1,40 @@
+// Images in an OCI layout directory of a BuildKit client: a local cache, `--build-context
+// NAME=oci-layout://DIR` and `--output type=oci,tar=false`.
+#pragma once
+#include "build/buildkit/session/content_store.h"
+#include "build/cache/cache_image.h"
+#include "engine/images/images.h"
+
+namespace panal {
+
+class ClientLayout {
+ public:
+  ClientLayout(Loop& loop, Images& images, Layers& layers, KitContent content)
+      : loop_(loop), images_(images), layers_(layers), content_(std::move(content)) {}
+
+  /// The entries of an index; nullopt when the digest names the manifest of one image.
+  Task<Result<std::optional<std::vector<IndexEntry>>>> read_index(std::string digest) const;
+  /// Reads the manifest and the configuration. The layers are transferred on request.
+  Task<Result<CacheImage>> read_image(std::string digest) const;
+  /// Adds the image to the build cache and returns its ID. `digest` names a manifest or an index.
+  Task<Result<std::string>> import_image(std::string digest, ImagePlatform platform) const;
+
+  Task<Result<IndexEntry>> write_image(std::string id);
+  /// Writes the images and an index of them, and returns the descriptor of the index.
+  Task<Result<IndexEntry>> write_index(std::vector<std::string> ids,
+                                       std::map<std::string, std::string> annotations);
+
+ private:
+  Task<Result<>> transfer(Image image) const;
+  Task<Result<std::string>> write_text(std::string text);
+
+  Loop& loop_;
+  Images& images_;
+  Layers& layers_;
+  KitContent content_;
+};
+
+/// An OCI descriptor as JSON.
+std::string descriptor_json(const IndexEntry& entry);
+
+}  // namespace panal

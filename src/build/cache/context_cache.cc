@@ -1,0 +1,115 @@
+#include "build/cache/context_cache.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "base/fd.h"
+#include "base/file_mode.h"
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr size_t kMostFolders = 32, kMostListBytes = 1 << 30;
+
+static Result<> drop(const std::string& path) {
+  (void)::unlink((path + ".list").c_str());  // first: without it the rest is no copy
+  return remove_tree(path);
+}
+
+// buildx identifies a directory by its last path element only, so two projects can share a copy. Their files
+// can have the same size and mtime when an archive, a package or `touch` set the mtime, which then has no
+// fraction of a second. Such files are transferred again, up to a budget that keeps large trees incremental.
+static void distrust_coarse_times(std::vector<kit::Stat>& entries) {
+  constexpr int64_t kMinCostBytes = 8 << 10;
+  int64_t budget_bytes = 16 << 20;
+  for (auto& entry : entries) {
+    const int64_t cost = std::max(entry.size(), kMinCostBytes);
+    if (!S_ISREG(unix_mode(entry.mode())) || entry.modified() % 1'000'000'000 != 0 || cost > budget_bytes)
+      continue;
+    budget_bytes -= cost;
+    entry.set_size(-1);  // matches no file of the client
+  }
+}
+
+Task<Result<KitFolders::Taken>> KitFolders::take(std::string key, bool keep) {
+  Taken out;
+  out.kept = keep && !in_use_.contains(key);
+  out.name = out.kept ? key : key + "." + std::to_string(++spare_);
+  out.path = dir_ + "/" + out.name;
+  in_use_.insert(out.name);
+  const auto work = [this, &out]() -> Result<> {
+    const std::string file = out.path + ".list";
+    kit::ContextList list;
+    const auto text = read_file(file, kMostListBytes);
+    const bool whole = text && list.ParseFromString(*text) && list.boot() == boot_;
+    (void)::unlink(file.c_str());  // until the next copy is whole
+    if (whole)
+      out.entries.assign(std::make_move_iterator(list.mutable_entries()->begin()),
+                         std::make_move_iterator(list.mutable_entries()->end()));
+    else
+      TRYV(remove_tree(out.path));
+    distrust_coarse_times(out.entries);
+    TRYV(make_dirs(dir_, 0700));
+    return make_dirs(out.path, 0755);
+  };
+  auto done = co_await blocking(loop_, work, Lane::kLong);
+  if (!done) {
+    in_use_.erase(out.name);
+    co_return std::unexpected(done.error());
+  }
+  co_return out;
+}
+
+std::string KitFolders::identity(const Taken& folder) {
+  constexpr size_t kMaxGenerations = 1024;
+  if (generations_.size() > kMaxGenerations) generations_.clear();  // most belong to copies that are gone
+  const auto [it, is_new] = generations_.try_emplace(folder.name);
+  if (is_new) it->second = ++last_generation_;
+  return "context " + std::to_string(it->second);
+}
+
+Task<void> KitFolders::give(Taken folder, std::optional<std::vector<kit::Stat>> entries) {
+  const auto used = in_use_;
+  const auto work = [&]() -> Result<> {
+    if (!folder.kept || !entries) return remove_tree(folder.path);
+    kit::ContextList list;
+    list.set_boot(boot_);
+    for (auto& e : *entries) *list.add_entries() = std::move(e);
+    const std::string file = folder.path + ".list";
+    TRYV(write_file(file + ".new", list.SerializeAsString()));
+    if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
+    std::vector<std::pair<int64_t, std::string>> by_age;
+    for (const auto& name : list_dir(dir_)) {
+      struct stat s{};
+      if (!name.ends_with(".list") || ::stat((dir_ + "/" + name).c_str(), &s) != 0) continue;
+      by_age.emplace_back(-s.st_mtim.tv_sec, name.substr(0, name.size() - 5));
+    }
+    std::ranges::sort(by_age);
+    for (size_t i = kMostFolders; i < by_age.size(); ++i) {
+      if (used.contains(by_age[i].second)) continue;
+      TRYV(drop(dir_ + "/" + by_age[i].second));
+    }
+    return {};
+  };
+  if (auto done = co_await blocking(loop_, work, Lane::kLong); !done)
+    log::warn("msg=\"failed to save the build context for reuse\" error=\"{}\"", done.error().message);
+  in_use_.erase(folder.name);
+}
+
+std::vector<CacheFolder> KitFolders::all() const {
+  std::vector<CacheFolder> out;
+  for (const auto& name : list_dir(dir_))
+    if (!name.contains(".list")) out.push_back({name, dir_ + "/" + name, in_use_.contains(name)});
+  return out;
+}
+
+Task<Result<>> KitFolders::remove(std::string name) {
+  if (!in_use_.insert(name).second) co_return fail(Code::kConflict, "context " + name + " is in use");
+  const auto work = [path = dir_ + "/" + name] { return drop(path); };
+  auto removed = co_await blocking(loop_, work, Lane::kLong);
+  in_use_.erase(name);
+  co_return removed;
+}
+
+}  // namespace panal

@@ -1,0 +1,82 @@
+#include "cli/command/examples.h"
+
+#include <utility>
+
+namespace panal::cli {
+
+namespace {
+
+constexpr Example kExamples[] = {
+    {"container run", "Open a shell in a temporary container", "--rm -it alpine sh"},
+    {"container run", "Run a web server in the background on port 8080", "-d --name web -p 8080:80 nginx"},
+    {"container ls", "List the containers that have exited", "--filter status=exited"},
+    {"container logs", "Show the last 20 lines and follow new output", "--tail 20 -f web"},
+    {"container exec", "Open a shell in the container \"web\"", "-it web sh"},
+    {"container stop", "Give the container 30 seconds to shut down", "-t 30 web"},
+    {"container rm", "Remove a container even if it is running", "-f web"},
+    {"container cp", "Copy a file from a container to the current directory", "web:/etc/nginx/nginx.conf ."},
+    {"container top", "Watch the swarm's nodes and services", ""},
+    {"container top", "List the processes in the container \"web\"", "web"},
+    {"image ls", "List all local tags of alpine", "alpine"},
+    {"image build", "Build the Dockerfile in the current directory", "-t myapp:1.0 ."},
+    {"image pull", "Pull a tag from Docker Hub", "nginx:alpine"},
+    {"image push", "Push an image to a private registry", "registry.example.com/myapp:1.0"},
+    {"image tag", "Name an image for a private registry", "myapp:1.0 registry.example.com/myapp:1.0"},
+    {"login", "Log in with a token from a file",
+     "-u alice --password-stdin registry.example.com < token.txt"},
+    {"inspect", "Print only the status of a container", "--format '{{.State.Status}}' web"},
+    {"system prune", "Also remove all unused images, without a prompt", "--all --force"},
+    {"completion", "Install completion for bash", "bash > /etc/bash_completion.d/panal"},
+    {"network create", "Create a network that spans the swarm", "--driver overlay backend"},
+    {"volume create", "Create a named volume", "data"},
+    {"context create", "Save an SSH connection to a server", "--docker host=ssh://admin@server production"},
+    {"swarm init", "Create a swarm that other nodes reach at this address", "--advertise-addr 192.168.1.10"},
+    {"swarm join-token", "Print the command that adds a worker", "worker"},
+    {"swarm join", "Join the swarm of the manager at this address", "--token TOKEN 192.168.1.10:2377"},
+    {"node update", "Move all tasks off a node before maintenance", "--availability drain node2"},
+    {"service create", "Run three replicas on port 8080 of every node",
+     "--name web --replicas 3 -p 8080:80 nginx"},
+    {"service update", "Deploy a new image, and roll back if it fails",
+     "--image myapp:2.0 --update-failure-action rollback --wait web"},
+    {"service scale", "Run five tasks of the service \"web\"", "web=5"},
+    {"service rollback", "Undo the last update of the service \"web\"", "web"},
+    {"service ps", "Show where the tasks run and why any of them failed", "--no-trunc web"},
+    {"service logs", "Follow the logs of all tasks, starting ten minutes ago", "--since 10m -f web"},
+    {"stack deploy", "Deploy the stack \"shop\" and wait for the result", "-c compose.yaml --wait shop"},
+    {"secret create", "Store the content of a file as a secret", "db-password password.txt"},
+    {"config create", "Store a configuration file in the swarm", "nginx-conf nginx.conf"},
+    {"compose up", "Start the project in the background", "-d"},
+    {"compose up", "Deploy the project to the swarm", "--swarm"},
+    {"compose down", "Remove the project, including its volumes", "--volumes"},
+    {"compose logs", "Follow the logs of one service", "-f web"},
+    {"compose run", "Open a shell in a temporary container of a service", "--rm web sh"},
+};
+
+constexpr std::pair<std::string_view, std::string_view> kNotes[] = {
+    {"container update",
+     "Options that you omit keep their current values. The defaults apply to new containers."},
+    {"service update",
+     "Options that you omit keep their current values. The defaults apply to new services."},
+    {"swarm update", "Options that you omit keep their current values. The defaults apply to a new swarm."},
+};
+
+}  // namespace
+
+std::vector<Example> examples_of(std::string_view command) {
+  std::vector<Example> out;
+  for (const Example& example : kExamples)
+    if (example.command == command) out.push_back(example);
+  return out;
+}
+
+std::string command_line(const Example& example, const std::string& typed) {
+  return example.arguments.empty() ? typed : typed + " " + std::string(example.arguments);
+}
+
+std::string_view note_of(std::string_view command) {
+  for (const auto& [name, note] : kNotes)
+    if (name == command) return note;
+  return "";
+}
+
+}  // namespace panal::cli

@@ -1,0 +1,215 @@
+#include "cli/command/help.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "cli/command/examples.h"
+#include "cli/terminal/terminal.h"
+
+namespace panal::cli {
+
+static constexpr Flag kGlobal[] = {
+    {"config", 0, Kind::kText, "Directory of the client's configuration and credentials (default ~/.docker)"},
+    {"context", 'c', Kind::kText, "Connect to the daemon of this context instead of the current one"},
+    {"debug", 'D', Kind::kSwitch, "Enable debug output in CLI plugins; built-in commands ignore it"},
+    {"help", 'h', Kind::kSwitch, "Show this help"},
+    {"host", 'H', Kind::kText,
+     "Address of the daemon: unix://PATH, tcp://HOST:PORT or ssh://USER@HOST (default: DOCKER_HOST, or the "
+     "current context)"},
+    {"log-level", 'l', Kind::kText, "Log level of CLI plugins: debug, info, warn, error or fatal", "info"},
+    {"tls", 0, Kind::kSwitch, "Connect with TLS, without verifying the daemon's certificate"},
+    {"tlscacert", 0, Kind::kText, "CA certificate for verifying the daemon (default ~/.docker/ca.pem)"},
+    {"tlscert", 0, Kind::kText, "Client certificate for TLS (default ~/.docker/cert.pem)"},
+    {"tlskey", 0, Kind::kText, "Private key of the client certificate (default ~/.docker/key.pem)"},
+    {"tlsverify", 0, Kind::kSwitch, "Connect with TLS and verify the daemon's certificate"},
+    {"version", 'v', Kind::kSwitch, "Show the client version"},
+};
+
+Flags global_flags() { return kGlobal; }
+
+static std::string_view value_name(Kind kind) {
+  switch (kind) {
+    case Kind::kSwitch:
+      return "";
+    case Kind::kText:
+      return " string";
+    case Kind::kList:
+      return " list";
+    case Kind::kWords:
+      return " strings";
+    case Kind::kInteger:
+      return " int";
+    case Kind::kCount:
+      return " uint";
+    case Kind::kDuration:
+      return " duration";
+    case Kind::kBytes:
+      return " bytes";
+    case Kind::kCpus:
+      return " decimal";
+    case Kind::kRatio:
+      return " float";
+    case Kind::kFilter:
+      return " filter";
+  }
+  return "";
+}
+
+/// Wraps a description that starts at `column` to the width of the terminal. Redirected output is not
+/// wrapped, so that grep finds each entry on one line.
+static std::string wrap_description(std::string_view text, size_t column) {
+  constexpr size_t kMinWidth = 24;
+  const size_t columns = ::isatty(1) ? static_cast<size_t>(screen_size().columns) : 0;
+  if (columns < column + kMinWidth) return std::string(text);
+  const size_t width = columns - column - 1;
+  std::string out;
+  while (text.size() > width) {
+    size_t end = text.rfind(' ', width);
+    if (end == std::string_view::npos) end = text.find(' ');  // A word is longer than the line.
+    if (end == std::string_view::npos) break;
+    out += std::string(text.substr(0, end)) + "\n" + std::string(column, ' ');
+    text.remove_prefix(end + 1);
+  }
+  return out + std::string(text);
+}
+
+static void add_row(std::string& out, const std::string& left, size_t width, std::string_view right) {
+  std::string start = "  " + left;
+  start.resize(std::max(width, left.size()) + 5, ' ');
+  out += start + wrap_description(right, start.size()) + "\n";
+}
+
+std::vector<const Flag*> visible_flags(std::span<const Flags> tables) {
+  std::vector<const Flag*> out;
+  for (const Flags& table : tables)
+    for (const Flag& flag : table)
+      if (flag.replaced_by.empty()) out.push_back(&flag);
+  std::ranges::sort(out, {}, &Flag::name);
+  return out;
+}
+
+std::string flag_syntax(const Flag& flag) {
+  const std::string letter = flag.letter ? "-" + std::string(1, flag.letter) + ", " : "";
+  return letter + "--" + std::string(flag.name) + std::string(value_name(flag.kind));
+}
+
+std::string flag_description(const Flag& flag) {
+  return std::string(flag.help) +
+         (flag.fallback.empty() ? "" : " (default " + std::string(flag.fallback) + ")");
+}
+
+static std::string flags_text(std::span<const Flags> tables) {
+  const auto aligned = [](const Flag& flag) { return (flag.letter ? "" : "    ") + flag_syntax(flag); };
+  const std::vector<const Flag*> flags = visible_flags(tables);
+  size_t width = 0;
+  for (const Flag* flag : flags) width = std::max(width, aligned(*flag).size());
+  std::string out;
+  for (const Flag* flag : flags) add_row(out, aligned(*flag), width, flag_description(*flag));
+  return out;
+}
+
+static bool has_flags(const Command& command) {
+  return std::ranges::any_of(command.flags, [](const Flags& table) { return !table.empty(); });
+}
+
+std::string usage_line(const Command& command, const std::string& typed) {
+  return "Usage:  " + typed + (has_flags(command) ? " [OPTIONS]" : "") +
+         (command.arguments.empty() ? "" : " " + std::string(command.arguments));
+}
+
+/// Compose's table has the names without the prefix "compose".
+static std::string full_name(const Command& command, const std::string& typed) {
+  return (typed.contains(" compose ") ? "compose " : "") + std::string(command.name);
+}
+
+static std::string examples_text(std::string_view name, const std::string& typed) {
+  std::string out;
+  for (const Example& example : examples_of(name)) {
+    out += "  # " + std::string(example.description) + "\n";
+    out += "  $ " + command_line(example, typed) + "\n";
+  }
+  return out.empty() ? "" : "\nExamples:\n" + out;
+}
+
+std::string command_help(const Command& command, const std::string& typed) {
+  const std::string name = full_name(command, typed);
+  std::string out = usage_line(command, typed) + "\n\n" + std::string(command.help) + "\n";
+  if (const std::string_view note = note_of(name); !note.empty())
+    out += "\n" + wrap_description(note, 0) + "\n";
+  if (!command.aliases.empty()) {
+    const std::string program = typed.substr(0, typed.find(' ')) + " ";
+    out += "\nAliases:\n  " + program + std::string(command.name);
+    for (const auto& alias : split(command.aliases, ',')) out += ", " + program + std::string(trim(alias));
+    out += "\n";
+  }
+  out += examples_text(name, typed);
+  if (has_flags(command)) out += "\nOptions:\n" + flags_text(command.flags);
+  return out;
+}
+
+std::string group_page(std::string_view group, const std::string& program) {
+  const std::string name = program + " " + std::string(group);
+  std::string out = "Usage:  " + name + " COMMAND\n\n" + std::string(group_help(group)) + "\n\nCommands:\n";
+  for (const Table& table : all_commands())
+    for (const Command& command : table)
+      if (command.name.starts_with(std::string(group) + " "))
+        add_row(out, std::string(command.name.substr(group.size() + 1)), 11, command.help);
+  return out + "\nRun '" + name + " COMMAND --help' for more information on a command.\n";
+}
+
+/// The description of everything that can follow the program's name.
+static std::map<std::string, std::string_view> top_level_commands() {
+  std::map<std::string, std::string_view> out = {
+      {"compose", "Run multi-container applications from Compose files"},
+      {"daemon", "Run the Panal daemon in the foreground"},
+      {"lab", "Run a test swarm of several nodes on this machine"},
+  };
+  for (const Table& table : all_commands())
+    for (const Command& command : table) {
+      const std::string group(command.name.substr(0, command.name.find(' ')));
+      if (command.name.contains(' ')) out.emplace(group, group_help(group));
+      const std::string name = shortest_name(command);
+      if (!name.contains(' ')) out.emplace(name, command.help);
+    }
+  return out;
+}
+
+std::string front_page(const std::string& program) {
+  constexpr std::pair<std::string_view, std::string_view> kSections[] = {
+      {"Common commands", "run ps logs exec stop rm build pull images compose"},
+      {"Run services on a swarm", "swarm node service stack secret config"},
+      {"Monitor and troubleshoot", "top ui doctor stats events inspect info version"},
+      {"Work with containers",
+       "container create start restart kill pause unpause attach wait rename update port cp diff export "
+       "commit"},
+      {"Work with images and registries",
+       "image builder login logout push tag search history save load import rmi"},
+      {"Manage networks and storage", "network volume system"},
+      {"Set up", "daemon lab context completion"},
+  };
+  std::string out =
+      "Usage:  " + program +
+      " [OPTIONS] COMMAND\n\nA container engine and cluster orchestrator that is compatible with Docker\n";
+  auto remaining = top_level_commands();
+  for (const auto& [title, names] : kSections) {
+    out += "\n" + std::string(title) + ":\n";
+    for (const std::string& name : split(names, ' '))
+      if (const auto entry = remaining.extract(name)) add_row(out, name, 11, entry.mapped());
+  }
+  if (!remaining.empty()) out += "\nOther commands:\n";
+  for (const auto& [name, description] : remaining) add_row(out, name, 11, description);
+  return out + "\nOptions:\n" + flags_text(std::array{global_flags()}) + "\nRun '" + program +
+         " COMMAND --help' for more information on a command.\n";
+}
+
+std::string reference() {
+  std::string out;
+  for (const Table& table : all_commands())
+    for (const Command& command : table)
+      out += command_help(command, "panal " + shortest_name(command)) + "\n";
+  return out;
+}
+
+}  // namespace panal::cli

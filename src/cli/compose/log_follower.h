@@ -1,0 +1,96 @@
+// Prints the logs of a project's containers. In follow mode it tracks the project through the daemon's
+// events, so containers that restart, are recreated or start later are included.
+#pragma once
+#include <mutex>
+#include <set>
+
+#include "base/time.h"
+#include "cli/compose/log_printer.h"
+#include "cli/compose/operations/lifecycle.h"
+
+namespace panal::compose {
+
+/// "web-1" of "shop-web-1"; a name of the file's own stays.
+std::string short_name(const std::string& container, const std::string& project);
+
+struct Ended {
+  std::string service;
+  int code = 0;
+};
+
+struct FollowOptions {
+  std::string project;
+  std::optional<std::set<std::string>> services;  // nullopt selects all
+  int64_t index = 0;                              // one replica; 0 selects all
+  bool follows = false;
+  bool shows_timestamps = false;
+  std::string until;  // "&until=..." or empty
+};
+
+/// One thread reads the events and one reads each container's log. Their reads cannot be cancelled, so a
+/// command that has called one of the start functions must end with exit_process().
+class Followers {
+ public:
+  Followers(const Api& api, Prefixes& prefixes, FollowOptions options)
+      : api_(api), prefixes_(prefixes), options_(std::move(options)) {}
+  Followers(const Followers&) = delete;
+  Followers& operator=(const Followers&) = delete;
+
+  /// For `logs`. `query` selects the existing lines, such as "&tail=5".
+  Result<> start_logs(const std::string& query);
+  /// For `up`: prints each running container's current run, and expects all others to start.
+  Result<> start_attached();
+
+  /// No container is running and every log has been printed.
+  bool are_drained() const;
+  /// Drained, and no container is about to start.
+  bool are_done() const;
+  /// The logs of all containers that have exited have been printed.
+  bool have_printed_exited() const;
+  /// An error if a connection to the daemon broke.
+  Result<> status() const;
+  /// The first container that exited, or the first that exited with a code other than 0.
+  std::optional<Ended> first_end() const;
+  std::optional<Ended> first_failure() const;
+
+ private:
+  struct Followed {
+    std::string name;
+    std::string service;
+    bool is_running = false;
+    bool is_expected = false;  // created, and not started yet
+    bool has_reader = false;
+    bool has_restarted = false;    // started again while the reader was active
+    bool was_signalled = false;    // during its current run
+    std::optional<int> exit_code;  // printed after the rest of its log
+    WallTime cursor;               // lines before this time have been printed or were not requested
+    MonoTime may_restart_until;
+  };
+
+  Result<std::vector<Container>> list_containers();
+  bool is_selected(const std::string& service, int64_t number) const;
+  void read_events();
+  void on_event(const Json& event);
+  bool restarts_by_policy(const std::string& id, WallTime exited) const;
+  Result<> print_log(const std::string& id, const std::string& query);
+  void read_log(const std::string& id, std::string query);
+  // The caller of these holds mutex_.
+  Followed& track(const std::string& id, const std::string& name, const std::string& service);
+  void start_reader(const std::string& id, Followed& container, const std::string& query);
+  void report_exit(Followed& container);
+
+  const Api& api_;
+  Prefixes& prefixes_;
+  const FollowOptions options_;
+  WallTime since_;  // by the daemon's clock
+
+  mutable std::mutex mutex_;  // guards the members below
+  std::map<std::string, Followed> containers_;
+  std::vector<Ended> ended_;
+  Result<> status_;
+};
+
+/// Prints the error, if there is one, and exits without waiting for other threads.
+[[noreturn]] void exit_process(const Result<int>& code);
+
+}  // namespace panal::compose

@@ -1,0 +1,266 @@
+#include "cli/compose/operations/startup.h"
+
+#include <condition_variable>
+#include <deque>
+#include <set>
+#include <thread>
+
+#include "cli/compose/operations/lifecycle.h"
+#include "compose/plan/convert.h"
+
+namespace panal::compose {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr auto kPollInterval = std::chrono::milliseconds(100);
+constexpr size_t kMaxParallelStarts = 16;
+constexpr std::string_view kStarted = "service_started";
+constexpr std::string_view kCompleted = "service_completed_successfully";
+
+const std::vector<YamlEntry>& dependencies_of(const YamlNode* service) {
+  static const std::vector<YamlEntry> kNone;
+  const YamlNode* all = service ? service->find("depends_on") : nullptr;
+  return all ? all->entries : kNone;
+}
+
+/// False while the condition may still become true; an error once it cannot.
+Result<bool> is_met(const Api& api, const std::string& condition, const Container& container) {
+  TRY(const State state, state_of(api, container.id));
+  const bool has_exited = state.status == "exited" || state.status == "dead";
+  if (condition == kCompleted) {
+    if (!has_exited) return false;
+    if (state.exit_code == 0) return true;
+    return fail(Code::kInternal, "service \"" + container.service + "\" didn't complete successfully: exit " +
+                                     std::to_string(state.exit_code));
+  }
+  const std::string failed = "dependency failed to start: container " + container.name + " ";
+  if (has_exited) return fail(Code::kInternal, failed + "exited (" + std::to_string(state.exit_code) + ")");
+  if (state.health.empty()) return fail(Code::kInternal, failed + "has no healthcheck configured");
+  if (state.health == "unhealthy") return fail(Code::kInternal, failed + "is unhealthy");
+  return state.health == "healthy";
+}
+
+/// One condition on one service, shared by all services that wait for it.
+struct Gate {
+  struct Waiter {
+    std::string service;
+    bool is_required;
+  };
+  std::string service;
+  std::string condition;
+  std::vector<Waiter> waiters;
+  size_t met = 0;  // how many of the service's containers have met the condition
+  bool is_announced = false;
+  Clock::time_point opened;
+  Clock::time_point next_poll;
+};
+
+/// The calling thread owns the graph. Worker threads only start containers and report to `finished_`.
+class Startup {
+ public:
+  Startup(const Api& api, const Project& project, const StartOptions& options, ContainersByService containers)
+      : api_(api), project_(project), options_(options), containers_(std::move(containers)) {}
+
+  Result<> run() {
+    build_graph();
+    for (;;) {
+      if (options_.cancelled && *options_.cancelled) {
+        record(Error{Code::kCancelled, "interrupted"});
+        ready_.clear();
+        open_.clear();
+      }
+      std::erase_if(open_, [this](Gate* gate) { return poll(*gate); });
+      launch();
+      if (workers_.empty() && open_.empty()) return result_;
+      collect();
+    }
+  }
+
+ private:
+  void build_graph() {
+    std::map<std::string_view, const YamlNode*> nodes;
+    for (const YamlEntry& entry : project_.section("services").entries) nodes[entry.key] = &entry.value;
+    for (const std::string& name : options_.services) pending_[name] = 0;
+    for (const std::string& name : options_.services) {
+      const auto node = nodes.find(name);
+      const bool is_active = node != nodes.end();
+      for (const YamlEntry& dependency : dependencies_of(is_active ? node->second : nullptr)) {
+        const bool is_outside = !pending_.contains(dependency.key);
+        if (is_outside && (options_.ignores_other_services || !nodes.contains(dependency.key))) continue;
+        add_waiter(name, dependency);
+      }
+      if (pending_[name] == 0) ready_.push_back(name);
+    }
+    for (const auto& [name, gates] : gates_)
+      if (!pending_.contains(name)) open_gates(name);
+  }
+
+  void add_waiter(const std::string& service, const YamlEntry& dependency) {
+    const std::string condition = dependency.value.text_of("condition");
+    Gate& gate = gates_[dependency.key][condition];
+    gate.service = dependency.key;
+    gate.condition = condition;
+    gate.waiters.push_back({service, dependency.value.text_of("required") != "false"});
+    ++pending_[service];
+  }
+
+  void open_gates(const std::string& service) {
+    const auto found = gates_.find(service);
+    if (found == gates_.end()) return;
+    for (auto& [condition, gate] : found->second) {
+      gate.opened = Clock::now();
+      open_.push_back(&gate);
+    }
+  }
+
+  Result<bool> check(Gate& gate) {
+    if (gate.condition == kStarted || manners().rehearses) return true;
+    const std::vector<Container>& containers = containers_[gate.service];
+    if (containers.empty() && options_.requires_containers)
+      return fail(Code::kNotFound, "service \"" + gate.service + "\" has no container");
+    if (!std::exchange(gate.is_announced, true))
+      for (const Container& container : containers) tell("Container", container.name, "Waiting");
+    for (; gate.met < containers.size(); ++gate.met) {
+      TRY(const bool met, is_met(api_, gate.condition, containers[gate.met]));
+      if (!met) break;
+      tell("Container", containers[gate.met].name, gate.condition == kCompleted ? "Exited" : "Healthy");
+    }
+    if (gate.met == containers.size()) return true;
+    const std::chrono::seconds timeout(options_.timeout_seconds);
+    if (timeout.count() > 0 && Clock::now() - gate.opened > timeout)
+      return fail(Code::kTimeout, "timeout waiting for dependencies: service \"" + gate.service +
+                                      "\" is not ready after " + std::to_string(timeout.count()) + "s");
+    return false;
+  }
+
+  /// Returns true when the gate needs no further polls. After an error nothing is awaited any more.
+  bool poll(Gate& gate) {
+    if (Clock::now() < gate.next_poll) return false;
+    const Result<bool> met = check(gate);
+    gate.next_poll = Clock::now() + kPollInterval;
+    if (met && !*met) return !result_;
+    for (const Gate::Waiter& waiter : gate.waiters) {
+      if (!met && waiter.is_required) {
+        record(met.error());
+        continue;
+      }
+      if (!met) warn("optional dependency \"" + gate.service + "\" failed to start: " + met.error().message);
+      if (--pending_[waiter.service] == 0) ready_.push_back(waiter.service);
+    }
+    return true;
+  }
+
+  Result<> start(const std::vector<Container>& containers) const {
+    for (const Container& container : containers)
+      if (container.state != "running") TRYV(start_container(api_, container, project_));
+    return {};
+  }
+
+  void launch() {
+    const size_t limit = manners().most_at_once ? manners().most_at_once : kMaxParallelStarts;
+    for (; !ready_.empty() && workers_.size() < limit; ready_.pop_front()) {
+      const std::string& name = ready_.front();
+      workers_[name] = std::thread([this, name, containers = containers_[name]] {
+        Result<> started = start(containers);
+        const std::lock_guard lock(mutex_);
+        finished_.emplace_back(name, std::move(started));
+        changed_.notify_one();
+      });
+    }
+  }
+
+  void collect() {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, kPollInterval, [this] { return !finished_.empty(); });
+    const auto finished = std::exchange(finished_, {});
+    lock.unlock();
+    for (const auto& [name, started] : finished) {
+      workers_.extract(name).mapped().join();
+      if (started)
+        open_gates(name);
+      else
+        record(started.error());
+    }
+  }
+
+  void record(const Error& error) {
+    if (result_) result_ = fail(error);
+  }
+
+  const Api& api_;
+  const Project& project_;
+  const StartOptions& options_;
+  ContainersByService containers_;
+  std::map<std::string, size_t> pending_;                     // unmet dependencies of each service to start
+  std::map<std::string, std::map<std::string, Gate>> gates_;  // by service and condition
+  std::vector<Gate*> open_;                                   // their service has started
+  std::deque<std::string> ready_;
+  std::map<std::string, std::thread> workers_;
+  Result<> result_;
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<std::pair<std::string, Result<>>> finished_;  // guarded by mutex_
+};
+
+/// `is_job`: another service waits for this one to complete, so running is not enough.
+Result<bool> is_up(const Api& api, const Container& container, bool is_job) {
+  TRY(const State state, state_of(api, container.id));
+  const bool has_exited = state.status == "exited" || state.status == "dead";
+  // A job may exit successfully at any moment, whether or not others wait for it.
+  if (has_exited && state.exit_code == 0) return true;
+  if (has_exited)
+    return fail(Code::kInternal,
+                "container " + container.name + " exited (" + std::to_string(state.exit_code) + ")");
+  if (state.health == "unhealthy")
+    return fail(Code::kInternal, "container " + container.name + " is unhealthy");
+  return state.status == "running" && (state.health == "healthy" || (state.health.empty() && !is_job));
+}
+
+}  // namespace
+
+Result<> start_services(const Api& api, const Project& project, const StartOptions& options) {
+  TRY(ContainersByService containers, containers_by_service(api, project.name));
+  return Startup(api, project, options, std::move(containers)).run();
+}
+
+Result<> wait_for_dependencies(const Api& api, const Project& project, const std::string& service) {
+  TRY(ContainersByService containers, containers_by_service(api, project.name));
+  containers.erase(service);
+  const StartOptions options{.services = {service}};
+  return Startup(api, project, options, std::move(containers)).run();
+}
+
+Result<> wait_until_up(const Api& api, const Project& project, const std::vector<std::string>& names,
+                       int seconds) {
+  if (manners().rehearses) return {};
+  const auto deadline = Clock::now() + std::chrono::seconds(seconds);
+  std::set<std::string> jobs;
+  for (const YamlEntry& service : project.section("services").entries)
+    for (const YamlEntry& dependency : dependencies_of(&service.value))
+      if (dependency.value.text_of("condition") == kCompleted) jobs.insert(dependency.key);
+  TRY(ContainersByService containers, containers_by_service(api, project.name));
+  std::vector<Container> waiting;
+  for (const std::string& name : names)
+    waiting.insert(waiting.end(), containers[name].begin(), containers[name].end());
+  for (const Container& container : waiting) tell("Container", container.name, "Waiting");
+  for (;;) {
+    std::vector<Container> remaining;
+    for (const Container& container : waiting) {
+      const bool is_job = jobs.contains(container.service);
+      TRY(const bool up, is_up(api, container, is_job));
+      if (up)
+        tell("Container", container.name, is_job ? "Exited" : "Healthy");
+      else
+        remaining.push_back(container);
+    }
+    waiting = std::move(remaining);
+    if (waiting.empty()) return {};
+    if (seconds && Clock::now() > deadline)
+      return fail(Code::kTimeout, "application not healthy after " + std::to_string(seconds) + "s");
+    std::this_thread::sleep_for(kPollInterval);
+  }
+}
+
+}  // namespace panal::compose

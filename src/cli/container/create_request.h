@@ -1,0 +1,15 @@
+// The body of POST /containers/create, from the flags of create and run.
+#pragma once
+#include "cli/command/session.h"
+
+namespace panal::cli {
+
+/// The folder of config.json there, with --use-api-socket.
+inline constexpr std::string_view kConfigInContainer = "/run/secrets/docker";
+
+Result<JsonObject> create_body(const Session& s);
+
+/// The proxies that the settings name for containers and builds, as variables in both cases.
+std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host);
+
+}  // namespace panal::cli

@@ -1,0 +1,121 @@
+#include "cli/container/device_options.h"
+
+#include <algorithm>
+
+#include "cli/options/mount.h"
+
+namespace panal::cli {
+
+namespace {
+
+bool is_mode(const std::string& text) { return !text.empty() && text.find_first_not_of("rwm") == text.npos; }
+
+// "vendor.com/class=name" names a device of the Container Device Interface.
+bool is_cdi(const std::string& text) {
+  return !text.starts_with('/') && text.contains('/') && text.contains('=');
+}
+
+Result<Json> device(const std::string& text) {
+  const auto parts = split(text, ':');
+  if (parts.empty() || parts[0].empty() || parts.size() > 3)
+    return fail(Code::kInvalid, "bad format for path: " + text);
+  if (parts.size() == 3 && !is_mode(parts[2])) return fail(Code::kInvalid, "bad mode specified: " + parts[2]);
+  std::string inside = parts[0], mode = "rwm";
+  if (parts.size() > 1 && is_mode(parts[1]))
+    mode = parts[1];
+  else if (parts.size() > 1 && !parts[1].empty())
+    inside = parts[1];
+  if (parts.size() > 2) mode = parts[2];
+  if (!inside.starts_with('/')) return fail(Code::kInvalid, inside + " is not an absolute path");
+  return Json(JsonObject{{"PathOnHost", parts[0]}, {"PathInContainer", inside}, {"CgroupPermissions", mode}});
+}
+
+/// "DEVICE:NUMBER".
+Result<Json> rate(const std::string& text, const char* key, bool in_bytes) {
+  const size_t colon = text.rfind(':');
+  if (colon == text.npos) return fail(Code::kInvalid, "bad format: " + text);
+  const std::string path = text.substr(0, colon), number = text.substr(colon + 1);
+  if (!path.starts_with("/dev/")) return fail(Code::kInvalid, "bad format for device path: " + text);
+  const auto value = in_bytes ? parse_bytes(number) : parse_int(number);
+  if (!value || *value < 0)
+    return fail(Code::kInvalid, "invalid rate for device: " + text +
+                                    ". The correct format is <device-path>:<number>" +
+                                    (in_bytes ? "[<unit>]" : "") + ". Number must be a positive integer");
+  return Json(JsonObject{{"Path", path}, {key, *value}});
+}
+
+Result<Json> graphics(const std::string& text) {
+  JsonArray capabilities = {"gpu"};
+  JsonObject out;
+  TRY(const auto fields, comma_fields(text));
+  for (const auto& field : fields) {
+    const size_t equals = field.find('=');
+    const std::string key = equals == field.npos ? "count" : field.substr(0, equals);
+    const std::string value = equals == field.npos ? field : field.substr(equals + 1);
+    if (key == "count") {
+      const auto count = value == "all" ? std::optional<int64_t>(-1) : parse_int(value);
+      if (!count)
+        return fail(Code::kInvalid,
+                    "invalid count (" + value + "): value must be either \"all\" or an integer");
+      out["Count"] = *count;
+    } else if (key == "device" || key == "capabilities") {
+      JsonArray all;
+      for (const auto& part : split(value, ',')) all.push_back(Json(part));
+      if (key == "device")
+        out["DeviceIDs"] = all;
+      else
+        capabilities.insert(capabilities.end() - 1, all.begin(), all.end());
+    } else if (key == "driver") {
+      out["Driver"] = value;
+    } else if (key == "options") {
+      JsonObject options;
+      for (const auto& part : split(value, ','))
+        options[part.substr(0, part.find('='))] = part.contains('=') ? part.substr(part.find('=') + 1) : "";
+      out["Options"] = options;
+    } else {
+      return fail(Code::kInvalid, "unexpected key '" + key + "' in '" + field + "'");
+    }
+  }
+  if (!out.contains("Count") && !out.contains("DeviceIDs")) out["Count"] = 1;
+  JsonArray choices;  // any of them will do
+  choices.push_back(std::move(capabilities));
+  out["Capabilities"] = choices;
+  return Json(out);
+}
+
+}  // namespace
+
+Result<> add_devices(const Args& args, JsonObject& host) {
+  JsonArray devices, requests, cdi;
+  for (const auto& text : args.all("device")) {
+    if (is_cdi(text)) {
+      cdi.push_back(Json(text));
+      continue;
+    }
+    TRY(Json mapping, device(text));
+    devices.push_back(std::move(mapping));
+  }
+  for (const auto& text : args.all("gpus")) {
+    TRY(Json request, graphics(text));
+    requests.push_back(std::move(request));
+  }
+  if (!cdi.empty()) requests.push_back(JsonObject{{"Driver", "cdi"}, {"DeviceIDs", cdi}});
+  if (!devices.empty()) host["Devices"] = devices;
+  if (!requests.empty()) host["DeviceRequests"] = requests;
+  for (const auto& [flag, key, in_bytes] : {std::tuple{"device-read-bps", "BlkioDeviceReadBps", true},
+                                            {"device-write-bps", "BlkioDeviceWriteBps", true},
+                                            {"device-read-iops", "BlkioDeviceReadIOps", false},
+                                            {"device-write-iops", "BlkioDeviceWriteIOps", false},
+                                            {"blkio-weight-device", "BlkioWeightDevice", false}}) {
+    JsonArray rates;
+    for (const auto& text : args.all(flag)) {
+      TRY(Json one,
+          rate(text, std::string_view(flag) == "blkio-weight-device" ? "Weight" : "Rate", in_bytes));
+      rates.push_back(std::move(one));
+    }
+    if (!rates.empty()) host[key] = rates;
+  }
+  return {};
+}
+
+}  // namespace panal::cli

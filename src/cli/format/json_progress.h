@@ -1,0 +1,34 @@
+// What the engine tells while it fetches, sends, loads or builds: JSON, a line each, shown as Docker does.
+#pragma once
+#include <cstdio>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "client/client.h"
+
+namespace panal::cli {
+
+class Progress {
+ public:
+  explicit Progress(FILE* out, bool quiet = false);
+  bool take(std::string_view data);
+  /// What went wrong, in the engine's words; its code for a command that failed, else 1.
+  Result<> result() const;
+  int code() const { return code_; }
+  /// Takes the `aux` of messages, such as the id of what was built.
+  std::function<void(const Json&)> on_aux;
+
+ private:
+  void line(const Json& message);
+  void on_screen(const std::string& id, const std::string& text);
+  std::string bar(const Json& message) const;
+
+  FILE* out_;
+  bool quiet_, terminal_;
+  std::string rest_, error_;
+  int code_ = 1;
+  std::map<std::string, size_t> rows_;  // of each id, from the top of the block
+};
+
+}  // namespace panal::cli

@@ -1,0 +1,172 @@
+#include "cli/format/values.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <ctime>
+#include <vector>
+
+namespace panal::cli {
+
+std::string harmless(std::string_view text) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const auto c = static_cast<uint8_t>(text[i]);
+    const bool is_high_control = c == 0xc2 && i + 1 < text.size() &&
+                                 static_cast<uint8_t>(text[i + 1]) >= 0x80 &&
+                                 static_cast<uint8_t>(text[i + 1]) < 0xa0;
+    if (is_high_control)
+      out += fmt::format("\\u00{:02x}", static_cast<uint8_t>(text[++i]));
+    else if ((c < 0x20 && c != '\n' && c != '\t') || c == 0x7f)
+      out += fmt::format("\\x{:02x}", c);
+    else
+      out += text[i];
+  }
+  return out;
+}
+
+static uint32_t code_of(std::string_view character) {
+  uint32_t code = static_cast<uint8_t>(character[0]);
+  if (character.size() > 1) code &= 0x7fu >> character.size();
+  for (size_t i = 1; i < character.size(); ++i) code = code << 6 | (character[i] & 0x3f);
+  return code;
+}
+
+size_t screen_width(std::string_view text) {
+  size_t width = 0;
+  while (!text.empty()) {
+    const size_t length = std::max<size_t>(1, utf8_length(text));
+    const uint32_t code = length > 1 ? code_of(text.substr(0, length)) : 0;
+    const auto within = [code](uint32_t first, uint32_t last) { return code >= first && code <= last; };
+    const bool is_wide = within(0x1100, 0x115f) || within(0x2e80, 0xa4cf) || within(0xac00, 0xd7a3) ||
+                         within(0xf900, 0xfaff) || within(0xfe30, 0xfe6f) || within(0xff00, 0xff60) ||
+                         within(0xffe0, 0xffe6) || within(0x1f300, 0x1f64f) || within(0x1f900, 0x1f9ff) ||
+                         within(0x20000, 0x3fffd);
+    const bool is_mark = within(0x300, 0x36f) || within(0x200b, 0x200f) || within(0xfe00, 0xfe0f);
+    width += is_mark ? 0 : is_wide ? 2 : 1;
+    text.remove_prefix(length);
+  }
+  return width;
+}
+
+// As Go's %.Ng: an exponent from as many digits on as are asked for.
+static std::string in_units(double value, double base, const std::vector<std::string_view>& units,
+                            int digits) {
+  size_t unit = 0;
+  while (value >= base && unit + 1 < units.size()) {
+    value /= base;
+    ++unit;
+  }
+  return fmt::format("{:.{}g}{}", value, digits, units[unit]);
+}
+
+std::string size_text(double bytes, int digits) {
+  return in_units(bytes, 1000, {"B", "kB", "MB", "GB", "TB", "PB", "EB", "ZB", "YB"}, digits);
+}
+std::string memory_text(double bytes) {
+  return in_units(bytes, 1024, {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB", "ZiB", "YiB"}, 4);
+}
+
+WallTime now() { return std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now()); }
+
+std::string since(WallTime then) { return human_duration(now() - then); }
+std::string since(const std::string& text) {
+  const auto then = parse_rfc3339(text);
+  return then ? since(*then) : "";
+}
+
+static std::string local_time(WallTime time, const char* form) {
+  const time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
+  struct tm parts{};
+  ::localtime_r(&seconds, &parts);
+  char out[64] = "";
+  std::strftime(out, sizeof out, form, &parts);
+  return out;
+}
+
+std::string go_time(WallTime time) { return local_time(time, "%Y-%m-%d %H:%M:%S %z %Z"); }
+
+std::string local_rfc3339(WallTime time) {
+  std::string text = local_time(time, "%Y-%m-%dT%H:%M:%S%z");
+  if (text.ends_with("+0000")) return text.substr(0, text.size() - 5) + "Z";
+  return text.insert(text.size() - 2, ":");
+}
+
+std::string go_time_text(const std::string& text) {
+  const size_t t = text.find('T');
+  if (t == text.npos) return text;
+  if (text.ends_with('Z'))
+    return text.substr(0, t) + " " + text.substr(t + 1, text.size() - t - 2) + " +0000 UTC";
+  const size_t zone = text.find_last_of("+-");
+  if (zone < t) return text;
+  std::string offset = text.substr(zone);
+  std::erase(offset, ':');
+  return text.substr(0, t) + " " + text.substr(t + 1, zone - t - 1) + " " + offset + " " + offset;
+}
+
+std::string short_id(std::string_view id) {
+  if (const size_t colon = id.find(':'); colon != id.npos) id.remove_prefix(colon + 1);
+  return std::string(id.substr(0, 12));
+}
+
+std::string cut_text(std::string_view text, size_t n) {
+  std::vector<size_t> begins;
+  for (size_t at = 0; at < text.size(); at += std::max<size_t>(1, utf8_length(text.substr(at))))
+    begins.push_back(at);
+  if (begins.size() <= n) return std::string(text);
+  return std::string(text.substr(0, begins[n - 1])) + "\xe2\x80\xa6";
+}
+
+std::string capital(std::string_view text) {
+  return text.empty() ? "" : upper(text.substr(0, 1)) + std::string(text.substr(1));
+}
+
+std::string go_quoted(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\')
+      out += {'\\', c};
+    else if (c == '\n' || c == '\t' || c == '\r')
+      out += c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\r";
+    else if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f)
+      out += fmt::format("\\x{:02x}", static_cast<uint8_t>(c));
+    else
+      out += c;
+  }
+  return out + "\"";
+}
+
+bool natural_less(std::string_view a, std::string_view b) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  const auto digits = [&](std::string_view& text) {
+    size_t length = 0;
+    while (length < text.size() && is_digit(text[length])) ++length;
+    std::string_view out = text.substr(0, length);
+    text.remove_prefix(length);
+    out.remove_prefix(std::min(out.find_first_not_of('0'), out.size()));
+    return out;
+  };
+  while (!a.empty() && !b.empty()) {
+    if (is_digit(a[0]) && is_digit(b[0])) {
+      const auto one = digits(a), other = digits(b);
+      if (one.size() != other.size()) return one.size() < other.size();
+      if (one != other) return one < other;
+      continue;
+    }
+    if (is_digit(a[0]) != is_digit(b[0])) return is_digit(a[0]);
+    if (a[0] != b[0]) return a[0] < b[0];
+    a.remove_prefix(1);
+    b.remove_prefix(1);
+  }
+  return a.size() < b.size();
+}
+
+std::string labels_text(const JsonObject& labels) {
+  std::vector<std::string> all;
+  for (const auto& [key, value] : labels) all.push_back(std::string(key) + "=" + str(value));
+  std::ranges::sort(all);
+  return join(all, ",");
+}
+
+}  // namespace panal::cli

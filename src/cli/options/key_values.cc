@@ -1,0 +1,131 @@
+#include "cli/options/key_values.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "base/fd.h"
+#include "base/text_encoding.h"
+
+namespace panal::cli {
+
+static void put(std::vector<std::string>& all, const std::string& entry) {
+  const std::string name = entry.substr(0, entry.find('='));
+  std::erase_if(all, [&](const std::string& old) { return old.substr(0, old.find('=')) == name; });
+  all.push_back(entry);
+}
+
+static Result<std::vector<std::string>> lines_of(const std::string& file) {
+  auto bytes = read_file(file);
+  if (!bytes) return fail(bytes.error());
+  TRY(const std::string text, plain_text(*bytes));
+  std::vector<std::string> out;
+  size_t number = 0;
+  for (std::string line : split(text, '\n')) {
+    ++number;
+    if (line.ends_with('\r')) line.pop_back();
+    line.erase(0, std::min(line.find_first_not_of(" \t\v\f"), line.size()));
+    if (line.empty() || line[0] == '#') continue;
+    const std::string name = line.substr(0, line.find('='));
+    if (name.empty())
+      return fail(Code::kInvalid,
+                  file + ": line " + std::to_string(number) + ": no variable name on line '" + line + "'");
+    if (name.find_first_of(" \t") != name.npos)
+      return fail(Code::kInvalid, file + ": line " + std::to_string(number) + ": variable '" + name +
+                                      "' contains whitespaces");
+    out.push_back(line);
+  }
+  return out;
+}
+
+Result<std::vector<std::string>> variables(const Args& args, std::string_view flag, bool unset) {
+  std::vector<std::string> out;
+  const auto here = [](const std::string& name) -> std::optional<std::string> {
+    const char* value = std::getenv(name.c_str());
+    return value ? std::optional(name + "=" + value) : std::nullopt;
+  };
+  for (const auto& file : args.all("env-file")) {
+    TRY(const auto lines, lines_of(file));
+    for (const auto& line : lines)
+      if (const auto entry = line.contains('=') ? std::optional(line) : here(line)) put(out, *entry);
+  }
+  for (const auto& text : args.all(flag)) {
+    if (text.empty() || text[0] == '=')
+      return fail(Code::kInvalid, "invalid argument \"" + text +
+                                      "\" for \"-e, --env\" flag: invalid environment variable: " + text);
+    const auto entry = text.contains('=') ? std::optional(text) : here(text);
+    if (entry || unset) put(out, entry.value_or(text));
+  }
+  return out;
+}
+
+Result<JsonObject> pairs(const Args& args, std::string_view flag, std::string_view file_flag) {
+  JsonObject out;
+  const auto add = [&](const std::string& text) {
+    const size_t equals = text.find('=');
+    out[text.substr(0, equals)] = equals == text.npos ? "" : text.substr(equals + 1);
+  };
+  if (!file_flag.empty())
+    for (const auto& file : args.all(file_flag)) {
+      TRY(const auto lines, lines_of(file));
+      for (const auto& line : lines) add(line);
+    }
+  for (const auto& text : args.all(flag)) add(text);
+  return out;
+}
+
+Json texts(const std::vector<std::string>& all) {
+  JsonArray out;
+  for (const auto& text : all) out.push_back(Json(text));
+  return out;
+}
+
+Result<Json> parse_ulimit(const std::string& text) {
+  const size_t equals = text.find('=');
+  if (equals == text.npos || equals == 0) return fail(Code::kInvalid, "invalid ulimit argument: " + text);
+  constexpr std::string_view kTypes[] = {"as",      "core",     "cpu",        "data",   "fsize", "locks",
+                                         "memlock", "msgqueue", "nice",       "nofile", "nproc", "rss",
+                                         "rtprio",  "rttime",   "sigpending", "stack"};
+  if (std::ranges::find(kTypes, text.substr(0, equals)) == std::end(kTypes))
+    return fail(Code::kInvalid, "invalid ulimit type: " + text.substr(0, equals));
+  const std::string limits = text.substr(equals + 1);
+  const size_t colon = limits.find(':');
+  const auto soft = parse_int(limits.substr(0, colon));
+  const auto hard = colon == limits.npos ? soft : parse_int(limits.substr(colon + 1));
+  if (!soft || !hard) return fail(Code::kInvalid, "invalid ulimit argument: " + text);
+  if (*hard != -1 && (*soft == -1 || *soft > *hard))
+    return fail(Code::kInvalid, "ulimit soft limit must be less than or equal to hard limit: " +
+                                    std::to_string(*soft) + " > " + std::to_string(*hard));
+  return Json(JsonObject{{"Name", text.substr(0, equals)}, {"Hard", *hard}, {"Soft", *soft}});
+}
+
+std::string capability(const std::string& text) {
+  const std::string name = upper(trim(text));
+  return name == "ALL" || name == "RESET" || name.starts_with("CAP_") ? name : "CAP_" + name;
+}
+
+Result<std::vector<std::string>> shell_words(const std::string& text) {
+  std::vector<std::string> out;
+  bool in_word = false;
+  char quote = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    const bool is_blank = c == ' ' || c == '\t' || c == '\n';
+    if (!in_word && is_blank) continue;
+    if (!in_word) out.emplace_back();
+    in_word = true;
+    if (c == '\\' && quote != '\'' && i + 1 < text.size())
+      out.back() += text[++i];
+    else if (quote && c == quote)
+      quote = 0;
+    else if (!quote && (c == '"' || c == '\''))
+      quote = c;
+    else if (!quote && is_blank)
+      in_word = false;
+    else
+      out.back() += c;
+  }
+  if (quote) return fail(Code::kInvalid, "invalid command line string");
+  return out;
+}
+
+}  // namespace panal::cli

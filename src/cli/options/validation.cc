@@ -1,0 +1,142 @@
+#include "cli/options/validation.h"
+
+#include <algorithm>
+
+#include "base/host_port.h"
+#include "cli/options/addresses.h"
+#include "cli/options/key_values.h"
+#include "cli/options/mount.h"
+#include "cli/options/network.h"
+#include "cli/options/resources.h"
+#include "cli/options/service_ports.h"
+
+namespace panal::cli {
+
+namespace {
+
+Result<> require(bool condition, const std::string& message) {
+  if (!condition) return fail(Code::kInvalid, message);
+  return {};
+}
+
+template <auto kParse>
+Result<> parses(const std::string& value) {
+  TRYV(kParse(value));
+  return {};
+}
+
+Result<> ip_address(const std::string& value) {
+  return require(is_ip(value), "IP address is not correctly formatted: " + value);
+}
+
+Result<> label(const std::string& value) {
+  return require(!trim(value.substr(0, value.find('='))).empty(),
+                 "invalid label '" + value + "': empty name");
+}
+
+Result<> variable(const std::string& value) {
+  return require(!value.empty() && value[0] != '=', "invalid environment variable: " + value);
+}
+
+Result<> key_and_value(const std::string& value) {
+  return require(value.contains('=') && value[0] != '=', "expected NAME=VALUE");
+}
+
+Result<> link(const std::string& value) {
+  return require(!value.empty() && std::ranges::count(value, ':') < 2, "bad format for links: " + value);
+}
+
+Result<> namespaced_sysctl(const std::string& value) {
+  constexpr std::string_view kPrefixes[] = {"net.",       "fs.mqueue.",        "kernel.msg", "kernel.sem",
+                                            "kernel.shm", "kernel.domainname", "user."};
+  std::string name = value.substr(0, value.find('='));
+  std::ranges::replace(name, '/', '.');
+  const auto matches = [&](std::string_view prefix) { return name.starts_with(prefix); };
+  return require(value.contains('=') && std::ranges::any_of(kPrefixes, matches),
+                 "sysctl '" + value + "' is not allowed");
+}
+
+Result<> device_rule(const std::string& value) {
+  const std::vector<std::string> fields = split(value, ' ');
+  return require(fields.size() == 3 && fields[0].size() == 1 && fields[1].contains(':'),
+                 "invalid device cgroup format '" + value + "'");
+}
+
+Result<> placement_preference(const std::string& value) {
+  return require(value.starts_with("spread="), "expected spread=LABEL, such as spread=node.labels.zone");
+}
+
+Result<> duration(const std::string& value) {
+  return require(nanoseconds_of(value) >= 0, "duration cannot be negative");
+}
+
+Result<> file_reference(const std::string& value) {
+  constexpr std::string_view kKeys[] = {"source", "src", "target", "uid", "gid", "mode"};
+  if (!value.contains('=')) return {};
+  TRY(const auto fields, comma_fields(value));
+  bool has_source = false;
+  for (const std::string& field : fields) {
+    const std::string key = lower(field.substr(0, field.find('=')));
+    TRYV(require(std::ranges::find(kKeys, key) != std::end(kKeys), "invalid field: " + key));
+    has_source |= key == "source" || key == "src";
+  }
+  return require(has_source, "source is required");
+}
+
+struct Rule {
+  std::string_view group;  // the first word of the command's name
+  std::string_view flags;  // separated by spaces
+  Result<> (*check)(const std::string& value);
+};
+
+constexpr Rule kRules[] = {
+    {"container", "dns", ip_address},
+    {"container", "label", label},
+    {"container", "env", variable},
+    {"container", "link", link},
+    {"container", "sysctl", namespaced_sysctl},
+    {"container", "device-cgroup-rule", device_rule},
+    {"container", "add-host", parses<parse_extra_host>},
+    {"container", "ulimit", parses<parse_ulimit>},
+    {"network", "label", label},
+    {"network", "link", link},
+    {"volume", "label", label},
+    {"secret", "label", label},
+    {"config", "label", label},
+    {"service", "label label-add container-label container-label-add", label},
+    {"service", "env env-add", variable},
+    {"service", "dns dns-add", ip_address},
+    {"service", "host host-add", parses<parse_extra_host>},
+    {"service", "mount mount-add", parses<parse_mount>},
+    {"service", "network network-add", parses<parse_network>},
+    {"service", "publish publish-add publish-rm", parses<parse_service_port>},
+    {"service", "ulimit ulimit-add", parses<parse_ulimit>},
+    {"service", "secret secret-add config config-add", file_reference},
+    {"service", "generic-resource generic-resource-add", key_and_value},
+    {"service", "placement-pref placement-pref-add placement-pref-rm", placement_preference},
+    {"service", "health-interval health-timeout health-start-period health-start-interval", duration},
+};
+
+std::string display_name(const Command& command, const std::string& name) {
+  for (const Flags& table : command.flags)
+    for (const Flag& flag : table)
+      if (flag.name == name && flag.letter) return "-" + std::string(1, flag.letter) + ", --" + name;
+  return "--" + name;
+}
+
+}  // namespace
+
+Result<> validate_flags(const Command& command, const Args& args) {
+  const std::string_view group = command.name.substr(0, command.name.find(' '));
+  for (const Rule& rule : kRules) {
+    if (rule.group != group) continue;
+    for (const std::string& flag : split(rule.flags, ' '))
+      for (const std::string& value : args.all(flag))
+        if (const auto valid = rule.check(value); !valid)
+          return fail(Code::kInvalid, "invalid argument \"" + value + "\" for \"" +
+                                          display_name(command, flag) + "\" flag: " + valid.error().message);
+  }
+  return {};
+}
+
+}  // namespace panal::cli

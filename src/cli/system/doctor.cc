@@ -1,0 +1,167 @@
+// `panal doctor`: prints the problems of the host and the swarm, each with its fix.
+#include <poll.h>
+#include <sys/wait.h>
+
+#include <cstdio>
+
+#include "cli/command/session.h"
+#include "cli/command/tables.h"
+#include "cli/format/values.h"
+#include "model/doctor_report.h"
+#include "sys/process/spawn.h"
+
+namespace panal::cli {
+namespace {
+
+constexpr int kPingTimeoutMs = 10'000;
+constexpr std::string_view kDefaultSocket = "/var/run/panal.sock";
+
+bool is_local(const Session& s) { return s.engine.address().host.starts_with("unix://"); }
+
+// With socket activation, a connection succeeds although the daemon fails to start. A request would hang.
+Result<> ping(const Session& s) {
+  if (!is_local(s)) return {};
+  TRY(const Fd fd, s.engine.connect());
+  TRYV(write_all(fd.get(), "GET /_ping HTTP/1.1\r\nHost: docker\r\nConnection: close\r\n\r\n"));
+  pollfd response{fd.get(), POLLIN, 0};
+  if (::poll(&response, 1, kPingTimeoutMs) == 0) return fail(Code::kTimeout, "no response");
+  return {};
+}
+
+std::string command_to_select_default(const Session& s) {
+  if (!s.choice.host.empty() || !s.choice.context.empty()) return "panal doctor";
+  if (!environment("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
+  if (!environment("DOCKER_CONTEXT").empty()) return "unset DOCKER_CONTEXT";
+  if (current_context(s.config, s.choice) != "default") return "panal context use default";
+  return "systemctl start panal";
+}
+
+Problem connection_problem(const Session& s, const Error& error) {
+  const std::string& host = s.engine.address().host;
+  if (error.code == Code::kForbidden)
+    return {"permission",
+            "This user may not use the daemon's socket " + host + ".",
+            "Use sudo, or join the docker group and log in again. Its members have root access.",
+            {"sudo usermod -aG docker \"$USER\""}};
+  if (!is_local(s))
+    return {"daemon",
+            "The request to the daemon at " + host + " failed: " + error.message,
+            "Check the address and the network, and run this on that host.",
+            {"panal doctor"}};
+  if (!host.ends_with("/run/panal.sock") && exists(std::string(kDefaultSocket)))
+    return {"daemon",
+            "The daemon at " + host + " is not running, but there is a socket at " +
+                std::string(kDefaultSocket) + ".",
+            "Select the local daemon.",
+            {command_to_select_default(s)}};
+  return {
+      "daemon",
+      "The daemon at " + host + (error.code == Code::kTimeout ? " does not respond." : " is not running."),
+      "Fix the other problems, and start it. If it fails again, its log gives the cause.",
+      {"systemctl restart panal", "journalctl -u panal -n 20"}};
+}
+
+Problem foreign_daemon_problem(Session& s) {
+  const std::string& host = s.engine.address().host;
+  const auto version = s.engine.get("/version");
+  if (version && text_at(*version, {"Platform", "Name"}).starts_with("Panal"))
+    return {"upgrade",
+            "The daemon at " + host + " runs an older release of Panal, which has no checks.",
+            "Upgrade the package on that host, and restart the daemon.",
+            {"systemctl restart panal"}};
+  return {"daemon",
+          "The daemon at " + host + " is not Panal.",
+          "Start Panal's daemon and select it.",
+          {command_to_select_default(s)}};
+}
+
+// panald knows the settings and the checks, so it examines the host when no daemon runs.
+Result<DoctorReport> diagnose_without_daemon(const Session& s) {
+  TRY(auto pipe, make_pipe());
+  Spawn program{.argv = {s.folder + "/panald", "--diagnose"}, .fds = {{pipe.second.get(), 1}}};
+  if (s.args.has("config-file"))
+    program.argv.insert(program.argv.end(), {"--config-file", s.args.get("config-file")});
+  TRY(const int pid, spawn(program));
+  pipe.second.reset();
+  const auto output = read_all(pipe.first.get());
+  ::waitpid(pid, nullptr, 0);
+  TRYV(output);
+  return from_text<DoctorReport>(*output);
+}
+
+Result<DoctorReport> diagnose(Session& s) {
+  const auto reachable = ping(s);
+  const auto response = reachable ? s.engine.get("/panal/doctor") : Result<Json>(fail(reachable.error()));
+  if (response) return from_json<DoctorReport>(*response);
+  if (reachable && response.error().code == Code::kNotFound) return DoctorReport{{foreign_daemon_problem(s)}};
+  // A daemon that responds to the ping is running, so its error is not a finding about the connection.
+  if (reachable && is_local(s)) return fail(response.error());
+
+  DoctorReport report;
+  if (is_local(s) && response.error().code != Code::kForbidden) {
+    auto host = diagnose_without_daemon(s);
+    if (host)
+      report = std::move(*host);
+    else
+      report.notes.push_back("The host was not checked: " + host.error().message + ".");
+  }
+  report.problems.insert(report.problems.begin(), connection_problem(s, response.error()));
+  return report;
+}
+
+// Text from other nodes and from tasks must not be able to fake a line, such as a command.
+std::string single_line(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  return harmless(text);
+}
+
+void print_report(const DoctorReport& report) {
+  for (const Problem& problem : report.problems) {
+    const std::string node = problem.node.empty() ? "" : problem.node + ": ";
+    std::puts(single_line("[" + problem.check + "] " + node + problem.message).c_str());
+    std::puts(single_line("  Fix: " + problem.fix).c_str());
+    for (const auto& command : problem.commands) std::puts(single_line("    " + command).c_str());
+    std::puts("");
+  }
+  std::fflush(stdout);
+  for (const auto& note : report.notes) std::fprintf(stderr, "%s\n", single_line(note).c_str());
+  const size_t count = report.problems.size();
+  if (count == 0)
+    std::fputs("No problems found.\n", stderr);
+  else
+    std::fprintf(stderr, "Found %zu %s.\n", count, count == 1 ? "problem" : "problems");
+}
+
+Result<int> run_doctor(Session& s) {
+  const std::string format = s.args.get("format");
+  if (format != "text" && format != "json")
+    return fail(Code::kInvalid, "invalid format \"" + format + "\": use text or json");
+  TRY(const DoctorReport report, diagnose(s));
+  if (format == "json")
+    std::puts(to_text(report).c_str());
+  else
+    print_report(report);
+  return report.problems.empty() ? 0 : 1;
+}
+
+constexpr Flag kDoctorFlags[] = {
+    {"config-file", 0, Kind::kText,
+     "Daemon configuration file to check if the daemon is not running, instead of /etc/panal/daemon.json"},
+    {"format", 0, Kind::kText, "Output format: text or json", "text"},
+};
+
+}  // namespace
+
+Table doctor_commands() {
+  static const Command kCommands[] = {
+      {"doctor",
+       "",
+       "",
+       "Check the host and the swarm for problems, and print their fixes",
+       {kDoctorFlags},
+       run_doctor},
+  };
+  return kCommands;
+}
+
+}  // namespace panal::cli

@@ -1,0 +1,25 @@
+// The user's login at a registry, for what the page asks of the engine. It goes from this program to the
+// engine: the browser never has it.
+#pragma once
+#include <optional>
+#include <string>
+
+#include "client/config.h"
+#include "io/stream.h"
+
+namespace panal::cli {
+
+/// For whose registry a request wants the login.
+struct LoginWish {
+  std::string image;
+  bool is_asked_for = false;  // by the user, who must hear that there is none
+};
+
+/// Clients log in whenever the engine asks a registry about an image. For a service the page says so, as
+/// `--with-registry-auth` does: `X-Panal-Login: IMAGE`, percent-encoded.
+std::optional<LoginWish> login_wish(const HttpRequest& request);
+
+/// X-Registry-Auth, from what `panal login` has stored by now in the user's `settings` folder. Runs programs.
+Result<Headers> login_for(const LoginWish& wish, const std::string& settings);
+
+}  // namespace panal::cli

@@ -1,0 +1,26 @@
+#include "client/openssl_loader.h"
+
+#include <dlfcn.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+
+namespace panal::cli {
+
+// libssl brings libcrypto with it.
+static void* library() {
+  const std::string name = "libssl.so." + std::to_string(OPENSSL_SHLIB_VERSION);
+  if (void* loaded = ::dlopen(name.c_str(), RTLD_NOW | RTLD_LOCAL)) return loaded;
+  std::fprintf(stderr, "%s\n", ::dlerror());
+  std::exit(1);
+}
+
+void* openssl_function(const char* name) {
+  static void* const kLibrary = library();
+  if (void* found = ::dlsym(kLibrary, name)) return found;
+  std::fprintf(stderr, "%s\n", ::dlerror());
+  std::exit(1);
+}
+
+}  // namespace panal::cli

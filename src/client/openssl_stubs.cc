@@ -1,0 +1,67 @@
+// OpenSSL's functions that others call in `panal`: the seal of a swarm's backup (sys/disk/vault/aes_seal.cc)
+// and the server behind `panal ui` (sys/tls/tls_stream.cc). Linked as usual they would load the libraries at
+// each start; here they are found when they are called. A call that lacks its line brings the libraries back:
+// test_package.StartTest.
+#include <openssl/hmac.h>
+#include <openssl/rand.h>
+
+#include "client/openssl_loader.h"
+
+#define CALL(result, function, parameters, arguments) \
+  result function parameters { return LATE(function) arguments; }
+
+using Bytes = unsigned char*;
+using ConstBytes = const unsigned char*;
+
+#pragma GCC visibility push(hidden)
+extern "C" {
+
+CALL(int, RAND_bytes, (Bytes out, int size), (out, size))
+CALL(const EVP_MD*, EVP_sha256, (), ())
+CALL(Bytes, HMAC,
+     (const EVP_MD* kind, const void* key, int key_size, ConstBytes data, size_t size, Bytes out,
+      unsigned* out_size),
+     (kind, key, key_size, data, size, out, out_size))
+
+CALL(EVP_CIPHER*, EVP_CIPHER_fetch, (OSSL_LIB_CTX * library, const char* name, const char* wishes),
+     (library, name, wishes))
+CALL(EVP_CIPHER_CTX*, EVP_CIPHER_CTX_new, (), ())
+CALL(void, EVP_CIPHER_CTX_free, (EVP_CIPHER_CTX * context), (context))
+CALL(int, EVP_CIPHER_CTX_ctrl, (EVP_CIPHER_CTX * context, int type, int number, void* data),
+     (context, type, number, data))
+CALL(int, EVP_EncryptInit_ex2,
+     (EVP_CIPHER_CTX * context, const EVP_CIPHER* cipher, ConstBytes key, ConstBytes nonce,
+      const OSSL_PARAM* more),
+     (context, cipher, key, nonce, more))
+CALL(int, EVP_EncryptUpdate, (EVP_CIPHER_CTX * context, Bytes out, int* out_size, ConstBytes data, int size),
+     (context, out, out_size, data, size))
+CALL(int, EVP_EncryptFinal_ex, (EVP_CIPHER_CTX * context, Bytes out, int* size), (context, out, size))
+CALL(int, EVP_DecryptInit_ex2,
+     (EVP_CIPHER_CTX * context, const EVP_CIPHER* cipher, ConstBytes key, ConstBytes nonce,
+      const OSSL_PARAM* more),
+     (context, cipher, key, nonce, more))
+CALL(int, EVP_DecryptUpdate, (EVP_CIPHER_CTX * context, Bytes out, int* out_size, ConstBytes data, int size),
+     (context, out, out_size, data, size))
+CALL(int, EVP_DecryptFinal_ex, (EVP_CIPHER_CTX * context, Bytes out, int* size), (context, out, size))
+
+CALL(void, ERR_clear_error, (), ())
+CALL(void, ERR_error_string_n, (unsigned long code, char* text, size_t size), (code, text, size))
+CALL(unsigned long, ERR_peek_error, (), ())
+CALL(unsigned long, ERR_peek_last_error, (), ())
+
+CALL(SSL*, SSL_new, (SSL_CTX * context), (context))
+CALL(void, SSL_free, (SSL * ssl), (ssl))
+CALL(int, SSL_set_fd, (SSL * ssl, int fd), (ssl, fd))
+CALL(void, SSL_set_accept_state, (SSL * ssl), (ssl))
+CALL(void, SSL_set_connect_state, (SSL * ssl), (ssl))
+CALL(int, SSL_do_handshake, (SSL * ssl), (ssl))
+CALL(int, SSL_is_init_finished, (const SSL* ssl), (ssl))
+CALL(int, SSL_get_error, (const SSL* ssl, int result), (ssl, result))
+CALL(long, SSL_get_verify_result, (const SSL* ssl), (ssl))
+CALL(int, SSL_read_ex, (SSL * ssl, void* into, size_t size, size_t* read), (ssl, into, size, read))
+CALL(int, SSL_write_ex, (SSL * ssl, const void* data, size_t size, size_t* written),
+     (ssl, data, size, written))
+CALL(int, SSL_shutdown, (SSL * ssl), (ssl))
+
+}  // extern "C"
+#pragma GCC visibility pop

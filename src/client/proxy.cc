@@ -1,0 +1,53 @@
+#include "client/proxy.h"
+
+#include "base/text.h"
+#include "client/config.h"
+#include "sys/http/proxy_settings.h"
+
+namespace panal::cli {
+
+std::optional<HostPort> tcp_endpoint(const Address& address) {
+  constexpr std::string_view kScheme = "tcp://";
+  if (!address.host.starts_with(kScheme)) return std::nullopt;
+  return parse_host_port(address.host.substr(0, address.host.find('/', kScheme.size())), 2375);
+}
+
+Result<std::optional<Proxy>> proxy_for(const Address& address) {
+  const auto target = tcp_endpoint(address);
+  if (!target) return std::nullopt;
+  const auto settings = proxy_settings([](const std::string& name) { return environment(name.c_str()); });
+  TRY(const auto server,
+      select_proxy(settings, address.tls ? TargetScheme::kHttps : TargetScheme::kHttp, *target));
+  if (!server) return std::nullopt;
+  if (server->scheme != "http" && server->scheme != "https")
+    return fail(Code::kInvalid, std::string(address.tls ? "HTTPS_PROXY" : "HTTP_PROXY") +
+                                    " must be an http:// or https:// URL; to connect directly, add " +
+                                    target->host + " to NO_PROXY");
+  Proxy proxy{.address = server->address, .tls = server->scheme == "https"};
+  if (server->has_credentials())
+    proxy.authorization =
+        "Proxy-Authorization: Basic " + base64(server->username + ":" + server->password) + "\r\n";
+  return proxy;
+}
+
+Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon) {
+  TRY(Fd fd, dial({.host = "tcp://" + proxy.address.text()}));
+  if (!proxy.tls) return fd;
+  return secure(std::move(fd), daemon.tls ? daemon : Address{}, proxy.address.host);
+}
+
+Result<> open_tunnel(int fd, const Proxy& proxy, const HostPort& target) {
+  const std::string authority = target.text();
+  TRYV(write_all(fd, "CONNECT " + authority + " HTTP/1.1\r\nHost: " + authority + "\r\n" +
+                         proxy.authorization + "\r\n"));
+  // Bytes after the header belong to the tunnel, so the header is read one byte at a time.
+  std::string header;
+  char byte = 0;
+  while (!header.ends_with("\r\n\r\n") && header.size() < 65536 && ::read(fd, &byte, 1) == 1) header += byte;
+  const std::string status = header.substr(0, header.find('\r'));
+  const std::vector<std::string> fields = split(status, ' ');
+  if (header.ends_with("\r\n\r\n") && fields.size() > 1 && fields[1] == "200") return {};
+  return fail(Code::kUnavailable, "proxy " + proxy.address.text() + " refused the connection: " + status);
+}
+
+}  // namespace panal::cli

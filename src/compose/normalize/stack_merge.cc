@@ -1,0 +1,147 @@
+// The merge rules of `docker stack deploy`. It decodes each file before it merges them, so it cannot tell
+// `false`, `0` or `""` from an absent field, and it sorts the lists that it merges by key.
+//
+// Three of its rules lose data, and Panal does not follow them. Docker appends `healthcheck.test` to the
+// earlier command, keeps one port for each published number whatever the protocol, and drops
+// `logging.options` if the earlier file has none.
+#include <algorithm>
+
+#include "base/text.h"
+#include "compose/normalize/merge.h"
+#include "compose/spec/map_index.h"
+
+namespace panal::compose {
+namespace {
+
+void merge_fields(YamlNode& base, YamlNode& over, Fields fields);
+
+// `!reset` and `!override` mean the same as in Compose.
+bool replaces(const YamlNode& base, const YamlNode& over) {
+  return !over.tag.empty() || base.is_null() || base.tag == "!reset";
+}
+
+bool is_zero(const YamlNode& value, const Field& field) {
+  if (field.form == Form::kText) return value.text.empty();
+  const bool is_optional_count = field.form == Form::kWhole && field.kept == Kept::kGiven;
+  if (is_optional_count || field.name == "cpus") return false;
+  return value.text == "false" || value.text == "0" || value.text == "0s";
+}
+
+std::string port_identity(const YamlNode& port) {
+  const std::string published = port.text_of("published");
+  const bool is_dynamic = published.empty() || published == "0";
+  return port.text + (is_dynamic ? ":" + port.text_of("target") : published) + "/" +
+         lower(port.text_of("protocol"));
+}
+
+// The key by which Docker merges and sorts a list; empty for a list that it only appends to.
+std::string_view list_key(std::string_view field) {
+  if (field == "secrets" || field == "configs") return "source";
+  return field == "volumes" ? "target" : "";
+}
+
+void sort_keyed_lists(YamlNode& service, const std::vector<std::string>& fields) {
+  for (const std::string& field : fields) {
+    std::vector<YamlNode>& items = service.at(field).items;
+    const auto key = [&](const YamlNode& item) { return item.text + item.text_of(list_key(field)); };
+    drop_replaced(items, key);
+    drop_replaced(items, *field_named(kService, field));  // Docker would fail on two entries with one target
+    std::ranges::sort(items, {}, key);
+  }
+}
+
+void merge_entries(YamlNode& base, YamlNode& over, const Field& field) {
+  MapIndex index(base);
+  for (YamlEntry& entry : over.entries) {
+    YamlNode& earlier = index.at(entry.key);
+    YamlNode& later = entry.value;
+    if (replaces(earlier, later)) {
+      earlier = std::move(later);
+    } else if (field.name == "networks") {
+      if (later.is_null()) continue;
+      earlier.erase("aliases");
+      if (YamlNode* aliases = later.find("aliases")) earlier.at("aliases") = std::move(*aliases);
+    } else if (field.form == Form::kNamed) {
+      merge_object(earlier, std::move(later), field.fields);
+    } else if (field.form != Form::kVariables || !later.text.empty() || earlier.text.empty()) {
+      earlier = std::move(later);
+    }
+  }
+}
+
+bool changes_log_driver(const YamlNode& base, const YamlNode& over) {
+  const std::string earlier = base.text_of("driver");
+  const std::string later = over.text_of("driver");
+  return !earlier.empty() && !later.empty() && earlier != later;
+}
+
+void merge_value(YamlNode& base, YamlNode& over, const Field& field) {
+  if (replaces(base, over) || (field.name == "logging" && changes_log_driver(base, over))) {
+    base = std::move(over);
+  } else if (over.is_null()) {
+    return;
+  } else if (field.form == Form::kObject && over.is_map()) {
+    merge_fields(base, over, field.fields);
+  } else if (field.form == Form::kCommand || field.form == Form::kTest) {
+    if (!over.items.empty() || over.is_text()) base = std::move(over);
+  } else if (over.is_list()) {
+    std::ranges::move(over.items, std::back_inserter(base.items));
+  } else if (over.is_map()) {
+    merge_entries(base, over, field);
+  } else if (!is_zero(over, field)) {
+    base = std::move(over);
+  }
+}
+
+void merge_fields(YamlNode& base, YamlNode& over, Fields fields) {
+  MapIndex index(base);
+  for (YamlEntry& entry : over.entries) {
+    if (const Field* field = field_named(fields, entry.key))
+      merge_value(index.at(entry.key), entry.value, *field);
+    else
+      index.at(entry.key) = std::move(entry.value);
+  }
+}
+
+void merge_service(YamlNode& base, YamlNode& over) {
+  // Docker sorts these lists even if the later file does not mention them.
+  std::vector<std::string> keyed;
+  for (const YamlEntry& entry : base.entries) {
+    if (!list_key(entry.key).empty() && entry.value.is_list()) keyed.push_back(entry.key);
+  }
+  const bool had_ports = base.find("ports") && base.find("ports")->is_list();
+  merge_fields(base, over, kService);
+  sort_keyed_lists(base, keyed);
+  if (had_ports) drop_replaced(base.at("ports").items, port_identity);
+}
+
+// Services are merged. A later network, volume, secret or config replaces the earlier one as a whole.
+void merge_section(YamlNode& base, YamlEntry& section) {
+  MapIndex index(base);
+  for (YamlEntry& entry : section.value.entries) {
+    const bool is_new = !index.find(entry.key);
+    YamlNode& earlier = index.at(entry.key);
+    if (section.key == "services" && !replaces(earlier, entry.value))
+      merge_service(earlier, entry.value);
+    else
+      earlier = std::move(entry.value);
+    if (is_new) base.entries.back().mark = entry.mark;
+  }
+}
+
+}  // namespace
+
+void merge_stack_files(YamlNode& base, YamlNode over) {
+  YamlNode rest = YamlNode::map();
+  for (YamlEntry& section : over.entries) {
+    const Field* field = field_named(kFile, section.key);
+    YamlNode* earlier = field && field->form == Form::kNamed ? base.find(section.key) : nullptr;
+    if (earlier && !replaces(*earlier, section.value))
+      merge_section(*earlier, section);
+    else
+      rest.entries.push_back(std::move(section));
+  }
+  merge_object(base, std::move(rest), kFile);
+}
+
+}  // namespace panal::compose

@@ -1,0 +1,153 @@
+#include <algorithm>
+
+#include "compose/plan/convert.h"
+#include "compose/stack/privileges.h"
+#include "compose/stack/stack.h"
+
+namespace panal::compose {
+namespace {
+
+struct Limit {
+  std::string_view field;
+  std::string_view why;
+};
+
+constexpr Limit kRefused[] = {
+    {"blkio_config", "tasks cannot have block I/O limits"},
+    {"cgroup", "each task has its own cgroup"},
+    {"cgroup_parent", "each task has its own cgroup"},
+    {"cpu_count", "use deploy.resources.limits.cpus"},
+    {"cpu_percent", "use deploy.resources.limits.cpus"},
+    {"cpu_period", "use deploy.resources.limits.cpus"},
+    {"cpu_quota", "use deploy.resources.limits.cpus"},
+    {"cpu_rt_period", "tasks cannot use real-time CPU scheduling"},
+    {"cpu_rt_runtime", "tasks cannot use real-time CPU scheduling"},
+    {"cpu_shares", "use deploy.resources.reservations.cpus"},
+    {"cpuset", "tasks cannot be pinned to CPUs"},
+    {"device_cgroup_rules", "tasks cannot use host devices"},
+    {"devices", "tasks cannot use host devices"},
+    {"external_links", "attach both services to the same network"},
+    {"gpus", "use deploy.resources.reservations.generic_resources"},
+    {"ipc", "tasks cannot share namespaces"},
+    {"mac_address", "the swarm assigns MAC addresses"},
+    {"models", "AI models are not supported"},
+    {"oom_kill_disable", "tasks cannot disable the OOM killer"},
+    {"pid", "tasks cannot share namespaces"},
+    {"post_start", "tasks cannot have lifecycle hooks"},
+    {"pre_stop", "tasks cannot have lifecycle hooks"},
+    {"privileged", "use cap_add to grant the capabilities that the service needs"},
+    {"provider", "provider services are not supported"},
+    {"runtime", "set default-runtime in each node's daemon settings instead"},
+    {"storage_opt", "tasks cannot have storage options"},
+    {"use_api_socket", "mount the API socket as a volume instead"},
+    {"userns_mode", "tasks follow the userns-remap setting of their node"},
+    {"uts", "tasks cannot share namespaces"},
+    {"volumes_from", "mount the same named volume in both services"},
+};
+
+// `docker stack deploy` deploys the service without these.
+constexpr Limit kUnsupportedInStacks[] = {
+    {"cgroup_parent", "each task has its own cgroup"},
+    {"devices", "tasks cannot use devices; see deploy.resources.reservations.generic_resources"},
+    {"external_links", "attach both services to the same network"},
+    {"ipc", "tasks cannot share namespaces"},
+    {"mac_address", "the swarm assigns MAC addresses"},
+    {"network_mode", "to use the host's network, attach a network with `external: true` and `name: host`"},
+    {"oom_score_adj", "deploy with `panal compose up --swarm` to apply it"},
+    {"pid", "tasks cannot share namespaces"},
+    {"privileged", "use cap_add to grant the capabilities that the service needs"},
+    {"security_opt",
+     "deploy with `panal compose up --swarm` to apply no-new-privileges, seccomp and apparmor"},
+    {"shm_size", "mount a volume of type tmpfs at /dev/shm"},
+    {"tmpfs", "use a volume of type tmpfs"},
+    {"userns_mode", "tasks follow the userns-remap setting of their node"},
+};
+
+constexpr std::string_view kIgnored[] = {
+    "annotations", "attach",         "container_name", "credential_spec", "domainname",        "expose",
+    "links",       "mem_swappiness", "memswap_limit",  "pull_policy",     "pull_refresh_after"};
+constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_name", "ipv4_address",
+                                                   "ipv6_address", "link_local_ips", "mac_address"};
+
+constexpr size_t kMaxListedPorts = 10;  // of one service, in the warning about addresses
+
+bool is_shared(const YamlNode& service) {
+  const std::string mode = service.text_of("network_mode");
+  return !mode.empty() && mode != "host" && mode != "none";
+}
+
+bool is_ignored_by_dialect(const Project& project, std::string_view field) {
+  return project.dialect == Dialect::kStack &&
+         std::ranges::find(kUnsupportedInStacks, field, &Limit::field) != std::end(kUnsupportedInStacks);
+}
+
+}  // namespace
+
+std::vector<std::string> unsupported_in_stack(const Project& project) {
+  std::vector<std::string> out;
+  if (project.dialect != Dialect::kStack) return out;
+  for (const YamlEntry& service : project.section("services").entries) {
+    const auto note = [&](std::string_view field, std::string_view advice) {
+      out.push_back("Ignoring unsupported option services." + service.key + "." + std::string(field) + ": " +
+                    std::string(advice));
+    };
+    for (const Limit& limit : kUnsupportedInStacks) {
+      if (service.value.find(limit.field)) note(limit.field, limit.why);
+    }
+    if (service.value.text_of("restart") == "no" && !below(service.value, {"deploy", "restart_policy"}) &&
+        !project.awaited.contains(service.key))
+      note("restart", "tasks are restarted unless deploy.restart_policy.condition is none");
+    const YamlNode* mounts = service.value.find("volumes");
+    const auto has_mode = [](const YamlNode& mount) { return below(mount, {"tmpfs", "mode"}) != nullptr; };
+    if (mounts && std::ranges::any_of(mounts->items, has_mode))
+      note("volumes.tmpfs.mode", "deploy with `panal compose up --swarm` to apply it");
+  }
+  return out;
+}
+
+std::vector<std::string> refused_in_stack(const Project& project) {
+  std::vector<std::string> out;
+  for (const YamlEntry& service : project.section("services").entries) {
+    const std::string path = "services." + service.key + ".";
+    for (const Limit& limit : kRefused) {
+      if (service.value.find(limit.field) && !is_ignored_by_dialect(project, limit.field))
+        out.push_back(path + std::string(limit.field) + ": " + std::string(limit.why));
+    }
+    if (project.dialect == Dialect::kStack) continue;
+    if (const auto privileges = stack_privileges(project, service.value); !privileges)
+      out.push_back(path + "security_opt: " + privileges.error().message);
+    if (is_shared(service.value))
+      out.push_back(path +
+                    "network_mode: tasks cannot share namespaces; only \"host\" and \"none\" are supported");
+  }
+  return out;
+}
+
+std::vector<std::string> ignored_in_stack(const Project& project) {
+  std::vector<std::string> out;
+  for (const YamlEntry& service : project.section("services").entries) {
+    const auto note = [&](const YamlNode& there, std::string_view field, const std::string& path = "") {
+      if (there.find(field)) out.push_back("services." + service.key + "." + path + std::string(field));
+    };
+    for (const std::string_view field : kIgnored) note(service.value, field);
+    if (service.value.text_of("isolation") != "default") note(service.value, "isolation");
+    if (const YamlNode* reservations = below(service.value, {"deploy", "resources", "reservations"}))
+      note(*reservations, "devices", "deploy.resources.reservations.");
+    const YamlNode* networks = service.value.find("networks");
+    for (const YamlEntry& network : networks ? networks->entries : std::vector<YamlEntry>()) {
+      for (const std::string_view field : kIgnoredInNetworks)
+        note(network.value, field, "networks." + network.key + ".");
+    }
+    const YamlNode* ports = service.value.find("ports");
+    size_t bound_count = 0;
+    for (const YamlNode& port : ports ? ports->items : std::vector<YamlNode>()) {
+      const std::string address = port.text_of("host_ip");
+      if (!address.empty() && address != "0.0.0.0" && address != "::" && ++bound_count <= kMaxListedPorts)
+        out.push_back("services." + service.key + ".ports: " + address + " (port " +
+                      port.text_of("published") + " is published on every address of every node)");
+    }
+  }
+  return out;
+}
+
+}  // namespace panal::compose

@@ -1,0 +1,151 @@
+#include "compose/stack/diff.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "compose/stack/canonical.h"
+
+namespace panal::compose {
+namespace {
+
+struct SpecField {
+  std::string_view path;  // in the spec
+  std::string_view field;
+};
+constexpr SpecField kSpecFields[] = {
+    {"Labels.com.docker.stack.image", "image"},
+    {"Mode", "deploy.mode"},
+    {"EndpointSpec.Ports", "ports"},
+    {"EndpointSpec.Mode", "deploy.endpoint_mode"},
+    {"UpdateConfig", "deploy.update_config"},
+    {"RollbackConfig", "deploy.rollback_config"},
+    {"Labels", "deploy.labels"},
+    {"TaskTemplate.Networks", "networks"},
+    {"TaskTemplate.Resources", "deploy.resources"},
+    {"TaskTemplate.RestartPolicy", "deploy.restart_policy"},
+    {"TaskTemplate.Placement", "deploy.placement"},
+    {"TaskTemplate.LogDriver", "logging"},
+    {"TaskTemplate.ContainerSpec.Command", "entrypoint"},
+    {"TaskTemplate.ContainerSpec.Args", "command"},
+    {"TaskTemplate.ContainerSpec.Env", "environment"},
+    {"TaskTemplate.ContainerSpec.Mounts", "volumes"},
+    {"TaskTemplate.ContainerSpec.Secrets", "secrets"},
+    {"TaskTemplate.ContainerSpec.Configs", "configs"},
+    {"TaskTemplate.ContainerSpec.Healthcheck", "healthcheck"},
+    {"TaskTemplate.ContainerSpec.Labels", "labels"},
+    {"TaskTemplate.ContainerSpec.Hostname", "hostname"},
+    {"TaskTemplate.ContainerSpec.User", "user"},
+    {"TaskTemplate.ContainerSpec.Dir", "working_dir"},
+    {"TaskTemplate.ContainerSpec.TTY", "tty"},
+    {"TaskTemplate.ContainerSpec.OpenStdin", "stdin_open"},
+    {"TaskTemplate.ContainerSpec.ReadOnly", "read_only"},
+    {"TaskTemplate.ContainerSpec.StopSignal", "stop_signal"},
+    {"TaskTemplate.ContainerSpec.StopGracePeriod", "stop_grace_period"},
+    {"TaskTemplate.ContainerSpec.Groups", "group_add"},
+    {"TaskTemplate.ContainerSpec.CapabilityAdd", "cap_add"},
+    {"TaskTemplate.ContainerSpec.CapabilityDrop", "cap_drop"},
+    {"TaskTemplate.ContainerSpec.Sysctls", "sysctls"},
+    {"TaskTemplate.ContainerSpec.Hosts", "extra_hosts"},
+    {"TaskTemplate.ContainerSpec.DNSConfig", "dns"},
+    {"TaskTemplate.ContainerSpec.Init", "init"},
+    {"TaskTemplate.ContainerSpec.Ulimits", "ulimits"},
+    {"TaskTemplate.ContainerSpec.OomScoreAdj", "oom_score_adj"},
+    {"TaskTemplate.ContainerSpec.Privileges", "security_opt"},
+};
+// The image stands in a label as it was asked for, the rest is what a registry made of it.
+constexpr std::string_view kNotOfFiles[] = {"Name",
+                                            "TaskTemplate.ForceUpdate",
+                                            "TaskTemplate.Runtime",
+                                            "TaskTemplate.ContainerSpec.Image",
+                                            "TaskTemplate.ContainerSpec.Isolation",
+                                            "TaskTemplate.Placement.Platforms"};
+
+bool says_nothing(const Json& value) {
+  if (value.is_null()) return true;
+  if (value.is_string()) return value.get_string().empty();
+  if (value.is_bool()) return !value.get_bool();
+  if (value.is_number()) return value.to_number<double>() == 0;
+  if (value.is_array()) return value.get_array().empty();
+  return value.get_object().empty();
+}
+
+// What the swarm puts in for what a file does not say.
+constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
+    {"EndpointSpec.Mode", "vip"},
+    {"UpdateConfig.FailureAction", "pause"},
+    {"UpdateConfig.Monitor", "5000000000"},
+    {"UpdateConfig.Order", "stop-first"},
+    {"RollbackConfig.FailureAction", "pause"},
+    {"RollbackConfig.Monitor", "5000000000"},
+    {"RollbackConfig.Order", "stop-first"},
+    {"TaskTemplate.RestartPolicy.Condition", "any"},
+    {"TaskTemplate.RestartPolicy.Delay", "5000000000"},
+};
+
+/// The same text for the same content: without what says nothing, and sorted by names.
+std::string text_of(const Json& value) {
+  if (value.is_string()) return std::string(value.get_string());
+  std::string out;
+  if (value.is_array()) {
+    for (const Json& item : value.get_array()) out += text_of(item) + "\n";
+    return out;
+  }
+  if (!value.is_object()) return dump(value);
+  std::map<std::string, std::string> members;
+  for (const auto& [key, member] : value.get_object())
+    if (!says_nothing(member)) members[std::string(key)] = text_of(member);
+  for (const auto& [key, text] : members) out += key + ": " + text + "\n";
+  return out;
+}
+
+using Values = std::map<std::string, std::string>;  // by their paths
+
+// Lists are one value each: what is before and after in them matters.
+void collect(const Json& value, const std::string& path, Values& out) {
+  if (says_nothing(value) || std::ranges::find(kNotOfFiles, path) != std::end(kNotOfFiles)) return;
+  if (!value.is_object()) {
+    const std::string text = text_of(value);
+    const std::pair<std::string_view, std::string_view> one{path, text};
+    if (std::ranges::find(kDefaults, one) == std::end(kDefaults)) out[path] = text;
+    return;
+  }
+  for (const auto& [key, inner] : value.get_object())
+    collect(inner, (path.empty() ? "" : path + ".") + std::string(key), out);
+}
+
+std::string field_of(const std::string& path) {
+  if (path == "Mode.Replicated.Replicas") return "deploy.replicas";
+  for (const SpecField& known : kSpecFields)
+    if (path == known.path || path.starts_with(std::string(known.path) + "."))
+      return std::string(known.field);
+  return path;
+}
+
+std::string at(const Values& values, const std::string& path) {
+  const auto there = values.find(path);
+  return there == values.end() ? "" : there->second;
+}
+
+}  // namespace
+
+std::vector<Difference> differences(const Json& before, const Json& after) {
+  Values old_values, new_values;
+  collect(canonical_spec(before), "", old_values);
+  collect(canonical_spec(after), "", new_values);
+  Values paths = old_values;
+  paths.insert(new_values.begin(), new_values.end());
+  std::vector<Difference> out;
+  for (const auto& [path, ignored] : paths) {
+    Difference found{field_of(path), at(old_values, path), at(new_values, path)};
+    if (found.before == found.after) continue;
+    if (found.field != "image" && found.field != "deploy.replicas") found.before = found.after = "";
+    const bool is_new = std::ranges::find(out, found.field, &Difference::field) == out.end();
+    if (is_new) out.push_back(std::move(found));
+  }
+  // What people look for first.
+  std::ranges::stable_partition(
+      out, [](const Difference& one) { return one.field == "image" || one.field == "deploy.replicas"; });
+  return out;
+}
+
+}  // namespace panal::compose

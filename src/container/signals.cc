@@ -1,0 +1,49 @@
+#include "container/signals.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/text.h"
+
+namespace panal {
+
+// Linux's numbers on amd64 and arm64, with the older names that some have.
+static constexpr std::array<std::pair<std::string_view, int>, 34> kNames = {
+    {{"HUP", 1},    {"INT", 2},   {"QUIT", 3},  {"ILL", 4},   {"TRAP", 5},  {"ABRT", 6},    {"IOT", 6},
+     {"BUS", 7},    {"FPE", 8},   {"KILL", 9},  {"USR1", 10}, {"SEGV", 11}, {"USR2", 12},   {"PIPE", 13},
+     {"ALRM", 14},  {"TERM", 15}, {"CHLD", 17}, {"CLD", 17},  {"CONT", 18}, {"STOP", 19},   {"TSTP", 20},
+     {"TTIN", 21},  {"TTOU", 22}, {"URG", 23},  {"XCPU", 24}, {"XFSZ", 25}, {"VTALRM", 26}, {"PROF", 27},
+     {"WINCH", 28}, {"IO", 29},   {"POLL", 29}, {"PWR", 30},  {"SYS", 31},  {"STKFLT", 16}}};
+
+// The first two real-time signals are the C library's own.
+static constexpr int kFirstRealTime = 34, kLastSignal = 64;
+
+static std::optional<int> real_time(std::string_view name) {
+  const bool from_first = name.starts_with("RTMIN");
+  if (!from_first && !name.starts_with("RTMAX")) return std::nullopt;
+  const std::string_view distance = name.substr(5);
+  if (distance.empty()) return from_first ? kFirstRealTime : kLastSignal;
+  if (distance[0] != (from_first ? '+' : '-')) return std::nullopt;
+  const auto steps = parse_int(distance.substr(1));
+  if (!steps || *steps < 0 || *steps > kLastSignal - kFirstRealTime) return std::nullopt;
+  return from_first ? kFirstRealTime + static_cast<int>(*steps) : kLastSignal - static_cast<int>(*steps);
+}
+
+Result<int> parse_signal(const std::string& text) {
+  const auto unknown = [&] { return fail(Code::kInvalid, "invalid signal: " + text); };
+  if (const auto number = parse_int(text)) {
+    if (*number < 1 || *number > kLastSignal) return unknown();
+    return static_cast<int>(*number);
+  }
+  std::string name = upper(text);
+  if (name.starts_with("SIG")) name = name.substr(3);
+  const auto known = std::ranges::find(kNames, std::string_view(name), &decltype(kNames)::value_type::first);
+  if (known != kNames.end()) return known->second;
+  if (const auto number = real_time(name)) return *number;
+  return unknown();
+}
+
+}  // namespace panal

@@ -1,0 +1,231 @@
+#include "daemon/host_facts.h"
+
+#include <arpa/inet.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/utsname.h>
+
+#include <bit>
+#include <filesystem>
+
+#include "base/json.h"
+#include "daemon/cgroup_view.h"
+#include "daemon/docker_paths.h"
+#include "daemon/security_profiles.h"
+#include "daemon/system_info.h"
+#include "doctor/certificate_file.h"
+#include "sys/diagnostics/kernel_features.h"
+#include "sys/diagnostics/socket_probes.h"
+#include "sys/process/find_program.h"
+#include "sys/process/spawn.h"
+
+namespace panal {
+namespace {
+
+std::string text_of(const std::string& path) { return std::string(trim(read_file(path).value_or(""))); }
+
+// The rows of a table in /proc whose columns are separated by tabs.
+std::vector<std::vector<std::string>> table_of(const std::string& path, size_t min_columns) {
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& line : split(text_of(path), '\n'))
+    if (auto row = split(line, '\t'); row.size() >= min_columns) rows.push_back(std::move(row));
+  return rows;
+}
+
+std::filesystem::path own_executable() {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/exe", error);
+}
+
+void add_cgroup_facts(KernelFacts& facts) {
+  facts.cgroup_v2 = cgroup_is_v2();
+  const auto v2_controllers = split(text_of("/sys/fs/cgroup/cgroup.controllers"), ' ');
+  for (const std::string name : {"cpu", "memory", "pids"}) {
+    const bool is_available = facts.cgroup_v2 ? std::ranges::count(v2_controllers, name) > 0
+                                              : exists("/sys/fs/cgroup/" + name + "/cgroup.procs");
+    if (!is_available) facts.missing_controllers.insert(name);
+  }
+  // Recent kernels omit controllers without v1 support from /proc/cgroups, so the command line decides.
+  constexpr std::string_view kDisable = "cgroup_disable=";
+  for (const auto& parameter : split(text_of("/proc/cmdline"), ' '))
+    if (parameter.starts_with(kDisable))
+      for (const auto& name : split(parameter.substr(kDisable.size()), ','))
+        facts.disabled_controllers.insert(name);
+  // Older Raspberry Pi kernels disable the memory controller without a parameter.
+  for (const auto& row : table_of("/proc/cgroups", 4))
+    if (row[3] == "0") facts.disabled_controllers.insert(row[0]);
+}
+
+KernelFacts kernel_facts() {
+  utsname names{};
+  ::uname(&names);
+  KernelFacts facts{.release = names.release,
+                    .missing_modules = missing_kernel_features({"bridge", "veth", "vxlan"})};
+  facts.has_module_directory = exists("/lib/modules/" + facts.release);
+  facts.is_raspberry_pi = exists("/boot/firmware/cmdline.txt");
+  add_cgroup_facts(facts);
+  facts.conntrack_count = parse_int(text_of("/proc/sys/net/netfilter/nf_conntrack_count")).value_or(0);
+  facts.conntrack_max = parse_int(text_of("/proc/sys/net/netfilter/nf_conntrack_max")).value_or(0);
+  return facts;
+}
+
+// Before the daemon's first start, the data root does not exist.
+StorageFacts storage_facts(const std::string& data_root) {
+  std::filesystem::path path = data_root;
+  while (!exists(path) && path.has_relative_path()) path = path.parent_path();
+  StorageFacts facts{.data_root = data_root, .file_system = file_system_of(path)};
+  struct statvfs info{};
+  facts.read_only = ::statvfs(path.c_str(), &info) == 0 && (info.f_flag & ST_RDONLY) != 0;
+  if (const auto space = disk_space(path)) facts.space = *space;
+  return facts;
+}
+
+HostFacts read_host_facts(const DaemonOptions& options) {
+  HostFacts facts{.kernel = kernel_facts(), .storage = storage_facts(options.data_root)};
+  facts.config_file = options.config_file;
+  struct stat info{};
+  if (::stat("/proc/self/exe", &info) == 0) facts.installed = WallTime(std::chrono::seconds(info.st_mtime));
+  for (const char* program : {"conmon", "crun"})
+    if (find_program(program).empty()) facts.missing_programs.emplace_back(program);
+  // The PATH of users other than root lacks the sbin directories.
+  if (find_program("nft").empty() && find_program("/usr/sbin/nft").empty())
+    facts.missing_programs.emplace_back("nft");
+  if (find_program(own_executable().parent_path() / "panal-unpack").empty())
+    facts.missing_programs.emplace_back("panal-unpack");
+  return facts;
+}
+
+// The IPv4 routes of the main table, including the default route.
+std::vector<HostRoute> read_routes() {
+  std::vector<HostRoute> routes;
+  for (const auto& row : table_of("/proc/self/net/route", 8)) {
+    if (row[0] == "Iface" || row[0] == "*") continue;  // the heading; a blackhole
+    const auto number = [](const std::string& hex) {
+      return static_cast<uint32_t>(std::strtoul(hex.c_str(), nullptr, 16));
+    };
+    const in_addr destination{number(row[1])};
+    char address[INET_ADDRSTRLEN] = "";
+    ::inet_ntop(AF_INET, &destination, address, sizeof address);
+    routes.push_back({fmt::format("{}/{}", address, std::popcount(number(row[7]))), row[0]});
+  }
+  return routes;
+}
+
+Task<void> probe_into(AsioLoop& loop, std::string address, DnsProbe& result) {
+  result = co_await probe_dns_server(loop, std::move(address));
+}
+
+Task<DnsFacts> dns_facts(AsioLoop& loop, std::vector<std::string> configured) {
+  constexpr size_t kMaxServers = 3;  // as in the C library
+  DnsFacts facts{.from_settings = !configured.empty()};
+  std::vector<std::string> servers = facts.from_settings ? std::move(configured) : host_resolver().servers;
+  servers.resize(std::min(servers.size(), kMaxServers));
+
+  std::vector<DnsProbe> results(servers.size());
+  Scope scope;
+  for (size_t i = 0; i < servers.size(); ++i) scope.spawn(probe_into(loop, servers[i], results[i]));
+  co_await scope.join();
+
+  for (size_t i = 0; i < servers.size(); ++i)
+    facts.servers.push_back({servers[i], results[i] == DnsProbe::kResponds});
+  const auto is_default = [](const HostRoute& route) { return route.subnet == "0.0.0.0/0"; };
+  facts.is_offline =
+      std::ranges::none_of(read_routes(), is_default) &&
+      std::ranges::all_of(results, [](DnsProbe result) { return result == DnsProbe::kNoRoute; });
+  co_return facts;
+}
+
+bool is_loopback_host(const std::string& host) {
+  return host.starts_with("tcp://127.") || host.starts_with("tcp://[::1]");
+}
+
+bool starts_at_boot() {
+  const bool is_systemd_unit = (text_of("/proc/self/cgroup") + "\n").contains("/panal.service\n");
+  const auto is_enabled_in = [](const char* directory) {
+    return exists(std::string(directory) + "/multi-user.target.wants/panal.service");
+  };
+  return !is_systemd_unit || is_enabled_in("/etc/systemd/system") || is_enabled_in("/lib/systemd/system");
+}
+
+Task<void> report_and_stop(AsioLoop& loop, DaemonOptions options, std::string config_error,
+                           DoctorReport& report) {
+  HostFacts facts = co_await collect_host_facts(loop, std::move(options));
+  facts.config_error = std::move(config_error);
+  report.problems = check_host(facts);
+  loop.stop();
+}
+
+}  // namespace
+
+Task<HostFacts> collect_host_facts(AsioLoop& loop, DaemonOptions options) {
+  HostFacts facts = co_await blocking(loop, [&options] { return read_host_facts(options); });
+  facts.dns = co_await dns_facts(loop, options.dns);
+  facts.now = loop.wall_now();
+  co_return facts;
+}
+
+DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
+  DaemonFacts facts{.ip_forward = text_of("/proc/sys/net/ipv4/ip_forward") != "0", .routes = read_routes()};
+  std::erase_if(facts.routes, [](const HostRoute& route) { return route.interface == "panal-gw"; });
+  for (const auto& host : options.hosts)
+    if (host.starts_with("tcp://") && !options.tlsverify && !is_loopback_host(host))
+      facts.unauthenticated_hosts.push_back(host);
+  if (options.tls) {
+    facts.api_certificate_path = options.tlscert;
+    if (const auto certificate = read_certificate_file(crypto, options.tlscert))
+      facts.api_certificate = {certificate->issued, certificate->expires};
+  }
+  facts.docker_config_ignored = !docker_config_warnings(options).empty();
+  facts.lacks_apparmor_parser = apparmor_enabled() && !apparmor_parser_exists();
+  facts.executable_replaced = own_executable().string().ends_with(" (deleted)");
+  facts.starts_at_boot = starts_at_boot();
+  return facts;
+}
+
+Task<InputFilters> collect_input_filters(AsioLoop& loop) {
+  InputFilters filters;
+  filters.ufw = ("\n" + text_of("/etc/ufw/ufw.conf")).contains("\nENABLED=yes");
+  filters.legacy_iptables = text_of("/proc/self/net/ip_tables_names").contains("filter");
+  const auto listed = co_await run_program(loop, {"nft", "--json", "list", "chains"}, {}, 5s);
+  const auto json = parse_json(listed ? listed->out : "");
+  const Json* items = json && json->is_object() ? field_of(json->get_object(), "nftables") : nullptr;
+  if (!items || !items->is_array()) co_return filters;
+
+  for (const Json& item : items->get_array()) {
+    const Json* chain = item.is_object() ? field_of(item.get_object(), "chain") : nullptr;
+    if (!chain || !chain->is_object()) continue;
+    const auto text = [chain](std::string_view name) {
+      const Json* value = field_of(chain->get_object(), name);
+      return value ? str(*value) : std::string();
+    };
+    const std::string table = text("table");
+    const bool is_ours = table == "engine" || table == "mesh" || table.starts_with("panal");
+    if (text("hook") == "input" && text("type") == "filter" && !is_ours)
+      filters.chains.push_back({text("family"), table, text("name")});
+  }
+  co_return filters;
+}
+
+int print_host_report(const std::vector<std::string>& args) {
+  DoctorReport report;
+  auto options = parse_options(args);
+  std::string config_error;
+  if (!options) {
+    config_error = options.error().message;
+    options = DaemonOptions{};
+    if (const auto flag = std::ranges::find(args, "--config-file");
+        flag != args.end() && flag + 1 != args.end())
+      options->config_file = *(flag + 1);
+    if (::access(options->config_file.c_str(), R_OK) != 0 && errno == EACCES) config_error.clear();
+  }
+  if (::geteuid() != 0) report.notes.emplace_back("Run the command as root to check the kernel, too.");
+
+  AsioLoop loop;
+  Scope scope;
+  loop.post([&] { scope.spawn(report_and_stop(loop, *options, config_error, report)); });
+  loop.run();
+  std::puts(to_text(report).c_str());
+  return 0;
+}
+
+}  // namespace panal

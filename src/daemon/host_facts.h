@@ -1,0 +1,21 @@
+// Collects the facts about this host that `panal doctor` checks. It changes nothing, and contacts only the
+// configured DNS servers.
+#pragma once
+#include "daemon/config/options.h"
+#include "doctor/fix_commands.h"
+#include "doctor/host_checks.h"
+#include "io/crypto.h"
+#include "sys/loop/asio_loop.h"
+
+namespace panal {
+
+/// The facts that do not depend on a running daemon.
+Task<HostFacts> collect_host_facts(AsioLoop& loop, DaemonOptions options);
+/// The facts about this process and the host's routes. Blocks.
+DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto);
+Task<InputFilters> collect_input_filters(AsioLoop& loop);
+
+/// `panald --diagnose ARGS`: prints the report for a host whose daemon is not running, as JSON.
+int print_host_report(const std::vector<std::string>& args);
+
+}  // namespace panal

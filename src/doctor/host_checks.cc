@@ -1,0 +1,309 @@
+#include "doctor/host_checks.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "doctor/fix_commands.h"
+#include "engine/disk/disk_warning.h"
+#include "network/subnet.h"
+
+namespace panal {
+namespace {
+
+using Problems = std::vector<Problem>;
+
+constexpr const char* kRestart = "systemctl restart panal";
+
+void check_kernel_modules(const HostFacts& facts, Problems& out) {
+  const KernelFacts& kernel = facts.kernel;
+  for (const auto& module : kernel.missing_modules) {
+    if (module == "vxlan" && facts.swarm.node_id.empty()) continue;
+    Problem problem{
+        "kernel",
+        fmt::format("The kernel {} cannot load the module {}, which {}.", kernel.release, module,
+                    module == "vxlan" ? "overlay networks and the routing mesh need" : "containers need"),
+        "Load it. If that fails, remove it from the blacklists in /etc/modprobe.d, or install a "
+        "kernel that has it.",
+        {"modprobe " + module}};
+    if (!kernel.has_module_directory) {
+      problem.fix = "The running kernel's modules are not installed, as after a kernel upgrade. Reboot.";
+      problem.commands = {"reboot"};
+    }
+    out.push_back(std::move(problem));
+  }
+}
+
+Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
+  Problem problem{"cgroup", fmt::format("The cgroup controller {} is not available, so the container limits "
+                                        "and statistics that need it do not work.",
+                                        name)};
+  if (kernel.disabled_controllers.contains(name) && kernel.is_raspberry_pi) {
+    problem.fix = "Enable it on the kernel command line, and reboot.";
+    problem.commands = {fmt::format("sed -i '1s/$/ cgroup_enable={}/' /boot/firmware/cmdline.txt", name),
+                        "reboot"};
+  } else if (kernel.disabled_controllers.contains(name)) {
+    problem.fix = "Remove cgroup_disable from the kernel command line, and reboot.";
+    problem.commands = {"sed -i 's/cgroup_disable=[a-z_,]*//g' /etc/default/grub", "update-grub", "reboot"};
+  } else if (kernel.cgroup_v2) {
+    problem.fix =
+        "If this host is a container, delegate the controller to it. Otherwise, check that no cgroup v1 "
+        "hierarchy holds it and that the kernel has it.";
+    problem.commands = {"grep cgroup /proc/mounts"};
+  } else {
+    problem.fix = "Mount it, and restart the daemon.";
+    problem.commands = {"mkdir -p /sys/fs/cgroup/" + name,
+                        fmt::format("mount -t cgroup -o {0} cgroup /sys/fs/cgroup/{0}", name), kRestart};
+  }
+  return problem;
+}
+
+void check_kernel(const HostFacts& facts, Problems& out) {
+  const KernelFacts& kernel = facts.kernel;
+  check_kernel_modules(facts, out);
+  for (const auto& name : kernel.missing_controllers) out.push_back(missing_controller(kernel, name));
+  if (kernel.conntrack_max > 0 && kernel.conntrack_count >= kernel.conntrack_max / 10 * 9)
+    out.push_back(
+        {"conntrack",
+         fmt::format("The connection tracking table holds {} of at most {} entries. When it is full, "
+                     "the kernel drops new connections.",
+                     kernel.conntrack_count, kernel.conntrack_max),
+         "Raise the limit, and add it to /etc/sysctl.d to keep it.",
+         {fmt::format("sysctl -w net.netfilter.nf_conntrack_max={}", kernel.conntrack_max * 4)}});
+}
+
+void check_installation(const HostFacts& facts, Problems& out) {
+  for (const auto& program : facts.missing_programs) {
+    const bool is_ours = program.starts_with("panal");
+    out.push_back({"programs",
+                   fmt::format("The program {} is missing or not executable, so {}.", program,
+                               is_ours ? "images cannot be pulled or unpacked" : "containers cannot start"),
+                   is_ours ? "Install Panal's package file again." : "Install its package.",
+                   {is_ours ? "apt-get install --reinstall ./panal_*.deb"
+                            : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}});
+  }
+  if (facts.daemon.lacks_apparmor_parser)
+    out.push_back(
+        {"apparmor",
+         "AppArmor is enabled, but apparmor_parser is missing, so containers run without a profile.",
+         "Install it, and restart the daemon.",
+         {"apt-get install apparmor", kRestart}});
+  if (facts.daemon.executable_replaced)
+    out.push_back({"upgrade",
+                   "The daemon's executable was replaced, but the old version is still running.",
+                   "Restart the daemon.",
+                   {kRestart}});
+  if (!facts.daemon.starts_at_boot)
+    out.push_back({"boot",
+                   "The daemon will not start after a reboot, because panal.service is not enabled.",
+                   "Enable it.",
+                   {"systemctl enable panal"}});
+}
+
+void check_settings(const HostFacts& facts, Problems& out) {
+  const DaemonFacts& daemon = facts.daemon;
+  const std::string file = shell_quote(facts.config_file);
+  if (!facts.config_error.empty())
+    out.push_back({"config",
+                   "The daemon cannot start with its current configuration: " + facts.config_error + ".",
+                   "Correct the file, and validate it.",
+                   {"editor " + file, "panal daemon --validate --config-file " + file}});
+  if (daemon.docker_config_ignored)
+    out.push_back({"config",
+                   "/etc/docker/daemon.json contains settings, but Panal does not read that file.",
+                   "Merge its settings into " + facts.config_file + " and remove it.",
+                   {"editor " + file + " /etc/docker/daemon.json", "rm /etc/docker/daemon.json", kRestart}});
+  for (const auto& host : daemon.unauthenticated_hosts)
+    out.push_back(
+        {"api",
+         "The API at " + host + " does not verify clients, so anyone who reaches it has root access.",
+         "Set tlsverify, or remove the address from hosts and connect with ssh:// instead.",
+         {"editor " + file, kRestart}});
+  if (daemon.api_certificate && daemon.api_certificate->expires - facts.now < 14 * 24h)
+    out.push_back({"api",
+                   fmt::format("The API's TLS certificate {} is valid only until {}.",
+                               daemon.api_certificate_path, rfc3339(daemon.api_certificate->expires)),
+                   "Replace the file with a new certificate from your CA, and restart the daemon.",
+                   {kRestart}});
+  if (!daemon.metrics_error.empty())
+    out.push_back({"metrics",
+                   "The daemon does not serve metrics: " + daemon.metrics_error + ".",
+                   "Stop the program that uses the port, or set metrics-addr to another IP:PORT.",
+                   {"editor " + file, kRestart}});
+}
+
+void check_storage(const HostFacts& facts, Problems& out) {
+  const StorageFacts& storage = facts.storage;
+  const std::string& root = storage.data_root;
+  if (storage.read_only)
+    out.push_back({"disk",
+                   "The file system of the data root " + root + " is mounted read-only.",
+                   "Look for disk errors in the kernel's log. If there are none, remount it.",
+                   {"dmesg --level=err",
+                    "mount -o remount,rw \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\""}});
+  if (std::set<std::string>{"overlayfs", "nfs", "cifs", "vfat", "exfat", "ecryptfs"}.contains(
+          storage.file_system))
+    out.push_back(
+        {"disk",
+         fmt::format("The data root {} is on {}, where overlayfs cannot write, so containers cannot "
+                     "start.",
+                     root, storage.file_system),
+         "Set data-root to a directory on ext4, XFS or Btrfs.",
+         {"editor " + shell_quote(facts.config_file), kRestart}});
+  if (!storage.space || !is_almost_full(*storage.space)) return;
+
+  const DiskSpace& space = *storage.space;
+  const bool lacks_bytes = space.bytes_percent() >= space.inodes_percent();
+  const std::string message =
+      lacks_bytes ? fmt::format("The disk of the data root {} is {}% full, with {} left.", root,
+                                space.bytes_percent(), human_size(static_cast<double>(space.available_bytes)))
+                  : fmt::format("The disk of the data root {} has used {}% of its inodes.", root,
+                                space.inodes_percent());
+  out.push_back(
+      {"disk",
+       message + " When it is full, pulls and container starts fail.",
+       "See what uses the space, and remove what you no longer need. The second command asks first.",
+       {"panal system df -v", "panal system prune -a"}});
+}
+
+void check_dns(const HostFacts& facts, Problems& out) {
+  if (!facts.dns || facts.dns->is_offline) return;
+  const DnsFacts& dns = *facts.dns;
+  const std::string file = dns.from_settings ? facts.config_file : "/etc/resolv.conf";
+  std::vector<std::string> commands = {"editor " + shell_quote(file)};
+  if (dns.from_settings) commands.emplace_back(kRestart);
+  if (dns.servers.empty())
+    out.push_back({"dns", file + " names no DNS server, so the host cannot resolve the names of registries.",
+                   "Add a nameserver line.", commands});
+
+  const bool has_fallback = std::ranges::any_of(dns.servers, &DnsServerFacts::responds);
+  for (const auto& server : dns.servers) {
+    if (server.responds) break;  // resolvers do not query the servers after it
+    out.push_back({"dns",
+                   fmt::format("The DNS server {} from {} does not respond, so name lookups {}.",
+                               server.address, file, has_fallback ? "are slow" : "fail"),
+                   "Allow port 53 to that server, or replace it.", commands});
+  }
+}
+
+// A summary route such as a VPN's 10.0.0.0/8 does not mean that a host has an address in the subnet.
+bool hides_hosts(const IpSubnet& subnet, const IpSubnet& route) {
+  return subnet.contains(route) || (route.contains(subnet) && route.prefix >= 16);
+}
+
+Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, const HostRoute& route) {
+  Problem problem{"subnets",
+                  fmt::format("The subnet {} of the network {} overlaps the host's route to {} on {}, "
+                              "so containers cannot reach hosts with those addresses.",
+                              network.subnet, network.network, route.subnet, route.interface)};
+  const std::string name = shell_quote(network.network);
+  if (network.network == "bridge") {
+    problem.fix = "Set bip to an address in an unused subnet, stop all containers, and restart the daemon.";
+    problem.commands = {"editor " + shell_quote(facts.config_file), kRestart};
+    return problem;
+  }
+  problem.fix = "Remove what uses the network, and create it again with its options and an unused SUBNET.";
+  problem.commands = {"panal network rm " + name,
+                      fmt::format("panal network create {}--subnet SUBNET {}",
+                                  network.is_ingress ? "--driver overlay --ingress " : "", name)};
+  return problem;
+}
+
+void check_network(const HostFacts& facts, Problems& out) {
+  const DaemonFacts& daemon = facts.daemon;
+  if (!daemon.ip_forward && !daemon.subnets.empty())
+    out.push_back(
+        {"forwarding",
+         "IP forwarding is disabled, so containers cannot reach other hosts and published ports do not "
+         "work.",
+         "Enable it, and remove any line in /etc/sysctl.conf or /etc/sysctl.d that disables it.",
+         {"sysctl -w net.ipv4.ip_forward=1"}});
+  for (const auto& [description, commands] : daemon.firewall_problems)
+    out.push_back({"firewall", "The firewall blocks container traffic: " + description + ".",
+                   "Allow the traffic, and add the rules to the firewall's configuration to keep them.",
+                   commands.empty() ? std::vector<std::string>() : split(commands, '\n')});
+  for (const auto& conflict : daemon.port_conflicts)
+    out.push_back({"published-ports",
+                   "A service's " + conflict + ".",
+                   "Find what uses the port and stop it, or publish the service on another port.",
+                   {"ss -lntup", "panal ps"}});
+  for (const auto& network : daemon.subnets)
+    for (const auto& route : daemon.routes) {
+      const auto subnet = parse_subnet(network.subnet);
+      const auto destination = parse_subnet(route.subnet);
+      if (!subnet || !destination || !hides_hosts(*subnet, *destination)) continue;
+      out.push_back(overlap_problem(facts, network, route));
+      break;
+    }
+}
+
+void check_clock(const HostFacts& facts, Problems& out) {
+  if (facts.now < facts.installed - 24h)
+    out.push_back(
+        {"clock",
+         fmt::format("The clock shows {}, which is before this version of Panal was built. Registries "
+                     "and other nodes will appear to have invalid certificates.",
+                     rfc3339(std::chrono::floor<std::chrono::seconds>(facts.now))),
+         "Synchronize the clock.",
+         {"timedatectl set-ntp true"}});
+}
+
+Problem changed_address(const MembershipFacts& swarm) {
+  Problem problem{"address",
+                  fmt::format("This node advertises the address {}, which none of its interfaces has, "
+                              "so overlay networks do not reach it.",
+                              swarm.address)};
+  problem.fix = fmt::format(
+      "Give the host its old address back. Otherwise, {}leave the swarm, remove the node on a manager, and "
+      "join "
+      "again.",
+      swarm.is_manager ? "demote it while another manager runs, " : "");
+  problem.commands = {"ip address add " + shell_quote(swarm.address) + " dev INTERFACE"};
+  return problem;
+}
+
+void check_membership(const HostFacts& facts, Problems& out) {
+  const MembershipFacts& swarm = facts.swarm;
+  if (!swarm.join_error.empty())
+    out.push_back({"join",
+                   "This node failed to join a swarm: " + swarm.join_error + ".",
+                   "Check that it reaches the manager on port 2377/tcp. Then reset it, and join again.",
+                   {"panal swarm leave --force"}});
+  if (swarm.node_id.empty()) return;
+  if (swarm.is_locked) {
+    out.push_back({"locked",
+                   "This manager is locked, so it takes no part in the swarm.",
+                   "Unlock it with the key that `panal swarm unlock-key` prints on another manager.",
+                   {"panal swarm unlock"}});
+    return;
+  }
+  if (!swarm.is_connected && !swarm.is_manager)
+    out.push_back({"connection",
+                   fmt::format("This node has no connection to the leader and receives no tasks{}.",
+                               swarm.connection_error.empty() ? "" : ": " + swarm.connection_error),
+                   "Fix the other problems first. Then run this on a manager.",
+                   {"panal doctor"}});
+  if (!swarm.has_address && !swarm.is_alone) out.push_back(changed_address(swarm));
+
+  // Nodes renew their certificate before four fifths of its lifetime have passed.
+  const auto& certificate = swarm.certificate;
+  if (certificate && certificate->expires - facts.now < (certificate->expires - certificate->issued) / 10)
+    out.push_back({"certificate",
+                   fmt::format("This node has not renewed its swarm certificate, which is valid until {}.",
+                               rfc3339(certificate->expires)),
+                   "Check the clock and any external CA. The daemon's log gives the cause.",
+                   {"timedatectl set-ntp true", "journalctl -u panal --grep certificate"}});
+}
+
+}  // namespace
+
+std::vector<Problem> check_host(const HostFacts& facts) {
+  Problems problems;
+  for (const auto check : {check_settings, check_installation, check_kernel, check_storage, check_clock,
+                           check_dns, check_network, check_membership})
+    check(facts, problems);
+  return problems;
+}
+
+}  // namespace panal

@@ -1,0 +1,103 @@
+// The checks of `panal doctor` that concern one host, as pure functions of collected facts.
+//
+// A fact that could not be collected keeps its default, which never causes a problem. A missing feature is a
+// problem only if this node needs it.
+#pragma once
+#include <optional>
+#include <set>
+
+#include "base/time.h"
+#include "engine/disk/disk_space.h"
+#include "model/doctor_report.h"
+
+namespace panal {
+
+struct KernelFacts {
+  std::string release;
+  std::set<std::string> missing_modules;  // features that the kernel neither has nor can load
+  bool has_module_directory = true;       // /lib/modules/RELEASE
+  bool is_raspberry_pi = false;
+  bool cgroup_v2 = true;
+  std::set<std::string> missing_controllers;   // not available below /sys/fs/cgroup
+  std::set<std::string> disabled_controllers;  // turned off on the kernel command line
+  int64_t conntrack_count = 0;
+  int64_t conntrack_max = 0;
+};
+
+struct StorageFacts {
+  std::string data_root;
+  std::string file_system;
+  bool read_only = false;
+  std::optional<DiskSpace> space;
+};
+
+struct DnsServerFacts {
+  std::string address;
+  bool responds = false;
+};
+
+struct DnsFacts {
+  std::vector<DnsServerFacts> servers;
+  bool from_settings = false;  // the daemon's "dns" instead of /etc/resolv.conf
+  bool is_offline = false;     // the host has no route to any of them, and no default route
+};
+
+struct HostRoute {
+  std::string subnet, interface;
+};
+
+struct NetworkSubnet {
+  std::string network, subnet;
+  bool is_ingress = false;
+};
+
+struct Validity {
+  WallTime issued, expires;
+};
+
+/// What only a running daemon knows.
+struct DaemonFacts {
+  bool ip_forward = true;
+  std::vector<HostRoute> routes;  // without those of Panal's own interfaces
+  std::vector<NetworkSubnet> subnets;
+  std::vector<std::pair<std::string, std::string>> firewall_problems;  // description, commands
+  std::vector<std::string> port_conflicts;
+  std::vector<std::string> unauthenticated_hosts;  // TCP addresses of the API that any client may use
+  std::optional<Validity> api_certificate;
+  std::string api_certificate_path;
+  std::string metrics_error;
+  bool docker_config_ignored = false;
+  bool lacks_apparmor_parser = false;
+  bool executable_replaced = false;
+  bool starts_at_boot = true;
+};
+
+/// This node's own view of its swarm.
+struct MembershipFacts {
+  std::string node_id;  // empty: not in a swarm
+  std::string join_error;
+  bool is_locked = false;
+  bool is_manager = false;
+  bool is_connected = true;  // to the leader
+  std::string connection_error;
+  bool is_alone = false;  // the only node of its swarm
+  std::string address;
+  bool has_address = true;  // on one of the host's interfaces
+  std::optional<Validity> certificate;
+};
+
+struct HostFacts {
+  WallTime now;
+  WallTime installed;  // the modification time of panald
+  KernelFacts kernel;
+  StorageFacts storage;
+  std::optional<DnsFacts> dns;
+  std::vector<std::string> missing_programs;
+  std::string config_file, config_error;
+  DaemonFacts daemon;
+  MembershipFacts swarm;
+};
+
+std::vector<Problem> check_host(const HostFacts& facts);
+
+}  // namespace panal

@@ -1,0 +1,91 @@
+#include "doctor/host_checks.h"
+
+#include <doctest/doctest.h>
+
+#include "base/text.h"
+#include "doctor/fix_commands.h"
+
+namespace panal {
+namespace {
+
+using Texts = std::vector<std::string>;
+
+std::string failed_checks(const HostFacts& facts) {
+  Texts names;
+  for (const Problem& problem : check_host(facts)) names.push_back(problem.check);
+  return join(names, " ");
+}
+
+}  // namespace
+
+TEST_CASE("doctor: facts that were not collected are no problem") { CHECK(failed_checks({}) == ""); }
+
+TEST_CASE("doctor: VXLAN is needed only in a swarm") {
+  HostFacts facts{.kernel = {.missing_modules = {"vxlan"}}};
+  CHECK(failed_checks(facts) == "");
+  facts.swarm.node_id = "n1";
+  CHECK(check_host(facts).at(0).commands == Texts{"modprobe vxlan"});
+  facts.kernel.has_module_directory = false;
+  CHECK(check_host(facts).at(0).commands == Texts{"reboot"});
+}
+
+TEST_CASE("doctor: the fix for a disabled memory controller depends on the boot loader") {
+  HostFacts facts{.kernel = {.missing_controllers = {"memory"}, .disabled_controllers = {"memory"}}};
+  CHECK(check_host(facts).at(0).commands.at(1) == "update-grub");
+  facts.kernel.is_raspberry_pi = true;
+  CHECK(check_host(facts).at(0).commands.at(0) ==
+        "sed -i '1s/$/ cgroup_enable=memory/' /boot/firmware/cmdline.txt");
+}
+
+TEST_CASE("doctor: limits are problems shortly before they are reached") {
+  CHECK(failed_checks({.kernel = {.conntrack_count = 800, .conntrack_max = 1000}}) == "");
+  CHECK(failed_checks({.kernel = {.conntrack_count = 900, .conntrack_max = 1000}}) == "conntrack");
+  CHECK(failed_checks({.storage = {.space = DiskSpace{900LL << 30, 100LL << 30}}}) == "");
+  CHECK(failed_checks({.storage = {.space = DiskSpace{9LL << 30, 1LL << 30}}}) == "disk");
+  CHECK(failed_checks({.storage = {.space = DiskSpace{1, 100LL << 30, 990, 10}}}) == "disk");
+
+  const WallTime issued{1000 * 24h};
+  HostFacts facts{.now = issued + 80h,
+                  .swarm = {.node_id = "n1", .certificate = Validity{issued, issued + 100h}}};
+  CHECK(failed_checks(facts) == "");
+  facts.now = issued + 91h;
+  CHECK(failed_checks(facts) == "certificate");
+  facts.daemon.api_certificate = facts.swarm.certificate;
+  CHECK(failed_checks(facts) == "api certificate");
+}
+
+TEST_CASE("doctor: a dead DNS server matters only ahead of one that responds") {
+  CHECK(failed_checks({.dns = DnsFacts{{{"192.0.2.1", true}, {"192.0.2.2", false}}}}) == "");
+  CHECK(failed_checks({.dns = DnsFacts{{{"192.0.2.1", false}, {"192.0.2.2", false}}}}) == "dns dns");
+  CHECK(failed_checks({.dns = DnsFacts{}}) == "dns");
+  CHECK(failed_checks({.dns = DnsFacts{.servers = {{"192.0.2.1", false}}, .is_offline = true}}) == "");
+}
+
+TEST_CASE("doctor: default and summary routes do not count as overlaps") {
+  for (const auto& [route, expected] : {std::pair{"0.0.0.0/0", ""},
+                                        {"10.0.0.0/8", ""},
+                                        {"10.1.0.0/16", ""},
+                                        {"10.0.0.0/16", "subnets"},
+                                        {"10.0.0.0/24", "subnets"},
+                                        {"10.0.0.7/32", "subnets"}})
+    CHECK(failed_checks({.daemon = {.routes = {{route, "eth0"}}, .subnets = {{"a", "10.0.0.0/24"}}}}) ==
+          expected);
+}
+
+TEST_CASE("doctor: the commands that open a port match the node's firewall") {
+  const PortRule udp{"udp", 4789, false, {"192.0.2.1"}};
+  const InputFilters::Chain iptables{"ip", "filter", "INPUT"};
+  CHECK(commands_to_allow(udp, {}).empty());
+  CHECK(commands_to_allow(udp, {.chains = {iptables, {"ip6", "filter", "INPUT"}}}) ==
+        Texts{"iptables -I INPUT -s 192.0.2.1 -p udp --dport 4789 -j ACCEPT"});
+  CHECK(commands_to_allow(udp, {.chains = {iptables}, .ufw = true}) ==
+        Texts{"ufw prepend allow from 192.0.2.1 to any port 4789 proto udp"});
+  CHECK(commands_to_allow({"tcp", 2377}, {.chains = {{"inet", "firewalld", "filter_INPUT"}}}) ==
+        Texts{"firewall-cmd --permanent --add-rich-rule='rule priority=-1 family=ipv4 port port=2377 "
+              "protocol=tcp accept'",
+              "firewall-cmd --reload"});
+  CHECK(commands_to_allow({"tcp", 7946}, {.chains = {{"inet", "a'$(b)", "in"}}}) ==
+        Texts{"nft insert rule inet 'a'\\''$(b)' in tcp dport 7946 accept"});
+}
+
+}  // namespace panal

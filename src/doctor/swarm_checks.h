@@ -1,0 +1,35 @@
+// The checks of `panal doctor` that concern the whole swarm, as pure functions of a manager's store and of
+// what the nodes have reported.
+#pragma once
+#include "doctor/fix_commands.h"
+#include "model/doctor_report.h"
+#include "store/store.h"
+
+namespace panal {
+
+struct NodeSurvey {
+  enum class Status { kChecked, kOlderRelease, kUnreachable };
+  Status status = Status::kUnreachable;
+  std::string error;        // why it is unreachable
+  Duration clock_offset{};  // ahead of this manager's clock, at least
+  InputFilters filters;
+  std::vector<Problem> problems;  // of its host
+  /// By TCP port: the IDs of the nodes that could not connect to it.
+  std::map<uint16_t, std::set<std::string>> closed_to;
+  /// The IDs of the nodes of which no probe, or only the small one, arrived on the data port.
+  std::set<std::string> lost_datagrams, lost_large_datagrams;
+};
+
+struct SwarmFacts {
+  WallTime now;
+  std::string self_id;
+  bool has_leader = true;
+  uint16_t data_port = 0;
+  std::optional<WallTime> ca_expiry;
+  std::map<std::string, NodeSurvey> nodes;  // by ID
+};
+
+/// Includes the problems that the nodes have reported.
+DoctorReport check_swarm(const Store& store, const SwarmFacts& facts);
+
+}  // namespace panal

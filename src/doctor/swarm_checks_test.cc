@@ -1,0 +1,99 @@
+#include "doctor/swarm_checks.h"
+
+#include <doctest/doctest.h>
+
+#include "base/text.h"
+
+namespace panal {
+namespace {
+
+struct SurveyedSwarm {
+  Store store;
+  SwarmFacts facts{.self_id = "a", .data_port = 4789};
+
+  void put(Kind kind, Object object) {
+    Command command;
+    command.put(kind, std::move(object));
+    REQUIRE(store.apply(store.index + 1, command));
+  }
+
+  NodeSurvey& add(const std::string& id, NodeRole role, NodeState state = NodeState::kReady) {
+    Node node;
+    node.meta.id = id;
+    node.spec.role = role;
+    node.state = state;
+    put(Kind::kNode, node);
+    const bool is_down = state == NodeState::kDown;
+    return facts.nodes[id] = {is_down ? NodeSurvey::Status::kUnreachable : NodeSurvey::Status::kChecked};
+  }
+
+  /// "CHECK@NODE" for each problem.
+  std::string summary() const {
+    std::vector<std::string> items;
+    for (const Problem& problem : check_swarm(store, facts).problems)
+      items.push_back(problem.check + "@" + problem.node);
+    return join(items, " ");
+  }
+
+  std::string last_command() const { return check_swarm(store, facts).problems.back().commands.back(); }
+};
+
+}  // namespace
+
+TEST_CASE("doctor: an even number of managers is fixed by a promotion, or else by a demotion") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  CHECK(swarm.summary() == "");
+  swarm.add("b", NodeRole::kManager);
+  CHECK(swarm.last_command() == "panal node demote b");
+  swarm.add("c", NodeRole::kManager);
+  CHECK(swarm.summary() == "");
+  swarm.add("d", NodeRole::kManager, NodeState::kDown);
+  CHECK(swarm.summary() == "node-down@d managers@");
+  CHECK(swarm.last_command() == "panal node demote d");
+  swarm.add("e", NodeRole::kWorker);
+  CHECK(swarm.last_command() == "panal node promote e");
+}
+
+TEST_CASE("doctor: the clock that differs from the majority is the wrong one") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kWorker).clock_offset = -1min;
+  CHECK(swarm.summary() == "clock@b");
+  swarm.add("c", NodeRole::kWorker).clock_offset = -1min + 2s;
+  CHECK(swarm.summary() == "clock@a");
+}
+
+TEST_CASE("doctor: a node with an older release is a note, not a problem") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  swarm.add("b", NodeRole::kWorker).status = NodeSurvey::Status::kOlderRelease;
+  CHECK(swarm.summary() == "");
+  CHECK(check_swarm(swarm.store, swarm.facts).notes.at(0).ends_with(": b."));
+  swarm.facts.nodes["b"].closed_to[7946] = {"a"};
+  CHECK(swarm.summary() == "ports@b");
+}
+
+TEST_CASE("doctor: a service is a problem when its tasks fail or its update pauses, not while it starts") {
+  SurveyedSwarm swarm;
+  swarm.add("a", NodeRole::kManager);
+  Service service;
+  service.meta.id = "s";
+  service.spec.name = "web";
+  swarm.put(Kind::kService, service);
+  ClusterTask task;
+  task.meta.id = "t";
+  task.service_id = "s";
+  task.status.state = TaskState::kPreparing;
+  swarm.put(Kind::kTask, task);
+  CHECK(swarm.summary() == "");
+
+  task.status = {.state = TaskState::kRejected, .error = "No such image: web"};
+  swarm.put(Kind::kTask, task);
+  service.update = UpdateStatus{.state = "paused"};
+  swarm.put(Kind::kService, service);
+  CHECK(swarm.summary() == "service@ update@");
+  CHECK(swarm.last_command() == "panal service rollback web");
+}
+
+}  // namespace panal

@@ -1,0 +1,136 @@
+// --link: names in /etc/hosts and variables of the environment that tell of another container.
+#include "container/links.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "engine/containers/containers.h"
+
+namespace panal {
+
+// The network that links are for, which may be named by its id.
+static std::string linking_network(const Container& c, const Networks& networks) {
+  const auto found = networks.find(c.host.network_mode);
+  return found ? (*found)->name : c.host.network_mode;
+}
+
+// At the creation: as inspect shows links, "/db:/web/alias".
+Result<> Containers::name_links(Container& c) const {
+  for (auto& text : c.host.links) {
+    TRY(const Link link, parse_link(text));
+    const auto other = find(link.target);
+    const bool by_name_alone = linking_network(c, networks_) != "bridge";
+    if (!other && by_name_alone) continue;
+    if (!other)
+      return fail(Code::kInvalid,
+                  "could not get container for " + link.target + ": " + other.error().message);
+    text = "/" + (*other)->c.name + ":/" + c.name + "/" + link.alias;
+  }
+  return {};
+}
+
+Containers::LinkNames Containers::link_names() const {
+  LinkNames out;
+  for (const auto& [id, live] : containers_)
+    for (const auto& text : live->c.host.links)
+      if (const auto link = parse_link(text))
+        out.emplace(link->target, "/" + live->c.name + "/" + link->alias);
+  return out;
+}
+
+Result<LivePtr> Containers::find_linked(const std::string& name) const {
+  const size_t slash = name.find('/', 1);
+  TRY(const LivePtr from, find(name.substr(0, slash)));
+  for (const auto& text : from->c.host.links)
+    if (const auto link = parse_link(text);
+        link && link->alias == name.substr(slash + 1) && !link->target.contains('/'))
+      return find(link->target);
+  return fail(Code::kNotFound, "No such container: " + name);
+}
+
+Task<Result<>> Containers::remove_link(std::string name) {
+  if (name.starts_with('/')) name.erase(0, 1);
+  const size_t slash = name.find('/');
+  if (slash == std::string::npos)
+    co_return fail(Code::kConflict, "Conflict, cannot remove the default link name of the container");
+  CO_TRY(const LivePtr from, find(name.substr(0, slash)));
+  auto held = co_await from->mutex.lock(loop_);
+  const auto is_it = [&](const std::string& text) {
+    const auto link = parse_link(text);
+    return link && link->alias == name.substr(slash + 1);
+  };
+  if (from->removed || std::ranges::none_of(from->c.host.links, is_it))
+    co_return fail(Code::kNotFound, "No such container: " + name);
+  CO_TRYV(records_.change(from, [&](Container& r) { std::erase_if(r.host.links, is_it); }));
+  co_return is_up(from->c.state.phase) ? write_files(from->c) : Result<>{};
+}
+
+// Before a start: links of the default network want the other to run, as in Docker; those of other networks
+// do not.
+Result<> Containers::check_links(const Container& c) const {
+  if (linking_network(c, networks_) != "bridge") return {};
+  for (const auto& text : c.host.links) {
+    TRY(const Link link, parse_link(text));
+    TRY(const LivePtr other, find(link.target));
+    if (!is_up(other->c.state.phase))
+      return fail(Code::kConflict, "Cannot link to a non running container: /" + other->c.name + " AS /" +
+                                       c.name + "/" + link.alias);
+  }
+  return {};
+}
+
+std::vector<LinkedTo> Containers::linked(const Container& c) const {
+  std::vector<LinkedTo> out;
+  const auto add = [&](const std::string& text, const std::string& network) {
+    const auto link = parse_link(text);
+    if (!link || !c.networks.contains(network)) return;  // it may have left the network
+    const auto other = find(link->target);
+    if (!other || !is_up((*other)->c.state.phase)) return;
+    const auto endpoint = (*other)->c.networks.find(network);
+    if (endpoint == (*other)->c.networks.end()) return;
+    const Endpoint& e = endpoint->second;
+    if (const auto& address = e.ip_address.empty() ? e.ip6_address : e.ip_address; !address.empty())
+      out.push_back({*other, link->alias, address, e.ip6_address});
+  };
+  for (const auto& text : c.host.links) add(text, linking_network(c, networks_));
+  for (const auto& [network, endpoint] : c.networks)
+    for (const auto& text : endpoint.links) add(text, network);
+  return out;
+}
+
+std::set<std::string> Containers::linked_addresses(const std::string& id, const std::string& name) const {
+  std::set<std::string> out;
+  if (const auto live = find(id))
+    for (const auto& link : linked((*live)->c))
+      if (lower(link.alias) == name) out.insert({link.address, link.address6});
+  return out;
+}
+
+std::vector<std::string> Containers::link_env(const Container& c) const {
+  std::vector<std::string> out;
+  if (linking_network(c, networks_) != "bridge") return out;
+  for (const auto& link : linked(c)) {
+    const auto variables = link_variables(c.name, link.alias, link.address, link.live->c.config);
+    out.insert(out.end(), variables.begin(), variables.end());
+  }
+  return out;
+}
+
+// Whoever links to a container that has started or got another address learns it.
+void Containers::refresh_linking(const Container& changed) {
+  for (const auto& [id, live] : containers_) {
+    if (!is_up(live->c.state.phase) || id == changed.id) continue;
+    for (const auto& link : linked(live->c))
+      if (link.live->c.id == changed.id) {
+        if (auto written = write_files(live->c); !written)
+          log::warn(
+              "msg=\"failed to update the hosts file with a linked container's address\" container={} "
+              "error=\"{}\"",
+              id, written.error().message);
+        break;
+      }
+  }
+}
+
+}  // namespace panal

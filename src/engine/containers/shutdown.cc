@@ -1,0 +1,62 @@
+// The daemon's own end, where containers are to end with it.
+#include <algorithm>
+
+#include "base/log.h"
+#include "engine/containers/containers.h"
+
+namespace panal {
+
+// A negative number of seconds means no limit.
+static int stop_timeout(const Container& c, int max_seconds) {
+  const int own = c.config.stop_timeout.value_or(10);
+  if (max_seconds < 0) return own;
+  return own < 0 ? max_seconds : std::min(own, max_seconds);
+}
+
+Task<void> Containers::stop_all(int most_seconds) {
+  ends_with_daemon_ = true;
+  std::vector<LivePtr> running;
+  for (const auto& [id, live] : containers_)
+    if (is_running(live->c.state.phase)) running.push_back(live);
+  Scope stops;
+  const auto stop_one = [this, most_seconds](LivePtr live) -> Task<void> {
+    (void)co_await stop(live, stop_timeout(live->c, most_seconds), "");
+  };
+  for (const auto& live : running) stops.spawn(stop_one(live));
+  co_await stops.join();
+}
+
+// The desired state does not change, so restart policies start the containers again after the adoption.
+Task<void> Containers::stop_adopted(int max_seconds) {
+  const auto stop_one = [this, max_seconds](LivePtr live) -> Task<void> {
+    auto held = co_await live->mutex.lock(loop_);
+    if (!is_up(live->c.state.phase)) co_return;
+    live->cut_short = true;
+    const auto stopped =
+        co_await stop_locked(live, stop_timeout(live->c, max_seconds), "", std::nullopt, held);
+    if (!stopped)
+      log::warn(
+          "msg=\"failed to stop a container that the previous daemon left running\" container={} "
+          "error=\"{}\"",
+          live->c.id, stopped.error().message);
+  };
+  Scope stops;
+  for (const auto& [id, live] : std::map(containers_)) stops.spawn(stop_one(live));
+  co_await stops.join();
+}
+
+void Containers::shutdown() {
+  stopping_ = true;
+  early_.shutdown();
+  logs_.shutdown();
+  records_.flush();
+}
+
+Task<void> Containers::end_builds() {
+  std::vector<LivePtr> running;
+  for (const auto& [id, live] : containers_)
+    if (live->c.of_build && is_up(live->c.state.phase)) running.push_back(live);
+  for (const auto& live : running) (void)co_await kill(live, "KILL");
+}
+
+}  // namespace panal

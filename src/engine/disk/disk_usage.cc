@@ -1,0 +1,117 @@
+#include "engine/disk/disk_usage.h"
+
+#include <sys/stat.h>
+
+#include <cstdlib>
+
+#include "base/fd.h"
+
+namespace panal {
+
+static constexpr Duration kMeasurementWait = 2s;
+static constexpr Duration kMeasurementLifetime = 15min;
+
+// Not the apparent size: log files have holes where their lines were already moved or forwarded.
+static int64_t allocated_bytes(const std::string& path) {
+  struct stat info{};
+  if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;
+  return std::min<int64_t>(info.st_size, int64_t{info.st_blocks} * 512);
+}
+
+static int64_t log_bytes_in(const std::string& container_dir, const std::string& container_id) {
+  const std::string json_log = json_log_in(container_dir, container_id);
+  const std::string raw_log = log_in(container_dir);
+  int64_t bytes = 0;
+  for (const auto& name : list_dir(container_dir)) {
+    const std::string path = container_dir + "/" + name;
+    if (path.starts_with(json_log) || path.starts_with(raw_log)) bytes += allocated_bytes(path);
+  }
+  return bytes;
+}
+
+Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& c) {
+  return blocking(loop, [dir = containers.dir(c), id = c.id] { return log_bytes_in(dir, id); }, Lane::kLong);
+}
+
+int64_t archive_bytes(const Layers& layers, const Layer& layer) {
+  return allocated_bytes(layers.blob_path(layer.blob_digest));
+}
+
+static bool is_on_same_disk(const std::string& path, const std::string& other) {
+  struct stat first{};
+  struct stat second{};
+  return ::stat(path.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 &&
+         first.st_dev == second.st_dev;
+}
+
+Task<std::optional<std::string>> DiskUsage::warning() {
+  const auto space = disk_space(deps_.data_root);
+  if (!space || !is_almost_full(*space)) co_return std::nullopt;
+  const bool changed = std::llabs(space->used_bytes - measured_used_bytes_) > space->used_bytes / 100;
+  if (!measuring_ && (changed || deps_.loop.now() - measured_at_ > kMeasurementLifetime)) {
+    measuring_ = true;
+    scope_.spawn(measure(space->used_bytes));
+    if (measuring_) (void)co_await measured_.wait(deps_.loop, kMeasurementWait);  // or use the last result
+  }
+  co_return disk_warning(deps_.data_root, *space, consumers_);
+}
+
+Task<void> DiskUsage::measure(int64_t used_bytes) {
+  std::vector<DiskConsumer> consumers;
+  co_await measure_images(consumers);
+  co_await measure_containers(consumers);
+  co_await measure_volumes(consumers);
+  consumers_ = std::move(consumers);
+  measured_used_bytes_ = used_bytes;
+  measured_at_ = deps_.loop.now();
+  measuring_ = false;
+  measured_.notify(deps_.loop);
+}
+
+Task<void> DiskUsage::measure_images(std::vector<DiskConsumer>& consumers) {
+  DiskConsumer images{"images", "Remove unused images with docker image prune -a."};
+  DiskConsumer cache{"build cache", "Remove the build cache with docker builder prune."};
+  std::set<std::string> counted;
+  for (const bool hidden : {false, true})  // a layer that both have belongs to the image
+    for (const auto& [id, image] : deps_.images.all()) {
+      if (image.hidden() != hidden) continue;
+      for (const auto& chain : image.chain_ids)
+        if (const Layer* layer = deps_.images.layer(chain); layer && counted.insert(chain).second)
+          (hidden ? cache : images).size_bytes += layer->size_bytes + archive_bytes(deps_.layers, *layer);
+    }
+  cache.size_bytes += co_await deps_.layers.disk_usage(deps_.data_root + "/builds");
+  consumers.push_back(std::move(images));
+  consumers.push_back(std::move(cache));
+}
+
+Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
+  DiskConsumer logs{"container logs",
+                    "Recreate the container or update its service with --log-opt max-size."};
+  DiskConsumer layers{"files written by containers", "Delete the files, or remove the container."};
+  std::vector<LivePtr> all;
+  for (const auto& [id, live] : deps_.containers.all()) all.push_back(live);
+  for (const LivePtr& live : all) {
+    const int64_t logged = co_await log_bytes(deps_.loop, deps_.containers, live->c);
+    const int64_t written = co_await deps_.layers.disk_usage(deps_.containers.rootfs(live->c) + "/diff");
+    logs.add(live->c.name, logged);
+    layers.add(live->c.name, written);
+  }
+  consumers.push_back(std::move(logs));
+  consumers.push_back(std::move(layers));
+}
+
+Task<void> DiskUsage::measure_volumes(std::vector<DiskConsumer>& consumers) {
+  DiskConsumer volumes{"volumes",
+                       "List them with docker system df -v, and delete the data that you do not need."};
+  std::vector<Volume> local;
+  for (const auto& [name, volume] : deps_.volumes.all())
+    if (!volume.options.contains("device")) local.push_back(volume);
+  for (const Volume& volume : local) {
+    if (!is_on_same_disk(volume.mountpoint, deps_.data_root)) continue;
+    const int64_t bytes = co_await deps_.layers.disk_usage(volume.mountpoint);
+    volumes.add(volume.name, bytes);
+  }
+  consumers.push_back(std::move(volumes));
+}
+
+}  // namespace panal

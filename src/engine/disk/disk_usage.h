@@ -1,0 +1,48 @@
+// Measures what fills the data root's disk, for the warning in `docker info`. It measures only on request,
+// and only while the disk is almost full.
+//
+// Owned by the composition root and lives on the loop's thread.
+#pragma once
+#include <optional>
+
+#include "engine/containers/containers.h"
+#include "engine/disk/disk_warning.h"
+
+namespace panal {
+
+/// The size of a container's log files, whatever its log driver.
+Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& c);
+/// The size of the archive that is kept next to an unpacked layer, for pushes and for other nodes.
+int64_t archive_bytes(const Layers& layers, const Layer& layer);
+
+class DiskUsage {
+ public:
+  struct Dependencies {
+    Loop& loop;
+    Images& images;
+    Layers& layers;
+    Containers& containers;
+    Volumes& volumes;
+    std::string data_root;
+  };
+  explicit DiskUsage(Dependencies dependencies) : deps_(std::move(dependencies)) {}
+
+  /// Nothing while the disk has room. Waits at most two seconds for a measurement.
+  Task<std::optional<std::string>> warning();
+
+ private:
+  Task<void> measure(int64_t used_bytes);
+  Task<void> measure_images(std::vector<DiskConsumer>& consumers);
+  Task<void> measure_containers(std::vector<DiskConsumer>& consumers);
+  Task<void> measure_volumes(std::vector<DiskConsumer>& consumers);
+
+  Dependencies deps_;
+  std::vector<DiskConsumer> consumers_;  // of the last measurement
+  int64_t measured_used_bytes_ = 0;      // of the whole disk at that time
+  MonoTime measured_at_;
+  bool measuring_ = false;
+  Event measured_;
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,28 @@
+// The warning that a disk is almost full, and what fills it. Pure.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "engine/disk/disk_space.h"
+
+namespace panal {
+
+/// One kind of data below the data root.
+struct DiskConsumer {
+  std::string name;    // "container logs"
+  std::string remedy;  // how a user frees the space
+  int64_t size_bytes = 0;
+  std::string largest = {};  // the name of the container or volume that has the most
+  int64_t largest_bytes = 0;
+
+  void add(const std::string& object, int64_t bytes);
+};
+
+/// From 85% on, unless the disk is so large that plenty is left.
+bool is_almost_full(const DiskSpace& space);
+
+/// Names the largest consumers. `consumers` is empty while they are still being measured.
+std::string disk_warning(const std::string& data_root, const DiskSpace& space,
+                         std::vector<DiskConsumer> consumers);
+
+}  // namespace panal

@@ -1,0 +1,74 @@
+// A registry that answers as a test says, on a loop whose time jumps.
+#pragma once
+#include <deque>
+
+#include "base/text.h"
+#include "engine/images/registry/client.h"
+
+namespace panal {
+
+struct JumpingLoop final : Loop {
+  MonoTime time{};
+  std::deque<std::function<void()>> queue;
+  MonoTime now() const override { return time; }
+  WallTime wall_now() const override { return {}; }
+  void post(std::function<void()> fn) override { queue.push_back(std::move(fn)); }
+  TimerId call_at(MonoTime when, std::function<void()> fn) override {
+    time = std::max(time, when);
+    queue.push_back(std::move(fn));
+    return 1;
+  }
+  void cancel(TimerId) override {}
+  void offload(std::function<void()> work, std::function<void()> done, Lane) override {
+    work();
+    queue.push_back(std::move(done));
+  }
+};
+
+/// Answers as the test says, and remembers what it was asked.
+struct ScriptedRegistry final : HttpClient {
+  std::function<Result<HttpAnswer>(const HttpCall&)> answer;
+  std::vector<HttpCall> calls;
+  Task<Result<HttpAnswer>> exchange(HttpCall call) override {
+    calls.push_back(call);
+    co_return answer(call);
+  }
+  Task<std::vector<std::string>> resolve(std::string) override { co_return std::vector<std::string>{}; }
+};
+
+inline std::string authorization(const HttpCall& call) {
+  auto it = call.headers.find("Authorization");
+  return it == call.headers.end() ? "" : it->second;
+}
+
+inline HttpAnswer unauthorized(std::string challenge) {
+  return {.status = 401, .headers = {{"www-authenticate", std::move(challenge)}}};
+}
+
+struct RegistryFixture {
+  JumpingLoop loop;
+  ScriptedRegistry http;
+  RegistryClient client{loop, http, {.registry_mirrors = {"https://mirror.test"}}};
+  std::shared_ptr<Halt> halt = std::make_shared<Halt>();
+  RegistrySession session{{"https://host.test"}, "a/b", {"repository:a/b:pull"}, {}, halt, ""};
+
+  RegistryFixture() {
+    client.sha256 = [](std::string_view text) { return "sha256:" + std::string(text); };
+  }
+  template <class T>
+  T run(Task<T> task) {
+    std::optional<T> result;
+    Scope scope;
+    auto keep = [&](Task<T> t) -> Task<void> { result.emplace(co_await std::move(t)); };
+    scope.spawn(keep(std::move(task)));
+    while (!loop.queue.empty()) {
+      auto next = std::move(loop.queue.front());
+      loop.queue.pop_front();
+      next();
+    }
+    return std::move(*result);
+  }
+  Result<HttpAnswer> get(const std::string& url) { return run(client.call(session, {.url = url})); }
+};
+
+}  // namespace panal

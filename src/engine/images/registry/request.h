@@ -1,0 +1,48 @@
+// One request to a registry, including its redirects and its authentication.
+//
+// Invariant: the user's credentials go only to the registry, to the host that the registry's /v2/ redirects
+// to, and to the token services that these two name. Any other registry gets an anonymous token, and a blob
+// store gets nothing.
+#pragma once
+#include "engine/images/registry/client.h"
+
+namespace panal {
+
+class RegistryRequest {
+ public:
+  RegistryRequest(HttpClient& http, const RegistryOptions& options, RegistrySession& session)
+      : http_(http), options_(options), session_(session) {}
+
+  /// Any status is a response. kUnavailable means that a host was unreachable or not trusted, and kTimeout
+  /// that a connection broke.
+  Task<Result<HttpAnswer>> send(HttpCall call);
+
+  /// For login: also asks the token service for a refresh token.
+  void request_refresh_token() { offline_ = true; }
+  const std::string& refresh_token() const { return refresh_token_; }
+
+ private:
+  enum class Credentials { kSend, kOmit };
+
+  Task<Result<HttpAnswer>> exchange(HttpCall call, Credentials credentials);
+  void set_trust(HttpCall& call) const;
+  bool is_registry(const std::string& url) const;
+  std::string& authorization_for(const std::string& url);
+  Task<bool> may_receive_credentials(std::string url);
+  Task<Result<bool>> authorize(HttpAnswer challenge, std::string call);
+  Task<Result<std::string>> fetch_token(Challenge challenge, std::vector<std::string> scopes,
+                                        RegistryAuth auth);
+
+  HttpClient& http_;
+  const RegistryOptions& options_;
+  RegistrySession& session_;
+  bool offline_ = false;
+  std::string refresh_token_;
+};
+
+/// The value of an Authorization header for a username and password.
+std::string basic_authorization(const RegistryAuth& auth);
+/// The error for a failed response. It names the host that responded if the registry redirected the request.
+Error response_error(const HttpAnswer& response, const std::string& method, const std::string& url);
+
+}  // namespace panal

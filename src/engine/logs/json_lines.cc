@@ -1,0 +1,182 @@
+#include "engine/logs/json_lines.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
+
+namespace panal {
+
+std::optional<RawLine> split_log_line(std::string_view line) {
+  const size_t a = line.find(' ');
+  if (a == std::string_view::npos) return std::nullopt;
+  const size_t b = line.find(' ', a + 1);
+  if (b == std::string_view::npos || b + 3 > line.size() || line[b + 2] != ' ') return std::nullopt;
+  RawLine out;
+  out.stamp = line.substr(0, a);
+  out.stream = line.substr(a + 1, b - a - 1) == "stderr" ? 2 : 1;
+  out.whole = line[b + 1] == 'F';
+  out.text = line.substr(b + 3);
+  return out;
+}
+
+Stamp Stamps::utc(std::string_view local) {
+  constexpr size_t kSeconds = 19;  // "2026-11-20T16:57:59"
+  if (local.size() <= kSeconds) return {};
+  size_t zone = kSeconds;
+  if (local[zone] == '.') zone = std::min(local.find_first_not_of("0123456789", zone + 1), local.size());
+  const std::string_view seconds = local.substr(0, kSeconds);
+  const std::string_view known = local_;
+  if (known.substr(0, kSeconds) != seconds ||
+      known.substr(std::min(kSeconds, known.size())) != local.substr(zone)) {
+    const auto time = parse_rfc3339(local);
+    if (!time) return {};
+    utc_ = rfc3339(*time).substr(0, kSeconds);
+    local_ = seconds;
+    local_ += local.substr(zone);
+  }
+  std::string_view fraction = local.substr(kSeconds, std::min<size_t>(zone - kSeconds, 10));
+  while (!fraction.empty() && (fraction.back() == '0' || fraction.back() == '.')) fraction.remove_suffix(1);
+  Stamp out;
+  for (const std::string_view part : {std::string_view(utc_), fraction, std::string_view("Z")})
+    out.size += part.copy(out.text + out.size, sizeof out.text - out.size);
+  return out;
+}
+
+namespace {
+
+constexpr char kHex[] = "0123456789abcdef";
+
+// What goes into a JSON string as it is. Go's encoder, and so Docker, also keeps HTML's characters out.
+constexpr std::array<bool, 256> plain_bytes() {
+  std::array<bool, 256> out{};
+  for (int c = 0x20; c < 0x7f; ++c) out[static_cast<size_t>(c)] = true;
+  out[0x7f] = true;
+  for (const char c : {'"', '\\', '<', '>', '&'}) out[static_cast<size_t>(c)] = false;
+  return out;
+}
+constexpr auto kPlain = plain_bytes();
+
+void put_unit(std::string& out, unsigned unit) {
+  out += "\\u";
+  for (int shift = 12; shift >= 0; shift -= 4) out += kHex[unit >> shift & 15];
+}
+
+void put_escaped(std::string& out, std::string_view text) {
+  for (size_t at = 0; at < text.size();) {
+    size_t end = at;
+    while (end < text.size() && kPlain[static_cast<unsigned char>(text[end])]) ++end;
+    out += text.substr(at, end - at);
+    at = end;
+    if (at == text.size()) return;
+    const auto c = static_cast<unsigned char>(text[at]);
+    if (c >= 0x80) {
+      const size_t length = utf8_length(text.substr(at));
+      if (length)
+        out += text.substr(at, length);
+      else
+        put_unit(out, 0xdc00 + c);
+      at += length ? length : 1;
+      continue;
+    }
+    if (c == '"' || c == '\\')
+      (out += '\\') += static_cast<char>(c);
+    else if (c == '\n')
+      out += "\\n";
+    else if (c == '\r')
+      out += "\\r";
+    else if (c == '\t')
+      out += "\\t";
+    else
+      put_unit(out, c);
+    ++at;
+  }
+}
+
+std::optional<unsigned> unit_at(std::string_view text, size_t at) {
+  if (at + 6 > text.size() || text[at] != '\\' || text[at + 1] != 'u') return std::nullopt;
+  unsigned out = 0;
+  for (size_t i = at + 2; i < at + 6; ++i) {
+    const char c = text[i];
+    const size_t digit = std::string_view(kHex).find(c >= 'A' && c <= 'F' ? static_cast<char>(c + 32) : c);
+    if (digit == std::string_view::npos) return std::nullopt;
+    out = out * 16 + static_cast<unsigned>(digit);
+  }
+  return out;
+}
+
+// The string that begins at `at`, behind its quote, up to its end, which `at` then is; false when it has
+// none.
+bool take_string(std::string_view line, size_t& at, std::string& out) {
+  for (;;) {
+    const size_t end = line.find_first_of("\"\\", at);
+    if (end == std::string_view::npos) return false;
+    out += line.substr(at, end - at);
+    at = end + 1;
+    if (line[end] == '"') return true;
+    if (at == line.size()) return false;
+    const char c = line[at++];
+    if (c != 'u') {
+      constexpr std::string_view kFrom = "nrtbf\"\\/", kTo = "\n\r\t\b\f\"\\/";
+      const size_t which = kFrom.find(c);
+      if (which == std::string_view::npos) return false;
+      out += kTo[which];
+      continue;
+    }
+    auto unit = unit_at(line, end);
+    if (!unit) return false;
+    at = end + 6;
+    const auto next = *unit >= 0xd800 && *unit < 0xdc00 ? unit_at(line, at) : std::nullopt;
+    if (next && *next >= 0xdc00 && *next < 0xe000) {
+      unit = 0x10000 + ((*unit - 0xd800) << 10) + (*next - 0xdc00);
+      at += 6;
+    }
+    if (*unit >= 0xdc80 && *unit < 0xdd00)
+      out += static_cast<char>(*unit - 0xdc00);
+    else
+      append_utf8(out, *unit);
+  }
+}
+
+constexpr std::string_view kLog = "{\"log\":\"", kStream = ",\"stream\":\"std",
+                           kAttributes = ",\"attrs\":", kTime = ",\"time\":\"";
+
+}  // namespace
+
+void put_json_line(std::string& out, std::string_view text, bool newline, int stream,
+                   std::string_view attributes, std::string_view time) {
+  out += kLog;
+  put_escaped(out, text);
+  if (newline) out += "\\n";
+  out += '"';
+  out += kStream;
+  out += stream == 2 ? "err\"" : "out\"";
+  if (!attributes.empty()) {
+    out += kAttributes;
+    out += attributes;
+  }
+  out += kTime;
+  out += time;
+  out += "\"}\n";
+}
+
+std::optional<LogLine> parse_json_line(std::string_view line) {
+  if (!line.starts_with(kLog)) return std::nullopt;
+  LogLine out;
+  size_t at = kLog.size();
+  if (!take_string(line, at, out.text)) return std::nullopt;
+  std::string_view rest = line.substr(at);
+  if (!rest.starts_with(kStream)) return std::nullopt;
+  rest.remove_prefix(kStream.size());
+  if (!rest.starts_with("out\"") && !rest.starts_with("err\"")) return std::nullopt;
+  out.stream = rest[0] == 'e' ? 2 : 1;
+  const size_t time_at = rest.rfind(kTime);  // the last: attributes may be called so, too
+  if (time_at == std::string_view::npos || !rest.ends_with("\"}")) return std::nullopt;
+  rest = rest.substr(time_at + kTime.size());
+  const auto time = parse_rfc3339(rest.substr(0, rest.size() - 2));
+  if (!time) return std::nullopt;
+  out.time = *time;
+  return out;
+}
+
+}  // namespace panal

@@ -1,0 +1,100 @@
+// The log of the driver json-file where other programs look for Docker's, in a container's folder:
+//
+// - ID-json.log: the newest lines (json_lines.h)
+// - ID-json.log.1: those before, when max-size was reached; .2 and so on, up to max-file; .1.gz when packed
+// - ID-json.place: how far it has come
+//
+// conmon writes text (log_files.h), without end unless max-size is set, also while no daemon runs. The daemon
+// moves it: a step appends a piece of the text as JSON, notes the place that it has reached, and takes that
+// text from the disk: by a hole in the file that conmon writes, older ones as a whole. Nothing is kept twice
+// but the last megabyte of a container that runs.
+//
+// A step depends on nothing but the files and the place, and the same text always gives the same lines. So
+// whatever cuts a step short, a full disk or the daemon's death, the next one begins at the noted place and
+// leaves out as many lines as the JSON file has gained since. Only after the machine itself went down, when
+// each file may have lost its end, their times say where to go on.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/fd.h"
+#include "engine/logs/log_files.h"
+#include "io/async_mutex.h"
+
+namespace panal {
+
+inline std::string json_log_in(const std::string& folder, const std::string& id) {
+  return folder + "/" + id + "-json.log";
+}
+
+class JsonLog {
+ public:
+  /// `boot`: names this boot of the machine.
+  JsonLog(const std::string& folder, const std::string& id, LogLimits limits, std::string boot);
+
+  enum class Next {
+    kNothing,  // all there is has been moved
+    kMore,
+    kTurn,    // the file has reached its size: turn()
+    kNumber,  // conmon's file has no number yet: log_turned()
+  };
+  /// Moves some of the text; blocks. `ended`: nothing comes after it, so unfinished lines count, too.
+  Result<Next> step(const std::string& attributes, bool ended);
+  /// Begins a new file; the oldest one goes.
+  Result<> turn();
+
+  /// Renames conmon's files with rename_legacy_log(), and continues with the new names.
+  Result<> rename_legacy_text();
+
+  struct TextEnd {
+    uint64_t number = 0;
+    size_t offset = 0;
+  };
+  TextEnd text_end() const;
+  bool has_moved(const TextEnd& end) const;
+
+  /// Whether a step has begun before, by this daemon or an earlier one.
+  bool begun() const { return exists(place_path_); }
+  const std::string& path() const { return path_; }
+  /// As log_segments(): numbers grow with each turn, as long as this daemon lives.
+  std::vector<LogSegment> segments() const;
+  std::optional<LogSegment> to_pack() const;
+  /// JSON lines that are not in the files: unfinished ones, and what a full disk did not take.
+  const std::string& rest() const { return rest_; }
+
+  AsyncMutex mutex;  // held around all of the above but segments() and path()
+  size_t followers = 0;
+
+ private:
+  struct Place {
+    uint64_t number = 0;  // of conmon's file
+    size_t offset = 0;    // there
+    size_t given = 0;     // lines from there on that the JSON file has already
+    size_t size = 0;      // of the JSON file then
+    size_t cut = 0;       // unfinished lines before this offset were ended there; 0: nowhere
+    bool operator==(const Place&) const = default;
+  };
+  struct Piece;
+  Result<> recall(int file);
+  Result<> note(const Place& place);
+  Result<> count_gained(int file);
+  Result<> go_on_by_time(int file, Place place);
+  Result<Next> move(const LogSegment& from, int text, int file, const std::string& attributes, bool last,
+                    bool ended);
+  Result<Piece> read_piece(int text, const std::string& attributes, bool last, bool ended);
+  Result<bool> put(int file, Piece& piece);
+  void free_text(const LogSegment& from, bool all);
+
+  std::string path_, text_path_, place_path_, boot_;
+  LogLimits limits_;
+  std::optional<Place> place_;
+  uint64_t freed_number_ = 0;
+  size_t freed_ = 0;
+  std::string rest_;
+  uint64_t turns_ = 1'000'000;  // more than there may be files
+};
+
+}  // namespace panal

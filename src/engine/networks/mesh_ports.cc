@@ -1,0 +1,135 @@
+#include "engine/networks/mesh_ports.h"
+
+#include <fmt/format.h>
+
+#include "base/fd.h"
+#include "base/log.h"
+#include "engine/networks/listening_ports.h"
+
+namespace panal {
+
+// A host process keeps its port until it is missing at two checks in a row, so that it survives a restart.
+static constexpr Duration kListenerCheckInterval = 5s;
+
+/// The host's listening sockets. Each table is read at most once, and only if it is needed.
+class MeshPorts::Listeners {
+ public:
+  bool has(const Key& key, ListensAt at) {
+    const auto& [protocol, port] = key;
+    if (protocol != "tcp" && protocol != "udp") return false;
+    const auto [it, is_new] = ports_.try_emplace({protocol, at});
+    if (is_new)
+      for (const char* family : {"", "6"})
+        it->second.merge(
+            listening_ports(read_file("/proc/self/net/" + protocol + family, 256 << 20).value_or(""), at,
+                            protocol == "tcp" ? SocketIs::kListening : SocketIs::kUnconnected));
+    return it->second.contains(port);
+  }
+
+ private:
+  std::map<std::pair<std::string, ListensAt>, std::set<uint16_t>> ports_;
+};
+
+// Rules lead IPv6 traffic to tasks that accept it. For the others, the daemon relays it to the IPv4 port.
+static PublishedPort binding(const MeshPorts::Key& key, bool six) {
+  PublishedPort p;
+  p.protocol = key.first;
+  p.host_port = key.second;
+  p.host_ip = six ? "::" : "0.0.0.0";
+  if (!six) return p;
+  p.to = "127.0.0.1";
+  p.port = key.second;
+  return p;
+}
+
+static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict conflict) {
+  const bool loopback = conflict == MeshPorts::Conflict::kLoopbackProcess;
+  return fmt::format("port {}/{} is in use by a {} on this node, so the routing mesh does not publish it {}",
+                     key.second, key.first,
+                     conflict == MeshPorts::Conflict::kContainer ? "container" : "process",
+                     loopback ? "on this node's loopback addresses" : "here until it is free");
+}
+
+MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listeners) const {
+  if (host_.is_reserved(binding(key, false))) return Conflict::kContainer;
+  if (listeners.has(key, ListensAt::kNotLoopback)) return Conflict::kProcess;
+  return listeners.has(key, ListensAt::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
+}
+
+// Without the IPv4 port there is no IPv6 relay: it would expose the other user's socket.
+void MeshPorts::take(const Key& key, State& state, Listeners& listeners) {
+  state.held4 = host_.take(binding(key, false)).has_value();
+  state.held6 = state.held4 && host_.has_ipv6() && host_.take(binding(key, true));
+  const Conflict conflict = state.held4 ? Conflict::kNone : find_conflict(key, listeners);
+  if (conflict != Conflict::kNone && conflict != state.conflict)
+    log::warn("msg=\"a port of the routing mesh is in use on this node\" port={}/{} error=\"{}\"", key.second,
+              key.first, describe(key, conflict));
+  state.conflict = conflict;
+  state.listener_was_gone = false;
+}
+
+void MeshPorts::hold(const std::set<Key>& wanted) {
+  std::erase_if(ports_, [&](const auto& port) {
+    const auto& [key, state] = port;
+    if (wanted.contains(key)) return false;
+    if (state.held4) host_.release(binding(key, false));
+    if (state.held6) host_.release(binding(key, true));
+    return true;
+  });
+  Listeners listeners;
+  for (const auto& key : wanted)
+    if (const auto [it, is_new] = ports_.try_emplace(key); is_new) take(key, it->second, listeners);
+}
+
+bool MeshPorts::retry(MonoTime now) {
+  const bool checks_listeners = now - listeners_checked_ >= kListenerCheckInterval;
+  if (checks_listeners) listeners_checked_ = now;
+  Listeners listeners;
+  bool changed = false;
+  for (auto& [key, state] : ports_) {
+    if (state.held4) continue;
+    if (state.conflict == Conflict::kContainer) {
+      if (host_.is_reserved(binding(key, false))) continue;
+    } else if (!checks_listeners) {
+      continue;
+    } else if (state.conflict != Conflict::kNone) {
+      const bool is_gone = !listeners.has(key, ListensAt::kAnyAddress);
+      const bool was_gone = std::exchange(state.listener_was_gone, is_gone);
+      if (is_gone && !was_gone) continue;
+    }
+    const Conflict before = state.conflict;
+    take(key, state, listeners);
+    changed |= state.held4 || state.conflict != before;
+  }
+  return changed;
+}
+
+MeshPorts::Conflict MeshPorts::conflict(const Key& key) const {
+  const auto it = ports_.find(key);
+  return it == ports_.end() ? Conflict::kNone : it->second.conflict;
+}
+
+bool MeshPorts::has_ipv6_conflict(const Key& key) const {
+  const auto it = ports_.find(key);
+  return it != ports_.end() && it->second.held4 && !it->second.held6;
+}
+
+std::vector<std::string> MeshPorts::warnings() const {
+  std::vector<std::string> out;
+  for (const auto& [key, state] : ports_)
+    if (state.conflict != Conflict::kNone) out.push_back("WARNING: " + describe(key, state.conflict));
+  return out;
+}
+
+std::vector<std::string> MeshPorts::warnings_for(const std::set<Key>& keys) const {
+  std::vector<std::string> out;
+  Listeners listeners;
+  for (const auto& key : keys) {
+    const auto known = ports_.find(key);
+    const Conflict found = known != ports_.end() ? known->second.conflict : find_conflict(key, listeners);
+    if (found != Conflict::kNone) out.push_back(describe(key, found));
+  }
+  return out;
+}
+
+}  // namespace panal

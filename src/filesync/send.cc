@@ -1,0 +1,85 @@
+#include "filesync/send.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <filesystem>
+
+#include "base/fd.h"
+#include "base/file_mode.h"
+
+namespace panal {
+
+Result<kit::Stat> entry_of(const std::string& file, const struct stat& info) {
+  kit::Stat out;
+  out.set_mode(go_mode(info.st_mode));
+  out.set_modified(info.st_mtim.tv_sec * 1'000'000'000 + info.st_mtim.tv_nsec);
+  if (S_ISREG(info.st_mode)) out.set_size(info.st_size);
+  if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) {
+    out.set_device_major(major(info.st_rdev));
+    out.set_device_minor(minor(info.st_rdev));
+  }
+  if (!S_ISLNK(info.st_mode)) return out;
+  std::error_code error;
+  out.set_link(std::filesystem::read_symlink(file, error).string());
+  if (error) return fail(sys_error(error.value(), "readlink", file));
+  return out;
+}
+
+static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string& path, uint32_t id,
+                                int64_t& bytes) {
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+  if (!file) co_return fail(sys_error(errno, "open", path));
+  kit::Packet packet;
+  packet.set_type(kit::Packet::DATA);
+  packet.set_id(id);
+  for (;;) {
+    const auto work = [&file]() -> Result<std::string> {
+      std::string data(16 * kKitPiece, '\0');
+      const ssize_t n = ::read(file.get(), data.data(), data.size());
+      if (n < 0) return fail(sys_error(errno, "read"));
+      data.resize(static_cast<size_t>(n));
+      return data;
+    };
+    CO_TRY(const std::string data, co_await blocking(loop, work, Lane::kLong));
+    for (size_t at = 0; at < data.size(); at += kKitPiece) {
+      packet.set_data(data.substr(at, kKitPiece));
+      CO_TRYV(co_await stream.write(packet.SerializeAsString()));
+    }
+    bytes += static_cast<int64_t>(data.size());
+    if (!data.empty()) continue;
+    packet.clear_data();
+    co_return co_await stream.write(packet.SerializeAsString());
+  }
+}
+
+Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, BytesSent sent) {
+  for (const auto& entry : list.entries) {
+    kit::Packet packet;
+    *packet.mutable_stat() = entry;
+    CO_TRYV(co_await stream.write(packet.SerializeAsString()));
+  }
+  CO_TRYV(co_await stream.write(kit::Packet().SerializeAsString()));
+  int64_t bytes = 0;
+  for (;;) {
+    CO_TRY(const auto message, co_await stream.read());
+    kit::Packet packet;
+    if (!message || !packet.ParseFromString(*message))
+      co_return fail(Code::kInvalid,
+                     "file transfer failed: the receiver did not confirm that it received the files");
+    if (packet.type() == kit::Packet::ERROR)
+      co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
+    if (packet.type() == kit::Packet::END) break;
+    if (packet.type() != kit::Packet::REQUEST || packet.id() >= list.entries.size() ||
+        !S_ISREG(unix_mode(list.entries[packet.id()].mode())))
+      co_return fail(Code::kInvalid, "file transfer failed: the receiver requested an unknown file");
+    CO_TRYV(co_await send_file(loop, stream, list.files[packet.id()], packet.id(), bytes));
+    if (sent) sent(bytes);
+  }
+  kit::Packet end;
+  end.set_type(kit::Packet::END);
+  co_return co_await stream.write(end.SerializeAsString());
+}
+
+}  // namespace panal

@@ -1,0 +1,13 @@
+// A file as a Source, read on the pool.
+#pragma once
+#include <memory>
+
+#include "base/fd.h"
+#include "io/loop.h"
+#include "io/stream.h"
+
+namespace panal {
+
+Source file_source(Loop& loop, std::shared_ptr<Fd> file);
+
+}  // namespace panal

@@ -1,0 +1,90 @@
+#include "io/rpc/rpc_methods.h"
+
+#include <algorithm>
+
+namespace panal {
+
+static constexpr Duration kNewsTake = 2s;
+
+void RpcMethods::serve_stream(std::string method, std::vector<std::string> roles,
+                              Transport::StreamHandler handler) {
+  auto entry = std::make_shared<Method>();
+  entry->roles = std::move(roles), entry->handler = std::move(handler);
+  methods_[std::move(method)] = std::move(entry);
+}
+
+static Task<Result<>> run_unary(Transport::UnaryHandler handler, Peer peer, RpcStream& stream) {
+  CO_TRY(auto request, co_await stream.read());
+  if (!request) co_return fail(Code::kInvalid, "invalid request: the message is missing");
+  CO_TRY(std::string reply, co_await handler(std::move(peer), std::move(*request)));
+  co_return co_await stream.write(std::move(reply));
+}
+
+void RpcMethods::serve(std::string method, std::vector<std::string> roles, Transport::UnaryHandler handler) {
+  serve_stream(std::move(method), std::move(roles), [handler](Peer peer, RpcStream& stream) {
+    return run_unary(handler, std::move(peer), stream);
+  });
+}
+
+Task<void> RpcMethods::unserve(Loop& loop, std::string method) {
+  auto node = methods_.extract(method);
+  if (node.empty()) co_return;
+  const std::shared_ptr<Method> gone = node.mapped();
+  for (const RunningCall& call : gone->calls) call.stream->cancel();
+  while (!gone->calls.empty()) (void)co_await gone->ended.wait(loop);
+}
+
+bool RpcMethods::Method::allows(std::string_view role) const {
+  return std::ranges::find(roles, role) != roles.end();
+}
+
+void RpcMethods::look_again() {
+  if (!roster_) return;
+  for (const auto& [name, method] : methods_) {
+    if (method->allows("") || method->allows("worker")) continue;
+    for (const RunningCall& call : method->calls)
+      if (!method->allows(roster_->role_of(call.peer, name))) call.stream->cancel();
+  }
+}
+
+static std::unexpected<Error> refused(const std::string& role, const std::string& method) {
+  const std::string who = role.empty() ? "node without a certificate" : role;
+  return fail(Code::kForbidden, "a " + who + " is not allowed to call " + method);
+}
+
+// The role that the peer has now. Who has just come, or was just promoted, may call before this node has
+// heard of it.
+Task<Result<std::string>> RpcMethods::admit(Loop& loop, std::string method, Peer peer) const {
+  const auto it = methods_.find(method);
+  if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);
+  const std::shared_ptr<Method> entry = it->second;
+  if (entry->allows("")) co_return peer.role;
+  if (!entry->allows(peer.role)) co_return refused(peer.role, method);
+  if (!roster_) co_return peer.role;
+  const MonoTime deadline = loop.now() + kNewsTake;
+  for (;;) {
+    const std::string role = roster_->role_of(peer, method);
+    if (entry->allows(role)) co_return role;
+    if (loop.now() >= deadline) {
+      if (role.empty())
+        co_return fail(Code::kForbidden, "node " + peer.node_id + " is not part of this swarm");
+      co_return refused(role, method);
+    }
+    co_await loop.sleep(50ms);
+  }
+}
+
+Task<Result<>> RpcMethods::run(Loop& loop, std::string method, Peer peer, RpcStream& stream) {
+  CO_TRY(const std::string role, co_await admit(loop, method, peer));
+  const auto it = methods_.find(method);
+  if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);
+  const std::shared_ptr<Method> entry = it->second;
+  const auto at = entry->calls.insert(entry->calls.end(), {&stream, peer});
+  peer.role = role;
+  auto result = co_await entry->handler(std::move(peer), stream);
+  entry->calls.erase(at);
+  if (entry->calls.empty()) entry->ended.notify(loop);
+  co_return result;
+}
+
+}  // namespace panal

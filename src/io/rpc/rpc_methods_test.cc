@@ -1,0 +1,184 @@
+#include "io/rpc/rpc_methods.h"
+
+#include <deque>
+#include <map>
+
+#undef CHECK
+#include <doctest/doctest.h>
+
+namespace panal {
+namespace {
+
+struct QueueLoop final : Loop {
+  std::deque<std::function<void()>> queue;
+  std::multimap<MonoTime, std::function<void()>> timers;
+  MonoTime time{};
+  MonoTime now() const override { return time; }
+  WallTime wall_now() const override { return {}; }
+  void post(std::function<void()> fn) override { queue.push_back(std::move(fn)); }
+  TimerId call_at(MonoTime when, std::function<void()> fn) override {
+    timers.emplace(when, std::move(fn));
+    return 0;
+  }
+  void cancel(TimerId) override {}
+  void offload(std::function<void()>, std::function<void()>, Lane) override {}
+  void run() {
+    for (; !queue.empty(); queue.pop_front()) queue.front()();
+  }
+  void pass(Duration d) {
+    for (const MonoTime end = time + d; !timers.empty() && timers.begin()->first <= end; run()) {
+      time = timers.begin()->first;
+      queue.push_back(timers.extract(timers.begin()).mapped());
+    }
+  }
+};
+
+/// A call whose peer says nothing more.
+struct SilentStream final : RpcStream {
+  explicit SilentStream(Loop& l) : loop(l) {}
+  Loop& loop;
+  bool cancelled = false;
+  Event event;
+  Task<Result<std::optional<std::string>>> read() override {
+    while (!cancelled) (void)co_await event.wait(loop);
+    co_return fail(Code::kCancelled, "cancelled");
+  }
+  Task<Result<>> write(std::string) override { co_return Result<>{}; }
+  void finish() override {}
+  void cancel() override { cancelled = true, event.notify(loop); }
+  void stop_reading() override { cancel(); }
+  Task<void> ended() override {
+    while (!cancelled) (void)co_await event.wait(loop);
+  }
+};
+
+/// The same node's role for everybody to change.
+struct OneRole final : Roster {
+  std::string role = "manager";
+  std::string role_of(const Peer&, const std::string&) const override { return role; }
+};
+
+struct Call {
+  Call(QueueLoop& l, RpcMethods& methods, std::string method, std::string role = "manager") : stream(l) {
+    scope.spawn(run(l, methods, std::move(method), std::move(role)));
+  }
+  Task<void> run(QueueLoop& l, RpcMethods& methods, std::string method, std::string role) {
+    result = co_await methods.run(l, std::move(method), Peer{"node", role, "", ""}, stream);
+  }
+  SilentStream stream;
+  std::optional<Result<>> result;
+  Scope scope;
+};
+
+}  // namespace
+
+TEST_CASE("a method taken away has no handler running when its owner goes on, and is unknown afterwards") {
+  QueueLoop loop;
+  RpcMethods methods;
+  int running = 0;
+  auto handler = [&](Peer, RpcStream& stream) -> Task<Result<>> {
+    ++running;
+    auto said = co_await stream.read();
+    co_await loop.yield();  // it still has something to do with its owner
+    --running;
+    co_return said ? Result<>{} : std::unexpected(said.error());
+  };
+  methods.serve_stream("/stream", {"manager"}, handler);
+  methods.serve("/other", {"manager"},
+                [](Peer, std::string) -> Task<Result<std::string>> { co_return std::string("reply"); });
+  Call first(loop, methods, "/stream"), second(loop, methods, "/stream"), other(loop, methods, "/other");
+  loop.run();
+  CHECK(running == 2);
+  bool gone = false;
+  int running_then = -1;
+  Scope scope;
+  auto end = [&]() -> Task<void> {
+    co_await methods.unserve(loop, "/stream");
+    gone = true, running_then = running;
+  };
+  scope.spawn(end());
+  CHECK(!gone);
+  loop.run();
+  CHECK(gone);
+  CHECK(running_then == 0);
+  CHECK(first.result.has_value());
+  CHECK(second.result.has_value());
+  CHECK(!other.result.has_value());  // calls of other methods go on
+  Call late(loop, methods, "/stream");
+  REQUIRE(late.result.has_value());
+  CHECK(late.result->error().message == "unknown method /stream");
+  other.stream.cancel();
+  loop.run();
+}
+
+TEST_CASE("a certificate says what its node may do only as long as it is so") {
+  QueueLoop loop;
+  RpcMethods methods;
+  const auto roster = std::make_shared<OneRole>();
+  methods.follow(roster);
+  const auto wait = [](Peer, RpcStream& stream) -> Task<Result<>> {
+    auto said = co_await stream.read();
+    co_return said ? Result<>{} : std::unexpected(said.error());
+  };
+  methods.serve_stream("/managers", {"manager"}, wait);
+  methods.serve_stream("/nodes", {"manager", "worker"}, wait);
+  Call manages(loop, methods, "/managers"), works(loop, methods, "/nodes");
+  loop.run();
+  roster->role = "worker";
+  methods.look_again();
+  loop.run();
+  CHECK(manages.stream.cancelled);
+  CHECK(!works.stream.cancelled);
+  Call demoted(loop, methods, "/managers"), still(loop, methods, "/nodes");
+  loop.pass(5s);
+  REQUIRE(demoted.result.has_value());
+  CHECK(demoted.result->error().message == "a worker is not allowed to call /managers");
+  CHECK(!still.result.has_value());
+  roster->role = "";
+  Call removed(loop, methods, "/nodes");
+  loop.pass(5s);
+  REQUIRE(removed.result.has_value());
+  CHECK(removed.result->error().message == "node node is not part of this swarm");
+  works.stream.cancel();
+  still.stream.cancel();
+  loop.run();
+}
+
+TEST_CASE("a node that has just come is waited for until the news of it is there") {
+  QueueLoop loop;
+  RpcMethods methods;
+  const auto roster = std::make_shared<OneRole>();
+  roster->role = "";
+  methods.follow(roster);
+  bool reached = false;
+  methods.serve_stream("/nodes", {"worker"}, [&](Peer peer, RpcStream&) -> Task<Result<>> {
+    reached = peer.role == "worker";
+    co_return Result<>{};
+  });
+  Call early(loop, methods, "/nodes", "worker");
+  loop.pass(1s);
+  CHECK(!early.result.has_value());
+  roster->role = "worker";
+  loop.pass(1s);
+  CHECK(reached);
+}
+
+TEST_CASE("who may not call does not reach the handler") {
+  QueueLoop loop;
+  RpcMethods methods;
+  methods.serve("/open", {""},
+                [](Peer, std::string) -> Task<Result<std::string>> { co_return std::string(); });
+  methods.serve("/closed", {"manager"},
+                [](Peer, std::string) -> Task<Result<std::string>> { co_return std::string(); });
+  Call worker(loop, methods, "/closed", "worker"), nobody(loop, methods, "/closed", ""),
+      open(loop, methods, "/open", "");
+  REQUIRE(worker.result.has_value());
+  CHECK(worker.result->error().message == "a worker is not allowed to call /closed");
+  REQUIRE(nobody.result.has_value());
+  CHECK(nobody.result->error().message == "a node without a certificate is not allowed to call /closed");
+  CHECK(!open.result.has_value());
+  open.stream.cancel();
+  loop.run();
+}
+
+}  // namespace panal

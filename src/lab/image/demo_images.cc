@@ -1,0 +1,88 @@
+#include "lab/image/demo_images.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <set>
+
+#include "base/fd.h"
+#include "base/text.h"
+#include "cli/files/tar.h"
+#include "client/client.h"
+
+// greeter.c as a program that needs no library: put there by the build (CMakeLists.txt).
+extern "C" {
+extern const char panal_greeter[];
+extern const char panal_greeter_end[];
+}
+
+namespace panal {
+
+namespace fs = std::filesystem;
+
+/// This machine's, so that `docker exec -it ... sh` finds something.
+static constexpr const char* kPrograms[] = {"sh", "ls", "cat", "env", "hostname", "id", "sleep"};
+
+/// The libraries that a program is started with.
+static std::set<std::string> libraries_of(const std::string& program) {
+  std::set<std::string> out;
+  const std::unique_ptr<FILE, int (*)(FILE*)> list(::popen(("ldd " + program + " 2>/dev/null").c_str(), "r"),
+                                                   ::pclose);
+  char line[4096];
+  while (list && std::fgets(line, sizeof line, list.get()))
+    for (const auto& word : split(trim(line), ' '))
+      if (const auto path = trim(word); path.starts_with('/')) out.emplace(path);
+  return out;
+}
+
+static void copy_to(const std::string& file, const std::string& target) {
+  std::error_code error;
+  fs::create_directories(fs::path(target).parent_path(), error);
+  fs::copy_file(file, target, fs::copy_options::overwrite_existing, error);
+}
+
+static Result<> fill(const std::string& room) {
+  TRYV(make_dirs(room + "/bin", 0755));
+  TRYV(write_file(room + "/bin/saludos", {panal_greeter, panal_greeter_end}, 0755));
+  for (const std::string name : kPrograms) {
+    const std::string program = exists("/bin/" + name) ? "/bin/" + name : "/usr/bin/" + name;
+    if (!exists(program)) continue;
+    copy_to(program, room + "/bin/" + name);
+    for (const auto& library : libraries_of(program)) copy_to(library, room + library);
+  }
+  return {};
+}
+
+static Result<std::string> packed(const std::string& room) {
+  const Fd file(::memfd_create("image", MFD_CLOEXEC));
+  if (!file) return fail(sys_error(errno, "memfd_create"));
+  TRYV(cli::pack({.path = room, .keeps_owner = false}, file.get()));
+  ::lseek(file.get(), 0, SEEK_SET);
+  return read_all(file.get(), 256 << 20);
+}
+
+Result<> load_lab_images(const std::string& engine, const std::string& room) {
+  TRYV(remove_tree(room));
+  TRYV(fill(room));
+  TRY(const std::string archive, packed(room));
+  TRYV(remove_tree(room));
+  cli::Engine api({.host = engine}, {}, "");
+  for (const std::string version : {"1", "2", "3"}) {
+    std::string path = "/images/create?fromSrc=-&repo=saludos&tag=" + version;
+    for (const std::string& line : {"ENV VERSION=" + version, std::string("ENV PATH=/bin"),
+                                    std::string("EXPOSE 3000"), std::string("CMD [\"saludos\"]")})
+      path += "&changes=" + url_encode(line);
+    const auto loaded = api.call("POST", path, archive, {{"Content-Type", "application/x-tar"}});
+    if (!loaded) return fail(wrap("saludos:" + version, loaded.error()));
+    if (loaded->contains("\"error\"")) return fail(Code::kInternal, "saludos:" + version + ": " + *loaded);
+  }
+  return {};
+}
+
+}  // namespace panal

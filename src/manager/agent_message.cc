@@ -1,0 +1,62 @@
+#include "manager/agent_message.h"
+
+#include "model/cluster_json.h"
+
+namespace panal {
+
+struct StatusRow {
+  std::string id;
+  TaskStatus status;
+};
+template <class A>
+void fields(A& a, StatusRow& r) {
+  a("Task", r.id);
+  a("Status", r.status);
+}
+struct UsageRow {
+  std::string id;
+  TaskUsage usage;
+};
+template <class A>
+void fields(A& a, UsageRow& r) {
+  a("Task", r.id);
+  a.opt("CPU", r.usage.cpu_ns);
+  a.opt("Memory", r.usage.memory_bytes);
+  a.opt("Connections", r.usage.connections);
+  a.opt("Requests", r.usage.requests);
+}
+template <class A>
+void usage_field(A& a, AgentMessage& m) {
+  std::vector<UsageRow> rows;
+  for (const auto& [id, usage] : m.usage) rows.push_back({id, usage});
+  a.opt("Usage", rows);
+  m.usage.clear();
+  for (const auto& r : rows) m.usage.emplace_back(r.id, r.usage);
+}
+template <class A>
+void fields(A& a, AgentMessage& m) {
+  std::vector<StatusRow> rows;
+  for (auto& [id, s] : m.statuses) rows.push_back({id, s});
+  a.opt("Statuses", rows);
+  a.opt("Ack", m.ack);
+  a.opt("Hello", m.hello);
+  if (m.hello) {
+    a("Description", m.description);
+    a("Address", m.address);
+    a("ManagerAddress", m.manager_address);
+    a("RaftID", m.raft_id);
+    a.opt("DataAddress", m.data_address);
+  }
+  a.opt("RunsOn", m.runs_on);
+  a.opt("Calms", m.calms);
+  usage_field(a, m);
+  m.statuses.clear();
+  for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
+}
+std::string encode(const AgentMessage& m) {
+  AgentMessage copy = m;
+  return to_text(copy);
+}
+Result<AgentMessage> decode_agent_message(const std::string& bytes) { return from_text<AgentMessage>(bytes); }
+
+}  // namespace panal

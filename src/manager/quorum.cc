@@ -1,0 +1,55 @@
+// Which managers can vote, and the error that tells users who is missing and how to recover.
+#include "base/text.h"
+#include "manager/manager.h"
+
+namespace panal {
+
+std::string Manager::log_error(raft::Id id) const {
+  if (id == parts_.raft_id) return replica_->trouble();
+  const auto box = outbox_.find(id);
+  return box == outbox_.end() || silent(id) ? "" : to_utf8(box->second.log_error);
+}
+
+bool Manager::can_vote(raft::Id id) const { return !silent(id) && log_error(id).empty(); }
+
+std::string Manager::manager_name(const raft::Server& server) const {
+  const auto& nodes = store_.by.raft_nodes(std::to_string(server.id));
+  const Node* n = nodes.empty() ? nullptr : store_.node(*nodes.begin());
+  return n && !n->description.hostname.empty() ? n->description.hostname : server.address;
+}
+
+std::string Manager::describe_log_errors() const {
+  std::string text;
+  for (const auto& server : replica_->configuration())
+    if (const std::string error = log_error(server.id); !error.empty())
+      text += " Manager " + manager_name(server) + " cannot write its Raft log (" + error + ").";
+  return text.empty() ? "" : text + " Free disk space there; the swarm then recovers by itself.";
+}
+
+std::string Manager::ways_out() const {
+  std::vector<std::string> missing;
+  size_t voters = 0;
+  size_t voting = 0;
+  for (const auto& server : replica_->configuration()) {
+    if (server.role != raft::Role::kVoter) continue;
+    ++voters;
+    voting += can_vote(server.id);
+    if (silent(server.id)) missing.push_back(manager_name(server));
+  }
+  if (voting > voters / 2) return {};  // an election will succeed
+  if (missing.empty()) return describe_log_errors();
+  return describe_log_errors() + " " + std::to_string(voting) + " of " + std::to_string(voters) +
+         " managers are available: start " + panal::join(missing, " or ") +
+         " again. If they are permanently lost, make this node the only manager: docker swarm init "
+         "--force-new-cluster";
+}
+
+std::string Manager::no_quorum_reason() const {
+  if (replica_->failed()) return "the Raft log of this manager has stopped: " + replica_->failure();
+  if (!replica_->trouble().empty()) return "The swarm's state cannot be written." + describe_log_errors();
+  return "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few "
+         "managers are online. Make sure more than half of the managers are online." +
+         ways_out();
+}
+
+}  // namespace panal

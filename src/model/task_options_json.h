@@ -1,0 +1,66 @@
+// JSON of model/service_parts.h. Include in .cc files only.
+#pragma once
+#include <optional>
+
+#include "base/json.h"
+#include "base/text.h"
+#include "model/task_options.h"
+
+namespace panal {
+
+struct NamedResource {
+  std::string kind, value;
+};
+template <class A>
+void fields(A& a, NamedResource& r) {
+  a("Kind", r.kind);
+  a("Value", r.value);
+}
+struct DiscreteResource {
+  std::string kind;
+  int64_t value = 0;
+};
+template <class A>
+void fields(A& a, DiscreteResource& r) {
+  a("Kind", r.kind);
+  a("Value", r.value);
+}
+template <class A>
+void fields(A& a, GenericResource& r) {
+  std::optional<NamedResource> named;
+  std::optional<DiscreteResource> counted;
+  if (!A::kReading && !r.name.empty()) named = NamedResource{r.kind, r.name};
+  if (!A::kReading && r.name.empty()) counted = DiscreteResource{r.kind, r.count};
+  a.opt("NamedResourceSpec", named);
+  a.opt("DiscreteResourceSpec", counted);
+  if (named) r = {named->kind, named->value, 0};
+  if (counted) r = {counted->kind, "", counted->value};
+}
+
+template <class A>
+void fields(A& a, SeccompChoice& s) {
+  std::string profile = base64(s.profile);
+  a.opt("Mode", s.mode);
+  a.opt("Profile", profile);
+  if (A::kReading) s.profile = unbase64(profile).value_or(profile);
+}
+template <class A>
+void fields(A& a, AppArmorChoice& s) {
+  a.opt("Mode", s.mode);
+}
+template <class A>
+void fields(A& a, SelinuxContext& s) {
+  constexpr const char* kInstead = "Panal runs containers without SELinux labels";
+  a.opt("Disable", s.disable);
+  for (const char* name : {"User", "Role", "Type", "Level"}) a.refuse(name, kInstead);
+}
+template <class A>
+void fields(A& a, Privileges& p) {
+  a.opt("Seccomp", p.seccomp);
+  a.opt("AppArmor", p.apparmor);
+  a.opt("SELinuxContext", p.selinux);
+  a.opt("NoNewPrivileges", p.no_new_privileges);
+  a.refuse("CredentialSpec", "it applies only to Windows");
+}
+
+}  // namespace panal

@@ -1,0 +1,49 @@
+// What the rest of the swarm knows about a node's images: whether a service uses them, and whether another
+// node keeps a copy. A node asks a manager, which reads its store and asks the other nodes.
+//
+// Owned by ImageCollector. It serves its two methods for as long as the daemon runs.
+#pragma once
+#include "engine/images/images.h"
+#include "engine/images/peers.h"
+
+namespace panal {
+
+class SwarmNode;
+
+struct CensusImage {
+  std::string id;
+  ImagePeers::Names names;
+};
+
+struct CensusRequest {
+  std::vector<CensusImage> images;
+  bool find_copies = false;
+};
+
+/// Lists image IDs. An image that it does not list counts as used.
+struct CensusResponse {
+  std::vector<std::string> unused;
+  std::vector<std::string> kept_elsewhere;  // with `find_copies`, a subset of `unused`
+  /// Registry domain -> X-Registry-Auth header. Only from the caller's own tasks, so it has them already.
+  std::map<std::string, std::string> registry_auth;
+};
+
+class ImageCensus {
+ public:
+  static constexpr size_t kMaxImages = 500;  // in one request
+
+  ImageCensus(SwarmNode& swarm, Images& images);
+
+  /// Fails unless a manager that knows the method has caught up with a leader.
+  Task<Result<CensusResponse>> ask(CensusRequest request);
+
+ private:
+  Task<Result<std::string>> on_census(std::string caller, std::string request);
+  Task<Result<std::string>> on_copies(std::string request);
+  Task<void> find_copies(std::string caller, Node holder, std::string request, std::set<std::string>& kept);
+
+  SwarmNode& swarm_;
+  Images& images_;
+};
+
+}  // namespace panal

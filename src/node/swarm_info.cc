@@ -1,0 +1,130 @@
+#include "node/swarm_info.h"
+
+#include "base/text.h"
+#include "model/cluster_json.h"
+#include "node/swarm_node.h"
+
+namespace panal {
+
+// A tick is the time between two heartbeats. Docker's lasts a second.
+const std::map<std::string, RaftSetting>& raft_settings() {
+  static const std::map<std::string, RaftSetting> kSettings = {
+      {"SnapshotInterval", {raft::Retention{}.snapshot_every, &ClusterSettings::snapshot_every}},
+      {"KeepOldSnapshots", {0}},
+      {"LogEntriesForSlowFollowers", {raft::Retention{}.trailing, &ClusterSettings::trailing}},
+      {"ElectionTick", {kElectionMs / kHeartbeatMs}},
+      {"HeartbeatTick", {1}}};
+  return kSettings;
+}
+
+static Json raft_json(const ClusterSettings& cluster) {
+  JsonObject out;
+  for (const auto& [name, setting] : raft_settings()) {
+    const uint32_t wished = setting.wished ? cluster.*setting.wished : 0;
+    out[name] = wished ? int64_t{wished} : setting.value;
+  }
+  for (const auto& [name, value] : cluster.raft_hints) out[name] = value;
+  return out;
+}
+
+static Json task_defaults(const ClusterSettings& cluster) {
+  JsonObject out;
+  if (cluster.log_driver) out["LogDriver"] = to_json(*cluster.log_driver);
+  return out;
+}
+
+std::string swarm_state(const SwarmNode* swarm) {
+  if (!swarm) return "inactive";
+  if (!swarm->active()) return swarm->joining_state();
+  if (swarm->lock_error()) return "locked";
+  return swarm->manager() ? "active/manager" : "active/worker";
+}
+
+Json tls_info(const SwarmNode& swarm) {
+  JsonObject out{{"TrustRoot", swarm.manager()->store().cluster.ca_certificate}};
+  if (const auto issuer = swarm.issuer())
+    out["CertIssuerSubject"] = base64(issuer->subject),
+    out["CertIssuerPublicKey"] = base64(issuer->public_key);
+  return out;
+}
+
+static std::string error_of(const SwarmNode& swarm) {
+  if (const auto locked = swarm.lock_error()) return locked->message;
+  const std::string why = swarm.worker_error();
+  const ManagerPtr& m = swarm.manager();
+  return !why.empty() && m && m->leader_address().empty() ? m->no_quorum_reason() : why;
+}
+
+static size_t count_managers(const Store& store) {
+  size_t managers = 0;
+  for (const auto& [id, n] : store.nodes) managers += n.raft_id != 0;
+  return managers;
+}
+
+std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
+  std::vector<std::string> warnings;
+  if (!swarm || !swarm->manager()) return warnings;
+  const Manager& manager = *swarm->manager();
+  if (count_managers(manager.store()) == 2)
+    warnings.push_back(
+        "WARNING: This swarm has a two-manager configuration, which tolerates no failure: it loses its "
+        "quorum "
+        "if either manager stops. Promote a third manager, or demote one of the two.");
+  for (const auto& [id, n] : manager.store().nodes)
+    if (const std::string error = n.raft_id != 0 ? manager.log_error(n.raft_id) : ""; !error.empty())
+      warnings.push_back("WARNING: Manager " + n.description.hostname +
+                         " cannot vote, because it cannot write its Raft log (" + error +
+                         "). Free disk space on that node.");
+  return warnings;
+}
+
+Json swarm_info(const SwarmNode* swarm) {
+  if (!swarm || !swarm->active())
+    return JsonObject{{"NodeID", ""},
+                      {"NodeAddr", ""},
+                      {"LocalNodeState", swarm ? swarm->joining_state() : "inactive"},
+                      {"ControlAvailable", false},
+                      {"Error", swarm ? swarm->joining_error() : ""},
+                      {"RemoteManagers", nullptr}};
+  const bool locked = swarm->lock_error().has_value();
+  JsonArray remotes;
+  for (const auto& [id, address] : swarm->remote_managers())
+    remotes.push_back(JsonObject{{"NodeID", id}, {"Addr", address}});
+  JsonObject out{{"NodeID", swarm->node_id()},
+                 {"NodeAddr", swarm->address()},
+                 {"LocalNodeState", locked ? "locked" : "active"},
+                 {"ControlAvailable", swarm->manager() != nullptr},
+                 {"Error", error_of(*swarm)},
+                 {"RemoteManagers", remotes}};
+  if (const ManagerPtr& m = swarm->manager()) {
+    const Store& s = m->store();
+    JsonObject ca{{"NodeCertExpiry", s.cluster.cert_expiry_ns}, {"ForceRotate", s.cluster.force_rotate}};
+    if (!s.cluster.external_cas.empty()) ca["ExternalCAs"] = to_json(s.cluster.external_cas);
+    out["Nodes"] = s.nodes.size();
+    out["Managers"] = count_managers(s);
+    if (const auto warnings = swarm_warnings(swarm); !warnings.empty()) out["Warnings"] = to_json(warnings);
+    out["Cluster"] = JsonObject{
+        {"ID", s.cluster.meta.id},
+        {"Version", JsonObject{{"Index", s.cluster.meta.version}}},
+        {"CreatedAt", rfc3339(s.cluster.meta.created)},
+        {"UpdatedAt", rfc3339(s.cluster.meta.updated)},
+        {"Spec",
+         JsonObject{{"Name", s.cluster.name},
+                    {"Labels", to_json(s.cluster.labels)},
+                    {"Orchestration", JsonObject{{"TaskHistoryRetentionLimit", s.cluster.task_history}}},
+                    {"Raft", raft_json(s.cluster)},
+                    {"Dispatcher", JsonObject{{"HeartbeatPeriod", s.cluster.heartbeat_ns}}},
+                    {"CAConfig", ca},
+                    {"TaskDefaults", task_defaults(s.cluster)},
+                    {"EncryptionConfig", JsonObject{{"AutoLockManagers", !s.cluster.unlock_key.empty()}}}}},
+        {"TLSInfo", tls_info(*swarm)},
+        {"RootRotationInProgress",
+         !s.cluster.next_ca_certificate.empty() || !s.cluster.last_ca_certificate.empty()},
+        {"DefaultAddrPool", to_json(s.cluster.default_pool)},
+        {"SubnetSize", s.cluster.subnet_size},
+        {"DataPathPort", swarm->data_port()}};
+  }
+  return out;
+}
+
+}  // namespace panal

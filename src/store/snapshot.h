@@ -1,0 +1,46 @@
+// A store's tables in pieces, for Raft's snapshots. A piece is the text of a store that holds some of the
+// objects; all pieces together hold all of them. The text of a whole store is a piece, too.
+#pragma once
+#include "raft/state_machine.h"
+#include "store/store.h"
+
+namespace panal {
+
+/// The tables as they were when this was made, while the store goes on changing: what a write replaces before
+/// it was read is kept here. Lives on the store's thread, and no longer than the store; one at a time. Only
+/// the functions that next() returns run elsewhere.
+class FrozenTables final : public raft::StateMachine::Frozen {
+ public:
+  explicit FrozenTables(Store& store);
+  ~FrozenTables() override;
+  std::function<std::string()> next() override;
+  /// The store is about to write or remove this object.
+  void before(Kind kind, const std::string& id);
+
+ private:
+  template <class T>
+  bool take(const std::map<std::string, T>& now, std::map<std::string, T>& out);
+  bool take_some(Store& out);
+  std::optional<Object> object(Kind kind, const std::string& id) const;
+
+  Store& store_;
+  const uint64_t index_;
+  Kind at_ = Kind::kNode;            // the table that is being read
+  std::optional<std::string> last_;  // the last id that was read in it
+  bool done_ = false;
+  size_t bytes_ = 0;  // of this piece, about
+  std::map<Kind, std::map<std::string, std::optional<Object>>> kept_;
+};
+
+/// Tables that are put together from pieces.
+class BuiltTables final : public raft::StateMachine::Built {
+ public:
+  Result<> add(const std::string& piece) override;
+  std::string whole() const override { return store_.snapshot(); }
+  void exchange(Store& store);
+
+ private:
+  Store store_;
+};
+
+}  // namespace panal

@@ -1,0 +1,167 @@
+#include "swarm/control/secret_versions.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "store/references.h"
+#include "swarm/orchestrator/service_update.h"
+
+namespace panal {
+
+static constexpr int64_t kMostVersions = 100;
+
+Result<std::optional<uint64_t>> kept_versions(const Labels& labels) {
+  const auto label = labels.find(kVersionsLabel);
+  if (label == labels.end()) return std::nullopt;
+  const auto n = parse_int(trim(label->second));
+  if (!n || *n < 1 || *n > kMostVersions)
+    return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = invalid label " +
+                                    std::string(kVersionsLabel) + "=" + label->second +
+                                    ": the number of previous versions to keep must be from 1 to " +
+                                    std::to_string(kMostVersions));
+  return static_cast<uint64_t>(*n);
+}
+
+static const std::map<std::string, SecretObject>& table_of(const Store& store, Kind kind) {
+  return kind == Kind::kSecret ? store.secrets : store.configs;
+}
+
+// By their numbers.
+static std::map<int64_t, const SecretObject*> earlier_versions(const Store& store, Kind kind,
+                                                               const std::string& name) {
+  std::map<int64_t, const SecretObject*> out;
+  const std::string prefix = name + ".v";
+  for (const auto& [id, object] : table_of(store, kind)) {
+    const auto of = object.labels.find(kVersionOfLabel);
+    if (of == object.labels.end() || of->second != name || !object.name.starts_with(prefix)) continue;
+    if (const auto number = parse_int(object.name.substr(prefix.size()))) out[*number] = &object;
+  }
+  return out;
+}
+
+const SecretObject* version_before(const Store& store, Kind kind, const SecretObject& now) {
+  const auto versions = earlier_versions(store, kind, now.name);
+  return versions.empty() ? nullptr : versions.rbegin()->second;
+}
+
+static std::vector<NamedReference>& references(ServiceSpec& spec, Kind kind) {
+  return kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs;
+}
+
+// Who named it gets it. Who named one of its versions meant that one.
+static bool refer_to(ServiceSpec& spec, Kind kind, const std::set<std::string>& family,
+                     const std::string& name, const std::string& id) {
+  bool changed = false;
+  for (auto& r : references(spec, kind)) {
+    if (r.name != name || !family.contains(r.id) || r.id == id) continue;
+    r.id = id;
+    changed = true;
+  }
+  return changed;
+}
+
+static bool is_used(const Store& store, Kind kind, const std::string& id) {
+  const Index& users = kind == Kind::kSecret ? store.by.using_secret : store.by.using_config;
+  return !users(id).empty() || is_way_back(store, id);
+}
+
+// One deployment may change several files of a service, each in its own request. A rollback must return to
+// the spec that ran before the first of them.
+static void start_rollout(Service& service, ServiceSpec spec, WallTime time) {
+  const Service before = service;
+  change_spec(service, std::move(spec), false, time);
+  if (!before.update || before.update->state != "updating" || !before.previous) return;
+  service.previous = before.previous;
+  service.previous_auth = before.previous_auth;
+}
+
+// An ordinary object may have the name of a version.
+static std::string free_version_name(const Store& store, Kind kind, const std::string& name, int64_t number) {
+  const Index& named = kind == Kind::kSecret ? store.by.named_secrets : store.by.named_configs;
+  while (!named(name + ".v" + std::to_string(number)).empty()) ++number;
+  return name + ".v" + std::to_string(number);
+}
+
+Result<Command> change_content(const Store& store, Kind kind, const SecretObject& now, SecretObject next,
+                               Entropy& entropy, WallTime time) {
+  TRY(const auto kept, kept_versions(next.labels));
+  if (!kept)
+    return fail(Code::kInvalid,
+                "rpc error: code = InvalidArgument desc = only updates to Labels are allowed; to update the "
+                "content, add the label " +
+                    std::string(kVersionsLabel) + "=5, which keeps 5 previous versions");
+  Command command;
+  command.time = time;
+  next.meta = Meta{.id = entropy.swarm_id()};
+  auto earlier = earlier_versions(store, kind, now.name);
+  std::set<std::string> family = {now.meta.id};
+  for (const auto& [number, object] : earlier) family.insert(object->meta.id);
+
+  SecretObject before = now;
+  before.name = free_version_name(store, kind, now.name, earlier.empty() ? 1 : earlier.rbegin()->first + 1);
+  before.labels[kVersionOfLabel] = now.name;
+  command.put(kind, std::move(before), now.meta.version);
+  for (const auto& [id, service] : store.services) {
+    Service s = service;
+    ServiceSpec spec = s.spec;
+    if (!refer_to(spec, kind, family, now.name, next.meta.id)) continue;
+    if (is_job(spec.mode))
+      s.spec = std::move(spec);  // for its next run
+    else
+      start_rollout(s, std::move(spec), time);
+    command.put(Kind::kService, std::move(s), service.meta.version);
+  }
+  while (earlier.size() >= *kept) {
+    const std::string& id = earlier.begin()->second->meta.id;
+    if (!is_used(store, kind, id)) command.remove(kind, id);
+    earlier.erase(earlier.begin());
+  }
+  // Without a version: its name is free with this very command.
+  command.put(kind, std::move(next));
+  return command;
+}
+
+static void detach(Kind kind, SecretObject version, Command& command) {
+  version.labels.erase(kVersionOfLabel);
+  const uint64_t base = version.meta.version;
+  command.put(kind, std::move(version), base);
+}
+
+std::vector<SecretObject> remove_versions(const Store& store, Kind kind, const std::string& name,
+                                          Command& command) {
+  const Index& users = kind == Kind::kSecret ? store.by.using_secret : store.by.using_config;
+  std::vector<SecretObject> removed;
+  for (const auto& [number, version] : earlier_versions(store, kind, name)) {
+    if (users(version->meta.id).empty()) {
+      command.remove(kind, version->meta.id);
+      removed.push_back(*version);
+    } else {
+      detach(kind, *version, command);
+    }
+  }
+  return removed;
+}
+
+void detach_versions(const Store& store, Kind kind, const std::string& name, Command& command) {
+  for (const auto& [number, version] : earlier_versions(store, kind, name)) detach(kind, *version, command);
+}
+
+void RemovedVersions::drop_expired(MonoTime now) {
+  std::erase_if(entries_, [now](const Entry& entry) { return entry.expires <= now; });
+}
+
+void RemovedVersions::add(const std::vector<SecretObject>& versions, MonoTime now) {
+  drop_expired(now);
+  for (const auto& version : versions) entries_.push_back({version.meta.id, version.name, now + 5min});
+}
+
+bool RemovedVersions::take(const std::string& name, MonoTime now) {
+  drop_expired(now);
+  const auto matches = [&](const Entry& entry) { return entry.name == name || entry.id.starts_with(name); };
+  const auto found = std::ranges::find_if(entries_, matches);
+  if (name.empty() || found == entries_.end()) return false;
+  entries_.erase(found);
+  return true;
+}
+
+}  // namespace panal

@@ -1,0 +1,148 @@
+#include "swarm/control/secret_versions.h"
+
+#include <doctest/doctest.h>
+
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal {
+using test::Cluster;
+
+namespace {
+
+struct Vault : Cluster {
+  std::string web;
+  Vault() {
+    node("a");
+    SecretObject key;
+    key.meta.id = "first";
+    key.name = "key";
+    key.data = "1";
+    key.labels[kVersionsLabel] = "2";
+    put(Kind::kSecret, key);
+    ServiceSpec s = spec("web", 2);
+    s.task.container.secrets = {{.file_name = "key.txt", .id = "first", .name = "key"}};
+    web = service(s);
+    settle();
+  }
+  const SecretObject& named(const std::string& name) const {
+    return store.secrets.at(*store.by.named_secrets(name).begin());
+  }
+  void write(const std::string& data) {
+    SecretObject next = named("key");
+    next.data = data;
+    auto command = change_content(store, Kind::kSecret, named("key"), next, random, now);
+    REQUIRE(command.has_value());
+    apply(std::move(*command));
+    settle();
+  }
+  std::string in_use() const {
+    const auto& r = store.services.at(web).spec.task.container.secrets.at(0);
+    CHECK((r.file_name == "key.txt" && r.name == "key"));
+    return store.secrets.at(r.id).data;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("other content under a secret's name is rolled out, and the last ones stay") {
+  Vault c;
+  c.write("2");
+  CHECK(c.in_use() == "2");
+  CHECK(c.update_state(c.web) == "completed");
+  CHECK((c.named("key").data == "2" && c.named("key.v1").data == "1"));
+  c.write("3");
+  c.write("4");
+  c.write("5");
+  CHECK(c.in_use() == "5");
+  CHECK((c.named("key.v4").data == "4" && c.named("key.v3").data == "3"));
+  CHECK(c.store.secrets.size() == 3);
+  CHECK(version_before(c.store, Kind::kSecret, c.named("key"))->data == "4");
+}
+
+TEST_CASE("a service that is rolled back has the content of then, and the next one again") {
+  Vault c;
+  c.write("2");
+  Service s = c.store.services.at(c.web);
+  change_spec(s, *s.previous, true, c.now);
+  c.put(Kind::kService, s);
+  c.settle();
+  CHECK(c.in_use() == "1");
+  c.write("3");
+  CHECK(c.in_use() == "3");
+}
+
+TEST_CASE("without the label a secret's content never changes") {
+  Vault c;
+  SecretObject next = c.named("key");
+  next.labels.clear();
+  const auto refused = change_content(c.store, Kind::kSecret, c.named("key"), next, c.random, c.now);
+  REQUIRE(!refused);
+  CHECK(refused.error().message.contains("only updates to Labels are allowed"));
+  CHECK(!kept_versions({{kVersionsLabel, "many"}}));
+}
+
+TEST_CASE("versions: a removal takes the earlier versions along, except those in use") {
+  Vault c;
+  c.write("2");
+  c.write("3");
+  Service back = c.store.services.at(c.web);
+  change_spec(back, *back.previous, true, c.now);
+  c.put(Kind::kService, back);
+  c.settle();
+
+  Command removal;
+  removal.remove(Kind::kSecret, c.named("key").meta.id);
+  const auto removed = remove_versions(c.store, Kind::kSecret, "key", removal);
+  c.apply(std::move(removal));
+  REQUIRE(removed.size() == 1);
+  CHECK(removed[0].name == "key.v1");
+  CHECK(c.store.secrets.size() == 1);
+  CHECK(c.in_use() == "2");
+  CHECK(!c.named("key.v2").labels.contains(kVersionOfLabel));
+}
+
+TEST_CASE("versions: a new object does not inherit what an earlier release left under its name") {
+  Vault c;
+  c.write("2");
+  c.remove(Kind::kService, c.web);
+  SecretObject again = c.named("key");
+  c.remove(Kind::kSecret, again.meta.id);
+  again.meta = Meta{.id = "again"};
+  Command creation;
+  creation.put(Kind::kSecret, again, 0);
+  detach_versions(c.store, Kind::kSecret, "key", creation);
+  c.apply(std::move(creation));
+  CHECK(version_before(c.store, Kind::kSecret, c.named("key")) == nullptr);
+
+  c.write("3");
+  CHECK(c.named("key.v1").data == "1");
+  CHECK(version_before(c.store, Kind::kSecret, c.named("key"))->name == "key.v2");
+}
+
+TEST_CASE("versions: each removed version can be removed once more, for a limited time") {
+  SecretObject version;
+  version.meta.id = "abcdef";
+  version.name = "key.v1";
+  RemovedVersions removed;
+  for (const char* name : {"key.v1", "abcdef", "abc"}) {
+    removed.add({version}, MonoTime(1h));
+    CHECK(!removed.take("key", MonoTime(1h)));
+    CHECK(removed.take(name, MonoTime(1h)));
+    CHECK(!removed.take(name, MonoTime(1h)));
+  }
+  removed.add({version}, MonoTime(1h));
+  CHECK(!removed.take("key.v1", MonoTime(2h)));
+}
+
+TEST_CASE("versions: a change during a rollout keeps the spec that ran before as the previous one") {
+  Vault c;
+  for (const char* data : {"2", "3"}) {
+    SecretObject next = c.named("key");
+    next.data = data;
+    c.apply(change_content(c.store, Kind::kSecret, c.named("key"), next, c.random, c.now).value());
+  }
+  CHECK(c.in_use() == "3");
+  CHECK(c.store.services.at(c.web).previous->task.container.secrets.at(0).id == "first");
+}
+
+}  // namespace panal

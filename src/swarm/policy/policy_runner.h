@@ -1,0 +1,17 @@
+// What the leader does by itself because services' labels ask for it (policies.h), once the planner has found
+// nothing to do. Each decider takes one step, and the planner carries it out like any other change. Pure.
+#pragma once
+#include "swarm/policy/autoscaler.h"
+#include "swarm/policy/tag_follower.h"
+
+namespace panal {
+
+/// What one leader has found out, beside the tables.
+struct Findings {
+  Autoscaler autoscaler;
+  Tags tags;
+};
+
+void take_steps(Draft& draft, const Situation& situation, Findings& findings, MonoTime now);
+
+}  // namespace panal

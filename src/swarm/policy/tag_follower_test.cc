@@ -1,0 +1,116 @@
+#include "swarm/policy/tag_follower.h"
+
+#include "swarm/spec/policies.h"
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal {
+using test::Cluster;
+
+static const std::string kOld = "sha256:" + std::string(64, 'a'), kNew = "sha256:" + std::string(64, 'b');
+
+namespace {
+
+struct Registry : Cluster {
+  Tags tags;
+  std::string id;
+  explicit Registry(const std::string& label, const std::string& image = "web:1@" + kOld) {
+    node("a");
+    ServiceSpec s = spec("web", 2);
+    s.task.container.image = image;
+    s.labels[kFollowTag] = label;
+    id = service(s);
+    settle();
+  }
+  const Service& web() const { return store.services.at(id); }
+  void hear(const std::string& digest) {
+    tags.answer("web:1", digest);
+    Planner planner(store);
+    (void)planner.plan(now, random, situation());
+    Command c = planner.further(now, random, [&](Draft& d) { tags.follow(d); }).command;
+    if (!c.empty()) apply(std::move(c));
+    settle();
+  }
+  std::string image() const { return web().spec.task.container.image; }
+};
+
+}  // namespace
+
+TEST_CASE("a tag that leads elsewhere is rolled out once") {
+  Registry c("yes");
+  c.hear(kOld);
+  CHECK(c.update_state(c.id).empty());
+  c.hear(kNew);
+  CHECK(c.image() == "web:1@" + kNew);
+  CHECK(c.update_state(c.id) == "completed");
+  for (const auto& t : c.running(c.id)) CHECK(t.spec.container.image == "web:1@" + kNew);
+  Service back = c.web();
+  change_spec(back, *c.web().previous, true, c.now);
+  c.put(Kind::kService, back);
+  c.settle();
+  c.hear(kNew);
+  CHECK(c.image() == "web:1@" + kOld);  // its user's last word
+}
+
+TEST_CASE("an image without a digest begins with what its tag leads to") {
+  Registry c("yes", "web:1");
+  c.hear(kOld);
+  CHECK(c.image() == "web:1");
+  c.hear(kNew);
+  CHECK(c.image() == "web:1@" + kNew);
+}
+
+TEST_CASE("tags: outside of its window nothing is asked and nothing rolled out") {
+  Registry c("window=10:00-11:30");  // the clock shows eight
+  CHECK(!c.tags.next_question(c.store, c.now, MonoTime(1h)));
+  c.hear(kNew);
+  CHECK(c.image() == "web:1@" + kOld);
+  c.now += 2h + 30min;
+  CHECK(c.tags.next_question(c.store, c.now, MonoTime(1h))->image == "web:1");
+  c.hear(kNew);
+  CHECK(c.image() == "web:1@" + kNew);
+}
+
+TEST_CASE("tags: one question for all services with the image, and again when it is time") {
+  Registry c("every=10m");
+  ServiceSpec s = c.web().spec;
+  s.name = "other";
+  c.service(s);
+  CHECK(c.tags.next_question(c.store, c.now, MonoTime(1h))->image == "web:1");
+  CHECK(!c.tags.next_question(c.store, c.now, MonoTime(1h + 9min)));
+  CHECK(c.tags.next_question(c.store, c.now, MonoTime(1h + 10min)));
+}
+
+TEST_CASE("tags: a lookup does not apply to a spec that was written after it started") {
+  Registry c("yes");
+  REQUIRE(c.tags.next_question(c.store, c.now, MonoTime(1h)));
+  Service updated = c.web();
+  ServiceSpec next = updated.spec;
+  next.task.container.image = "web:1@" + kNew;
+  change_spec(updated, next, false, c.now);
+  Command by_user;
+  by_user.put(Kind::kService, updated, updated.meta.version);
+  c.apply(std::move(by_user));
+  c.settle();
+  c.hear(kOld);
+  CHECK(c.image() == "web:1@" + kNew);
+
+  REQUIRE(c.tags.next_question(c.store, c.now, MonoTime(1h + 1s)));  // without waiting for the period
+  CHECK(!c.tags.next_question(c.store, c.now, MonoTime(1h + 2s)));
+  c.hear(kOld);  // the tag has really moved back
+  CHECK(c.image() == "web:1@" + kOld);
+}
+
+TEST_CASE("tags: no service follows a result that may be outdated") {
+  Registry c("yes");
+  SUBCASE("the next lookup fails") {
+    REQUIRE(c.tags.next_question(c.store, c.now, MonoTime(1h)));
+    c.tags.finish_lookup("web:1", kNew);
+    c.tags.finish_lookup("web:1", fail(Code::kUnavailable, "connection refused"));
+  }
+  SUBCASE("the lookup began in an earlier term") { c.tags.finish_lookup("web:1", kNew); }
+  Planner planner(c.store);
+  (void)planner.plan(c.now, c.random, c.situation());  // further() needs a plan before it
+  CHECK(planner.further(c.now, c.random, [&](Draft& d) { c.tags.follow(d); }).command.empty());
+}
+
+}  // namespace panal

@@ -1,0 +1,86 @@
+#include "swarm/scheduler/generic_resources.h"
+
+#include <doctest/doctest.h>
+
+#include "swarm/spec/feature_gates.h"
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal {
+
+using Resources = std::vector<GenericResource>;
+
+TEST_CASE("generic resources are counted, or have names") {
+  CHECK(parse_generic_resources({"disk=4", "gpu=A", " gpu = B "}).value() ==
+        Resources{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}});
+  for (const std::vector<std::string>& bad : std::vector<std::vector<std::string>>{
+           {"gpu"}, {"=1"}, {"gpu="}, {"gpu=-1"}, {"gpu=a=b"}, {"gpu=1", "gpu=A"}, {"gpu=A", "gpu=A"}})
+    CHECK(parse_generic_resources(bad).error().message.starts_with("could not parse GenericResource: "));
+}
+
+TEST_CASE("resources are given once and free again") {
+  const Resources all{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}};
+  const auto taken = take_resources(all, {{"gpu", "", 1}, {"disk", "", 3}});
+  REQUIRE(taken.has_value());
+  CHECK(*taken == Resources{{"gpu", "A", 0}, {"disk", "", 3}});
+  const Resources left = without_resources(all, *taken);
+  CHECK(left == Resources{{"disk", "", 1}, {"gpu", "B", 0}});
+  CHECK(!take_resources(left, {{"gpu", "", 2}}));
+  CHECK(!take_resources(left, {{"disk", "", 2}}));
+  CHECK(!take_resources(left, {{"tape", "", 1}}));
+  CHECK(take_resources(left, {}).value().empty());
+}
+
+TEST_CASE("tasks go where their resources are, and wait for them") {
+  test::Cluster c;
+  c.node("n1");
+  c.node("n2");
+  Node with = c.store.nodes["n2"];
+  with.description.generic_resources = {{"gpu", "A", 0}, {"gpu", "B", 0}};
+  c.put(Kind::kNode, with);
+  ServiceSpec spec = c.spec("train", 3);
+  spec.task.reservations.generic = {{"gpu", "", 1}};
+  c.service(std::move(spec));
+  c.settle();
+  std::set<std::string> names;
+  int waiting = 0;
+  for (const auto& [id, t] : c.store.tasks) {
+    if (t.node_id.empty()) {
+      ++waiting;
+      CHECK(t.status.error.contains("insufficient resources"));
+      continue;
+    }
+    CHECK(t.node_id == "n2");
+    REQUIRE(t.generic_resources.size() == 1);
+    names.insert(t.generic_resources[0].name);
+  }
+  CHECK(waiting == 1);
+  CHECK(names == std::set<std::string>{"A", "B"});
+}
+
+TEST_CASE("a node of an earlier release gets nothing that it does not know") {
+  test::Cluster c;
+  c.node("old");
+  Node old = c.store.nodes["old"];
+  old.description.engine_version = "0.2.0";
+  old.spec.role = NodeRole::kManager;
+  c.put(Kind::kNode, old);
+  ClusterTask t;
+  CHECK(knows(old, t));
+  t.spec.networks = {{"host", {}}};
+  CHECK(!knows(old, t));
+  CHECK(knows(c.node("new"), t));
+  ServiceSpec spec;
+  CHECK(check_managers_know(c.store, spec).has_value());
+  spec.task.container.oom_score_adj = 5;
+  CHECK(check_managers_know(c.store, spec).error().message ==
+        "old runs Panal 0.2.0, which does not support OomScoreAdj: upgrade it first");
+}
+
+TEST_CASE("a generic resource can be reserved by its name") {
+  const std::vector<GenericResource> free = {{"gpu", "A", 0}, {"gpu", "B", 0}};
+  CHECK(take_resources(free, {free[1]}) == std::vector{free[1]});
+  CHECK(!take_resources(free, {{"gpu", "C", 0}}));
+  CHECK(!take_resources(without_resources(free, {free[1]}), {free[1]}));
+}
+
+}  // namespace panal

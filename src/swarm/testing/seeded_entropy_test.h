@@ -1,0 +1,31 @@
+// Chance that repeats, for tests.
+#pragma once
+#include <cstdlib>
+#include <random>
+
+#include "io/entropy.h"
+
+namespace panal::test {
+
+/// PANAL_SEEDS=2000 for the long run.
+inline uint64_t seed_count(uint64_t usual) {
+  const char* asked = std::getenv("PANAL_SEEDS");
+  return asked && *asked ? std::strtoull(asked, nullptr, 10) : usual;
+}
+
+class SeededEntropy final : public Entropy {
+ public:
+  explicit SeededEntropy(uint64_t seed) : rng_(seed) {}
+  std::string bytes(size_t count) override {
+    std::string out(count, '\0');
+    for (char& c : out) c = static_cast<char>(rng_());
+    return out;
+  }
+  uint64_t below(uint64_t n) { return n == 0 ? 0 : rng_() % n; }
+  bool chance(unsigned percent) { return below(100) < percent; }
+
+ private:
+  std::mt19937_64 rng_;
+};
+
+}  // namespace panal::test

@@ -1,0 +1,209 @@
+#include "sys/disk/file_vault.h"
+
+#include <algorithm>
+
+#include "base/json.h"
+#include "base/log.h"
+#include "sys/disk/aes_seal.h"
+#include "sys/disk/posix_files.h"
+#include "sys/disk/raft_records.h"
+
+namespace panal {
+namespace {
+
+constexpr size_t kMostKeysBytes = 1 << 20;
+// Files name their key at their begin; the certificate's name it behind the certificate.
+constexpr size_t kLookedThrough = 64 << 10;
+
+struct KeyRow {
+  std::string id, secret;
+};
+template <class A>
+void fields(A& a, KeyRow& r) {
+  a("ID", r.id);
+  a("Key", r.secret);
+}
+
+struct KeysFile {
+  std::vector<KeyRow> keys;  // the newest last
+  uint64_t version = 0;      // of the swarm's last decision on the unlock key
+  std::string seal, sealed;  // instead of them: this file, sealed with the unlock key
+};
+template <class A>
+void fields(A& a, KeysFile& f) {
+  a.opt("Keys", f.keys);
+  a.opt("Version", f.version);
+  a.opt("Seal", f.seal);
+  a.opt("Sealed", f.sealed);
+}
+
+class FileVault final : public Vault {
+ public:
+  FileVault(std::shared_ptr<DurableFiles> files, std::string dir)
+      : files_(std::move(files)), dir_(std::move(dir)) {}
+
+  Result<> open() override {
+    if (opened_) return {};
+    TRYV(files_->make_dirs(dir_));
+    TRYV(files_->remove(path() + ".new"));  // what a crash left half done
+    TRY(const auto names, files_->list(dir_));
+    if (std::ranges::find(names, kName) == names.end()) {
+      keys_ = {make_vault_key()};
+      TRYV(write());
+      opened_ = true;
+      return {};
+    }
+    TRY(const std::string text, files_->read(path(), kMostKeysBytes));
+    TRY(const auto file, from_text<KeysFile>(text));
+    if (file.sealed.empty()) {
+      TRYV(take(file));
+    } else {
+      locked_ = file;
+    }
+    opened_ = true;
+    return {};
+  }
+
+  bool locked() const override { return opened_ && keys_.empty(); }
+  bool locks() const override { return locked() || !unlock_key_.empty(); }
+
+  Result<> unlock(const std::string& unlock_key) override {
+    if (!locked()) return {};
+    const std::string name = unbase64(locked_.seal).value_or("");
+    const std::string sealed = unbase64(locked_.sealed).value_or("");
+    if (!key_named(name)) return damaged();
+    const auto text = seal_of_name(key_of_text(unlock_key), name)->open(0, sealed);
+    if (!text) return fail(Code::kForbidden, "the unlock key is incorrect");
+    TRY(const auto file, from_text<KeysFile>(*text));
+    TRYV(take(file));
+    unlock_key_ = unlock_key;
+    return {};
+  }
+
+  bool is_news(const std::string& unlock_key, uint64_t version) const override {
+    return unlock_key != unlock_key_ && version > version_;
+  }
+
+  Result<> lock_with(const std::string& unlock_key, uint64_t version) override {
+    TRYV(open());
+    if (locked()) return is_locked();
+    const auto before = std::tuple(keys_, unlock_key_, version_);
+    keys_.push_back(make_vault_key());
+    unlock_key_ = unlock_key;
+    version_ = version;
+    if (auto written = write(); !written) {
+      std::tie(keys_, unlock_key_, version_) = before;
+      return written;
+    }
+    on_new_key();
+    return {};
+  }
+
+  Result<SealPtr> make_seal() override {
+    TRYV(open());
+    if (locked()) return is_locked();
+    return panal::make_seal(keys_.back());
+  }
+
+  Result<SealPtr> find_seal(std::string_view name) override {
+    TRYV(open());
+    if (locked()) return is_locked();
+    const auto id = key_named(name);
+    for (const auto& key : keys_)
+      if (key.id == id) return seal_of_name(key, name);
+    return fail(Code::kInternal,
+                "the data is encrypted with key " + id.value_or("?") + ", which is missing from " + path());
+  }
+
+  bool is_newest(const Seal& seal) const override {
+    return !keys_.empty() && key_named(seal.name()) == keys_.back().id;
+  }
+
+  void retire() override {
+    if (keys_.size() < 2) return;
+    std::string heads;
+    for (const std::string& folder : {dir_, dir_ + "/raft"})
+      if (!read_heads(folder, heads)) return;  // another time
+    const auto before = keys_;
+    std::erase_if(keys_, [&](const VaultKey& key) {
+      return key.id != before.back().id && heads.find(key.id) == std::string::npos;
+    });
+    if (keys_.size() == before.size()) return;
+    if (auto written = write(); !written) {
+      keys_ = before;
+      log::warn("msg=\"failed to delete an old encryption key\" error=\"{}\"", written.error().message);
+    }
+  }
+
+  void forget() override {
+    opened_ = false;
+    keys_.clear();
+    unlock_key_.clear();
+    version_ = 0;
+    locked_ = {};
+  }
+
+ private:
+  static constexpr std::string_view kName = "keys.json";
+  std::string path() const { return dir_ + "/" + std::string(kName); }
+  std::unexpected<Error> damaged() const { return fail(Code::kInternal, path() + " is damaged"); }
+  static std::unexpected<Error> is_locked() {
+    return fail(Code::kUnavailable, "this node's keys are locked");
+  }
+
+  Result<> take(const KeysFile& file) {
+    std::vector<VaultKey> keys;
+    for (const auto& row : file.keys) keys.push_back({row.id, unbase64(row.secret).value_or("")});
+    const auto is_whole = [](const VaultKey& k) { return k.id.size() == 16 && k.secret.size() == 32; };
+    if (keys.empty() || !std::ranges::all_of(keys, is_whole)) return damaged();
+    keys_ = std::move(keys);
+    version_ = file.version;
+    return {};
+  }
+
+  Result<> write() {
+    KeysFile file;
+    for (const auto& key : keys_) file.keys.push_back({key.id, base64(key.secret)});
+    file.version = version_;
+    if (!unlock_key_.empty()) {
+      const SealPtr seal = panal::make_seal(key_of_text(unlock_key_));
+      const std::string text = to_text(file);
+      file = {};
+      file.seal = base64(seal->name());
+      file.sealed = base64(seal->close(0, text));
+    }
+    return replace_durably(*files_, path(), to_text(file));
+  }
+
+  // False: one of them could not be read.
+  bool read_heads(const std::string& folder, std::string& heads) const {
+    const auto names = files_->list(folder);
+    if (!names) return folder != dir_;            // no manager
+    if (!files_->sync_dir(folder)) return false;  // or a crash brings back a file that was replaced
+    for (const auto& name : *names) {
+      if (name == "raft" || name == kName) continue;
+      const auto file = files_->open_to_read(folder + "/" + name);
+      const auto head = file ? (*file)->read(0, kLookedThrough) : std::unexpected(file.error());
+      if (!head) return false;
+      heads += *head;
+    }
+    return true;
+  }
+
+  const std::shared_ptr<DurableFiles> files_;
+  const std::string dir_;
+  bool opened_ = false;
+  std::vector<VaultKey> keys_;  // none: not opened, or locked
+  KeysFile locked_;
+  std::string unlock_key_;
+  uint64_t version_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Vault> open_vault(std::shared_ptr<DurableFiles> files, const std::string& dir) {
+  return std::make_unique<FileVault>(std::move(files), dir);
+}
+std::unique_ptr<Vault> open_vault(const std::string& dir) { return open_vault(make_posix_files(), dir); }
+
+}  // namespace panal

@@ -1,0 +1,310 @@
+#include "sys/ipsec/xfrm.h"
+
+#include <arpa/inet.h>
+#include <linux/xfrm.h>
+
+#include <algorithm>
+#include <cstring>
+#include <map>
+
+#include "base/fd.h"
+#include "sys/ipsec/associations.h"
+#include "sys/netlink/attributes.h"
+#include "sys/netlink/message.h"
+
+namespace panal::ipsec {
+
+namespace {
+
+constexpr const char* kCipher = "rfc4106(gcm(aes))";
+constexpr uint32_t kTagBits = 128;
+constexpr uint32_t kLead = 1000, kBlock = 2000;  // priorities: the lower number counts
+
+/// A request with its answer, and a list of what there is.
+class Xfrm {
+ public:
+  static Result<Xfrm> open() {
+    Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM));
+    if (!socket) return fail(sys_error(errno, "open an IPsec socket"));
+    return Xfrm(std::move(socket));
+  }
+
+  Result<> talk(nlmsghdr* message, std::string_view what, std::initializer_list<int> fine = {}) {
+    TRYV(send(message));
+    const ssize_t size = ::recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
+    if (size < 0) return fail(sys_error(errno, what));
+    const auto* answer = reinterpret_cast<const nlmsghdr*>(buffer_.data());
+    if (answer->nlmsg_type != NLMSG_ERROR) return {};
+    const int error = -static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(answer))->error;
+    if (error == 0 || std::ranges::find(fine, error) != fine.end()) return {};
+    return fail(sys_error(error, what));
+  }
+
+  template <class F>
+  Result<> dump(int type, F each) {
+    netlink::Message message(type);
+    message.header->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+    TRYV(send(message.header));
+    for (;;) {
+      const ssize_t size = ::recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
+      if (size < 0) return fail(sys_error(errno, "list IPsec state"));
+      int left = static_cast<int>(size);
+      for (const auto* h = reinterpret_cast<const nlmsghdr*>(buffer_.data()); mnl_nlmsg_ok(h, left);
+           h = mnl_nlmsg_next(h, &left)) {
+        if (h->nlmsg_type == NLMSG_DONE) return {};
+        if (h->nlmsg_type == NLMSG_ERROR)
+          return fail(Code::kInternal, "list IPsec state: the kernel rejected the request");
+        each(h);
+      }
+    }
+  }
+
+ private:
+  explicit Xfrm(Fd socket) : socket_(std::move(socket)) {}
+  Result<> send(nlmsghdr* message) {
+    message->nlmsg_seq = 1;
+    if (::send(socket_.get(), message, message->nlmsg_len, 0) >= 0) return {};
+    return fail(sys_error(errno, "IPsec"));
+  }
+
+  Fd socket_;
+  std::vector<char> buffer_ = std::vector<char>(65536);
+};
+
+xfrm_address_t raw(const netlink::Address& address) {
+  xfrm_address_t out{};
+  std::memcpy(&out, address.bytes.data(), address.size());
+  return out;
+}
+
+std::string text_of(const xfrm_address_t& address, int family) {
+  std::array<char, INET6_ADDRSTRLEN> out;
+  return ::inet_ntop(family, &address, out.data(), out.size()) ? out.data() : "";
+}
+
+xfrm_lifetime_cfg without_end() {
+  return {.soft_byte_limit = XFRM_INF,
+          .hard_byte_limit = XFRM_INF,
+          .soft_packet_limit = XFRM_INF,
+          .hard_packet_limit = XFRM_INF,
+          .soft_add_expires_seconds = 0,
+          .hard_add_expires_seconds = 0,
+          .soft_use_expires_seconds = 0,
+          .hard_use_expires_seconds = 0};
+}
+
+// ---- associations
+
+// No window against repeated packets: a node that was restarted counts from the start.
+Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
+  TRY(const auto from, netlink::parse_address(a.from));
+  TRY(const auto to, netlink::parse_address(a.to));
+  netlink::Message m(XFRM_MSG_NEWSA, NLM_F_CREATE | NLM_F_EXCL);
+  auto* info = m.body<xfrm_usersa_info>();
+  info->id = {.daddr = raw(to), .spi = htonl(a.spi), .proto = IPPROTO_ESP};
+  info->saddr = raw(from);
+  info->family = static_cast<uint16_t>(from.family);
+  info->sel.family = info->family;
+  info->reqid = port;
+  info->mode = XFRM_MODE_TRANSPORT;
+  info->lft = without_end();
+  std::array<char, sizeof(xfrm_algo_aead) + kKeyBytes> cipher{};
+  xfrm_algo_aead head{};
+  std::strcpy(head.alg_name, kCipher);
+  head.alg_key_len = kKeyBytes * 8;
+  head.alg_icv_len = kTagBits;
+  std::memcpy(cipher.data(), &head, sizeof head);
+  std::memcpy(cipher.data() + sizeof head, a.key.data(), kKeyBytes);
+  mnl_attr_put(m.header, XFRMA_ALG_AEAD, cipher.size(), cipher.data());
+  return xfrm.talk(m.header, "add an IPsec association", {EEXIST});
+}
+
+Result<> remove(Xfrm& xfrm, const Association& a) {
+  TRY(const auto to, netlink::parse_address(a.to));
+  netlink::Message m(XFRM_MSG_DELSA);
+  *m.body<xfrm_usersa_id>() = {.daddr = raw(to),
+                               .spi = htonl(a.spi),
+                               .family = static_cast<uint16_t>(to.family),
+                               .proto = IPPROTO_ESP};
+  return xfrm.talk(m.header, "remove an IPsec association", {ESRCH});
+}
+
+Result<std::set<Association>> associations_there(Xfrm& xfrm, uint16_t port) {
+  std::set<Association> out;
+  TRYV(xfrm.dump(XFRM_MSG_GETSA, [&](const nlmsghdr* h) {
+    const auto* info = static_cast<const xfrm_usersa_info*>(mnl_nlmsg_get_payload(h));
+    if (info->reqid != port || info->id.proto != IPPROTO_ESP) return;
+    Association a{text_of(info->saddr, info->family), text_of(info->id.daddr, info->family),
+                  ntohl(info->id.spi), ""};
+    each_attribute(h, sizeof(xfrm_usersa_info), [&](const nlattr* attribute) {
+      if (mnl_attr_get_type(attribute) != XFRMA_ALG_AEAD) return;
+      const auto* cipher = static_cast<const char*>(mnl_attr_get_payload(attribute));
+      const size_t size = mnl_attr_get_payload_len(attribute);
+      if (size > sizeof(xfrm_algo_aead))
+        a.key.assign(cipher + sizeof(xfrm_algo_aead), size - sizeof(xfrm_algo_aead));
+    });
+    out.insert(std::move(a));
+  }));
+  return out;
+}
+
+// ---- policies
+
+/// Packets of one network in one direction: to and from one neighbour, or anybody where the address is empty.
+struct Policy {
+  uint8_t direction = XFRM_POLICY_OUT;
+  std::string peer;
+  uint16_t family = AF_INET;
+  auto operator<=>(const Policy&) const = default;
+};
+
+Result<xfrm_selector> selector_of(const Policy& policy, const std::string& self, uint16_t port) {
+  xfrm_selector out{};
+  out.family = policy.family;
+  out.proto = IPPROTO_UDP;
+  out.dport = htons(port);
+  out.dport_mask = 0xffff;
+  if (policy.peer.empty()) return out;
+  const bool leaves = policy.direction == XFRM_POLICY_OUT;
+  TRY(const auto from, netlink::parse_address(leaves ? self : policy.peer));
+  TRY(const auto to, netlink::parse_address(leaves ? policy.peer : self));
+  out.saddr = raw(from);
+  out.daddr = raw(to);
+  out.prefixlen_s = out.prefixlen_d = static_cast<uint8_t>(from.prefix);
+  return out;
+}
+
+/// `spi` 0: whichever of the network's associations.
+Result<> put(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port, uint32_t spi) {
+  netlink::Message m(XFRM_MSG_UPDPOLICY);
+  auto* info = m.body<xfrm_userpolicy_info>();
+  TRY(info->sel, selector_of(policy, self, port));
+  info->dir = policy.direction;
+  info->lft = without_end();
+  info->action = policy.peer.empty() ? XFRM_POLICY_BLOCK : XFRM_POLICY_ALLOW;
+  info->priority = policy.peer.empty() ? kBlock : kLead;
+  if (!policy.peer.empty()) {
+    xfrm_user_tmpl way{};
+    way.id = {.daddr = info->sel.daddr, .spi = htonl(spi), .proto = IPPROTO_ESP};
+    way.saddr = info->sel.saddr;
+    way.family = policy.family;
+    way.reqid = port;
+    way.mode = XFRM_MODE_TRANSPORT;
+    way.aalgos = way.ealgos = way.calgos = ~0u;
+    mnl_attr_put(m.header, XFRMA_TMPL, sizeof way, &way);
+  }
+  return xfrm.talk(m.header, "add an IPsec policy");
+}
+
+Result<> remove(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port) {
+  netlink::Message m(XFRM_MSG_DELPOLICY);
+  auto* id = m.body<xfrm_userpolicy_id>();
+  TRY(id->sel, selector_of(policy, self, port));
+  id->dir = policy.direction;
+  return xfrm.talk(m.header, "remove an IPsec policy", {ENOENT});
+}
+
+struct PolicyThere {
+  std::string self;
+  uint32_t spi = 0;
+};
+
+Result<std::map<Policy, PolicyThere>> policies_there(Xfrm& xfrm, uint16_t port) {
+  std::map<Policy, PolicyThere> out;
+  TRYV(xfrm.dump(XFRM_MSG_GETPOLICY, [&](const nlmsghdr* h) {
+    const auto* info = static_cast<const xfrm_userpolicy_info*>(mnl_nlmsg_get_payload(h));
+    const xfrm_selector& sel = info->sel;
+    if (sel.proto != IPPROTO_UDP || sel.dport != htons(port)) return;
+    if (info->priority != kLead && info->priority != kBlock) return;  // somebody else's
+    Policy policy{info->dir, "", sel.family};
+    PolicyThere there;
+    if (sel.prefixlen_s != 0) {
+      const bool leaves = info->dir == XFRM_POLICY_OUT;
+      policy.peer = text_of(leaves ? sel.daddr : sel.saddr, sel.family);
+      there.self = text_of(leaves ? sel.saddr : sel.daddr, sel.family);
+    }
+    each_attribute(h, sizeof(xfrm_userpolicy_info), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == XFRMA_TMPL && mnl_attr_get_payload_len(a) >= sizeof(xfrm_user_tmpl))
+        there.spi = ntohl(static_cast<const xfrm_user_tmpl*>(mnl_attr_get_payload(a))->id.spi);
+    });
+    out.emplace(std::move(policy), std::move(there));
+  }));
+  return out;
+}
+
+/// What stands there, with the association that packets leave by.
+std::map<Policy, uint32_t> policies(const OverlaySecurity& s) {
+  std::map<Policy, uint32_t> out;
+  for (const uint16_t family : {AF_INET, AF_INET6})
+    for (const uint8_t direction : {XFRM_POLICY_IN, XFRM_POLICY_OUT}) out[{direction, "", family}] = 0;
+  for (const auto& peer : s.peers) {
+    const uint16_t family = peer.address.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    out[{XFRM_POLICY_IN, peer.address, family}] = 0;
+    out[{XFRM_POLICY_OUT, peer.address, family}] = outgoing(s, peer).spi;
+  }
+  return out;
+}
+
+/// A kernel that is locked down shows nobody a key.
+bool is_hidden(const std::string& key) { return key.find_first_not_of('\0') == std::string::npos; }
+
+/// Does this kernel know the cipher? Tried with an association that nothing uses.
+Result<> try_cipher(Xfrm& xfrm, uint16_t port) {
+  const Association probe{"127.0.0.1", "127.0.0.2", spi_of(port, 0, 0), std::string(kKeyBytes, '\1')};
+  auto added = add(xfrm, probe, port);
+  if (added) return remove(xfrm, probe);
+  return fail(Code::kUnsupported,
+              "this node's kernel cannot encrypt overlay traffic (it lacks IPsec ESP with AES-GCM): " +
+                  added.error().message);
+}
+
+}  // namespace
+
+// New associations come before packets are sent with them, and old ones go last.
+Result<bool> secure(const OverlaySecurity& s) {
+  auto opened = Xfrm::open();
+  if (!opened)
+    return fail(Code::kUnsupported, "this node's kernel does not support IPsec: " + opened.error().message);
+  Xfrm& xfrm = *opened;
+  TRY(const auto policies_before, policies_there(xfrm, s.port));
+  if (policies_before.empty()) TRYV(try_cipher(xfrm, s.port));
+  TRY(auto before, associations_there(xfrm, s.port));
+  bool changed = false;
+  for (const auto& a : associations(s)) {
+    const auto same_place = [&](const Association& b) { return b.to == a.to && b.spi == a.spi; };
+    const auto there = std::ranges::find_if(before, same_place);
+    const bool stands =
+        there != before.end() && there->from == a.from && (there->key == a.key || is_hidden(there->key));
+    if (!stands) {
+      changed = true;
+      if (there != before.end()) TRYV(remove(xfrm, *there));  // of an earlier network at this port
+      TRYV(add(xfrm, a, s.port));
+    }
+    if (there != before.end()) before.erase(there);
+  }
+  const auto wanted = policies(s);
+  for (const auto& [policy, spi] : wanted) {
+    const auto there = policies_before.find(policy);
+    if (there != policies_before.end() && there->second.spi == spi &&
+        (policy.peer.empty() || there->second.self == s.self.address))
+      continue;
+    changed = true;
+    TRYV(put(xfrm, policy, s.self.address, s.port, spi));
+  }
+  for (const auto& [policy, there] : policies_before)
+    if (!wanted.contains(policy) || (!policy.peer.empty() && there.self != s.self.address))
+      TRYV(remove(xfrm, policy, there.self, s.port));
+  for (const auto& a : before) TRYV(remove(xfrm, a));
+  return changed;
+}
+
+Result<> forget(uint16_t port) {
+  TRY(Xfrm xfrm, Xfrm::open());
+  TRY(const auto policies, policies_there(xfrm, port));
+  for (const auto& [policy, there] : policies) TRYV(remove(xfrm, policy, there.self, port));
+  TRY(const auto associations, associations_there(xfrm, port));
+  for (const auto& a : associations) TRYV(remove(xfrm, a));
+  return {};
+}
+
+}  // namespace panal::ipsec

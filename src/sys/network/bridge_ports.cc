@@ -1,0 +1,31 @@
+#include "sys/network/bridge_ports.h"
+
+#include "sys/nft/tables.h"
+
+namespace panal {
+
+Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation) {
+  if (plan.publishes_ports) TRYV(rtnl.set_hairpin(plan.host_name));
+  if (!plan.isolated) return {};
+  TRYV(rtnl.set_group(plan.host_name, nft::kIsolatedGroup));
+  return isolation == PortIsolation::kFlag ? rtnl.set_isolated(plan.host_name) : Result<>{};
+}
+
+Result<bool> adopt_isolated_ports() {
+  TRY(auto rtnl, Rtnl::open());
+  TRY(const auto links, rtnl.list_links());
+  std::set<uint32_t> bridges;
+  for (const auto& link : links)
+    if (link.group == nft::kBridgeGroup) bridges.insert(link.index);
+  bool needs_rules = false;
+  for (const auto& link : links) {
+    if (link.kind != "veth" || !bridges.contains(link.master)) continue;
+    needs_rules |= link.group == nft::kIsolatedGroup && !link.is_isolated;
+    if (!link.is_isolated || link.group != 0) continue;
+    if (auto set = rtnl.set_group(link.name, nft::kIsolatedGroup); !set && rtnl.index(link.name) != 0)
+      return fail(set.error());
+  }
+  return needs_rules;
+}
+
+}  // namespace panal

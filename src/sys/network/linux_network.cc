@@ -1,0 +1,161 @@
+#include "sys/network/linux_network.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "sys/firewall/host_firewall.h"
+#include "sys/netlink/rtnl.h"
+#include "sys/network/bridge_ports.h"
+#include "sys/network/subinterfaces.h"
+#include "sys/process/user_namespace.h"
+
+namespace panal {
+
+static constexpr uint32_t kAnswerTables = 1000;  // of routes in a container, one for each interface
+
+Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<NamespaceOwner> owner) {
+  vips_.erase(path);
+  rules_.erase(path);
+  auto work = [path, owner]() -> Result<> {
+    if (!is_namespace(path))
+      TRYV(owner ? make_user_namespace(owner->ids, owner->joined, user_namespace_of(path), path)
+                 : create_net_namespace(path));
+    TRY(auto inside, InNamespace::enter(path));
+    TRY(auto rtnl, Rtnl::open());
+    (void)sysctl("net/ipv4/ip_unprivileged_port_start",
+                 "0");  // as Docker: a container's root need not be root
+    (void)sysctl("net/ipv4/ping_group_range", "0 2147483647");
+    return rtnl.set_up("lo");
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
+  stop_dns(path), vips_.erase(path);
+  rules_.erase(path);
+  const std::string user = user_namespace_of(path);
+  if (!exists(path) && !exists(user)) co_return Result<>{};
+  auto work = [path, user]() -> Result<> {
+    if (exists(user)) TRYV(remove_net_namespace(user));
+    return remove_net_namespace(path);
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+/// A pair of interfaces, one end at the bridge.
+static Result<> plug_into_bridge(const AttachPlan& plan, int container, PortIsolation isolation) {
+  TRY(auto at_bridge, InNamespace::enter(plan.bridge_ns));
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(plan.bridge) == 0)  // the kernel would take a 0 for "none"
+    return fail(Code::kInternal,
+                "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
+  TRYV(rtnl.remove(plan.host_name));
+  TRYV(rtnl.add_veth(plan.host_name, plan.name, container, plan.mac, plan.mtu, plan.bridge));
+  auto configured = configure_bridge_port(rtnl, plan, isolation);
+  if (!configured) TRYV(rtnl.remove(plan.host_name));  // a running container could bring it up unisolated
+  return configured;
+}
+
+// A gateway of nothing but zeros is none: all is sent straight over the interface.
+static Route default_route(const std::string& gateway, const std::string& device) {
+  if (gateway == "0.0.0.0") return {.destination = "0.0.0.0/0", .device = device, .link_scope = true};
+  if (gateway == "::") return {.destination = "::/0", .device = device};
+  return {.via = gateway, .device = device};
+}
+
+/// Addresses and routes of an interface that is in the container already.
+static Result<> configure(const AttachPlan& plan) {
+  TRY(auto rtnl, Rtnl::open());
+  const bool six = std::ranges::any_of(plan.addresses,
+                                       [](const std::string& a) { return a.find(':') != std::string::npos; });
+  TRYV(ipv6_sysctl(plan.name, "disable_ipv6", six ? "0" : "1"));  // no IPv6 at all where the network has none
+  for (const auto& address : plan.addresses) TRYV(rtnl.add_address(plan.name, address));
+  TRYV(rtnl.set_up(plan.name));
+  for (auto [key, value] : plan.sysctls) {
+    key.replace(key.find("IFNAME"), 6, plan.name);
+    TRYV(sysctl(key, value));
+  }
+  for (const auto& subnet : plan.on_link)
+    TRYV(rtnl.add_route({.destination = subnet, .device = plan.name, .link_scope = true}));
+  for (const auto& gateway : plan.gateways) TRYV(rtnl.add_route(default_route(gateway, plan.name)));
+  if (plan.answer_gateway.empty()) return {};
+  const uint32_t table = kAnswerTables + static_cast<uint32_t>(rtnl.index(plan.name));
+  TRYV(rtnl.add_route({.via = plan.answer_gateway, .device = plan.name, .table = table}));
+  return rtnl.add_rule({.source = plan.answer_address + "/32", .table = table});
+}
+
+Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
+  co_await firewall_->sync();
+  PortIsolation isolation = PortIsolation::kFlag;
+  if (plan.isolated && plan.publishes_ports && co_await ensure_isolation_rules())
+    isolation = PortIsolation::kRules;
+  auto work = [plan, isolation]() -> Result<> {
+    Fd container(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!container) return fail(sys_error(errno, "open", plan.ns_path));
+    TRYV(plan.parent.kind.empty() ? plug_into_bridge(plan, container.get(), isolation)
+                                  : plug_onto_parent(plan, container.get()));
+    TRY(auto inside, InNamespace::enter(plan.ns_path));
+    auto done = configure(plan);
+    if (!done)  // a container that goes on has no half of an interface
+      if (auto rtnl = Rtnl::open()) (void)rtnl->remove(plan.name);
+    return done;
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> LinuxNetwork::detach(std::string ns_path, std::string name) {
+  auto work = [=]() -> Result<> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto rtnl, Rtnl::open());
+    return rtnl.remove(name);
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> LinuxNetwork::set_gateways(std::string ns_path, std::string name,
+                                          std::vector<std::string> gateways) {
+  auto work = [=]() -> Result<> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto rtnl, Rtnl::open());
+    for (const auto& gateway : gateways) TRYV(rtnl.add_route(default_route(gateway, name)));
+    return {};
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+bool LinuxNetwork::interface_exists(const std::string& name) { return ::if_nametoindex(name.c_str()) != 0; }
+
+Result<std::vector<std::string>> LinuxNetwork::host_routes() {
+  TRY(auto rtnl, Rtnl::open());
+  return rtnl.routes();
+}
+
+Result<std::vector<std::pair<std::string, std::string>>> LinuxNetwork::host_addresses() {
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0) return fail(sys_error(errno, "getifaddrs"));
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const ifaddrs* i = list; i; i = i->ifa_next) {
+    if (!i->ifa_addr || (i->ifa_flags & IFF_LOOPBACK) || !(i->ifa_flags & IFF_UP)) continue;
+    const int family = i->ifa_addr->sa_family;
+    const void* address = &reinterpret_cast<sockaddr_in*>(i->ifa_addr)->sin_addr;
+    if (family == AF_INET6) {
+      const in6_addr& six = reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_addr;
+      if (IN6_IS_ADDR_LINKLOCAL(&six)) continue;
+      address = &six;
+    }
+    char text[INET6_ADDRSTRLEN];
+    if ((family == AF_INET || family == AF_INET6) && ::inet_ntop(family, address, text, sizeof text))
+      out.emplace_back(i->ifa_name, text);
+  }
+  ::freeifaddrs(list);
+  return out;
+}
+
+}  // namespace panal

@@ -1,0 +1,130 @@
+// Questions to neighbours in the mesh. They are ARP requests, since a kernel answers them by itself, and they
+// take the way of all packets between nodes: encapsulated, to the port of the cluster's data.
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <net/if.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <cstring>
+
+#include "sys/netlink/message.h"
+#include "sys/netlink/rtnl.h"
+#include "sys/network/linux_network.h"
+#include "sys/nft/elements.h"
+#include "sys/nft/tables.h"
+
+namespace panal {
+
+namespace {
+
+constexpr uint16_t kEthernet = 1, kRequest = 1, kReply = 2;
+
+/// RFC 826, over Ethernet and for IPv4.
+struct [[gnu::packed]] ArpFrame {
+  netlink::Mac to, from;
+  uint16_t ether_type = htons(ETH_P_ARP);
+  uint16_t hardware = htons(kEthernet), protocol = htons(ETH_P_IP);
+  uint8_t hardware_bytes = 6, protocol_bytes = 4;
+  uint16_t operation = htons(kRequest);
+  netlink::Mac sender_mac;
+  in_addr sender{};
+  netlink::Mac target_mac;
+  in_addr target{};
+};
+static_assert(sizeof(ArpFrame) == 42);
+
+in_addr address_of(const std::string& text) {
+  in_addr out{};
+  ::inet_pton(AF_INET, text.c_str(), &out);
+  return out;
+}
+
+Result<Fd> open_questions(const std::string& sandbox) {
+  TRY(auto inside, InNamespace::enter(sandbox));
+  Fd socket(::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(ETH_P_ARP)));
+  if (!socket) return fail(sys_error(errno, "open a packet socket"));
+  const sockaddr_ll device{.sll_family = AF_PACKET,
+                           .sll_protocol = htons(ETH_P_ARP),
+                           .sll_ifindex = static_cast<int>(::if_nametoindex("mesh0"))};
+  if (device.sll_ifindex == 0) return fail(Code::kNotFound, "the routing mesh is not set up on this node");
+  if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&device), sizeof device) != 0)
+    return fail(sys_error(errno, "bind", "mesh0"));
+  return socket;
+}
+
+Result<> ask(const Fd& socket, const std::string& self, const std::vector<std::string>& nodes) {
+  ArpFrame frame;
+  frame.from = frame.sender_mac = netlink::parse_mac(netlink::mesh_mac(self));
+  frame.sender = address_of(self);
+  for (const auto& node : nodes) {
+    frame.to = netlink::parse_mac(netlink::mesh_mac(node));
+    frame.target = address_of(node);
+    if (::send(socket.get(), &frame, sizeof frame, 0) < 0 && errno != ENOBUFS && errno != EAGAIN)
+      return fail(sys_error(errno, "send ARP probes to other nodes"));
+  }
+  return {};
+}
+
+Result<std::set<std::string>> read_answers(const Fd& socket) {
+  std::set<std::string> out;
+  for (;;) {
+    ArpFrame frame;
+    const ssize_t size = ::recv(socket.get(), &frame, sizeof frame, 0);
+    if (size < 0 && errno == EAGAIN) return out;
+    if (size < 0) return fail(sys_error(errno, "receive ARP replies from other nodes"));
+    if (size < static_cast<ssize_t>(sizeof frame) || frame.operation != htons(kReply)) continue;
+    const in_addr sender = frame.sender;
+    std::array<char, INET_ADDRSTRLEN> text;
+    if (::inet_ntop(AF_INET, &sender, text.data(), text.size())) out.insert(text.data());
+  }
+}
+
+}  // namespace
+
+Task<Result<std::set<std::string>>> LinuxNetwork::ask_neighbours(std::vector<std::string> nodes,
+                                                                 Duration patience) {
+  const std::string self = mesh_.self.mesh_address;
+  if (self.empty()) co_return fail(Code::kNotFound, "this node has not joined the routing mesh yet");
+  if (!questions_) {
+    CO_TRY(Fd socket,
+           co_await blocking(loop_, [sandbox = dir_ + "/ingress"] { return open_questions(sandbox); }));
+    questions_ = std::make_shared<Fd>(std::move(socket));
+  }
+  const auto socket = questions_;
+  auto asked = co_await blocking(loop_, [=] { return ask(*socket, self, nodes); });
+  co_await loop_.sleep(patience);
+  auto answers = read_answers(*socket);
+  if (asked && answers) co_return answers;
+  if (questions_ == socket) questions_.reset();  // the mesh may have been made anew
+  co_return std::unexpected(asked ? answers.error() : asked.error());
+}
+
+Task<Result<std::set<std::string>>> LinuxNetwork::sent_to() {
+  auto work = []() -> Result<std::set<std::string>> {
+    std::set<std::string> out;
+    for (const auto& [set, family] : {std::pair{nft::kSent4, AF_INET}, std::pair{nft::kSent6, AF_INET6}}) {
+      TRY(const auto keys, nft::keys_in(nft::Family::kInet, "mesh", set));
+      for (const auto& key : keys) {
+        std::array<char, INET6_ADDRSTRLEN> text;
+        if (::inet_ntop(family, key.data(), text.data(), text.size())) out.insert(text.data());
+      }
+    }
+    return out;
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> LinuxNetwork::hush_mesh() {
+  const std::string sandbox = dir_ + "/ingress";
+  if (!exists(sandbox)) co_return Result<>{};
+  auto work = [sandbox]() -> Result<> {
+    TRY(auto inside, InNamespace::enter(sandbox));
+    return sysctl("net/ipv4/conf/mesh0/arp_ignore", "8");  // for all addresses
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+}  // namespace panal

@@ -1,0 +1,156 @@
+// Virtual addresses of services, in the namespace of each container on a network of the cluster.
+#include "sys/netlink/rtnl.h"
+#include "sys/network/conntrack_purge.h"
+#include "sys/network/linux_network.h"
+#include "sys/nft/conntrack.h"
+#include "sys/nft/dns_rules.h"
+#include "sys/nft/elements.h"
+#include "sys/nft/refusals.h"
+#include "sys/nft/request_counter.h"
+#include "sys/nft/ruleset.h"
+#include "sys/nft/tables.h"
+#include "sys/nft/vip_rules.h"
+
+namespace panal {
+
+using nft::Bytes;
+using nft::Family;
+using nft::Transaction;
+
+enum class TableIs { kNew, kUsed };
+
+static Result<> put_vips(const VipTable& table, TableIs state) {
+  Transaction t;
+  if (state == TableIs::kUsed)
+    for (const char* set : {nft::kVipServices, nft::kVipEndpoints, nft::kVipDown})
+      t.flush(Family::kIp, nft::kVipTable, set);
+  for (const auto& [vip, endpoints] : table.services) {
+    if (endpoints.empty()) {
+      t.add(Family::kIp, nft::kVipTable, nft::kVipDown, Bytes().ip4(vip).data());
+      continue;
+    }
+    const int slots = nft::slots_for(endpoints.size());
+    for (int slot = 0; slot < slots; ++slot)
+      t.add(Family::kIp, nft::kVipTable, nft::kVipEndpoints,
+            Bytes().ip4(vip).u32(static_cast<uint32_t>(slot)).data(),
+            Bytes().ip4(endpoints[static_cast<size_t>(slot) % endpoints.size()]).data());
+    t.add_goto(Family::kIp, nft::kVipTable, nft::kVipServices, Bytes().ip4(vip).data(),
+               "n" + std::to_string(slots));
+  }
+  return t.commit();
+}
+
+static std::set<std::string> endpoints_of(const VipTable& table) {
+  std::set<std::string> out;
+  for (const auto& [vip, endpoints] : table.services) out.insert(endpoints.begin(), endpoints.end());
+  return out;
+}
+
+static Result<> put_vips_anew(const VipTable& table) {
+  TRY(const bool made, nft::create_vip_table());
+  return put_vips(table, made ? TableIs::kNew : TableIs::kUsed);
+}
+
+Task<void> purge_again(Loop& loop, std::string ns_path, std::set<std::string> addresses) {
+  co_await loop.sleep(300ms);
+  auto work = [ns_path, addresses]() -> Result<> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    return nft::purge_conntrack(addresses);
+  };
+  (void)co_await blocking(loop, work);
+}
+
+// At a container's start, too: no process is started, and what is right is left alone, since whatever takes
+// an element away makes the kernel wait for all processors.
+Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
+  auto& place = vips_[ns_path];
+  if (!place) place = std::make_shared<std::optional<VipTable>>();
+  const auto last = place;
+  const bool known = last->has_value();
+  if (known && **last == table) co_return Result<>{};
+  std::set<std::string> gone;
+  if (known) gone = endpoints_of(**last);
+  for (const auto& address : endpoints_of(table)) gone.erase(address);
+  auto work = [=]() -> Result<uint32_t> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    if (!known || !put_vips(table, TableIs::kUsed))  // a program in there may have taken the table away
+      TRYV(put_vips_anew(table));
+    (void)nft::purge_conntrack(gone);
+    return nft::generation();
+  };
+  CO_TRY(const uint32_t generation, co_await blocking(loop_, work));
+  if (vips_.contains(ns_path)) rules_[ns_path].generation = generation;
+  *last = std::move(table);
+  if (!gone.empty()) scope_.spawn(purge_again(loop_, ns_path, gone));
+  co_return Result<>{};
+}
+
+// Side by side, since each waits for all processors.
+Task<Result<>> LinuxNetwork::set_vips(std::map<std::string, VipTable> tables) {
+  auto held = co_await links_mutex_.lock(loop_);
+  Result<> outcome;
+  const auto set = [this, &outcome](std::string ns_path, VipTable table) -> Task<void> {
+    auto done = co_await set_vips_in(ns_path, std::move(table));
+    if (!done && outcome && exists(ns_path)) outcome = std::move(done);
+  };
+  Scope all;
+  for (auto& [ns_path, table] : tables) all.spawn(set(ns_path, std::move(table)));
+  co_await all.join();
+  co_return outcome;
+}
+
+Task<Result<uint64_t>> LinuxNetwork::count_requests(std::string ns_path) {
+  auto read = [ns_path]() -> Result<std::optional<uint64_t>> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    return nft::requests_so_far();
+  };
+  CO_TRY(const std::optional<uint64_t> known, co_await blocking(loop_, read));
+  if (known) co_return *known;
+  auto held = co_await links_mutex_.lock(loop_);
+  const auto generation = [ns_path]() -> Result<uint32_t> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    return nft::generation();
+  };
+  CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
+  CO_TRYV(co_await run_nft(ns_path, nft::request_counter()));
+  CO_TRY(const uint32_t now, co_await blocking(loop_, generation));
+  // Or this would be taken for another program's change.
+  if (const auto rules = rules_.find(ns_path); rules != rules_.end() && rules->second.generation == before)
+    rules->second.generation = now;
+  co_return 0;
+}
+
+Task<std::set<std::string>> LinuxNetwork::refusing(std::string ns_path) {
+  auto work = [ns_path]() -> std::set<std::string> {
+    auto inside = InNamespace::enter(ns_path);
+    return inside ? nft::refusing() : std::set<std::string>{};
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<bool>> LinuxNetwork::mend_rules(std::string ns_path) {
+  auto held = co_await links_mutex_.lock(loop_);
+  const auto known = rules_.find(ns_path);
+  if (known == rules_.end()) co_return false;
+  const auto vips = vips_.find(ns_path);
+  auto work = [ns_path, before = known->second,
+               table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<uint32_t> {
+    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(const uint32_t now, nft::generation());
+    if (now == before.generation) return now;
+    if (before.dns.udp != 0) TRYV(nft::redirect_dns(before.dns.udp, before.dns.tcp));
+    if (table) TRYV(put_vips_anew(*table));
+    return nft::generation();
+  };
+  const auto now = co_await blocking(loop_, work);
+  const auto still = rules_.find(ns_path);
+  if (still == rules_.end()) co_return false;  // the container has gone meanwhile
+  if (!now && !exists(ns_path)) {
+    rules_.erase(still);
+    co_return false;
+  }
+  if (!now) co_return std::unexpected(now.error());
+  co_return std::exchange(still->second.generation, *now) != *now;
+}
+
+}  // namespace panal

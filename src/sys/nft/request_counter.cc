@@ -1,0 +1,57 @@
+#include "sys/nft/request_counter.h"
+
+#include <endian.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+
+#include <cstring>
+
+#include "sys/nft/batch.h"
+
+namespace panal::nft {
+
+static constexpr std::string_view kTable = "requests";
+
+// A program's last packet of what it says at once bears the flag psh, one without content never does. A
+// connection that was asked something has the bit until the answer. Its other bits are the container's own.
+std::string request_counter() {
+  return R"(table inet requests { }
+delete table inet requests
+table inet requests {
+  counter answered { }
+  chain asked {
+    type filter hook input priority 0; policy accept;
+    iifname != "lo" tcp flags & psh == psh ct direction original ct mark set ct mark | 0x04000000
+  }
+  chain answers {
+    type filter hook output priority 0; policy accept;
+    tcp flags & psh == psh ct direction reply ct mark & 0x04000000 != 0 ct mark set ct mark & 0xfbffffff counter name "answered"
+  }
+}
+)";
+}
+
+static uint64_t packets_of(const nlattr* data) {
+  uint64_t packets = 0;
+  each_nested(data, [&](const nlattr* a) {
+    if (mnl_attr_get_type(a) == NFTA_COUNTER_PACKETS) packets = be64toh(mnl_attr_get_u64(a));
+  });
+  return packets;
+}
+
+Result<std::optional<uint64_t>> requests_so_far() {
+  std::optional<uint64_t> answered;
+  const auto take = [&](const nlmsghdr* h) {
+    bool ours = false;
+    const nlattr* data = nullptr;
+    each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == NFTA_OBJ_TABLE) ours = mnl_attr_get_str(a) == kTable;
+      if (mnl_attr_get_type(a) == NFTA_OBJ_DATA) data = a;
+    });
+    if (ours && data) answered = packets_of(data);
+  };
+  TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETOBJ, Family::kInet, take));
+  return answered;
+}
+
+}  // namespace panal::nft

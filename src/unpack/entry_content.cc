@@ -1,0 +1,61 @@
+#include "unpack/entry_content.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "unpack/archive_reader.h"
+#include "unpack/unpack.h"
+
+namespace panal {
+
+static constexpr int64_t kUsual = 100;      // files that people use do not expand more
+static constexpr int64_t kLeftOfFree = 10;  // a tenth of what was free stays so
+static constexpr int kPackedOnce = 2;       // libarchive counts the file itself, too
+
+Result<> check_expansion(archive* reader, int fd, int64_t plain, int64_t packed) {
+  if (plain <= kFreeExpansion || plain / kUsual <= packed) return {};
+  if (archive_filter_count(reader) > kPackedOnce && plain / kMaxExpansion > packed)
+    return fail(Code::kInvalid, "the archive expands to more than " + std::to_string(kMaxExpansion) +
+                                    " times its compressed size");
+  struct statvfs disk;
+  if (::fstatvfs(fd, &disk) != 0) return fail(sys_error(errno, "statvfs"));
+  const auto free = static_cast<int64_t>(disk.f_bavail * disk.f_frsize);
+  const bool has_end = disk.f_blocks > 0;  // a file system in memory may have none
+  if (has_end && plain / (kLeftOfFree - 1) > free)
+    return fail(Code::kInvalid,
+                "the archive expands to more than " + std::to_string(kUsual) +
+                    " times its compressed size and would fill the disk: no space left on device");
+  return {};
+}
+
+Result<> write_content(archive* reader, archive_entry* entry, int fd, const std::string& path,
+                       int64_t& bytes) {
+  int64_t end = 0;
+  while (end < archive_entry_size(entry)) {  // see TarHeaders::next()
+    const void* data;
+    size_t length;
+    la_int64_t offset;
+    const int code = archive_read_data_block(reader, &data, &length, &offset);
+    if (code == ARCHIVE_EOF) break;
+    if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
+      return fail(Code::kInvalid, path + ": " + error_of(reader));
+    const char* at = static_cast<const char*>(data);
+    while (length > 0) {
+      const ssize_t n = ::pwrite(fd, at, length, offset);
+      if (n < 0) return fail(sys_error(errno, "write", path));
+      at += n, offset += n, length -= static_cast<size_t>(n), bytes += n;
+    }
+    end = offset;
+    if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "the content exceeds the size limit");
+    TRYV(check_expansion(reader, fd, archive_filter_bytes(reader, 0), archive_filter_bytes(reader, -1)));
+  }
+  if (end == archive_entry_size(entry)) return {};
+  if (::ftruncate(fd, archive_entry_size(entry)) != 0) return fail(sys_error(errno, "truncate", path));
+  return {};
+}
+
+}  // namespace panal

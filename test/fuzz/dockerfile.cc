@@ -1,0 +1,37 @@
+// A Dockerfile: what parses has stages whose instructions have names; expanding, planning and checking end.
+#include "dockerfile/config.h"
+#include "dockerfile/expand.h"
+#include "dockerfile/lint/lint.h"
+#include "fuzz.h"
+
+using namespace panal;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string text(as_text(data, size));
+  const auto file = parse_dockerfile(text, "Dockerfile");
+  if (!file) {
+    MUST(!file.error().message.empty());
+    return 0;
+  }
+  MUST(!file->stages.empty());
+  const Variables variables = [](const std::string& name) -> std::optional<std::string> {
+    return name.size() % 2 ? std::optional(name) : std::nullopt;
+  };
+  (void)plan_build(*file, "", variables, "Dockerfile");
+  LintFacts facts;
+  facts.ignore = {"*.md", "a"};
+  for (const auto& stage : file->stages)
+    facts.images[stage.base] = {.env = {"A=b"}, .on_build = {"ARG C"}, .platform = "linux/arm"};
+  for (const auto& w : lint_dockerfile(*file, text, {.experimental = {"all"}}, facts))
+    MUST(w.line > 0 && !w.rule.empty() && !w.text.empty() && !w.description.empty());
+  for (const auto& stage : file->stages) {
+    ImageDraft draft;
+    for (const auto& in : stage.steps) {
+      MUST(in.text.starts_with(word_name(in.word)) && in.line > 0);
+      (void)apply_instruction(draft, in, file->escape, variables);
+      (void)expand_words(in.rest, file->escape, variables);
+      for (const auto& doc : in.heredocs) (void)expand_text(doc.content, variables);
+    }
+  }
+  return 0;
+}

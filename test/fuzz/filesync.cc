@@ -1,0 +1,18 @@
+// A BuildKit client's list of files: what passes can be made below a folder, one after the other.
+#include "filesync/validate.h"
+#include "fuzz.h"
+
+using namespace panal;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  kit::ContextList list;
+  if (!list.ParseFromArray(data, static_cast<int>(size))) return 0;
+  const std::vector<kit::Stat> entries(list.entries().begin(), list.entries().end());
+  for (const auto& e : entries) MUST((unix_mode(go_mode(unix_mode(e.mode()))) == unix_mode(e.mode())));
+  if (!check_entries(entries)) return 0;
+  for (const auto& e : entries) {
+    MUST(!e.path().empty() && !e.path().starts_with('/'));
+    for (const char* part : {"/../", "/./", "//"}) MUST(!("/" + e.path() + "/").contains(part));
+  }
+  return 0;
+}

@@ -1,0 +1,23 @@
+// What services ask for by labels: any text is read or refused, and a schedule's next moment lies ahead.
+#include "swarm/spec/policies.h"
+#include "fuzz.h"
+
+using namespace panal;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string text(as_text(data, size));
+  ServiceSpec spec;
+  spec.task.limits.memory_bytes = 1;
+  spec.ports = {{"", "tcp", "ingress", 80, 0}};
+  for (const auto mode : {ServiceMode::kReplicated, ServiceMode::kReplicatedJob})
+    for (const char* label : {"panal.rebalance", "panal.autoscale", "panal.schedule", "panal.follow-tag"}) {
+      spec.mode = mode;
+      spec.labels = {{label, text}};
+      const auto read = policies_of(spec);
+      if (!read || !read->timetable) continue;
+      const WallTime now(std::chrono::hours(500'000));
+      const auto next = read->timetable->cron.next(now);
+      MUST(next && *next > now);
+    }
+  return 0;
+}

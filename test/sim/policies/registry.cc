@@ -1,0 +1,82 @@
+#include "sim/policies/registry.h"
+
+#include "base/text.h"
+#include "sim/world.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/spec/policies.h"
+
+namespace panal::sim {
+
+static constexpr const char* kBroken = "bad";  // so begin digests of what does not start: see machine.h
+
+void Registry::push(const std::string& image) {
+  std::string digits = hex(SimEntropy(random_.fork(1)).bytes(32));
+  digits.replace(0, 3, random_.chance(0.2) ? kBroken : "600");
+  digests_[image] = "sha256:" + digits;
+  push_order_.emplace(digests_[image], push_order_.size() + 1);
+  world_.note(image + " leads to " + digits.substr(0, 8));
+}
+
+std::string Registry::digest(const std::string& image) const {
+  const auto found = digests_.find(image);
+  return found == digests_.end() ? "sha256:" + std::string(64, '0') : found->second;
+}
+
+void Registry::pin(ServiceSpec& spec) {
+  std::string& image = spec.task.container.image;
+  if (!spec.labels.contains(kFollowTag) || image.contains('@') || random_.chance(0.3)) return;
+  if (random_.chance(0.7)) push(image);  // the user builds, pushes and deploys
+  image += "@" + digest(image);
+}
+
+size_t Registry::push_order(const std::string& pinned_image) const {
+  const auto found = push_order_.find(pinned_image.substr(pinned_image.find('@') + 1));
+  return found == push_order_.end() ? 0 : found->second;
+}
+
+void Registry::check_no_downgrade(const Store& store, const Command& command) const {
+  if (command.base_index != store.index) return;  // a user's request, or a plan that does not apply
+  for (const auto& change : command.changes) {
+    const auto* next = change.object ? std::get_if<Service>(&*change.object) : nullptr;
+    const Service* old = next ? store.service(change.id) : nullptr;
+    if (!old || old->followed == next->followed) continue;
+    if (push_order(next->spec.task.container.image) < push_order(old->spec.task.container.image))
+      world_.violate("service " + old->spec.name + " follows its tag back to an older image");
+  }
+}
+
+// A new leader knows nothing of the last one's answers.
+void Registry::note(const SimNode& asker, const std::string& image) {
+  const MonoTime now = world_.timeline.now;
+  const Store& store = asker.manager()->store();
+  const Question question{asker.index, asker.boots, asker.manager()->replica().term(), now, store.index};
+  const Question last = std::exchange(asked_[image], question);
+  const bool same = last.node == question.node && last.boot == question.boot && last.term == question.term;
+  const bool has_newer_spec = std::ranges::any_of(store.services, [&](const auto& entry) {
+    return entry.second.meta.asked > last.index && entry.second.spec.task.container.image.starts_with(image);
+  });
+  if (same && !has_newer_spec && now - last.at < kEvery)
+    world_.violate("the registry is asked for " + image + " again after " +
+                   std::to_string((now - last.at) / 1ms) + " ms");
+  if (!asker.manager()->leads()) world_.violate("a manager that does not lead asks the registry");
+}
+
+Task<Result<std::string>> Registry::look_up(SimNode* asker, std::string image, std::shared_ptr<Halt> halt) {
+  note(*asker, image);
+  const bool answers = !random_.chance(trouble);
+  co_await asker->process->loop.sleep(
+      random_.between(Duration(10ms), answers ? Duration(500ms) : Duration(10s)));
+  if (halt->halted()) co_return fail(Code::kCancelled, "context canceled");
+  if (!answers) co_return fail(Code::kUnavailable, "the registry does not answer");
+  co_return digest(image);
+}
+
+std::string Registry::lacks(const Service& s) const {
+  const auto asked = policies_of(s.spec);
+  if (!asked || !asked->follow_tag || has_open_update(s)) return {};
+  const std::string image = s.spec.task.container.image.substr(0, s.spec.task.container.image.find('@'));
+  if (s.followed == digest(image)) return {};
+  return "service " + s.spec.name + " has not followed " + image + " to " + digest(image).substr(7, 8);
+}
+
+}  // namespace panal::sim
