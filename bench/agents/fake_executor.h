@@ -7,9 +7,9 @@
 
 namespace panal::agents {
 
-class PretendedEngine final : public Executor {
+class FakeExecutor final : public Executor {
  public:
-  PretendedEngine(Loop& loop, std::string hostname) : loop_(loop), hostname_(std::move(hostname)) {}
+  FakeExecutor(Loop& loop, std::string hostname) : loop_(loop), hostname_(std::move(hostname)) {}
 
   Task<Result<std::string>> prepare(ClusterTask task) override;
   Task<Result<>> start(std::string container_id) override;
@@ -17,15 +17,15 @@ class PretendedEngine final : public Executor {
                           std::function<void(bool healthy, int pid)> on_health) override;
   Task<Result<>> stop(std::string container_id) override;
   Task<Result<>> remove(std::string container_id) override;
-  std::map<std::string, std::string> existing() override { return {}; }
+  std::map<std::string, std::string> task_containers() override { return {}; }
   Stage stage(const std::string& container_id) override;
-  Task<Result<>> program(const Assignments&) override { co_return Result<>{}; }
+  Task<Result<>> apply_tables(const Assignments&) override { co_return Result<>{}; }
   NodeDescription describe() override;
 
  private:
   struct Container {
     Stage stage = Stage::kNotStarted;
-    Event ended;
+    Event exited;
   };
   std::shared_ptr<Container> find(const std::string& id) const;
 

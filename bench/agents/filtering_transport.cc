@@ -5,7 +5,7 @@
 namespace panal::agents {
 namespace {
 
-uint64_t take_number(std::string_view& in) {
+uint64_t read_varint(std::string_view& in) {
   uint64_t out = 0;
   for (int shift = 0; !in.empty() && shift < 64; shift += 7) {
     const auto byte = static_cast<uint8_t>(in.front());
@@ -19,11 +19,11 @@ uint64_t take_number(std::string_view& in) {
 /// The next field of a message on protobuf's wire.
 struct Field {
   uint64_t number;
-  std::string_view bytes, whole;  // bytes: of a text or message
+  std::string_view bytes, encoded;  // bytes: of a text or message
 };
-Field take_field(std::string_view& in) {
+Field read_field(std::string_view& in) {
   const std::string_view begin = in;
-  const uint64_t tag = take_number(in), value = take_number(in);
+  const uint64_t tag = read_varint(in), value = read_varint(in);
   std::string_view bytes;
   if ((tag & 7) == 2) {
     bytes = in.substr(0, value);
@@ -32,47 +32,47 @@ Field take_field(std::string_view& in) {
   return {tag >> 3, bytes, begin.substr(0, begin.size() - in.size())};
 }
 
-bool is_of_others(std::string_view row) {
+bool is_mesh_row(std::string_view row) {
   while (!row.empty())
-    if (const Field field = take_field(row); field.number == AssignmentRow::kKeyFieldNumber)
+    if (const Field field = read_field(row); field.number == AssignmentRow::kKeyFieldNumber)
       return field.bytes.starts_with("mesh-");
   return false;
 }
 
 // Each node hears of each other one: to make objects of all that would take longer than to send it.
-std::string without_the_others(const std::string& news) {
+std::string drop_mesh_rows(const std::string& update) {
   std::string out;
-  for (std::string_view left = news; !left.empty();) {
-    const Field field = take_field(left);
-    if (field.number != AssignmentNews::kRowsFieldNumber || !is_of_others(field.bytes)) out += field.whole;
+  for (std::string_view remaining = update; !remaining.empty();) {
+    const Field field = read_field(remaining);
+    if (field.number != AssignmentNews::kRowsFieldNumber || !is_mesh_row(field.bytes)) out += field.encoded;
   }
   return out;
 }
 
-class SparingStream final : public RpcStream {
+class FilteringStream final : public RpcStream {
  public:
-  explicit SparingStream(std::unique_ptr<RpcStream> real) : real_(std::move(real)) {}
+  explicit FilteringStream(std::unique_ptr<RpcStream> inner) : inner_(std::move(inner)) {}
   Task<Result<std::optional<std::string>>> read() override {
-    auto message = co_await real_->read();
-    if (message && *message) **message = without_the_others(**message);
+    auto message = co_await inner_->read();
+    if (message && *message) **message = drop_mesh_rows(**message);
     co_return message;
   }
-  Task<Result<>> write(std::string message) override { return real_->write(std::move(message)); }
-  void finish() override { real_->finish(); }
-  void cancel() override { real_->cancel(); }
-  void stop_reading() override { real_->stop_reading(); }
-  Task<void> ended() override { return real_->ended(); }
-  void ask_after(Duration silence) override { real_->ask_after(silence); }
+  Task<Result<>> write(std::string message) override { return inner_->write(std::move(message)); }
+  void finish() override { inner_->finish(); }
+  void cancel() override { inner_->cancel(); }
+  void stop_reading() override { inner_->stop_reading(); }
+  Task<void> wait_closed() override { return inner_->wait_closed(); }
+  void set_keepalive(Duration silence) override { inner_->set_keepalive(silence); }
 
  private:
-  std::unique_ptr<RpcStream> real_;
+  std::unique_ptr<RpcStream> inner_;
 };
 
 }  // namespace
 
-Task<Result<std::unique_ptr<RpcStream>>> SparingTransport::open(std::string address, std::string method) {
-  CO_TRY(auto stream, co_await real_.open(std::move(address), std::move(method)));
-  co_return std::unique_ptr<RpcStream>(new SparingStream(std::move(stream)));
+Task<Result<std::unique_ptr<RpcStream>>> FilteringTransport::open(std::string address, std::string method) {
+  CO_TRY(auto stream, co_await inner_.open(std::move(address), std::move(method)));
+  co_return std::unique_ptr<RpcStream>(new FilteringStream(std::move(stream)));
 }
 
 }  // namespace panal::agents

@@ -24,77 +24,77 @@
 namespace panal::agents {
 namespace {
 
-constexpr size_t kJoinAtOnce = 16;  // a manager lets 32 in from one address
+constexpr size_t kMaxConcurrentJoins = 16;  // a manager lets 32 in from one address
 
 struct Swarm {
   std::string manager;
   JoinToken token;
 };
 
-class Agent {
+class SimulatedNode {
  public:
   /// `stranger`: a transport without an identity, for whoever is about to join.
-  Agent(AsioLoop& loop, Crypto& crypto, Transport& stranger, const Swarm& swarm, int number)
+  SimulatedNode(AsioLoop& loop, Crypto& crypto, Transport& join_transport, const Swarm& swarm, int number)
       : loop_(loop),
         crypto_(crypto),
-        stranger_(stranger),
+        join_transport_(join_transport),
         swarm_(swarm),
         address_(fmt::format("10.{}.{}.{}", 128 + (number >> 16), number >> 8 & 255, number & 255)),
-        engine_(loop, fmt::format("agent{}", number)) {}
+        executor_(loop, fmt::format("agent{}", number)) {}
 
   Task<Result<>> join() {
-    CO_TRY(const KeyPair request, crypto_.make_request(""));
-    const JoinRequest ask{swarm_.token.secret, request.certificate, "", "", kVersion};
-    CO_TRY(const std::string reply,
-           co_await stranger_.call_pinned(swarm_.manager, "/panal.Join/Certificate", to_text(ask),
-                                          swarm_.token.fingerprint, 60s));
-    CO_TRY(const auto joined, from_text<JoinReply>(reply));
-    CO_TRYV(real_.set_identity(joined.certificate, request.key, joined.ca));
+    CO_TRY(const KeyPair csr, crypto_.create_csr(""));
+    const JoinRequest join_request{swarm_.token.secret, csr.certificate, "", "", kVersion};
+    CO_TRY(const std::string response,
+           co_await join_transport_.call_pinned(swarm_.manager, "/panal.Join/Certificate",
+                                                encode_json(join_request), swarm_.token.fingerprint, 60s));
+    CO_TRY(const auto joined, decode_json<JoinResponse>(response));
+    CO_TRYV(real_.set_identity(joined.certificate, csr.key, joined.ca));
     for (const auto& [id, address] : joined.managers) managers_.push_back(address);
-    worker_.emplace(Worker::Parts{loop_, transport_, engine_, joined.node_id, address_,
-                                  [this] { return managers_; },
-                                  [this](const Assignments& told) { take_managers(told); },
-                                  [] { return std::pair{std::string(), uint64_t{0}}; }});
-    worker_->start();
+    agent_.emplace(Agent::Deps{loop_, transport_, executor_, joined.node_id, address_,
+                               [this] { return managers_; },
+                               [this](const Assignments& assignments) { update_managers(assignments); },
+                               [] { return std::pair{std::string(), uint64_t{0}}; }});
+    agent_->start();
     co_return Result<>{};
   }
 
  private:
-  void take_managers(const Assignments& told) {
-    if (told.managers.empty()) return;
+  void update_managers(const Assignments& assignments) {
+    if (assignments.managers.empty()) return;
     managers_.clear();
-    for (const auto& [id, address] : told.managers) managers_.push_back(address);
+    for (const auto& [id, address] : assignments.managers) managers_.push_back(address);
   }
 
   AsioLoop& loop_;
   Crypto& crypto_;
-  Transport& stranger_;
+  Transport& join_transport_;
   const Swarm& swarm_;
   const std::string address_;
   GrpcTransport real_{loop_};
-  SparingTransport transport_{real_};
-  PretendedEngine engine_;
+  FilteringTransport transport_{real_};
+  FakeExecutor executor_;
   std::vector<std::string> managers_;
-  std::optional<Worker> worker_;
+  std::optional<Agent> agent_;
 };
 
-class Crowd {
+class Fleet {
  public:
-  Crowd(AsioLoop& loop, Swarm swarm, int count, int first)
+  Fleet(AsioLoop& loop, Swarm swarm, int count, int first)
       : loop_(loop), swarm_(std::move(swarm)), next_(first), end_(first + count) {}
 
   Task<void> join_all() {
     Scope joining;
-    for (size_t i = 0; i < kJoinAtOnce; ++i) joining.spawn(join_some());
+    for (size_t i = 0; i < kMaxConcurrentJoins; ++i) joining.spawn(join_loop());
     co_await joining.join();
     std::printf("%zu agents have joined\n", agents_.size());
     std::fflush(stdout);
   }
 
  private:
-  Task<void> join_some() {
+  Task<void> join_loop() {
     while (next_ < end_) {
-      const auto agent = std::make_shared<Agent>(loop_, *crypto_, stranger_, swarm_, next_++);
+      const auto agent = std::make_shared<SimulatedNode>(loop_, *crypto_, join_transport_, swarm_, next_++);
       agents_.push_back(agent);
       for (;;) {
         const auto joined = co_await agent->join();
@@ -107,11 +107,11 @@ class Crowd {
 
   AsioLoop& loop_;
   const std::unique_ptr<Crypto> crypto_ = make_openssl_crypto();
-  GrpcTransport stranger_{loop_};
+  GrpcTransport join_transport_{loop_};
   const Swarm swarm_;
   int next_;
   const int end_;
-  std::vector<std::shared_ptr<Agent>> agents_;
+  std::vector<std::shared_ptr<SimulatedNode>> agents_;
 };
 
 void raise_file_limit() {
@@ -121,17 +121,17 @@ void raise_file_limit() {
   (void)::setrlimit(RLIMIT_NOFILE, &files);
 }
 
-int run(const std::vector<std::string>& words) {
-  const auto count = words.size() > 2 ? parse_int(words[2]) : std::nullopt;
-  const auto first = words.size() > 3 ? parse_int(words[3]) : 1;
-  const auto token = words.size() > 2 ? parse_join_token(words[1]) : fail(Code::kInvalid, "no token");
+int run(const std::vector<std::string>& args) {
+  const auto count = args.size() > 2 ? parse_int(args[2]) : std::nullopt;
+  const auto first = args.size() > 3 ? parse_int(args[3]) : 1;
+  const auto token = args.size() > 2 ? parse_join_token(args[1]) : fail(Code::kInvalid, "no token");
   if (!count || !first || !token || *count < 1 || *first < 1 || *count + *first > 1 << 22) {
     std::fputs("usage: swarm-agents MANAGER:2377 JOIN-TOKEN COUNT [FIRST]\n", stderr);
     return 2;
   }
   raise_file_limit();
   AsioLoop loop;
-  Crowd crowd(loop, {words[0], *token}, static_cast<int>(*count), static_cast<int>(*first));
+  Fleet crowd(loop, {args[0], *token}, static_cast<int>(*count), static_cast<int>(*first));
   Scope scope;
   scope.spawn(crowd.join_all());
   loop.run();

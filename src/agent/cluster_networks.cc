@@ -25,67 +25,69 @@ static OverlayPlan overlay_plan(const std::string& sandbox, const ClusterNetwork
   plan.sandbox = sandbox;
   plan.vni = wire_vni(n.vni);
   plan.underlay_address = underlay;
-  plan.port = n.data_keys.port != 0 ? n.data_keys.port : port;
-  plan.mtu = read_overlay_options(n.network.options).value_or(OverlayOptions{}).mtu;
+  plan.port = n.encryption.port != 0 ? n.encryption.port : port;
+  plan.mtu = parse_overlay_options(n.network.options).value_or(OverlayOptions{}).mtu;
   return plan;
 }
 
 // Its settings are the cluster's, or those of a configuration network that the node has by that name.
-Task<Result<>> TaskExecutor::ensure_own(const ClusterNetwork& n) {
-  if (parts_.networks.all().contains(n.meta.id)) co_return Result<>{};
-  co_await remove_idle_own(now_);  // one that is gone may have had the name
-  Network own = n.network;
-  own.id = n.meta.id;
-  CO_TRYV(co_await parts_.networks.create(std::move(own)));
+Task<Result<>> TaskExecutor::ensure_local_network(const ClusterNetwork& n) {
+  if (deps_.networks.all().contains(n.meta.id)) co_return Result<>{};
+  co_await remove_idle_local_networks(assignments_);  // one that is gone may have had the name
+  Network local = n.network;
+  local.id = n.meta.id;
+  CO_TRYV(co_await deps_.networks.create(std::move(local)));
   co_return Result<>{};
 }
 
 Task<Result<>> TaskExecutor::ensure_overlay(const ClusterNetwork& n) {
   if (n.network.ingress) co_return Result<>{};
-  if (!spans_nodes(n)) co_return co_await ensure_own(n);
+  if (!spans_nodes(n)) co_return co_await ensure_local_network(n);
   Network local = n.network;
   local.id = n.meta.id;
   local.vni = wire_vni(n.vni);
-  local.pools = pools_of(n);
-  CO_TRYV(co_await parts_.networks.adopt_cluster_network(local));
-  CO_TRYV(co_await secure(n.meta.id));  // before anything can be sent
+  local.pools = all_pools(n);
+  CO_TRYV(co_await deps_.networks.adopt_cluster_network(local));
+  CO_TRYV(co_await ensure_encryption(n.meta.id));  // before anything can be sent
   if (overlays_.contains(n.meta.id)) co_return Result<>{};
-  CO_TRY(const bool found, co_await parts_.networks.kernel().ensure_overlay(
-                               overlay_plan(parts_.networks.sandbox_path(n.meta.id), n, address_, port_)));
-  if (found) found_.insert(n.meta.id);
+  CO_TRY(const bool preexisted, co_await deps_.networks.kernel().ensure_overlay(overlay_plan(
+                                    deps_.networks.sandbox_path(n.meta.id), n, address_, port_)));
+  if (preexisted) preexisting_overlays_.insert(n.meta.id);
   overlays_.insert(n.meta.id);
   co_return Result<>{};
 }
 
 Task<Result<>> TaskExecutor::ensure_networks(const ClusterTask& task) {
   // The task may be here before the tables, secrets and configs that came with it.
-  const auto have = [](const std::vector<NamedReference>& refs, const std::vector<SecretObject>& objects) {
+  const auto has_all = [](const std::vector<NamedReference>& refs, const std::vector<SecretObject>& objects) {
     return std::ranges::all_of(refs, [&](const NamedReference& r) {
       return std::ranges::any_of(objects, [&](const SecretObject& o) { return o.meta.id == r.id; });
     });
   };
-  const auto known = [&] {
-    return have(task.spec.container.secrets, now_.secrets) &&
-           have(task.spec.container.configs, now_.configs) &&
+  const auto is_known = [&] {
+    return has_all(task.spec.container.secrets, assignments_.secrets) &&
+           has_all(task.spec.container.configs, assignments_.configs) &&
            std::ranges::all_of(task.networks, [&](const TaskNetwork& n) {
-             return std::ranges::any_of(
-                 now_.networks, [&](const NetworkTable& t) { return t.network.meta.id == n.network_id; });
+             return std::ranges::any_of(assignments_.networks, [&](const NetworkTable& t) {
+               return t.network.meta.id == n.network_id;
+             });
            });
   };
-  const MonoTime deadline = parts_.loop.now() + 15s;
-  while (!known() && !interrupted_ && parts_.loop.now() < deadline)
-    (void)co_await programmed_.wait(parts_.loop, 1s);
-  auto held = co_await mutex_.lock(parts_.loop);
-  for (const auto& wanted : task.networks) {
-    const NetworkTable* table = table_of(wanted.network_id);
+  const MonoTime deadline = deps_.loop.now() + 15s;
+  while (!is_known() && !interrupted_ && deps_.loop.now() < deadline)
+    (void)co_await tables_applied_.wait(deps_.loop, 1s);
+  auto lock = co_await mutex_.lock(deps_.loop);
+  for (const auto& attachment : task.networks) {
+    const NetworkTable* table = find_table(attachment.network_id);
     if (!table)
-      co_return fail(Code::kUnavailable, "network " + wanted.network_id + " is not known on this node yet");
+      co_return fail(Code::kUnavailable,
+                     "network " + attachment.network_id + " is not known on this node yet");
     const ClusterNetwork network = table->network;
     if (network.network.ingress) {
       Network local = network.network;
       local.id = network.meta.id;
-      CO_TRYV(co_await parts_.networks.adopt_cluster_network(local));
-      if (!mesh_ready_) CO_TRYV(co_await program_mesh(now_));
+      CO_TRYV(co_await deps_.networks.adopt_cluster_network(local));
+      if (!mesh_ready_) CO_TRYV(co_await apply_mesh(assignments_));
     } else {
       CO_TRYV(co_await ensure_overlay(network));
     }
@@ -93,27 +95,27 @@ Task<Result<>> TaskExecutor::ensure_networks(const ClusterTask& task) {
   co_return Result<>{};
 }
 
-Task<Result<>> TaskExecutor::program_network(NetworkTable table) {
+Task<Result<>> TaskExecutor::apply_network(NetworkTable table) {
   if (table.network.network.ingress || !spans_nodes(table.network)) co_return Result<>{};
   CO_TRYV(co_await ensure_overlay(table.network));
-  if (remembers_only() && found_.contains(table.network.meta.id)) co_return Result<>{};
+  if (has_only_saved_tables() && preexisting_overlays_.contains(table.network.meta.id)) co_return Result<>{};
   std::vector<OverlayPeer> peers;
-  const std::vector<IpamPool> pools = pools_of(table.network);
+  const std::vector<IpamPool> pools = all_pools(table.network);
   for (const auto& row : table.rows) {
     if (row.local || row.node_address.empty()) continue;
-    const std::string mac = mac_of(parse_ip4(row.address).value_or(0));
+    const std::string mac = mac_for_ip(parse_ip4(row.address).value_or(0));
     peers.push_back({row.address, mac, row.node_address});
-    if (const auto six = paired_address(pools, row.address); !six.empty())
-      peers.push_back({six, mac, row.node_address});
+    if (const auto ipv6 = paired_ipv6_address(pools, row.address); !ipv6.empty())
+      peers.push_back({ipv6, mac, row.node_address});
   }
-  co_return co_await parts_.networks.kernel().set_peers(parts_.networks.sandbox_path(table.network.meta.id),
-                                                        peers);
+  co_return co_await deps_.networks.kernel().set_peers(deps_.networks.sandbox_path(table.network.meta.id),
+                                                       peers);
 }
 
-Task<void> TaskExecutor::leave_mesh() {
-  parts_.networks.mesh_ports().hold({});
+Task<void> TaskExecutor::remove_mesh() {
+  deps_.networks.mesh_ports().reconcile({});
   if (std::exchange(mesh_ready_, false))
-    log_failure("remove the routing mesh", co_await parts_.networks.kernel().remove_mesh());
+    log_failure("remove the routing mesh", co_await deps_.networks.kernel().remove_mesh());
 }
 
 // Its subnet, and this node's address there. An address of an earlier ingress network is none.
@@ -130,17 +132,17 @@ static std::pair<std::string, std::string> mesh_place(const Assignments& a, cons
 void TaskExecutor::add_mesh_ports(const Assignments& a, MeshTable& table) {
   const auto is_published = [](const PortConfig& p) { return p.mode == "ingress" && p.published != 0; };
   const auto key_of = [](const PortConfig& p) { return MeshPorts::Key(p.protocol, p.published); };
-  MeshPorts& host = parts_.networks.mesh_ports();
-  std::set<MeshPorts::Key> wanted;
+  MeshPorts& host = deps_.networks.mesh_ports();
+  std::set<MeshPorts::Key> published;
   for (const auto& s : a.mesh_services)
     for (const auto& p : s.ports)
-      if (is_published(p)) wanted.insert(key_of(p));
-  host.hold(wanted);
+      if (is_published(p)) published.insert(key_of(p));
+  host.reconcile(published);
 
   for (const auto& s : a.mesh_services) {
     for (const auto& vip : s.vips) table.vips.push_back(vip.address.substr(0, vip.address.find('/')));
-    const auto rows =
-        within_reach(a.mesh_rows, [&](const MeshRow& r) { return r.serving && r.service_id == s.meta.id; });
+    const auto rows = reachable_endpoints(
+        a.mesh_rows, [&](const MeshRow& r) { return r.serving && r.service_id == s.meta.id; });
     const bool ipv6 = !rows.empty() && std::ranges::all_of(rows, &MeshRow::ipv6);
     for (const auto& p : s.ports) {
       if (!is_published(p)) continue;
@@ -156,19 +158,20 @@ void TaskExecutor::add_mesh_ports(const Assignments& a, MeshTable& table) {
 }
 
 Task<void> TaskExecutor::retry_mesh_ports() {
-  if (!parts_.networks.mesh_ports().retry(parts_.loop.now())) co_return;
-  auto held = co_await mutex_.lock(parts_.loop);
-  if (auto done = co_await program_mesh(now_); !done)
+  if (!deps_.networks.mesh_ports().retry(deps_.loop.now())) co_return;
+  auto lock = co_await mutex_.lock(deps_.loop);
+  if (auto done = co_await apply_mesh(assignments_); !done)
     log::warn("msg=\"failed to publish a port that became free\" error=\"{}\"", done.error().message);
 }
 
-Task<Result<>> TaskExecutor::program_mesh(const Assignments& a) {
+Task<Result<>> TaskExecutor::apply_mesh(const Assignments& a) {
   const auto place = mesh_place(a, node_id_);
-  const bool anew = !place.first.empty() && place != mesh_place_;
-  if (mesh_ready_ && (a.mesh_subnet.empty() || anew)) {  // the ingress network has been removed, or made anew
-    co_await leave_mesh();
-    for (const auto& [id, n] : std::map(parts_.networks.all()))
-      if (n.ingress) parts_.networks.retire_cluster_network(id);
+  const bool has_moved = !place.first.empty() && place != mesh_place_;
+  if (mesh_ready_ &&
+      (a.mesh_subnet.empty() || has_moved)) {  // the ingress network has been removed, or made anew
+    co_await remove_mesh();
+    for (const auto& [id, n] : std::map(deps_.networks.all()))
+      if (n.ingress) deps_.networks.retire_cluster_network(id);
   }
   if (place.first.empty()) co_return Result<>{};
   MeshTable table;
@@ -191,67 +194,68 @@ Task<Result<>> TaskExecutor::program_mesh(const Assignments& a) {
       for (const auto& pool : t.network.network.pools) table.overlay_subnets.push_back(pool.subnet);
   add_mesh_ports(a, table);
   if (!mesh_ready_) {
-    CO_TRY(mesh_found_, co_await parts_.networks.kernel().ensure_mesh(table));
+    CO_TRY(mesh_preexisted_, co_await deps_.networks.kernel().ensure_mesh(table));
     mesh_ready_ = true;
     mesh_place_ = place;
   }
-  if (remembers_only() && mesh_found_) co_return Result<>{};
-  co_return co_await parts_.networks.kernel().set_mesh(table);
+  if (has_only_saved_tables() && mesh_preexisted_) co_return Result<>{};
+  co_return co_await deps_.networks.kernel().set_mesh(table);
 }
 
-void TaskExecutor::note_named(const NetworkTable& table) {
-  auto& named = named_[table.network.meta.id];
-  named.clear();
+void TaskExecutor::record_local_endpoints(const NetworkTable& table) {
+  auto& tasks = local_endpoints_[table.network.meta.id];
+  tasks.clear();
   for (const auto& row : table.rows)
-    if (row.local) named.insert(row.task_id);
+    if (row.local) tasks.insert(row.task_id);
 }
 
 // Whoever is still on a network that the cluster has removed goes on with the last that was told of it.
-void TaskExecutor::take(Assignments next) {
-  const auto told = [&](const std::string& id) {
+void TaskExecutor::set_assignments(Assignments next) {
+  const auto is_assigned = [&](const std::string& id) {
     return std::ranges::any_of(next.networks, [&](const auto& t) { return t.network.meta.id == id; });
   };
-  for (auto& table : now_.networks) {
+  for (auto& table : assignments_.networks) {
     const std::string id = table.network.meta.id;
-    if (told(id) || parts_.networks.members(id).empty()) continue;
+    if (is_assigned(id) || deps_.networks.members(id).empty()) continue;
     next.networks.push_back(std::move(table));
   }
-  now_ = std::move(next);
-  ++taken_;
+  assignments_ = std::move(next);
+  ++assignments_version_;
 }
 
 // Those that this node made for the cluster and nobody here is on.
-Task<void> TaskExecutor::remove_idle_own(const Assignments& a) {
+Task<void> TaskExecutor::remove_idle_local_networks(const Assignments& a) {
   std::set<std::string> idle;
-  for (const auto& [id, n] : parts_.networks.all())
+  for (const auto& [id, n] : deps_.networks.all())
     if (n.scope == "swarm" && n.driver != "overlay") idle.insert(id);
   for (const auto& t : a.networks) idle.erase(t.network.meta.id);
   for (const auto& id : idle)
-    if (parts_.networks.members(id).empty() && !holds_network(id)) (void)co_await parts_.networks.remove(id);
+    if (deps_.networks.members(id).empty() && !has_attachment_on(id))
+      (void)co_await deps_.networks.remove(id);
 }
 
 // Networks that nobody here is on, also those of an earlier life of the daemon.
 Task<void> TaskExecutor::remove_idle_networks(const Assignments& a) {
-  co_await remove_idle_own(a);
+  co_await remove_idle_local_networks(a);
   std::set<std::string> idle = overlays_;
-  for (const auto& [id, n] : parts_.networks.all())
+  for (const auto& [id, n] : deps_.networks.all())
     if (n.driver == "overlay" && (!n.ingress || n.name == id)) idle.insert(id);  // or has been removed
   for (const auto& t : a.networks) idle.erase(t.network.meta.id);
   for (const auto& id : idle) {
-    if (!parts_.networks.members(id).empty() || holds_network(id)) continue;
-    ClusterNetwork gone;
-    gone.meta.id = id;
-    log_failure("remove an overlay network", co_await parts_.networks.kernel().remove_overlay(overlay_plan(
-                                                 parts_.networks.sandbox_path(id), gone, address_, port_)));
-    co_await forget_security(id);
+    if (!deps_.networks.members(id).empty() || has_attachment_on(id)) continue;
+    ClusterNetwork removed;
+    removed.meta.id = id;
+    log_failure("remove an overlay network", co_await deps_.networks.kernel().remove_overlay(overlay_plan(
+                                                 deps_.networks.sandbox_path(id), removed, address_, port_)));
+    co_await remove_encryption(id);
     overlays_.erase(id);
-    named_.erase(id);
-    co_await parts_.networks.forget_cluster_network(id);
+    local_endpoints_.erase(id);
+    co_await deps_.networks.forget_cluster_network(id);
   }
 }
 
 static VxlanPeers vxlan_peers(const Assignments& a, uint16_t port) {
-  VxlanPeers out{.port = port, .addresses = {}, .current = a.index != 0};
+  VxlanPeers out{.port = port, .addresses = {}, .is_current = a.index != 0};
   for (const auto& n : a.mesh_nodes) {
     out.addresses.push_back(n.address);
     if (!n.data_address.empty()) out.addresses.push_back(n.data_address);
@@ -261,66 +265,67 @@ static VxlanPeers vxlan_peers(const Assignments& a, uint16_t port) {
 
 // Tables remembered from an earlier life of the daemon may be older than what the kernel has, and no manager
 // may be there to say so: they are for a machine that was restarted, and for what is lost.
-Task<Result<>> TaskExecutor::program(const Assignments& a) {
-  auto held = co_await mutex_.lock(parts_.loop);
-  take(a);
-  programmed_.notify(parts_.loop);
+Task<Result<>> TaskExecutor::apply_tables(const Assignments& a) {
+  auto lock = co_await mutex_.lock(deps_.loop);
+  set_assignments(a);
+  tables_applied_.notify(deps_.loop);
   std::vector<std::string> peers;
   for (const auto& n : a.mesh_nodes)
     if (n.meta.id != node_id_ && !n.address.empty()) peers.push_back(HostPort{n.address, kPeerPort}.text());
-  parts_.images.set_peers(std::move(peers));
-  CO_TRYV(co_await parts_.networks.kernel().set_vxlan_peers(vxlan_peers(a, port_)));
+  deps_.images.set_peers(std::move(peers));
+  CO_TRYV(co_await deps_.networks.kernel().set_vxlan_peers(vxlan_peers(a, port_)));
   // One network that the kernel refuses does not keep the others from being right.
   Result<> outcome;
-  const auto note = [&outcome](Result<> step) {
+  const auto record = [&outcome](Result<> step) {
     if (!step && outcome) outcome = std::move(step);
   };
   for (const auto& table : a.networks) {
-    auto step = co_await program_network(table);
-    if (step) note_named(table);
-    note(std::move(step));
+    auto step = co_await apply_network(table);
+    if (step) record_local_endpoints(table);
+    record(std::move(step));
   }
-  programmed_.notify(parts_.loop);
-  note(co_await program_mesh(a));
-  if (!remembers_only()) note(co_await program_vips());  // who runs has them, who starts gets them
+  tables_applied_.notify(deps_.loop);
+  record(co_await apply_mesh(a));
+  if (!has_only_saved_tables()) record(co_await apply_vips());  // who runs has them, who starts gets them
   co_await remove_idle_networks(a);
   co_return outcome;
 }
 
 // Plain containers that run on the cluster's networks go on without them, and start again without them.
-Task<void> TaskExecutor::disconnect_plain() {
+Task<void> TaskExecutor::disconnect_standalone() {
   std::vector<std::pair<LivePtr, std::string>> attached;
-  for (const auto& [id, live] : parts_.containers.all())
-    for (const auto& [name, e] : live->c.networks)
+  for (const auto& [id, live] : deps_.containers.all())
+    for (const auto& [name, e] : live->record.networks)
       if (!e.attachment.empty()) attached.emplace_back(live, name);
   for (const auto& [live, name] : attached)
-    if (auto gone = co_await parts_.containers.disconnect(live, name, true); !gone)
+    if (auto disconnected = co_await deps_.containers.disconnect(live, name, true); !disconnected)
       log::warn(
           "msg=\"failed to disconnect a container from a swarm network\" container={} network={} "
           "error=\"{}\"",
-          live->c.id, name, gone.error().message);
+          live->record.id, name, disconnected.error().message);
 }
 
 Task<void> TaskExecutor::leave() {
   co_await stops_.join();
-  co_await disconnect_plain();  // before the mutex: a container that starts holds its own and waits for ours
-  auto held = co_await mutex_.lock(parts_.loop);
-  co_await remove_idle_own({});
+  co_await disconnect_standalone();  // before the mutex: a container that starts holds its own and waits for
+                                     // ours
+  auto lock = co_await mutex_.lock(deps_.loop);
+  co_await remove_idle_local_networks({});
   for (const auto& id : std::exchange(overlays_, {})) {
-    ClusterNetwork gone;
-    gone.meta.id = id;
-    log_failure("remove an overlay network", co_await parts_.networks.kernel().remove_overlay(overlay_plan(
-                                                 parts_.networks.sandbox_path(id), gone, address_, port_)));
-    co_await forget_security(id);
-    co_await parts_.networks.forget_cluster_network(id);
+    ClusterNetwork removed;
+    removed.meta.id = id;
+    log_failure("remove an overlay network", co_await deps_.networks.kernel().remove_overlay(overlay_plan(
+                                                 deps_.networks.sandbox_path(id), removed, address_, port_)));
+    co_await remove_encryption(id);
+    co_await deps_.networks.forget_cluster_network(id);
   }
-  co_await leave_mesh();
-  log_failure("close the VXLAN port", co_await parts_.networks.kernel().set_vxlan_peers({}));
-  co_await parts_.networks.kernel().sync_firewall();
-  silent_.clear();
-  now_ = {};
-  ++taken_;
-  named_.clear();
+  co_await remove_mesh();
+  log_failure("close the VXLAN port", co_await deps_.networks.kernel().set_vxlan_peers({}));
+  co_await deps_.networks.kernel().sync_firewall();
+  unreachable_nodes_.clear();
+  assignments_ = {};
+  ++assignments_version_;
+  local_endpoints_.clear();
 }
 
 }  // namespace panal

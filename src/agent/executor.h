@@ -18,11 +18,11 @@ class Executor {
   /// The node leaves the swarm: its networks go.
   virtual Task<void> leave() { co_return; }
   std::function<Task<Result<std::string>>(std::string method, std::string request)>
-      ask_leader;  // in a swarm only
+      call_leader;  // in a swarm only
   /// Makes image, networks and container of a task ready; idempotent. The id of its container.
   virtual Task<Result<std::string>> prepare(ClusterTask task) = 0;
   /// A task whose prepare() may be under way is not wanted any more: what it fetches is given up.
-  virtual void give_up(const std::string&) {}
+  virtual void cancel_prepare(const std::string&) {}
   virtual Task<Result<>> start(std::string container_id) = 0;
   struct Exit {
     int code = 0;
@@ -36,8 +36,8 @@ class Executor {
   virtual Task<Result<>> stop(std::string container_id) = 0;
   virtual Task<Result<>> remove(std::string container_id) = 0;
   /// Containers of tasks that exist on this node: task id -> container id, running or not.
-  virtual std::map<std::string, std::string> existing() = 0;
-  enum class Stage { kNotStarted, kRunning, kEnded };
+  virtual std::map<std::string, std::string> task_containers() = 0;
+  enum class Stage { kNotStarted, kRunning, kExited };
   /// Of one that is not there: kNotStarted.
   virtual Stage stage(const std::string& container_id) = 0;
   /// Ports of this node that lead to the container.
@@ -45,17 +45,17 @@ class Executor {
   /// What the container has used; nullopt: nobody knows.
   virtual std::optional<TaskUsage> usage(const std::string&) { return std::nullopt; }
   /// How many requests it has answered since the first call; nullopt: nobody knows yet.
-  virtual std::optional<uint64_t> requests(const std::string&) { return std::nullopt; }
+  virtual std::optional<uint64_t> request_count(const std::string&) { return std::nullopt; }
   /// Are its published ports served on IPv6, too?
   virtual bool serves_ipv6(const std::string&) { return false; }
   /// A place of a plain container on a network of the cluster, by its task: is it still wanted here?
-  enum class Attachment { kNone, kComing, kRunning };
-  virtual Attachment attachment(const std::string&) { return Attachment::kNone; }
-  std::function<void()> on_attachments;  // called when one came up or went
+  enum class AttachmentState { kNone, kPending, kRunning };
+  virtual AttachmentState attachment_state(const std::string&) { return AttachmentState::kNone; }
+  std::function<void()> on_attachments_changed;  // called when one came up or went
   /// Programs networks, endpoint tables and the mesh as the assignments say.
-  virtual Task<Result<>> program(const Assignments& assignments) = 0;
+  virtual Task<Result<>> apply_tables(const Assignments& assignments) = 0;
   /// The node leaves, and its tasks end: when this returns, the others send them no new connections.
-  virtual Task<void> retire() { co_return; }
+  virtual Task<void> withdraw() { co_return; }
   virtual NodeDescription describe() = 0;
 };
 

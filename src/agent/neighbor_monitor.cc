@@ -8,19 +8,19 @@
 
 namespace panal {
 
-static constexpr Duration kBetweenLooks = 1s;  // at where packets went
-static constexpr Duration kWithoutNeed = 10s;  // while no other node serves this one
-static constexpr Duration kUntilNoticed = 1s;  // that a neighbour is silent, and tables without it
+static constexpr Duration kTrafficPollInterval = 1s;  // at where packets went
+static constexpr Duration kIdlePollInterval = 10s;    // while no other node serves this one
+static constexpr Duration kWithdrawDelay = 1s;        // that a neighbour is silent, and tables without it
 
-void TaskExecutor::begin_to_watch() {
-  if (std::exchange(watching_, true)) return;
-  scope_.spawn(watch_neighbours());
+void TaskExecutor::start_neighbor_monitor() {
+  if (std::exchange(monitoring_, true)) return;
+  scope_.spawn(watch_neighbors());
 }
 
 /// All other nodes, by their addresses in the mesh.
-std::map<std::string, TaskExecutor::Neighbour> TaskExecutor::neighbours() const {
-  std::map<std::string, Neighbour> out;
-  for (const auto& n : now_.mesh_nodes)
+std::map<std::string, TaskExecutor::Neighbor> TaskExecutor::neighbors() const {
+  std::map<std::string, Neighbor> out;
+  for (const auto& n : assignments_.mesh_nodes)
     if (n.meta.id != node_id_ && !n.mesh_address.empty()) out[n.mesh_address] = {n.meta.id, data_address(n)};
   return out;
 }
@@ -37,77 +37,78 @@ static std::set<std::string> serving_nodes(const Assignments& a) {
 }
 
 // The tables may be long: they are looked through where they have changed, and not more than once a second.
-Task<void> TaskExecutor::watch_neighbours() {
-  Neighbours seen;
-  Around around;
-  std::set<std::string> busy, answered;
-  MonoTime looked{};
-  std::optional<uint64_t> known;  // taken_, as of `around`
+Task<void> TaskExecutor::watch_neighbors() {
+  NeighborMonitor detector;
+  Topology topology;
+  std::set<std::string> active, responded;
+  MonoTime last_poll{};
+  std::optional<uint64_t> known_version;  // taken_, as of `around`
   for (;;) {
-    if (parts_.loop.now() - looked >= kBetweenLooks) {
-      looked = parts_.loop.now();
+    if (deps_.loop.now() - last_poll >= kTrafficPollInterval) {
+      last_poll = deps_.loop.now();
       co_await retry_mesh_ports();
-      if (std::exchange(known, taken_) != taken_) {
-        around = {neighbours(), serving_nodes(now_)};
+      if (std::exchange(known_version, assignments_version_) != assignments_version_) {
+        topology = {neighbors(), serving_nodes(assignments_)};
         std::set<std::string> nodes;
-        for (const auto& [address, node] : around.nodes) nodes.insert(address);
-        seen.meet(nodes);
+        for (const auto& [address, node] : topology.nodes) nodes.insert(address);
+        detector.set_nodes(nodes);
       }
-      busy.clear();
+      active.clear();
       std::set<std::string> sent;
-      if (!around.nodes.empty() && !around.serving.empty())
-        sent = (co_await parts_.networks.kernel().sent_to()).value_or(std::set<std::string>{});
+      if (!topology.nodes.empty() && !topology.serving.empty())
+        sent = (co_await deps_.networks.kernel().recent_destinations()).value_or(std::set<std::string>{});
       if (!sent.empty())
-        for (const auto& [address, node] : around.nodes)
-          if (around.serving.contains(node.id) && sent.contains(node.data_address)) busy.insert(address);
+        for (const auto& [address, node] : topology.nodes)
+          if (topology.serving.contains(node.id) && sent.contains(node.data_address)) active.insert(address);
     }
-    const std::vector<std::string> asked = seen.round(busy, answered, parts_.loop.now());
-    std::set<std::string> silent;
-    for (const auto& address : seen.silent()) silent.insert(around.nodes.at(address).id);
-    if (silent != silent_) co_await avoid(std::move(silent));
-    answered.clear();
-    if (asked.empty()) {
-      const bool needed = !around.serving.empty() || !seen.silent().empty();
-      (void)co_await programmed_.wait(parts_.loop, needed ? kBetweenLooks : kWithoutNeed);
+    const std::vector<std::string> targets = detector.next_round(active, responded, deps_.loop.now());
+    std::set<std::string> unreachable;
+    for (const auto& address : detector.silent()) unreachable.insert(topology.nodes.at(address).id);
+    if (unreachable != unreachable_nodes_) co_await set_unreachable_nodes(std::move(unreachable));
+    responded.clear();
+    if (targets.empty()) {
+      const bool needed = !topology.serving.empty() || !detector.silent().empty();
+      (void)co_await tables_applied_.wait(deps_.loop, needed ? kTrafficPollInterval : kIdlePollInterval);
       continue;
     }
-    auto answers = co_await parts_.networks.kernel().ask_neighbours(asked, Neighbours::kRound);
-    if (answers)
-      answered = std::move(*answers);
+    auto responses =
+        co_await deps_.networks.kernel().probe_neighbors(targets, NeighborMonitor::kProbeInterval);
+    if (responses)
+      responded = std::move(*responses);
     else
-      co_await parts_.loop.sleep(kBetweenLooks);  // there is no mesh, or it is being made anew
+      co_await deps_.loop.sleep(kTrafficPollInterval);  // there is no mesh, or it is being made anew
   }
 }
 
 /// `silent`: ids of nodes.
-Task<void> TaskExecutor::avoid(std::set<std::string> silent) {
-  for (const auto& id : silent)
-    if (!silent_.contains(id))
+Task<void> TaskExecutor::set_unreachable_nodes(std::set<std::string> unreachable) {
+  for (const auto& id : unreachable)
+    if (!unreachable_nodes_.contains(id))
       log::warn("msg=\"node is not responding; no longer sending it new connections\" node={}", id);
-  for (const auto& id : silent_)
-    if (!silent.contains(id))
+  for (const auto& id : unreachable_nodes_)
+    if (!unreachable.contains(id))
       log::info("msg=\"node is responding again or no longer has tasks\" node={}", id);
-  silent_ = std::move(silent);
-  auto held = co_await mutex_.lock(parts_.loop);
-  if (remembers_only()) co_return;
-  auto done = co_await program_mesh(now_);
-  auto names = co_await program_vips();
-  if (!done || !names)
+  unreachable_nodes_ = std::move(unreachable);
+  auto lock = co_await mutex_.lock(deps_.loop);
+  if (has_only_saved_tables()) co_return;
+  auto mesh = co_await apply_mesh(assignments_);
+  auto vips = co_await apply_vips();
+  if (!mesh || !vips)
     log::warn("msg=\"failed to route connections away from unresponsive nodes\" error=\"{}\"",
-              (done ? names : done).error().message);
+              (mesh ? vips : mesh).error().message);
 }
 
 // A node that leaves is silent first. Its tasks serve on until the others have noticed, so that none of their
 // connections finds a task that has just ended.
-Task<void> TaskExecutor::retire() {
-  const auto is_mine = [this](const MeshRow& row) { return row.node_id == node_id_; };
-  const auto has_mine = [](const NetworkTable& table) {
+Task<void> TaskExecutor::withdraw() {
+  const auto is_local = [this](const MeshRow& row) { return row.node_id == node_id_; };
+  const auto has_local = [](const NetworkTable& table) {
     return std::ranges::any_of(table.rows, &EndpointRow::local);
   };
-  const bool serves =
-      std::ranges::any_of(now_.mesh_rows, is_mine) || std::ranges::any_of(now_.networks, has_mine);
-  if (!serves || now_.mesh_nodes.size() < 2) co_return;
-  if (co_await parts_.networks.kernel().hush_mesh()) co_await parts_.loop.sleep(kUntilNoticed);
+  const bool has_endpoints = std::ranges::any_of(assignments_.mesh_rows, is_local) ||
+                             std::ranges::any_of(assignments_.networks, has_local);
+  if (!has_endpoints || assignments_.mesh_nodes.size() < 2) co_return;
+  if (co_await deps_.networks.kernel().stop_answering_probes()) co_await deps_.loop.sleep(kWithdrawDelay);
 }
 
 }  // namespace panal

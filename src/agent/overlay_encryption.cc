@@ -6,43 +6,45 @@
 namespace panal {
 
 /// Towards all nodes that have somebody on the network.
-OverlaySecurity TaskExecutor::security_of(const NetworkTable& table) const {
-  const DataKeys& keys = table.network.data_keys;
-  OverlaySecurity out{.port = keys.port, .keys = keys.keys, .key_number = keys.number};
-  std::set<std::string> there;
-  for (const auto& row : table.rows) there.insert(row.node_id);
-  for (const auto& n : now_.mesh_nodes) {
+OverlayEncryption TaskExecutor::make_overlay_security(const NetworkTable& table) const {
+  const EncryptionKeys& keys = table.network.encryption;
+  OverlayEncryption out{.port = keys.port, .keys = keys.keys, .key_number = keys.key_number};
+  std::set<std::string> member_nodes;
+  for (const auto& row : table.rows) member_nodes.insert(row.node_id);
+  for (const auto& n : assignments_.mesh_nodes) {
     if (n.meta.id == node_id_)
       out.self = {address_, n.mesh_index};
-    else if (there.contains(n.meta.id) && n.mesh_index != 0 && !n.address.empty())
+    else if (member_nodes.contains(n.meta.id) && n.mesh_index != 0 && !n.address.empty())
       out.peers.push_back({data_address(n), n.mesh_index});
   }
   return out;
 }
 
-Task<Result<>> TaskExecutor::secure(const std::string& network_id) {
-  const auto table = std::ranges::find(
-      now_.networks, network_id, [](const NetworkTable& t) -> const auto& { return t.network.meta.id; });
-  if (table == now_.networks.end() || table->network.data_keys.port == 0) co_return Result<>{};
+Task<Result<>> TaskExecutor::ensure_encryption(const std::string& network_id) {
+  const auto table =
+      std::ranges::find(assignments_.networks, network_id,
+                        [](const NetworkTable& t) -> const auto& { return t.network.meta.id; });
+  if (table == assignments_.networks.end() || table->network.encryption.port == 0) co_return Result<>{};
   const std::string name = table->network.network.name;
-  const OverlaySecurity wanted = security_of(*table);
-  if (const auto last = secured_.find(network_id); last != secured_.end() && last->second == wanted)
+  const OverlayEncryption desired = make_overlay_security(*table);
+  if (const auto current = encryption_.find(network_id);
+      current != encryption_.end() && current->second == desired)
     co_return Result<>{};
-  if (wanted.self.index == 0 || wanted.keys.size() != 3)
+  if (desired.self.index == 0 || desired.keys.size() != 3)
     co_return fail(Code::kUnavailable,
                    "network " + name + " is encrypted, and this node has no keys for it yet");
-  auto done = co_await parts_.networks.kernel().secure_overlay(wanted);
+  auto done = co_await deps_.networks.kernel().encrypt_overlay(desired);
   if (!done) co_return std::unexpected(wrap("network " + name + " is encrypted", done.error()));
-  secured_[network_id] = wanted;
+  encryption_[network_id] = desired;
   co_return done;
 }
 
-Task<void> TaskExecutor::forget_security(const std::string& network_id) {
-  const auto last = secured_.find(network_id);
-  if (last == secured_.end()) co_return;
-  const uint16_t port = last->second.port;
-  secured_.erase(last);
-  (void)co_await parts_.networks.kernel().forget_security(port);
+Task<void> TaskExecutor::remove_encryption(const std::string& network_id) {
+  const auto current = encryption_.find(network_id);
+  if (current == encryption_.end()) co_return;
+  const uint16_t port = current->second.port;
+  encryption_.erase(current);
+  (void)co_await deps_.networks.kernel().remove_encryption(port);
 }
 
 }  // namespace panal

@@ -9,7 +9,7 @@ namespace panal {
 namespace {
 
 /// Every text of a container in which placeholders stand for something.
-void each_template(TaskContainer& c, const std::function<void(std::string&)>& fn) {
+void for_each_template(TaskContainer& c, const std::function<void(std::string&)>& fn) {
   fn(c.config.hostname);
   for (auto& variable : c.config.env) fn(variable);
   for (auto& mount : c.host.mounts) {
@@ -24,9 +24,9 @@ void each_template(TaskContainer& c, const std::function<void(std::string&)>& fn
 std::vector<std::string> extra_hosts(const std::vector<std::string>& lines) {
   std::vector<std::string> out;
   for (const auto& line : lines) {
-    auto words = split(line, ' ');
-    std::erase(words, "");
-    for (size_t i = 1; i < words.size(); ++i) out.push_back(words[i] + ":" + words[0]);
+    auto args = split(line, ' ');
+    std::erase(args, "");
+    for (size_t i = 1; i < args.size(); ++i) out.push_back(args[i] + ":" + args[0]);
   }
   return out;
 }
@@ -42,9 +42,10 @@ std::vector<std::string> security_options(const Privileges& p) {
 }
 
 // As Docker gives it: DOCKER_RESOURCE_GPU=UUID1,UUID2, or how many there are of it.
-std::vector<std::string> resource_variables(const std::vector<GenericResource>& given) {
+std::vector<std::string> resource_variables(const std::vector<GenericResource>& resources) {
   std::map<std::string, std::vector<std::string>> by_kind;
-  for (const auto& r : given) by_kind[r.kind].push_back(r.name.empty() ? std::to_string(r.count) : r.name);
+  for (const auto& r : resources)
+    by_kind[r.kind].push_back(r.name.empty() ? std::to_string(r.count) : r.name);
   std::vector<std::string> out;
   for (const auto& [kind, values] : by_kind)
     out.push_back("DOCKER_RESOURCE_" + upper(kind) + "=" + join(values, ","));
@@ -59,10 +60,11 @@ void set_limits(const TaskSpec& spec, HostConfig& host) {
   host.memory_swappiness = spec.memory_swappiness;
 }
 
-TaskContainer plain_container(const ClusterTask& t, const std::string& node_id) {
-  const ContainerSpec& spec = t.spec.container;
+TaskContainer make_unexpanded_container(const ClusterTask& task, const std::string& node_id) {
+  const ContainerSpec& spec = task.spec.container;
   TaskContainer out;
-  out.name = t.service_name + "." + (t.slot ? std::to_string(t.slot) : t.node_id) + "." + t.meta.id;
+  out.name =
+      task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + task.meta.id;
   ContainerConfig& config = out.config;
   config.image = spec.image;  // found again by its name, which is what people read
   config.hostname = spec.hostname;
@@ -73,18 +75,18 @@ TaskContainer plain_container(const ClusterTask& t, const std::string& node_id) 
   config.stop_signal = spec.stop_signal;
   config.healthcheck = spec.health;
   config.env = spec.env;
-  for (auto& variable : resource_variables(t.generic_resources)) config.env.push_back(std::move(variable));
+  for (auto& variable : resource_variables(task.generic_resources)) config.env.push_back(std::move(variable));
   if (spec.stop_grace_period)
     config.stop_timeout = static_cast<int>((*spec.stop_grace_period + 999'999'999) / 1'000'000'000);
   if (!spec.command.empty()) config.entrypoint = spec.command;
   if (!spec.args.empty()) config.cmd = spec.args;
   config.labels = spec.labels;
-  config.labels[kTaskLabel] = t.meta.id;
-  config.labels[kServiceLabel] = t.service_id;
+  config.labels[kTaskLabel] = task.meta.id;
+  config.labels[kServiceLabel] = task.service_id;
   config.labels["com.docker.swarm.task"] = "";
   config.labels["com.docker.swarm.task.name"] = out.name;
   config.labels["com.docker.swarm.node.id"] = node_id;
-  config.labels["com.docker.swarm.service.name"] = t.service_name;
+  config.labels["com.docker.swarm.service.name"] = task.service_name;
 
   HostConfig& host = out.host;
   host.readonly_rootfs = spec.read_only;
@@ -102,34 +104,35 @@ TaskContainer plain_container(const ClusterTask& t, const std::string& node_id) 
   host.mounts = spec.mounts;
   host.security_opt = security_options(spec.privileges);
   host.oom_score_adj = static_cast<int>(spec.oom_score_adj);
-  set_limits(t.spec, host);
-  for (const auto& n : t.spec.networks)
+  set_limits(task.spec, host);
+  for (const auto& n : task.spec.networks)
     if (is_predefined_network(n.target)) host.network_mode = n.target;
-  if (t.spec.log_driver) host.log_config = {t.spec.log_driver->name, t.spec.log_driver->options};
+  if (task.spec.log_driver) host.log_config = {task.spec.log_driver->name, task.spec.log_driver->options};
   return out;
 }
 
 }  // namespace
 
-TaskContainer container_of(const ClusterTask& t, const std::string& node_id, const NodeDescription& node) {
-  TaskContainer out = plain_container(t, node_id);
-  each_template(out, [&](std::string& text) {
+TaskContainer make_task_container(const ClusterTask& task, const std::string& node_id,
+                                  const NodeDescription& node) {
+  TaskContainer out = make_unexpanded_container(task, node_id);
+  for_each_template(out, [&](std::string& text) {
     // What earlier releases took for text stays text.
-    if (auto filled = fill_template(text, {t, node_id, node})) text = std::move(*filled);
+    if (auto expanded = expand_template(text, {task, node_id, node})) text = std::move(*expanded);
   });
   return out;
 }
 
 static Result<> check_templates(TaskContainer container, const TemplateScope& scope) {
   Result<> outcome;
-  each_template(container, [&](std::string& text) {
-    if (auto filled = fill_template(text, scope); !filled && outcome)
-      outcome = fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + filled.error().message);
+  for_each_template(container, [&](std::string& text) {
+    if (auto expanded = expand_template(text, scope); !expanded && outcome)
+      outcome = fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + expanded.error().message);
   });
   return outcome;
 }
 
-ClusterTask sample_task(const ServiceSpec& spec) {
+ClusterTask make_sample_task(const ServiceSpec& spec) {
   ClusterTask t;
   t.meta.id = t.service_id = std::string(25, 'x');
   t.service_name = spec.name;
@@ -140,14 +143,14 @@ ClusterTask sample_task(const ServiceSpec& spec) {
 }
 
 Result<> check_runnable(const ServiceSpec& spec) {
-  const ClusterTask sample = sample_task(spec);
+  const ClusterTask sample = make_sample_task(spec);
   NodeDescription node;
   node.hostname = "node";
-  TRYV(check_templates(plain_container(sample, ""), {sample, sample.meta.id, node}));
-  const TaskContainer container = container_of(sample, sample.meta.id, node);
-  HostLimits any_machine;
+  TRYV(check_templates(make_unexpanded_container(sample, ""), {sample, sample.meta.id, node}));
+  const TaskContainer container = make_task_container(sample, sample.meta.id, node);
+  HostFeatures any_machine;
   any_machine.apparmor = any_machine.recursive_read_only = true;
-  TRYV(validate(container.config, container.host, any_machine));
+  TRYV(validate_container(container.config, container.host, any_machine));
   for (const auto& mount : container.host.mounts) {
     TRYV(check_mount(mount));
     if (mount.type == "volume" && !mount.driver_name.empty() && mount.driver_name != "local")

@@ -14,10 +14,11 @@ struct TaskContainer {
   ContainerConfig config;
   HostConfig host;  // of networks only the predefined one; without ports, secrets and configs
 };
-TaskContainer container_of(const ClusterTask& task, const std::string& node_id, const NodeDescription& node);
+TaskContainer make_task_container(const ClusterTask& task, const std::string& node_id,
+                                  const NodeDescription& node);
 
 /// A task of this service to try its spec with.
-ClusterTask sample_task(const ServiceSpec& spec);
+ClusterTask make_sample_task(const ServiceSpec& spec);
 
 /// Whatever a worker would refuse in each task of the service, wherever it ran, in the same words.
 Result<> check_runnable(const ServiceSpec& spec);

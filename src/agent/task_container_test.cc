@@ -35,8 +35,8 @@ TEST_CASE("templates know what Docker's know") {
   const ClusterTask t = task();
   const NodeDescription n = node();
   const auto fill = [&](const std::string& text) {
-    const auto filled = fill_template(text, {t, "nid", n});
-    return filled ? *filled : filled.error().message;
+    const auto expanded = expand_template(text, {t, "nid", n});
+    return expanded ? *expanded : expanded.error().message;
   };
   CHECK(fill("{{.Service.Name}}-{{ .Task.Slot }}@{{  .Node.Hostname}}") == "web-3@bee");
   CHECK(fill("{{.Task.Name}} {{.Node.Platform.OS}}/{{.Node.Platform.Architecture}}") ==
@@ -44,7 +44,7 @@ TEST_CASE("templates know what Docker's know") {
   CHECK(
       fill("{{index .Service.Labels \"a.b\"}}{{.Service.Labels.tier}}{{join \"-\" .Node.ID .Service.ID}}") ==
       "xfrontnid-sid");
-  for (const auto* same : {"", "}} x", "{}"}) CHECK(fill(same) == same);
+  for (const auto* literal : {"", "}} x", "{}"}) CHECK(fill(literal) == literal);
   CHECK(fill("{{.Nothing}}").ends_with("at <.Nothing>: can't evaluate field Nothing"));
 }
 
@@ -56,9 +56,11 @@ TEST_CASE("files are filled in with variables and other files") {
     return fail(Code::kNotFound, "secret target " + file + " not found");
   };
   const TemplateFiles files{{"MODE=fast"}, secret, secret};
-  CHECK(fill_file("{{env \"mode\"}}{{env \"none\"}} {{secret \"key\"}}", {t, "nid", n}, files).value() ==
-        "fast sesame {{.Task.ID}}");
-  CHECK(fill_file("{{secret \"lost\"}}", {t, "nid", n}, files).error().message.ends_with("lost not found"));
+  CHECK(expand_file_template("{{env \"mode\"}}{{env \"none\"}} {{secret \"key\"}}", {t, "nid", n}, files)
+            .value() == "fast sesame {{.Task.ID}}");
+  CHECK(expand_file_template("{{secret \"lost\"}}", {t, "nid", n}, files)
+            .error()
+            .message.ends_with("lost not found"));
   CHECK(check_file_template("{{config \"x\"}}").has_value());
   CHECK(!check_file_template("{{fly}}").has_value());
 }
@@ -74,7 +76,7 @@ TEST_CASE("a container has what its task's spec says") {
   t.spec.swap_bytes = 32 << 20;
   t.spec.networks = {{"host", {}}};
   t.generic_resources = {{"gpu", "A", 0}, {"gpu", "B", 0}, {"disk", "", 2}};
-  const TaskContainer c = container_of(t, "nid", node());
+  const TaskContainer c = make_task_container(t, "nid", node());
   CHECK(c.name == "web.3.tid");
   CHECK(c.host.extra_hosts ==
         std::vector<std::string>{"one:192.0.2.1", "two:2001:db8::1", "three:2001:db8::1"});

@@ -15,9 +15,9 @@ static Result<uint32_t> host_id(const std::vector<IdRange>& map, const std::stri
   const std::optional<int64_t> id = text.empty() ? 0 : parse_int(text);
   if (!id || *id < 0 || *id >= UINT32_MAX)
     return fail(Code::kInvalid, "invalid " + field + " \"" + text + "\": use a numeric ID");
-  const auto inside = static_cast<uint32_t>(*id);
-  if (map.empty()) return inside;
-  if (const auto outside = id_outside(map, inside)) return *outside;
+  const auto container_id = static_cast<uint32_t>(*id);
+  if (map.empty()) return container_id;
+  if (const auto mapped = to_host_id(map, container_id)) return *mapped;
   return fail(Code::kInvalid,
               field + " " + text + " is outside the range that userns-remap maps on this node");
 }
@@ -32,41 +32,42 @@ static Result<> set_owner_and_mode(const std::string& file, const NamedReference
 }
 
 // What a template names of other secrets and configs is as they were stored: none is filled in for another.
-Result<std::string> TaskExecutor::content_of(const SecretObject& object, const ClusterTask& t,
-                                             const std::vector<std::string>& env) const {
+Result<std::string> TaskExecutor::render_content(const SecretObject& object, const ClusterTask& t,
+                                                 const std::vector<std::string>& env) const {
   if (object.templating.empty()) return object.data;
   const auto reader = [](const std::string& kind, const std::vector<NamedReference>& refs,
-                         const std::vector<SecretObject>& have) {
-    return [&refs, &have, kind](const std::string& file) -> Result<std::string> {
+                         const std::vector<SecretObject>& objects) {
+    return [&refs, &objects, kind](const std::string& file) -> Result<std::string> {
       for (const auto& r : refs)
-        for (const auto& o : have)
+        for (const auto& o : objects)
           if (r.file_name == file && o.meta.id == r.id) return o.data;
       return fail(Code::kNotFound, kind + " target " + file + " not found");
     };
   };
   const ContainerSpec& spec = t.spec.container;
-  return fill_file(
-      object.data, {t, node_id_, parts_.description},
-      {env, reader("secret", spec.secrets, now_.secrets), reader("config", spec.configs, now_.configs)});
+  return expand_file_template(object.data, {t, node_id_, deps_.description},
+                              {env, reader("secret", spec.secrets, assignments_.secrets),
+                               reader("config", spec.configs, assignments_.configs)});
 }
 
-Task<Result<>> TaskExecutor::write_secrets(const ClusterTask& t, TaskContainer& wanted) {
-  HostConfig& host = wanted.host;
-  const auto place = [&](const std::vector<NamedReference>& refs, const std::vector<SecretObject>& have,
-                         const std::string& kind, const std::string& root) -> Result<> {
+Task<Result<>> TaskExecutor::write_secrets(const ClusterTask& t, TaskContainer& container) {
+  HostConfig& host = container.host;
+  const auto write_files = [&](const std::vector<NamedReference>& refs,
+                               const std::vector<SecretObject>& objects, const std::string& kind,
+                               const std::string& root) -> Result<> {
     for (const auto& r : refs) {
       const SecretObject* object = nullptr;
-      for (const auto& o : have)
+      for (const auto& o : objects)
         if (o.meta.id == r.id) object = &o;
       if (!object) return fail(Code::kNotFound, kind + " " + r.name + " not found on this node");
-      TRY(const std::string content, content_of(*object, t, wanted.config.env));
-      const std::string dir = parts_.secrets_dir + "/" + t.meta.id + "/" + kind;
+      TRY(const std::string content, render_content(*object, t, container.config.env));
+      const std::string dir = deps_.secrets_dir + "/" + t.meta.id + "/" + kind;
       TRYV(make_dirs(dir, 0700));
       const std::string file =
           dir + "/" +
           std::to_string(host.mounts.size());  // one object may be asked for twice, with different owners
       TRYV(write_file(file, content, static_cast<int>(r.mode & 0777)));
-      if (const auto owned = set_owner_and_mode(file, r, parts_.ids); !owned)
+      if (const auto owned = set_owner_and_mode(file, r, deps_.ids); !owned)
         return fail(wrap(kind + " " + r.name, owned.error()));
       const std::string target = r.file_name.starts_with('/') ? r.file_name : root + r.file_name;
       Mount m;
@@ -78,8 +79,8 @@ Task<Result<>> TaskExecutor::write_secrets(const ClusterTask& t, TaskContainer& 
     }
     return {};
   };
-  CO_TRYV(place(t.spec.container.secrets, now_.secrets, "secret", "/run/secrets/"));
-  co_return place(t.spec.container.configs, now_.configs, "config", "/");
+  CO_TRYV(write_files(t.spec.container.secrets, assignments_.secrets, "secret", "/run/secrets/"));
+  co_return write_files(t.spec.container.configs, assignments_.configs, "config", "/");
 }
 
 }  // namespace panal

@@ -14,44 +14,44 @@ static uint64_t accepted_connections(int pid) {
   std::vector<std::string> names;
   for (const auto& line : split(*counters, '\n')) {
     if (!line.starts_with("Tcp:")) continue;
-    const auto words = split(line, ' ');
+    const auto columns = split(line, ' ');
     if (names.empty()) {
-      names = words;
+      names = columns;
       continue;
     }
-    for (size_t i = 0; i < std::min(names.size(), words.size()); ++i)
-      if (names[i] == "PassiveOpens") return static_cast<uint64_t>(parse_int(words[i]).value_or(0));
+    for (size_t i = 0; i < std::min(names.size(), columns.size()); ++i)
+      if (names[i] == "PassiveOpens") return static_cast<uint64_t>(parse_int(columns[i]).value_or(0));
   }
   return 0;
 }
 
 std::optional<TaskUsage> TaskExecutor::usage(const std::string& container_id) {
-  const auto live = parts_.containers.find(container_id);
+  const auto live = deps_.containers.find(container_id);
   if (!live) return std::nullopt;
-  const Container& c = (*live)->c;
-  const auto used = parts_.containers.runtime().usage(parts_.containers.cgroup(c));
-  if (!used) return std::nullopt;
-  return TaskUsage{used->cpu_total_ns, used->memory_bytes, accepted_connections(c.state.pid)};
+  const Container& c = (*live)->record;
+  const auto stats = deps_.containers.runtime().usage(deps_.containers.cgroup(c));
+  if (!stats) return std::nullopt;
+  return TaskUsage{stats->cpu_total_ns, stats->memory_bytes, accepted_connections(c.state.pid)};
 }
 
-std::optional<uint64_t> TaskExecutor::requests(const std::string& container_id) {
-  const auto live = parts_.containers.find(container_id);
+std::optional<uint64_t> TaskExecutor::request_count(const std::string& container_id) {
+  const auto live = deps_.containers.find(container_id);
   if (!live) return std::nullopt;
-  Requests& known = requests_[container_id];
-  if (!std::exchange(known.asked, true)) scope_.spawn(count_requests(container_id));
-  return known.answered;
+  RequestCounter& counter = request_counters_[container_id];
+  if (!std::exchange(counter.is_refreshing, true)) scope_.spawn(count_requests(container_id));
+  return counter.count;
 }
 
 // The kernel is asked aside, for the next time.
 Task<void> TaskExecutor::count_requests(std::string container_id) {
   const auto count =
-      co_await parts_.networks.kernel().count_requests(parts_.networks.namespace_path(container_id));
-  std::erase_if(requests_, [this](const auto& item) { return !parts_.containers.find(item.first); });
-  const auto known = requests_.find(container_id);
-  if (known == requests_.end()) co_return;
-  known->second.asked = false;
+      co_await deps_.networks.kernel().count_requests(deps_.networks.namespace_path(container_id));
+  std::erase_if(request_counters_, [this](const auto& item) { return !deps_.containers.find(item.first); });
+  const auto counter = request_counters_.find(container_id);
+  if (counter == request_counters_.end()) co_return;
+  counter->second.is_refreshing = false;
   if (count)
-    known->second.answered = *count;
+    counter->second.count = *count;
   else
     log::warn("msg=\"failed to count the container's requests\" container={} error=\"{}\"", container_id,
               count.error().message);

@@ -12,8 +12,8 @@ namespace panal {
 // to it. Who is reached by other services only publishes none: then it is one of those that the image
 // exposes, or else any. A program that never listens is not waited for longer than this; neither is one that
 // takes longer: that is what a health check is for.
-static constexpr Duration kListenPatience = 5s, kPatienceForAny = 500ms, kFirstLook = 2ms,
-                          kLongestPause = 200ms;
+static constexpr Duration kListenTimeout = 5s, kAnyPortTimeout = 500ms, kMinListenPoll = 2ms,
+                          kMaxListenPoll = 200ms;
 
 static void add_tcp_port(std::set<uint16_t>& ports, std::string_view port) {
   if (port.ends_with("/tcp"))
@@ -25,55 +25,56 @@ std::set<uint16_t> TaskExecutor::published_ports(const Container& c) const {
   for (const auto& [port, bindings] : c.host.port_bindings) add_tcp_port(out, port);
   const auto label = c.config.labels.find(kServiceLabel);
   if (label == c.config.labels.end()) return out;
-  for (const auto& service : now_.mesh_services)
+  for (const auto& service : assignments_.mesh_services)
     if (service.meta.id == label->second)
       for (const auto& p : service.ports)
         if (p.mode == "ingress" && p.protocol == "tcp") out.insert(static_cast<uint16_t>(p.target));
   return out;
 }
 
-bool TaskExecutor::takes_connections(const Container& c, Duration waited) const {
-  if (!c.state.health.empty() || waited >= kListenPatience) return true;
+bool TaskExecutor::is_accepting_connections(const Container& c, Duration waited) const {
+  if (!c.state.health.empty() || waited >= kListenTimeout) return true;
   if (const auto published = published_ports(c); !published.empty())
-    return listens_on(c.state.pid, published);
+    return is_listening_on_all(c.state.pid, published);
   const bool reachable =
       std::ranges::any_of(c.networks, [&](const auto& n) { return overlays_.contains(n.second.network_id); });
   if (!reachable) return true;
   std::set<uint16_t> exposed;
   for (const auto& [port, nothing] : c.config.exposed_ports) add_tcp_port(exposed, port);
-  return (exposed.empty() && waited >= kPatienceForAny) || listens_for_others(c.state.pid, exposed);
+  return (exposed.empty() && waited >= kAnyPortTimeout) || is_listening_externally(c.state.pid, exposed);
 }
 
 Task<Result<Executor::Exit>> TaskExecutor::wait(std::string id, std::function<void(bool, int)> on_health) {
-  CO_TRY(const LivePtr live, parts_.containers.find(id));
-  const uint64_t life = live->exits;
-  const MonoTime began = parts_.loop.now();
-  std::optional<Duration> pause = kFirstLook;  // until it listens
-  while (live->exits == life && live->c.state.phase != Phase::kExited && !live->removed) {
+  CO_TRY(const LivePtr live, deps_.containers.find(id));
+  const uint64_t exit_count = live->exit_count;
+  const MonoTime start_time = deps_.loop.now();
+  std::optional<Duration> poll_interval = kMinListenPoll;  // until it listens
+  while (live->exit_count == exit_count && live->record.state.phase != Phase::kExited && !live->removed) {
     if (interrupted_) co_return fail(Code::kCancelled, "the swarm agent is shutting down");
-    const std::string& health = live->c.state.health;
+    const std::string& health = live->record.state.health;
     if (health == "unhealthy") {  // Swarm replaces a task that fails its check
       if (const auto stopped = co_await stop(id); !stopped && interrupted_)
         co_return std::unexpected(stopped.error());
-      const int code = live->c.state.exit_code;
+      const int code = live->record.state.exit_code;
       const std::string exit = code == 0 ? "" : "non-zero exit (" + std::to_string(code) + "): ";
       co_return Exit{code, "task: " + exit + "dockerexec: unhealthy container"};
     }
-    if (live->c.state.phase == Phase::kRunning) {
-      if (pause && takes_connections(live->c, parts_.loop.now() - began)) pause.reset();
-      if (!pause) on_health(health.empty() || health == "healthy", live->c.state.pid);
+    if (live->record.state.phase == Phase::kRunning) {
+      if (poll_interval && is_accepting_connections(live->record, deps_.loop.now() - start_time))
+        poll_interval.reset();
+      if (!poll_interval) on_health(health.empty() || health == "healthy", live->record.state.pid);
     }
-    (void)co_await live->changed.wait(parts_.loop, pause);
-    if (pause) pause = std::min<Duration>(*pause * 2, kLongestPause);
+    (void)co_await live->changed.wait(deps_.loop, poll_interval);
+    if (poll_interval) poll_interval = std::min<Duration>(*poll_interval * 2, kMaxListenPoll);
   }
   // "docker restart": the swarm starts another in its place.
-  if (live->c.wish == Wish::kAgain)
-    co_return Exit{live->c.state.exit_code, "task: the container was restarted manually"};
+  if (live->record.desired_state == DesiredState::kRestart)
+    co_return Exit{live->record.state.exit_code, "task: the container was restarted manually"};
   std::string error =
-      live->c.state.oom_killed && live->c.state.exit_code != 0
-          ? "task: non-zero exit (" + std::to_string(live->c.state.exit_code) + "): out of memory"
+      live->record.state.oom_killed && live->record.state.exit_code != 0
+          ? "task: non-zero exit (" + std::to_string(live->record.state.exit_code) + "): out of memory"
           : "";
-  co_return Exit{live->c.state.exit_code, error};
+  co_return Exit{live->record.state.exit_code, error};
 }
 
 }  // namespace panal

@@ -22,10 +22,10 @@ class RE2;
 namespace panal {
 
 class DiskUsage;
-class Kit;
+class BuildKitServer;
 class SwarmNode;
 
-struct SystemFacts {
+struct SystemInfo {
   std::string node_name, kernel_version, operating_system, os_version, architecture, data_root, id;
   int64_t memory_bytes = 0;
   int cpus = 1;
@@ -33,7 +33,7 @@ struct SystemFacts {
   bool memory_limit = false, swap_limit = false, oom_kill_disable = false, cpu_shares = false,
        cpu_quota = false, cpu_set = false, pids_limit = false;
   std::string file_system, logging_driver, default_runtime;
-  RuntimePrograms runtimes;  // beside the engine's own
+  NamedRuntimes runtimes;  // beside the engine's own
   std::vector<std::string> labels, cdi_spec_dirs;
   std::vector<GenericResource> generic_resources;
   std::vector<std::pair<std::string, int>> address_pools;  // as configured: base, size
@@ -49,7 +49,7 @@ struct Component {
 using ServeHttp =
     std::function<Task<void>(Stream&, std::string remote, const std::function<Task<void>(HttpExchange&)>&)>;
 
-struct ApiParts {
+struct ApiDeps {
   Loop& loop;
   Entropy& entropy;
   Events& events;
@@ -57,15 +57,15 @@ struct ApiParts {
   Containers& containers;
   Networks& networks;
   Volumes& volumes;
-  Layers& layers;
+  LayerStore& layers;
   WatchFile watch_file;
-  SystemFacts facts;
+  SystemInfo system_info;
   HttpClient& http;
   RegistryClient& registry;
-  ImagePull& image_pull;
-  ImagePush& image_push;
+  ImagePuller& image_pull;
+  ImagePusher& image_push;
   Builder& builder;
-  Kit& kit;
+  BuildKitServer& buildkit;
   SwarmNode* swarm = nullptr;
   std::function<Task<std::vector<Component>>()> components;
   ServeHttp serve_http;
@@ -74,7 +74,7 @@ struct ApiParts {
 
 constexpr const char* kApiVersion = "1.51";
 /// The 41 of "v1.41" in the request's path; without one, the newest.
-int api_minor(const HttpRequest& request);
+int api_minor_version(const HttpRequest& request);
 constexpr const char* kMinApiVersion = "1.24";
 constexpr size_t kMaxJsonBody = 4 << 20;
 
@@ -82,38 +82,38 @@ constexpr size_t kMaxJsonBody = 4 << 20;
 struct Call {
   HttpExchange& http;
   std::vector<std::string> args;
-  std::string node = {};  // this one's id, when a manager has passed the request on
+  std::string node_id = {};  // this one's id, when a manager has passed the request on
   const HttpRequest& request() const { return http.request(); }
   const std::string& arg(size_t i = 0) const { return args.at(i); }
 };
 
 /// Whose containers (or execs in them) a route is about, by its first variable part: this node's, or also
 /// those of the swarm's tasks on other nodes.
-enum class Reach { kThisNode, kTasks };
+enum class RouteScope { kLocal, kSwarmTasks };
 
 class Api {
  public:
   using Handler = std::function<Task<Result<>>(Call&)>;
-  explicit Api(ApiParts parts);
+  explicit Api(ApiDeps deps);
 
-  enum class From { kClient, kManager };  // kManager: one that has passed a client's request on
-  Task<void> handle(HttpExchange& http, From from = From::kClient);
+  enum class Origin { kClient, kManager };  // kManager: one that has passed a client's request on
+  Task<void> handle(HttpExchange& http, Origin origin = Origin::kClient);
   /// "/containers/{}/start"; "{*}" swallows slashes.
-  void route(std::string method, std::string pattern, Handler handler, Reach reach = Reach::kThisNode);
-  ApiParts& parts() { return parts_; }
+  void route(std::string method, std::string pattern, Handler handler, RouteScope scope = RouteScope::kLocal);
+  ApiDeps& deps() { return deps_; }
 
  private:
   struct Route {
     std::string method;
-    std::vector<std::string> parts;
+    std::vector<std::string> segments;
     Handler handler;
-    Reach reach;
+    RouteScope scope;
   };
-  Task<Result<>> answer(const Route& route, Call& call, From from);
-  const Route* match(const std::string& method, const std::string& path,
-                     std::vector<std::string>& args) const;
+  Task<Result<>> dispatch(const Route& route, Call& call, Origin origin);
+  const Route* match_route(const std::string& method, const std::string& path,
+                           std::vector<std::string>& args) const;
 
-  ApiParts parts_;
+  ApiDeps deps_;
   std::vector<Route> routes_;
 };
 
@@ -132,40 +132,43 @@ void add_search_routes(Api&);
 void add_network_routes(Api&);
 void add_volume_routes(Api&);
 void add_build_routes(Api&);
-void add_build_kit_routes(Api&);
-void add_refused_routes(Api&);
+void add_buildkit_routes(Api&);
+void add_unsupported_routes(Api&);
 void add_swarm_routes(Api&);
 void add_service_routes(Api&);
 void add_task_request_routes(Api&);
 
 std::string error_json(std::string_view message);
 /// A time as a client gives it (base/time.h), or Docker's refusal.
-Result<WallTime> parse_moment(const std::string& text, WallTime now);
+Result<WallTime> parse_time_parameter(const std::string& text, WallTime now);
 
 /// Docker's filters: {"label":["a=b"]} or {"label":{"a=b":true}}.
 class Filters {
  public:
   /// Rejects a key that is not among `known`, unless that list is empty.
-  static Result<Filters> parse(const HttpRequest& request, std::initializer_list<std::string_view> known);
+  static Result<Filters> parse(const HttpRequest& request,
+                               std::initializer_list<std::string_view> known_keys);
   bool has(const std::string& key) const { return values_.contains(key); }
   const std::vector<std::string>& get(const std::string& key) const;
   /// "true" or "1", "false" or "0", or not asked for; kInvalid for anything else and for both.
-  Result<std::optional<bool>> boolean(const std::string& key) const;
+  Result<std::optional<bool>> get_bool(const std::string& key) const;
   /// True when `key` is not asked for or one of its values equals `value`.
-  bool exact(const std::string& key, const std::string& value) const;
+  bool matches_exactly(const std::string& key, const std::string& value) const;
   /// What is asked for must be among these words, in whatever letters: kInvalid for any other.
-  Result<> only(const std::string& key, std::initializer_list<std::string_view> words);
+  Result<> restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed);
   /// The same with values that are patterns (Go's regexp, RE2), found anywhere in `value`. One that is none
   /// fits nothing.
-  bool matches(const std::string& key, const std::string& value) const;
-  bool any(const std::string& key, const std::function<bool(const std::string&)>& test) const;
+  bool matches_regex(const std::string& key, const std::string& value) const;
+  bool matches_any(const std::string& key, const std::function<bool(const std::string&)>& predicate) const;
   /// All of "k" and "k=v" must match.
-  bool labels(const std::string& key, const std::map<std::string, std::string>& have) const;
+  bool matches_labels(const std::string& key, const std::map<std::string, std::string>& actual_labels) const;
   /// One of them is enough.
-  bool any_label(const std::string& key, const std::map<std::string, std::string>& have) const;
+  bool matches_any_label(const std::string& key,
+                         const std::map<std::string, std::string>& actual_labels) const;
   /// "label" and "label!" of a prune.
-  bool prunes(const std::map<std::string, std::string>& have) const {
-    return labels("label", have) && !(has("label!") && labels("label!", have));
+  bool matches_prune_labels(const std::map<std::string, std::string>& actual_labels) const {
+    return matches_labels("label", actual_labels) &&
+           !(has("label!") && matches_labels("label!", actual_labels));
   }
   /// The moment of "until", or none; kInvalid for several, and for what is no time: it would let everything
   /// through.

@@ -6,7 +6,7 @@
 namespace panal {
 
 /// The body as a JSON object; an empty body is {}.
-Task<Result<Json>> read_json(Call& call);
+Task<Result<Json>> read_json_body(Call& call);
 
 struct TerminalSize {
   int rows = 0, columns = 0;
@@ -15,7 +15,7 @@ struct TerminalSize {
 Result<TerminalSize> terminal_size(const HttpRequest& request);
 
 /// What docker build keeps, for GET /system/df.
-Task<Json> build_cache_usages(ApiParts& p);
+Task<Json> build_cache_usages(ApiDeps& deps);
 
 /// Docker's stream frame (API reference, "Stream format"): {stream, 0, 0, 0, size (big endian)} and the data.
 std::string stream_frame(int stream, std::string_view data);

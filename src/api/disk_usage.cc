@@ -19,24 +19,25 @@ using LayerUsages = std::map<std::string, LayerUsage>;  // by chain ID
 
 }  // namespace
 
-static LayerUsages layer_usages(ApiParts& p) {
+static LayerUsages layer_usages(ApiDeps& deps) {
   LayerUsages layers;
-  for (const auto& [id, image] : p.images.all())
-    for (const auto& chain : image.chain_ids) {
-      LayerUsage& usage = layers[chain];
-      if (const Layer* layer = p.images.layer(chain); ++usage.images == 1 && layer)
-        usage.size_bytes = layer->size_bytes + archive_bytes(p.layers, *layer);
+  for (const auto& [id, image] : deps.images.all())
+    for (const auto& chain_id : image.chain_ids) {
+      LayerUsage& usage = layers[chain_id];
+      if (const Layer* layer = deps.images.layer(chain_id); ++usage.images == 1 && layer)
+        usage.size_bytes = layer->size_bytes + archive_bytes(deps.layers, *layer);
     }
   return layers;
 }
 
-static Json image_usage(ApiParts& p, const Image& image, const LayerUsages& layers) {
-  int64_t users = 0;
-  for (const auto& [id, live] : p.containers.all()) users += live->c.image_id == image.id;
+static Json image_usage(ApiDeps& deps, const Image& image, const LayerUsages& layers) {
+  int64_t container_count = 0;
+  for (const auto& [id, container] : deps.containers.all())
+    container_count += container->record.image_id == image.id;
   int64_t size = 0;
   int64_t shared_size = 0;
-  for (const auto& chain : image.chain_ids) {
-    const LayerUsage& layer = layers.at(chain);
+  for (const auto& chain_id : image.chain_ids) {
+    const LayerUsage& layer = layers.at(chain_id);
     size += layer.size_bytes;
     if (layer.images > 1) shared_size += layer.size_bytes;
   }
@@ -48,99 +49,101 @@ static Json image_usage(ApiParts& p, const Image& image, const LayerUsages& laye
                     {"Size", size},
                     {"SharedSize", shared_size},
                     {"Labels", image.config.labels.empty() ? Json(nullptr) : to_json(image.config.labels)},
-                    {"Containers", users}};
+                    {"Containers", container_count}};
 }
 
-static Json image_usages(ApiParts& p, int64_t& layers_size) {
+static Json image_usages(ApiDeps& deps, int64_t& layers_size) {
   JsonArray out;
-  const LayerUsages layers = layer_usages(p);
+  const LayerUsages layers = layer_usages(deps);
   std::set<std::string> counted;
-  for (const auto& [id, image] : p.images.all()) {
-    if (image.hidden()) continue;
-    for (const auto& chain : image.chain_ids)
-      if (counted.insert(chain).second) layers_size += layers.at(chain).size_bytes;
-    out.push_back(image_usage(p, image, layers));
+  for (const auto& [id, image] : deps.images.all()) {
+    if (image.is_hidden()) continue;
+    for (const auto& chain_id : image.chain_ids)
+      if (counted.insert(chain_id).second) layers_size += layers.at(chain_id).size_bytes;
+    out.push_back(image_usage(deps, image, layers));
   }
   return out;
 }
 
 // Clients add up SizeRw, so logs must be part of it to be counted.
-static Task<void> add_log_size(ApiParts& p, LivePtr live, Json& summary) {
-  const int64_t bytes = co_await log_bytes(p.loop, p.containers, live->c);
+static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) {
+  const int64_t bytes = co_await log_bytes(deps.loop, deps.containers, container->record);
   for (const char* name : {"SizeRw", "SizeRootFs"})
     summary.get_object()[name] = summary.at(name).as_int64() + bytes;
 }
 
-static Task<Json> container_usages(ApiParts& p) {
-  std::vector<LivePtr> all;  // a copy: the table may change while folders are measured
-  for (const auto& [id, live] : p.containers.all()) all.push_back(live);
+static Task<Json> container_usages(ApiDeps& deps) {
+  std::vector<LivePtr> snapshot;  // a copy: the table may change while folders are measured
+  for (const auto& [id, container] : deps.containers.all()) snapshot.push_back(container);
   JsonArray out;
-  const Containers::LinkNames links = p.containers.link_names();
-  for (const auto& live : all) {
-    Json summary = container_summary(p, live->c, links);
-    co_await add_sizes(p, live, summary);
-    co_await add_log_size(p, live, summary);
-    if (!live->removed) out.push_back(std::move(summary));
+  const Containers::LinkNames links = deps.containers.link_names();
+  for (const auto& container : snapshot) {
+    Json summary = container_summary(deps, container->record, links);
+    co_await add_sizes(deps, container, summary);
+    co_await add_log_size(deps, container, summary);
+    if (!container->removed) out.push_back(std::move(summary));
   }
   co_return out;
 }
 
-static Task<Json> volume_usages(ApiParts& p) {
-  std::vector<Volume> all;
-  for (const auto& [name, v] : p.volumes.all())
-    if (v.options.empty()) all.push_back(v);  // as in Docker: the others may be on an unresponsive server
+static Task<Json> volume_usages(ApiDeps& deps) {
+  std::vector<Volume> snapshot;
+  for (const auto& [name, volume] : deps.volumes.all())
+    if (volume.options.empty())
+      snapshot.push_back(volume);  // as in Docker: the others may be on an unresponsive server
   JsonArray out;
-  for (const auto& v : all) {
-    const int64_t size = co_await p.layers.disk_usage(v.mountpoint);
-    if (!p.volumes.all().contains(v.name)) continue;
+  for (const auto& volume : snapshot) {
+    const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
+    if (!deps.volumes.all().contains(volume.name)) continue;
     out.push_back(
-        JsonObject{{"Name", v.name},
-                   {"Driver", v.driver},
-                   {"Mountpoint", v.mountpoint},
-                   {"Labels", v.labels.empty() ? Json(nullptr) : to_json(v.labels)},
+        JsonObject{{"Name", volume.name},
+                   {"Driver", volume.driver},
+                   {"Mountpoint", volume.mountpoint},
+                   {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
                    {"Scope", "local"},
-                   {"Options", v.options.empty() ? Json(nullptr) : to_json(v.options)},
-                   {"CreatedAt", rfc3339(v.created)},
+                   {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
+                   {"CreatedAt", rfc3339(volume.created)},
                    {"UsageData",
-                    JsonObject{{"Size", size}, {"RefCount", p.containers.users_of_volume(v.name).size()}}}});
+                    JsonObject{{"Size", size},
+                               {"RefCount", deps.containers.containers_using_volume(volume.name).size()}}}});
   }
   co_return out;
 }
 
 static Task<Result<>> disk_usage(Api& api, Call& call) {
-  ApiParts& p = api.parts();
+  ApiDeps& deps = api.deps();
   const auto [first, last] = call.request().query.equal_range("type");
   std::set<std::string> types;
-  const int minor = api_minor(call.request());
+  const int minor = api_minor_version(call.request());
   for (auto it = first; minor >= 42 && it != last; ++it) {
     if (it->second != "container" && it->second != "image" && it->second != "volume" &&
         it->second != "build-cache")
       co_return fail(Code::kInvalid, "unknown object type: " + it->second);
     types.insert(it->second);
   }
-  const auto wanted = [&](const char* type) { return types.empty() || types.contains(type); };
+  const auto is_requested = [&](const char* type) { return types.empty() || types.contains(type); };
   JsonObject out{{"LayersSize", 0},
                  {"Images", nullptr},
                  {"Containers", nullptr},
                  {"Volumes", nullptr},
                  {"BuildCache", nullptr}};
-  if (wanted("image")) {
+  if (is_requested("image")) {
     int64_t layers_size = 0;
-    out["Images"] = image_usages(p, layers_size);
+    out["Images"] = image_usages(deps, layers_size);
     out["LayersSize"] = layers_size;
     if (minor < 44)
       for (Json& image : out["Images"].get_array())
         image.get_object().emplace("VirtualSize", Json(image.at("Size")));
   }
-  if (wanted("container")) out["Containers"] = co_await container_usages(p);
-  if (wanted("volume")) out["Volumes"] = co_await volume_usages(p);
-  if (wanted("build-cache")) out["BuildCache"] = co_await build_cache_usages(p);
+  if (is_requested("container")) out["Containers"] = co_await container_usages(deps);
+  if (is_requested("volume")) out["Volumes"] = co_await volume_usages(deps);
+  if (is_requested("build-cache")) out["BuildCache"] = co_await build_cache_usages(deps);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
 void add_disk_usage_routes(Api& api) {
-  api.route("GET", "/system/df", [&api](Call& c) { return disk_usage(api, c); });
+  api.route("GET", "/system/df", [&api](Call& call) { return disk_usage(api, call); });
 }
 
 }  // namespace panal

@@ -17,267 +17,278 @@ struct IpamConfig {
   std::vector<Json> config;
 };
 template <class A>
-void fields(A& a, IpamConfig& i) {
-  a("Driver", i.driver), a("Options", i.options), a("Config", i.config);
+void fields(A& a, IpamConfig& ipam) {
+  a("Driver", ipam.driver), a("Options", ipam.options), a("Config", ipam.config);
 }
 struct ConfigSource {
   std::string network;
 };
 template <class A>
-void fields(A& a, ConfigSource& s) {
-  a("Network", s.network);
+void fields(A& a, ConfigSource& source) {
+  a("Network", source.network);
 }
 template <class A>
-void fields(A& a, NetworkWish& w) {
-  ConfigSource source{w.network.config_from};
-  a("Name", w.network.name), a("Driver", w.network.driver), a("Scope", w.scope),
-      a("Internal", w.network.internal), a("Attachable", w.network.attachable);
-  a("Ingress", w.network.ingress), a("EnableIPv4", w.enable_ipv4), a("EnableIPv6", w.enable_ipv6),
-      a("Options", w.network.options), a("Labels", w.network.labels);
+void fields(A& a, NetworkCreateOptions& request) {
+  ConfigSource source{request.network.config_from};
+  a("Name", request.network.name), a("Driver", request.network.driver), a("Scope", request.scope),
+      a("Internal", request.network.internal), a("Attachable", request.network.attachable);
+  a("Ingress", request.network.ingress), a("EnableIPv4", request.enable_ipv4),
+      a("EnableIPv6", request.enable_ipv6), a("Options", request.network.options),
+      a("Labels", request.network.labels);
   a("ConfigFrom", source);
-  a("ConfigOnly", w.network.config_only);
-  w.network.config_from = source.network;
+  a("ConfigOnly", request.network.config_only);
+  request.network.config_from = source.network;
 }
 
 // The swarm assigns addresses in sequence. Docker shows that only beside options that the user gave.
-static Json ipam_options_json(const Network& n) {
-  if (n.ipam_options.empty()) return nullptr;
-  auto options = n.ipam_options;
-  if (n.driver == "overlay") options.try_emplace("com.docker.network.ipam.serial", "true");
+static Json ipam_options_json(const Network& network) {
+  if (network.ipam_options.empty()) return nullptr;
+  auto options = network.ipam_options;
+  if (network.driver == "overlay") options.try_emplace("com.docker.network.ipam.serial", "true");
   return to_json(options);
 }
 
-static Json network_json(ApiParts& p, const Network& n, bool detailed) {
+static Json network_json(ApiDeps& deps, const Network& network, bool detailed) {
   JsonArray config;
-  for (const auto& pool : n.pools) config.push_back(to_json(pool));
+  for (const auto& pool : network.pools) config.push_back(to_json(pool));
   JsonObject out{
-      {"Name", n.name},
-      {"Id", n.id},
-      {"Created", rfc3339(n.created)},
-      {"Scope", n.scope},
-      {"Driver", n.driver},
-      {"EnableIPv4", n.enable_ipv4},
-      {"EnableIPv6", n.enable_ipv6},
-      {"IPAM", JsonObject{{"Driver", "default"}, {"Options", ipam_options_json(n)}, {"Config", config}}},
-      {"Internal", n.internal},
-      {"Attachable", n.attachable},
-      {"Ingress", n.ingress},
-      {"ConfigFrom", JsonObject{{"Network", n.config_from}}},
-      {"ConfigOnly", n.config_only},
-      {"Options", to_json(n.options)},
-      {"Labels", to_json(n.labels)}};
+      {"Name", network.name},
+      {"Id", network.id},
+      {"Created", rfc3339(network.created)},
+      {"Scope", network.scope},
+      {"Driver", network.driver},
+      {"EnableIPv4", network.enable_ipv4},
+      {"EnableIPv6", network.enable_ipv6},
+      {"IPAM",
+       JsonObject{{"Driver", "default"}, {"Options", ipam_options_json(network)}, {"Config", config}}},
+      {"Internal", network.internal},
+      {"Attachable", network.attachable},
+      {"Ingress", network.ingress},
+      {"ConfigFrom", JsonObject{{"Network", network.config_from}}},
+      {"ConfigOnly", network.config_only},
+      {"Options", to_json(network.options)},
+      {"Labels", to_json(network.labels)}};
   JsonObject containers;
   if (detailed)
-    for (const auto& [id, m] : p.networks.members(n.id))
-      containers[id] = JsonObject{{"Name", m.container_name},
-                                  {"EndpointID", m.endpoint_id},
-                                  {"MacAddress", m.mac},
-                                  {"IPv4Address", m.address_cidr},
-                                  {"IPv6Address", m.address6_cidr}};
+    for (const auto& [id, member] : deps.networks.members(network.id))
+      containers[id] = JsonObject{{"Name", member.container_name},
+                                  {"EndpointID", member.endpoint_id},
+                                  {"MacAddress", member.mac},
+                                  {"IPv4Address", member.address_cidr},
+                                  {"IPv6Address", member.address6_cidr}};
   out["Containers"] = containers;
   return out;
 }
 
-static bool is_predefined(const Network& n) {
-  return n.name == "bridge" || n.name == "host" || n.name == "none";
+static bool is_predefined(const Network& network) {
+  return network.name == "bridge" || network.name == "host" || network.name == "none";
 }
 
 // The swarm needs these even while no container is connected. The egress bridge keeps the operator's subnet.
-static bool is_needed_by_swarm(ApiParts& p, const Network& n) {
-  return n.ingress || (n.name == kEgressBridge && p.swarm && (p.swarm->active() || p.swarm->lock_error()));
+static bool is_needed_by_swarm(ApiDeps& deps, const Network& network) {
+  return network.ingress || (network.name == kEgressBridge && deps.swarm &&
+                             (deps.swarm->is_active() || deps.swarm->lock_error()));
 }
 
 // What a worker knows of the cluster's networks are those of its containers. A manager knows them all, and
 // what else stands here has been removed.
-static std::vector<Network> everything(ApiParts& p) {
-  std::vector<Network> out = cluster_networks(p);
-  const bool all_known = !out.empty();
-  for (const auto& [id, n] : p.networks.all())
-    if (n.scope != "swarm" || (!all_known && !is_retired(n))) out.push_back(n);
+static std::vector<Network> visible_networks(ApiDeps& deps) {
+  std::vector<Network> out = cluster_networks(deps);
+  const bool is_manager = !out.empty();
+  for (const auto& [id, network] : deps.networks.all())
+    if (network.scope != "swarm" || (!is_manager && !is_retired(network))) out.push_back(network);
   return out;
 }
 
-static Task<Result<>> list(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Filters f,
+static Task<Result<>> list_networks(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"dangling", "driver", "id", "label", "name", "scope", "type"}));
-  CO_TRY(const auto dangling, f.boolean("dangling"));
-  for (const auto& type : f.get("type"))
+  CO_TRY(const auto dangling, filters.get_bool("dangling"));
+  for (const auto& type : filters.get("type"))
     if (type != "builtin" && type != "custom")
       co_return fail(Code::kInvalid, "invalid filter: 'type'='" + type + "'");
   JsonArray out;
-  for (const auto& n : everything(p)) {
-    const bool predefined = is_predefined(n);
-    const bool is_unused = p.networks.members(n.id).empty() && !predefined && !is_needed_by_swarm(p, n);
-    const bool fits = f.exact("driver", n.driver) && f.exact("scope", n.scope) &&
-                      f.labels("label", n.labels) && f.matches("name", n.name) && f.matches("id", n.id) &&
-                      f.any("type", [&](const std::string& v) { return (v == "builtin") == predefined; }) &&
-                      (!dangling || *dangling == is_unused);
-    if (fits) out.push_back(network_json(p, n, false));
+  for (const auto& network : visible_networks(deps)) {
+    const bool predefined = is_predefined(network);
+    const bool is_unused =
+        deps.networks.members(network.id).empty() && !predefined && !is_needed_by_swarm(deps, network);
+    const bool matches =
+        filters.matches_exactly("driver", network.driver) &&
+        filters.matches_exactly("scope", network.scope) && filters.matches_labels("label", network.labels) &&
+        filters.matches_regex("name", network.name) && filters.matches_regex("id", network.id) &&
+        filters.matches_any("type",
+                            [&](const std::string& value) { return (value == "builtin") == predefined; }) &&
+        (!dangling || *dangling == is_unused);
+    if (matches) out.push_back(network_json(deps, network, false));
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Result<Network> find(ApiParts& p, const std::string& name, const std::string& scope) {
-  const auto all = everything(p);
-  for (const auto& n : all)
-    if (n.id == name && (scope.empty() || n.scope == scope)) return n;
-  for (const auto& n : all)
-    if (n.name == name && (scope.empty() || n.scope == scope)) return n;
+static Result<Network> find_network(ApiDeps& deps, const std::string& name, const std::string& scope) {
+  const auto networks = visible_networks(deps);
+  for (const auto& network : networks)
+    if (network.id == name && (scope.empty() || network.scope == scope)) return network;
+  for (const auto& network : networks)
+    if (network.name == name && (scope.empty() || network.scope == scope)) return network;
   std::vector<const Network*> by_prefix;
-  for (const auto& n : all)
-    if (n.id.starts_with(name) && (scope.empty() || n.scope == scope)) by_prefix.push_back(&n);
+  for (const auto& network : networks)
+    if (network.id.starts_with(name) && (scope.empty() || network.scope == scope))
+      by_prefix.push_back(&network);
   if (by_prefix.size() == 1) return *by_prefix[0];
   if (scope == "swarm")  // the stock client asks so for each network of a service
-    if (auto network = predefined_for_services(p, name)) return *network;
+    if (auto network = find_predefined_network(deps, name)) return *network;
   if (by_prefix.empty()) return fail(Code::kNotFound, "network " + name + " not found");
   return fail(Code::kInvalid, "network " + name + " is ambiguous (" + std::to_string(by_prefix.size()) +
                                   " matches found on ID prefix)");
 }
 
-static Task<Result<>> inspect(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Network n, find(p, call.arg(), call.request().param("scope")));
-  Json shown = network_json(p, n, true);
-  const ManagerPtr m = p.swarm && n.scope == "swarm" ? p.swarm->manager() : nullptr;
-  if (m && n.driver == "overlay") {
-    JsonObject& out = shown.get_object();
-    if (JsonArray peers = peers_on(m->store(), n.id); !peers.empty()) out["Peers"] = peers;
-    if (call.request().flag("verbose")) out["Services"] = services_on(m->store(), n.id);
+static Task<Result<>> inspect_network(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Network network, find_network(deps, call.arg(), call.request().param("scope")));
+  Json response = network_json(deps, network, true);
+  const ManagerPtr manager = deps.swarm && network.scope == "swarm" ? deps.swarm->manager() : nullptr;
+  if (manager && network.driver == "overlay") {
+    JsonObject& out = response.get_object();
+    if (JsonArray peers = network_peers(manager->store(), network.id); !peers.empty()) out["Peers"] = peers;
+    if (call.request().flag("verbose")) out["Services"] = network_services(manager->store(), network.id);
   }
-  co_await call.http.reply(200, dump(shown));
+  co_await call.http.reply(200, dump(response));
   co_return Result<>{};
 }
 
 // A driver option says the same where the field is not there, and goes where it is.
-static Result<bool> read_family(NetworkWish& wish, const char* option, std::optional<bool> field,
-                                bool otherwise) {
-  if (field) return wish.network.options.erase(option), *field;
-  TRY(const auto given, family_option(wish.network.options, option));
-  return given.value_or(otherwise);
+static Result<bool> resolve_ip_family(NetworkCreateOptions& request, const char* option,
+                                      std::optional<bool> field, bool fallback) {
+  if (field) return request.network.options.erase(option), *field;
+  TRY(const auto from_option, parse_ip_version_option(request.network.options, option));
+  return from_option.value_or(fallback);
 }
 
 // Settings are either those of a configuration network or the request's own; who may use a network is not
 // among them.
-static Result<> check_configuration(const NetworkWish& wish) {
-  const Network& n = wish.network;
-  if (n.config_only && (n.ingress || n.internal || n.attachable || !wish.scope.empty()))
+static Result<> validate_config_network(const NetworkCreateOptions& request) {
+  const Network& network = request.network;
+  if (network.config_only &&
+      (network.ingress || network.internal || network.attachable || !request.scope.empty()))
     return fail(
         Code::kForbidden,
         "configuration network can only contain network specific fields. Network operator fields like "
         "[ ingress | internal | attachable | scope ] are not supported.");
-  if (n.config_from.empty()) return {};
-  if (n.config_only)
+  if (network.config_from.empty()) return {};
+  if (network.config_only)
     return fail(Code::kForbidden, "a configuration network cannot depend on another configuration network");
-  if (!wish.enable_ipv4.value_or(true) || wish.enable_ipv6.value_or(false) || !n.labels.empty() ||
-      !n.ipam_options.empty() || !n.pools.empty())
+  if (!request.enable_ipv4.value_or(true) || request.enable_ipv6.value_or(false) || !network.labels.empty() ||
+      !network.ipam_options.empty() || !network.pools.empty())
     return fail(Code::kForbidden,
                 "user specified configurations are not supported if the network depends on a configuration "
                 "network");
-  if (!n.options.empty())
+  if (!network.options.empty())
     return fail(Code::kForbidden,
                 "network driver options are not supported if the network depends on a configuration network");
   return {};
 }
 
-static Task<Result<>> create(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Json json, co_await read_json(call));
-  CO_TRY(auto wish, from_json<NetworkWish>(json));
-  if (api_minor(call.request()) < 48) wish.enable_ipv4.reset();  // the field is new in API 1.48
-  if (const Json* ipam = field_of(json.get_object(), "IPAM"); ipam && ipam->is_object()) {
+static Task<Result<>> create_network(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(auto request, from_json<NetworkCreateOptions>(json));
+  if (api_minor_version(call.request()) < 48) request.enable_ipv4.reset();  // the field is new in API 1.48
+  if (const Json* ipam = find_field(json.get_object(), "IPAM"); ipam && ipam->is_object()) {
     CO_TRY(const auto config, from_json<IpamConfig>(*ipam));
     if (!config.driver.empty() && config.driver != "default")
       co_return fail(Code::kUnsupported, "IPAM driver " + config.driver + " is not supported yet");
-    wish.network.ipam_options = config.options;
-    for (const auto& one : config.config) {
-      CO_TRY(const auto pool, from_json<IpamPool>(one));
-      wish.network.pools.push_back(pool);
+    request.network.ipam_options = config.options;
+    for (const auto& entry : config.config) {
+      CO_TRY(const auto pool, from_json<IpamPool>(entry));
+      request.network.pools.push_back(pool);
     }
   }
-  CO_TRYV(check_configuration(wish));
-  if (!wish.network.config_only && wish.network.config_from.empty())
-    p.networks.add_default_options(wish.network.driver, wish.network.options);
-  CO_TRY(wish.network.enable_ipv4,
-         read_family(wish, "com.docker.network.enable_ipv4", wish.enable_ipv4, true));
-  CO_TRY(wish.network.enable_ipv6,
-         read_family(wish, "com.docker.network.enable_ipv6", wish.enable_ipv6, false));
-  if (wish.network.ingress && wish.network.driver != "overlay")
+  CO_TRYV(validate_config_network(request));
+  if (!request.network.config_only && request.network.config_from.empty())
+    deps.networks.add_default_options(request.network.driver, request.network.options);
+  CO_TRY(request.network.enable_ipv4,
+         resolve_ip_family(request, "com.docker.network.enable_ipv4", request.enable_ipv4, true));
+  CO_TRY(request.network.enable_ipv6,
+         resolve_ip_family(request, "com.docker.network.enable_ipv6", request.enable_ipv6, false));
+  if (request.network.ingress && request.network.driver != "overlay")
     co_return fail(Code::kInvalid, "an ingress network must use the overlay driver");
   std::string id;
-  if (!wish.network.config_only && (wish.network.driver == "overlay" || wish.scope == "swarm")) {
-    CO_TRY(id, co_await create_cluster_network(p, std::move(wish)));
+  if (!request.network.config_only && (request.network.driver == "overlay" || request.scope == "swarm")) {
+    CO_TRY(id, co_await create_cluster_network(deps, std::move(request)));
   } else {
-    if (names_cluster_network(p, wish.network.name))
-      co_return fail(Code::kConflict, "network with name " + wish.network.name + " already exists");
-    CO_TRY(id, co_await p.networks.create(std::move(wish.network)));
+    if (is_cluster_network_name(deps, request.network.name))
+      co_return fail(Code::kConflict, "network with name " + request.network.name + " already exists");
+    CO_TRY(id, co_await deps.networks.create(std::move(request.network)));
   }
   co_await call.http.reply(201, dump(JsonObject{{"Id", id}, {"Warning", ""}}));
   co_return Result<>{};
 }
 
-static Task<Result<>> remove(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Network n, find(p, call.arg(), ""));
-  if (n.scope == "swarm") co_return co_await remove_cluster_network(p, n.id, 2s);
-  co_return co_await p.networks.remove(n.id);
+static Task<Result<>> remove_network(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Network network, find_network(deps, call.arg(), ""));
+  if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, 2s);
+  co_return co_await deps.networks.remove(network.id);
 }
 
-struct ConnectBody {
+struct NetworkConnectRequest {
   std::string container;
   std::optional<Endpoint> endpoint;
   bool force = false;
 };
 template <class A>
-void fields(A& a, ConnectBody& b) {
-  a("Container", b.container), a("EndpointConfig", b.endpoint), a("Force", b.force);
+void fields(A& a, NetworkConnectRequest& body) {
+  a("Container", body.container), a("EndpointConfig", body.endpoint), a("Force", body.force);
 }
 
-static Task<Result<>> connect(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json(call));
-  CO_TRY(const auto body, from_json<ConnectBody>(json));
-  ApiParts& p = api.parts();
-  CO_TRY(const LivePtr live, p.containers.find(body.container));
+static Task<Result<>> connect_container(Api& api, Call& call) {
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const auto body, from_json<NetworkConnectRequest>(json));
+  ApiDeps& deps = api.deps();
+  CO_TRY(const LivePtr container, deps.containers.find(body.container));
   std::string name = call.arg();
   // A manager knows the cluster's networks before their first container is here, a worker does not.
-  const auto known = find(p, name, "");
-  if (!known && !cluster_networks(p).empty()) co_return std::unexpected(known.error());
-  if (known && known->scope == "swarm") name = known->name;
-  CO_TRYV(co_await p.containers.connect(live, name, body.endpoint.value_or(Endpoint{})));
+  const auto found = find_network(deps, name, "");
+  if (!found && !cluster_networks(deps).empty()) co_return std::unexpected(found.error());
+  if (found && found->scope == "swarm") name = found->name;
+  CO_TRYV(co_await deps.containers.connect(container, name, body.endpoint.value_or(Endpoint{})));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
-static Task<Result<>> disconnect(Api& api, Call& call) {
-  CO_TRY(const Json json, co_await read_json(call));
-  CO_TRY(const auto body, from_json<ConnectBody>(json));
-  CO_TRY(const LivePtr live, api.parts().containers.find(body.container));
-  CO_TRYV(co_await api.parts().containers.disconnect(live, call.arg(), body.force));
+static Task<Result<>> disconnect_container(Api& api, Call& call) {
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const auto body, from_json<NetworkConnectRequest>(json));
+  CO_TRY(const LivePtr container, api.deps().containers.find(body.container));
+  CO_TRYV(co_await api.deps().containers.disconnect(container, call.arg(), body.force));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
-static Task<Result<>> prune(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Filters f, Filters::parse(call.request(), {"label", "label!", "until"}));
-  CO_TRY(const auto until, f.until(p.loop.wall_now()));
-  const auto is_named = [&p](const Network& n) {  // a stopped container keeps its network
-    return std::ranges::any_of(p.containers.all(),
-                               [&](const auto& c) { return c.second->c.networks.contains(n.name); });
+static Task<Result<>> prune_networks(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
+  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
+  const auto is_referenced = [&deps](const Network& network) {  // a stopped container keeps its network
+    return std::ranges::any_of(deps.containers.all(), [&](const auto& entry) {
+      return entry.second->c.networks.contains(network.name);
+    });
   };
-  std::vector<Network> idle;
-  for (const auto& n : everything(p))
-    if (!is_predefined(n) && !is_needed_by_swarm(p, n) && !n.config_only && !is_named(n) &&
-        p.networks.members(n.id).empty() && f.prunes(n.labels) && (!until || n.created < *until))
-      idle.push_back(n);
+  std::vector<Network> unused;
+  for (const auto& network : visible_networks(deps))
+    if (!is_predefined(network) && !is_needed_by_swarm(deps, network) && !network.config_only &&
+        !is_referenced(network) && deps.networks.members(network.id).empty() &&
+        filters.matches_prune_labels(network.labels) && (!until || network.created < *until))
+      unused.push_back(network);
   JsonArray deleted;
-  for (const auto& n : idle) {  // whether somebody on another node uses one, its removal tells
-    const auto done =
-        n.scope == "swarm" ? co_await remove_cluster_network(p, n.id, 0s) : co_await p.networks.remove(n.id);
-    if (done) deleted.push_back(Json(n.name));
+  for (const auto& network : unused) {  // whether somebody on another node uses one, its removal tells
+    const auto removed = network.scope == "swarm" ? co_await remove_cluster_network(deps, network.id, 0s)
+                                                  : co_await deps.networks.remove(network.id);
+    if (removed) deleted.push_back(Json(network.name));
   }
-  p.events.publish("network", "prune", "", {{"reclaimed", "0"}});
+  deps.events.publish("network", "prune", "", {{"reclaimed", "0"}});
   co_await call.http.reply(
       200, dump(JsonObject{{"NetworksDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)}}));
   co_return Result<>{};
@@ -285,13 +296,14 @@ static Task<Result<>> prune(Api& api, Call& call) {
 
 void add_network_routes(Api& api) {
   for (const char* path : {"/networks", "/networks/"})
-    api.route("GET", path, [&api](Call& c) { return list(api, c); });
-  api.route("POST", "/networks/create", [&api](Call& c) { return create(api, c); });
-  api.route("POST", "/networks/prune", [&api](Call& c) { return prune(api, c); });
-  api.route("POST", "/networks/{}/connect", [&api](Call& c) { return connect(api, c); });
-  api.route("POST", "/networks/{}/disconnect", [&api](Call& c) { return disconnect(api, c); });
-  api.route("GET", "/networks/{}", [&api](Call& c) { return inspect(api, c); });
-  api.route("DELETE", "/networks/{}", [&api](Call& c) { return remove(api, c); });
+    api.route("GET", path, [&api](Call& call) { return list_networks(api, call); });
+  api.route("POST", "/networks/create", [&api](Call& call) { return create_network(api, call); });
+  api.route("POST", "/networks/prune", [&api](Call& call) { return prune_networks(api, call); });
+  api.route("POST", "/networks/{}/connect", [&api](Call& call) { return connect_container(api, call); });
+  api.route("POST", "/networks/{}/disconnect",
+            [&api](Call& call) { return disconnect_container(api, call); });
+  api.route("GET", "/networks/{}", [&api](Call& call) { return inspect_network(api, call); });
+  api.route("DELETE", "/networks/{}", [&api](Call& call) { return remove_network(api, call); });
 }
 
 }  // namespace panal

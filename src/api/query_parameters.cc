@@ -11,13 +11,14 @@
 
 namespace panal {
 
-Result<WallTime> parse_moment(const std::string& text, WallTime now) {
-  const auto moment = parse_timestamp(text, now);
-  if (!moment) return fail(Code::kInvalid, "failed to parse value as time or duration: \"" + text + "\"");
-  return *moment;
+Result<WallTime> parse_time_parameter(const std::string& text, WallTime now) {
+  const auto time = parse_timestamp(text, now);
+  if (!time) return fail(Code::kInvalid, "failed to parse value as time or duration: \"" + text + "\"");
+  return *time;
 }
 
-Result<Filters> Filters::parse(const HttpRequest& request, std::initializer_list<std::string_view> known) {
+Result<Filters> Filters::parse(const HttpRequest& request,
+                               std::initializer_list<std::string_view> known_keys) {
   Filters out;
   const std::string text = request.param("filters");
   if (text.empty() || text == "null") return out;
@@ -25,14 +26,14 @@ Result<Filters> Filters::parse(const HttpRequest& request, std::initializer_list
   if (!parsed || !parsed->is_object()) return fail(Code::kInvalid, "invalid filters: not a JSON object");
   for (const auto& [key, value] : parsed->get_object()) {
     const std::string name(key);
-    if (known.size() > 0 && std::ranges::find(known, std::string_view(name)) == known.end())
+    if (known_keys.size() > 0 && std::ranges::find(known_keys, std::string_view(name)) == known_keys.end())
       return fail(Code::kInvalid, "invalid filter '" + name + "'");
     auto& list = out.values_[name];
     if (value.is_array()) {
-      for (const auto& v : value.get_array()) list.push_back(str(v));
+      for (const auto& item : value.get_array()) list.push_back(str(item));
     } else if (value.is_object()) {
-      for (const auto& [v, on] : value.get_object())
-        if (!on.is_bool() || on.get_bool()) list.emplace_back(v);
+      for (const auto& [item, enabled] : value.get_object())
+        if (!enabled.is_bool() || enabled.get_bool()) list.emplace_back(item);
     } else if (!value.is_null()) {
       return fail(Code::kInvalid, "invalid filter '" + name + "'");
     }
@@ -46,20 +47,20 @@ const std::vector<std::string>& Filters::get(const std::string& key) const {
   auto it = values_.find(key);
   return it == values_.end() ? kNone : it->second;
 }
-bool Filters::exact(const std::string& key, const std::string& value) const {
+bool Filters::matches_exactly(const std::string& key, const std::string& value) const {
   return !has(key) || std::ranges::find(get(key), value) != get(key).end();
 }
-Result<> Filters::only(const std::string& key, std::initializer_list<std::string_view> words) {
+Result<> Filters::restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed) {
   if (!has(key)) return {};
-  for (auto& asked : values_[key]) {
-    if (std::ranges::find(words, lower(asked)) == words.end())
-      return fail(Code::kInvalid, "Invalid " + key + " filter: '" + asked + "'");
-    asked = lower(asked);
+  for (auto& value : values_[key]) {
+    if (std::ranges::find(allowed, lower(value)) == allowed.end())
+      return fail(Code::kInvalid, "Invalid " + key + " filter: '" + value + "'");
+    value = lower(value);
   }
   return {};
 }
-bool Filters::matches(const std::string& key, const std::string& value) const {
-  return any(key, [&](const std::string& pattern) {
+bool Filters::matches_regex(const std::string& key, const std::string& value) const {
+  return matches_any(key, [&](const std::string& pattern) {
     auto& compiled = patterns_[pattern];  // once for a list, not for each of what it holds
     if (!compiled) {
       RE2::Options options(RE2::Quiet);
@@ -69,52 +70,61 @@ bool Filters::matches(const std::string& key, const std::string& value) const {
     return compiled->ok() && RE2::PartialMatch(value, *compiled);
   });
 }
-bool Filters::any(const std::string& key, const std::function<bool(const std::string&)>& test) const {
-  return !has(key) || std::ranges::any_of(get(key), test);
+bool Filters::matches_any(const std::string& key,
+                          const std::function<bool(const std::string&)>& predicate) const {
+  return !has(key) || std::ranges::any_of(get(key), predicate);
 }
-static bool has_label(const std::string& wanted, const std::map<std::string, std::string>& have) {
-  const size_t equals = wanted.find('=');
-  auto it = have.find(wanted.substr(0, equals));
-  return it != have.end() && (equals == std::string::npos || it->second == wanted.substr(equals + 1));
+static bool has_label(const std::string& selector, const std::map<std::string, std::string>& actual_labels) {
+  const size_t equals = selector.find('=');
+  auto it = actual_labels.find(selector.substr(0, equals));
+  return it != actual_labels.end() &&
+         (equals == std::string::npos || it->second == selector.substr(equals + 1));
 }
-bool Filters::labels(const std::string& key, const std::map<std::string, std::string>& have) const {
-  return std::ranges::all_of(get(key), [&](const std::string& wanted) { return has_label(wanted, have); });
+bool Filters::matches_labels(const std::string& key,
+                             const std::map<std::string, std::string>& actual_labels) const {
+  return std::ranges::all_of(get(key),
+                             [&](const std::string& selector) { return has_label(selector, actual_labels); });
 }
-Result<std::optional<bool>> Filters::boolean(const std::string& key) const {
+Result<std::optional<bool>> Filters::get_bool(const std::string& key) const {
   if (!has(key)) return std::optional<bool>();
-  const bool yes = exact(key, "true") || exact(key, "1"), no = exact(key, "false") || exact(key, "0");
-  if (yes == no) return fail(Code::kInvalid, "invalid filter '" + key + "=[" + join(get(key), " ") + "]'");
-  return std::optional<bool>(yes);
+  const bool is_true = matches_exactly(key, "true") || matches_exactly(key, "1"),
+             is_false = matches_exactly(key, "false") || matches_exactly(key, "0");
+  if (is_true == is_false)
+    return fail(Code::kInvalid, "invalid filter '" + key + "=[" + join(get(key), " ") + "]'");
+  return std::optional<bool>(is_true);
 }
 Result<std::optional<WallTime>> Filters::until(WallTime now) const {
   if (!has("until")) return std::optional<WallTime>();
   if (get("until").size() > 1) return fail(Code::kInvalid, "more than one until filter specified");
-  TRY(const WallTime moment, parse_moment(get("until")[0], now));
-  return std::optional<WallTime>(moment);
+  TRY(const WallTime time, parse_time_parameter(get("until")[0], now));
+  return std::optional<WallTime>(time);
 }
-bool Filters::any_label(const std::string& key, const std::map<std::string, std::string>& have) const {
-  return std::ranges::any_of(get(key), [&](const std::string& wanted) { return has_label(wanted, have); });
+bool Filters::matches_any_label(const std::string& key,
+                                const std::map<std::string, std::string>& actual_labels) const {
+  return std::ranges::any_of(get(key),
+                             [&](const std::string& selector) { return has_label(selector, actual_labels); });
 }
 
-Result<LogQuery> parse_log_query(const HttpRequest& r, WallTime now) {
-  LogQuery q;
-  q.out = r.flag("stdout");
-  q.err = r.flag("stderr");
-  q.follow = r.flag("follow");
-  q.timestamps = r.flag("timestamps");
-  q.details = r.flag("details");
-  if (!q.out && !q.err) return fail(Code::kInvalid, "Bad parameters: you must choose at least one stream");
-  const std::string tail = r.param("tail", "all");
-  if (auto n = parse_int(tail); n && *n >= 0) q.tail = static_cast<size_t>(*n);
-  for (auto [name, into] : {std::pair{"since", &q.since}, {"until", &q.until}}) {
-    const std::string text = r.param(name);
+Result<LogQuery> parse_log_query(const HttpRequest& request, WallTime now) {
+  LogQuery query;
+  query.out = request.flag("stdout");
+  query.err = request.flag("stderr");
+  query.follow = request.flag("follow");
+  query.timestamps = request.flag("timestamps");
+  query.details = request.flag("details");
+  if (!query.out && !query.err)
+    return fail(Code::kInvalid, "Bad parameters: you must choose at least one stream");
+  const std::string tail = request.param("tail", "all");
+  if (auto count = parse_int(tail); count && *count >= 0) query.tail = static_cast<size_t>(*count);
+  for (auto [name, target] : {std::pair{"since", &query.since}, {"until", &query.until}}) {
+    const std::string text = request.param(name);
     if (text.empty() || text == "0") continue;
-    TRY(*into, parse_moment(text, now));
+    TRY(*target, parse_time_parameter(text, now));
   }
-  return q;
+  return query;
 }
 
-std::string detach_sequence(const std::string& spec, std::string& error) {
+std::string parse_detach_keys(const std::string& spec, std::string& error) {
   std::string out;
   for (const auto& key : split(spec.empty() ? "ctrl-p,ctrl-q" : spec, ',')) {
     if (key.size() == 1)

@@ -21,61 +21,62 @@ static constexpr const char* kDockerRelease = "28.5.2";
 
 static Task<Result<>> ping(Api& api, Call& call) {
   // The first word of each docker command, of run and exec too.
-  api.parts().containers.runtime().expect_start();
+  api.deps().containers.runtime().prepare_for_start();
   call.http.add_header("Builder-Version", "2");
   call.http.add_header("Cache-Control", "no-cache, no-store, must-revalidate");
   call.http.add_header("Pragma", "no-cache");
-  call.http.add_header("Swarm", swarm_state(api.parts().swarm));
+  call.http.add_header("Swarm", swarm_state(api.deps().swarm));
   co_await call.http.reply(200, "OK", "text/plain; charset=utf-8");
   co_return Result<>{};
 }
 
-static Json component_json(const Component& c) {
-  return JsonObject{
-      {"Name", c.name}, {"Version", c.version}, {"Details", JsonObject{{"GitCommit", c.commit}}}};
+static Json component_json(const Component& component) {
+  return JsonObject{{"Name", component.name},
+                    {"Version", component.version},
+                    {"Details", JsonObject{{"GitCommit", component.commit}}}};
 }
 
 static Task<Result<>> version(Api& api, Call& call) {
-  const SystemFacts& f = api.parts().facts;
-  const auto programs = co_await api.parts().components();
+  const SystemInfo& system = api.deps().system_info;
+  const auto external = co_await api.deps().components();
   JsonArray components;
   components.push_back(
       JsonObject{{"Name", "Engine"},
                  {"Version", kDockerRelease},
                  {"Details", JsonObject{{"ApiVersion", kApiVersion},
                                         {"MinAPIVersion", kMinApiVersion},
-                                        {"Arch", f.architecture},
+                                        {"Arch", system.architecture},
                                         {"Os", "linux"},
-                                        {"KernelVersion", f.kernel_version},
+                                        {"KernelVersion", system.kernel_version},
                                         {"GitCommit", ""},
                                         {"GoVersion", "none"},
                                         {"BuildTime", ""},
-                                        {"Experimental", f.experimental ? "true" : "false"}}}});
+                                        {"Experimental", system.experimental ? "true" : "false"}}}});
   components.push_back(component_json({"Panal", kVersion, ""}));
-  for (const auto& c : programs) components.push_back(component_json(c));
+  for (const auto& component : external) components.push_back(component_json(component));
   JsonObject out;
   out["Platform"] = JsonObject{{"Name", "Panal"}};
   out["Components"] = components;
-  if (f.experimental) out["Experimental"] = true;
+  if (system.experimental) out["Experimental"] = true;
   out["Version"] = kDockerRelease;
   out["ApiVersion"] = kApiVersion, out["MinAPIVersion"] = kMinApiVersion, out["Os"] = "linux";
-  out["Arch"] = f.architecture, out["KernelVersion"] = f.kernel_version, out["GitCommit"] = "",
+  out["Arch"] = system.architecture, out["KernelVersion"] = system.kernel_version, out["GitCommit"] = "",
   out["GoVersion"] = "", out["BuildTime"] = "";
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Json registry_config(const RegistryOptions& o) {
+static Json registry_config(const RegistryOptions& options) {
   JsonArray networks{"::1/128", "127.0.0.0/8"}, mirrors;
   JsonObject indexes;
-  for (const auto& entry : o.insecure_registries) {
+  for (const auto& entry : options.insecure_registries) {
     if (entry.find('/') != std::string::npos)
       networks.push_back(Json(entry));
     else
       indexes[entry] =
           JsonObject{{"Name", entry}, {"Mirrors", JsonArray{}}, {"Secure", false}, {"Official", false}};
   }
-  for (const auto& mirror : o.registry_mirrors)
+  for (const auto& mirror : options.registry_mirrors)
     mirrors.push_back(Json(mirror + (mirror.ends_with('/') ? "" : "/")));
   indexes["docker.io"] =
       JsonObject{{"Name", "docker.io"}, {"Mirrors", mirrors}, {"Secure", true}, {"Official", true}};
@@ -85,7 +86,7 @@ static Json registry_config(const RegistryOptions& o) {
 }
 
 // As Docker shows it: without the name and the password that may stand in the address.
-static std::string proxy_variable(const char* name) {
+static std::string redacted_proxy_variable(const char* name) {
   const char* value = std::getenv(name);
   std::string out = value ? value : "";
   const size_t scheme = out.find("://");
@@ -96,12 +97,12 @@ static std::string proxy_variable(const char* name) {
 }
 
 static void add_proxies(JsonObject& out) {
-  out["HttpProxy"] = proxy_variable("HTTP_PROXY");
-  out["HttpsProxy"] = proxy_variable("HTTPS_PROXY");
-  out["NoProxy"] = proxy_variable("NO_PROXY");
+  out["HttpProxy"] = redacted_proxy_variable("HTTP_PROXY");
+  out["HttpsProxy"] = redacted_proxy_variable("HTTPS_PROXY");
+  out["NoProxy"] = redacted_proxy_variable("NO_PROXY");
 }
 
-static int open_files() {
+static int count_open_files() {
   std::error_code error;
   int count = 0;
   for (auto it = std::filesystem::directory_iterator("/proc/self/fd", error);
@@ -110,37 +111,38 @@ static int open_files() {
   return count;
 }
 
-static Json warnings_of(const SystemFacts& f, bool forwarding, const std::vector<std::string>& current) {
-  std::vector<std::string> all = f.warnings;
-  all.insert(all.end(), current.begin(), current.end());
-  const std::pair<bool, const char*> lacks[] = {{f.memory_limit, "No memory limit support"},
-                                                {f.swap_limit, "No swap limit support"},
-                                                {f.cpu_quota, "No cpu cfs quota support"},
-                                                {f.cpu_shares, "No cpu shares support"},
-                                                {f.cpu_set, "No cpuset support"},
-                                                {f.pids_limit, "No pids limit support"},
-                                                {forwarding, "IPv4 forwarding is disabled"}};
-  for (const auto& [there, text] : lacks)
-    if (!there) all.push_back(std::string("WARNING: ") + text);
-  return all.empty() ? Json(nullptr) : to_json(all);
+static Json warnings_json(const SystemInfo& system, bool forwarding,
+                          const std::vector<std::string>& current) {
+  std::vector<std::string> warnings = system.warnings;
+  warnings.insert(warnings.end(), current.begin(), current.end());
+  const std::pair<bool, const char*> capabilities[] = {{system.memory_limit, "No memory limit support"},
+                                                       {system.swap_limit, "No swap limit support"},
+                                                       {system.cpu_quota, "No cpu cfs quota support"},
+                                                       {system.cpu_shares, "No cpu shares support"},
+                                                       {system.cpu_set, "No cpuset support"},
+                                                       {system.pids_limit, "No pids limit support"},
+                                                       {forwarding, "IPv4 forwarding is disabled"}};
+  for (const auto& [is_supported, text] : capabilities)
+    if (!is_supported) warnings.push_back(std::string("WARNING: ") + text);
+  return warnings.empty() ? Json(nullptr) : to_json(warnings);
 }
 
 // The warnings that come and go while the daemon runs.
-static Task<std::vector<std::string>> current_warnings(ApiParts& p) {
-  std::vector<std::string> all = p.networks.kernel().warnings();
-  for (const auto& warning : p.networks.mesh_ports().warnings()) all.push_back(warning);
-  for (const auto& warning : swarm_warnings(p.swarm)) all.push_back(warning);
-  if (p.disk)
-    if (auto warning = co_await p.disk->warning()) all.push_back(std::move(*warning));
-  co_return all;
+static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
+  std::vector<std::string> warnings = deps.networks.kernel().warnings();
+  for (const auto& warning : deps.networks.mesh_ports().warnings()) warnings.push_back(warning);
+  for (const auto& warning : swarm_warnings(deps.swarm)) warnings.push_back(warning);
+  if (deps.disk)
+    if (auto warning = co_await deps.disk->warning()) warnings.push_back(std::move(*warning));
+  co_return warnings;
 }
 
-static void add_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
+static void add_cdi_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
   JsonArray devices;
   for (const auto& [name, spec] : cdi.by_name())
     devices.push_back(JsonObject{{"Source", "cdi"}, {"ID", name}});
   if (minor >= 50) out["DiscoveredDevices"] = devices;
-  for (const auto& [file, problems] : cdi.problems)
+  for (const auto& [file, problems] : cdi.errors)
     for (const auto& problem : problems) {
       if (out["Warnings"].is_null()) out["Warnings"] = JsonArray();
       out["Warnings"].get_array().push_back(
@@ -148,10 +150,10 @@ static void add_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
     }
 }
 
-static void add_containers(ApiParts& p, JsonObject& out) {
+static void add_container_counts(ApiDeps& deps, JsonObject& out) {
   int running = 0, paused = 0, stopped = 0;
-  for (const auto& [id, live] : p.containers.all()) {
-    const Phase phase = live->c.state.phase;
+  for (const auto& [id, container] : deps.containers.all()) {
+    const Phase phase = container->record.state.phase;
     if (phase == Phase::kRunning || phase == Phase::kRestarting)
       ++running;
     else if (phase == Phase::kPaused)
@@ -163,13 +165,13 @@ static void add_containers(ApiParts& p, JsonObject& out) {
   out["ContainersPaused"] = paused, out["ContainersStopped"] = stopped;
 }
 
-static JsonObject runtimes_json(const RuntimePrograms& named) {
+static JsonObject runtimes_json(const NamedRuntimes& runtimes) {
   JsonObject out;
   for (const char* name : {"crun", "runc", "io.containerd.runc.v2"}) out[name] = JsonObject{{"path", "crun"}};
-  for (const auto& [name, program] : named) {
-    JsonObject one{{"path", program.path}};
-    if (!program.args.empty()) one["runtimeArgs"] = to_json(program.args);
-    out[name] = one;
+  for (const auto& [name, program] : runtimes) {
+    JsonObject entry{{"path", program.path}};
+    if (!program.args.empty()) entry["runtimeArgs"] = to_json(program.args);
+    out[name] = entry;
   }
   return out;
 }
@@ -191,67 +193,70 @@ static void adapt_to_api_version(int minor, JsonObject& info) {
 }
 
 static Task<Result<>> info(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  const auto programs = co_await p.components();
-  const auto warnings = co_await current_warnings(p);
-  const SystemFacts& f = p.facts;
+  ApiDeps& deps = api.deps();
+  const auto external = co_await deps.components();
+  const auto warnings = co_await current_warnings(deps);
+  const SystemInfo& system = deps.system_info;
   const bool forwarding = trim(read_file("/proc/sys/net/ipv4/ip_forward", 16).value_or("")) == "1";
   JsonObject out;
-  out["ID"] = f.id;
-  add_containers(p, out);
-  out["Images"] = p.images.all().size(), out["Driver"] = "overlay2";
+  out["ID"] = system.id;
+  add_container_counts(deps, out);
+  out["Images"] = deps.images.all().size(), out["Driver"] = "overlay2";
   out["DriverStatus"] =
-      JsonArray{JsonArray{"Backing Filesystem", f.file_system}, JsonArray{"Supports d_type", "true"}};
+      JsonArray{JsonArray{"Backing Filesystem", system.file_system}, JsonArray{"Supports d_type", "true"}};
   out["Plugins"] = engine_plugins();
-  out["MemoryLimit"] = f.memory_limit, out["SwapLimit"] = f.swap_limit, out["CpuCfsPeriod"] = f.cpu_quota,
-  out["CpuCfsQuota"] = f.cpu_quota, out["CPUShares"] = f.cpu_shares, out["CPUSet"] = f.cpu_set;
-  out["PidsLimit"] = f.pids_limit, out["IPv4Forwarding"] = forwarding, out["Debug"] = f.debug,
-  out["OomKillDisable"] = f.oom_kill_disable;
-  out["SystemTime"] = rfc3339(p.loop.wall_now()), out["LoggingDriver"] = f.logging_driver,
-  out["CgroupDriver"] = "cgroupfs", out["CgroupVersion"] = f.cgroup_v2 ? "2" : "1";
-  out["KernelVersion"] = f.kernel_version, out["OperatingSystem"] = f.operating_system,
-  out["OSVersion"] = f.os_version, out["OSType"] = "linux";
-  out["Architecture"] = f.architecture == "amd64"   ? "x86_64"
-                        : f.architecture == "arm64" ? "aarch64"
-                                                    : f.architecture;
-  out["NCPU"] = f.cpus, out["MemTotal"] = f.memory_bytes,
-  out["IndexServerAddress"] = "https://index.docker.io/v1/", out["DockerRootDir"] = f.data_root;
-  out["Name"] = f.node_name, out["Labels"] = to_json(f.labels), out["ExperimentalBuild"] = f.experimental;
+  out["MemoryLimit"] = system.memory_limit, out["SwapLimit"] = system.swap_limit,
+  out["CpuCfsPeriod"] = system.cpu_quota, out["CpuCfsQuota"] = system.cpu_quota,
+  out["CPUShares"] = system.cpu_shares, out["CPUSet"] = system.cpu_set;
+  out["PidsLimit"] = system.pids_limit, out["IPv4Forwarding"] = forwarding, out["Debug"] = system.debug,
+  out["OomKillDisable"] = system.oom_kill_disable;
+  out["SystemTime"] = rfc3339(deps.loop.wall_now()), out["LoggingDriver"] = system.logging_driver,
+  out["CgroupDriver"] = "cgroupfs", out["CgroupVersion"] = system.cgroup_v2 ? "2" : "1";
+  out["KernelVersion"] = system.kernel_version, out["OperatingSystem"] = system.operating_system,
+  out["OSVersion"] = system.os_version, out["OSType"] = "linux";
+  out["Architecture"] = system.architecture == "amd64"   ? "x86_64"
+                        : system.architecture == "arm64" ? "aarch64"
+                                                         : system.architecture;
+  out["NCPU"] = system.cpus, out["MemTotal"] = system.memory_bytes,
+  out["IndexServerAddress"] = "https://index.docker.io/v1/", out["DockerRootDir"] = system.data_root;
+  out["Name"] = system.node_name, out["Labels"] = to_json(system.labels),
+  out["ExperimentalBuild"] = system.experimental;
   out["ServerVersion"] = kDockerRelease;
-  out["Runtimes"] = runtimes_json(f.runtimes);
-  out["DefaultRuntime"] = f.default_runtime, out["LiveRestoreEnabled"] = f.live_restore,
+  out["Runtimes"] = runtimes_json(system.runtimes);
+  out["DefaultRuntime"] = system.default_runtime, out["LiveRestoreEnabled"] = system.live_restore,
   out["InitBinary"] = "tini";
-  out["Isolation"] = "", out["SecurityOptions"] = to_json(f.security_options),
-  out["Warnings"] = warnings_of(f, forwarding, warnings);
-  auto read = [dirs = f.cdi_spec_dirs] { return read_cdi_devices(dirs); };
-  const CdiDevices cdi = co_await blocking(p.loop, read);
-  add_devices(cdi, api_minor(call.request()), out);
-  out["NEventsListener"] = p.events.listeners(), out["NFd"] = open_files(), out["NGoroutines"] = 1,
-  out["GenericResources"] = f.generic_resources.empty() ? Json(nullptr) : to_json(f.generic_resources);
+  out["Isolation"] = "", out["SecurityOptions"] = to_json(system.security_options),
+  out["Warnings"] = warnings_json(system, forwarding, warnings);
+  auto read = [dirs = system.cdi_spec_dirs] { return read_cdi_devices(dirs); };
+  const CdiDevices cdi = co_await blocking(deps.loop, read);
+  add_cdi_devices(cdi, api_minor_version(call.request()), out);
+  out["NEventsListener"] = deps.events.listeners(), out["NFd"] = count_open_files(), out["NGoroutines"] = 1,
+  out["GenericResources"] =
+      system.generic_resources.empty() ? Json(nullptr) : to_json(system.generic_resources);
   add_proxies(out);
-  out["RegistryConfig"] = registry_config(p.registry.options());
-  out["FirewallBackend"] = JsonObject{{"Driver", "nftables"}}, out["CDISpecDirs"] = to_json(f.cdi_spec_dirs),
-  out["ContainerdCommit"] = JsonObject{{"ID", ""}};
-  for (const auto& c : programs)
-    if (c.name != "conmon")
-      out[c.name == "tini" ? "InitCommit" : "RuncCommit"] =
-          JsonObject{{"ID", c.commit.empty() ? c.version : c.commit}};
-  adapt_to_api_version(api_minor(call.request()), out);
-  if (!f.address_pools.empty()) {
+  out["RegistryConfig"] = registry_config(deps.registry.options());
+  out["FirewallBackend"] = JsonObject{{"Driver", "nftables"}},
+  out["CDISpecDirs"] = to_json(system.cdi_spec_dirs), out["ContainerdCommit"] = JsonObject{{"ID", ""}};
+  for (const auto& component : external)
+    if (component.name != "conmon")
+      out[component.name == "tini" ? "InitCommit" : "RuncCommit"] =
+          JsonObject{{"ID", component.commit.empty() ? component.version : component.commit}};
+  adapt_to_api_version(api_minor_version(call.request()), out);
+  if (!system.address_pools.empty()) {
     JsonArray pools;
-    for (const auto& [base, size] : f.address_pools)
+    for (const auto& [base, size] : system.address_pools)
       pools.push_back(JsonObject{{"Base", base}, {"Size", size}});
     out["DefaultAddressPools"] = pools;
   }
-  out["Swarm"] = swarm_info(p.swarm);
+  out["Swarm"] = swarm_info(deps.swarm);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
 void add_system_routes(Api& api) {
-  api.route("GET", "/_ping", [&api](Call& c) { return ping(api, c); });
-  api.route("GET", "/version", [&api](Call& c) { return version(api, c); });
-  api.route("GET", "/info", [&api](Call& c) { return info(api, c); });
+  api.route("GET", "/_ping", [&api](Call& call) { return ping(api, call); });
+  api.route("GET", "/version", [&api](Call& call) { return version(api, call); });
+  api.route("GET", "/info", [&api](Call& call) { return info(api, call); });
 }
 
 }  // namespace panal

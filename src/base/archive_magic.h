@@ -8,10 +8,10 @@ namespace panal {
 constexpr size_t kArchiveMagicBytes = 512;
 
 /// Whether data that begins with these kArchiveMagicBytes is a tar archive, plain or compressed.
-inline bool is_archive(std::string_view begin) {
+inline bool is_archive(std::string_view header) {
   constexpr std::string_view kCompressed[] = {"\x1f\x8b", "BZh", "\3757zXZ", "\x28\xb5\x2f\xfd"};
-  return (begin.size() > 262 && begin.substr(257, 5) == "ustar") ||
-         std::ranges::any_of(kCompressed, [&](std::string_view magic) { return begin.starts_with(magic); });
+  return (header.size() > 262 && header.substr(257, 5) == "ustar") ||
+         std::ranges::any_of(kCompressed, [&](std::string_view magic) { return header.starts_with(magic); });
 }
 
 }  // namespace panal

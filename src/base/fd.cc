@@ -52,21 +52,21 @@ Result<> write_all(int fd, std::string_view data) {
   return {};
 }
 
-Result<> let_others_in(int fd, const std::string& path, int mode) {
+Result<> restore_masked_mode(int fd, const std::string& path, int mode) {
   if ((mode & 077) == 0) return {};
-  struct stat now{};
-  if (::fstat(fd, &now) != 0) return fail(sys_error(errno, "stat", path));
-  const auto wanted = static_cast<mode_t>(mode);
-  if ((now.st_mode & wanted) == wanted) return {};  // so it is where a file system knows no modes
-  if (::fchmod(fd, wanted | (now.st_mode & 07000)) != 0) return fail(sys_error(errno, "chmod", path));
+  struct stat info{};
+  if (::fstat(fd, &info) != 0) return fail(sys_error(errno, "stat", path));
+  const auto wanted_mode = static_cast<mode_t>(mode);
+  if ((info.st_mode & wanted_mode) == wanted_mode) return {};  // so it is where a file system knows no modes
+  if (::fchmod(fd, wanted_mode | (info.st_mode & 07000)) != 0) return fail(sys_error(errno, "chmod", path));
   return {};
 }
 
 Result<> write_file(const std::string& path, std::string_view data, int mode) {
   Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   if (!fd) return fail(sys_error(errno, "open", path));
-  TRYV(let_others_in(fd.get(), path, mode));
-  if (auto r = write_all(fd.get(), data); !r) return fail(wrap(path, r.error()));
+  TRYV(restore_masked_mode(fd.get(), path, mode));
+  if (auto written = write_all(fd.get(), data); !written) return fail(wrap(path, written.error()));
   return {};
 }
 
@@ -74,8 +74,8 @@ Result<> write_file_atomic(const std::string& path, std::string_view data, int m
   const std::string temp = path + ".new";
   Fd fd(::open(temp.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   if (!fd) return fail(sys_error(errno, "open", temp));
-  TRYV(let_others_in(fd.get(), temp, mode));
-  if (auto r = write_all(fd.get(), data); !r) return fail(wrap(temp, r.error()));
+  TRYV(restore_masked_mode(fd.get(), temp, mode));
+  if (auto written = write_all(fd.get(), data); !written) return fail(wrap(temp, written.error()));
   if (::fsync(fd.get()) != 0) return fail(sys_error(errno, "fsync", temp));
   if (::rename(temp.c_str(), path.c_str()) != 0) return fail(sys_error(errno, "rename", temp));
   const auto slash = path.rfind('/');
@@ -86,15 +86,15 @@ Result<> write_file_atomic(const std::string& path, std::string_view data, int m
 }
 
 Result<> make_dirs(const std::string& path, int mode) {
-  for (size_t at = 1; at <= path.size(); ++at) {
-    if (at != path.size() && path[at] != '/') continue;
-    const std::string part = path.substr(0, at);
-    if (::mkdir(part.c_str(), mode) == 0) {
-      const Fd made(::open(part.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-      if (!made) return fail(sys_error(errno, "open", part));
-      TRYV(let_others_in(made.get(), part, mode));
+  for (size_t end = 1; end <= path.size(); ++end) {
+    if (end != path.size() && path[end] != '/') continue;
+    const std::string prefix = path.substr(0, end);
+    if (::mkdir(prefix.c_str(), mode) == 0) {
+      const Fd created(::open(prefix.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+      if (!created) return fail(sys_error(errno, "open", prefix));
+      TRYV(restore_masked_mode(created.get(), prefix, mode));
     } else if (errno != EEXIST) {
-      return fail(sys_error(errno, "mkdir", part));
+      return fail(sys_error(errno, "mkdir", prefix));
     }
   }
   return {};
@@ -102,12 +102,12 @@ Result<> make_dirs(const std::string& path, int mode) {
 
 namespace {
 
-constexpr size_t kMostOpen = 32;
+constexpr size_t kMaxOpenDirectories = 32;
 
 // However deep a tree is that somebody hostile has made, its removal takes few descriptors and little memory.
-class TreeRemoval {
+class TreeRemover {
  public:
-  explicit TreeRemoval(const std::string& path) : path_(path) {}
+  explicit TreeRemover(const std::string& path) : path_(path) {}
   Result<> run();
 
  private:
@@ -116,89 +116,90 @@ class TreeRemoval {
     std::string name;
     int fd() const { return ::dirfd(dir.get()); }
   };
-  Result<> enter(const char* name);
-  Result<> take(const dirent& entry);
-  Result<> move_up(const char* name);
-  Result<> leave();
-  std::unexpected<Error> failed(const char* name) const;
+  Result<> enter_directory(const char* name);
+  Result<> remove_entry(const dirent& entry);
+  Result<> move_to_top(const char* name);
+  Result<> leave_directory();
+  std::unexpected<Error> errno_error(const char* name) const;
 
   const std::string& path_;
   std::vector<Level> levels_;
-  bool moved_ = false;  // something came to the top since it was read from its start
-  uint64_t names_ = 0;
+  bool has_moved_entries_ = false;  // something came to the top since it was read from its start
+  uint64_t next_name_ = 0;
 };
 
-std::unexpected<Error> TreeRemoval::failed(const char* name) const {
+std::unexpected<Error> TreeRemover::errno_error(const char* name) const {
   const int error = errno == EXDEV ? EBUSY : errno;
-  std::string where = path_;
-  for (size_t i = 1; i < levels_.size(); ++i) where += "/" + levels_[i].name;
-  return fail(sys_error(error, "remove", *name ? where + "/" + name : where));
+  std::string location = path_;
+  for (size_t i = 1; i < levels_.size(); ++i) location += "/" + levels_[i].name;
+  return fail(sys_error(error, "remove", *name ? location + "/" + name : location));
 }
 
-Result<> TreeRemoval::enter(const char* name) {
+Result<> TreeRemover::enter_directory(const char* name) {
   Fd fd = open_resolved(levels_.back().fd(), name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW, RESOLVE_NO_XDEV);
   DIR* dir = fd ? ::fdopendir(fd.get()) : nullptr;
   if (!dir && errno == ENOENT) return {};
-  if (!dir) return failed(name);
+  if (!dir) return errno_error(name);
   fd.release();
   levels_.push_back({{dir, ::closedir}, name});
   return {};
 }
 
-Result<> TreeRemoval::take(const dirent& entry) {
+Result<> TreeRemover::remove_entry(const dirent& entry) {
   const char* name = entry.d_name;
   if (entry.d_type != DT_DIR) {
     if (::unlinkat(levels_.back().fd(), name, 0) == 0 || errno == ENOENT) return {};
-    if (errno != EISDIR) return failed(name);
+    if (errno != EISDIR) return errno_error(name);
   }
-  return levels_.size() < kMostOpen ? enter(name) : move_up(name);
+  return levels_.size() < kMaxOpenDirectories ? enter_directory(name) : move_to_top(name);
 }
 
 // What lies too deep goes to the top, and its turn comes there. A name that is taken there is passed over: a
 // folder is never renamed over a file or over one that is not empty.
-Result<> TreeRemoval::move_up(const char* name) {
+Result<> TreeRemover::move_to_top(const char* name) {
   for (;;) {
-    const std::string free = std::to_string(names_++);
-    if (::renameat(levels_.back().fd(), name, levels_.front().fd(), free.c_str()) == 0) break;
+    const std::string new_name = std::to_string(next_name_++);
+    if (::renameat(levels_.back().fd(), name, levels_.front().fd(), new_name.c_str()) == 0) break;
     if (errno == ENOENT) return {};
-    if (errno != EEXIST && errno != ENOTEMPTY && errno != ENOTDIR) return failed(name);
+    if (errno != EEXIST && errno != ENOTEMPTY && errno != ENOTDIR) return errno_error(name);
   }
-  moved_ = true;
+  has_moved_entries_ = true;
   return {};
 }
 
-Result<> TreeRemoval::leave() {
+Result<> TreeRemover::leave_directory() {
   if (levels_.size() > 1) {
-    const Level done = std::move(levels_.back());
+    const Level finished = std::move(levels_.back());
     levels_.pop_back();
-    if (::unlinkat(levels_.back().fd(), done.name.c_str(), AT_REMOVEDIR) == 0 || errno == ENOENT) return {};
-    return failed(done.name.c_str());
+    if (::unlinkat(levels_.back().fd(), finished.name.c_str(), AT_REMOVEDIR) == 0 || errno == ENOENT)
+      return {};
+    return errno_error(finished.name.c_str());
   }
-  if (std::exchange(moved_, false)) {
+  if (std::exchange(has_moved_entries_, false)) {
     ::rewinddir(levels_.back().dir.get());
     return {};
   }
   levels_.pop_back();
-  return ::rmdir(path_.c_str()) == 0 || errno == ENOENT ? Result<>{} : failed("");
+  return ::rmdir(path_.c_str()) == 0 || errno == ENOENT ? Result<>{} : errno_error("");
 }
 
-Result<> TreeRemoval::run() {
+Result<> TreeRemover::run() {
   DIR* top = nullptr;
   if (Fd fd(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)); fd)
     if ((top = ::fdopendir(fd.get()))) fd.release();
   if (!top && errno == ENOENT) return {};
   if (!top && errno == ENOTDIR)  // a file, a link, or one of them on the way
-    return ::unlink(path_.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR ? Result<>{} : failed("");
-  if (!top) return failed("");
+    return ::unlink(path_.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR ? Result<>{} : errno_error("");
+  if (!top) return errno_error("");
   levels_.push_back({{top, ::closedir}, ""});
   while (!levels_.empty()) {
     errno = 0;
     const dirent* entry = ::readdir(levels_.back().dir.get());
-    if (!entry && errno != 0) return failed("");
+    if (!entry && errno != 0) return errno_error("");
     if (!entry) {
-      TRYV(leave());
+      TRYV(leave_directory());
     } else if (const std::string_view name = entry->d_name; name != "." && name != "..") {
-      TRYV(take(*entry));
+      TRYV(remove_entry(*entry));
     }
   }
   return {};
@@ -206,7 +207,7 @@ Result<> TreeRemoval::run() {
 
 }  // namespace
 
-Result<> remove_tree(const std::string& path) { return TreeRemoval(path).run(); }
+Result<> remove_tree(const std::string& path) { return TreeRemover(path).run(); }
 
 std::vector<std::string> list_dir(const std::string& path) {
   std::vector<std::string> out;

@@ -53,7 +53,7 @@ Result<> write_file(const std::string& path, std::string_view data, int mode = 0
 Result<> make_dirs(const std::string& path, int mode = 0700);
 /// What the umask has left out of the mode of a file or folder that was just made. Bits that a folder has
 /// from the one above stay.
-Result<> let_others_in(int fd, const std::string& path, int mode);
+Result<> restore_masked_mode(int fd, const std::string& path, int mode);
 /// rm -rf of a tree of any depth; follows no symlink and leaves what is mounted as it is, which is an error.
 Result<> remove_tree(const std::string& path);
 bool exists(const std::string& path);

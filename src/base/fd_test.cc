@@ -9,21 +9,21 @@
 namespace panal {
 namespace {
 
-struct Folder {
+struct TempDirectory {
   std::string path;
-  Folder() {
+  TempDirectory() {
     char name[] = "/tmp/panal-fd-XXXXXX";
     path = ::mkdtemp(name);
   }
-  ~Folder() { (void)remove_tree(path); }
+  ~TempDirectory() { (void)remove_tree(path); }
 };
 
 }  // namespace
 
 TEST_CASE("an Fd closes once and moves its number") {
-  auto ends = make_pipe();
-  REQUIRE(ends.has_value());
-  Fd read = std::move(ends->first), write = std::move(ends->second);
+  auto pipe_ends = make_pipe();
+  REQUIRE(pipe_ends.has_value());
+  Fd read = std::move(pipe_ends->first), write = std::move(pipe_ends->second);
   const int number = write.get();
   CHECK((::fcntl(number, F_GETFD) & FD_CLOEXEC) != 0);
   REQUIRE(write_all(write.get(), "hello").has_value());
@@ -35,32 +35,32 @@ TEST_CASE("an Fd closes once and moves its number") {
 }
 
 TEST_CASE("a mode that is named holds whatever the umask says") {
-  Folder f;
+  TempDirectory dir;
   const auto mode = [](const std::string& path) {
     struct stat s{};
     return ::stat(path.c_str(), &s) == 0 ? s.st_mode & 07777 : 0;
   };
-  const mode_t before = ::umask(077);
-  REQUIRE(write_file(f.path + "/open", "", 0644));
-  REQUIRE(write_file_atomic(f.path + "/whole", "", 0640));
-  REQUIRE(write_file(f.path + "/own", ""));
-  REQUIRE(make_dirs(f.path + "/a/b", 0755));
-  REQUIRE(make_dirs(f.path + "/a/b/own"));
-  ::chmod((f.path + "/a").c_str(), 02775);
-  REQUIRE(make_dirs(f.path + "/a/group", 0755));
-  ::umask(before);
-  CHECK(mode(f.path + "/open") == 0644);
-  CHECK(mode(f.path + "/whole") == 0640);
-  CHECK(mode(f.path + "/own") == 0600);
-  CHECK(mode(f.path + "/a/b") == 0755);
-  CHECK(mode(f.path + "/a/b/own") == 0700);
-  CHECK(mode(f.path + "/a/group") == 02755);
-  CHECK(mode(f.path + "/a") == 02775);
+  const mode_t old_umask = ::umask(077);
+  REQUIRE(write_file(dir.path + "/open", "", 0644));
+  REQUIRE(write_file_atomic(dir.path + "/whole", "", 0640));
+  REQUIRE(write_file(dir.path + "/own", ""));
+  REQUIRE(make_dirs(dir.path + "/a/b", 0755));
+  REQUIRE(make_dirs(dir.path + "/a/b/own"));
+  ::chmod((dir.path + "/a").c_str(), 02775);
+  REQUIRE(make_dirs(dir.path + "/a/group", 0755));
+  ::umask(old_umask);
+  CHECK(mode(dir.path + "/open") == 0644);
+  CHECK(mode(dir.path + "/whole") == 0640);
+  CHECK(mode(dir.path + "/own") == 0600);
+  CHECK(mode(dir.path + "/a/b") == 0755);
+  CHECK(mode(dir.path + "/a/b/own") == 0700);
+  CHECK(mode(dir.path + "/a/group") == 02755);
+  CHECK(mode(dir.path + "/a") == 02775);
 }
 
 TEST_CASE("files: whole, limited, atomic") {
-  Folder f;
-  const std::string path = f.path + "/a";
+  TempDirectory dir;
+  const std::string path = dir.path + "/a";
   CHECK(read_file(path).error().message == "open " + path + ": no such file or directory");
   REQUIRE(write_file_atomic(path, "one", 0600).has_value());
   REQUIRE(write_file_atomic(path, "two", 0600).has_value());
@@ -71,21 +71,21 @@ TEST_CASE("files: whole, limited, atomic") {
   CHECK((st.st_mode & 0777) == 0600);
   CHECK((read_file(path, 2).error().code == Code::kTooLarge));
   CHECK(read_file(path, 3).has_value());
-  CHECK(!write_file_atomic(f.path + "/no/such", "x").has_value());
+  CHECK(!write_file_atomic(dir.path + "/no/such", "x").has_value());
 }
 
 TEST_CASE("folders are made with all above and removed without following links") {
-  Folder f;
-  REQUIRE(make_dirs(f.path + "/a/b/c").has_value());
-  REQUIRE(make_dirs(f.path + "/a/b/c/").has_value());
-  REQUIRE(write_file(f.path + "/keep", "x").has_value());
-  REQUIRE(::symlink(f.path.c_str(), (f.path + "/a/link").c_str()) == 0);
-  REQUIRE(remove_tree(f.path + "/a").has_value());
-  CHECK(!exists(f.path + "/a"));
-  CHECK(exists(f.path + "/keep"));
-  CHECK(remove_tree(f.path + "/a").has_value());
-  REQUIRE(write_file(f.path + "/file", "x").has_value());
-  CHECK(!make_dirs(f.path + "/file/x").has_value());
+  TempDirectory dir;
+  REQUIRE(make_dirs(dir.path + "/a/b/c").has_value());
+  REQUIRE(make_dirs(dir.path + "/a/b/c/").has_value());
+  REQUIRE(write_file(dir.path + "/keep", "x").has_value());
+  REQUIRE(::symlink(dir.path.c_str(), (dir.path + "/a/link").c_str()) == 0);
+  REQUIRE(remove_tree(dir.path + "/a").has_value());
+  CHECK(!exists(dir.path + "/a"));
+  CHECK(exists(dir.path + "/keep"));
+  CHECK(remove_tree(dir.path + "/a").has_value());
+  REQUIRE(write_file(dir.path + "/file", "x").has_value());
+  CHECK(!make_dirs(dir.path + "/file/x").has_value());
 }
 
 }  // namespace panal

@@ -7,19 +7,19 @@ namespace panal {
 namespace {
 
 template <class T>
-std::string shortest(T number) {
+std::string format_shortest(T number) {
   if (std::isnan(number)) return "NaN";
   if (std::isinf(number)) return number < 0 ? "-Inf" : "+Inf";
-  const double size = std::abs(static_cast<double>(number));
-  const bool is_plain = size == 0 || (size >= 1e-4 && size < 1e21);
+  const double magnitude = std::abs(static_cast<double>(number));
+  const bool is_plain = magnitude == 0 || (magnitude >= 1e-4 && magnitude < 1e21);
   char text[64];
-  const auto form = is_plain ? std::chars_format::fixed : std::chars_format::scientific;
-  return {text, std::to_chars(text, text + sizeof text, number, form).ptr};
+  const auto format = is_plain ? std::chars_format::fixed : std::chars_format::scientific;
+  return {text, std::to_chars(text, text + sizeof text, number, format).ptr};
 }
 
 }  // namespace
 
-std::string go_number(double number) { return shortest(number); }
-std::string go_number(float number) { return shortest(number); }
+std::string format_go_number(double number) { return format_shortest(number); }
+std::string format_go_number(float number) { return format_shortest(number); }
 
 }  // namespace panal

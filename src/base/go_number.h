@@ -5,7 +5,7 @@
 namespace panal {
 
 /// 0.1, 1e+21.
-std::string go_number(double number);
-std::string go_number(float number);
+std::string format_go_number(double number);
+std::string format_go_number(float number);
 
 }  // namespace panal

@@ -10,13 +10,13 @@
 namespace panal {
 
 std::string HostPort::text() const {
-  const bool six = host.find(':') != std::string::npos;
-  return (six ? "[" + host + "]" : host) + ":" + std::to_string(port);
+  const bool is_ipv6 = host.find(':') != std::string::npos;
+  return (is_ipv6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
-std::optional<HostPort> parse_host_port(std::string_view text, uint16_t port) {
+std::optional<HostPort> parse_host_port(std::string_view text, uint16_t default_port) {
   if (text.starts_with("tcp://")) text.remove_prefix(6);
-  HostPort out{"", port};
+  HostPort out{"", default_port};
   std::string_view rest;
   if (text.starts_with('[')) {
     const size_t end = text.find(']');
@@ -36,7 +36,7 @@ std::optional<HostPort> parse_host_port(std::string_view text, uint16_t port) {
   return out;
 }
 
-static bool read_ip(const std::string& text, std::array<unsigned char, 16>& bytes) {
+static bool parse_ip_bytes(const std::string& text, std::array<unsigned char, 16>& bytes) {
   if (text.contains('\0')) return false;  // it would end there for inet_pton
   return ::inet_pton(AF_INET, text.c_str(), bytes.data()) == 1 ||
          ::inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1;
@@ -44,12 +44,12 @@ static bool read_ip(const std::string& text, std::array<unsigned char, 16>& byte
 
 bool is_ip(const std::string& text) {
   std::array<unsigned char, 16> bytes{};
-  return read_ip(text, bytes);
+  return parse_ip_bytes(text, bytes);
 }
 
-bool is_any_ip(const std::string& text) {
+bool is_unspecified_ip(const std::string& text) {
   std::array<unsigned char, 16> bytes{};
-  return read_ip(text, bytes) && std::ranges::all_of(bytes, [](unsigned char b) { return b == 0; });
+  return parse_ip_bytes(text, bytes) && std::ranges::all_of(bytes, [](unsigned char b) { return b == 0; });
 }
 
 }  // namespace panal

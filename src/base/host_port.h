@@ -14,10 +14,10 @@ struct HostPort {
   std::string text() const;
 };
 /// `port` where none is given; nullopt when what is given is none. "tcp://" before it is left out.
-std::optional<HostPort> parse_host_port(std::string_view text, uint16_t port);
+std::optional<HostPort> parse_host_port(std::string_view text, uint16_t default_port);
 
 bool is_ip(const std::string& text);
 /// 0.0.0.0 and ::, in any spelling.
-bool is_any_ip(const std::string& text);
+bool is_unspecified_ip(const std::string& text);
 
 }  // namespace panal

@@ -15,9 +15,9 @@ namespace panal {
 
 Fd open_resolved(int dir, const std::string& path, uint64_t flags, uint64_t resolve) {
   open_how how{.flags = flags | O_CLOEXEC, .mode = 0, .resolve = resolve};
-  for (int tries = 0;; ++tries) {
+  for (int attempts = 0;; ++attempts) {
     Fd fd(static_cast<int>(::syscall(SYS_openat2, dir, path.empty() ? "." : path.c_str(), &how, sizeof how)));
-    if (fd || errno != EAGAIN || tries == 1000) return fd;
+    if (fd || errno != EAGAIN || attempts == 1000) return fd;
   }
 }
 
@@ -34,11 +34,11 @@ Result<Fd> open_in_root(int root, const std::string& path, uint64_t flags) {
 }
 
 Result<Fd> open_file_in_root(int root, const std::string& path) {
-  TRY(const Fd place, open_in_root(root, path, O_PATH));
+  TRY(const Fd handle, open_in_root(root, path, O_PATH));
   struct stat info;
-  if (::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode))
+  if (::fstat(handle.get(), &info) != 0 || !S_ISREG(info.st_mode))
     return fail(Code::kInvalid, path + ": not a regular file");
-  Fd fd(::open(("/proc/self/fd/" + std::to_string(place.get())).c_str(), O_RDONLY | O_CLOEXEC));
+  Fd fd(::open(("/proc/self/fd/" + std::to_string(handle.get())).c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return fail(sys_error(errno, "open", path));
   return fd;
 }
@@ -54,36 +54,37 @@ static std::optional<std::string> link_target(int root, const std::string& paren
 }
 
 // What of `path` was made or is there.
-static Result<std::string> make_on_the_way(
+static Result<std::string> make_path_components(
     int root, const std::string& path,
-    int depth = 40) {  // so many links follow one another in the kernel
-  std::string done;
-  for (const auto& part : split(path, '/')) {
-    if (part.empty() || part == ".") continue;
-    const std::string next = done + "/" + part;
-    if (auto there = open_in_root(root, next, O_PATH); !there) {
-      if (there.error().code != Code::kNotFound) return fail(there.error());
-      if (const auto target = link_target(root, done, part)) {
-        if (depth == 0) return fail(sys_error(ELOOP, "mkdir", next));
-        TRYV(make_on_the_way(root, *target, depth - 1));
+    int links_left = 40) {  // so many links follow one another in the kernel
+  std::string prefix;
+  for (const auto& component : split(path, '/')) {
+    if (component.empty() || component == ".") continue;
+    const std::string next = prefix + "/" + component;
+    if (auto existing = open_in_root(root, next, O_PATH); !existing) {
+      if (existing.error().code != Code::kNotFound) return fail(existing.error());
+      if (const auto target = link_target(root, prefix, component)) {
+        if (links_left == 0) return fail(sys_error(ELOOP, "mkdir", next));
+        TRYV(make_path_components(root, *target, links_left - 1));
       } else {
-        TRY(const Fd parent, open_in_root(root, done, O_PATH | O_DIRECTORY));
-        if (::mkdirat(parent.get(), part.c_str(), 0755) == 0) {
-          const Fd made = open_resolved(parent.get(), part.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW, 0);
-          if (made) TRYV(let_others_in(made.get(), next, 0755));
+        TRY(const Fd parent, open_in_root(root, prefix, O_PATH | O_DIRECTORY));
+        if (::mkdirat(parent.get(), component.c_str(), 0755) == 0) {
+          const Fd created =
+              open_resolved(parent.get(), component.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW, 0);
+          if (created) TRYV(restore_masked_mode(created.get(), next, 0755));
         } else if (errno != EEXIST) {
           return fail(sys_error(errno, "mkdir", next));
         }
       }
     }
-    done = next;
+    prefix = next;
   }
-  return done;
+  return prefix;
 }
 
 Result<Fd> make_dirs_in_root(int root, const std::string& path) {
-  TRY(const std::string made, make_on_the_way(root, path));
-  return open_in_root(root, made, O_PATH | O_DIRECTORY);
+  TRY(const std::string created, make_path_components(root, path));
+  return open_in_root(root, created, O_PATH | O_DIRECTORY);
 }
 
 }  // namespace panal

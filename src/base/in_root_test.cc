@@ -9,10 +9,10 @@
 namespace panal {
 namespace {
 
-struct Root {
+struct TestRoot {
   std::string path;
   Fd fd;
-  Root() {
+  TestRoot() {
     char name[] = "/tmp/panal-in-root-XXXXXX";
     path = ::mkdtemp(name);
     REQUIRE(make_dirs(path + "/outside").has_value());
@@ -21,9 +21,9 @@ struct Root {
     REQUIRE(write_file(path + "/root/etc/passwd", "of the container").has_value());
     fd = std::move(open_root(path + "/root").value());
   }
-  ~Root() { (void)remove_tree(path); }
-  void link(const std::string& to, const std::string& name) const {
-    REQUIRE(::symlink(to.c_str(), (path + "/root/" + name).c_str()) == 0);
+  ~TestRoot() { (void)remove_tree(path); }
+  void link(const std::string& target, const std::string& name) const {
+    REQUIRE(::symlink(target.c_str(), (path + "/root/" + name).c_str()) == 0);
   }
   Result<std::string> read(const std::string& name) const {
     TRY(const Fd file, open_file_in_root(fd.get(), name));
@@ -34,7 +34,7 @@ struct Root {
 }  // namespace
 
 TEST_CASE("a root is not left by symlinks or dots") {
-  Root root;
+  TestRoot root;
   CHECK(root.read("/etc/passwd").value() == "of the container");
   CHECK(root.read("../../etc/passwd").value() == "of the container");
   root.link("/etc/passwd", "absolute");
@@ -46,14 +46,14 @@ TEST_CASE("a root is not left by symlinks or dots") {
 }
 
 TEST_CASE("only regular files are opened") {
-  Root root;
+  TestRoot root;
   REQUIRE(::mkfifo((root.path + "/root/pipe").c_str(), 0600) == 0);
   CHECK(root.read("pipe").error().message == "pipe: not a regular file");
   CHECK(root.read("etc").error().message == "etc: not a regular file");
 }
 
 TEST_CASE("folders are made inside the root only") {
-  Root root;
+  TestRoot root;
   REQUIRE(make_dirs_in_root(root.fd.get(), "/a/b/../c").has_value());
   CHECK(exists(root.path + "/root/a/c"));
   root.link("../outside", "out");

@@ -20,8 +20,8 @@ Result<Json> parse_json(std::string_view text) {
   if (error == boost::json::error::extra_data)
     return fail(Code::kInvalid, "invalid JSON: unexpected content after JSON");
   if (error) {
-    const std::string complaint = json_complaint(text);
-    return fail(Code::kInvalid, "invalid JSON: " + (complaint.empty() ? error.message() : complaint));
+    const std::string syntax_error = json_syntax_error(text);
+    return fail(Code::kInvalid, "invalid JSON: " + (syntax_error.empty() ? error.message() : syntax_error));
   }
   return value;
 }
@@ -63,7 +63,7 @@ std::string dump(const Json& value) {
   return out;
 }
 
-const Json* field_of(const JsonObject& object, std::string_view name) {
+const Json* find_field(const JsonObject& object, std::string_view name) {
   if (const Json* exact = object.if_contains(name)) return exact;
   const Json* found = nullptr;
   for (const auto& [key, value] : object)
@@ -71,24 +71,24 @@ const Json* field_of(const JsonObject& object, std::string_view name) {
   return found;
 }
 
-bool is_blank(const Json& v) {
-  switch (v.kind()) {
+bool is_blank(const Json& value) {
+  switch (value.kind()) {
     case boost::json::kind::null:
       return true;
     case boost::json::kind::bool_:
-      return !v.get_bool();
+      return !value.get_bool();
     case boost::json::kind::int64:
-      return v.get_int64() == 0;
+      return value.get_int64() == 0;
     case boost::json::kind::uint64:
-      return v.get_uint64() == 0;
+      return value.get_uint64() == 0;
     case boost::json::kind::double_:
-      return v.get_double() == 0;
+      return value.get_double() == 0;
     case boost::json::kind::string:
-      return v.get_string().empty();
+      return value.get_string().empty();
     case boost::json::kind::array:
-      return v.get_array().empty();
+      return value.get_array().empty();
     case boost::json::kind::object:
-      for (const auto& [key, item] : v.get_object())
+      for (const auto& [key, item] : value.get_object())
         if (!is_blank(item)) return false;
       return true;
   }

@@ -29,15 +29,15 @@ using JsonObject = boost::json::object;
 using JsonArray = boost::json::array;
 
 inline std::string_view sv(const boost::json::string& s) { return {s.data(), s.size()}; }
-inline std::string str(const Json& v) {
-  return v.is_string() ? std::string(sv(v.get_string())) : std::string();
+inline std::string str(const Json& value) {
+  return value.is_string() ? std::string(sv(value.get_string())) : std::string();
 }
 
 /// Parses with limits on depth (64); the message is what Docker's decoder would make of a broken body.
 Result<Json> parse_json(std::string_view text);
 std::string dump(const Json& value);
 /// A field of that name, or else of the last that differs in upper and lower case only, as in Go; else null.
-const Json* field_of(const JsonObject& object, std::string_view name);
+const Json* find_field(const JsonObject& object, std::string_view name);
 /// null, false, 0, "", [], {} and objects of nothing else.
 bool is_blank(const Json& value);
 
@@ -49,7 +49,7 @@ namespace panal {
 
 template <class T>
 Json to_json(const T& value) {
-  return JsonWriter::to(const_cast<T&>(value));
+  return JsonWriter::encode(const_cast<T&>(value));
 }
 template <class T>
 Result<T> from_json(const Json& json) {
@@ -57,17 +57,17 @@ Result<T> from_json(const Json& json) {
   std::optional<Error> error;
   static const JsonObject kEmpty;
   JsonReader reader(kEmpty, "", error);
-  reader.from(json, value, "");
+  reader.decode(json, value, "");
   if (error) return fail(std::move(*error));
   return value;
 }
 template <class T>
-Result<T> from_text(std::string_view text) {
+Result<T> decode_json(std::string_view text) {
   TRY(Json json, parse_json(text));
   return from_json<T>(json);
 }
 template <class T>
-std::string to_text(const T& value) {
+std::string encode_json(const T& value) {
   return dump(to_json(value));
 }
 

@@ -4,28 +4,29 @@ namespace panal {
 
 PANAL_JSON_VALUES()
 
-void JsonReader::refuse(std::string_view key, std::string_view why) {
-  if (const Json* v = field_of(in_, key); v && (v->is_object() || !is_blank(*v))) unsupported(key, why);
+void JsonReader::reject(std::string_view key, std::string_view reason) {
+  if (const Json* v = find_field(in_, key); v && (v->is_object() || !is_blank(*v)))
+    set_unsupported_error(key, reason);
 }
 
-void JsonReader::refuse_given(std::string_view key) {
-  if (const Json* v = field_of(in_, key); v && !v->is_null()) unsupported(key, {});
+void JsonReader::reject_if_set(std::string_view key) {
+  if (const Json* v = find_field(in_, key); v && !v->is_null()) set_unsupported_error(key, {});
 }
 
-void JsonReader::refuse_entries(std::string_view key, std::string_view why) {
-  if (const Json* v = field_of(in_, key); v && !is_blank(*v)) unsupported(key, why);
+void JsonReader::reject_if_nonempty(std::string_view key, std::string_view reason) {
+  if (const Json* v = find_field(in_, key); v && !is_blank(*v)) set_unsupported_error(key, reason);
 }
 
-void JsonReader::unsupported(std::string_view key, std::string_view why) {
+void JsonReader::set_unsupported_error(std::string_view key, std::string_view reason) {
   if (error_) return;
-  error_ =
-      Error{Code::kUnsupported, (path_.empty() ? "" : path_ + ".") + std::string(key) +
-                                    " is not supported yet" + (why.empty() ? "" : ": " + std::string(why))};
+  error_ = Error{Code::kUnsupported, (path_.empty() ? "" : path_ + ".") + std::string(key) +
+                                         " is not supported yet" +
+                                         (reason.empty() ? "" : ": " + std::string(reason))};
 }
 
-void JsonReader::mismatch(const std::string& path, std::string_view want) {
+void JsonReader::set_type_error(const std::string& path, std::string_view expected) {
   if (!error_)
-    error_ = Error{Code::kInvalid, "invalid JSON: field " + path + " must be " + std::string(want)};
+    error_ = Error{Code::kInvalid, "invalid JSON: field " + path + " must be " + std::string(expected)};
 }
 
 }  // namespace panal

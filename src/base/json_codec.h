@@ -25,22 +25,22 @@ class JsonWriter {
   void opt(std::string_view key, T& value) {
     // {"80/tcp": {}} says something, and so does an optional that holds a zero.
     if constexpr (requires { typename T::mapped_type; }) {
-      if (!value.empty()) out_[key] = to(value);
+      if (!value.empty()) out_[key] = encode(value);
     } else if constexpr (requires { value.has_value(); }) {
-      if (value.has_value()) out_[key] = to(value);
-    } else if (Json v = to(value); !is_blank(v)) {
+      if (value.has_value()) out_[key] = encode(value);
+    } else if (Json v = encode(value); !is_blank(v)) {
       out_[key] = std::move(v);
     }
   }
-  void refuse(std::string_view, std::string_view = {}) {}
-  void refuse_given(std::string_view) {}
-  void refuse_entries(std::string_view, std::string_view = {}) {}
+  void reject(std::string_view, std::string_view = {}) {}
+  void reject_if_set(std::string_view) {}
+  void reject_if_nonempty(std::string_view, std::string_view = {}) {}
   void ignore(std::string_view) {}
 
   template <class T>
-  static Json to(T& value);
+  static Json encode(T& value);
   template <class K>
-  static std::string key_text(const K& key) {
+  static std::string encode_key(const K& key) {
     if constexpr (std::convertible_to<K, std::string>)
       return key;
     else
@@ -65,24 +65,24 @@ class JsonReader {
   }
   /// A field known to Docker that Panal does not support: anything but "not asked for" is an error naming it.
   /// An object asks, also an empty one: {"GlobalJob": {}}.
-  void refuse(std::string_view key, std::string_view why = {});
+  void reject(std::string_view key, std::string_view reason = {});
   /// The same of a number where 0 is a wish, too: only null says nothing.
-  void refuse_given(std::string_view key);
+  void reject_if_set(std::string_view key);
   /// The same of a map, which asks by its entries.
-  void refuse_entries(std::string_view key, std::string_view why = {});
+  void reject_if_nonempty(std::string_view key, std::string_view reason = {});
   void ignore(std::string_view) {}
 
-  void mismatch(const std::string& path, std::string_view want);
-  void unsupported(std::string_view key, std::string_view why);
+  void set_type_error(const std::string& path, std::string_view expected);
+  void set_unsupported_error(std::string_view key, std::string_view reason);
 
   template <class T>
-  void from(const Json& v, T& value, const std::string& path);
+  void decode(const Json& v, T& value, const std::string& path);
   template <class K>
-  static K key_from(std::string_view key) {
+  static K decode_key(std::string_view key) {
     if constexpr (std::same_as<K, std::string>)
       return std::string(key);
     else
-      return K::from_text(key);
+      return K::decode_json(key);
   }
 
  private:
@@ -94,10 +94,10 @@ class JsonReader {
 // Outside of the classes, so that they are not inline and `extern template` keeps them out of every file.
 template <class T>
 void JsonWriter::operator()(std::string_view key, T& value) {
-  out_[key] = to(value);
+  out_[key] = encode(value);
 }
 template <class T>
-Json JsonWriter::to(T& value) {
+Json JsonWriter::encode(T& value) {
   using U = std::remove_cv_t<T>;
   if constexpr (std::same_as<U, Json>)
     return value;
@@ -117,16 +117,16 @@ Json JsonWriter::to(T& value) {
     return Json(std::string_view(value.to_text()));
   else if constexpr (requires { typename U::mapped_type; }) {
     JsonObject object;
-    for (auto& [k, v] : value) object[key_text(k)] = to(v);
+    for (auto& [k, v] : value) object[encode_key(k)] = encode(v);
     return object;
   } else if constexpr (requires { value.has_value(); })
-    return value.has_value() ? to(*value) : Json(nullptr);
+    return value.has_value() ? encode(*value) : Json(nullptr);
   else if constexpr (requires { value.push_back({}); }) {
     JsonArray array;
-    for (auto&& v : value) array.push_back(to(v));
+    for (auto&& v : value) array.push_back(encode(v));
     return array;
   } else if constexpr (requires { typename U::element_type; })
-    return value ? to(*value) : Json(nullptr);
+    return value ? encode(*value) : Json(nullptr);
   else {
     JsonObject object;
     JsonWriter inner(object);
@@ -137,11 +137,11 @@ Json JsonWriter::to(T& value) {
 template <class T>
 void JsonReader::operator()(std::string_view key, T& value) {
   if (error_) return;
-  if (const Json* v = field_of(in_, key); v && !v->is_null())
-    from(*v, value, path_.empty() ? std::string(key) : path_ + "." + std::string(key));
+  if (const Json* v = find_field(in_, key); v && !v->is_null())
+    decode(*v, value, path_.empty() ? std::string(key) : path_ + "." + std::string(key));
 }
 template <class T>
-void JsonReader::from(const Json& v, T& value, const std::string& path) {
+void JsonReader::decode(const Json& v, T& value, const std::string& path) {
   if (error_ || v.is_null()) return;
   if constexpr (std::same_as<T, Json>)
     value = v;
@@ -149,7 +149,7 @@ void JsonReader::from(const Json& v, T& value, const std::string& path) {
     if (v.is_bool())
       value = v.get_bool();
     else
-      mismatch(path, "a boolean");
+      set_type_error(path, "a boolean");
   } else if constexpr (std::integral<T>) {
     int64_t n = 0;
     if (v.is_int64())
@@ -160,8 +160,8 @@ void JsonReader::from(const Json& v, T& value, const std::string& path) {
              v.get_double() == std::trunc(v.get_double()))
       n = static_cast<int64_t>(v.get_double());
     else
-      return mismatch(path, "an integer");
-    if (!std::in_range<T>(n)) return mismatch(path, "an integer in range");
+      return set_type_error(path, "an integer");
+    if (!std::in_range<T>(n)) return set_type_error(path, "an integer in range");
     value = static_cast<T>(n);
   } else if constexpr (std::floating_point<T>) {
     if (v.is_double())
@@ -169,53 +169,54 @@ void JsonReader::from(const Json& v, T& value, const std::string& path) {
     else if (v.is_int64())
       value = static_cast<T>(v.get_int64());
     else
-      mismatch(path, "a number");
+      set_type_error(path, "a number");
   } else if constexpr (std::same_as<T, std::string>) {
     if (v.is_string())
       value = std::string(sv(v.get_string()));
     else
-      mismatch(path, "a string");
+      set_type_error(path, "a string");
   } else if constexpr (NamedEnum<T>) {
-    if (!v.is_string() || !from_name(sv(v.get_string()), value)) mismatch(path, "one of the known values");
-  } else if constexpr (requires { T::from_text(std::string_view()); }) {
-    if (!v.is_string()) return mismatch(path, "a string");
-    value = T::from_text(sv(v.get_string()));
+    if (!v.is_string() || !from_name(sv(v.get_string()), value))
+      set_type_error(path, "one of the known values");
+  } else if constexpr (requires { T::decode_json(std::string_view()); }) {
+    if (!v.is_string()) return set_type_error(path, "a string");
+    value = T::decode_json(sv(v.get_string()));
   } else if constexpr (requires { typename T::mapped_type; }) {
-    if (!v.is_object()) return mismatch(path, "an object");
+    if (!v.is_object()) return set_type_error(path, "an object");
     value.clear();
     for (const auto& [k, item] : v.get_object()) {
       typename T::mapped_type element{};
-      from(item, element, path + "." + std::string(k));
-      value.emplace(key_from<typename T::key_type>(k), std::move(element));
+      decode(item, element, path + "." + std::string(k));
+      value.emplace(decode_key<typename T::key_type>(k), std::move(element));
     }
   } else if constexpr (requires {
                          value.has_value();
                          value.emplace();
                        }) {
     value.emplace();
-    from(v, *value, path);
+    decode(v, *value, path);
   } else if constexpr (requires { value.push_back({}); }) {
-    if (!v.is_array()) return mismatch(path, "an array");
+    if (!v.is_array()) return set_type_error(path, "an array");
     value.clear();
     for (const auto& item : v.get_array()) {
       typename T::value_type element{};
-      from(item, element, path + "[" + std::to_string(value.size()) + "]");
+      decode(item, element, path + "[" + std::to_string(value.size()) + "]");
       value.push_back(std::move(element));
     }
   } else if constexpr (requires { typename T::element_type; }) {
     value = std::make_unique<typename T::element_type>();
-    from(v, *value, path);
+    decode(v, *value, path);
   } else {
-    if (!v.is_object()) return mismatch(path, "an object");
+    if (!v.is_object()) return set_type_error(path, "an object");
     JsonReader inner(v.get_object(), path, error_);
     fields(inner, value);
   }
 }
 
-#define PANAL_JSON_VALUE(extern, ...)                                                   \
-  extern template Json JsonWriter::to(__VA_ARGS__&);                                    \
-  extern template void JsonWriter::operator()(std::string_view, __VA_ARGS__&);          \
-  extern template void JsonReader::from(const Json&, __VA_ARGS__&, const std::string&); \
+#define PANAL_JSON_VALUE(extern, ...)                                                     \
+  extern template Json JsonWriter::encode(__VA_ARGS__&);                                  \
+  extern template void JsonWriter::operator()(std::string_view, __VA_ARGS__&);            \
+  extern template void JsonReader::decode(const Json&, __VA_ARGS__&, const std::string&); \
   extern template void JsonReader::operator()(std::string_view, __VA_ARGS__&);
 #define PANAL_JSON_VALUES(extern)                                   \
   PANAL_JSON_VALUE(extern, bool)                                    \

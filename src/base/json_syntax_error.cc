@@ -3,160 +3,164 @@
 namespace panal {
 namespace {
 
-constexpr int kMostDepth = 64;
+constexpr int kMaxDepth = 64;
 
-class Scanner {
+class JsonScanner {
  public:
-  explicit Scanner(std::string_view text) : text_(text) {}
-  std::string complaint() {
-    value(0);
-    return complaint_;
+  explicit JsonScanner(std::string_view text) : text_(text) {}
+  std::string first_error() {
+    scan_value(0);
+    return error_;
   }
 
  private:
-  bool bad(std::string_view where) {
-    if (!complaint_.empty()) return false;
-    if (at_ >= text_.size()) {
-      complaint_ = "unexpected EOF";
+  bool reject(std::string_view context) {
+    if (!error_.empty()) return false;
+    if (position_ >= text_.size()) {
+      error_ = "unexpected EOF";
       return false;
     }
-    const unsigned char c = static_cast<unsigned char>(text_[at_]);
-    std::string shown(1, text_[at_]);
-    if (c == '\'' || c == '\\') shown.insert(0, "\\");
-    if (c == '\n') shown = "\\n";
-    if (c == '\t') shown = "\\t";
-    if (c == '\r') shown = "\\r";
-    if (shown.size() == 1 && (c < 0x20 || c == 0x7f)) {
+    const unsigned char c = static_cast<unsigned char>(text_[position_]);
+    std::string escaped(1, text_[position_]);
+    if (c == '\'' || c == '\\') escaped.insert(0, "\\");
+    if (c == '\n') escaped = "\\n";
+    if (c == '\t') escaped = "\\t";
+    if (c == '\r') escaped = "\\r";
+    if (escaped.size() == 1 && (c < 0x20 || c == 0x7f)) {
       static constexpr char kHex[] = "0123456789abcdef";
-      shown = std::string("\\x") + kHex[c >> 4] + kHex[c & 15];
+      escaped = std::string("\\x") + kHex[c >> 4] + kHex[c & 15];
     }
     if (c >= 0x80)
-      shown = c < 0xc0 ? std::string("\xc2") + text_[at_] : std::string("\xc3") + static_cast<char>(c - 0x40);
-    complaint_ = "invalid character '" + shown + "' " + std::string(where);
+      escaped = c < 0xc0 ? std::string("\xc2") + text_[position_]
+                         : std::string("\xc3") + static_cast<char>(c - 0x40);
+    error_ = "invalid character '" + escaped + "' " + std::string(context);
     return false;
   }
   void skip_space() {
-    while (at_ < text_.size() && std::string_view(" \t\r\n").contains(text_[at_])) ++at_;
+    while (position_ < text_.size() && std::string_view(" \t\r\n").contains(text_[position_])) ++position_;
   }
-  char peek() const { return at_ < text_.size() ? text_[at_] : '\0'; }
-  bool digit() const { return at_ < text_.size() && text_[at_] >= '0' && text_[at_] <= '9'; }
+  char peek() const { return position_ < text_.size() ? text_[position_] : '\0'; }
+  bool at_digit() const {
+    return position_ < text_.size() && text_[position_] >= '0' && text_[position_] <= '9';
+  }
 
-  bool value(int depth) {
+  bool scan_value(int depth) {
     skip_space();
-    if (depth > kMostDepth) return false;
+    if (depth > kMaxDepth) return false;
     switch (peek()) {
       case '{':
-        return object(depth);
+        return scan_object(depth);
       case '[':
-        return array(depth);
+        return scan_array(depth);
       case '"':
-        return string();
+        return scan_string();
       case 't':
-        return literal("true");
+        return scan_literal("true");
       case 'f':
-        return literal("false");
+        return scan_literal("false");
       case 'n':
-        return literal("null");
+        return scan_literal("null");
       default:
-        return peek() == '-' || digit() ? number() : bad("looking for beginning of value");
+        return peek() == '-' || at_digit() ? scan_number() : reject("looking for beginning of value");
     }
   }
-  bool literal(std::string_view word) {
-    for (const char c : word) {
-      if (peek() != c) return bad("in literal " + std::string(word) + " (expecting '" + c + "')");
-      ++at_;
+  bool scan_literal(std::string_view keyword) {
+    for (const char c : keyword) {
+      if (peek() != c) return reject("in literal " + std::string(keyword) + " (expecting '" + c + "')");
+      ++position_;
     }
     return true;
   }
-  bool digits(std::string_view where) {
-    if (!digit()) return bad(where);
-    while (digit()) ++at_;
+  bool scan_digits(std::string_view context) {
+    if (!at_digit()) return reject(context);
+    while (at_digit()) ++position_;
     return true;
   }
-  bool number() {
-    if (peek() == '-') ++at_;
+  bool scan_number() {
+    if (peek() == '-') ++position_;
     if (peek() == '0')
-      ++at_;
-    else if (!digits("in numeric literal"))
+      ++position_;
+    else if (!scan_digits("in numeric literal"))
       return false;
     if (peek() == '.') {
-      ++at_;
-      if (!digits("after decimal point in numeric literal")) return false;
+      ++position_;
+      if (!scan_digits("after decimal point in numeric literal")) return false;
     }
     if (peek() == 'e' || peek() == 'E') {
-      ++at_;
-      if (peek() == '+' || peek() == '-') ++at_;
-      return digits("in exponent of numeric literal");
+      ++position_;
+      if (peek() == '+' || peek() == '-') ++position_;
+      return scan_digits("in exponent of numeric literal");
     }
     return true;
   }
-  bool string() {
-    for (++at_; at_ < text_.size(); ++at_) {
-      if (text_[at_] == '"') {
-        ++at_;
+  bool scan_string() {
+    for (++position_; position_ < text_.size(); ++position_) {
+      if (text_[position_] == '"') {
+        ++position_;
         return true;
       }
-      if (static_cast<unsigned char>(text_[at_]) < 0x20) return bad("in string literal");
-      if (text_[at_] != '\\') continue;
-      ++at_;
+      if (static_cast<unsigned char>(text_[position_]) < 0x20) return reject("in string literal");
+      if (text_[position_] != '\\') continue;
+      ++position_;
       if (peek() != 'u') {
-        if (at_ >= text_.size() || !std::string_view("\"\\/bfnrt").contains(text_[at_]))
-          return bad("in string escape code");
+        if (position_ >= text_.size() || !std::string_view("\"\\/bfnrt").contains(text_[position_]))
+          return reject("in string escape code");
         continue;
       }
       for (int i = 0; i < 4; ++i) {
-        ++at_;
-        if (at_ >= text_.size() || !std::string_view("0123456789abcdefABCDEF").contains(text_[at_]))
-          return bad("in \\u hexadecimal character escape");
+        ++position_;
+        if (position_ >= text_.size() ||
+            !std::string_view("0123456789abcdefABCDEF").contains(text_[position_]))
+          return reject("in \\u hexadecimal character escape");
       }
     }
-    return bad("");
+    return reject("");
   }
   /// Past its beginning, and past its end when that follows at once.
-  bool is_empty(char end) {
-    ++at_;
+  bool consume_if_empty(char end) {
+    ++position_;
     skip_space();
     if (peek() != end) return false;
-    ++at_;
+    ++position_;
     return true;
   }
-  bool object(int depth) {
-    if (is_empty('}')) return true;
+  bool scan_object(int depth) {
+    if (consume_if_empty('}')) return true;
     for (;;) {
       skip_space();
-      if (peek() != '"') return bad("looking for beginning of object key string");
-      if (!string()) return false;
+      if (peek() != '"') return reject("looking for beginning of object key string");
+      if (!scan_string()) return false;
       skip_space();
-      if (peek() != ':') return bad("after object key");
-      ++at_;
-      if (!value(depth + 1)) return false;
-      if (!more('}', "after object key:value pair")) return closed_;
+      if (peek() != ':') return reject("after object key");
+      ++position_;
+      if (!scan_value(depth + 1)) return false;
+      if (!has_next_element('}', "after object key:value pair")) return closed_;
     }
   }
-  bool array(int depth) {
-    if (is_empty(']')) return true;
+  bool scan_array(int depth) {
+    if (consume_if_empty(']')) return true;
     for (;;) {
-      if (!value(depth + 1)) return false;
-      if (!more(']', "after array element")) return closed_;
+      if (!scan_value(depth + 1)) return false;
+      if (!has_next_element(']', "after array element")) return closed_;
     }
   }
   /// A comma: there is another; else it is closed, or wrong.
-  bool more(char end, std::string_view where) {
+  bool has_next_element(char end, std::string_view context) {
     skip_space();
     closed_ = peek() == end;
-    if (peek() != ',' && !closed_) return bad(where);
-    ++at_;
+    if (peek() != ',' && !closed_) return reject(context);
+    ++position_;
     return !closed_;
   }
 
   std::string_view text_;
-  size_t at_ = 0;
+  size_t position_ = 0;
   bool closed_ = false;
-  std::string complaint_;
+  std::string error_;
 };
 
 }  // namespace
 
-std::string json_complaint(std::string_view text) { return Scanner(text).complaint(); }
+std::string json_syntax_error(std::string_view text) { return JsonScanner(text).first_error(); }
 
 }  // namespace panal

@@ -6,6 +6,6 @@
 namespace panal {
 
 /// Of the first value in `text`; empty: nothing is wrong with it.
-std::string json_complaint(std::string_view text);
+std::string json_syntax_error(std::string_view text);
 
 }  // namespace panal

@@ -8,7 +8,7 @@ namespace panal {
 
 TEST_CASE("what is wrong with a text, in the words of Go's decoder") {
   struct Case {
-    const char *text, *complaint;
+    const char *text, *message;
   };
   for (const auto& c : {Case{"this is no json", "invalid character 'h' in literal true (expecting 'r')"},
                         {"image", "invalid character 'i' looking for beginning of value"},
@@ -35,9 +35,9 @@ TEST_CASE("what is wrong with a text, in the words of Go's decoder") {
                         {"\"\\x\"", "invalid character 'x' in string escape code"},
                         {"\"\\u12g4\"", "invalid character 'g' in \\u hexadecimal character escape"},
                         {"{\"a\": [{}, [], \"\\u00e4\\n\", -1.5e+3, true, false, null]} rest", ""}})
-    CHECK_MESSAGE(json_complaint(c.text) == c.complaint, std::string(c.text)
-                                                             << " -> " << json_complaint(c.text));
-  CHECK(json_complaint(std::string(100, '[')).empty());  // too deep is another complaint
+    CHECK_MESSAGE(json_syntax_error(c.text) == c.message, std::string(c.text)
+                                                              << " -> " << json_syntax_error(c.text));
+  CHECK(json_syntax_error(std::string(100, '[')).empty());  // too deep is another complaint
   CHECK(parse_json("{\"a\" 1}").error().message == "invalid JSON: invalid character '1' after object key");
   CHECK(parse_json("{} {}").error().message == "invalid JSON: unexpected content after JSON");
   CHECK(parse_json(std::string(100, '[')).error().message.starts_with("invalid JSON: "));

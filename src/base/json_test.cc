@@ -9,8 +9,8 @@ struct Inner {
   int n = 0;
 };
 template <class A>
-void fields(A& a, Inner& i) {
-  a.opt("N", i.n);
+void fields(A& a, Inner& inner) {
+  a.opt("N", inner.n);
 }
 struct Outer {
   std::string text = "default";
@@ -23,32 +23,33 @@ struct Outer {
   std::map<std::string, Inner> map;
 };
 template <class A>
-void fields(A& a, Outer& o) {
-  a("Text", o.text), a("Flag", o.flag), a("Small", o.small), a("Large", o.large), a("Ratio", o.ratio),
-      a.opt("Maybe", o.maybe), a("List", o.list), a("Map", o.map);
+void fields(A& a, Outer& outer) {
+  a("Text", outer.text), a("Flag", outer.flag), a("Small", outer.small), a("Large", outer.large),
+      a("Ratio", outer.ratio), a.opt("Maybe", outer.maybe), a("List", outer.list), a("Map", outer.map);
   a.refuse("Exotic", "not today");
-  a.refuse_given("Level");
-  a.refuse_entries("Options");
+  a.reject_if_set("Level");
+  a.reject_if_nonempty("Options");
 }
 std::string error_of(std::string_view text) {
-  const auto r = from_text<Outer>(text);
-  return r ? "" : r.error().message;
+  const auto result = decode_json<Outer>(text);
+  return result ? "" : result.error().message;
 }
 
 }  // namespace
 
 TEST_CASE("fields are read, written and left at their default") {
-  Outer o;
-  o.text = "a\"\\\n\t\x01", o.maybe = 0, o.list = {{1}, {0}}, o.map = {{"k.k", {2}}}, o.large = 1ull << 62;
-  const auto back = from_text<Outer>(to_text(o));
-  REQUIRE(back.has_value());
-  CHECK(back->text == o.text);
-  CHECK(back->maybe == o.maybe);
-  CHECK(back->list.size() == 2);
-  CHECK(back->map.at("k.k").n == 2);
-  CHECK(back->large == 1ull << 62);
-  CHECK(from_text<Outer>("{}")->text == "default");
-  CHECK(from_text<Outer>("{\"Text\":null,\"Flag\":null,\"Maybe\":null,\"List\":null}")->flag);
+  Outer outer;
+  outer.text = "a\"\\\n\t\x01", outer.maybe = 0, outer.list = {{1}, {0}}, outer.map = {{"k.k", {2}}},
+  outer.large = 1ull << 62;
+  const auto decoded = decode_json<Outer>(encode_json(outer));
+  REQUIRE(decoded.has_value());
+  CHECK(decoded->text == outer.text);
+  CHECK(decoded->maybe == outer.maybe);
+  CHECK(decoded->list.size() == 2);
+  CHECK(decoded->map.at("k.k").n == 2);
+  CHECK(decoded->large == 1ull << 62);
+  CHECK(decode_json<Outer>("{}")->text == "default");
+  CHECK(decode_json<Outer>("{\"Text\":null,\"Flag\":null,\"Maybe\":null,\"List\":null}")->flag);
 }
 
 TEST_CASE("an error names the field by its path") {
@@ -74,7 +75,7 @@ TEST_CASE("a refused field is an error unless it asks for nothing") {
   CHECK(error_of("{\"Level\":0}") == "Level is not supported yet");
   CHECK(error_of("{\"Options\":{}}") == "");
   CHECK(error_of("{\"Options\":{\"a\":\"b\"}}") == "Options is not supported yet");
-  CHECK((from_text<Outer>("{\"Exotic\":[0]}").error().code == Code::kUnsupported));
+  CHECK((decode_json<Outer>("{\"Exotic\":[0]}").error().code == Code::kUnsupported));
 }
 
 TEST_CASE("broken and too deep texts are refused") {
@@ -86,11 +87,11 @@ TEST_CASE("broken and too deep texts are refused") {
 
 TEST_CASE("numbers keep their value") {
   for (const int64_t n : {int64_t{0}, int64_t{-1}, INT64_MAX, INT64_MIN})
-    CHECK(from_text<int64_t>(to_text(n)).value() == n);
+    CHECK(decode_json<int64_t>(encode_json(n)).value() == n);
   for (const uint64_t n : {uint64_t{1} << 63, UINT64_MAX}) {
-    const auto back = from_text<uint64_t>(to_text(n));
-    REQUIRE_MESSAGE(back.has_value(), n);
-    CHECK(*back == n);
+    const auto decoded = decode_json<uint64_t>(encode_json(n));
+    REQUIRE_MESSAGE(decoded.has_value(), n);
+    CHECK(*decoded == n);
   }
 }
 

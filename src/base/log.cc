@@ -115,8 +115,8 @@ static void append_field(std::string& out, Format format, std::string_view key, 
     out += value;
 }
 
-std::string line_of(Format format, std::string_view time, Level level, std::string_view fields,
-                    fmt::format_args args) {
+std::string format_line(Format format, std::string_view time, Level level, std::string_view fields,
+                        fmt::format_args args) {
   static constexpr std::string_view kNames[] = {"debug", "info", "warning", "error"};
   std::string out;
   append_field(out, format, "time", time);
@@ -130,7 +130,7 @@ std::string line_of(Format format, std::string_view time, Level level, std::stri
 void write(Level level, fmt::string_view fields, fmt::format_args args) {
   if (sink_fn) return sink_fn(level, fmt::vformat(fields, args));
   const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
-  const std::string line = line_of(format_, rfc3339(now), level, {fields.data(), fields.size()}, args);
+  const std::string line = format_line(format_, rfc3339(now), level, {fields.data(), fields.size()}, args);
   std::fwrite(line.data(), 1, line.size(), stderr);
 }
 

@@ -18,8 +18,8 @@ enum class Format { kText, kJson };
 void set_format(Format format);
 /// Formats one line as logfmt or JSON. `fields` is a format string of key=value pairs. It alone defines the
 /// fields of the line: an argument is always part of a value, whatever it contains.
-std::string line_of(Format format, std::string_view time, Level level, std::string_view fields,
-                    fmt::format_args args = {});
+std::string format_line(Format format, std::string_view time, Level level, std::string_view fields,
+                        fmt::format_args args = {});
 bool enabled(Level level);
 void write(Level level, fmt::string_view fields, fmt::format_args args);
 

@@ -4,8 +4,12 @@
 
 namespace panal::log {
 
-static std::string text(std::string_view pairs) { return line_of(Format::kText, "T", Level::kInfo, pairs); }
-static std::string json(std::string_view pairs) { return line_of(Format::kJson, "T", Level::kWarn, pairs); }
+static std::string text(std::string_view pairs) {
+  return format_line(Format::kText, "T", Level::kInfo, pairs);
+}
+static std::string json(std::string_view pairs) {
+  return format_line(Format::kJson, "T", Level::kWarn, pairs);
+}
 
 TEST_CASE("lines of the log") {
   CHECK(text("msg=\"ready\" version=0.1.0 host=unix:///x") ==
@@ -28,7 +32,7 @@ TEST_CASE("what somebody else said cannot break a line") {
 
 template <class... Args>
 static std::string with_arguments(Format format, std::string_view fields, const Args&... args) {
-  return line_of(format, "T", Level::kInfo, fields, fmt::make_format_args(args...));
+  return format_line(format, "T", Level::kInfo, fields, fmt::make_format_args(args...));
 }
 
 TEST_CASE("log: an argument cannot add a field") {

@@ -8,22 +8,22 @@
 namespace panal {
 
 std::string clean_path(std::string_view path) {
-  std::vector<std::string> parts;
-  for (auto& part : split(path, '/')) {
-    if (part.empty() || part == ".") continue;
-    if (part != "..")
-      parts.push_back(std::move(part));
-    else if (!parts.empty())
-      parts.pop_back();
+  std::vector<std::string> components;
+  for (auto& component : split(path, '/')) {
+    if (component.empty() || component == ".") continue;
+    if (component != "..")
+      components.push_back(std::move(component));
+    else if (!components.empty())
+      components.pop_back();
   }
-  return join(parts, "/");
+  return join(components, "/");
 }
 
-bool valid_name(std::string_view name, size_t least) {
+bool is_valid_name(std::string_view name, size_t min_length) {
   const auto alnum = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
   };
-  if (name.empty() || name.size() < least || name.size() > 255 || !alnum(name[0])) return false;
+  if (name.empty() || name.size() < min_length || name.size() > 255 || !alnum(name[0])) return false;
   return std::ranges::all_of(name, [&](char c) { return alnum(c) || c == '_' || c == '.' || c == '-'; });
 }
 

@@ -12,15 +12,15 @@ TEST_CASE("paths are made plain") {
 }
 
 TEST_CASE("a name that becomes a path names one file in its folder") {
-  for (const char* good : {"lab", "a1", "my_lab-2.0", "A-"}) CHECK_MESSAGE(valid_name(good), good);
-  for (const char* bad :
+  for (const char* name : {"lab", "a1", "my_lab-2.0", "A-"}) CHECK_MESSAGE(is_valid_name(name), name);
+  for (const char* name :
        {"", "a", ".", "..", "../x", "a/b", "/", "/etc", ".hidden", "-f", "_x", "a b", "a\n", "\xc3\xa4x"})
-    CHECK_MESSAGE(!valid_name(bad), bad);
-  CHECK(!valid_name(std::string_view("ab\0c", 4)));
-  CHECK(valid_name(std::string(255, 'a')));
-  CHECK(!valid_name(std::string(256, 'a')));
-  CHECK(valid_name("a", 1));
-  CHECK(!valid_name("", 0));
+    CHECK_MESSAGE(!is_valid_name(name), name);
+  CHECK(!is_valid_name(std::string_view("ab\0c", 4)));
+  CHECK(is_valid_name(std::string(255, 'a')));
+  CHECK(!is_valid_name(std::string(256, 'a')));
+  CHECK(is_valid_name("a", 1));
+  CHECK(!is_valid_name("", 0));
 }
 
 }  // namespace panal

@@ -5,11 +5,11 @@
 namespace panal {
 
 /// While it lives, what this thread makes belongs to this user and group. Root's powers stay. 0: as ever.
-class AsUser {
+class ScopedFsUser {
  public:
-  AsUser(uint32_t uid, uint32_t gid);
-  ~AsUser();
-  AsUser(const AsUser&) = delete;
+  ScopedFsUser(uint32_t uid, uint32_t gid);
+  ~ScopedFsUser();
+  ScopedFsUser(const ScopedFsUser&) = delete;
 
  private:
   bool changed_;

@@ -8,8 +8,8 @@ namespace panal {
 
 /// The one among `words` that differs in fewer than three letters, and in the fewest; "": none, or the word
 /// is among them.
-std::string nearest_word(std::string_view word, std::span<const std::string> words);
+std::string closest_match(std::string_view word, std::span<const std::string> candidates);
 /// " (did you mean ...?)", or nothing.
-std::string did_you_mean(std::string_view word, std::span<const std::string> words);
+std::string did_you_mean(std::string_view word, std::span<const std::string> candidates);
 
 }  // namespace panal

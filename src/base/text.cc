@@ -28,9 +28,9 @@ std::string join(std::span<const std::string> parts, std::string_view separator)
 }
 
 std::string_view trim(std::string_view text) {
-  const auto space = [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; };
-  while (!text.empty() && space(text.front())) text.remove_prefix(1);
-  while (!text.empty() && space(text.back())) text.remove_suffix(1);
+  const auto is_space = [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; };
+  while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
   return text;
 }
 
@@ -69,43 +69,46 @@ std::string hex(std::string_view bytes) {
 
 size_t utf8_length(std::string_view text) {
   const auto byte = [&](size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U; };
-  const auto goes_on = [&](size_t i) { return (byte(i) & 0xc0) == 0x80; };
+  const auto is_continuation = [&](size_t i) { return (byte(i) & 0xc0) == 0x80; };
   const unsigned first = byte(0);
   if (first < 0x80) return text.empty() ? 0 : 1;
-  if (first >= 0xc2 && first < 0xe0) return goes_on(1) ? 2 : 0;
+  if (first >= 0xc2 && first < 0xe0) return is_continuation(1) ? 2 : 0;
   if (first >= 0xe0 && first < 0xf0) {
-    const bool short_form = first == 0xe0 && byte(1) < 0xa0, surrogate = first == 0xed && byte(1) >= 0xa0;
-    return goes_on(1) && goes_on(2) && !short_form && !surrogate ? 3 : 0;
+    const bool is_overlong = first == 0xe0 && byte(1) < 0xa0, is_surrogate = first == 0xed && byte(1) >= 0xa0;
+    return is_continuation(1) && is_continuation(2) && !is_overlong && !is_surrogate ? 3 : 0;
   }
   if (first >= 0xf0 && first < 0xf5) {
-    const bool outside = (first == 0xf0 && byte(1) < 0x90) || (first == 0xf4 && byte(1) >= 0x90);
-    return goes_on(1) && goes_on(2) && goes_on(3) && !outside ? 4 : 0;
+    const bool is_out_of_range = (first == 0xf0 && byte(1) < 0x90) || (first == 0xf4 && byte(1) >= 0x90);
+    return is_continuation(1) && is_continuation(2) && is_continuation(3) && !is_out_of_range ? 4 : 0;
   }
   return 0;
 }
 
 void append_utf8(std::string& out, uint32_t code) {
-  const auto rest = [&](int shift) { out += static_cast<char>(0x80 | (code >> shift & 0x3f)); };
+  const auto append_continuation = [&](int shift) {
+    out += static_cast<char>(0x80 | (code >> shift & 0x3f));
+  };
   if (code < 0x80) {
     out += static_cast<char>(code);
   } else if (code < 0x800) {
     out += static_cast<char>(0xc0 | code >> 6);
-    rest(0);
+    append_continuation(0);
   } else if (code < 0x10000) {
     out += static_cast<char>(0xe0 | code >> 12);
-    rest(6);
-    rest(0);
+    append_continuation(6);
+    append_continuation(0);
   } else {
     out += static_cast<char>(0xf0 | code >> 18);
-    rest(12);
-    rest(6);
-    rest(0);
+    append_continuation(12);
+    append_continuation(6);
+    append_continuation(0);
   }
 }
 
 std::string to_utf8(std::string_view in) {
-  const auto other = std::ranges::find_if(in, [](char c) { return static_cast<unsigned char>(c) >= 0x80; });
-  std::string out(in.begin(), other);  // ASCII, which is all of most texts
+  const auto first_non_ascii =
+      std::ranges::find_if(in, [](char c) { return static_cast<unsigned char>(c) >= 0x80; });
+  std::string out(in.begin(), first_non_ascii);  // ASCII, which is all of most texts
   in.remove_prefix(out.size());
   while (!in.empty()) {
     const size_t length = utf8_length(in);
@@ -124,7 +127,7 @@ static int hex_digit(char c) {
 
 static constexpr char kBase64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-std::string base64(std::string_view bytes) {
+std::string base64_encode(std::string_view bytes) {
   std::string out;
   out.reserve((bytes.size() + 2) / 3 * 4);
   for (size_t i = 0; i < bytes.size(); i += 3) {
@@ -137,10 +140,10 @@ std::string base64(std::string_view bytes) {
 }
 
 // What each character stands for, also those of URLs. By table: a megabyte of a secret is read many times.
-static constexpr int8_t kSkipped = -1, kWrong = -2;
+static constexpr int8_t kSkipped = -1, kInvalidCharacter = -2;
 static constexpr std::array<int8_t, 256> kFromBase64 = [] {
   std::array<int8_t, 256> values;
-  values.fill(kWrong);
+  values.fill(kInvalidCharacter);
   for (int8_t i = 0; i < 64; ++i) values[static_cast<uint8_t>(kBase64[i])] = i;
   values['-'] = 62;
   values['_'] = 63;
@@ -148,7 +151,7 @@ static constexpr std::array<int8_t, 256> kFromBase64 = [] {
   return values;
 }();
 
-std::optional<std::string> unbase64(std::string_view text) {
+std::optional<std::string> base64_decode(std::string_view text) {
   std::string out(text.size() / 4 * 3 + 3, '\0');
   size_t size = 0;
   uint32_t block = 0;
@@ -156,7 +159,7 @@ std::optional<std::string> unbase64(std::string_view text) {
   for (const char c : text) {
     const int8_t value = kFromBase64[static_cast<uint8_t>(c)];
     if (value < 0) {
-      if (value == kWrong) return std::nullopt;
+      if (value == kInvalidCharacter) return std::nullopt;
       continue;
     }
     block = block << 6 | static_cast<uint32_t>(value);
@@ -185,9 +188,9 @@ std::string url_decode(std::string_view text, bool plus_is_space) {
 std::string url_encode(std::string_view text) {
   std::string out;
   for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '_' || c == '.' || c == '~';
-    if (plain) {
+    const bool is_unreserved = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                               c == '-' || c == '_' || c == '.' || c == '~';
+    if (is_unreserved) {
       out += c;
     } else {
       out += '%';
@@ -248,12 +251,13 @@ std::optional<int64_t> parse_bytes(std::string_view text) {
   return static_cast<int64_t>(value * scale);
 }
 
-bool valid_dns_component(std::string_view name) {
-  const auto plain = [](char c) {
+bool is_valid_dns_component(std::string_view name) {
+  const auto is_alphanumeric = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
   };
-  return !name.empty() && name.size() <= 63 && plain(name.front()) && plain(name.back()) &&
-         std::ranges::all_of(name, [&](char c) { return plain(c) || c == '-' || c == '_'; });
+  return !name.empty() && name.size() <= 63 && is_alphanumeric(name.front()) &&
+         is_alphanumeric(name.back()) &&
+         std::ranges::all_of(name, [&](char c) { return is_alphanumeric(c) || c == '-' || c == '_'; });
 }
 
 }  // namespace panal

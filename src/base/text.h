@@ -22,11 +22,11 @@ std::string upper(std::string_view text);
 /// As Go's strconv.ParseBool: "1", "t", "true" and their like.
 std::optional<bool> parse_bool(std::string_view text);
 /// What Swarm takes as a name: at most 63 letters and digits, with dashes and underscores only between them.
-bool valid_dns_component(std::string_view name);
+bool is_valid_dns_component(std::string_view name);
 std::string hex(std::string_view bytes);
-std::string base64(std::string_view bytes);
+std::string base64_encode(std::string_view bytes);
 /// Accepts standard and URL-safe alphabets, padding optional.
-std::optional<std::string> unbase64(std::string_view text);
+std::optional<std::string> base64_decode(std::string_view text);
 std::string url_decode(std::string_view text, bool plus_is_space = false);
 std::string url_encode(std::string_view text);
 std::optional<int64_t> parse_int(std::string_view text);
@@ -35,21 +35,21 @@ std::optional<int64_t> parse_int(std::string_view text);
 /// 0: it does not fit. Never exponential: a star takes one more when what follows it does not fit, and the
 /// last one is enough.
 template <class IsStar, class Step>
-bool match_with_stars(size_t pattern, size_t text, const IsStar& is_star, const Step& step) {
-  size_t p = 0, t = 0, mark = 0;
+bool match_with_stars(size_t pattern_size, size_t text_size, const IsStar& is_star, const Step& step) {
+  size_t p = 0, t = 0, star_text = 0;
   std::optional<size_t> star;
-  while (t < text) {
-    if (p < pattern && is_star(p))
-      star = p++, mark = t;
-    else if (const size_t taken = p < pattern ? step(p, t) : 0)
-      p += taken, ++t;
+  while (t < text_size) {
+    if (p < pattern_size && is_star(p))
+      star = p++, star_text = t;
+    else if (const size_t consumed = p < pattern_size ? step(p, t) : 0)
+      p += consumed, ++t;
     else if (star)
-      p = *star + 1, t = ++mark;
+      p = *star + 1, t = ++star_text;
     else
       return false;
   }
-  while (p < pattern && is_star(p)) ++p;
-  return p == pattern;
+  while (p < pattern_size && is_star(p)) ++p;
+  return p == pattern_size;
 }
 /// Shell-style match with * and ? (path.Match without classes).
 bool glob_match(std::string_view pattern, std::string_view text);

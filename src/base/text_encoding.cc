@@ -20,9 +20,9 @@ std::string from_utf16(std::string_view bytes, bool big_endian) {
     uint32_t code = unit(i);
     if (code >= 0xd800 && code < 0xe000) {
       const uint32_t low = code < 0xdc00 && i + 3 < bytes.size() ? unit(i + 2) : 0;
-      const bool pair = low >= 0xdc00 && low < 0xe000;
-      code = pair ? 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00) : 0xfffd;
-      if (pair) i += 2;
+      const bool is_pair = low >= 0xdc00 && low < 0xe000;
+      code = is_pair ? 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00) : 0xfffd;
+      if (is_pair) i += 2;
     }
     append_utf8(out, code);
   }
@@ -31,7 +31,7 @@ std::string from_utf16(std::string_view bytes, bool big_endian) {
 }
 
 // Latin letters in UTF-16 have a NUL beside each of them.
-bool seems_utf16(std::string_view bytes) {
+bool looks_like_utf16(std::string_view bytes) {
   const std::string_view head = bytes.substr(0, 64);
   const auto nuls = static_cast<size_t>(std::ranges::count(head, '\0'));
   return head.size() >= 4 && nuls * 3 > head.size();
@@ -39,26 +39,26 @@ bool seems_utf16(std::string_view bytes) {
 
 }  // namespace
 
-Result<std::string> plain_text(std::string_view bytes) {
+Result<std::string> decode_text_file(std::string_view bytes) {
   if (bytes.starts_with("\xef\xbb\xbf")) return std::string(bytes.substr(3));
   if (bytes.starts_with("\xff\xfe")) return from_utf16(bytes.substr(2), false);
   if (bytes.starts_with("\xfe\xff")) return from_utf16(bytes.substr(2), true);
-  if (seems_utf16(bytes))
+  if (looks_like_utf16(bytes))
     return fail(Code::kInvalid, "the file is UTF-16 without a byte order mark: save it as UTF-8");
   return std::string(bytes);
 }
 
-std::string foreign_byte(std::string_view text) {
-  size_t number = 0;
+std::string locate_invalid_utf8(std::string_view text) {
+  size_t line_number = 0;
   for (const auto& line : split(text, '\n')) {
-    ++number;
-    const std::string good = to_utf8(line);
-    if (good == line) continue;
-    const auto at = std::ranges::mismatch(line, good).in1 - line.begin();
-    const std::string before = line.substr(0, static_cast<size_t>(at));
+    ++line_number;
+    const std::string repaired = to_utf8(line);
+    if (repaired == line) continue;
+    const auto offset = std::ranges::mismatch(line, repaired).in1 - line.begin();
+    const std::string before = line.substr(0, static_cast<size_t>(offset));
     const auto column = std::ranges::count_if(before, [](char c) { return (c & 0xc0) != 0x80; }) + 1;
-    return "line " + std::to_string(number) + ", column " + std::to_string(column) + ": byte 0x" +
-           hex(line.substr(static_cast<size_t>(at), 1));
+    return "line " + std::to_string(line_number) + ", column " + std::to_string(column) + ": byte 0x" +
+           hex(line.substr(static_cast<size_t>(offset), 1));
   }
   return "";
 }

@@ -6,27 +6,27 @@
 
 namespace panal {
 
-using Words = std::vector<std::string>;
+using Strings = std::vector<std::string>;
 
 TEST_CASE("split and join are each other's reverse") {
-  CHECK(split("", ',') == Words{""});
-  CHECK(split("a,,b,", ',') == Words{"a", "", "b", ""});
+  CHECK(split("", ',') == Strings{""});
+  CHECK(split("a,,b,", ',') == Strings{"a", "", "b", ""});
   for (const auto* text : {"", ",", "a", "a,b", ",a,,"}) CHECK(join(split(text, ','), ",") == text);
   CHECK(trim(" \t a b \r\n") == "a b");
   CHECK(trim("   ").empty());
 }
 
 TEST_CASE("base64 and URLs hold any bytes") {
-  std::mt19937 dice(1);
+  std::mt19937 random(1);
   for (size_t size = 0; size < 70; ++size) {
     std::string bytes(size, '\0');
-    for (char& c : bytes) c = static_cast<char>(dice());
-    CHECK(unbase64(base64(bytes)) == bytes);
+    for (char& c : bytes) c = static_cast<char>(random());
+    CHECK(base64_decode(base64_encode(bytes)) == bytes);
     CHECK(url_decode(url_encode(bytes)) == bytes);
   }
-  CHECK(base64("any carnal pleas") == "YW55IGNhcm5hbCBwbGVhcw==");
-  CHECK(unbase64("-_8") == unbase64("+/8="));
-  CHECK(!unbase64("a*b="));
+  CHECK(base64_encode("any carnal pleas") == "YW55IGNhcm5hbCBwbGVhcw==");
+  CHECK(base64_decode("-_8") == base64_decode("+/8="));
+  CHECK(!base64_decode("a*b="));
 }
 
 TEST_CASE("url_decode takes what is whole and leaves what is not") {
@@ -77,9 +77,9 @@ TEST_CASE("to_utf8 keeps what is UTF-8 and is always valid") {
   CHECK(to_utf8("gr\xc3\xbc\xc3\x9f \xf0\x9f\x90\x8b") == "gr\xc3\xbc\xc3\x9f \xf0\x9f\x90\x8b");
   for (const auto* text :
        {"\xff", "\xc3", "a\xe2\x82", "\xc0\xaf", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\x80z"}) {
-    const std::string once = to_utf8(text);
-    CHECK(once != text);
-    CHECK(to_utf8(once) == once);
+    const std::string repaired = to_utf8(text);
+    CHECK(repaired != text);
+    CHECK(to_utf8(repaired) == repaired);
   }
 }
 
@@ -87,11 +87,11 @@ TEST_CASE("letters, and truth as Go reads it") {
   CHECK(utf8_length("a") == 1);
   CHECK(utf8_length("\xc3\xbc!") == 2);
   CHECK(utf8_length("\xf0\x9f\x90\x8b") == 4);
-  for (const auto* broken : {"", "\xff", "\xc3", "\xc0\xaf"}) CHECK(utf8_length(broken) == 0);
+  for (const auto* invalid : {"", "\xff", "\xc3", "\xc0\xaf"}) CHECK(utf8_length(invalid) == 0);
   CHECK(upper("Ab-1") == "AB-1");
   for (const auto* yes : {"1", "t", "T", "true", "True", "TRUE"}) CHECK(parse_bool(yes) == true);
   for (const auto* no : {"0", "f", "F", "false", "False", "FALSE"}) CHECK(parse_bool(no) == false);
-  for (const auto* neither : {"", "yes", "tRUE", " true"}) CHECK(!parse_bool(neither));
+  for (const auto* invalid : {"", "yes", "tRUE", " true"}) CHECK(!parse_bool(invalid));
 }
 
 }  // namespace panal

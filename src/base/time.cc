@@ -14,10 +14,10 @@ std::string rfc3339(WallTime time) {
   if (ns == 0) return "0001-01-01T00:00:00Z";
   const int64_t floor_ns = ns - ((ns % 1'000'000'000) + 1'000'000'000) % 1'000'000'000;
   const time_t seconds = static_cast<time_t>(floor_ns / 1'000'000'000);
-  tm parts{};
-  gmtime_r(&seconds, &parts);
+  tm fields{};
+  gmtime_r(&seconds, &fields);
   char buf[64];
-  size_t n = strftime(buf, sizeof buf, "%Y-%m-%dT%H:%M:%S", &parts);
+  size_t n = strftime(buf, sizeof buf, "%Y-%m-%dT%H:%M:%S", &fields);
   std::string out(buf, n);
   if (const int64_t fraction = ns - floor_ns; fraction > 0) {
     std::snprintf(buf, sizeof buf, ".%09lld", static_cast<long long>(fraction));
@@ -36,7 +36,7 @@ std::string rfc3339_nano(WallTime time) {
   return text + "Z";
 }
 
-static std::optional<int> digits(std::string_view text, size_t at, size_t count) {
+static std::optional<int> parse_digits(std::string_view text, size_t at, size_t count) {
   int value = 0;
   if (at + count > text.size()) return std::nullopt;
   for (size_t i = at; i < at + count; ++i) {
@@ -47,8 +47,10 @@ static std::optional<int> digits(std::string_view text, size_t at, size_t count)
 }
 
 std::optional<WallTime> parse_rfc3339(std::string_view text) {
-  const auto year = digits(text, 0, 4), month = digits(text, 5, 2), day = digits(text, 8, 2);
-  const auto hour = digits(text, 11, 2), minute = digits(text, 14, 2), second = digits(text, 17, 2);
+  const auto year = parse_digits(text, 0, 4), month = parse_digits(text, 5, 2),
+             day = parse_digits(text, 8, 2);
+  const auto hour = parse_digits(text, 11, 2), minute = parse_digits(text, 14, 2),
+             second = parse_digits(text, 17, 2);
   if (!year || !month || !day || !hour || !minute || !second || text[4] != '-' || text[7] != '-' ||
       text[13] != ':' || text[16] != ':')
     return std::nullopt;
@@ -56,13 +58,13 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
       *day > 31 || *hour > 23 || *minute > 59 || *second > 60)
     return std::nullopt;
   if (*year <= 1) return WallTime{};
-  tm parts{};
-  parts.tm_year = *year - 1900, parts.tm_mon = *month - 1, parts.tm_mday = *day;
-  parts.tm_hour = *hour, parts.tm_min = *minute, parts.tm_sec = *second;
+  tm fields{};
+  fields.tm_year = *year - 1900, fields.tm_mon = *month - 1, fields.tm_mday = *day;
+  fields.tm_hour = *hour, fields.tm_min = *minute, fields.tm_sec = *second;
   if (*year > 2261)
     return WallTime(Duration(INT64_MAX / 2));  // past what nanoseconds hold: far away, never wrapped
   if (*year < 1678) return WallTime{};
-  int64_t ns = static_cast<int64_t>(timegm(&parts)) * 1'000'000'000;
+  int64_t ns = static_cast<int64_t>(timegm(&fields)) * 1'000'000'000;
   size_t at = 19;
   if (at < text.size() && text[at] == '.') {
     int64_t unit = 100'000'000;
@@ -77,7 +79,7 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
   }
   if (text[at] == '+' || text[at] == '-') {
     if (at + 6 != text.size() || text[at + 3] != ':') return std::nullopt;
-    const auto hours = digits(text, at + 1, 2), minutes = digits(text, at + 4, 2);
+    const auto hours = parse_digits(text, at + 1, 2), minutes = parse_digits(text, at + 4, 2);
     if (!hours || !minutes) return std::nullopt;
     ns -= (text[at] == '+' ? 1 : -1) * (*hours * 3600LL + *minutes * 60LL) * 1'000'000'000;
   }
@@ -122,9 +124,9 @@ static std::optional<WallTime> parse_partial_date(std::string_view text) {
   if (text.size() < 10 || text.size() > 40 || text[4] != '-' || text[7] != '-') return std::nullopt;
   const size_t zone_at = text.find_first_of("Z+-", 10);
   std::string time(text.substr(0, zone_at));
-  static constexpr std::string_view kRest = "T00:00:00";
+  static constexpr std::string_view kMidnight = "T00:00:00";
   if (time.size() != 10 && time.size() != 13 && time.size() != 16 && time.size() != 19) return std::nullopt;
-  time += kRest.substr(time.size() - 10);
+  time += kMidnight.substr(time.size() - 10);
   if (zone_at != std::string_view::npos) return parse_rfc3339(time + std::string(text.substr(zone_at)));
   const auto utc = parse_rfc3339(time + "Z");
   if (!utc) return std::nullopt;
@@ -140,11 +142,12 @@ std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
   if (auto time = parse_partial_date(text)) return time;
   const size_t dot = text.find('.');
   int64_t seconds = 0;
-  const std::string_view whole = text.substr(0, dot);
-  const auto [end, error] = std::from_chars(whole.data(), whole.data() + whole.size(), seconds);
-  if (error == std::errc() && end == whole.data() + whole.size() && !whole.empty()) {
-    constexpr int64_t kMost = 9'223'372'035;  // what nanoseconds in 64 bits hold
-    if (seconds > kMost || seconds < -kMost) return std::nullopt;
+  const std::string_view integer_part = text.substr(0, dot);
+  const auto [end, error] =
+      std::from_chars(integer_part.data(), integer_part.data() + integer_part.size(), seconds);
+  if (error == std::errc() && end == integer_part.data() + integer_part.size() && !integer_part.empty()) {
+    constexpr int64_t kMaxSeconds = 9'223'372'035;  // what nanoseconds in 64 bits hold
+    if (seconds > kMaxSeconds || seconds < -kMaxSeconds) return std::nullopt;
     int64_t ns = 0, unit = 100'000'000;
     if (dot != std::string_view::npos)
       for (const char c : text.substr(dot + 1)) {
@@ -157,28 +160,28 @@ std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
   return std::nullopt;
 }
 
-std::string human_duration(Duration d) {
-  const int64_t seconds = std::chrono::duration_cast<std::chrono::seconds>(d).count();
-  const auto with = [](int64_t n, const char* unit) { return std::to_string(n) + " " + unit; };
+std::string human_duration(Duration duration) {
+  const int64_t seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
+  const auto with_unit = [](int64_t n, const char* unit) { return std::to_string(n) + " " + unit; };
   if (seconds < 1) return "Less than a second";
   if (seconds == 1) return "1 second";
-  if (seconds < 60) return with(seconds, "seconds");
+  if (seconds < 60) return with_unit(seconds, "seconds");
   const int64_t minutes = seconds / 60;
   if (minutes == 1) return "About a minute";
-  if (minutes < 60) return with(minutes, "minutes");
+  if (minutes < 60) return with_unit(minutes, "minutes");
   const int64_t hours = static_cast<int64_t>(std::llround(static_cast<double>(seconds) / 3600.0));
   if (hours == 1) return "About an hour";
-  if (hours < 48) return with(hours, "hours");
-  if (hours < 24 * 7 * 2) return with(hours / 24, "days");
-  if (hours < 24 * 30 * 2) return with(hours / 24 / 7, "weeks");
-  if (hours < 24 * 365 * 2) return with(hours / 24 / 30, "months");
-  return with(hours / 24 / 365, "years");
+  if (hours < 48) return with_unit(hours, "hours");
+  if (hours < 24 * 7 * 2) return with_unit(hours / 24, "days");
+  if (hours < 24 * 30 * 2) return with_unit(hours / 24 / 7, "weeks");
+  if (hours < 24 * 365 * 2) return with_unit(hours / 24 / 30, "months");
+  return with_unit(hours / 24 / 365, "years");
 }
 
-std::string go_duration(Duration d) {
-  if (d < 1s) return fmt::format("{}ms", static_cast<double>(d / 1us) / 1000);
-  const auto minutes = d / 1min;
-  const std::string seconds = fmt::format("{}s", static_cast<double>(d % 1min / 1ms) / 1000);
+std::string format_go_duration(Duration duration) {
+  if (duration < 1s) return fmt::format("{}ms", static_cast<double>(duration / 1us) / 1000);
+  const auto minutes = duration / 1min;
+  const std::string seconds = fmt::format("{}s", static_cast<double>(duration % 1min / 1ms) / 1000);
   if (minutes == 0) return seconds;
   return minutes < 60 ? fmt::format("{}m{}", minutes, seconds)
                       : fmt::format("{}h{}m{}", minutes / 60, minutes % 60, seconds);

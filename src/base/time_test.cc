@@ -4,19 +4,19 @@
 
 namespace panal {
 
-static std::string again(const char* text) {
+static std::string round_trip(const char* text) {
   const auto t = parse_rfc3339(text);
   return t ? rfc3339(*t) : "none";
 }
 
 TEST_CASE("RFC 3339 both ways") {
-  CHECK(again("2026-11-20T16:57:59Z") == "2026-11-20T16:57:59Z");
-  CHECK(again("2026-11-20T16:57:59.120Z") == "2026-11-20T16:57:59.12Z");
-  CHECK(again("2026-11-20T16:57:59.123456789999Z") == "2026-11-20T16:57:59.123456789Z");
-  CHECK(again("2026-11-20T18:27:59+01:30") == "2026-11-20T16:57:59Z");
-  CHECK(again("2026-11-20T15:57:59-01:00") == "2026-11-20T16:57:59Z");
-  CHECK(again("0001-01-01T00:00:00Z") == "0001-01-01T00:00:00Z");
-  CHECK(again("1969-12-31T23:59:59.5Z") == "1969-12-31T23:59:59.5Z");
+  CHECK(round_trip("2026-11-20T16:57:59Z") == "2026-11-20T16:57:59Z");
+  CHECK(round_trip("2026-11-20T16:57:59.120Z") == "2026-11-20T16:57:59.12Z");
+  CHECK(round_trip("2026-11-20T16:57:59.123456789999Z") == "2026-11-20T16:57:59.123456789Z");
+  CHECK(round_trip("2026-11-20T18:27:59+01:30") == "2026-11-20T16:57:59Z");
+  CHECK(round_trip("2026-11-20T15:57:59-01:00") == "2026-11-20T16:57:59Z");
+  CHECK(round_trip("0001-01-01T00:00:00Z") == "0001-01-01T00:00:00Z");
+  CHECK(round_trip("1969-12-31T23:59:59.5Z") == "1969-12-31T23:59:59.5Z");
   CHECK(rfc3339_nano(*parse_rfc3339("2026-11-20T16:57:59Z")) == "2026-11-20T16:57:59.000000000Z");
   CHECK(rfc3339_nano(*parse_rfc3339("2026-11-20T16:57:59.5Z")) == "2026-11-20T16:57:59.500000000Z");
 }
@@ -30,8 +30,8 @@ TEST_CASE("what is no RFC 3339 time is none") {
 }
 
 TEST_CASE("times that nanoseconds cannot hold are refused or clamped, never wrapped") {
-  const auto far = parse_rfc3339("9999-12-31T23:59:59Z");
-  if (far) CHECK(far->time_since_epoch().count() > 0);
+  const auto far_future = parse_rfc3339("9999-12-31T23:59:59Z");
+  if (far_future) CHECK(far_future->time_since_epoch().count() > 0);
   for (const auto* text : {"99999999999999", "1701000510005", "-99999999999999"})
     CHECK_MESSAGE(!parse_timestamp(text, WallTime{}), std::string(text));
 }
@@ -68,11 +68,11 @@ TEST_CASE("Go's durations") {
 }
 
 TEST_CASE("durations as Go writes them") {
-  CHECK(go_duration(50ms) == "50ms");
-  CHECK(go_duration(1500us) == "1.5ms");
-  CHECK(go_duration(1500ms) == "1.5s");
-  CHECK(go_duration(90s) == "1m30s");
-  CHECK(go_duration(3605s) == "1h0m5s");
+  CHECK(format_go_duration(50ms) == "50ms");
+  CHECK(format_go_duration(1500us) == "1.5ms");
+  CHECK(format_go_duration(1500ms) == "1.5s");
+  CHECK(format_go_duration(90s) == "1m30s");
+  CHECK(format_go_duration(3605s) == "1h0m5s");
 }
 
 TEST_CASE("human durations as Docker's units") {
@@ -92,13 +92,13 @@ TEST_CASE("human durations as Docker's units") {
 
 TEST_CASE("a wait ends at its time, and early rather than never when a clock was set back") {
   const WallTime now{1'800'000'000s};
-  CHECK(!elapsed(now, now, 5s));
-  CHECK(!elapsed(now, now - 4999ms, 5s));
-  CHECK(elapsed(now, now - 5s, 5s));
-  CHECK(!elapsed(now, now + 10ms, 5s));  // clocks differ a little
-  CHECK(elapsed(now, now + 24h, 5s));
-  CHECK(elapsed(now, now, 0s));
-  CHECK(elapsed(now, now + 1ms, 0s));
+  CHECK(!has_elapsed(now, now, 5s));
+  CHECK(!has_elapsed(now, now - 4999ms, 5s));
+  CHECK(has_elapsed(now, now - 5s, 5s));
+  CHECK(!has_elapsed(now, now + 10ms, 5s));  // clocks differ a little
+  CHECK(has_elapsed(now, now + 24h, 5s));
+  CHECK(has_elapsed(now, now, 0s));
+  CHECK(has_elapsed(now, now + 1ms, 0s));
 }
 
 }  // namespace panal

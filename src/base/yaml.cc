@@ -7,7 +7,7 @@
 namespace panal {
 namespace {
 
-constexpr int kMostDepth = 64;
+constexpr int kMaxDepth = 64;
 
 struct Event {
   yaml_event_t event{};
@@ -21,7 +21,7 @@ std::string_view text_of(const yaml_char_t* text, size_t length) {
   return {reinterpret_cast<const char*>(text), length};
 }
 
-std::optional<int64_t> whole_number(std::string_view text) {
+std::optional<int64_t> parse_integer(std::string_view text) {
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
   int base = 10;
@@ -38,14 +38,14 @@ std::optional<int64_t> whole_number(std::string_view text) {
   return negative ? -number : number;
 }
 
-Json plain(std::string_view text) {
-  const auto is = [&](std::initializer_list<std::string_view> words) {
-    return std::ranges::find(words, text) != words.end();
+Json resolve_plain_scalar(std::string_view text) {
+  const auto is_one_of = [&](std::initializer_list<std::string_view> spellings) {
+    return std::ranges::find(spellings, text) != spellings.end();
   };
-  if (is({"", "~", "null", "Null", "NULL"})) return nullptr;
-  if (is({"true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON"})) return true;
-  if (is({"false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF"})) return false;
-  if (const auto number = whole_number(text)) return *number;
+  if (is_one_of({"", "~", "null", "Null", "NULL"})) return nullptr;
+  if (is_one_of({"true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON"})) return true;
+  if (is_one_of({"false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF"})) return false;
+  if (const auto number = parse_integer(text)) return *number;
   return Json(text);
 }
 
@@ -62,75 +62,77 @@ class Reader {
     if (ready_) yaml_parser_delete(&parser_);
   }
 
-  Result<Json> document() {
+  Result<Json> read_document() {
     Event e;
     do {
-      TRYV(next(e));
+      TRYV(next_event(e));
     } while (e.event.type == YAML_STREAM_START_EVENT || e.event.type == YAML_DOCUMENT_START_EVENT);
     if (e.event.type == YAML_STREAM_END_EVENT) return fail(Code::kInvalid, "yaml: the document is empty");
-    TRY(Json out, node(e.event, 0));
+    TRY(Json out, read_node(e.event, 0));
     do {
-      TRYV(next(e));
+      TRYV(next_event(e));
     } while (e.event.type == YAML_DOCUMENT_END_EVENT);
-    if (e.event.type != YAML_STREAM_END_EVENT) return bad(e.event, "multiple documents are not supported");
+    if (e.event.type != YAML_STREAM_END_EVENT)
+      return error_at(e.event, "multiple documents are not supported");
     return out;
   }
 
  private:
-  static std::unexpected<Error> bad(const yaml_event_t& at, const std::string& why) {
-    return fail(Code::kInvalid, "yaml: line " + std::to_string(at.start_mark.line + 1) + ": " + why);
+  static std::unexpected<Error> error_at(const yaml_event_t& event, const std::string& reason) {
+    return fail(Code::kInvalid, "yaml: line " + std::to_string(event.start_mark.line + 1) + ": " + reason);
   }
 
-  Result<> next(Event& e) {
+  Result<> next_event(Event& e) {
     yaml_event_delete(&e.event);
     if (ready_ && yaml_parser_parse(&parser_, &e.event)) return {};
     return fail(Code::kInvalid, "yaml: line " + std::to_string(parser_.problem_mark.line + 1) + ": " +
                                     (parser_.problem ? parser_.problem : "out of memory"));
   }
 
-  Result<Json> node(const yaml_event_t& e, int depth) {
-    if (depth > kMostDepth) return bad(e, "the document is nested too deeply");
+  Result<Json> read_node(const yaml_event_t& e, int depth) {
+    if (depth > kMaxDepth) return error_at(e, "the document is nested too deeply");
     switch (e.type) {
       case YAML_SCALAR_EVENT: {
-        const auto& s = e.data.scalar;
-        const std::string_view text = text_of(s.value, s.length);
-        if (s.tag && std::string_view(reinterpret_cast<const char*>(s.tag)) != YAML_STR_TAG)
-          return bad(e, "tags are not supported");
-        return s.tag || s.style != YAML_PLAIN_SCALAR_STYLE ? Json(text) : plain(text);
+        const auto& scalar = e.data.scalar;
+        const std::string_view text = text_of(scalar.value, scalar.length);
+        if (scalar.tag && std::string_view(reinterpret_cast<const char*>(scalar.tag)) != YAML_STR_TAG)
+          return error_at(e, "tags are not supported");
+        return scalar.tag || scalar.style != YAML_PLAIN_SCALAR_STYLE ? Json(text)
+                                                                     : resolve_plain_scalar(text);
       }
       case YAML_SEQUENCE_START_EVENT:
-        if (e.data.sequence_start.tag) return bad(e, "tags are not supported");
-        return sequence(depth);
+        if (e.data.sequence_start.tag) return error_at(e, "tags are not supported");
+        return read_sequence(depth);
       case YAML_MAPPING_START_EVENT:
-        if (e.data.mapping_start.tag) return bad(e, "tags are not supported");
-        return mapping(depth);
+        if (e.data.mapping_start.tag) return error_at(e, "tags are not supported");
+        return read_mapping(depth);
       case YAML_ALIAS_EVENT:
-        return bad(e, "aliases are not supported");
+        return error_at(e, "aliases are not supported");
       default:
-        return bad(e, "a value is missing");
+        return error_at(e, "a value is missing");
     }
   }
 
-  Result<Json> sequence(int depth) {
+  Result<Json> read_sequence(int depth) {
     JsonArray out;
     for (Event e;;) {
-      TRYV(next(e));
+      TRYV(next_event(e));
       if (e.event.type == YAML_SEQUENCE_END_EVENT) return out;
-      TRY(Json item, node(e.event, depth + 1));
+      TRY(Json item, read_node(e.event, depth + 1));
       out.push_back(std::move(item));
     }
   }
 
-  Result<Json> mapping(int depth) {
+  Result<Json> read_mapping(int depth) {
     JsonObject out;
     for (Event e;;) {
-      TRYV(next(e));
+      TRYV(next_event(e));
       if (e.event.type == YAML_MAPPING_END_EVENT) return out;
-      if (e.event.type != YAML_SCALAR_EVENT) return bad(e.event, "a key must be a string");
+      if (e.event.type != YAML_SCALAR_EVENT) return error_at(e.event, "a key must be a string");
       const std::string key(text_of(e.event.data.scalar.value, e.event.data.scalar.length));
-      if (out.contains(key)) return bad(e.event, "key \"" + key + "\" already set in map");
-      TRYV(next(e));
-      TRY(out[key], node(e.event, depth + 1));
+      if (out.contains(key)) return error_at(e.event, "key \"" + key + "\" already set in map");
+      TRYV(next_event(e));
+      TRY(out[key], read_node(e.event, depth + 1));
     }
   }
 
@@ -140,6 +142,6 @@ class Reader {
 
 }  // namespace
 
-Result<Json> parse_yaml(std::string_view text) { return Reader(text).document(); }
+Result<Json> parse_yaml(std::string_view text) { return Reader(text).read_document(); }
 
 }  // namespace panal

@@ -5,7 +5,7 @@
 namespace panal {
 namespace {
 
-YamlNode made(YamlNode::Kind kind, std::string text, YamlMark mark) {
+YamlNode make_node(YamlNode::Kind kind, std::string text, YamlMark mark) {
   YamlNode node;
   node.kind = kind;
   node.text = std::move(text);
@@ -15,14 +15,18 @@ YamlNode made(YamlNode::Kind kind, std::string text, YamlMark mark) {
 
 }  // namespace
 
-YamlNode YamlNode::of(std::string text, YamlMark mark) { return made(Kind::kText, std::move(text), mark); }
-YamlNode YamlNode::number(std::string text, YamlMark mark) {
-  const bool is_whole = text.find_first_of(".eIN") == std::string::npos;
-  return made(is_whole ? Kind::kInteger : Kind::kFloat, std::move(text), mark);
+YamlNode YamlNode::string(std::string text, YamlMark mark) {
+  return make_node(Kind::kString, std::move(text), mark);
 }
-YamlNode YamlNode::boolean(bool on, YamlMark mark) { return made(Kind::kBool, on ? "true" : "false", mark); }
-YamlNode YamlNode::list(YamlMark mark) { return made(Kind::kList, "", mark); }
-YamlNode YamlNode::map(YamlMark mark) { return made(Kind::kMap, "", mark); }
+YamlNode YamlNode::number(std::string text, YamlMark mark) {
+  const bool is_integer = text.find_first_of(".eIN") == std::string::npos;
+  return make_node(is_integer ? Kind::kInteger : Kind::kFloat, std::move(text), mark);
+}
+YamlNode YamlNode::boolean(bool value, YamlMark mark) {
+  return make_node(Kind::kBool, value ? "true" : "false", mark);
+}
+YamlNode YamlNode::list(YamlMark mark) { return make_node(Kind::kList, "", mark); }
+YamlNode YamlNode::map(YamlMark mark) { return make_node(Kind::kMap, "", mark); }
 
 const YamlNode* YamlNode::find(std::string_view key) const {
   for (const YamlEntry& entry : entries) {
@@ -34,7 +38,7 @@ YamlNode* YamlNode::find(std::string_view key) {
   return const_cast<YamlNode*>(std::as_const(*this).find(key));
 }
 YamlNode& YamlNode::at(std::string_view key) {
-  if (YamlNode* there = find(key)) return *there;
+  if (YamlNode* found = find(key)) return *found;
   entries.push_back({std::string(key), mark, {}});
   return entries.back().value;
 }
@@ -42,8 +46,8 @@ void YamlNode::erase(std::string_view key) {
   std::erase_if(entries, [&](const YamlEntry& entry) { return entry.key == key; });
 }
 std::string YamlNode::text_of(std::string_view key) const {
-  const YamlNode* there = find(key);
-  return there && there->is_single() ? there->text : "";
+  const YamlNode* found = find(key);
+  return found && found->is_scalar() ? found->text : "";
 }
 
 }  // namespace panal

@@ -18,19 +18,19 @@ TEST_CASE("YAML becomes JSON") {
 }
 
 TEST_CASE("YAML that is not taken says where") {
-  const auto why = [](std::string_view text) {
-    const auto made = as_json(text);
-    return made ? *made : made.error().message;
+  const auto error_of = [](std::string_view text) {
+    const auto result = as_json(text);
+    return result ? *result : result.error().message;
   };
-  CHECK(why("a: &x 1\nb: *x\n") == "yaml: line 2: aliases are not supported");
-  CHECK(why("a: 1\na: 2\n") == "yaml: line 2: key \"a\" already set in map");
-  CHECK(why("a: 1\n---\nb: 2\n") == "yaml: line 2: multiple documents are not supported");
-  CHECK(why("a: !!int 3\n") == "yaml: line 1: tags are not supported");
-  CHECK(why("? [a]\n: 1\n") == "yaml: line 1: a key must be a string");
-  CHECK(why("") == "yaml: the document is empty");
-  CHECK(why(std::string(100, '[')).find("nested too deeply") != std::string::npos);
-  CHECK(why("a: [1\n").starts_with("yaml: line "));
-  CHECK(why("\tx: 1").starts_with("yaml: line "));
+  CHECK(error_of("a: &x 1\nb: *x\n") == "yaml: line 2: aliases are not supported");
+  CHECK(error_of("a: 1\na: 2\n") == "yaml: line 2: key \"a\" already set in map");
+  CHECK(error_of("a: 1\n---\nb: 2\n") == "yaml: line 2: multiple documents are not supported");
+  CHECK(error_of("a: !!int 3\n") == "yaml: line 1: tags are not supported");
+  CHECK(error_of("? [a]\n: 1\n") == "yaml: line 1: a key must be a string");
+  CHECK(error_of("") == "yaml: the document is empty");
+  CHECK(error_of(std::string(100, '[')).find("nested too deeply") != std::string::npos);
+  CHECK(error_of("a: [1\n").starts_with("yaml: line "));
+  CHECK(error_of("\tx: 1").starts_with("yaml: line "));
 }
 
 }  // namespace panal

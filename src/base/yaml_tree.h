@@ -18,7 +18,7 @@ struct YamlMark {
 
 struct YamlEntry;
 struct YamlNode {
-  enum class Kind { kNull, kBool, kInteger, kFloat, kText, kList, kMap };
+  enum class Kind { kNull, kBool, kInteger, kFloat, kString, kList, kMap };
   Kind kind = Kind::kNull;
   std::string text;  // of a single value, as Go prints it
   std::string tag;   // "!name"; standard ones are done with
@@ -26,17 +26,17 @@ struct YamlNode {
   std::vector<YamlEntry> entries;
   YamlMark mark;
 
-  static YamlNode of(std::string text, YamlMark mark = {});
+  static YamlNode string(std::string text, YamlMark mark = {});
   static YamlNode number(std::string text, YamlMark mark = {});
-  static YamlNode boolean(bool on, YamlMark mark = {});
+  static YamlNode boolean(bool value, YamlMark mark = {});
   static YamlNode list(YamlMark mark = {});
   static YamlNode map(YamlMark mark = {});
 
   bool is_null() const { return kind == Kind::kNull; }
-  bool is_text() const { return kind == Kind::kText; }
+  bool is_string() const { return kind == Kind::kString; }
   bool is_list() const { return kind == Kind::kList; }
   bool is_map() const { return kind == Kind::kMap; }
-  bool is_single() const { return !is_list() && !is_map(); }
+  bool is_scalar() const { return !is_list() && !is_map(); }
   bool is_true() const { return kind == Kind::kBool && text == "true"; }
 
   /// Of a map; null: there is none.

@@ -23,24 +23,25 @@ struct BuildContext {
 
 /// What --build-context has under a name: an image, an address, or a folder.
 struct NamedContext {
-  std::string address;
+  std::string url;
   std::string image_id, image_name;  // image_name: it may have to be pulled
-  BuildContext folder;
+  BuildContext files;
 };
 
 class BuildClient {
  public:
   virtual ~BuildClient() = default;
   /// Brings the context. `paths`: what is needed of it; nullopt: all.
-  virtual Task<Result<BuildContext>> context(std::optional<std::vector<std::string>> paths) = 0;
-  virtual Task<Result<std::optional<NamedContext>>> named(std::string name) = 0;
+  virtual Task<Result<BuildContext>> load_context(std::optional<std::vector<std::string>> paths) = 0;
+  virtual Task<Result<std::optional<NamedContext>>> find_named_context(std::string name) = 0;
   /// None: the client has no such secret.
-  virtual Task<Result<std::optional<std::string>>> secret(std::string id) = 0;
+  virtual Task<Result<std::optional<std::string>>> get_secret(std::string id) = 0;
   /// The client's SSH agent at a socket of this path, until it is ended; null: the client has none.
-  virtual Task<Result<std::unique_ptr<LocalListener>>> agent(std::string id, std::string path) = 0;
+  virtual Task<Result<std::unique_ptr<LocalListener>>> forward_ssh_agent(std::string id,
+                                                                         std::string path) = 0;
   /// What other builds have done, as far as this client names it.
-  virtual Task<std::vector<CacheImage>> caches() = 0;
-  virtual Task<Result<RegistryAuth>> credentials(std::string registry) = 0;
+  virtual Task<std::vector<CacheImage>> import_caches() = 0;
+  virtual Task<Result<RegistryAuth>> get_credentials(std::string registry) = 0;
 };
 
 }  // namespace panal

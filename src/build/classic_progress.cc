@@ -5,93 +5,95 @@
 
 namespace panal {
 
-static constexpr size_t kMostPending = 1 << 20;
+static constexpr size_t kMaxPendingBytes = 1 << 20;
 
-std::string Transcript::line(std::string_view text) {
+std::string ClassicProgress::stream_line(std::string_view text) {
   return dump(JsonObject{{"stream", to_utf8(text)}}) + "\r\n";
 }
 
-Task<void> Transcript::say(size_t part, std::string text) {
+Task<void> ClassicProgress::emit(size_t stage, std::string text) {
   if (quiet_) co_return;
-  Part& p = parts_.at(part);
-  while (p.pending.size() > kMostPending && !abandoned_) (void)co_await changed_.wait(loop_);
+  StageBuffer& buffer = stages_.at(stage);
+  while (buffer.pending.size() > kMaxPendingBytes && !abandoned_) (void)co_await changed_.wait(loop_);
   if (abandoned_) co_return;
-  p.pending += line(text);
-  if (part == current_) changed_.notify(loop_);
+  buffer.pending += stream_line(text);
+  if (stage == current_stage_) changed_.notify(loop_);
 }
 
-std::string Transcript::head(int number, const std::string& text) const {
-  return "Step " + std::to_string(number) + "/" + std::to_string(steps_) + " : " + text + "\n";
+std::string ClassicProgress::step_header(int number, const std::string& text) const {
+  return "Step " + std::to_string(number) + "/" + std::to_string(step_count_) + " : " + text + "\n";
 }
 
-void Transcript::plan(const Dockerfile& file, const BuildPlan& plan) {
-  steps_ = plan.steps;
+void ClassicProgress::plan(const Dockerfile& file, const BuildPlan& plan) {
+  step_count_ = plan.step_count;
   int number = 0;
-  if (quiet_ || parts_.empty()) return;
-  for (const auto& in : file.arguments) parts_[0].pending += line(head(++number, in.text));
+  if (quiet_ || stages_.empty()) return;
+  for (const auto& instruction : file.arguments)
+    stages_[0].pending += stream_line(step_header(++number, instruction.text));
 }
 
-Task<void> Transcript::warning(std::string text) { return say(0, "[Warning] " + text + "\n"); }
+Task<void> ClassicProgress::on_warning(std::string text) { return emit(0, "[Warning] " + text + "\n"); }
 
-Task<void> Transcript::begin(size_t stage, int number, const Instruction& step, const Variables&) {
-  return say(stage, head(number, step.text));
+Task<void> ClassicProgress::on_step_started(size_t stage, int number, const Instruction& step,
+                                            const Variables&) {
+  return emit(stage, step_header(number, step.text));
 }
 
-Task<void> Transcript::triggers(size_t stage, size_t count) {
-  return say(stage,
-             "# Executing " + std::to_string(count) + " build trigger" + (count == 1 ? "" : "s") + "\n");
+Task<void> ClassicProgress::on_triggers(size_t stage, size_t count) {
+  return emit(stage,
+              "# Executing " + std::to_string(count) + " build trigger" + (count == 1 ? "" : "s") + "\n");
 }
 
-Task<void> Transcript::cached(size_t stage) { return say(stage, " ---> Using cache\n"); }
+Task<void> ClassicProgress::on_cache_hit(size_t stage) { return emit(stage, " ---> Using cache\n"); }
 
-Task<void> Transcript::container(size_t stage, std::string id) {
-  return say(stage, " ---> Running in " + id.substr(0, 12) + "\n");
+Task<void> ClassicProgress::on_container_created(size_t stage, std::string id) {
+  return emit(stage, " ---> Running in " + id.substr(0, 12) + "\n");
 }
 
-Task<void> Transcript::output(size_t stage, int stream, std::string data) {
-  return say(stage, stream == 2 ? "\033[91m" + data + "\033[0m" : std::move(data));
+Task<void> ClassicProgress::on_output(size_t stage, int stream, std::string data) {
+  return emit(stage, stream == 2 ? "\033[91m" + data + "\033[0m" : std::move(data));
 }
 
-Task<void> Transcript::removed(size_t stage, std::string container_id) {
-  return say(stage, "Removing intermediate container " + container_id.substr(0, 12) + "\n");
+Task<void> ClassicProgress::on_container_removed(size_t stage, std::string container_id) {
+  return emit(stage, "Removing intermediate container " + container_id.substr(0, 12) + "\n");
 }
 
-void Transcript::progress(size_t stage, const ProgressLine& line) {
-  Part& p = parts_.at(stage);
-  if (quiet_ || abandoned_ || (line.current > 0 && p.pending.size() > kMostPending)) return;
-  p.pending += progress_json(line);
-  if (stage == current_) changed_.notify(loop_);
+void ClassicProgress::on_progress(size_t stage, const ProgressLine& line) {
+  StageBuffer& buffer = stages_.at(stage);
+  if (quiet_ || abandoned_ || (line.current > 0 && buffer.pending.size() > kMaxPendingBytes)) return;
+  buffer.pending += progress_json(line);
+  if (stage == current_stage_) changed_.notify(loop_);
 }
 
-Task<void> Transcript::end(size_t stage, std::string image_id) {
-  return say(stage, " ---> " + short_digest(image_id) + "\n");
+Task<void> ClassicProgress::on_step_finished(size_t stage, std::string image_id) {
+  return emit(stage, " ---> " + short_digest(image_id) + "\n");
 }
 
-void Transcript::end_stage(size_t stage, const std::string& image_id) {
+void ClassicProgress::on_stage_finished(size_t stage, const std::string& image_id) {
   if (!image_id.empty())
-    parts_.at(stage).pending += dump(JsonObject{{"aux", JsonObject{{"ID", image_id}}}}) + "\r\n";
-  parts_.at(stage).ended = true;
+    stages_.at(stage).pending += dump(JsonObject{{"aux", JsonObject{{"ID", image_id}}}}) + "\r\n";
+  stages_.at(stage).finished = true;
   changed_.notify(loop_);
 }
 
-Task<std::string> Transcript::next() {
-  while (current_ < parts_.size()) {
-    Part& p = parts_[current_];
-    if (!p.pending.empty()) {
-      std::string out = std::move(p.pending);
-      p.pending.clear();
+Task<std::string> ClassicProgress::next() {
+  while (current_stage_ < stages_.size()) {
+    StageBuffer& buffer = stages_[current_stage_];
+    if (!buffer.pending.empty()) {
+      std::string out = std::move(buffer.pending);
+      buffer.pending.clear();
       changed_.notify(loop_);
       co_return out;
     }
-    if (p.ended)
-      ++current_;
+    if (buffer.finished)
+      ++current_stage_;
     else
       (void)co_await changed_.wait(loop_);
   }
   co_return "";
 }
 
-void Transcript::abandon() {
+void ClassicProgress::abandon() {
   abandoned_ = true;
   changed_.notify(loop_);
 }

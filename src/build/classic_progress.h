@@ -10,40 +10,42 @@
 
 namespace panal {
 
-class Transcript final : public BuildReport {
+class ClassicProgress final : public BuildReporter {
  public:
   /// `quiet`: nothing is told but errors and the end.
-  Transcript(Loop& loop, size_t parts, bool quiet) : loop_(loop), parts_(parts), quiet_(quiet) {}
+  ClassicProgress(Loop& loop, size_t stage_count, bool quiet)
+      : loop_(loop), stages_(stage_count), quiet_(quiet) {}
   /// What comes next; empty when all parts have ended.
   Task<std::string> next();
   /// Nobody listens any more: nothing waits.
   void abandon();
-  static std::string line(std::string_view text);
+  static std::string stream_line(std::string_view text);
 
   void plan(const Dockerfile& file, const BuildPlan& plan) override;
-  Task<void> warning(std::string text) override;
-  Task<void> begin(size_t stage, int number, const Instruction& step, const Variables& variables) override;
-  Task<void> triggers(size_t stage, size_t count) override;
-  Task<void> cached(size_t stage) override;
-  Task<void> container(size_t stage, std::string id) override;
-  Task<void> output(size_t stage, int stream, std::string data) override;
-  Task<void> removed(size_t stage, std::string container_id) override;
-  void progress(size_t stage, const ProgressLine& line) override;
-  Task<void> end(size_t stage, std::string image_id) override;
-  void failed(size_t, const Error&) override {}
-  void end_stage(size_t stage, const std::string& image_id = {}) override;
+  Task<void> on_warning(std::string text) override;
+  Task<void> on_step_started(size_t stage, int number, const Instruction& step,
+                             const Variables& variables) override;
+  Task<void> on_triggers(size_t stage, size_t count) override;
+  Task<void> on_cache_hit(size_t stage) override;
+  Task<void> on_container_created(size_t stage, std::string id) override;
+  Task<void> on_output(size_t stage, int stream, std::string data) override;
+  Task<void> on_container_removed(size_t stage, std::string container_id) override;
+  void on_progress(size_t stage, const ProgressLine& line) override;
+  Task<void> on_step_finished(size_t stage, std::string image_id) override;
+  void on_stage_failed(size_t, const Error&) override {}
+  void on_stage_finished(size_t stage, const std::string& image_id = {}) override;
 
  private:
-  struct Part {
+  struct StageBuffer {
     std::string pending;
-    bool ended = false;
+    bool finished = false;
   };
-  Task<void> say(size_t part, std::string text);
-  std::string head(int number, const std::string& text) const;
+  Task<void> emit(size_t stage, std::string text);
+  std::string step_header(int number, const std::string& text) const;
   Loop& loop_;
-  std::vector<Part> parts_;
-  size_t current_ = 0;
-  int steps_ = 0;
+  std::vector<StageBuffer> stages_;
+  size_t current_stage_ = 0;
+  int step_count_ = 0;
   bool quiet_, abandoned_ = false;
   Event changed_;
 };

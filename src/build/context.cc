@@ -11,96 +11,98 @@
 
 namespace panal {
 
-static constexpr int64_t kMostRemote = 64LL << 30;
+static constexpr int64_t kMaxRemoteContextBytes = 64LL << 30;
 static constexpr size_t kMaxDockerfileBytes = 16 << 20;
 
 // The header that the client's secrets GIT_AUTH_HEADER or GIT_AUTH_TOKEN give; one named NAME.HOST comes
 // first.
 static Task<std::string> git_authorization(BuildClient& client, std::string url) {
-  const size_t begin = url.find("//") + 2;
-  const std::string authority = url.substr(begin, url.find('/', begin) - begin);
+  const size_t host_start = url.find("//") + 2;
+  const std::string authority = url.substr(host_start, url.find('/', host_start) - host_start);
   const std::vector<std::string> suffixes = {"." + authority.substr(authority.rfind('@') + 1), ""};
   for (const auto& suffix : suffixes) {
     // A client that was given no secrets does not offer the service, so an error means that there is none.
-    if (const auto header = co_await client.secret("GIT_AUTH_HEADER" + suffix); header && *header)
+    if (const auto header = co_await client.get_secret("GIT_AUTH_HEADER" + suffix); header && *header)
       co_return std::string(trim(**header));
-    if (const auto token = co_await client.secret("GIT_AUTH_TOKEN" + suffix); token && *token)
-      co_return "basic " + base64("x-access-token:" + std::string(trim(**token)));
+    if (const auto token = co_await client.get_secret("GIT_AUTH_TOKEN" + suffix); token && *token)
+      co_return "basic " + base64_encode("x-access-token:" + std::string(trim(**token)));
   }
   co_return "";
 }
 
 // Checks out with the credentials of a BuildKit client: its secrets for HTTP, its default agent for SSH.
-static Task<Result<>> check_out_as_client(BuildParts& parts, BuildClient& client, RepositoryWish wish) {
-  const std::string directory = wish.private_dir;
-  CO_TRYV(parts.layers.mount_shm(directory, 1 << 20, Layers::Ids::kAsStored));
+static Task<Result<>> check_out_with_client_credentials(BuildDeps& deps, BuildClient& client,
+                                                        GitCheckoutOptions options) {
+  const std::string directory = options.private_dir;
+  CO_TRYV(deps.layers.mount_shm(directory, 1 << 20, LayerStore::IdMapping::kAsStored));
   std::unique_ptr<LocalListener> agent;
   const auto work = [&]() -> Task<Result<>> {
-    if (wish.url.starts_with("http")) {
-      wish.authorization = co_await git_authorization(client, wish.url);
-    } else if (!wish.url.starts_with("git://")) {
-      CO_TRY(agent, co_await client.agent("default", directory + "/agent"));
-      if (agent) wish.ssh_agent = directory + "/agent";
+    if (options.url.starts_with("http")) {
+      options.authorization = co_await git_authorization(client, options.url);
+    } else if (!options.url.starts_with("git://")) {
+      CO_TRY(agent, co_await client.forward_ssh_agent("default", directory + "/agent"));
+      if (agent) options.ssh_agent = directory + "/agent";
     }
-    co_return co_await parts.repositories.check_out(wish);
+    co_return co_await deps.repositories.checkout(options);
   };
-  auto done = co_await work();
-  if (agent) co_await agent->end();
-  parts.layers.unmount_shm(directory);
-  co_return done;
+  auto result = co_await work();
+  if (agent) co_await agent->shutdown();
+  deps.layers.unmount_shm(directory);
+  co_return result;
 }
 
-Task<Result<std::string>> Build::check_out(std::string remote, bool keep_git_dir, std::string commit) {
-  CO_TRY(const GitReference from, parse_git_reference(remote));
-  if (!commit.empty() && !from.commit.empty() && commit != from.commit)
+Task<Result<std::string>> Build::check_out_repository(std::string remote, bool keep_git_dir,
+                                                      std::string commit) {
+  CO_TRY(const GitReference reference, parse_git_reference(remote));
+  if (!commit.empty() && !reference.commit.empty() && commit != reference.commit)
     co_return fail(Code::kInvalid,
-                   "checksum mismatch \"" + commit + "\" != \"" + from.commit.substr(0, 128) + "\"");
-  RepositoryWish wish;
-  wish.url = from.url;
-  wish.ref = from.ref;
-  wish.commit = commit.empty() ? from.commit : std::move(commit);
-  wish.dir = new_path("repository");
-  wish.keep_git_dir = from.keep_git_dir.value_or(keep_git_dir);
-  wish.submodules = from.submodules;
-  CO_TRYV(make_dirs(wish.dir, 0755));
-  const std::string dir = wish.dir;
+                   "checksum mismatch \"" + commit + "\" != \"" + reference.commit.substr(0, 128) + "\"");
+  GitCheckoutOptions options;
+  options.url = reference.url;
+  options.ref = reference.ref;
+  options.commit = commit.empty() ? reference.commit : std::move(commit);
+  options.dir = new_path("repository");
+  options.keep_git_dir = reference.keep_git_dir.value_or(keep_git_dir);
+  options.submodules = reference.submodules;
+  CO_TRYV(make_dirs(options.dir, 0755));
+  const std::string dir = options.dir;
   if (client_) {
-    wish.private_dir = new_path("git");
-    CO_TRYV(co_await check_out_as_client(parts_, *client_, std::move(wish)));
+    options.private_dir = new_path("git");
+    CO_TRYV(co_await check_out_with_client_credentials(deps_, *client_, std::move(options)));
   } else {
-    CO_TRYV(co_await parts_.repositories.check_out(std::move(wish)));
+    CO_TRYV(co_await deps_.repositories.checkout(std::move(options)));
   }
-  if (from.folder.empty()) co_return dir;
-  const std::string shown = new_path("bind");
-  CO_TRYV(parts_.layers.bind_in_root(dir, from.folder, shown));
-  co_return shown;
+  if (reference.subdir.empty()) co_return dir;
+  const std::string subdir_mount = new_path("bind");
+  CO_TRYV(deps_.layers.bind_in_root(dir, reference.subdir, subdir_mount));
+  co_return subdir_mount;
 }
 
 // The CLI's tar with a Dockerfile from standard input ends with its last file's last byte; the block is
 // filled up here.
-static Source whole_blocks(Source body, Hasher& hasher) {
+static Source pad_to_tar_blocks(Source body, Hasher& hasher) {
   const auto bytes = std::make_shared<size_t>(0);
   return [body = std::move(body), bytes, &hasher]() -> Task<Result<std::string>> {
-    CO_TRY(std::string piece, co_await body());
-    if (piece.empty() && *bytes % 512) piece.assign(512 - *bytes % 512, '\0');
-    *bytes += piece.size();
-    hasher.add(piece);
-    co_return piece;
+    CO_TRY(std::string chunk, co_await body());
+    if (chunk.empty() && *bytes % 512) chunk.assign(512 - *bytes % 512, '\0');
+    *bytes += chunk.size();
+    hasher.update(chunk);
+    co_return chunk;
   };
 }
 
 // Everything in a context is root's.
-Task<Result<>> Build::unpack(Source tar, std::string root) {
-  Tree tree;
+Task<Result<>> Build::extract_context(Source tar, std::string root) {
+  RootfsView tree;
   tree.root = std::move(root);
-  Placing placing;
-  placing.owner = {0, 0};
-  co_return co_await parts_.files.write(std::move(tree), "/", placing, std::move(tar));
+  ExtractOptions extract_options;
+  extract_options.owner = {0, 0};
+  co_return co_await deps_.files.extract_archive(std::move(tree), "/", extract_options, std::move(tar));
 }
 
 // Appends to `data` until it has `bytes` or the source ends.
-static Task<Result<>> read_at_least(const Source& source, size_t bytes, std::string& data) {
-  while (data.size() < bytes) {
+static Task<Result<>> read_at_least(const Source& source, size_t min_bytes, std::string& data) {
+  while (data.size() < min_bytes) {
     CO_TRY(const std::string chunk, co_await source());
     if (chunk.empty()) break;
     data += chunk;
@@ -116,70 +118,70 @@ static Source with_prefix(std::string prefix, Source rest) {
   };
 }
 
-Task<Result<>> Build::take_context(Source body) {
-  if (!request_.remote.empty()) co_return co_await take_remote();
+Task<Result<>> Build::load_context(Source body) {
+  if (!request_.remote.empty()) co_return co_await load_remote_context();
   if (client_) {  // BuildKit also accepts a Dockerfile in place of the archive
-    std::string begin;
-    CO_TRYV(co_await read_at_least(body, kArchiveMagicBytes, begin));
-    if (!is_archive(begin)) {
-      if (begin.size() >= kArchiveMagicBytes)
-        CO_TRYV(co_await read_at_least(body, kMaxDockerfileBytes, begin));
-      if (begin.size() >= kMaxDockerfileBytes)
+    std::string head;
+    CO_TRYV(co_await read_at_least(body, kArchiveMagicBytes, head));
+    if (!is_archive(head)) {
+      if (head.size() >= kArchiveMagicBytes) CO_TRYV(co_await read_at_least(body, kMaxDockerfileBytes, head));
+      if (head.size() >= kMaxDockerfileBytes)
         co_return fail(Code::kTooLarge, "the build context is neither a tar archive nor a Dockerfile");
       request_.dockerfile = "Dockerfile";
-      co_return write_file(context_.root + "/Dockerfile", begin, 0644);
+      co_return write_file(context_.root + "/Dockerfile", head, 0644);
     }
-    body = with_prefix(std::move(begin), std::move(body));
+    body = with_prefix(std::move(head), std::move(body));
   }
-  const auto hasher = parts_.layers.hasher();
-  CO_TRYV(co_await unpack(whole_blocks(std::move(body), *hasher), context_.root));
-  context_.identity = hasher->end();
+  const auto hasher = deps_.layers.hasher();
+  CO_TRYV(co_await extract_context(pad_to_tar_blocks(std::move(body), *hasher), context_.root));
+  context_.identity = hasher->finish();
   co_return Result<>{};
 }
 
-Task<Result<>> Build::take_remote() {
-  const bool keep_git_dir = client_ && parse_bool(argument("BUILDKIT_CONTEXT_KEEP_GIT_DIR")) == true;
+Task<Result<>> Build::load_remote_context() {
+  const bool keep_git_dir = client_ && parse_bool(build_arg("BUILDKIT_CONTEXT_KEEP_GIT_DIR")) == true;
   CO_TRY(context_, co_await fetch_context(request_.remote, keep_git_dir));
   if (context_.only_dockerfile) request_.dockerfile = "Dockerfile";  // whatever was asked for
   co_return Result<>{};
 }
 
-Task<Result<std::string>> Build::fetch(std::string address, BuildClient& client) {
+Task<Result<std::string>> Build::fetch_remote_context(std::string address, BuildClient& client) {
   client_ = &client;
-  CO_TRYV(begin());
+  CO_TRYV(create_work_dir());
   CO_TRY(const BuildContext context, co_await fetch_context(std::move(address)));
   co_return context.root;
 }
 
 Task<Result<BuildContext>> Build::fetch_context(std::string url, bool keep_git_dir) {
   BuildContext out;
-  if (is_repository(url)) {
-    CO_TRY(out.root, co_await check_out(url, keep_git_dir));
+  if (is_git_repository(url)) {
+    CO_TRY(out.root, co_await check_out_repository(url, keep_git_dir));
     co_return out;
   }
   if (!url.starts_with("http://") && !url.starts_with("https://"))
     co_return fail(Code::kInvalid,
                    "remote context is neither a URL nor a git repository: " + url.substr(0, 256));
   const std::string file = new_path("remote");
-  HttpCall get{.url = url, .save_file = file, .limit_bytes = kMostRemote, .halt = halt_};
-  CO_TRY(HttpAnswer answer, co_await follow_redirects(parts_.http, std::move(get)));
-  if (answer.status != 200)
+  HttpClientRequest download{
+      .url = url, .save_file = file, .limit_bytes = kMaxRemoteContextBytes, .cancel = cancel_};
+  CO_TRY(HttpResponse response, co_await follow_redirects(deps_.http, std::move(download)));
+  if (response.status != 200)
     co_return fail(Code::kInvalid,
-                   "error downloading remote context " + url + ": status " + std::to_string(answer.status));
+                   "error downloading remote context " + url + ": status " + std::to_string(response.status));
   out.root = new_path("context");
   CO_TRYV(make_dirs(out.root, 0755));
-  const auto opened = std::make_shared<Fd>(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  std::string begin(kArchiveMagicBytes, '\0');
-  if (!*opened || ::pread(opened->get(), begin.data(), begin.size(), 0) < 0)
+  const auto fd = std::make_shared<Fd>(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  std::string head(kArchiveMagicBytes, '\0');
+  if (!*fd || ::pread(fd->get(), head.data(), head.size(), 0) < 0)
     co_return fail(sys_error(errno, "read", file));
   // Servers label a Dockerfile in many ways, so the content decides. Very old tar formats have no magic.
-  if (!is_archive(begin) && !answer.headers["content-type"].contains("tar")) {
+  if (!is_archive(head) && !response.headers["content-type"].contains("tar")) {
     out.only_dockerfile = true;
     CO_TRY(const std::string text, read_file(file, kMaxDockerfileBytes));
     CO_TRYV(write_file(out.root + "/Dockerfile", text, 0644));
     co_return out;
   }
-  CO_TRYV(co_await unpack(file_source(parts_.loop, opened), out.root));
+  CO_TRYV(co_await extract_context(file_source(deps_.loop, fd), out.root));
   co_return out;
 }
 

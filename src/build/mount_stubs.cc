@@ -13,37 +13,39 @@ namespace panal {
 namespace {
 
 // Overlayfs notes where a folder was copied from: one that the layers below have stays.
-bool is_below(const std::string& path) {
+bool exists_in_lower_layer(const std::string& path) {
   return ::lgetxattr(path.c_str(), overlay_attribute("origin").c_str(), nullptr, 0) >= 0;
 }
 
-bool is_folder(const std::string& path) {
-  struct stat s{};
-  return ::lstat(path.c_str(), &s) == 0 && S_ISDIR(s.st_mode);
+bool is_real_directory(const std::string& path) {
+  struct stat info{};
+  return ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
 }
 
 // No part of the way may be a link: it would lead out of the changes.
-bool has_way(const std::string& changes, const std::string& target) {
-  std::string at = changes;
-  const auto parts = split(target.substr(1), '/');
-  for (size_t i = 0; i + 1 < parts.size(); ++i)
-    if (!is_folder(at += "/" + parts[i])) return false;
+bool has_real_parent_dirs(const std::string& upper_dir, const std::string& target) {
+  std::string path = upper_dir;
+  const auto components = split(target.substr(1), '/');
+  for (size_t i = 0; i + 1 < components.size(); ++i)
+    if (!is_real_directory(path += "/" + components[i])) return false;
   return true;
 }
 
 }  // namespace
 
-void remove_mount_stubs(const std::string& changes, const std::vector<std::string>& targets) {
-  for (const auto& given : targets) {
-    std::string target = clean_path(given);
+void remove_mount_stubs(const std::string& upper_dir, const std::vector<std::string>& targets) {
+  for (const auto& mount_target : targets) {
+    std::string target = clean_path(mount_target);
     if (!target.starts_with('/')) target.insert(0, "/");
-    if (target == "/" || !has_way(changes, target)) continue;
-    struct stat s{};
-    std::string path = changes + target;
-    if (::lstat(path.c_str(), &s) != 0) continue;
-    if (!S_ISREG(s.st_mode) || s.st_size != 0 || is_below(path) || ::unlink(path.c_str()) != 0) continue;
-    for (path.resize(path.rfind('/')); path.size() > changes.size(); path.resize(path.rfind('/')))
-      if (is_below(path) || ::rmdir(path.c_str()) != 0) break;
+    if (target == "/" || !has_real_parent_dirs(upper_dir, target)) continue;
+    struct stat info{};
+    std::string path = upper_dir + target;
+    if (::lstat(path.c_str(), &info) != 0) continue;
+    if (!S_ISREG(info.st_mode) || info.st_size != 0 || exists_in_lower_layer(path) ||
+        ::unlink(path.c_str()) != 0)
+      continue;
+    for (path.resize(path.rfind('/')); path.size() > upper_dir.size(); path.resize(path.rfind('/')))
+      if (exists_in_lower_layer(path) || ::rmdir(path.c_str()) != 0) break;
   }
 }
 

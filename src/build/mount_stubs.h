@@ -7,6 +7,6 @@
 namespace panal {
 
 /// `changes`: what the command has changed, no longer mounted. `targets`: absolute paths in the container.
-void remove_mount_stubs(const std::string& changes, const std::vector<std::string>& targets);
+void remove_mount_stubs(const std::string& upper_dir, const std::vector<std::string>& targets);
 
 }  // namespace panal

@@ -11,17 +11,17 @@ namespace panal {
 TEST_CASE("what was only mounted on leaves nothing in a layer") {
   const std::filesystem::path root = std::filesystem::temp_directory_path() / "panal-stubs";
   std::filesystem::remove_all(root);
-  const auto make = [&](const std::string& path, const std::string& text) {
+  const auto create_file = [&](const std::string& path, const std::string& text) {
     std::filesystem::create_directories((root / path).parent_path());
     std::ofstream(root / path) << text;
   };
-  make("run/secrets/tok", "");
-  make("etc/kept", "text");
-  make("etc/hosts", "");
-  make("work/full", "written");
+  create_file("run/secrets/tok", "");
+  create_file("etc/kept", "text");
+  create_file("etc/hosts", "");
+  create_file("work/full", "written");
   std::filesystem::create_directories(root / "cache/deep/folder");
   std::filesystem::create_directories(root / "outside");
-  make("outside/file", "");
+  create_file("outside/file", "");
   std::filesystem::create_symlink("outside", root / "link");
   remove_mount_stubs(root, {"/run/secrets/tok", "/etc/hosts", "/cache/deep/folder/", "/work/full",
                             "/link/file", "/not/there", "/", "/run/../outside"});

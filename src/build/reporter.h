@@ -8,25 +8,26 @@
 
 namespace panal {
 
-class BuildReport {
+class BuildReporter {
  public:
-  virtual ~BuildReport() = default;
+  virtual ~BuildReporter() = default;
   virtual void plan(const Dockerfile& file, const BuildPlan& plan) = 0;
-  virtual Task<void> warning(std::string text) = 0;
+  virtual Task<void> on_warning(std::string text) = 0;
   /// `number`: as BuildPlan counts them. `variables`: what the step's text may name.
-  virtual Task<void> begin(size_t stage, int number, const Instruction& step, const Variables& variables) = 0;
+  virtual Task<void> on_step_started(size_t stage, int number, const Instruction& step,
+                                     const Variables& variables) = 0;
   /// ONBUILD of the base: so many steps are done now.
-  virtual Task<void> triggers(size_t stage, size_t count) = 0;
-  virtual Task<void> cached(size_t stage) = 0;
-  virtual Task<void> container(size_t stage, std::string id) = 0;
+  virtual Task<void> on_triggers(size_t stage, size_t count) = 0;
+  virtual Task<void> on_cache_hit(size_t stage) = 0;
+  virtual Task<void> on_container_created(size_t stage, std::string id) = 0;
   /// Waits when nobody takes it. `stream`: 1 or 2.
-  virtual Task<void> output(size_t stage, int stream, std::string data) = 0;
-  virtual Task<void> removed(size_t stage, std::string container_id) = 0;
-  virtual void progress(size_t stage, const ProgressLine& line) = 0;
-  virtual Task<void> end(size_t stage, std::string image_id) = 0;
-  virtual void failed(size_t stage, const Error& error) = 0;
+  virtual Task<void> on_output(size_t stage, int stream, std::string data) = 0;
+  virtual Task<void> on_container_removed(size_t stage, std::string container_id) = 0;
+  virtual void on_progress(size_t stage, const ProgressLine& line) = 0;
+  virtual Task<void> on_step_finished(size_t stage, std::string image_id) = 0;
+  virtual void on_stage_failed(size_t stage, const Error& error) = 0;
   /// No more comes of this stage; "": it has made no image.
-  virtual void end_stage(size_t stage, const std::string& image_id = {}) = 0;
+  virtual void on_stage_finished(size_t stage, const std::string& image_id = {}) = 0;
 };
 
 }  // namespace panal

@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kMaxAttributeBytes = 64 << 10;  // the kernel's limit for a value and for a list of names
 
-std::optional<struct stat> stat_of(const std::string& path) {
+std::optional<struct stat> try_lstat(const std::string& path) {
   struct stat info{};
   if (path.empty() || ::lstat(path.c_str(), &info) != 0) return std::nullopt;
   return info;
@@ -47,15 +47,15 @@ Result<> copy_metadata(const std::string& from, const struct stat& info, const s
 
 // Applies the directory `from` of a layer to `to`, both in overlayfs format. Files are hard-linked, and no
 // symlink is followed. `base` is the same directory in the base image, or empty if nothing of it is visible.
-Result<> merge(const std::string& from, const std::string& to, const std::string& base) {
+Result<> merge_layer_dir(const std::string& from, const std::string& to, const std::string& base) {
   for (const auto& name : list_dir(from)) {
     const std::string source = from + "/" + name;
     const std::string target = to + "/" + name;
-    const std::string below = base.empty() ? "" : base + "/" + name;
-    const auto info = stat_of(source);
+    const std::string base_path = base.empty() ? "" : base + "/" + name;
+    const auto info = try_lstat(source);
     if (!info) return fail(sys_error(errno, "lstat", source));
-    const auto existing = stat_of(target);
-    const auto in_base = stat_of(below);
+    const auto existing = try_lstat(target);
+    const auto in_base = try_lstat(base_path);
 
     const bool replaces = !is_directory(info) || is_opaque(source) || (existing && !is_directory(existing));
     if (replaces && existing) TRYV(remove_tree(target));
@@ -69,7 +69,7 @@ Result<> merge(const std::string& from, const std::string& to, const std::string
     if (replaces && is_directory(in_base) &&
         ::lsetxattr(target.c_str(), overlay_attribute("opaque").c_str(), "y", 1, 0) != 0)
       return fail(sys_error(errno, "setxattr", target));
-    TRYV(merge(source, target, is_directory(in_base) && !is_opaque(target) ? below : ""));
+    TRYV(merge_layer_dir(source, target, is_directory(in_base) && !is_opaque(target) ? base_path : ""));
     TRYV(copy_metadata(source, *info, target));
   }
   return {};
@@ -77,9 +77,9 @@ Result<> merge(const std::string& from, const std::string& to, const std::string
 
 }  // namespace
 
-Task<Result<std::string>> squash_image(BuildParts& parts, SquashJob job) {
-  CO_TRY(const Image* image, parts.images.find(job.image_id));
-  Images::Commit commit;
+Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job) {
+  CO_TRY(const Image* image, deps.images.find(job.image_id));
+  Images::CommitOptions commit;
   commit.parent = job.base_id;
   commit.config = image->config;
   commit.author = image->author;
@@ -88,31 +88,31 @@ Task<Result<std::string>> squash_image(BuildParts& parts, SquashJob job) {
   commit.comment = "create new from " + job.image_id;
   size_t base_steps = 0;
   if (!job.base_id.empty()) {
-    CO_TRY(const Image* base, parts.images.find(job.base_id));
+    CO_TRY(const Image* base, deps.images.find(job.base_id));
     commit.chain_ids = base->chain_ids;
     commit.comment = "merge " + job.image_id + " to " + job.base_id;
     base_steps = base->history.size();
   }
   for (size_t i = base_steps; i < image->history.size(); ++i) {
-    commit.earlier.push_back(image->history[i]);
-    commit.earlier.back().empty_layer = true;
+    commit.preceding_history.push_back(image->history[i]);
+    commit.preceding_history.back().empty_layer = true;
   }
 
   std::vector<std::string> layers;
-  const std::vector<int64_t> numbers = parts.images.layer_numbers(*image);
+  const std::vector<int64_t> numbers = deps.images.layer_numbers(*image);
   for (size_t i = commit.chain_ids.size(); i < numbers.size(); ++i)
-    layers.push_back(parts.layers.layer_dir(numbers[i]));
+    layers.push_back(deps.layers.layer_dir(numbers[i]));
   const auto merge_all = [&]() -> Result<> {
     TRYV(make_dirs(job.directory, 0755));
-    for (const auto& layer : layers) TRYV(merge(layer, job.directory, job.base_root));
+    for (const auto& layer : layers) TRYV(merge_layer_dir(layer, job.directory, job.base_root));
     return {};
   };
-  CO_TRYV(co_await blocking(parts.loop, merge_all, Lane::kLong));
+  CO_TRYV(co_await blocking(deps.loop, merge_all, Lane::kLong));
 
-  const auto pack = [&](Sink sink) {
-    return parts.files.layer(job.directory, std::nullopt, std::move(sink));
+  const auto write_layer = [&](Sink sink) {
+    return deps.files.export_layer(job.directory, std::nullopt, std::move(sink));
   };
-  co_return co_await parts.images.commit(std::move(commit), pack);
+  co_return co_await deps.images.commit(std::move(commit), write_layer);
 }
 
 }  // namespace panal

@@ -12,6 +12,6 @@ struct SquashJob {
 };
 
 /// Returns the ID of the new image. Its history keeps every step.
-Task<Result<std::string>> squash_image(BuildParts& parts, SquashJob job);
+Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job);
 
 }  // namespace panal

@@ -9,66 +9,68 @@
 
 namespace panal {
 
-static constexpr const char* kPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+static constexpr const char* kDefaultPathEnv =
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 // Every image stores the whole history and environment, so an image for each ARG or ENV would make time and
 // memory quadratic. After this many in a stage, consecutive steps without a layer share one image.
 static constexpr int kMaxConfigImages = 32;
 
-std::string history_list(const std::vector<std::string>& words) {
+std::string history_list(const std::vector<std::string>& values) {
   std::string out = "[";
-  for (const auto& word : words) out += (out.size() == 1 ? "" : " ") + dump(Json(to_utf8(word)));
+  for (const auto& word : values) out += (out.size() == 1 ? "" : " ") + dump(Json(to_utf8(word)));
   return out + "]";
 }
 
-Result<std::string> history_text(const Instruction& in, const ImageDraft& draft, char escape,
+Result<std::string> history_text(const Instruction& instruction, const ImageDraft& draft, char escape,
                                  const Variables& variables) {
-  std::string out(word_name(in.word));
-  switch (in.word) {
-    case Word::kEnv:
-    case Word::kLabel:
-      for (const auto& [name, value] : in.pairs) {
+  std::string out(keyword_name(instruction.keyword));
+  switch (instruction.keyword) {
+    case Keyword::kEnv:
+    case Keyword::kLabel:
+      for (const auto& [name, value] : instruction.pairs) {
         TRY(const std::string key, expand_word(name, escape, variables));
         TRY(const std::string text, expand_word(value, escape, variables));
         out += " " + key + "=" + text;
       }
       return out;
-    case Word::kCmd:
+    case Keyword::kCmd:
       return out + " " + history_list(draft.config.cmd.value_or(std::vector<std::string>{}));
-    case Word::kEntrypoint:
+    case Keyword::kEntrypoint:
       return out + " " + history_list(draft.config.entrypoint.value_or(std::vector<std::string>{}));
-    case Word::kShell:
+    case Keyword::kShell:
       return out + " " + history_list(draft.config.shell);
-    case Word::kExpose: {
-      std::set<std::string> all;  // their order is no difference
-      for (const auto& word : in.args) {
+    case Keyword::kExpose: {
+      std::set<std::string> sorted_ports;  // their order is no difference
+      for (const auto& word : instruction.args) {
         TRY(const auto ports, expand_words(word, escape, variables));
-        all.insert(ports.begin(), ports.end());
+        sorted_ports.insert(ports.begin(), ports.end());
       }
-      for (const auto& port : all) out += " " + port;
+      for (const auto& port : sorted_ports) out += " " + port;
       return out;
     }
-    case Word::kVolume: {
+    case Keyword::kVolume: {
       std::vector<std::string> paths;
-      for (const auto& word : in.args) {
-        TRY(auto path, in.exec_form ? Result<std::string>(word) : expand_word(word, escape, variables));
+      for (const auto& word : instruction.args) {
+        TRY(auto path,
+            instruction.exec_form ? Result<std::string>(word) : expand_word(word, escape, variables));
         paths.push_back(std::move(path));
       }
       return out + " " + history_list(paths);
     }
-    case Word::kUser:
+    case Keyword::kUser:
       return out + " " + draft.config.user;
-    case Word::kStopsignal:
+    case Keyword::kStopsignal:
       return out + " " + draft.config.stop_signal;
-    case Word::kWorkdir:
+    case Keyword::kWorkdir:
       return out + " " + draft.config.working_dir;
     default:
-      return in.text;
+      return instruction.text;
   }
 }
 
-std::optional<std::string> StageRun::variable(const std::string& name) const {
-  if (late_args_.contains(name)) return args_.at(name);
+std::optional<std::string> StageBuilder::lookup_variable(const std::string& name) const {
+  if (args_overriding_env_.contains(name)) return args_.at(name);
   if (auto value = env_value(draft_.config.env, name)) return value;
   if (const auto it = args_.find(name); it != args_.end()) return it->second;
   if (is_proxy_arg(name))
@@ -76,270 +78,276 @@ std::optional<std::string> StageRun::variable(const std::string& name) const {
   return std::nullopt;
 }
 
-std::string StageRun::nop(const std::string& text) const {
+std::string StageBuilder::nop_history_text(const std::string& text) const {
   const auto& shell = draft_.config.shell;
   return (shell.empty() ? "/bin/sh -c" : join(shell, " ")) + " #(nop) " + text;
 }
 
-void StageRun::take_image(const std::string& id) {
+void StageBuilder::set_image(const std::string& id) {
   image_id_ = id;
   pin(id);
 }
 
-void StageRun::pin(const std::string& id) {
-  pins_.push_back(std::make_unique<Images::Pin>(parts_.images, std::vector<std::string>{id}));
+void StageBuilder::pin(const std::string& id) {
+  pins_.push_back(std::make_unique<Images::Pin>(deps_.images, std::vector<std::string>{id}));
 }
 
 // Whether an image of --cache-from is `id` or was built from it.
-bool StageRun::is_cache_source(const std::string& id) const {
-  const auto& all = parts_.images.all();
+bool StageBuilder::is_cache_source(const std::string& id) const {
+  const auto& all = deps_.images.all();
   for (const auto& source : build_.cache_images_) {
     std::set<std::string> seen;
-    for (auto at = all.find(source.image.id); at != all.end() && seen.insert(at->first).second;
-         at = all.find(at->second.parent))
-      if (at->first == id) return true;
+    for (auto ancestor = all.find(source.image.id);
+         ancestor != all.end() && seen.insert(ancestor->first).second;
+         ancestor = all.find(ancestor->second.parent))
+      if (ancestor->first == id) return true;
   }
   return false;
 }
 
 // In the classic builder, --cache-from replaces the local cache. In BuildKit it adds to it.
-Task<bool> StageRun::cached_locally(const std::string& key) {
-  const std::string id = co_await parts_.images.built(image_id_, key);
-  if (id.empty() || !parts_.images.find(id)) co_return false;
+Task<bool> StageBuilder::try_local_cache(const std::string& key) {
+  const std::string id = co_await deps_.images.find_cached_step(image_id_, key);
+  if (id.empty() || !deps_.images.find(id)) co_return false;
   if (!build_.client_ && !build_.request_.cache_from.empty() && !is_cache_source(id)) co_return false;
-  take_image(id);
+  set_image(id);
   co_return true;
 }
 
-Task<Result<bool>> StageRun::cached(const std::string& created_by, const std::string& key) {
+Task<Result<bool>> StageBuilder::try_cache(const std::string& created_by, const std::string& key) {
   if (!uses_cache()) co_return false;
-  bool hit = co_await cached_locally(key);
+  bool hit = co_await try_local_cache(key);
   if (!hit) {
-    CO_TRY(hit, co_await cached_elsewhere(created_by, key));
+    CO_TRY(hit, co_await try_imported_cache(created_by, key));
   }
   if (!hit) co_return false;
-  co_await report_.cached(at_);
+  co_await reporter_.on_cache_hit(stage_index_);
   co_return true;
 }
 
 // --cache-from: an image whose history begins like ours and goes on with this step gives its layer.
-Task<Result<bool>> StageRun::cached_elsewhere(const std::string& created_by, const std::string& key) {
+Task<Result<bool>> StageBuilder::try_imported_cache(const std::string& created_by, const std::string& key) {
   if (build_.cache_images_.empty()) co_return false;
-  Image own;  // of nothing
+  Image current;  // of nothing
   if (!image_id_.empty()) {
-    CO_TRY(const Image* now, parts_.images.find(image_id_));
-    own = *now;
+    CO_TRY(const Image* current_image, deps_.images.find(image_id_));
+    current = *current_image;
   }
-  const auto same = [](const HistoryEntry& a, const HistoryEntry& b) {
+  const auto is_same_step = [](const HistoryEntry& a, const HistoryEntry& b) {
     return a.created_by == b.created_by && a.empty_layer == b.empty_layer;
   };
-  for (auto& known : build_.cache_images_) {
-    const Image& other = known.image;
-    const size_t steps = own.history.size(), layers = own.chain_ids.size();
-    if (other.history.size() <= steps || other.chain_ids.size() < layers ||
-        !std::equal(own.chain_ids.begin(), own.chain_ids.end(), other.chain_ids.begin()) ||
-        !std::equal(own.history.begin(), own.history.end(), other.history.begin(), same) ||
-        other.history[steps].created_by != created_by)
+  for (auto& cache_image : build_.cache_images_) {
+    const Image& candidate = cache_image.image;
+    const size_t steps = current.history.size(), layers = current.chain_ids.size();
+    if (candidate.history.size() <= steps || candidate.chain_ids.size() < layers ||
+        !std::equal(current.chain_ids.begin(), current.chain_ids.end(), candidate.chain_ids.begin()) ||
+        !std::equal(current.history.begin(), current.history.end(), candidate.history.begin(),
+                    is_same_step) ||
+        candidate.history[steps].created_by != created_by)
       continue;
-    const bool layer = !other.history[steps].empty_layer;
-    if (layer && other.chain_ids.size() == layers) continue;
-    if (const auto bring = known.bring; layer && bring) {  // another stage may be bringing it, too
-      if (const auto brought = co_await bring(); !brought) {
-        log::warn("msg=\"failed to import build cache\" image={} error=\"{}\"", other.id,
-                  brought.error().message);
+    const bool adds_layer = !candidate.history[steps].empty_layer;
+    if (adds_layer && candidate.chain_ids.size() == layers) continue;
+    if (const auto fetch_layers = cache_image.fetch_layers;
+        adds_layer && fetch_layers) {  // another stage may be bringing it, too
+      if (const auto fetched = co_await fetch_layers(); !fetched) {
+        log::warn("msg=\"failed to import build cache\" image={} error=\"{}\"", candidate.id,
+                  fetched.error().message);
         continue;
       }
-      known.bring = nullptr;
+      cache_image.fetch_layers = nullptr;
     }
-    Images::Commit wish;
-    wish.parent = image_id_, wish.chain_ids = own.chain_ids, wish.config = draft_.config,
-    wish.author = draft_.author, wish.created_by = created_by, wish.build_key = key;
-    wish.platform = platform_, wish.layer_given = layer,
-    wish.created = parse_rfc3339(other.history[steps].created);
-    if (layer) wish.chain_ids.push_back(other.chain_ids[layers]);
-    const Pack nothing = [](Sink) -> Task<Result<>> { co_return Result<>{}; };
-    CO_TRY(const std::string id, co_await parts_.images.commit(std::move(wish), nothing));
-    take_image(id);
+    Images::CommitOptions options;
+    options.parent = image_id_, options.chain_ids = current.chain_ids, options.config = draft_.config,
+    options.author = draft_.author, options.created_by = created_by, options.build_key = key;
+    options.platform = platform_, options.layer_in_chain = adds_layer,
+    options.created = parse_rfc3339(candidate.history[steps].created);
+    if (adds_layer) options.chain_ids.push_back(candidate.chain_ids[layers]);
+    const LayerWriter write_nothing = [](Sink) -> Task<Result<>> { co_return Result<>{}; };
+    CO_TRY(const std::string id, co_await deps_.images.commit(std::move(options), write_nothing));
+    set_image(id);
     co_return true;
   }
   co_return false;
 }
 
-Task<Result<>> StageRun::commit(std::string created_by, std::string key, Pack pack) {
-  Images::Commit wish;
+Task<Result<>> StageBuilder::commit(std::string created_by, std::string key, LayerWriter write_layer) {
+  Images::CommitOptions options;
   if (!image_id_.empty()) {
-    CO_TRY(const Image* parent, parts_.images.find(image_id_));
-    wish.chain_ids = parent->chain_ids;
+    CO_TRY(const Image* parent, deps_.images.find(image_id_));
+    options.chain_ids = parent->chain_ids;
   }
-  wish.parent = image_id_, wish.config = draft_.config, wish.author = draft_.author,
-  wish.created_by = std::move(created_by), wish.build_key = std::move(key);
-  wish.platform = platform_, wish.created = now();
-  wish.earlier = std::exchange(deferred_, {});
-  if (!pack) pack = [](Sink) -> Task<Result<>> { co_return Result<>{}; };
-  CO_TRY(const std::string id, co_await parts_.images.commit(std::move(wish), std::move(pack)));
-  take_image(id);
+  options.parent = image_id_, options.config = draft_.config, options.author = draft_.author,
+  options.created_by = std::move(created_by), options.build_key = std::move(key);
+  options.platform = platform_, options.created = now();
+  options.preceding_history = std::exchange(deferred_history_, {});
+  if (!write_layer) write_layer = [](Sink) -> Task<Result<>> { co_return Result<>{}; };
+  CO_TRY(const std::string id, co_await deps_.images.commit(std::move(options), std::move(write_layer)));
+  set_image(id);
   co_return Result<>{};
 }
 
-Task<Result<>> StageRun::commit_deferred() {
-  if (deferred_.empty()) co_return Result<>{};
-  const auto hasher = parts_.layers.hasher();
-  for (const auto& entry : deferred_) hasher->add(entry.created_by + '\0');
-  const std::string key = hasher->end();
-  if (uses_cache() && co_await cached_locally(key)) {
-    deferred_.clear();
+Task<Result<>> StageBuilder::commit_deferred() {
+  if (deferred_history_.empty()) co_return Result<>{};
+  const auto hasher = deps_.layers.hasher();
+  for (const auto& entry : deferred_history_) hasher->update(entry.created_by + '\0');
+  const std::string key = hasher->finish();
+  if (uses_cache() && co_await try_local_cache(key)) {
+    deferred_history_.clear();
     co_return Result<>{};
   }
-  const std::string last = std::move(deferred_.back().created_by);
-  deferred_.pop_back();
+  const std::string last = std::move(deferred_history_.back().created_by);
+  deferred_history_.pop_back();
   co_return co_await commit(last, key, nullptr);
 }
 
 // --build-context NAME=FOLDER, and FROM NAME: what the folder holds is all there is.
-Task<Result<>> StageRun::from_folder(const std::string& name) {
-  set_env(draft_.config.env, kPath, false);
+Task<Result<>> StageBuilder::use_directory_as_base(const std::string& name) {
+  set_env(draft_.config.env, kDefaultPathEnv, false);
   const SourceLine line{stage().from.line, "COPY --from=" + name + " / /", {}};
-  CO_TRY(const Instruction copy, parse_instruction(line, build_.file_.escape, build_.file_name()));
-  co_return co_await step(copy);
+  CO_TRY(const Instruction copy, parse_instruction(line, build_.file_.escape, build_.dockerfile_name()));
+  co_return co_await execute_instruction(copy);
 }
 
-Task<Result<>> StageRun::from() {
-  const StagePlan& p = plan();
-  std::optional<ImagePlatform> wanted = build_.request_.platform;
-  if (!p.platform.empty()) {
-    CO_TRY(wanted, parse_platform(p.platform));
+Task<Result<>> StageBuilder::resolve_base() {
+  const StagePlan& stage_plan = plan();
+  std::optional<ImagePlatform> platform = build_.request_.platform;
+  if (!stage_plan.platform.empty()) {
+    CO_TRY(platform, parse_platform(stage_plan.platform));
   }
-  if (wanted) platform_ = *wanted;
+  if (platform) platform_ = *platform;
   draft_.verbatim_workdir = build_.client_ != nullptr;
-  CO_TRY(const auto given, co_await build_.named(p.base));
-  if (given) {
-    if (given->image_id.empty()) co_return co_await from_folder(p.base);
-    take_image(given->image_id);
-  } else if (p.base_stage) {
-    image_id_ = build_.results_[*p.base_stage].image_id;
+  CO_TRY(const auto named_context, co_await build_.find_named_context(stage_plan.base));
+  if (named_context) {
+    if (named_context->image_id.empty()) co_return co_await use_directory_as_base(stage_plan.base);
+    set_image(named_context->image_id);
+  } else if (stage_plan.base_stage) {
+    image_id_ = build_.results_[*stage_plan.base_stage].image_id;
     if (build_.client_) {
-      args_ = build_.results_[*p.base_stage].arguments.values;
-      late_args_ = build_.results_[*p.base_stage].arguments.late;
+      args_ = build_.results_[*stage_plan.base_stage].arguments.values;
+      args_overriding_env_ = build_.results_[*stage_plan.base_stage].arguments.overriding_env;
     }
-  } else if (p.base != "scratch") {
-    CO_TRY(const std::string id, co_await build_.image_named(p.base, wanted, pull_report()));
-    take_image(id);
+  } else if (stage_plan.base != "scratch") {
+    CO_TRY(const std::string id, co_await build_.ensure_image(stage_plan.base, platform, pull_progress()));
+    set_image(id);
   }
   if (!image_id_.empty()) {
-    CO_TRY(const Image* image, parts_.images.find(image_id_));
+    CO_TRY(const Image* image, deps_.images.find(image_id_));
     draft_.config = image->config, draft_.author = image->author;
     platform_ = platform_of(*image);
   }
-  set_env(draft_.config.env, kPath, false);
+  set_env(draft_.config.env, kDefaultPathEnv, false);
   co_return Result<>{};
 }
 
 // ONBUILD of the base: what its image left for those who build on it.
-Task<Result<>> StageRun::triggers() {
+Task<Result<>> StageBuilder::run_triggers() {
   const auto lines = std::exchange(draft_.config.on_build, {});
   if (lines.empty()) co_return Result<>{};
-  co_await report_.triggers(at_, lines.size());
+  co_await reporter_.on_triggers(stage_index_, lines.size());
   for (const auto& text : lines) {
     CO_TRY(const auto source, read_dockerfile(text, "ONBUILD"));
     for (const auto& line : source.lines) {
-      CO_TRY(const Instruction in, parse_instruction(line, build_.file_.escape, "ONBUILD"));
-      if (in.word == Word::kCopy || in.word == Word::kAdd || !in.flags.empty())
-        CO_TRYV(co_await build_.need_context(true));
-      CO_TRYV(co_await dispatch(in));
+      CO_TRY(const Instruction instruction, parse_instruction(line, build_.file_.escape, "ONBUILD"));
+      if (instruction.keyword == Keyword::kCopy || instruction.keyword == Keyword::kAdd ||
+          !instruction.flags.empty())
+        CO_TRYV(co_await build_.ensure_context(true));
+      CO_TRYV(co_await execute_and_report(instruction));
     }
   }
   co_return Result<>{};
 }
 
-Task<Result<>> StageRun::run() {
+Task<Result<>> StageBuilder::run() {
   int number = plan().first_step;
-  co_await report_.begin(at_, number, stage().from, variables());
-  const auto place = [this](const Instruction& in, Error error) {
-    return wrap(build_.file_name() + ":" + std::to_string(in.line), std::move(error));
+  co_await reporter_.on_step_started(stage_index_, number, stage().from, variables());
+  const auto with_location = [this](const Instruction& instruction, Error error) {
+    return wrap(build_.dockerfile_name() + ":" + std::to_string(instruction.line), std::move(error));
   };
-  const auto note_line = [this](const Instruction& in) {
-    if (!build_.failure_) build_.failed_line_ = in.line;
+  const auto record_failed_line = [this](const Instruction& instruction) {
+    if (!build_.failure_) build_.failed_line_ = instruction.line;
   };
-  if (auto done = co_await from(); !done) {
-    note_line(stage().from);
-    co_return std::unexpected(place(stage().from, done.error()));
+  if (auto result = co_await resolve_base(); !result) {
+    record_failed_line(stage().from);
+    co_return std::unexpected(with_location(stage().from, result.error()));
   }
   base_id_ = image_id_;
-  co_await report_.end(at_, image_id_);
-  if (auto done = co_await triggers(); !done) co_return done;
-  for (const auto& in : stage().steps) {
-    if (build_.halted()) co_return fail(Code::kCancelled, "the build was cancelled");
-    co_await report_.begin(at_, ++number, in, variables());
-    auto done = co_await dispatch(in);
-    if (!done) note_line(in);
-    if (!done && exit_code_ == 0 && done.error().code != Code::kCancelled)
-      co_return std::unexpected(place(in, done.error()));
-    CO_TRYV(done);
+  co_await reporter_.on_step_finished(stage_index_, image_id_);
+  if (auto result = co_await run_triggers(); !result) co_return result;
+  for (const auto& instruction : stage().steps) {
+    if (build_.is_cancelled()) co_return fail(Code::kCancelled, "the build was cancelled");
+    co_await reporter_.on_step_started(stage_index_, ++number, instruction, variables());
+    auto result = co_await execute_and_report(instruction);
+    if (!result) record_failed_line(instruction);
+    if (!result && exit_code_ == 0 && result.error().code != Code::kCancelled)
+      co_return std::unexpected(with_location(instruction, result.error()));
+    CO_TRYV(result);
   }
   co_return co_await commit_deferred();
 }
 
-Result<> StageRun::take_arguments(const Instruction& in) {
-  for (size_t i = 0; i < in.pairs.size(); ++i) {
-    const auto& [name, value] = in.pairs[i];
-    build_.declared_.insert(name);
-    const auto given = build_.request_.args.find(name);
-    if (given != build_.request_.args.end() && given->second) {
-      args_[name] = *given->second;
-    } else if (in.has_value[i]) {
+Result<> StageBuilder::declare_args(const Instruction& instruction) {
+  for (size_t i = 0; i < instruction.pairs.size(); ++i) {
+    const auto& [name, value] = instruction.pairs[i];
+    build_.declared_args_.insert(name);
+    const auto provided = build_.request_.args.find(name);
+    if (provided != build_.request_.args.end() && provided->second) {
+      args_[name] = *provided->second;
+    } else if (instruction.has_value[i]) {
       TRY(args_[name], expand_word(value, build_.file_.escape, variables()));
     } else if (!args_.contains(name) || !args_[name]) {
-      args_[name] = build_.global(name);
+      args_[name] = build_.global_arg(name);
     }
-    if (build_.client_ && args_[name]) late_args_.insert(name);
+    if (build_.client_ && args_[name]) args_overriding_env_.insert(name);
   }
   return {};
 }
 
-Task<Result<>> StageRun::dispatch(const Instruction& in) {
-  auto done = co_await step(in);
-  if (done) co_await report_.end(at_, image_id_);
-  co_return done;
+Task<Result<>> StageBuilder::execute_and_report(const Instruction& instruction) {
+  auto result = co_await execute_instruction(instruction);
+  if (result) co_await reporter_.on_step_finished(stage_index_, image_id_);
+  co_return result;
 }
 
 // Applies an instruction to the arguments or the configuration, and returns its text for the history.
-Result<std::string> StageRun::configure(const Instruction& in) {
+Result<std::string> StageBuilder::apply_config_instruction(const Instruction& instruction) {
   const char escape = build_.file_.escape;
-  const Variables look = variables();
-  if (in.word == Word::kArg) {
-    TRYV(take_arguments(in));
-    return in.text;
+  const Variables lookup = variables();
+  if (instruction.keyword == Keyword::kArg) {
+    TRYV(declare_args(instruction));
+    return instruction.text;
   }
-  if (in.word != Word::kEnv) {
-    TRYV(apply_instruction(draft_, in, escape, look));
-    return history_text(in, draft_, escape, look);
+  if (instruction.keyword != Keyword::kEnv) {
+    TRYV(apply_instruction(draft_, instruction, escape, lookup));
+    return history_text(instruction, draft_, escape, lookup);
   }
 
   // The names and values of ENV see the variables as they were before it.
-  TRY(std::string text, history_text(in, draft_, escape, look));
+  TRY(std::string text, history_text(instruction, draft_, escape, lookup));
   std::vector<std::string> names;
-  for (const auto& [name, value] : in.pairs) names.push_back(expand_word(name, escape, look).value_or(name));
-  TRYV(apply_instruction(draft_, in, escape, look));
-  for (const auto& name : names) late_args_.erase(name);
+  for (const auto& [name, value] : instruction.pairs)
+    names.push_back(expand_word(name, escape, lookup).value_or(name));
+  TRYV(apply_instruction(draft_, instruction, escape, lookup));
+  for (const auto& name : names) args_overriding_env_.erase(name);
   return text;
 }
 
-Task<Result<>> StageRun::step(const Instruction& in) {
-  const bool copies = in.word == Word::kCopy || in.word == Word::kAdd;
-  if (copies || in.word == Word::kRun || in.word == Word::kWorkdir) CO_TRYV(co_await commit_deferred());
-  if (in.word == Word::kRun) co_return co_await run_command(in);
-  if (copies) co_return co_await copy(in);
-  CO_TRY(const std::string text, configure(in));
-  if (in.word == Word::kWorkdir) co_return co_await work_dir();
+Task<Result<>> StageBuilder::execute_instruction(const Instruction& instruction) {
+  const bool is_copy = instruction.keyword == Keyword::kCopy || instruction.keyword == Keyword::kAdd;
+  if (is_copy || instruction.keyword == Keyword::kRun || instruction.keyword == Keyword::kWorkdir)
+    CO_TRYV(co_await commit_deferred());
+  if (instruction.keyword == Keyword::kRun) co_return co_await run_command(instruction);
+  if (is_copy) co_return co_await run_copy(instruction);
+  CO_TRY(const std::string text, apply_config_instruction(instruction));
+  if (instruction.keyword == Keyword::kWorkdir) co_return co_await create_workdir();
 
-  const std::string created_by = nop(" " + text);
-  if (config_images_ == kMaxConfigImages) {
-    deferred_.push_back({rfc3339(now()), created_by, draft_.author, "", true});
+  const std::string created_by = nop_history_text(" " + text);
+  if (config_image_count_ == kMaxConfigImages) {
+    deferred_history_.push_back({rfc3339(now()), created_by, draft_.author, "", true});
     co_return Result<>{};
   }
-  ++config_images_;
-  const std::string key = parts_.layers.sha256(created_by);
-  CO_TRY(const bool hit, co_await cached(created_by, key));
+  ++config_image_count_;
+  const std::string key = deps_.layers.sha256(created_by);
+  CO_TRY(const bool hit, co_await try_cache(created_by, key));
   if (hit) co_return Result<>{};
   co_return co_await commit(created_by, key, nullptr);
 }

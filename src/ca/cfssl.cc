@@ -9,31 +9,31 @@ namespace panal {
 
 namespace {
 
-struct Problem {
+struct CfsslError {
   int64_t code = 0;
   std::string message;
 };
 template <class A>
-void fields(A& a, Problem& p) {
+void fields(A& a, CfsslError& p) {
   a("code", p.code);
   a("message", p.message);
 }
 
-struct Signed {
+struct CfsslResult {
   std::string certificate;
 };
 template <class A>
-void fields(A& a, Signed& s) {
+void fields(A& a, CfsslResult& s) {
   a("certificate", s.certificate);
 }
 
-struct Answer {
+struct CfsslResponse {
   bool success = false;
-  Signed result;
-  std::vector<Problem> errors;
+  CfsslResult result;
+  std::vector<CfsslError> errors;
 };
 template <class A>
-void fields(A& a, Answer& r) {
+void fields(A& a, CfsslResponse& r) {
   a("success", r.success);
   a("result", r.result);
   a("errors", r.errors);
@@ -42,18 +42,18 @@ void fields(A& a, Answer& r) {
 }  // namespace
 
 // A stranger's words go into logs and to terminals.
-static std::string in_a_line(std::string text) {
+static std::string sanitize_message(std::string text) {
   std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return text.substr(0, 500);
 }
 
-std::string cfssl_request(const std::string& request, const Crypto::Subject& subject) {
+std::string make_cfssl_request(const std::string& csr, const Crypto::Subject& subject) {
   const std::string role = "swarm-" + subject.role;
   JsonArray hosts{Json(role), Json(subject.node_id)};
   if (subject.role == "manager") hosts.emplace_back("swarm-ca");
   return dump(JsonObject{
       {"hosts", hosts},
-      {"certificate_request", request},
+      {"certificate_request", csr},
       {"subject", JsonObject{{"CN", subject.node_id},
                              {"names", JsonArray{JsonObject{{"O", subject.cluster}, {"OU", role}}}}}},
       {"profile", ""},
@@ -61,14 +61,15 @@ std::string cfssl_request(const std::string& request, const Crypto::Subject& sub
       {"label", ""}});
 }
 
-Result<std::string> cfssl_certificate(const HttpAnswer& answer) {
-  const auto read = from_text<Answer>(answer.body);
-  if (read && !read->errors.empty()) return fail(Code::kInvalid, in_a_line(read->errors[0].message));
-  if (answer.status != 200)
-    return fail(Code::kInvalid, "it responded with HTTP status " + std::to_string(answer.status));
-  if (!read || !read->success || read->result.certificate.empty())
+Result<std::string> parse_cfssl_response(const HttpResponse& response) {
+  const auto parsed = decode_json<CfsslResponse>(response.body);
+  if (parsed && !parsed->errors.empty())
+    return fail(Code::kInvalid, sanitize_message(parsed->errors[0].message));
+  if (response.status != 200)
+    return fail(Code::kInvalid, "it responded with HTTP status " + std::to_string(response.status));
+  if (!parsed || !parsed->success || parsed->result.certificate.empty())
     return fail(Code::kInvalid, "its response contains no certificate");
-  return read->result.certificate;
+  return parsed->result.certificate;
 }
 
 }  // namespace panal

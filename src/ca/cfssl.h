@@ -6,8 +6,8 @@
 namespace panal {
 
 /// `request`: PEM. Whom the certificate is for stands beside it, as Docker asks.
-std::string cfssl_request(const std::string& request, const Crypto::Subject& subject);
+std::string make_cfssl_request(const std::string& csr, const Crypto::Subject& subject);
 /// The certificate, or what the server has against it.
-Result<std::string> cfssl_certificate(const HttpAnswer& answer);
+Result<std::string> parse_cfssl_response(const HttpResponse& response);
 
 }  // namespace panal

@@ -8,20 +8,20 @@
 namespace panal {
 
 // Between base 16 and base 36, digit by digit (numbers of 256 bits).
-static std::string rebase(const std::string& digits, int from, int to, size_t width) {
+static std::string convert_base(const std::string& digits, int from, int to, size_t width) {
   static constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
   std::vector<int> number;
   for (const char c : digits) number.push_back(static_cast<int>(kDigits.find(c)));
   std::string out;
   while (!number.empty()) {
     std::vector<int> quotient;
-    int rest = 0;
-    for (const int d : number) {
-      const int value = rest * from + d;
+    int remainder = 0;
+    for (const int digit : number) {
+      const int value = remainder * from + digit;
       if (!quotient.empty() || value / to != 0) quotient.push_back(value / to);
-      rest = value % to;
+      remainder = value % to;
     }
-    out.insert(out.begin(), kDigits[static_cast<size_t>(rest)]);
+    out.insert(out.begin(), kDigits[static_cast<size_t>(remainder)]);
     number = std::move(quotient);
   }
   if (out.size() < width) out.insert(0, width - out.size(), '0');
@@ -29,7 +29,7 @@ static std::string rebase(const std::string& digits, int from, int to, size_t wi
 }
 
 std::string make_join_token(const std::string& fingerprint, const std::string& secret) {
-  return "SWMTKN-1-" + rebase(fingerprint, 16, 36, 50) + "-" + secret;
+  return "SWMTKN-1-" + convert_base(fingerprint, 16, 36, 50) + "-" + secret;
 }
 
 Result<JoinToken> parse_join_token(const std::string& text) {
@@ -37,16 +37,16 @@ Result<JoinToken> parse_join_token(const std::string& text) {
     return fail(
         Code::kInvalid,
         "rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster");
-  const auto parts = split(text, '-');
-  const auto plain = [](const std::string& s) {
+  const auto fields = split(text, '-');
+  const auto is_base36 = [](const std::string& s) {
     return std::ranges::all_of(s, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'); });
   };
-  if (parts.size() != 4 || parts[0] != "SWMTKN" || parts[1] != "1" || parts[2].size() != 50 ||
-      parts[3].size() != 25 || !plain(parts[2]) || !plain(parts[3]))
+  if (fields.size() != 4 || fields[0] != "SWMTKN" || fields[1] != "1" || fields[2].size() != 50 ||
+      fields[3].size() != 25 || !is_base36(fields[2]) || !is_base36(fields[3]))
     return fail(Code::kInvalid, "invalid join token");
-  const std::string fingerprint = rebase(parts[2], 36, 16, 64);
+  const std::string fingerprint = convert_base(fields[2], 36, 16, 64);
   if (fingerprint.size() != 64) return fail(Code::kInvalid, "invalid join token");
-  return JoinToken{fingerprint, parts[3]};
+  return JoinToken{fingerprint, fields[3]};
 }
 
 }  // namespace panal

@@ -7,18 +7,18 @@
 namespace panal {
 
 TEST_CASE("join tokens hold any fingerprint") {
-  std::mt19937 dice(1);
+  std::mt19937 rng(1);
   for (int i = 0; i < 300; ++i) {
     std::string fingerprint;
     for (int k = 0; k < 64; ++k)
-      fingerprint += "0123456789abcdef"[i == 0 ? 0 : i == 1 ? 15 : k < i % 40 ? 0 : dice() % 16];
+      fingerprint += "0123456789abcdef"[i == 0 ? 0 : i == 1 ? 15 : k < i % 40 ? 0 : rng() % 16];
     const std::string secret(25, static_cast<char>('a' + i % 26)),
         token = make_join_token(fingerprint, secret);
     CHECK(token.size() == 9 + 50 + 1 + 25);
-    const auto back = parse_join_token(token);
-    REQUIRE(back.has_value());
-    CHECK(back->fingerprint == fingerprint);
-    CHECK(back->secret == secret);
+    const auto parsed = parse_join_token(token);
+    REQUIRE(parsed.has_value());
+    CHECK(parsed->fingerprint == fingerprint);
+    CHECK(parsed->secret == secret);
   }
 }
 

@@ -6,10 +6,10 @@
 namespace panal {
 
 /// The certificate, and its key sealed.
-Result<std::string> write_certificate(Vault& vault, const KeyPair& pair);
+Result<std::string> encode_certificate_file(Vault& vault, const KeyPair& pair);
 /// Up to 0.4.0 the key was plain.
-Result<KeyPair> read_certificate(Vault& vault, const std::string& text);
+Result<KeyPair> decode_certificate_file(Vault& vault, const std::string& text);
 /// Whether the key lies there sealed with the vault's newest.
-bool is_sealed_anew(Vault& vault, const std::string& text);
+bool is_sealed_with_current_key(Vault& vault, const std::string& text);
 
 }  // namespace panal

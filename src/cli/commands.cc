@@ -7,16 +7,16 @@
 
 namespace panal {
 
-int report(const Error& error) {
-  cli::complain(error.message);
+int report_error(const Error& error) {
+  cli::print_error(error.message);
   return 1;
 }
-int usage(const std::string& text) {
+int report_usage(const std::string& text) {
   std::fprintf(stderr, "%s\n", text.c_str());
   return 125;
 }
 
-std::string table_text(const std::vector<std::vector<std::string>>& rows) {
+std::string format_table(const std::vector<std::vector<std::string>>& rows) {
   std::vector<size_t> widths;
   for (const auto& row : rows)
     for (size_t i = 0; i < row.size(); ++i) {
@@ -35,7 +35,7 @@ std::string table_text(const std::vector<std::vector<std::string>>& rows) {
 }
 
 void print_table(const std::vector<std::vector<std::string>>& rows) {
-  std::fputs(table_text(rows).c_str(), stdout);
+  std::fputs(format_table(rows).c_str(), stdout);
 }
 
 }  // namespace panal

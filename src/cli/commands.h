@@ -9,24 +9,24 @@
 
 namespace panal {
 
-using Words = std::vector<std::string>;
+using Argv = std::vector<std::string>;
 
 /// What the flags before the command say of the user's settings and of the engine.
-struct Surroundings {
-  std::string config;  // --config
-  cli::EngineChoice engine;
+struct GlobalOptions {
+  std::string config_dir;  // --config
+  cli::ConnectionOptions connection;
 };
 
-int lab_command(const Words& words, const std::string& bin_dir, const Surroundings& around);
+int run_lab_command(const Argv& argv, const std::string& bin_dir, const GlobalOptions& globals);
 /// What may stand in place of the last word, a line each.
-int complete_lab(Words words);
+int complete_lab(Argv argv);
 
 /// Prints the error as Docker's CLI does; 1, or 125 for a wrong command line.
-int report(const Error& error);
-int usage(const std::string& text);
+int report_error(const Error& error);
+int report_usage(const std::string& text);
 
 /// Columns as wide as their widest cell plus three spaces.
-std::string table_text(const std::vector<std::vector<std::string>>& rows);
+std::string format_table(const std::vector<std::vector<std::string>>& rows);
 void print_table(const std::vector<std::vector<std::string>>& rows);
 
 }  // namespace panal

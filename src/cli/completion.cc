@@ -15,14 +15,14 @@ namespace panal::cli {
 
 namespace {
 
-struct Names {
+struct NameSource {
   std::string_view placeholder, path;
   std::vector<std::string_view> field;
 };
 
 /// What the words in capitals of a command's arguments stand for.
-const Names* names_of(std::string_view placeholder) {
-  static const Names kAll[] = {
+const NameSource* find_name_source(std::string_view placeholder) {
+  static const NameSource kSources[] = {
       {"CONTAINER", "/containers/json?all=1", {"Names"}},
       {"IMAGE", "/images/json", {"RepoTags"}},
       {"SOURCE_IMAGE", "/images/json", {"RepoTags"}},
@@ -34,44 +34,45 @@ const Names* names_of(std::string_view placeholder) {
       {"CONFIG", "/configs", {"Spec", "Name"}},
       {"STACK", "/services", {"Spec", "Labels"}},
   };
-  const auto found = std::ranges::find_if(kAll, [&](const Names& names) {
-    const std::string_view rest = placeholder.substr(std::min(names.placeholder.size(), placeholder.size()));
-    return placeholder.starts_with(names.placeholder) &&
+  const auto found = std::ranges::find_if(kSources, [&](const NameSource& source) {
+    const std::string_view rest = placeholder.substr(std::min(source.placeholder.size(), placeholder.size()));
+    return placeholder.starts_with(source.placeholder) &&
            (rest.empty() || !std::isalpha(static_cast<uint8_t>(rest[0])));
   });
-  return found == std::end(kAll) ? nullptr : found;
+  return found == std::end(kSources) ? nullptr : found;
 }
 
-void add_names(std::set<std::string>& out, const Json& object, const Names& names) {
-  const Json* at = &object;
-  for (const auto field : names.field) {
-    at = at->is_object() ? at->get_object().if_contains(field) : nullptr;
-    if (!at) return;
+void add_names(std::set<std::string>& out, const Json& object, const NameSource& source) {
+  const Json* current = &object;
+  for (const auto field : source.field) {
+    current = current->is_object() ? current->get_object().if_contains(field) : nullptr;
+    if (!current) return;
   }
-  if (at->is_string()) out.insert(str(*at));
-  if (at->is_object()) out.insert(text_at(*at, {"com.docker.stack.namespace"}));
-  if (!at->is_array()) return;
-  for (const auto& name : at->get_array()) {
+  if (current->is_string()) out.insert(str(*current));
+  if (current->is_object()) out.insert(string_at(*current, {"com.docker.stack.namespace"}));
+  if (!current->is_array()) return;
+  for (const auto& name : current->get_array()) {
     const std::string text = str(name);
     out.insert(text.starts_with('/') ? text.substr(1) : text);
   }
 }
 
-void add_live(std::set<std::string>& out, std::string_view placeholder, const Args& global) {
-  const Names* names = names_of(placeholder);
-  if (!names) return;
+void add_object_names(std::set<std::string>& out, std::string_view placeholder, const Args& global) {
+  const NameSource* source = find_name_source(placeholder);
+  if (!source) return;
   const Config config = Config::load(global.get("config"));
-  const auto address = choose_engine(config, {.host = global.get("host"), .context = global.get("context")});
+  const auto address =
+      resolve_address(config, {.host = global.get("host"), .context = global.get("context")});
   if (!address) return;
-  Engine engine(*address, config.headers(), "");
-  const auto answer = engine.get(std::string(names->path));
-  if (!answer) return;
-  const JsonArray& all = answer->is_array() ? answer->get_array() : array_at(*answer, {"Volumes"});
-  for (const auto& object : all) add_names(out, object, *names);
+  Client client(*address, config.headers(), "");
+  const auto response = client.get(std::string(source->path));
+  if (!response) return;
+  const JsonArray& objects = response->is_array() ? response->get_array() : array_at(*response, {"Volumes"});
+  for (const auto& object : objects) add_names(out, object, *source);
 }
 
 void add_commands(std::set<std::string>& out, const std::string& group) {
-  for (const Table& table : all_commands())
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
       const std::string name = group.empty() ? shortest_name(command) : std::string(command.name);
       if (group.empty()) {
@@ -85,34 +86,34 @@ void add_commands(std::set<std::string>& out, const std::string& group) {
 }
 
 /// Shells read what they are offered once more: a name with quotes or dollars in it is not offered.
-bool is_plain(const std::string& word) {
-  return std::ranges::all_of(word, [](unsigned char c) {
+bool is_shell_safe(const std::string& candidate) {
+  return std::ranges::all_of(candidate, [](unsigned char c) {
     return std::isalnum(c) || c >= 0x80 || std::string_view("-_.,:/@=+").contains(static_cast<char>(c));
   });
 }
 
 }  // namespace
 
-std::string placeholder_of(const Command& command, size_t number) {
-  std::string last;
-  size_t at = 0;
-  for (auto word : split(command.arguments, ' ')) {
-    while (word.starts_with('[')) word.erase(0, 1);
-    last = word;
-    if (at++ == number) break;
+std::string find_placeholder(const Command& command, size_t index) {
+  std::string placeholder;
+  size_t position = 0;
+  for (auto token : split(command.arguments, ' ')) {
+    while (token.starts_with('[')) token.erase(0, 1);
+    placeholder = token;
+    if (position++ == index) break;
   }
-  return at <= number && !command.arguments.contains("...") ? "" : last;
+  return position <= index && !command.arguments.contains("...") ? "" : placeholder;
 }
 
-std::set<std::string> flag_names(std::span<const Flags> tables) {
+std::set<std::string> flag_names(std::span<const Flags> flag_sets) {
   std::set<std::string> out;
-  for (const Flags& table : tables)
-    for (const Flag& flag : table)
+  for (const Flags& flag_set : flag_sets)
+    for (const Flag& flag : flag_set)
       if (flag.replaced_by.empty()) out.insert("--" + std::string(flag.name));
   return out;
 }
 
-int complete_daemon(const std::string& program, const std::string& last) {
+int complete_daemon(const std::string& program, const std::string& prefix) {
   FILE* help = ::popen(("'" + program + "' --help").c_str(), "r");
   if (!help) return 1;
   char line[4096];
@@ -121,37 +122,38 @@ int complete_daemon(const std::string& program, const std::string& last) {
     const size_t flag = text.starts_with("--") ? 0 : text.find(", --") + 2;  // "-H, --host"
     if (!text.starts_with('-') || flag == 1) continue;
     const std::string_view name = text.substr(flag, text.find_first_of(" =", flag) - flag);
-    if (name.starts_with(last)) std::printf("%.*s\n", static_cast<int>(name.size()), name.data());
+    if (name.starts_with(prefix)) std::printf("%.*s\n", static_cast<int>(name.size()), name.data());
   }
   ::pclose(help);
   return 0;
 }
 
-int complete(std::vector<std::string> words) {
-  const std::string last = words.empty() ? "" : words.back();
-  if (!words.empty()) words.pop_back();
+int complete(std::vector<std::string> argv) {
+  const std::string prefix = argv.empty() ? "" : argv.back();
+  if (!argv.empty()) argv.pop_back();
   std::set<std::string> out;
-  std::string notes;
-  auto global = parse_line(words, std::array{global_flags()}, true, notes);
+  std::string deprecation_notices;
+  auto global = parse_args(argv, std::array{global_flags()}, true, deprecation_notices);
   if (!global) return 0;
-  std::vector<std::string> rest = global->words;
+  std::vector<std::string> rest = global->positional;
   const Command* command = find_command(rest);
   if (!rest.empty() && rest[0] == "compose") {
-    out = compose::completions({rest.begin() + 1, rest.end()}, last);
-  } else if (!command && last.starts_with('-')) {
+    out = compose::completions({rest.begin() + 1, rest.end()}, prefix);
+  } else if (!command && prefix.starts_with('-')) {
     out = flag_names(std::array{global_flags()});
   } else if (!command) {
     if (rest.size() <= 1) add_commands(out, rest.empty() ? "" : rest[0]);
-  } else if (last.starts_with('-')) {
+  } else if (prefix.starts_with('-')) {
     out = flag_names(command->flags);
   } else if (command->name == "completion") {
     out = {"bash", "fish", "zsh"};
   } else {
-    const auto args = parse_line(rest, command->flags, command->ends_flags, notes);
-    if (args) add_live(out, placeholder_of(*command, args->words.size()), *global);
+    const auto args = parse_args(rest, command->flags, command->stops_at_positional, deprecation_notices);
+    if (args) add_object_names(out, find_placeholder(*command, args->positional.size()), *global);
   }
-  for (const auto& word : out)
-    if (!word.empty() && word.starts_with(last) && is_plain(word)) std::puts(word.c_str());
+  for (const auto& candidate : out)
+    if (!candidate.empty() && candidate.starts_with(prefix) && is_shell_safe(candidate))
+      std::puts(candidate.c_str());
   return 0;
 }
 

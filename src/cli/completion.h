@@ -11,15 +11,15 @@ namespace panal::cli {
 
 /// `panal __complete WORD...`: prints a word a line for the last one, which may be empty. Names come from the
 /// engine.
-int complete(std::vector<std::string> words);
+int complete(std::vector<std::string> argv);
 
 /// After `daemon`: the flags of its help.
-int complete_daemon(const std::string& program, const std::string& last);
+int complete_daemon(const std::string& program, const std::string& prefix);
 
 /// What the argument with that number is called in the command's help, without brackets before it; the last
 /// one stands for all that follow.
-std::string placeholder_of(const Command& command, size_t number);
+std::string find_placeholder(const Command& command, size_t index);
 /// "--all" and so on, without old names.
-std::set<std::string> flag_names(std::span<const Flags> tables);
+std::set<std::string> flag_names(std::span<const Flags> flag_sets);
 
 }  // namespace panal::cli

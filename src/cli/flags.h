@@ -11,24 +11,24 @@ namespace panal {
 
 struct Flag {
   std::string name;
-  char letter = 0;
-  bool is_switch = false;
+  char shorthand = 0;
+  bool is_bool = false;
 };
 
 struct Args {
   std::map<std::string, std::vector<std::string>> flags;
-  std::vector<std::string> words;
+  std::vector<std::string> positional;
 
   bool has(const std::string& name) const { return flags.contains(name); }
-  bool on(const std::string& name) const { return has(name) && flags.at(name).back() != "false"; }
+  bool get_bool(const std::string& name) const { return has(name) && flags.at(name).back() != "false"; }
   std::string get(const std::string& name, std::string fallback = {}) const {
     return has(name) ? flags.at(name).back() : fallback;
   }
-  const std::vector<std::string>& all(const std::string& name) const;
+  const std::vector<std::string>& get_list(const std::string& name) const;
 };
 
 enum class Positionals { kInterspersed, kStopAtFirst };
-Result<Args> parse_flags(const std::vector<std::string>& argv, const std::vector<Flag>& known,
+Result<Args> parse_flags(const std::vector<std::string>& argv, const std::vector<Flag>& known_flags,
                          Positionals positionals = Positionals::kInterspersed);
 
 }  // namespace panal

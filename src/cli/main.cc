@@ -32,116 +32,121 @@ namespace panal::cli {
 [[gnu::used]] static std::string (*const kFormat)(fmt::string_view, fmt::format_args) = fmt::vformat;
 
 /// To stdout; the exit code of what succeeds.
-static int say(const std::string& text) {
+static int print_text(const std::string& text) {
   std::fputs(text.c_str(), stdout);
   return 0;
 }
 
-static int refuse(const std::string& what, const std::string& usage, const std::string& typed, int code) {
-  complain(what + "\n\n" + (usage.empty() ? "" : usage + "\n\n") + "Run '" + typed +
-           " --help' for more information");
+static int report_usage_error(const std::string& message, const std::string& usage,
+                              const std::string& command_path, int code) {
+  print_error(message + "\n\n" + (usage.empty() ? "" : usage + "\n\n") + "Run '" + command_path +
+              " --help' for more information");
   return code;
 }
 
-static int become_daemon(std::vector<std::string> words, const std::string& folder) {
-  std::vector<char*> args = {const_cast<char*>("panald")};
-  for (auto& word : words) args.push_back(word.data());
-  args.push_back(nullptr);
-  ::execv((folder + "/panald").c_str(), args.data());
+static int exec_daemon(std::vector<std::string> daemon_args, const std::string& bin_dir) {
+  std::vector<char*> argv = {const_cast<char*>("panald")};
+  for (auto& arg : daemon_args) argv.push_back(arg.data());
+  argv.push_back(nullptr);
+  ::execv((bin_dir + "/panald").c_str(), argv.data());
   std::perror("panal: failed to start panald");
   return 1;
 }
 
 /// Commands that end as the unknown word does: for "scale" these are "service scale".
-static std::string meant_by(const std::vector<std::string>& words, const std::string& program) {
-  const bool in_group = !group_help(words[0]).empty() && words.size() > 1;
-  std::vector<std::string> known;
-  if (!in_group) known = {"compose", "daemon", "lab"};  // with tables of their own
-  const std::string& typed = words[in_group ? 1 : 0];
-  for (const Table& table : all_commands())
+static std::string suggest_command(const std::vector<std::string>& args, const std::string& program) {
+  const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
+  std::vector<std::string> candidates;
+  if (!in_group) candidates = {"compose", "daemon", "lab"};  // with tables of their own
+  const std::string& unknown = args[in_group ? 1 : 0];
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
       const std::string name = shortest_name(command);
-      if (in_group && command.name.starts_with(words[0] + " "))
-        known.emplace_back(command.name.substr(words[0].size() + 1));
-      if (!in_group && command.name.ends_with(" " + typed))
+      if (in_group && command.name.starts_with(args[0] + " "))
+        candidates.emplace_back(command.name.substr(args[0].size() + 1));
+      if (!in_group && command.name.ends_with(" " + unknown))
         return "\nDid you mean '" + program + " " + std::string(command.name) + "'?";
-      if (!in_group) known.push_back(name.substr(0, name.find(' ')));
+      if (!in_group) candidates.push_back(name.substr(0, name.find(' ')));
     }
-  const std::string near = nearest(typed, known);
-  if (near.empty()) return "";
-  return "\nDid you mean '" + program + " " + (in_group ? words[0] + " " : "") + near + "'?";
+  const std::string suggestion = find_closest(unknown, candidates);
+  if (suggestion.empty()) return "";
+  return "\nDid you mean '" + program + " " + (in_group ? args[0] + " " : "") + suggestion + "'?";
 }
 
-static int unknown_command(const std::vector<std::string>& words, const std::string& program) {
-  if (const std::string_view why = why_missing(words); !why.empty()) {
-    complain(program + " " + words[0] + " is not supported: " + std::string(why));
+static int report_unknown_command(const std::vector<std::string>& args, const std::string& program) {
+  if (const std::string_view reason = explain_unsupported_command(args); !reason.empty()) {
+    print_error(program + " " + args[0] + " is not supported: " + std::string(reason));
     return 1;
   }
-  const bool in_group = !group_help(words[0]).empty() && words.size() > 1;
-  const std::string typed = program + " " + words[0] + (in_group ? " " + words[1] : "");
-  return refuse(program + ": unknown command: " + typed + meant_by(words, program),
-                in_group ? "Usage:  " + program + " " + words[0] + " COMMAND" : "",
-                in_group ? program + " " + words[0] : program, 1);
+  const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
+  const std::string command_path = program + " " + args[0] + (in_group ? " " + args[1] : "");
+  return report_usage_error(program + ": unknown command: " + command_path + suggest_command(args, program),
+                            in_group ? "Usage:  " + program + " " + args[0] + " COMMAND" : "",
+                            in_group ? program + " " + args[0] : program, 1);
 }
 
-static EngineChoice choice_of(const Args& args) {
-  return {args.get("host"),     args.get("context"),   args.on("tls") || args.has("tlsverify"),
-          args.on("tlsverify"), args.get("tlscacert"), args.get("tlscert"),
+static ConnectionOptions read_connection_options(const Args& args) {
+  return {args.get("host"),           args.get("context"),   args.get_bool("tls") || args.has("tlsverify"),
+          args.get_bool("tlsverify"), args.get("tlscacert"), args.get("tlscert"),
           args.get("tlskey")};
 }
 
-static int run_command(const Command& command, std::span<const std::string> words, const Args& global,
-                       const std::string& program, const std::string& typed, const std::string& folder) {
-  std::string notes;
-  const Flag help[] = {{"help", 0, Kind::kSwitch, ""}};
+static int run_command(const Command& command, std::span<const std::string> argv, const Args& global,
+                       const std::string& program, const std::string& command_path,
+                       const std::string& bin_dir) {
+  std::string deprecation_notices;
+  const Flag help[] = {{"help", 0, FlagType::kBool, ""}};
   std::vector<Flags> tables(command.flags.begin(), command.flags.end());
   tables.push_back(help);
-  auto args = parse_line(words, tables, command.ends_flags, notes);
+  auto args = parse_args(argv, tables, command.stops_at_positional, deprecation_notices);
   if (!args)
-    return refuse(with_reason(command.name, args.error().message), usage_line(command, typed), typed, 125);
-  if (args->on("help")) return say(command_help(command, typed));
+    return report_usage_error(explain_unsupported_flag(command.name, args.error().message),
+                              usage_line(command, command_path), command_path, 125);
+  if (args->get_bool("help")) return print_text(command_help(command, command_path));
   if (const auto valid = validate_flags(command, *args); !valid)
-    return refuse(valid.error().message, usage_line(command, typed), typed, 125);
-  std::fputs(notes.c_str(), stdout);
-  if (const std::string wrong = wrong_count(command, args->words.size()); !wrong.empty())
-    return refuse(program + ": '" + typed + "' " + wrong, usage_line(command, typed), typed, 1);
+    return report_usage_error(valid.error().message, usage_line(command, command_path), command_path, 125);
+  std::fputs(deprecation_notices.c_str(), stdout);
+  if (const std::string count_error = check_argument_count(command, args->positional.size());
+      !count_error.empty())
+    return report_usage_error(program + ": '" + command_path + "' " + count_error,
+                              usage_line(command, command_path), command_path, 1);
   Config config = Config::load(global.get("config"));
-  const EngineChoice choice = choice_of(global);
-  auto address = choose_engine(config, choice);
-  if (address) address->as_docker = program == "docker";
-  const bool needs_none = command.name.starts_with("context ") || command.name == "completion";
-  if (!address && !needs_none) {
-    complain(address.error().message);
+  const ConnectionOptions connection = read_connection_options(global);
+  auto address = resolve_address(config, connection);
+  if (address) address->docker_wording = program == "docker";
+  const bool works_without_daemon = command.name.starts_with("context ") || command.name == "completion";
+  if (!address && !works_without_daemon) {
+    print_error(address.error().message);
     return 1;
   }
-  Engine engine(address ? *address : Address{}, config.headers(), environment("DOCKER_API_VERSION"));
-  Session session{program,           typed,  folder,           command, std::move(*args),
-                  std::move(config), choice, std::move(engine)};
-  const auto done = command.run(session);
-  if (done) return *done;
+  Client client(address ? *address : Address{}, config.headers(), get_env("DOCKER_API_VERSION"));
+  Session session{program,          command_path,      bin_dir,    command,
+                  std::move(*args), std::move(config), connection, std::move(client)};
+  const auto exit_code = command.run(session);
+  if (exit_code) return *exit_code;
   if (output_pipe_broke()) exit_by_sigpipe();
-  complain(done.error().message);
+  print_error(exit_code.error().message);
   return 1;
 }
 
 /// Projects have flags of their own, also before the verb.
-static int start_compose(const std::vector<std::string>& words, const Args& global,
-                         const std::string& program, const std::string& folder) {
+static int run_compose_command(const std::vector<std::string>& args, const Args& global,
+                               const std::string& program, const std::string& bin_dir) {
   const Config config = Config::load(global.get("config"));
-  const EngineChoice choice = choice_of(global);
-  auto address = choose_engine(config, choice);
+  const ConnectionOptions connection = read_connection_options(global);
+  auto address = resolve_address(config, connection);
   if (!address) {
-    complain(address.error().message);
+    print_error(address.error().message);
     return 1;
   }
-  address->as_docker = program == "docker";
-  Engine engine(*address, config.headers(), environment("DOCKER_API_VERSION"));
-  return run_compose(engine, config, {words.begin() + 1, words.end()},
-                     {folder + "/panal", engine_flags(config, choice)});
+  address->docker_wording = program == "docker";
+  Client client(*address, config.headers(), get_env("DOCKER_API_VERSION"));
+  return run_compose(client, config, {args.begin() + 1, args.end()},
+                     {bin_dir + "/panal", to_command_line_flags(config, connection)});
 }
 
 /// Where Panal's programs lie; /proc may be another namespace's.
-static std::string own_folder() {
+static std::string find_bin_dir() {
   std::error_code error;
   auto program = std::filesystem::read_symlink("/proc/self/exe", error);
   if (error) program = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
@@ -151,61 +156,67 @@ static std::string own_folder() {
 
 static int run(int argc, char** argv) {
   ::signal(SIGPIPE, SIG_IGN);
-  offer_playground(lab_playground, lab_engine);
-  const std::string folder = own_folder();
-  const std::string called = std::filesystem::path(argc > 0 ? argv[0] : "panal").filename();
-  const bool is_compose = called == "docker-compose";
-  const std::string program = called == "docker" || is_compose ? "docker" : "panal";
-  const std::vector<std::string> typed(argv + (argc > 0), argv + argc);
-  const std::vector<std::string> all = is_compose ? compose::words_of_standalone(typed) : typed;
-  if (all.size() > 2 && all[0] == "__complete" && all[1] == "lab")
-    return complete_lab({all.begin() + 2, all.end()});
-  if (all.size() > 2 && all[0] == "__complete" && all[1] == "daemon")
-    return complete_daemon(folder + "/panald", all.back());
-  if (!all.empty() && all[0] == "__complete") return complete({all.begin() + 1, all.end()});
-  if (all.size() == 2 && all[0] == "__reference" && all[1] == "markdown") return say(markdown_reference());
-  if (!all.empty() && all[0] == "__reference") return say(reference() + compose::reference());
+  register_lab(make_lab_handler, find_lab_host);
+  const std::string bin_dir = find_bin_dir();
+  const std::string invoked_as = std::filesystem::path(argc > 0 ? argv[0] : "panal").filename();
+  const bool is_compose = invoked_as == "docker-compose";
+  const std::string program = invoked_as == "docker" || is_compose ? "docker" : "panal";
+  const std::vector<std::string> raw_args(argv + (argc > 0), argv + argc);
+  const std::vector<std::string> all_args =
+      is_compose ? compose::translate_standalone_args(raw_args) : raw_args;
+  if (all_args.size() > 2 && all_args[0] == "__complete" && all_args[1] == "lab")
+    return complete_lab({all_args.begin() + 2, all_args.end()});
+  if (all_args.size() > 2 && all_args[0] == "__complete" && all_args[1] == "daemon")
+    return complete_daemon(bin_dir + "/panald", all_args.back());
+  if (!all_args.empty() && all_args[0] == "__complete")
+    return complete({all_args.begin() + 1, all_args.end()});
+  if (all_args.size() == 2 && all_args[0] == "__reference" && all_args[1] == "markdown")
+    return print_text(markdown_reference());
+  if (!all_args.empty() && all_args[0] == "__reference")
+    return print_text(all_commands_help() + compose::reference_text());
 
-  std::string notes;
-  const auto global = parse_line(all, std::array{global_flags()}, true, notes);
+  std::string deprecation_notices;
+  const auto global = parse_args(all_args, std::array{global_flags()}, true, deprecation_notices);
   if (!global)
-    return refuse(global.error().message, "Usage:  " + program + " [OPTIONS] COMMAND [ARG...]", program, 125);
-  if (global->all("host").size() > 1)
-    return refuse(
+    return report_usage_error(global.error().message, "Usage:  " + program + " [OPTIONS] COMMAND [ARG...]",
+                              program, 125);
+  if (global->get_list("host").size() > 1)
+    return report_usage_error(
         "invalid argument \"" + global->get("host") + "\" for \"-H, --host\" flag: specify only one -H",
         "Usage:  " + program + " [OPTIONS] COMMAND [ARG...]", program, 125);
   // The flag overrides the variable, also for the processes that this one starts.
-  if (global->has("tlsverify") && !global->on("tlsverify")) ::unsetenv("DOCKER_TLS_VERIFY");
-  std::vector<std::string> words = global->words;
-  if (global->on("version")) return say(version_line() + "\n");
-  const bool asks = global->on("help") || (!words.empty() && words[0] == "help");
-  if (!words.empty() && words[0] == "help") words.erase(words.begin());
-  if (words.empty()) return say(front_page(program));
-  if (asks) words.push_back("--help");
-  if (words[0] == "daemon") return become_daemon({words.begin() + 1, words.end()}, folder);
-  if (words[0] == "lab")
-    return lab_command({words.begin() + 1, words.end()}, folder, {global->get("config"), choice_of(*global)});
+  if (global->has("tlsverify") && !global->get_bool("tlsverify")) ::unsetenv("DOCKER_TLS_VERIFY");
+  std::vector<std::string> args = global->positional;
+  if (global->get_bool("version")) return print_text(version_line() + "\n");
+  const bool wants_help = global->get_bool("help") || (!args.empty() && args[0] == "help");
+  if (!args.empty() && args[0] == "help") args.erase(args.begin());
+  if (args.empty()) return print_text(root_help(program));
+  if (wants_help) args.push_back("--help");
+  if (args[0] == "daemon") return exec_daemon({args.begin() + 1, args.end()}, bin_dir);
+  if (args[0] == "lab")
+    return run_lab_command({args.begin() + 1, args.end()}, bin_dir,
+                           {global->get("config"), read_connection_options(*global)});
 
-  if (words[0] == "compose") return start_compose(words, *global, program, folder);
+  if (args[0] == "compose") return run_compose_command(args, *global, program, bin_dir);
 
-  const Config config = words[0] == "buildx" ? Config::load(global->get("config")) : Config();
-  if (words[0] == "buildx") run_plugin(words[0], all, config);  // where it is installed
-  std::vector<std::string> rest = words;
+  const Config config = args[0] == "buildx" ? Config::load(global->get("config")) : Config();
+  if (args[0] == "buildx") run_plugin(args[0], all_args, config);  // where it is installed
+  std::vector<std::string> rest = args;
   if (const Command* command = find_command(rest)) {
-    std::string typed = program;
-    for (size_t i = 0; i < words.size() - rest.size(); ++i) typed += " " + words[i];
-    return run_command(*command, rest, *global, program, typed, folder);
+    std::string raw_args = program;
+    for (size_t i = 0; i < args.size() - rest.size(); ++i) raw_args += " " + args[i];
+    return run_command(*command, rest, *global, program, raw_args, bin_dir);
   }
-  if (!group_help(words[0]).empty() && (words.size() == 1 || words[1].starts_with('-'))) {
-    const bool wanted = words.size() > 1 && words[1] == "--help";
-    if (words.size() > 1 && !wanted)
-      return refuse("unknown flag: " + words[1], "Usage:  " + program + " " + words[0] + " COMMAND",
-                    program + " " + words[0], 125);
-    std::fputs(group_page(words[0], program).c_str(), wanted ? stdout : stderr);
+  if (!group_description(args[0]).empty() && (args.size() == 1 || args[1].starts_with('-'))) {
+    const bool wants_help_text = args.size() > 1 && args[1] == "--help";
+    if (args.size() > 1 && !wants_help_text)
+      return report_usage_error("unknown flag: " + args[1], "Usage:  " + program + " " + args[0] + " COMMAND",
+                                program + " " + args[0], 125);
+    std::fputs(group_help(args[0], program).c_str(), wants_help_text ? stdout : stderr);
     return 0;
   }
-  run_plugin(words[0], all, Config::load(global->get("config")));
-  return unknown_command(words, program);
+  run_plugin(args[0], all_args, Config::load(global->get("config")));
+  return report_unknown_command(args, program);
 }
 
 }  // namespace panal::cli
@@ -217,7 +228,7 @@ int main(int argc, char** argv) {
     return code;
   } catch (const std::exception& error) {
     // Boost.JSON throws when a response lacks a member or has one of another type.
-    panal::cli::complain(std::string("unexpected error: ") + error.what());
+    panal::cli::print_error(std::string("unexpected error: ") + error.what());
     return 1;
   }
 }

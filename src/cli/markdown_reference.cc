@@ -26,8 +26,8 @@ using FlagList = std::vector<const Flag*>;
 
 struct ReferenceEntry {
   Command command;
-  std::string name;   // the full name, such as "container ls"
-  std::string typed;  // the shortest spelling, such as "panal ps"
+  std::string name;          // the full name, such as "container ls"
+  std::string command_path;  // the shortest spelling, such as "panal ps"
 };
 
 struct ReferenceSection {
@@ -64,46 +64,48 @@ std::string heading_link(const std::string& text, std::string heading) {
 }
 
 /// Refers to an earlier command instead of repeating its options, if the two share most of a long list.
-std::string options_text(const ReferenceEntry& entry, std::span<const ReferenceEntry> earlier) {
+std::string format_options(const ReferenceEntry& entry, std::span<const ReferenceEntry> earlier) {
   constexpr size_t kMinShared = 10;
   const FlagList flags = visible_flags(entry.command.flags);
   for (const ReferenceEntry& other : earlier) {
     const FlagList other_flags = visible_flags(other.command.flags);
     const FlagList missing = flags_except(other_flags, flags);
-    const FlagList own = flags_except(flags, other_flags);
-    if (flags.size() - own.size() < std::max({kMinShared, missing.size(), own.size()})) continue;
+    const FlagList additional = flags_except(flags, other_flags);
+    if (flags.size() - additional.size() < std::max({kMinShared, missing.size(), additional.size()}))
+      continue;
     std::vector<std::string> names;
     for (const Flag* flag : missing) names.push_back("`--" + std::string(flag->name) + "`");
-    return "\nIt takes the options of " + heading_link("`" + other.typed + "`", other.typed) +
+    return "\nIt takes the options of " + heading_link("`" + other.command_path + "`", other.command_path) +
            (names.empty() ? "" : ", except " + join(names, ", ")) +
-           (own.empty() ? ".\n" : ". It also takes:\n") + options_table(own);
+           (additional.empty() ? ".\n" : ". It also takes:\n") + options_table(additional);
   }
   return options_table(flags);
 }
 
-std::string aliases_text(const ReferenceEntry& entry) {
+std::string format_aliases(const ReferenceEntry& entry) {
   std::vector<std::string> names = split(entry.command.aliases, ',');
   names.insert(names.begin(), entry.name);
   std::vector<std::string> others;
   for (const std::string& name : names) {
     const std::string alias(trim(name));
-    if (!alias.empty() && "panal " + alias != entry.typed) others.push_back("`" + alias + "`");
+    if (!alias.empty() && "panal " + alias != entry.command_path) others.push_back("`" + alias + "`");
   }
   if (others.empty()) return "";
   return (others.size() == 1 ? " Alias: " : " Aliases: ") + join(others, ", ") + ".";
 }
 
-std::string entry_text(const ReferenceEntry& entry, std::span<const ReferenceEntry> earlier) {
+std::string format_entry(const ReferenceEntry& entry, std::span<const ReferenceEntry> earlier) {
   const Command& command = entry.command;
-  std::string out = "\n### " + entry.typed + "\n\n" + escape_markdown(command.help) + ".";
-  if (const std::string_view note = note_of(entry.name); !note.empty()) out += " " + escape_markdown(note);
+  std::string out = "\n### " + entry.command_path + "\n\n" + escape_markdown(command.help) + ".";
+  if (const std::string_view note = find_note(entry.name); !note.empty()) out += " " + escape_markdown(note);
   if (!command.arguments.empty()) out += " Arguments: `" + std::string(command.arguments) + "`.";
-  out += aliases_text(entry) + "\n";
+  out += format_aliases(entry) + "\n";
   std::string examples;
-  for (const Example& example : examples_of(entry.name))
-    examples += "# " + std::string(example.description) + "\n$ " + command_line(example, entry.typed) + "\n";
+  for (const Example& example : find_examples(entry.name))
+    examples +=
+        "# " + std::string(example.description) + "\n$ " + format_example(example, entry.command_path) + "\n";
   if (!examples.empty()) out += "\n```console\n" + examples + "```\n";
-  return out + options_text(entry, earlier);
+  return out + format_options(entry, earlier);
 }
 
 ReferenceSection compose_section() {
@@ -112,9 +114,9 @@ ReferenceSection compose_section() {
   out.introduction =
       "\nThese options go between `compose` and the command. See also [Compose](compose.md).\n" +
       options_table(visible_flags(std::array{compose::global_flags()}));
-  for (const compose::Verb& verb : compose::verbs()) {
+  for (const compose::Subcommand& verb : compose::subcommands()) {
     const std::string name = "compose " + std::string(verb.name);
-    out.entries.push_back({compose::as_command(verb), name, "panal " + name});
+    out.entries.push_back({compose::to_cli_command(verb), name, "panal " + name});
   }
   return out;
 }
@@ -123,7 +125,7 @@ ReferenceSection compose_section() {
 std::vector<ReferenceSection> reference_sections() {
   std::vector<ReferenceSection> out;
   ReferenceSection other{"other", "", {}};
-  for (const Table& table : all_commands())
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
       const ReferenceEntry entry{command, std::string(command.name), "panal " + shortest_name(command)};
       const std::string group = entry.name.substr(0, entry.name.find(' '));
@@ -147,9 +149,9 @@ std::string markdown_reference() {
   std::string body;
   for (const ReferenceSection& section : reference_sections()) {
     links.push_back(heading_link(section.name, section.name + " commands"));
-    body += "\n## " + capital(section.name) + " commands\n" + section.introduction;
+    body += "\n## " + capitalize(section.name) + " commands\n" + section.introduction;
     const std::span<const ReferenceEntry> entries = section.entries;
-    for (size_t i = 0; i < entries.size(); ++i) body += entry_text(entries[i], entries.first(i));
+    for (size_t i = 0; i < entries.size(); ++i) body += format_entry(entries[i], entries.first(i));
   }
   return std::string(kIntroduction) + "Commands: " + join(links, ", ") +
          ".\n\n## Global options\n\nThese options go before the command.\n" +

@@ -27,7 +27,7 @@ std::string find_plugin(const std::string& name, const Config& config) {
   std::vector<std::string> directories;
   for (const auto& directory : array_at(config.values(), {"cliPluginsExtraDirs"}))
     directories.push_back(str(directory));
-  directories.push_back(config.folder() + "/cli-plugins");
+  directories.push_back(config.dir() + "/cli-plugins");
   for (const char* base : {"/usr/local/lib", "/usr/local/libexec", "/usr/lib", "/usr/libexec"})
     directories.push_back(std::string(base) + "/docker/cli-plugins");
   for (const auto& directory : directories)
@@ -68,14 +68,14 @@ Result<> check_metadata(const std::string& program) {
     return fail(Code::kInvalid, "failed to fetch metadata");
   const auto metadata = parse_json(*output);
   if (!metadata || !metadata->is_object()) return fail(Code::kInvalid, "invalid metadata");
-  const auto member = [&](std::string_view name) {
-    const Json* value = field_of(metadata->get_object(), name);
+  const auto read_field = [&](std::string_view name) {
+    const Json* value = find_field(metadata->get_object(), name);
     return value ? str(*value) : "";
   };
-  const std::string schema = member("SchemaVersion");
+  const std::string schema = read_field("SchemaVersion");
   if (!schema.starts_with("0.") && !schema.starts_with("1."))
     return fail(Code::kInvalid, "unsupported SchemaVersion \"" + schema + "\"");
-  if (member("Vendor").empty()) return fail(Code::kInvalid, "the plugin's metadata has no Vendor field");
+  if (read_field("Vendor").empty()) return fail(Code::kInvalid, "the plugin's metadata has no Vendor field");
   return {};
 }
 
@@ -106,7 +106,7 @@ class CancelSocket {
 // plugin through the socket, and the third one kills it.
 Result<int> run_until_exit(const std::string& program, const std::vector<std::string>& arguments) {
   CancelSocket socket;
-  Signals signals(Signals::Which::kEnds);
+  SignalPipe signals(SignalPipe::Set::kInterrupts);
   // The handler only has to interrupt poll(); the timeout covers an exit just before that call.
   ::signal(SIGCHLD, [](int) {});
   TRY(const pid_t pid, spawn(program, arguments, -1));
@@ -115,9 +115,9 @@ Result<int> run_until_exit(const std::string& program, const std::vector<std::st
   while (::waitpid(pid, &status, WNOHANG) == 0) {
     pollfd readable{signals.fd(), POLLIN, 0};
     ::poll(&readable, 1, 200);
-    const int number = signals.next();
-    if (number != SIGINT && number != SIGTERM) continue;
-    if (::isatty(1) && number == SIGINT) continue;
+    const int signal_number = signals.next();
+    if (signal_number != SIGINT && signal_number != SIGTERM) continue;
+    if (::isatty(1) && signal_number == SIGINT) continue;
     socket.cancel();
     if (++interrupts < kMaxInterrupts) continue;
     ::kill(pid, SIGKILL);
@@ -128,19 +128,19 @@ Result<int> run_until_exit(const std::string& program, const std::vector<std::st
 
 }  // namespace
 
-void run_plugin(const std::string& name, std::vector<std::string> words, const Config& config) {
-  const std::string program = valid_name(name, 1) ? find_plugin(name, config) : "";
+void run_plugin(const std::string& name, std::vector<std::string> args, const Config& config) {
+  const std::string program = is_valid_name(name, 1) ? find_plugin(name, config) : "";
   if (program.empty()) return;
   std::error_code error;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
   if (!error) ::setenv("DOCKER_CLI_PLUGIN_ORIGINAL_CLI_COMMAND", self.c_str(), 1);
   if (const auto valid = check_metadata(program); !valid) {
-    complain("WARNING: ignoring plugin " + program + ": " + valid.error().message);
+    print_error("WARNING: ignoring plugin " + program + ": " + valid.error().message);
     return;
   }
-  const auto code = run_until_exit(program, words);
-  if (!code) complain(code.error().message);
-  std::exit(code.value_or(1));
+  const auto exit_code = run_until_exit(program, args);
+  if (!exit_code) print_error(exit_code.error().message);
+  std::exit(exit_code.value_or(1));
 }
 
 }  // namespace panal::cli

@@ -6,6 +6,6 @@ namespace panal::cli {
 
 /// Runs the plugin of that name with all the arguments and exits with its exit code. Returns if there is no
 /// valid plugin of that name.
-void run_plugin(const std::string& name, std::vector<std::string> words, const Config& config);
+void run_plugin(const std::string& name, std::vector<std::string> args, const Config& config);
 
 }  // namespace panal::cli

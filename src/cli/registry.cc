@@ -6,17 +6,21 @@
 
 namespace panal::cli {
 
-std::span<const Table> all_commands() {
-  static const Table kAll[] = {
-      container_commands(), container_streams(), image_commands(),   network_commands(),
-      volume_commands(),    system_commands(),   context_commands(), swarm_commands(),
-      node_commands(),      service_commands(),  stack_commands(),   secret_commands(),
-      config_commands(),    care_commands(),     page_commands(),    doctor_commands(),
+std::span<const CommandTable> all_commands() {
+  static const CommandTable kTables[] = {
+      container_commands(), container_stream_commands(),
+      image_commands(),     network_commands(),
+      volume_commands(),    system_commands(),
+      context_commands(),   swarm_commands(),
+      node_commands(),      service_commands(),
+      stack_commands(),     secret_commands(),
+      config_commands(),    swarm_maintenance_commands(),
+      ui_commands(),        doctor_commands(),
   };
-  return kAll;
+  return kTables;
 }
 
-std::string_view group_help(std::string_view group) {
+std::string_view group_description(std::string_view group) {
   static constexpr std::pair<std::string_view, std::string_view> kGroups[] = {
       {"container", "Manage containers on this node"},
       {"image", "Manage images"},
@@ -37,22 +41,24 @@ std::string_view group_help(std::string_view group) {
 }
 
 /// How many of the words are this command's name, as it is or by an alias.
-static size_t matches(const Command& command, const std::string& one, const std::string& two) {
-  const auto is = [&](std::string_view name) -> size_t {
-    return name.empty() ? 0 : name == two ? 2 : name == one ? 1 : 0;
+static size_t count_matching_args(const Command& command, const std::string& one_word,
+                                  const std::string& two_words) {
+  const auto match_length = [&](std::string_view name) -> size_t {
+    return name.empty() ? 0 : name == two_words ? 2 : name == one_word ? 1 : 0;
   };
-  size_t taken = is(command.name);
-  for (const auto& alias : split(command.aliases, ',')) taken = std::max(taken, is(trim(alias)));
-  return taken;
+  size_t matched = match_length(command.name);
+  for (const auto& alias : split(command.aliases, ','))
+    matched = std::max(matched, match_length(trim(alias)));
+  return matched;
 }
 
-const Command* find_command(std::vector<std::string>& words) {
-  if (words.empty()) return nullptr;
-  const std::string two = words.size() > 1 ? words[0] + " " + words[1] : "";
-  for (const Table& table : all_commands())
+const Command* find_command(std::vector<std::string>& args) {
+  if (args.empty()) return nullptr;
+  const std::string two_words = args.size() > 1 ? args[0] + " " + args[1] : "";
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table)
-      if (const size_t taken = matches(command, words[0], two)) {
-        words.erase(words.begin(), words.begin() + static_cast<long>(taken));
+      if (const size_t matched = count_matching_args(command, args[0], two_words)) {
+        args.erase(args.begin(), args.begin() + static_cast<long>(matched));
         return &command;
       }
   return nullptr;
@@ -67,12 +73,12 @@ std::string shortest_name(const Command& command) {
 
 ArgumentCount argument_count(const Command& command) {
   ArgumentCount out;
-  for (const auto& word : split(command.arguments, ' ')) {
-    if (word.empty()) continue;
-    if (word[0] != '[' && word != "OPTIONS]") ++out.least;
-    ++out.most;
-    if (word.ends_with("...]") || word == "OPTIONS]") {
-      out.most = std::string::npos;
+  for (const auto& token : split(command.arguments, ' ')) {
+    if (token.empty()) continue;
+    if (token[0] != '[' && token != "OPTIONS]") ++out.min;
+    ++out.max;
+    if (token.ends_with("...]") || token == "OPTIONS]") {
+      out.max = std::string::npos;
       break;
     }
   }

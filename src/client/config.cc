@@ -12,19 +12,19 @@
 
 namespace panal::cli {
 
-std::string environment(const char* name) {
+std::string get_env(const char* name) {
   const char* value = std::getenv(name);
   return value ? value : "";
 }
 
-Config Config::load(const std::string& folder_flag) {
+Config Config::load(const std::string& config_dir_flag) {
   Config out;
-  out.folder_ = folder_flag.empty() ? environment("DOCKER_CONFIG") : folder_flag;
-  if (out.folder_.empty()) out.folder_ = environment("HOME") + "/.docker";
-  const std::string file = out.folder_ + "/config.json";
-  const auto text = read_file(file);
-  if (!text) return out;
-  const auto json = parse_json(*text);
+  out.dir_ = config_dir_flag.empty() ? get_env("DOCKER_CONFIG") : config_dir_flag;
+  if (out.dir_.empty()) out.dir_ = get_env("HOME") + "/.docker";
+  const std::string file = out.dir_ + "/config.json";
+  const auto get_string = read_file(file);
+  if (!get_string) return out;
+  const auto json = parse_json(*get_string);
   if (json && json->is_object())
     out.values_ = *json;
   else
@@ -35,14 +35,14 @@ Config Config::load(const std::string& folder_flag) {
 
 // Written beside it and renamed. A link stays one: what it names is replaced.
 Result<> Config::save() const {
-  TRYV(make_dirs(folder_));
-  std::string file = folder_ + "/config.json";
-  std::error_code none;
-  const auto real = std::filesystem::canonical(file, none);
-  if (!none) file = real.string();
+  TRYV(make_dirs(dir_));
+  std::string file = dir_ + "/config.json";
+  std::error_code error;
+  const auto resolved = std::filesystem::canonical(file, error);
+  if (!error) file = resolved.string();
   struct stat info{};
   const int mode = ::stat(file.c_str(), &info) == 0 ? static_cast<int>(info.st_mode & 0777) : 0600;
-  return write_file_atomic(file, pretty(values_, "\t"), mode);
+  return write_file_atomic(file, format_json_indented(values_, "\t"), mode);
 }
 
 Headers Config::headers() const {
@@ -50,97 +50,99 @@ Headers Config::headers() const {
   for (const auto& [name, value] : object_at(values_, {"HttpHeaders"}))
     if (lower(name) != "user-agent") out.emplace_back(std::string(name), str(value));
   // NAME=VALUE pairs with commas between, and quotes around a pair that has one.
-  std::string part;
+  std::string entry;
   bool quoted = false;
-  const auto take = [&] {
-    const size_t equals = part.find('=');
-    if (equals != part.npos && equals > 0) out.emplace_back(part.substr(0, equals), part.substr(equals + 1));
-    part.clear();
+  const auto add_entry = [&] {
+    const size_t equals = entry.find('=');
+    if (equals != entry.npos && equals > 0)
+      out.emplace_back(entry.substr(0, equals), entry.substr(equals + 1));
+    entry.clear();
   };
-  for (const char c : environment("DOCKER_CUSTOM_HEADERS")) {
+  for (const char c : get_env("DOCKER_CUSTOM_HEADERS")) {
     if (c == '"')
       quoted = !quoted;
     else if (c == ',' && !quoted)
-      take();
+      add_entry();
     else if (c != '\r' && c != '\n')
-      part += c;
+      entry += c;
   }
-  take();
+  add_entry();
   return out;
 }
 
-Result<std::string> full_address(const std::string& host, bool tls) {
-  const std::string at(trim(host));
-  if (at.empty()) return tls ? "tcp://localhost:2376" : "";
-  const size_t scheme = at.find("://");
-  if (scheme == at.npos) return at.starts_with('/') ? "unix://" + at : "tcp://" + at;
-  for (const std::string_view known : {"unix", "tcp", "ssh"})
-    if (at.substr(0, scheme) == known) return at;
-  if (at.starts_with("http")) return "tcp" + at.substr(scheme);
-  return fail(Code::kInvalid, "unable to parse docker host `" + at +
+Result<std::string> normalize_host(const std::string& host, bool tls) {
+  const std::string trimmed(trim(host));
+  if (trimmed.empty()) return tls ? "tcp://localhost:2376" : "";
+  const size_t scheme = trimmed.find("://");
+  if (scheme == trimmed.npos) return trimmed.starts_with('/') ? "unix://" + trimmed : "tcp://" + trimmed;
+  for (const std::string_view supported : {"unix", "tcp", "ssh"})
+    if (trimmed.substr(0, scheme) == supported) return trimmed;
+  if (trimmed.starts_with("http")) return "tcp" + trimmed.substr(scheme);
+  return fail(Code::kInvalid, "unable to parse docker host `" + trimmed +
                                   "`: the address must begin with unix://, tcp:// or ssh://");
 }
 
 // Panal's own socket; where there is none, Docker's.
-static std::string local_socket() {
-  const std::string own = "/var/run/panal.sock", others = "/var/run/docker.sock";
-  return "unix://" + (exists(own) || !exists(others) ? own : others);
+static std::string default_socket() {
+  const std::string panal_socket = "/var/run/panal.sock", docker_socket = "/var/run/docker.sock";
+  return "unix://" + (exists(panal_socket) || !exists(docker_socket) ? panal_socket : docker_socket);
 }
 
-std::string current_context(const Config& config, const EngineChoice& flags) {
-  if (!flags.context.empty()) return flags.context;
-  if (!flags.host.empty() || !environment("DOCKER_HOST").empty()) return "default";
-  if (const std::string named = environment("DOCKER_CONTEXT"); !named.empty()) return named;
-  const std::string chosen = config.text({"currentContext"});
-  return chosen.empty() ? "default" : chosen;
+std::string current_context(const Config& config, const ConnectionOptions& options) {
+  if (!options.context.empty()) return options.context;
+  if (!options.host.empty() || !get_env("DOCKER_HOST").empty()) return "default";
+  if (const std::string from_environment = get_env("DOCKER_CONTEXT"); !from_environment.empty())
+    return from_environment;
+  const std::string from_config = config.get_string({"currentContext"});
+  return from_config.empty() ? "default" : from_config;
 }
 
 // Without names of files, those in the folder for certificates count, as far as they are there.
-static void add_certificates(const Config& config, const EngineChoice& flags, Address& address) {
-  std::string folder = environment("DOCKER_CERT_PATH");
-  if (folder.empty()) folder = config.folder();
-  const auto file = [&](const std::string& given, const char* name, bool needed) {
-    if (!given.empty()) return given;
-    const std::string path = folder + "/" + name;
-    return needed || exists(path) ? path : "";
+static void add_certificates(const Config& config, const ConnectionOptions& options, Address& address) {
+  std::string dir = get_env("DOCKER_CERT_PATH");
+  if (dir.empty()) dir = config.dir();
+  const auto find_file = [&](const std::string& explicit_path, const char* name, bool is_required) {
+    if (!explicit_path.empty()) return explicit_path;
+    const std::string path = dir + "/" + name;
+    return is_required || exists(path) ? path : "";
   };
-  address.ca = file(flags.ca, "ca.pem", address.verify);
-  address.certificate = file(flags.certificate, "cert.pem", false);
-  address.key = file(flags.key, "key.pem", false);
+  address.ca = find_file(options.ca, "ca.pem", address.verify);
+  address.certificate = find_file(options.certificate, "cert.pem", false);
+  address.key = find_file(options.key, "key.pem", false);
 }
 
-Result<Address> choose_engine(const Config& config, const EngineChoice& flags) {
-  if (!flags.host.empty() && !flags.context.empty())
+Result<Address> resolve_address(const Config& config, const ConnectionOptions& options) {
+  if (!options.host.empty() && !options.context.empty())
     return fail(Code::kInvalid, "conflicting options: cannot specify both --host and --context");
-  const std::string context = current_context(config, flags);
+  const std::string context = current_context(config, options);
   if (context != "default") {
-    auto known = read_context(config, context);
-    if (!known)
+    auto entry = read_context(config, context);
+    if (!entry)
       return fail(Code::kNotFound,
-                  "Failed to initialize: unable to resolve docker endpoint: " + known.error().message);
-    return known->address;
+                  "Failed to initialize: unable to resolve docker endpoint: " + entry.error().message);
+    return entry->address;
   }
   Address out;
-  out.verify = flags.verify || !environment("DOCKER_TLS_VERIFY").empty();
-  out.tls = flags.tls || out.verify || !environment("DOCKER_TLS").empty();
-  const std::string host = flags.host.empty() ? environment("DOCKER_HOST") : flags.host;
-  TRY(out.host, full_address(host, out.tls));
-  if (out.host.empty()) out.host = local_socket();
+  out.verify = options.verify || !get_env("DOCKER_TLS_VERIFY").empty();
+  out.tls = options.tls || out.verify || !get_env("DOCKER_TLS").empty();
+  const std::string host = options.host.empty() ? get_env("DOCKER_HOST") : options.host;
+  TRY(out.host, normalize_host(host, out.tls));
+  if (out.host.empty()) out.host = default_socket();
   out.tls = out.tls && out.host.starts_with("tcp://");
-  if (out.tls) add_certificates(config, flags, out);
+  if (out.tls) add_certificates(config, options, out);
   return out;
 }
 
-std::vector<std::string> engine_flags(const Config& config, const EngineChoice& flags) {
-  std::vector<std::string> out = {"--config", config.folder()};
-  for (const auto& [name, value] : {std::pair("--host", &flags.host),
-                                    {"--context", &flags.context},
-                                    {"--tlscacert", &flags.ca},
-                                    {"--tlscert", &flags.certificate},
-                                    {"--tlskey", &flags.key}})
+std::vector<std::string> to_command_line_flags(const Config& config, const ConnectionOptions& options) {
+  std::vector<std::string> out = {"--config", config.dir()};
+  for (const auto& [name, value] : {std::pair("--host", &options.host),
+                                    {"--context", &options.context},
+                                    {"--tlscacert", &options.ca},
+                                    {"--tlscert", &options.certificate},
+                                    {"--tlskey", &options.key}})
     if (!value->empty()) out.insert(out.end(), {name, *value});
-  if (flags.tls) out.emplace_back("--tls");
-  if (flags.verify) out.emplace_back("--tlsverify");
+  if (options.tls) out.emplace_back("--tls");
+  if (options.verify) out.emplace_back("--tlsverify");
   return out;
 }
 

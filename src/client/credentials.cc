@@ -14,195 +14,197 @@ namespace panal::cli {
 
 namespace {
 
-Error failure_of(const std::string& program, std::string_view verb, const std::string& why,
-                 std::string_view said) {
-  const std::string_view doing = verb == "get" ? "getting" : verb == "store" ? "storing" : "erasing";
-  return Error{Code::kInternal, "error " + std::string(doing) + " credentials - err: exec: \"" + program +
-                                    "\": " + why + ", out: `" + std::string(trim(said)) + "`"};
+Error helper_error(const std::string& program, std::string_view verb, const std::string& reason,
+                   std::string_view output) {
+  const std::string_view action = verb == "get" ? "getting" : verb == "store" ? "storing" : "erasing";
+  return Error{Code::kInternal, "error " + std::string(action) + " credentials - err: exec: \"" + program +
+                                    "\": " + reason + ", out: `" + std::string(trim(output)) + "`"};
 }
 
 /// docker-credential-NAME VERB, fed with `input`: what it answers. A failure has its reason on stdout.
-Result<std::string> ask_helper(const std::string& name, const char* verb, const std::string& input) {
+Result<std::string> run_credential_helper(const std::string& name, const char* verb,
+                                          const std::string& input) {
   const std::string program = "docker-credential-" + name;
-  TRY(auto in, make_pipe());
-  TRY(auto out, make_pipe());
+  TRY(auto stdin_pipe, make_pipe());
+  TRY(auto stdout_pipe, make_pipe());
   const pid_t child = ::fork();
   if (child < 0) return fail(sys_error(errno, "fork"));
   if (child == 0) {
-    ::dup2(in.first.get(), 0);
-    ::dup2(out.second.get(), 1);
+    ::dup2(stdin_pipe.first.get(), 0);
+    ::dup2(stdout_pipe.second.get(), 1);
     ::execlp(program.c_str(), program.c_str(), verb, nullptr);
     ::_exit(127);
   }
-  in.first.reset();
-  out.second.reset();
-  (void)write_all(in.second.get(), input);  // A helper that exits early reports why in its status.
-  in.second.reset();
-  const auto answer = read_all(out.first.get(), 1 << 20);
+  stdin_pipe.first.reset();
+  stdout_pipe.second.reset();
+  (void)write_all(stdin_pipe.second.get(), input);  // A helper that exits early reports why in its status.
+  stdin_pipe.second.reset();
+  const auto output = read_all(stdout_pipe.first.get(), 1 << 20);
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == 127)
-    return fail(failure_of(program, verb, "executable file not found in $PATH", ""));
-  if (!answer || status == 0) return answer;
-  const std::string why = WIFEXITED(status) ? "exit status " + std::to_string(WEXITSTATUS(status))
-                                            : "signal " + std::to_string(WTERMSIG(status));
-  return fail(failure_of(program, verb, why, *answer));
+    return fail(helper_error(program, verb, "executable file not found in $PATH", ""));
+  if (!output || status == 0) return output;
+  const std::string reason = WIFEXITED(status) ? "exit status " + std::to_string(WEXITSTATUS(status))
+                                               : "signal " + std::to_string(WTERMSIG(status));
+  return fail(helper_error(program, verb, reason, *output));
 }
 
-std::string helper_for(const Config& config, const std::string& registry) {
-  const std::string own = text_at(config.values(), {"credHelpers", registry});
-  return own.empty() ? config.text({"credsStore"}) : own;
+std::string find_credential_helper(const Config& config, const std::string& registry) {
+  const std::string registry_helper = string_at(config.values(), {"credHelpers", registry});
+  return registry_helper.empty() ? config.get_string({"credsStore"}) : registry_helper;
 }
 
-Credentials from_entry(const Json& entry) {
-  Credentials out{text_at(entry, {"username"}), text_at(entry, {"password"}),
-                  text_at(entry, {"identitytoken"})};
-  const auto both = unbase64(text_at(entry, {"auth"}));
-  if (!both) return out;
-  const size_t colon = both->find(':');
-  if (colon == both->npos) return out;
-  out.user = both->substr(0, colon);
-  out.password = both->substr(colon + 1);
+Credentials parse_auth_entry(const Json& entry) {
+  Credentials out{string_at(entry, {"username"}), string_at(entry, {"password"}),
+                  string_at(entry, {"identitytoken"})};
+  const auto user_and_password = base64_decode(string_at(entry, {"auth"}));
+  if (!user_and_password) return out;
+  const size_t colon = user_and_password->find(':');
+  if (colon == user_and_password->npos) return out;
+  out.user = user_and_password->substr(0, colon);
+  out.password = user_and_password->substr(colon + 1);
   while (out.password.ends_with('\0')) out.password.pop_back();
   return out;
 }
 
-std::string host_of(std::string_view key) {
+std::string registry_host(std::string_view key) {
   if (const size_t scheme = key.find("://"); scheme != key.npos) key.remove_prefix(scheme + 3);
   return std::string(key.substr(0, key.find('/')));
 }
 
 /// By its key, else by the host in a key that was written with a scheme or a path.
-Credentials from_auths(const JsonObject& auths, const std::string& registry) {
-  if (const Json* entry = auths.if_contains(registry)) return from_entry(*entry);
+Credentials find_in_auths(const JsonObject& auths, const std::string& registry) {
+  if (const Json* entry = auths.if_contains(registry)) return parse_auth_entry(*entry);
   for (const auto& [key, entry] : auths)
-    if (host_of(key) == host_of(registry)) return from_entry(entry);
+    if (registry_host(key) == registry_host(registry)) return parse_auth_entry(entry);
   return {};
 }
 
-JsonObject auths_in_environment() {
-  const std::string text = environment("DOCKER_AUTH_CONFIG");
+JsonObject read_environment_auths() {
+  const std::string text = get_env("DOCKER_AUTH_CONFIG");
   const auto json = text.empty() ? Result<Json>(Json()) : parse_json(text);
   return json ? object_at(*json, {"auths"}) : JsonObject{};
 }
 
 }  // namespace
 
-std::string registry_of_image(std::string_view image) {
+std::string registry_for_image(std::string_view image) {
   const size_t slash = image.find('/');
   const std::string_view first = image.substr(0, slash);
-  const bool names_host =
+  const bool has_host =
       slash != image.npos && (first.find_first_of(".:") != first.npos || first == "localhost");
-  return names_host ? registry_key(first) : std::string(kDockerHub);
+  return has_host ? registry_key(first) : std::string(kDockerHub);
 }
 
 std::string registry_key(std::string_view server) {
-  const std::string host = host_of(server);
+  const std::string host = registry_host(server);
   const bool is_hub =
       host.empty() || host == "docker.io" || host == "index.docker.io" || host == "registry-1.docker.io";
   return is_hub ? std::string(kDockerHub) : host;
 }
 
-Result<Credentials> credentials_of(const Config& config, const std::string& registry) {
-  if (auto given = from_auths(auths_in_environment(), registry); !given.empty()) return given;
-  const std::string helper = helper_for(config, registry);
-  if (helper.empty()) return from_auths(object_at(config.values(), {"auths"}), registry);
-  const auto answer = ask_helper(helper, "get", registry);
-  if (!answer && answer.error().message.contains("credentials not found")) return Credentials{};
-  if (!answer) return fail(answer.error());
-  TRY(const Json entry, parse_json(*answer));
-  const std::string user = text_at(entry, {"Username"}), secret = text_at(entry, {"Secret"});
+Result<Credentials> load_credentials(const Config& config, const std::string& registry) {
+  if (auto from_environment = find_in_auths(read_environment_auths(), registry); !from_environment.empty())
+    return from_environment;
+  const std::string helper = find_credential_helper(config, registry);
+  if (helper.empty()) return find_in_auths(object_at(config.values(), {"auths"}), registry);
+  const auto output = run_credential_helper(helper, "get", registry);
+  if (!output && output.error().message.contains("credentials not found")) return Credentials{};
+  if (!output) return fail(output.error());
+  TRY(const Json entry, parse_json(*output));
+  const std::string user = string_at(entry, {"Username"}), secret = string_at(entry, {"Secret"});
   if (user == "<token>") return Credentials{"", "", secret};
   return Credentials{user, secret, ""};
 }
 
-bool stored_in_plain(const Config& config, const std::string& registry) {
-  return helper_for(config, registry).empty();
+bool is_stored_unencrypted(const Config& config, const std::string& registry) {
+  return find_credential_helper(config, registry).empty();
 }
 
-Result<> store_credentials(Config& config, const std::string& registry, const Credentials& who) {
-  if (!config.change().contains("auths")) config.change()["auths"] = JsonObject{};
-  Json& auths = config.change()["auths"];
+Result<> store_credentials(Config& config, const std::string& registry, const Credentials& credentials) {
+  if (!config.mutable_values().contains("auths")) config.mutable_values()["auths"] = JsonObject{};
+  Json& auths = config.mutable_values()["auths"];
   if (!auths.is_object()) return fail(Code::kInvalid, "invalid config.json: \"auths\" must be a JSON object");
-  const std::string helper = helper_for(config, registry);
+  const std::string helper = find_credential_helper(config, registry);
   JsonObject entry;
   if (!helper.empty()) {
     const JsonObject secret{{"ServerURL", registry},
-                            {"Username", who.token.empty() ? who.user : "<token>"},
-                            {"Secret", who.token.empty() ? who.password : who.token}};
-    TRYV(ask_helper(helper, "store", dump(secret)));
+                            {"Username", credentials.token.empty() ? credentials.user : "<token>"},
+                            {"Secret", credentials.token.empty() ? credentials.password : credentials.token}};
+    TRYV(run_credential_helper(helper, "store", dump(secret)));
   } else {
-    entry["auth"] = base64(who.user + ":" + who.password);
-    if (!who.token.empty()) entry["identitytoken"] = who.token;
+    entry["auth"] = base64_encode(credentials.user + ":" + credentials.password);
+    if (!credentials.token.empty()) entry["identitytoken"] = credentials.token;
   }
   auths.get_object()[registry] = entry;
   return config.save();
 }
 
 Result<> erase_credentials(Config& config, const std::string& registry) {
-  if (const std::string helper = helper_for(config, registry); !helper.empty())
-    TRYV(ask_helper(helper, "erase", registry));
-  Json* auths = config.change().if_contains("auths");
+  if (const std::string helper = find_credential_helper(config, registry); !helper.empty())
+    TRYV(run_credential_helper(helper, "erase", registry));
+  Json* auths = config.mutable_values().if_contains("auths");
   if (auths && auths->is_object()) {
-    std::vector<std::string> gone;
+    std::vector<std::string> matching_keys;
     for (const auto& [key, entry] : auths->get_object())
-      if (host_of(key) == host_of(registry)) gone.emplace_back(key);
-    for (const auto& key : gone) auths->get_object().erase(key);
+      if (registry_host(key) == registry_host(registry)) matching_keys.emplace_back(key);
+    for (const auto& key : matching_keys) auths->get_object().erase(key);
   }
   return config.save();
 }
 
-static JsonObject auth_json(const Credentials& who, const std::string& registry) {
+static JsonObject auth_json(const Credentials& credentials, const std::string& registry) {
   JsonObject out;
-  if (!who.user.empty()) out["username"] = who.user;
-  if (!who.password.empty()) out["password"] = who.password;
-  if (!who.token.empty()) out["identitytoken"] = who.token;
+  if (!credentials.user.empty()) out["username"] = credentials.user;
+  if (!credentials.password.empty()) out["password"] = credentials.password;
+  if (!credentials.token.empty()) out["identitytoken"] = credentials.token;
   out["serveraddress"] = registry;
   return out;
 }
 
-static std::string for_header(const Json& value) {
-  std::string text = base64(dump(value));
+static std::string encode_base64url(const Json& value) {
+  std::string text = base64_encode(dump(value));
   std::ranges::replace(text, '+', '-');
   std::ranges::replace(text, '/', '_');
   return text;
 }
 
-std::string auth_value(const Credentials& who, const std::string& registry) {
-  return for_header(auth_json(who, registry));
+std::string encode_auth(const Credentials& credentials, const std::string& registry) {
+  return encode_base64url(auth_json(credentials, registry));
 }
 
 /// Most images need no login, so a helper program that fails, or that went with another vendor's client, is
 /// told and stops nothing.
-static Credentials login_at(const Config& config, const std::string& registry) {
-  auto who = credentials_of(config, registry);
-  if (who) return std::move(*who);
-  static std::string told;  // a service asks for its image and for its nodes
-  if (told != who.error().message) complain("WARNING: " + who.error().message);
-  told = who.error().message;
+static Credentials load_credentials_or_warn(const Config& config, const std::string& registry) {
+  auto credentials = load_credentials(config, registry);
+  if (credentials) return std::move(*credentials);
+  static std::string last_warning;  // a service asks for its image and for its nodes
+  if (last_warning != credentials.error().message) print_error("WARNING: " + credentials.error().message);
+  last_warning = credentials.error().message;
   return {};
 }
 
-Headers auth_for_image(const Config& config, std::string_view image) {
-  const std::string registry = registry_of_image(image);
-  const Credentials who = login_at(config, registry);
-  return who.empty() ? Headers{} : Headers{{"X-Registry-Auth", auth_value(who, registry)}};
+Headers auth_header_for_image(const Config& config, std::string_view image) {
+  const std::string registry = registry_for_image(image);
+  const Credentials credentials = load_credentials_or_warn(config, registry);
+  return credentials.empty() ? Headers{} : Headers{{"X-Registry-Auth", encode_auth(credentials, registry)}};
 }
 
-JsonObject known_credentials(const Config& config) {
-  JsonObject all;
-  for (const JsonObject& auths : {object_at(config.values(), {"auths"}), auths_in_environment(),
+JsonObject load_all_credentials(const Config& config) {
+  JsonObject by_registry;
+  for (const JsonObject& auths : {object_at(config.values(), {"auths"}), read_environment_auths(),
                                   object_at(config.values(), {"credHelpers"})})
     for (const auto& [key, entry] : auths) {
-      const Credentials who = login_at(config, std::string(key));
-      if (!who.empty()) all[key] = auth_json(who, std::string(key));
+      const Credentials credentials = load_credentials_or_warn(config, std::string(key));
+      if (!credentials.empty()) by_registry[key] = auth_json(credentials, std::string(key));
     }
-  return all;
+  return by_registry;
 }
 
-Headers auth_for_build(const Config& config) {
-  return {{"X-Registry-Config", for_header(known_credentials(config))}};
+Headers auth_header_for_build(const Config& config) {
+  return {{"X-Registry-Config", encode_base64url(load_all_credentials(config))}};
 }
 
 }  // namespace panal::cli

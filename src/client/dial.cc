@@ -22,22 +22,22 @@ static Result<Fd> dial_tcp(const std::string& name, const std::string& port) {
   if (const int error = ::getaddrinfo(name.c_str(), port.c_str(), &hints, &found))
     return fail(Code::kUnavailable, "dial tcp: lookup " + name + ": " + ::gai_strerror(error));
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, ::freeaddrinfo);
-  int last = ECONNREFUSED;
-  for (const addrinfo* a = found; a; a = a->ai_next) {
-    Fd fd(::socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (fd && ::connect(fd.get(), a->ai_addr, a->ai_addrlen) == 0) return fd;
-    last = errno;
+  int last_errno = ECONNREFUSED;
+  for (const addrinfo* candidate = found; candidate; candidate = candidate->ai_next) {
+    Fd fd(::socket(candidate->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (fd && ::connect(fd.get(), candidate->ai_addr, candidate->ai_addrlen) == 0) return fd;
+    last_errno = errno;
   }
-  return fail(sys_error(last, "dial tcp", name + ":" + port));
+  return fail(sys_error(last_errno, "dial tcp", name + ":" + port));
 }
 
-struct Place {
-  std::string user, name, port, path;
+struct HostUrl {
+  std::string user, host, port, path;
 };
 
 // "user@name:port/path", and [::1] for an address of IPv6.
-static Place place_of(std::string text) {
-  Place out;
+static HostUrl parse_host_url(std::string text) {
+  HostUrl out;
   if (const size_t slash = text.find('/'); slash != text.npos) {
     out.path = text.substr(slash);
     text.resize(slash);
@@ -48,64 +48,65 @@ static Place place_of(std::string text) {
   }
   const size_t colon = text.rfind(':');
   const bool has_port = colon != text.npos && text.find(']', colon) == text.npos;
-  out.name = text.substr(0, has_port ? colon : text.npos);
+  out.host = text.substr(0, has_port ? colon : text.npos);
   if (has_port) out.port = text.substr(colon + 1);
-  if (out.name.starts_with('[') && out.name.ends_with(']'))
-    out.name = out.name.substr(1, out.name.size() - 2);
+  if (out.host.starts_with('[') && out.host.ends_with(']'))
+    out.host = out.host.substr(1, out.host.size() - 2);
   return out;
 }
 
 // The other side has Docker's client, or Panal's alone. Its user's shell may be any.
-static std::string command_there(const std::string& path) {
+static std::string remote_command(const std::string& path) {
   const std::string host = path.empty() || path == "/" ? "" : "--host=unix://" + path + " ";
-  const std::string words = host + "system dial-stdio";
-  return "sh -c 'command -v docker > /dev/null && exec docker " + words + "; exec panal " + words + "'";
+  const std::string arguments = host + "system dial-stdio";
+  return "sh -c 'command -v docker > /dev/null && exec docker " + arguments + "; exec panal " + arguments +
+         "'";
 }
 
-static Result<Fd> dial_ssh(const std::string& rest) {
-  const Place to = place_of(rest);
-  if (to.user.contains(':'))
+static Result<Fd> dial_ssh(const std::string& url) {
+  const HostUrl target = parse_host_url(url);
+  if (target.user.contains(':'))
     return fail(Code::kInvalid,
                 "a plain-text password is not supported in an ssh:// address; use an SSH key");
-  if (to.name.empty() || to.name[0] == '-') return fail(Code::kInvalid, "no host specified");
-  std::vector<std::string> words = {"ssh"};
-  if (!to.user.empty()) words.insert(words.end(), {"-l", to.user});
-  if (!to.port.empty()) words.insert(words.end(), {"-p", to.port});
-  words.insert(words.end(), {"-o", "ConnectTimeout=30", "-T", "--", to.name});
-  words.push_back(command_there(to.path));
+  if (target.host.empty() || target.host[0] == '-') return fail(Code::kInvalid, "no host specified");
+  std::vector<std::string> command = {"ssh"};
+  if (!target.user.empty()) command.insert(command.end(), {"-l", target.user});
+  if (!target.port.empty()) command.insert(command.end(), {"-p", target.port});
+  command.insert(command.end(), {"-o", "ConnectTimeout=30", "-T", "--", target.host});
+  command.push_back(remote_command(target.path));
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return fail(sys_error(errno, "socketpair"));
-  Fd ours(ends[0]);
-  const Fd theirs(ends[1]);
+  Fd local_end(ends[0]);
+  const Fd ssh_end(ends[1]);
   std::vector<char*> argv;
-  for (auto& word : words) argv.push_back(word.data());
+  for (auto& arg : command) argv.push_back(arg.data());
   argv.push_back(nullptr);
   const pid_t child = ::fork();
   if (child < 0) return fail(sys_error(errno, "fork"));
   if (child == 0) {
     if (::fork() != 0) ::_exit(0);  // ssh is nobody's child: some clients open many and never wait for one
     ::setsid();                     // ^C ends this client, not its connection
-    ::dup2(theirs.get(), 0);
-    ::dup2(theirs.get(), 1);
+    ::dup2(ssh_end.get(), 0);
+    ::dup2(ssh_end.get(), 1);
     ::execvp(argv[0], argv.data());
     ::_exit(127);
   }
   (void)::waitpid(child, nullptr, 0);  // A failure of ssh shows as a closed connection.
-  return ours;
+  return local_end;
 }
 
 Result<Fd> dial(const Address& address) {
   if (address.host.starts_with("unix://")) return connect_unix(address.host.substr(7), SOCK_STREAM);
   if (address.host.starts_with("ssh://")) return dial_ssh(address.host.substr(6));
-  const Place to = place_of(address.host.substr(6));
-  const std::string name = to.name.empty() ? "127.0.0.1" : to.name;
-  const std::string port = to.port.empty() ? "2375" : to.port;
+  const HostUrl target = parse_host_url(address.host.substr(6));
+  const std::string name = target.host.empty() ? "127.0.0.1" : target.host;
+  const std::string port = target.port.empty() ? "2375" : target.port;
   if (!address.tls) return dial_tcp(name, port);
-  TRY(const auto proxy, proxy_for(address));
+  TRY(const auto proxy, find_proxy(address));
   TRY(Fd fd, proxy ? connect_to_proxy(*proxy, address) : dial_tcp(name, port));
   if (proxy) TRYV(open_tunnel(fd.get(), *proxy, *tcp_endpoint(address)));
-  return secure(std::move(fd), address, name);
+  return start_tls(std::move(fd), address, name);
 }
 
 }  // namespace panal::cli

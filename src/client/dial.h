@@ -11,11 +11,11 @@ struct Address {
   std::string host;  // unix:///path, tcp://name:port, ssh://user@name
   bool tls = false, verify = true;
   std::string ca, certificate, key;  // PEM files; empty: none
-  bool as_docker = false;            // errors have the words of Docker's client
+  bool docker_wording = false;       // errors have the words of Docker's client
 };
 
 Result<Fd> dial(const Address& address);
 /// Encrypts what goes over `plain`; the other end of what is returned.
-Result<Fd> secure(Fd plain, const Address& address, const std::string& name);
+Result<Fd> start_tls(Fd socket, const Address& address, const std::string& server_name);
 
 }  // namespace panal::cli

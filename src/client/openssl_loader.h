@@ -9,13 +9,13 @@
 namespace panal::cli {
 
 /// Ends the program when the library is not there: the package asks for it.
-void* openssl_function(const char* name);
+void* load_openssl_function(const char* name);
 
 }  // namespace panal::cli
 
-#define LATE(function)                                                                      \
-  ([] {                                                                                     \
-    static const auto kFunction =                                                           \
-        reinterpret_cast<decltype(&::function)>(::panal::cli::openssl_function(#function)); \
-    return kFunction;                                                                       \
+#define LATE(function)                                                                           \
+  ([] {                                                                                          \
+    static const auto kFunction =                                                                \
+        reinterpret_cast<decltype(&::function)>(::panal::cli::load_openssl_function(#function)); \
+    return kFunction;                                                                            \
   }())

@@ -1,4 +1,4 @@
-// OpenSSL's functions that others call in `panal`: the seal of a swarm's backup (sys/disk/vault/aes_seal.cc)
+// OpenSSL's functions that others call in `panal`: the seal of a swarm's backup (sys/disk/aes_seal.cc)
 // and the server behind `panal ui` (sys/tls/tls_stream.cc). Linked as usual they would load the libraries at
 // each start; here they are found when they are called. A call that lacks its line brings the libraries back:
 // test_package.StartTest.
@@ -19,27 +19,27 @@ extern "C" {
 CALL(int, RAND_bytes, (Bytes out, int size), (out, size))
 CALL(const EVP_MD*, EVP_sha256, (), ())
 CALL(Bytes, HMAC,
-     (const EVP_MD* kind, const void* key, int key_size, ConstBytes data, size_t size, Bytes out,
+     (const EVP_MD* digest, const void* key, int key_size, ConstBytes data, size_t size, Bytes out,
       unsigned* out_size),
-     (kind, key, key_size, data, size, out, out_size))
+     (digest, key, key_size, data, size, out, out_size))
 
-CALL(EVP_CIPHER*, EVP_CIPHER_fetch, (OSSL_LIB_CTX * library, const char* name, const char* wishes),
-     (library, name, wishes))
+CALL(EVP_CIPHER*, EVP_CIPHER_fetch, (OSSL_LIB_CTX * library, const char* name, const char* properties),
+     (library, name, properties))
 CALL(EVP_CIPHER_CTX*, EVP_CIPHER_CTX_new, (), ())
 CALL(void, EVP_CIPHER_CTX_free, (EVP_CIPHER_CTX * context), (context))
 CALL(int, EVP_CIPHER_CTX_ctrl, (EVP_CIPHER_CTX * context, int type, int number, void* data),
      (context, type, number, data))
 CALL(int, EVP_EncryptInit_ex2,
      (EVP_CIPHER_CTX * context, const EVP_CIPHER* cipher, ConstBytes key, ConstBytes nonce,
-      const OSSL_PARAM* more),
-     (context, cipher, key, nonce, more))
+      const OSSL_PARAM* params),
+     (context, cipher, key, nonce, params))
 CALL(int, EVP_EncryptUpdate, (EVP_CIPHER_CTX * context, Bytes out, int* out_size, ConstBytes data, int size),
      (context, out, out_size, data, size))
 CALL(int, EVP_EncryptFinal_ex, (EVP_CIPHER_CTX * context, Bytes out, int* size), (context, out, size))
 CALL(int, EVP_DecryptInit_ex2,
      (EVP_CIPHER_CTX * context, const EVP_CIPHER* cipher, ConstBytes key, ConstBytes nonce,
-      const OSSL_PARAM* more),
-     (context, cipher, key, nonce, more))
+      const OSSL_PARAM* params),
+     (context, cipher, key, nonce, params))
 CALL(int, EVP_DecryptUpdate, (EVP_CIPHER_CTX * context, Bytes out, int* out_size, ConstBytes data, int size),
      (context, out, out_size, data, size))
 CALL(int, EVP_DecryptFinal_ex, (EVP_CIPHER_CTX * context, Bytes out, int* size), (context, out, size))

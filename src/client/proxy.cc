@@ -12,10 +12,10 @@ std::optional<HostPort> tcp_endpoint(const Address& address) {
   return parse_host_port(address.host.substr(0, address.host.find('/', kScheme.size())), 2375);
 }
 
-Result<std::optional<Proxy>> proxy_for(const Address& address) {
+Result<std::optional<Proxy>> find_proxy(const Address& address) {
   const auto target = tcp_endpoint(address);
   if (!target) return std::nullopt;
-  const auto settings = proxy_settings([](const std::string& name) { return environment(name.c_str()); });
+  const auto settings = proxy_settings([](const std::string& name) { return get_env(name.c_str()); });
   TRY(const auto server,
       select_proxy(settings, address.tls ? TargetScheme::kHttps : TargetScheme::kHttp, *target));
   if (!server) return std::nullopt;
@@ -26,19 +26,19 @@ Result<std::optional<Proxy>> proxy_for(const Address& address) {
   Proxy proxy{.address = server->address, .tls = server->scheme == "https"};
   if (server->has_credentials())
     proxy.authorization =
-        "Proxy-Authorization: Basic " + base64(server->username + ":" + server->password) + "\r\n";
+        "Proxy-Authorization: Basic " + base64_encode(server->username + ":" + server->password) + "\r\n";
   return proxy;
 }
 
 Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon) {
   TRY(Fd fd, dial({.host = "tcp://" + proxy.address.text()}));
   if (!proxy.tls) return fd;
-  return secure(std::move(fd), daemon.tls ? daemon : Address{}, proxy.address.host);
+  return start_tls(std::move(fd), daemon.tls ? daemon : Address{}, proxy.address.host);
 }
 
 Result<> open_tunnel(int fd, const Proxy& proxy, const HostPort& target) {
-  const std::string authority = target.text();
-  TRYV(write_all(fd, "CONNECT " + authority + " HTTP/1.1\r\nHost: " + authority + "\r\n" +
+  const std::string host_port = target.text();
+  TRYV(write_all(fd, "CONNECT " + host_port + " HTTP/1.1\r\nHost: " + host_port + "\r\n" +
                          proxy.authorization + "\r\n"));
   // Bytes after the header belong to the tunnel, so the header is read one byte at a time.
   std::string header;

@@ -18,7 +18,7 @@ struct Proxy {
 /// The host and port of a tcp:// address; nullopt for other schemes.
 std::optional<HostPort> tcp_endpoint(const Address& address);
 /// The proxy that the environment selects for this daemon. Loopback addresses never use one.
-Result<std::optional<Proxy>> proxy_for(const Address& address);
+Result<std::optional<Proxy>> find_proxy(const Address& address);
 /// As in Docker, the TLS settings for the daemon also apply to an https:// proxy.
 Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon);
 /// Asks the proxy at the other end of `fd` for a tunnel to `target`.

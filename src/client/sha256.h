@@ -11,9 +11,9 @@ namespace panal::cli {
 class Sha256 {
  public:
   Sha256();
-  void add(std::string_view data);
+  void update(std::string_view data);
   /// Once.
-  std::string end();
+  std::string finish();
 
  private:
   std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> context_;

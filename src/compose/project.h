@@ -12,22 +12,22 @@
 namespace panal::compose {
 
 /// What the command line and its surroundings say about a project.
-struct Wish {
+struct LoadOptions {
   std::vector<std::string> files;      // -f; "-" is standard input
   std::vector<std::string> env_files;  // --env-file
   std::vector<std::string> profiles;   // --profile
   std::vector<std::string> services;   // named on the command line: their profiles are on
   std::string name;                    // -p
-  std::string folder;                  // --project-directory
-  std::string here;                    // where the command runs
-  Variables shell;
-  bool keeps_variables = false;  // --no-interpolate
-  bool keeps_paths = false;      // --no-path-resolution: as they are written
-  bool keeps_env_files = false;  // --no-env-resolution: services name them, and lack what they say
-  bool keeps_gaps = false;       // --no-normalize: names and other defaults are left out
-  bool keeps_faults = false;     // --no-consistency: what is named need not exist
-  bool keeps_unused = false;     // --all-resources: also networks and the like that no service uses
-  bool names_stack = false;      // `name` is a stack's, which may have upper-case letters
+  std::string project_dir;             // --project-directory
+  std::string working_dir;             // where the command runs
+  Variables environment;
+  bool skip_interpolation = false;      // --no-interpolate
+  bool skip_path_resolution = false;    // --no-path-resolution: as they are written
+  bool skip_env_resolution = false;     // --no-env-resolution: services name them, and lack what they say
+  bool skip_normalization = false;      // --no-normalize: names and other defaults are left out
+  bool skip_consistency_check = false;  // --no-consistency: what is named need not exist
+  bool keep_unused_resources = false;   // --all-resources: also networks and the like that no service uses
+  bool is_stack_name = false;           // `name` is a stack's, which may have upper-case letters
   Dialect dialect = Dialect::kCompose;
 };
 
@@ -39,16 +39,16 @@ ReadFile with_cache(ReadFile read);
 
 struct Project {
   std::string name;
-  std::string folder;
+  std::string dir;
   std::vector<std::string> files;      // whole paths
   std::vector<std::string> env_files;  // whole paths, of those that the command line names
   Variables variables;                 // the shell's and those of .env
   YamlNode model;                      // name, services, networks, volumes, and so on
-  YamlNode disabled;                   // services whose profiles are off
+  YamlNode disabled_services;          // services whose profiles are off
   std::vector<std::string> warnings;
   Dialect dialect = Dialect::kCompose;
   /// Services that others depend on with `service_completed_successfully`.
-  std::set<std::string> awaited;
+  std::set<std::string> awaited_services;
   /// The files that `security_opt` names, by the path as written. An error matters only when it is needed.
   std::map<std::string, Result<std::string>> seccomp_profiles;
   /// Variables that every container gets unless its service sets them: the client's proxy settings.
@@ -58,10 +58,10 @@ struct Project {
   const YamlNode& section(std::string_view name) const;
 };
 
-Result<Project> load_project(const Wish& wish, const ReadFile& read);
+Result<Project> load_project(const LoadOptions& options, const ReadFile& read);
 
 /// Names of services, each after those that it depends on.
-std::vector<std::string> in_order(const YamlNode& services);
+std::vector<std::string> dependency_order(const YamlNode& services);
 /// Two of those that are named cannot have one `container_name`.
 Result<> check_container_names(const YamlNode& services, const std::vector<std::string>& names);
 

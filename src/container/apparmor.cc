@@ -6,7 +6,7 @@
 
 namespace panal {
 
-std::string apparmor_profile_of(const HostConfig& host, const HostLimits& machine) {
+std::string apparmor_profile_for(const HostConfig& host, const HostFeatures& machine) {
   if (!machine.apparmor) return "";
   if (host.privileged) return "unconfined";
   const auto security = parse_security_options(host.security_opt);
@@ -16,33 +16,33 @@ std::string apparmor_profile_of(const HostConfig& host, const HostLimits& machin
 
 // The language knows no "all below this folder but that": one pattern for each place where a path can part
 // from what is kept. `also` joins the characters that may follow the folder.
-static std::string denied_beside(std::string_view folder, std::string_view kept, std::string_view also,
-                                 std::string_view what) {
+static std::string deny_all_except(std::string_view dir, std::string_view allowed,
+                                   std::string_view allowed_first_chars, std::string_view permissions) {
   std::string out;
-  for (size_t i = 0; i < kept.size(); ++i) {
-    out += "  deny " + std::string(folder) + std::string(kept.substr(0, i)) + "[^" + kept[i];
-    if (i == 0) out += also;
-    out += "]** " + std::string(what) + ",\n";
+  for (size_t i = 0; i < allowed.size(); ++i) {
+    out += "  deny " + std::string(dir) + std::string(allowed.substr(0, i)) + "[^" + allowed[i];
+    if (i == 0) out += allowed_first_chars;
+    out += "]** " + std::string(permissions) + ",\n";
   }
   return out;
 }
 
-std::string default_apparmor_profile(const std::string& daemon) {
-  const std::string self = kDefaultAppArmorProfile;
-  std::string out = "profile " + self + " flags=(attach_disconnected, mediate_deleted) {\n";
+std::string default_apparmor_profile(const std::string& daemon_profile) {
+  const std::string profile_name = kDefaultAppArmorProfile;
+  std::string out = "profile " + profile_name + " flags=(attach_disconnected, mediate_deleted) {\n";
   out += "  capability,\n  file,\n  network,\n  umount,\n  unix,\n\n";
   // Who may reach in: each other, and the host's programs; nothing reaches out.
-  out += "  signal (send, receive) peer=" + self + ",\n";
+  out += "  signal (send, receive) peer=" + profile_name + ",\n";
   out += "  signal (receive) peer={unconfined,crun,runc,conmon";
-  if (!daemon.empty() && daemon != "unconfined") out += "," + daemon;
+  if (!daemon_profile.empty() && daemon_profile != "unconfined") out += "," + daemon_profile;
   out += "},\n";
-  out += "  ptrace (trace, read, tracedby, readby) peer=" + self + ",\n";
+  out += "  ptrace (trace, read, tracedby, readby) peer=" + profile_name + ",\n";
   out += "  ptrace (tracedby, readby) peer=unconfined,\n\n";
   out += "  deny mount,\n";
   // In /proc a program writes to what belongs to processes, and to its own namespace's shared memory limits.
-  out += denied_beside("/proc/", "sys/kernel/shm", "1-9", "wl");
+  out += deny_all_except("/proc/", "sys/kernel/shm", "1-9", "wl");
   out += "  deny /proc/{kcore,sysrq-trigger} rwklx,\n";
-  out += denied_beside("/sys/", "fs/cgroup/", "", "wklx");
+  out += deny_all_except("/sys/", "fs/cgroup/", "", "wklx");
   out += "  deny /sys/{firmware,kernel/security,devices/virtual/powercap}/** rwklx,\n";
   return out + "}\n";
 }

@@ -11,7 +11,7 @@ std::string slice_path(const std::string& name) {
   return out + "/" + name;
 }
 
-std::string group_of(const std::string& parent, const std::string& id) {
+std::string cgroup_path(const std::string& parent, const std::string& id) {
   std::string path = parent.empty() ? "/panal" : slice_path(parent);
   if (!path.starts_with('/')) path.insert(0, "/");
   while (path.ends_with('/')) path.pop_back();

@@ -23,9 +23,10 @@ Result<Link> parse_link(const std::string& text) {
 }
 
 std::vector<std::string> link_variables(const std::string& name, const std::string& alias,
-                                        const std::string& address, const ContainerConfig& other) {
-  std::string head;
-  for (const char c : alias) head += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
+                                        const std::string& address, const ContainerConfig& target) {
+  std::string env_prefix;
+  for (const char c : alias)
+    env_prefix += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
   struct Port {
     bool not_tcp;
     std::string protocol;
@@ -33,7 +34,7 @@ std::vector<std::string> link_variables(const std::string& name, const std::stri
     auto operator<=>(const Port&) const = default;
   };
   std::set<Port> ports;  // TCP first
-  for (const auto& [port, nothing] : other.exposed_ports) {
+  for (const auto& [port, nothing] : target.exposed_ports) {
     const size_t slash = port.find('/');
     const std::string protocol = slash == std::string::npos ? "tcp" : port.substr(slash + 1);
     if (const auto n = parse_int(port.substr(0, slash)))
@@ -46,52 +47,55 @@ std::vector<std::string> link_variables(const std::string& name, const std::stri
   const auto prefix = [&](const Port& p) {
     std::string upper;
     for (const char c : p.protocol) upper += static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
-    return head + "_PORT_" + std::to_string(p.number) + "_" + upper;
+    return env_prefix + "_PORT_" + std::to_string(p.number) + "_" + upper;
   };
-  if (!ports.empty()) out.push_back(head + "_PORT=" + url(*ports.begin()));
+  if (!ports.empty()) out.push_back(env_prefix + "_PORT=" + url(*ports.begin()));
   for (const auto& p : ports) {
     out.push_back(prefix(p) + "=" + url(p)), out.push_back(prefix(p) + "_ADDR=" + address);
     out.push_back(prefix(p) + "_PORT=" + std::to_string(p.number)),
         out.push_back(prefix(p) + "_PROTO=" + p.protocol);
   }
-  out.push_back(head + "_NAME=/" + name + "/" + alias);
-  for (const auto& e : other.env) {
+  out.push_back(env_prefix + "_NAME=/" + name + "/" + alias);
+  for (const auto& e : target.env) {
     const size_t equals = e.find('=');
     if (equals == std::string::npos || e.starts_with("PATH=") || e.starts_with("HOME=")) continue;
-    out.push_back(head + "_ENV_" + e);
+    out.push_back(env_prefix + "_ENV_" + e);
   }
   return out;
 }
 
-static bool leads_to(const std::string& endpoint_link, const std::string& name) {
+static bool links_to(const std::string& endpoint_link, const std::string& name) {
   return endpoint_link == name || endpoint_link.starts_with(name + ":");
 }
 
 template <class C>  // const or not
-static auto shared_modes(C& c) {
+static auto namespace_modes(C& c) {
   return std::array{&c.host.network_mode, &c.host.pid_mode, &c.host.ipc_mode, &c.host.uts_mode};
 }
 
 bool refers_to(const Container& c, const std::string& name) {
-  const auto own = [&](const std::string& text) { return text.starts_with("/" + name + ":"); };
-  const auto on_network = [&](const auto& network) {
-    return std::ranges::any_of(network.second.links, [&](const std::string& t) { return leads_to(t, name); });
+  const auto is_legacy_link = [&](const std::string& text) { return text.starts_with("/" + name + ":"); };
+  const auto has_network_link = [&](const auto& network) {
+    return std::ranges::any_of(network.second.links, [&](const std::string& t) { return links_to(t, name); });
   };
-  const auto shared = [&](const std::string* mode) { return *mode == "container:" + name; };
-  return std::ranges::any_of(c.host.links, own) || std::ranges::any_of(c.networks, on_network) ||
-         std::ranges::any_of(shared_modes(c), shared);
+  const auto shares_namespace = [&](const std::string* mode) { return *mode == "container:" + name; };
+  return std::ranges::any_of(c.host.links, is_legacy_link) ||
+         std::ranges::any_of(c.networks, has_network_link) ||
+         std::ranges::any_of(namespace_modes(c), shares_namespace);
 }
 
-void rename_in(Container& c, const std::string& id, const std::string& old, const std::string& name) {
+void rename_references(Container& c, const std::string& id, const std::string& old_name,
+                       const std::string& new_name) {
   for (auto& text : c.host.links) {
-    if (text.starts_with("/" + old + ":")) text = "/" + name + text.substr(old.size() + 1);
-    if (c.id == id) text = text.substr(0, text.find(':')) + ":/" + name + text.substr(text.rfind('/'));
+    if (text.starts_with("/" + old_name + ":")) text = "/" + new_name + text.substr(old_name.size() + 1);
+    if (c.id == id) text = text.substr(0, text.find(':')) + ":/" + new_name + text.substr(text.rfind('/'));
   }
   for (auto& [network, e] : c.networks)
     for (auto& text : e.links)
-      if (leads_to(text, old)) text = name + ":" + (text == old ? old : text.substr(old.size() + 1));
-  for (std::string* mode : shared_modes(c))
-    if (*mode == "container:" + old) *mode = "container:" + name;
+      if (links_to(text, old_name))
+        text = new_name + ":" + (text == old_name ? old_name : text.substr(old_name.size() + 1));
+  for (std::string* mode : namespace_modes(c))
+    if (*mode == "container:" + old_name) *mode = "container:" + new_name;
 }
 
 }  // namespace panal

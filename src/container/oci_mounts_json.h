@@ -6,12 +6,12 @@
 namespace panal {
 
 template <class T>
-JsonArray strings(const T& list) {
+JsonArray string_array(const T& list) {
   JsonArray out;
   for (const auto& s : list) out.push_back(Json(std::string_view(s)));
   return out;
 }
 
-JsonArray mounts_json(const Container& c, const OciInputs& in);
+JsonArray mounts_json(const Container& c, const OciInputs& inputs);
 
 }  // namespace panal

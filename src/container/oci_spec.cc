@@ -25,7 +25,7 @@ static constexpr std::array<const char*, 12> kMaskedPaths = {
 static constexpr std::array<const char*, 5> kReadonlyPaths = {"/proc/bus", "/proc/fs", "/proc/irq",
                                                               "/proc/sys", "/proc/sysrq-trigger"};
 
-static std::string cap_name(const std::string& name) {
+static std::string normalize_capability(const std::string& name) {
   std::string upper;
   for (const char c : name) upper += static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
   return upper.starts_with("CAP_") || upper == "ALL" ? upper : "CAP_" + upper;
@@ -34,28 +34,30 @@ static std::string cap_name(const std::string& name) {
 std::vector<std::string> default_masked_paths() { return {kMaskedPaths.begin(), kMaskedPaths.end()}; }
 std::vector<std::string> default_readonly_paths() { return {kReadonlyPaths.begin(), kReadonlyPaths.end()}; }
 
-bool known_capability(const std::string& name) {
-  const std::string wanted = cap_name(name);
-  return wanted == "ALL" || std::ranges::find(kCapabilities, wanted) != kCapabilities.end();
+bool is_known_capability(const std::string& name) {
+  const std::string normalized = normalize_capability(name);
+  return normalized == "ALL" || std::ranges::find(kCapabilities, normalized) != kCapabilities.end();
 }
 
-std::vector<std::string> capability_set(const HostConfig& host, const std::vector<std::string>& held) {
+std::vector<std::string> capability_set(const HostConfig& host,
+                                        const std::vector<std::string>& daemon_capabilities) {
   std::set<std::string> out;
-  const std::set<std::string> have(held.begin(), held.end());
-  const auto named = [](const std::vector<std::string>& list, const std::string& name) {
-    return std::ranges::any_of(list, [&](const std::string& item) { return cap_name(item) == name; });
+  const std::set<std::string> available(daemon_capabilities.begin(), daemon_capabilities.end());
+  const auto contains = [](const std::vector<std::string>& list, const std::string& name) {
+    return std::ranges::any_of(list,
+                               [&](const std::string& item) { return normalize_capability(item) == name; });
   };
-  if (host.privileged || named(host.cap_add, "ALL"))
-    out = have;
-  else if (!named(host.cap_drop, "ALL"))
+  if (host.privileged || contains(host.cap_add, "ALL"))
+    out = available;
+  else if (!contains(host.cap_drop, "ALL"))
     out.insert(kDefaultCapabilities.begin(), kDefaultCapabilities.end());
-  for (const auto& add : host.cap_add) out.insert(cap_name(add));
+  for (const auto& add : host.cap_add) out.insert(normalize_capability(add));
   if (!host.privileged)
     for (const auto& drop : host.cap_drop)
-      if (!named(host.cap_add, cap_name(drop))) out.erase(cap_name(drop));
+      if (!contains(host.cap_add, normalize_capability(drop))) out.erase(normalize_capability(drop));
   std::vector<std::string> result;
   for (const auto& name : out)
-    if (have.contains(name)) result.push_back(name);
+    if (available.contains(name)) result.push_back(name);
   return result;
 }
 
@@ -75,8 +77,8 @@ void set_env(std::vector<std::string>& env, const std::string& entry, bool repla
 }
 
 // "NAME=value" sets, "NAME" alone takes away what was set before.
-static void apply_env(std::vector<std::string>& env, const std::vector<std::string>& wishes) {
-  for (const auto& e : wishes)
+static void apply_env(std::vector<std::string>& env, const std::vector<std::string>& entries) {
+  for (const auto& e : entries)
     if (e.contains('='))
       set_env(env, e, true);
     else
@@ -94,23 +96,23 @@ std::vector<std::string> process_env(const Container& c, const ResolvedUser& use
   return env;
 }
 
-static Json user_json(const ResolvedUser& user, const std::vector<uint32_t>& more = {}) {
+static Json user_json(const ResolvedUser& user, const std::vector<uint32_t>& extra_groups = {}) {
   std::vector<uint32_t> all = {user.gid};  // also among the supplementary ones (CVE-2022-36109)
   const auto add = [&](uint32_t g) {
     if (std::ranges::find(all, g) == all.end()) all.push_back(g);
   };
   std::ranges::for_each(user.groups, add);
-  for (const uint32_t g : more)
+  for (const uint32_t g : extra_groups)
     if (g != 0) add(g);
   const JsonArray groups(all.begin(), all.end());
   return JsonObject{{"uid", user.uid}, {"gid", user.gid}, {"additionalGids", groups}};
 }
 
-static Json capabilities_json(const std::vector<std::string>& caps, bool root) {
-  JsonObject out{{"bounding", strings(caps)}};
+static Json capabilities_json(const std::vector<std::string>& caps, bool is_root) {
+  JsonObject out{{"bounding", string_array(caps)}};
   // An unprivileged user keeps them in the bounding set only, as runc does without ambient capabilities.
-  out["permitted"] = root ? strings(caps) : JsonArray{};
-  out["effective"] = root ? strings(caps) : JsonArray{};
+  out["permitted"] = is_root ? string_array(caps) : JsonArray{};
+  out["effective"] = is_root ? string_array(caps) : JsonArray{};
   return out;
 }
 
@@ -123,10 +125,10 @@ static JsonArray device_rules_json(bool privileged, const std::vector<DeviceNode
     devices.push_back(JsonObject{{"allow", false}, {"access", "rwm"}});
     for (const char type : {'c', 'b'})
       devices.push_back(JsonObject{{"allow", true}, {"type", std::string(1, type)}, {"access", "m"}});
-    struct Known {
+    struct DeviceId {
       int64_t major, minor;
     };
-    for (const Known d : {Known{1, 3}, {1, 5}, {1, 7}, {1, 8}, {1, 9}, {5, 0}, {5, 2}})
+    for (const DeviceId d : {DeviceId{1, 3}, {1, 5}, {1, 7}, {1, 8}, {1, 9}, {5, 0}, {5, 2}})
       devices.push_back(JsonObject{
           {"allow", true}, {"type", "c"}, {"major", d.major}, {"minor", d.minor}, {"access", "rwm"}});
     devices.push_back(JsonObject{{"allow", true}, {"type", "c"}, {"major", 136}, {"access", "rwm"}});
@@ -149,7 +151,7 @@ static JsonArray device_rules_json(bool privileged, const std::vector<DeviceNode
   return devices;
 }
 
-static JsonArray namespaces_json(const Container& c, const OciInputs& in) {
+static JsonArray namespaces_json(const Container& c, const OciInputs& inputs) {
   JsonArray out;
   out.push_back(JsonObject{{"type", "mount"}});
   const auto add = [&](const char* type, const std::string& path) {
@@ -158,19 +160,20 @@ static JsonArray namespaces_json(const Container& c, const OciInputs& in) {
     if (!path.empty()) ns["path"] = path;
     out.push_back(ns);
   };
-  add("network", in.ns_path);
-  add("pid", in.pid_ns);
-  add("ipc", in.ipc_ns);
-  add("uts", in.uts_ns);
-  if (!in.user_ns.empty()) add("user", in.user_ns);
-  if (c.host.cgroupns_mode == "private" || (in.cgroup_v2 && c.host.cgroupns_mode.empty())) add("cgroup", "");
+  add("network", inputs.network_ns);
+  add("pid", inputs.pid_ns);
+  add("ipc", inputs.ipc_ns);
+  add("uts", inputs.uts_ns);
+  if (!inputs.user_ns.empty()) add("user", inputs.user_ns);
+  if (c.host.cgroupns_mode == "private" || (inputs.cgroup_v2 && c.host.cgroupns_mode.empty()))
+    add("cgroup", "");
   return out;
 }
 
 static JsonArray id_map_json(const std::vector<IdRange>& ranges) {
   JsonArray out;
   for (const auto& r : ranges)
-    out.push_back(JsonObject{{"containerID", r.inside}, {"hostID", r.outside}, {"size", r.count}});
+    out.push_back(JsonObject{{"containerID", r.container_id}, {"hostID", r.host_id}, {"size", r.count}});
   return out;
 }
 
@@ -198,48 +201,48 @@ static JsonObject hooks_json(const std::vector<OciHook>& hooks) {
   JsonObject out;
   for (const auto& h : hooks) {
     JsonObject hook{{"path", h.path}};
-    if (!h.args.empty()) hook["args"] = strings(h.args);
-    if (!h.env.empty()) hook["env"] = strings(h.env);
+    if (!h.args.empty()) hook["args"] = string_array(h.args);
+    if (!h.env.empty()) hook["env"] = string_array(h.env);
     if (h.timeout_seconds) hook["timeout"] = *h.timeout_seconds;
-    Json& list = out[h.when];
+    Json& list = out[h.stage];
     if (list.is_null()) list = JsonArray();
     list.get_array().push_back(std::move(hook));
   }
   return out;
 }
 
-std::string oci_config(const Container& c, const OciInputs& in) {
+std::string oci_config(const Container& c, const OciInputs& inputs) {
   JsonObject process;
   std::vector<std::string> args = {c.path};
   args.insert(args.end(), c.args.begin(), c.args.end());
   if (c.host.init.value_or(false)) args.insert(args.begin(), {"/sbin/docker-init", "--"});
-  const auto caps = capability_set(c.host, in.held_capabilities);
+  const auto caps = capability_set(c.host, inputs.daemon_capabilities);
   process["terminal"] = c.config.tty;
   if (c.config.tty && c.host.console_size.size() == 2)
     process["consoleSize"] =
         JsonObject{{"height", c.host.console_size[0]}, {"width", c.host.console_size[1]}};
-  process["user"] = user_json(in.user, in.edits.gids);
-  process["args"] = strings(args);
-  auto env = process_env(c, in.user, in.link_env, c.config.tty);
-  for (const auto& e : in.edits.env) set_env(env, e, true);
-  process["env"] = strings(env);
+  process["user"] = user_json(inputs.user, inputs.edits.gids);
+  process["args"] = string_array(args);
+  auto env = process_env(c, inputs.user, inputs.link_env, c.config.tty);
+  for (const auto& e : inputs.edits.env) set_env(env, e, true);
+  process["env"] = string_array(env);
   process["cwd"] = c.config.working_dir.empty() ? "/" : c.config.working_dir;
-  process["capabilities"] = capabilities_json(caps, in.user.uid == 0);
+  process["capabilities"] = capabilities_json(caps, inputs.user.uid == 0);
   process["noNewPrivileges"] = no_new_privileges(c.host.security_opt);
-  if (c.host.oom_score_adj > 0 || (c.host.oom_score_adj < 0 && in.user_ns.empty()))
+  if (c.host.oom_score_adj > 0 || (c.host.oom_score_adj < 0 && inputs.user_ns.empty()))
     process["oomScoreAdj"] = c.host.oom_score_adj;
-  if (!in.apparmor.empty()) process["apparmorProfile"] = in.apparmor;
+  if (!inputs.apparmor.empty()) process["apparmorProfile"] = inputs.apparmor;
   set_rlimits(process, c);
 
-  JsonObject linux_part;
-  linux_part["cgroupsPath"] = in.cgroup;
-  linux_part["resources"] = resources_json(c.host, in.cgroup_v2, in.block_devices);
-  linux_part["resources"].get_object()["devices"] =
-      device_rules_json(c.host.privileged, in.devices, c.host.device_cgroup_rules);
+  JsonObject linux_section;
+  linux_section["cgroupsPath"] = inputs.cgroup;
+  linux_section["resources"] = resources_json(c.host, inputs.cgroup_v2, inputs.block_devices);
+  linux_section["resources"].get_object()["devices"] =
+      device_rules_json(c.host.privileged, inputs.devices, c.host.device_cgroup_rules);
   if (const std::string propagation = rootfs_propagation(c); !propagation.empty())
-    linux_part["rootfsPropagation"] = propagation;
+    linux_section["rootfsPropagation"] = propagation;
   JsonArray devices;
-  for (const auto& d : in.devices)
+  for (const auto& d : inputs.devices)
     devices.push_back(JsonObject{{"path", d.path},
                                  {"type", std::string(1, d.type)},
                                  {"major", d.major},
@@ -247,36 +250,38 @@ std::string oci_config(const Container& c, const OciInputs& in) {
                                  {"fileMode", d.mode},
                                  {"uid", d.uid},
                                  {"gid", d.gid}});
-  if (!devices.empty()) linux_part["devices"] = devices;
-  linux_part["namespaces"] = namespaces_json(c, in);
-  if (!in.ids.empty())
-    linux_part["uidMappings"] = id_map_json(in.ids.uids),
-    linux_part["gidMappings"] = id_map_json(in.ids.gids);
+  if (!devices.empty()) linux_section["devices"] = devices;
+  linux_section["namespaces"] = namespaces_json(c, inputs);
+  if (!inputs.ids.empty())
+    linux_section["uidMappings"] = id_map_json(inputs.ids.uids),
+    linux_section["gidMappings"] = id_map_json(inputs.ids.gids);
   JsonObject sysctl;
-  if (!c.config.domainname.empty() && in.uts_ns.empty()) sysctl["kernel.domainname"] = c.config.domainname;
+  if (!c.config.domainname.empty() && inputs.uts_ns.empty())
+    sysctl["kernel.domainname"] = c.config.domainname;
   for (const auto& [key, value] : c.host.sysctls) sysctl[key] = value;
-  if (!sysctl.empty()) linux_part["sysctl"] = sysctl;
+  if (!sysctl.empty()) linux_section["sysctl"] = sysctl;
   if (!c.host.privileged) {
-    linux_part["maskedPaths"] = c.host.masked_paths ? strings(*c.host.masked_paths) : strings(kMaskedPaths);
-    linux_part["readonlyPaths"] =
-        c.host.readonly_paths ? strings(*c.host.readonly_paths) : strings(kReadonlyPaths);
+    linux_section["maskedPaths"] =
+        c.host.masked_paths ? string_array(*c.host.masked_paths) : string_array(kMaskedPaths);
+    linux_section["readonlyPaths"] =
+        c.host.readonly_paths ? string_array(*c.host.readonly_paths) : string_array(kReadonlyPaths);
   }
-  if (!in.seccomp.empty()) linux_part["seccomp"] = parse_json(in.seccomp).value();
-  JsonArray mounts = mounts_json(c, in);
+  if (!inputs.seccomp.empty()) linux_section["seccomp"] = parse_json(inputs.seccomp).value();
+  JsonArray mounts = mounts_json(c, inputs);
 
   JsonObject config;
   config["ociVersion"] = "1.0.2";
   config["process"] = process;
-  config["root"] = JsonObject{{"path", in.rootfs}, {"readonly", c.host.readonly_rootfs}};
-  if (in.uts_ns.empty()) config["hostname"] = c.hostname;
+  config["root"] = JsonObject{{"path", inputs.rootfs}, {"readonly", c.host.readonly_rootfs}};
+  if (inputs.uts_ns.empty()) config["hostname"] = c.hostname;
   config["mounts"] = mounts;
-  config["linux"] = linux_part;
-  if (!in.edits.hooks.empty()) config["hooks"] = hooks_json(in.edits.hooks);
+  config["linux"] = linux_section;
+  if (!inputs.edits.hooks.empty()) config["hooks"] = hooks_json(inputs.edits.hooks);
   return dump(config);
 }
 
 std::string oci_process(const Container& c, const ExecConfig& exec, const ResolvedUser& user,
-                        const std::vector<std::string>& held, int rows, int columns,
+                        const std::vector<std::string>& daemon_capabilities, int rows, int columns,
                         const std::vector<std::string>& link_env, const std::string& apparmor) {
   JsonObject process;
   std::vector<std::string> env = process_env(c, user, link_env, exec.tty);
@@ -286,12 +291,12 @@ std::string oci_process(const Container& c, const ExecConfig& exec, const Resolv
   process["terminal"] = exec.tty;
   if (exec.tty && rows > 0) process["consoleSize"] = JsonObject{{"height", rows}, {"width", columns}};
   process["user"] = user_json(user);
-  process["args"] = strings(exec.cmd);
-  process["env"] = strings(env);
+  process["args"] = string_array(exec.cmd);
+  process["env"] = string_array(env);
   process["cwd"] = !exec.working_dir.empty()      ? exec.working_dir
                    : c.config.working_dir.empty() ? "/"
                                                   : c.config.working_dir;
-  process["capabilities"] = capabilities_json(capability_set(host, held), user.uid == 0);
+  process["capabilities"] = capabilities_json(capability_set(host, daemon_capabilities), user.uid == 0);
   process["noNewPrivileges"] = no_new_privileges(c.host.security_opt);
   if (!apparmor.empty()) process["apparmorProfile"] = apparmor;
   set_rlimits(process, c);

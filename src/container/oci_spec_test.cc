@@ -8,64 +8,65 @@
 namespace panal {
 namespace {
 
-using Words = std::vector<std::string>;
-const Words kHeld = {"CAP_CHOWN", "CAP_KILL", "CAP_NET_RAW", "CAP_SYS_ADMIN", "CAP_NET_ADMIN"};
+using Strings = std::vector<std::string>;
+const Strings kDaemonCapabilities = {"CAP_CHOWN", "CAP_KILL", "CAP_NET_RAW", "CAP_SYS_ADMIN",
+                                     "CAP_NET_ADMIN"};
 
-Words caps(Words add, Words drop, bool privileged = false) {
+Strings caps(Strings add, Strings drop, bool privileged = false) {
   HostConfig h;
   h.cap_add = std::move(add), h.cap_drop = std::move(drop), h.privileged = privileged;
-  return capability_set(h, kHeld);
+  return capability_set(h, kDaemonCapabilities);
 }
 Container container() {
   Container c;
   c.id = "id", c.hostname = "host", c.path = "sh", c.args = {"-c", "true"};
   return c;
 }
-Json config(const Container& c, OciInputs in = {}) {
-  in.rootfs = "/root", in.ns_path = "/run/ns", in.held_capabilities = kHeld, in.hosts_file = "/h",
-  in.resolv_file = "/r", in.hostname_file = "/n";
-  return parse_json(oci_config(c, in)).value();
+Json config(const Container& c, OciInputs inputs = {}) {
+  inputs.rootfs = "/root", inputs.network_ns = "/run/ns", inputs.daemon_capabilities = kDaemonCapabilities,
+  inputs.hosts_file = "/h", inputs.resolv_file = "/r", inputs.hostname_file = "/n";
+  return parse_json(oci_config(c, inputs)).value();
 }
 
 }  // namespace
 
 TEST_CASE("capabilities: defaults, additions, drops, and never more than the daemon has") {
-  CHECK(caps({}, {}) == Words{"CAP_CHOWN", "CAP_KILL", "CAP_NET_RAW"});
-  CHECK(caps({"net_admin"}, {}) == Words{"CAP_CHOWN", "CAP_KILL", "CAP_NET_ADMIN", "CAP_NET_RAW"});
-  CHECK(caps({}, {"CAP_KILL"}) == Words{"CAP_CHOWN", "CAP_NET_RAW"});
+  CHECK(caps({}, {}) == Strings{"CAP_CHOWN", "CAP_KILL", "CAP_NET_RAW"});
+  CHECK(caps({"net_admin"}, {}) == Strings{"CAP_CHOWN", "CAP_KILL", "CAP_NET_ADMIN", "CAP_NET_RAW"});
+  CHECK(caps({}, {"CAP_KILL"}) == Strings{"CAP_CHOWN", "CAP_NET_RAW"});
   CHECK(caps({}, {"ALL"}).empty());
-  CHECK(caps({"KILL"}, {"all"}) == Words{"CAP_KILL"});
-  CHECK(caps({"ALL"}, {}).size() == kHeld.size());
-  CHECK(caps({"ALL"}, {"CAP_SYS_ADMIN"}).size() == kHeld.size() - 1);
+  CHECK(caps({"KILL"}, {"all"}) == Strings{"CAP_KILL"});
+  CHECK(caps({"ALL"}, {}).size() == kDaemonCapabilities.size());
+  CHECK(caps({"ALL"}, {"CAP_SYS_ADMIN"}).size() == kDaemonCapabilities.size() - 1);
   CHECK(caps({"SYS_MODULE"}, {}).size() == 3);
-  CHECK(caps({}, {"ALL"}, true).size() == kHeld.size());
+  CHECK(caps({}, {"ALL"}, true).size() == kDaemonCapabilities.size());
 }
 
 TEST_CASE("environment: Docker's first, then the image's and the user's") {
   Container c = container();
   ResolvedUser u;
   u.home = "/home/u";
-  CHECK(process_env(c, u) == Words{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-                                   "HOSTNAME=host", "HOME=/home/u"});
+  CHECK(process_env(c, u) == Strings{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                                     "HOSTNAME=host", "HOME=/home/u"});
   c.config.env = {"PATH=/bin", "A=1", "A=2", "EMPTY=", "NOVALUE", "AB=3", "HOME=/x", "TERM=vt100"};
   CHECK(process_env(c, u, {}, true) ==
-        Words{"PATH=/bin", "HOSTNAME=host", "TERM=vt100", "A=2", "EMPTY=", "AB=3", "HOME=/x"});
+        Strings{"PATH=/bin", "HOSTNAME=host", "TERM=vt100", "A=2", "EMPTY=", "AB=3", "HOME=/x"});
 }
 
 TEST_CASE("the runtime's configuration isolates as Docker does") {
-  const Json j = config(container());
-  CHECK(j.at_pointer("/process/args") == Json{"sh", "-c", "true"});
-  CHECK(j.at_pointer("/process/cwd") == "/");
-  CHECK(j.at_pointer("/process/noNewPrivileges") == false);
-  CHECK(j.at_pointer("/linux/maskedPaths").get_array().size() > 5);
-  CHECK(j.at_pointer("/linux/readonlyPaths").get_array().size() == 5);
-  CHECK(j.at_pointer("/linux/resources/devices/0/allow") == false);
-  CHECK(j.at_pointer("/root/readonly") == false);
+  const Json spec = config(container());
+  CHECK(spec.at_pointer("/process/args") == Json{"sh", "-c", "true"});
+  CHECK(spec.at_pointer("/process/cwd") == "/");
+  CHECK(spec.at_pointer("/process/noNewPrivileges") == false);
+  CHECK(spec.at_pointer("/linux/maskedPaths").get_array().size() > 5);
+  CHECK(spec.at_pointer("/linux/readonlyPaths").get_array().size() == 5);
+  CHECK(spec.at_pointer("/linux/resources/devices/0/allow") == false);
+  CHECK(spec.at_pointer("/root/readonly") == false);
   std::set<std::string> namespaces;
-  for (const auto& n : j.at_pointer("/linux/namespaces").get_array()) namespaces.insert(str(n.at("type")));
+  for (const auto& n : spec.at_pointer("/linux/namespaces").get_array()) namespaces.insert(str(n.at("type")));
   for (const auto* type : {"mount", "network", "pid", "ipc", "uts"})
     CHECK_MESSAGE(namespaces.contains(type), std::string(type));
-  for (const auto& m : j.at_pointer("/mounts").get_array())
+  for (const auto& m : spec.at_pointer("/mounts").get_array())
     if (m.at("destination") == "/sys") CHECK(m.at_pointer("/options/3") == "ro");
   for (const auto& [option, privileged, mode] : {std::tuple{"writable-cgroups", false, "rw"},
                                                  {"disable", false, "ro"},
@@ -73,8 +74,8 @@ TEST_CASE("the runtime's configuration isolates as Docker does") {
                                                  {"disable", true, "rw"}}) {
     Container c = container();
     c.host.security_opt = {option}, c.host.privileged = privileged;
-    const Json made = config(c);
-    for (const auto& m : made.at_pointer("/mounts").get_array())
+    const Json spec = config(c);
+    for (const auto& m : spec.at_pointer("/mounts").get_array())
       if (m.at("destination") == "/sys/fs/cgroup") CHECK(m.at_pointer("/options/0") == mode);
   }
 }
@@ -83,33 +84,33 @@ TEST_CASE("what device requests add to the runtime's configuration") {
   Container c = container();
   c.config.env = {"A=own"};
   c.mounts.push_back({.type = "bind", .source = "/mine", .destination = "/taken"});
-  OciInputs in;
-  in.user.gid = 5;
-  in.edits.env = {"A=theirs", "B=2"}, in.edits.gids = {0, 5, 44};
-  in.edits.mounts = {{"/lib/a", "/deep/er", "", {"ro", "bind"}},
-                     {"/lib/b", "/taken", "", {}},
-                     {"shm", "/dev/shm", "tmpfs", {"size=1k"}}};
-  in.edits.hooks = {{"prestart", "/h1", {"h1"}, {}, {}},
-                    {"poststop", "/h2", {}, {"E=1"}, 3},
-                    {"prestart", "/h3", {}, {}, {}}};
-  in.devices = {{"/dev/fifo", 'p', 0, 0, 0666, 0, 0, "rwm"},
-                {"/dev/none", 'c', 9, 9, 0666, 0, 0, ""},
-                {"/dev/c", 'c', 9, 8, 0666, 0, 0, "r"}};
-  const Json j = parse_json(oci_config(c, in)).value();
-  const auto env = dump(j.at_pointer("/process/env"));
+  OciInputs inputs;
+  inputs.user.gid = 5;
+  inputs.edits.env = {"A=theirs", "B=2"}, inputs.edits.gids = {0, 5, 44};
+  inputs.edits.mounts = {{"/lib/a", "/deep/er", "", {"ro", "bind"}},
+                         {"/lib/b", "/taken", "", {}},
+                         {"shm", "/dev/shm", "tmpfs", {"size=1k"}}};
+  inputs.edits.hooks = {{"prestart", "/h1", {"h1"}, {}, {}},
+                        {"poststop", "/h2", {}, {"E=1"}, 3},
+                        {"prestart", "/h3", {}, {}, {}}};
+  inputs.devices = {{"/dev/fifo", 'p', 0, 0, 0666, 0, 0, "rwm"},
+                    {"/dev/none", 'c', 9, 9, 0666, 0, 0, ""},
+                    {"/dev/c", 'c', 9, 8, 0666, 0, 0, "r"}};
+  const Json spec = parse_json(oci_config(c, inputs)).value();
+  const auto env = dump(spec.at_pointer("/process/env"));
   CHECK(env.find("\"A=theirs\",\"HOME=/\",\"B=2\"") != std::string::npos);
-  CHECK(dump(j.at_pointer("/process/user/additionalGids")) == "[5,44]");
+  CHECK(dump(spec.at_pointer("/process/user/additionalGids")) == "[5,44]");
   CHECK(
-      dump(j.at("hooks")) ==
+      dump(spec.at("hooks")) ==
       R"({"prestart":[{"path":"/h1","args":["h1"]},{"path":"/h3"}],"poststop":[{"path":"/h2","env":["E=1"],"timeout":3}]})");
-  std::map<std::string, std::string> sources;
-  for (const auto& m : j.at("mounts").get_array())
-    CHECK(sources.emplace(str(m.at("destination")), str(m.at("source"))).second);
-  CHECK(sources["/deep/er"] == "/lib/a");
-  CHECK(sources["/taken"] == "/mine");
-  CHECK(sources["/dev/shm"] == "shm");
-  CHECK(j.at_pointer("/linux/devices").get_array().size() == 3);
-  const auto rules = dump(j.at_pointer("/linux/resources/devices"));
+  std::map<std::string, std::string> source_overrides;
+  for (const auto& m : spec.at("mounts").get_array())
+    CHECK(source_overrides.emplace(str(m.at("destination")), str(m.at("source"))).second);
+  CHECK(source_overrides["/deep/er"] == "/lib/a");
+  CHECK(source_overrides["/taken"] == "/mine");
+  CHECK(source_overrides["/dev/shm"] == "shm");
+  CHECK(spec.at_pointer("/linux/devices").get_array().size() == 3);
+  const auto rules = dump(spec.at_pointer("/linux/resources/devices"));
   CHECK(rules.find("\"minor\":8") != std::string::npos);
   CHECK(rules.find("\"minor\":9,\"access\":\"\"") == std::string::npos);
 }
@@ -122,16 +123,16 @@ TEST_CASE("privileged, read-only, limits and host namespaces") {
   c = container();
   c.host.readonly_rootfs = true, c.host.memory = 64 << 20, c.host.nano_cpus = 1'500'000'000,
   c.host.pids_limit = 100, c.host.security_opt = {"no-new-privileges"};
-  const Json j = config(c);
-  CHECK(j.at_pointer("/root/readonly") == true);
-  CHECK(j.at_pointer("/linux/resources/memory/limit") == (64 << 20));
-  CHECK(j.at_pointer("/linux/resources/memory/swap") == (128 << 20));
-  CHECK(j.at_pointer("/linux/resources/cpu/quota") == 150000);
-  CHECK(j.at_pointer("/linux/resources/pids/limit") == 100);
-  CHECK(j.at_pointer("/process/noNewPrivileges") == true);
-  OciInputs in;
-  in.pid_ns = "host", in.uts_ns = "host", in.ipc_ns = "/proc/7/ns/ipc";
-  const Json host = config(container(), in);
+  const Json spec = config(c);
+  CHECK(spec.at_pointer("/root/readonly") == true);
+  CHECK(spec.at_pointer("/linux/resources/memory/limit") == (64 << 20));
+  CHECK(spec.at_pointer("/linux/resources/memory/swap") == (128 << 20));
+  CHECK(spec.at_pointer("/linux/resources/cpu/quota") == 150000);
+  CHECK(spec.at_pointer("/linux/resources/pids/limit") == 100);
+  CHECK(spec.at_pointer("/process/noNewPrivileges") == true);
+  OciInputs inputs;
+  inputs.pid_ns = "host", inputs.uts_ns = "host", inputs.ipc_ns = "/proc/7/ns/ipc";
+  const Json host = config(container(), inputs);
   for (const auto& n : host.at_pointer("/linux/namespaces").get_array()) {
     CHECK(n.at("type") != "pid");
     if (n.at("type") == "ipc") CHECK(n.at("path") == "/proc/7/ns/ipc");
@@ -142,31 +143,31 @@ TEST_CASE("privileged, read-only, limits and host namespaces") {
 TEST_CASE("a user namespace: its file, its map, and what only the host's root may do is left out") {
   Container c = container();
   c.host.oom_score_adj = -7;
-  OciInputs in;
-  CHECK(!config(c, in).at_pointer("/linux").get_object().contains("uidMappings"));
-  CHECK(config(c, in).at_pointer("/process/oomScoreAdj").get_int64() == -7);
-  in.user_ns = "/run/ns.user", in.ids = {{{0, 1000, 10}, {10, 5000, 1}}, {{0, 2000, 10}}},
-  in.own_mqueue = false;
-  in.mounts_below = {{.type = "bind", .source = "/s/below", .destination = "/d/below"}};
-  const Json made = config(c, in);
-  CHECK(dump(made.at_pointer("/linux/uidMappings")) ==
+  OciInputs inputs;
+  CHECK(!config(c, inputs).at_pointer("/linux").get_object().contains("uidMappings"));
+  CHECK(config(c, inputs).at_pointer("/process/oomScoreAdj").get_int64() == -7);
+  inputs.user_ns = "/run/ns.user", inputs.ids = {{{0, 1000, 10}, {10, 5000, 1}}, {{0, 2000, 10}}},
+  inputs.mount_mqueue = false;
+  inputs.submounts = {{.type = "bind", .source = "/s/below", .destination = "/d/below"}};
+  const Json spec = config(c, inputs);
+  CHECK(dump(spec.at_pointer("/linux/uidMappings")) ==
         R"([{"containerID":0,"hostID":1000,"size":10},{"containerID":10,"hostID":5000,"size":1}])");
-  CHECK(dump(made.at_pointer("/linux/gidMappings")) == R"([{"containerID":0,"hostID":2000,"size":10}])");
-  CHECK(dump(made.at_pointer("/linux/namespaces")).find(R"({"type":"user","path":"/run/ns.user"})") !=
+  CHECK(dump(spec.at_pointer("/linux/gidMappings")) == R"([{"containerID":0,"hostID":2000,"size":10}])");
+  CHECK(dump(spec.at_pointer("/linux/namespaces")).find(R"({"type":"user","path":"/run/ns.user"})") !=
         std::string::npos);
-  CHECK(!made.at_pointer("/process").get_object().contains("oomScoreAdj"));
-  const std::string mounts = dump(made.at_pointer("/mounts"));
+  CHECK(!spec.at_pointer("/process").get_object().contains("oomScoreAdj"));
+  const std::string mounts = dump(spec.at_pointer("/mounts"));
   CHECK(mounts.find("mqueue") == std::string::npos);
   CHECK(mounts.find(R"("destination":"/d/below","type":"bind","source":"/s/below")") != std::string::npos);
 }
 
 TEST_CASE("an unprivileged user has no effective capabilities") {
-  OciInputs in;
-  in.user.uid = 1000, in.user.gid = 7, in.user.groups = {7, 9};
-  const Json j = config(container(), in);
-  CHECK(j.at_pointer("/process/capabilities/effective").get_array().empty());
-  CHECK(!j.at_pointer("/process/capabilities/bounding").get_array().empty());
-  CHECK(j.at_pointer("/process/user/additionalGids") == Json{7, 9});
+  OciInputs inputs;
+  inputs.user.uid = 1000, inputs.user.gid = 7, inputs.user.groups = {7, 9};
+  const Json spec = config(container(), inputs);
+  CHECK(spec.at_pointer("/process/capabilities/effective").get_array().empty());
+  CHECK(!spec.at_pointer("/process/capabilities/bounding").get_array().empty());
+  CHECK(spec.at_pointer("/process/user/additionalGids") == Json{7, 9});
 }
 
 TEST_CASE("mounts lie in order of depth, and a user's file wins over Docker's") {
@@ -201,29 +202,31 @@ TEST_CASE("devices, their rules, profile, annotations' neighbours and what is bo
   sub.recursive = false;
   c.mounts = {sub};
   c.host.device_cgroup_rules = {"c 10:* rw"}, c.host.oom_score_adj = -5;
-  OciInputs in;
-  in.devices = {{"/dev/x", 'b', 8, 1, 0660, 0, 6, "r"}}, in.cgroup = "/parent/id", in.apparmor = "mine",
-  in.sources = {{"/m", "/bound"}}, in.link_env = {"DB_NAME=/web/db"};
-  const Json j = config(c, in);
-  CHECK(j.at_pointer("/linux/cgroupsPath") == "/parent/id");
-  CHECK(j.at_pointer("/linux/devices") == Json{{{"path", "/dev/x"},
-                                                {"type", "b"},
-                                                {"major", 8},
-                                                {"minor", 1},
-                                                {"fileMode", 0660},
-                                                {"uid", 0},
-                                                {"gid", 6}}});
-  const auto& rules = j.at_pointer("/linux/resources/devices").get_array();
+  OciInputs inputs;
+  inputs.devices = {{"/dev/x", 'b', 8, 1, 0660, 0, 6, "r"}}, inputs.cgroup = "/parent/id",
+  inputs.apparmor = "mine", inputs.source_overrides = {{"/m", "/bound"}},
+  inputs.link_env = {"DB_NAME=/web/db"};
+  const Json spec = config(c, inputs);
+  CHECK(spec.at_pointer("/linux/cgroupsPath") == "/parent/id");
+  CHECK(spec.at_pointer("/linux/devices") == Json{{{"path", "/dev/x"},
+                                                   {"type", "b"},
+                                                   {"major", 8},
+                                                   {"minor", 1},
+                                                   {"fileMode", 0660},
+                                                   {"uid", 0},
+                                                   {"gid", 6}}});
+  const auto& rules = spec.at_pointer("/linux/resources/devices").get_array();
   CHECK(rules[rules.size() - 2] ==
         Json{{"allow", true}, {"type", "b"}, {"major", 8}, {"minor", 1}, {"access", "r"}});
   CHECK(rules.back() == Json{{"allow", true}, {"type", "c"}, {"access", "rw"}, {"major", 10}});
-  CHECK(j.at_pointer("/process/apparmorProfile") == "mine");
-  CHECK(j.at_pointer("/process/oomScoreAdj") == -5);
-  const auto& mounts = j.at("mounts").get_array();
-  const auto swapped = std::ranges::find_if(mounts, [](const Json& m) { return m.at("source") == "/bound"; });
-  REQUIRE(swapped != mounts.end());
-  CHECK(swapped->at("options").get_array()[0] == "bind");
-  CHECK(dump(j.at_pointer("/process/env")).find("DB_NAME=/web/db") != std::string::npos);
+  CHECK(spec.at_pointer("/process/apparmorProfile") == "mine");
+  CHECK(spec.at_pointer("/process/oomScoreAdj") == -5);
+  const auto& mounts = spec.at("mounts").get_array();
+  const auto overridden =
+      std::ranges::find_if(mounts, [](const Json& m) { return m.at("source") == "/bound"; });
+  REQUIRE(overridden != mounts.end());
+  CHECK(overridden->at("options").get_array()[0] == "bind");
+  CHECK(dump(spec.at_pointer("/process/env")).find("DB_NAME=/web/db") != std::string::npos);
 }
 
 }  // namespace panal

@@ -10,7 +10,7 @@
 namespace panal {
 
 /// What the machine has to give; 0 or empty: not known, then not checked.
-struct HostLimits {
+struct HostFeatures {
   int cpus = 0;
   std::string cpuset_cpus, cpuset_mems;  // "0-3"
   bool blkio_weight = true, blkio_weight_device = true, cpu_realtime = true;
@@ -24,12 +24,13 @@ struct HostLimits {
 /// Numbers of a kernel list: "0-2,7". nullopt: not such a list.
 std::optional<std::set<int>> parse_cpu_list(const std::string& text);
 
-Result<> check_resources(const HostConfig& host, const HostLimits& machine);
+Result<> check_resources(const HostConfig& host, const HostFeatures& machine);
 /// Drops what this kernel cannot do and Docker drops, too, with Docker's warnings.
-std::vector<std::string> fit_resources(HostConfig& host, const HostLimits& machine, bool cgroup_v2);
+std::vector<std::string> discard_unsupported_limits(HostConfig& host, const HostFeatures& machine,
+                                                    bool cgroup_v2);
 
 /// What POST /containers/{id}/update asks for; zero and empty say "as it is".
-struct UpdateWish {
+struct UpdateRequest {
   HostConfig limits;  // resources only
   // Of block devices: a list takes the place of the one before, an empty one, too.
   std::optional<std::vector<WeightDevice>> weights;
@@ -37,9 +38,9 @@ struct UpdateWish {
   RestartPolicy restart_policy;
 };
 /// The limits as they are after the update, checked: `host` with what the wish names replaced.
-Result<HostConfig> updated_limits(HostConfig host, const UpdateWish& wish, const HostLimits& machine);
+Result<HostConfig> apply_update(HostConfig host, const UpdateRequest& request, const HostFeatures& machine);
 /// Limits of devices that are named no more: the kernel keeps them until they are lifted.
-std::vector<DeviceLimit> lifted_limits(const BlkioLimits& before, const BlkioLimits& after,
-                                       const DeviceNumbers& numbers);
+std::vector<DeviceLimit> removed_device_limits(const BlkioLimits& before, const BlkioLimits& after,
+                                               const DeviceNumbers& numbers);
 
 }  // namespace panal

@@ -8,8 +8,8 @@
 namespace panal {
 
 /// Docker's names of what it brings itself, and Panal's: all of them are crun.
-bool is_own_runtime(const std::string& name);
+bool is_builtin_runtime(const std::string& name);
 /// By --runtime; none: the engine's own.
-Result<std::optional<RuntimeProgram>> find_runtime(const std::string& name, const RuntimePrograms& named);
+Result<std::optional<NamedRuntime>> find_runtime(const std::string& name, const NamedRuntimes& configured);
 
 }  // namespace panal

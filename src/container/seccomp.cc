@@ -41,11 +41,11 @@ void fields(A& a, Rule& r) {
 }
 struct ArchMap {
   std::string architecture;
-  std::vector<std::string> subs;
+  std::vector<std::string> sub_architectures;
 };
 template <class A>
 void fields(A& a, ArchMap& m) {
-  a("architecture", m.architecture), a("subArchitectures", m.subs);
+  a("architecture", m.architecture), a("subArchitectures", m.sub_architectures);
 }
 struct Profile {
   std::string default_action;
@@ -61,18 +61,19 @@ void fields(A& a, Profile& p) {
   a("archMap", p.arch_map), a("syscalls", p.rules), a.refuse("listenerPath"), a.refuse("listenerMetadata");
 }
 
-constexpr size_t kMostRules = 4096, kMostNames = 65536;
+constexpr size_t kMaxRules = 4096, kMaxNames = 65536;
 
 template <size_t N>
-Result<> one_of(const std::array<std::string_view, N>& known, const std::string& word, const char* what) {
-  if (std::ranges::find(known, std::string_view(word)) != known.end()) return {};
-  return fail(Code::kInvalid, std::string("unknown ") + what + " \"" + word.substr(0, 64) + "\"");
+Result<> check_one_of(const std::array<std::string_view, N>& known, const std::string& value,
+                      const char* kind) {
+  if (std::ranges::find(known, std::string_view(value)) != known.end()) return {};
+  return fail(Code::kInvalid, std::string("unknown ") + kind + " \"" + value.substr(0, 64) + "\"");
 }
 Result<> check_action(const std::string& action) {
   static constexpr std::array<std::string_view, 8> kKnown = {
       "SCMP_ACT_KILL",  "SCMP_ACT_KILL_PROCESS", "SCMP_ACT_KILL_THREAD", "SCMP_ACT_TRAP",
       "SCMP_ACT_ERRNO", "SCMP_ACT_TRACE",        "SCMP_ACT_ALLOW",       "SCMP_ACT_LOG"};
-  return one_of(kKnown, action, "action");
+  return check_one_of(kKnown, action, "action");
 }
 
 std::optional<std::pair<int64_t, int64_t>> parse_kernel_version(const std::string& text) {
@@ -94,7 +95,7 @@ Result<> check_profile(const Profile& p) {
     return fail(Code::kInvalid,
                 "both 'architectures' and 'archMap' are specified in the seccomp profile, use either "
                 "'architectures' or 'archMap'");
-  for (const auto& flag : p.flags) TRYV(one_of(kFlags, flag, "flag"));
+  for (const auto& flag : p.flags) TRYV(check_one_of(kFlags, flag, "flag"));
   size_t names = 0;
   for (const auto& r : p.rules) {
     if (!r.name.empty() && !r.names.empty())
@@ -107,39 +108,39 @@ Result<> check_profile(const Profile& p) {
         return fail(Code::kInvalid, "invalid minKernel \"" + condition->min_kernel.substr(0, 64) +
                                         "\": expected MAJOR.MINOR, such as 4.8");
     for (const auto& arg : r.args) {
-      TRYV(one_of(kOperators, arg.op, "operator"));
+      TRYV(check_one_of(kOperators, arg.op, "operator"));
       if (arg.index > 5)
         return fail(Code::kInvalid, "argument index " + std::to_string(arg.index) + " is out of range 0-5");
     }
     names += r.names.size();
   }
-  if (p.rules.size() > kMostRules || names > kMostNames)
+  if (p.rules.size() > kMaxRules || names > kMaxNames)
     return fail(Code::kInvalid, "a profile can have at most 4096 rules and 65536 system call names");
   return {};
 }
 
-bool any_in(const std::vector<std::string>& wanted, const std::vector<std::string>& have) {
-  return std::ranges::any_of(wanted,
-                             [&](const std::string& w) { return std::ranges::find(have, w) != have.end(); });
+bool contains_any(const std::vector<std::string>& wanted, const std::vector<std::string>& available) {
+  return std::ranges::any_of(
+      wanted, [&](const std::string& w) { return std::ranges::find(available, w) != available.end(); });
 }
-bool kernel_at_least(const std::string& text, const SeccompMachine& m) {
+bool kernel_at_least(const std::string& text, const SeccompHost& m) {
   const auto wanted = parse_kernel_version(text);
   return wanted && std::pair<int64_t, int64_t>{m.kernel_major, m.kernel_minor} >= *wanted;
 }
-bool applies(const Rule& r, const std::vector<std::string>& caps, const SeccompMachine& m) {
+bool rule_applies(const Rule& r, const std::vector<std::string>& caps, const SeccompHost& m) {
   const std::vector<std::string> arch = {m.architecture};
-  const Condition &in = r.includes, &ex = r.excludes;
-  if (any_in(ex.arches, arch) || any_in(ex.caps, caps) ||
-      (!ex.min_kernel.empty() && kernel_at_least(ex.min_kernel, m)))
+  const Condition &includes = r.includes, &excludes = r.excludes;
+  if (contains_any(excludes.arches, arch) || contains_any(excludes.caps, caps) ||
+      (!excludes.min_kernel.empty() && kernel_at_least(excludes.min_kernel, m)))
     return false;
-  if (!in.arches.empty() && !any_in(in.arches, arch)) return false;
+  if (!includes.arches.empty() && !contains_any(includes.arches, arch)) return false;
   if (!std::ranges::all_of(
-          in.caps, [&](const std::string& cap) { return std::ranges::find(caps, cap) != caps.end(); }))
+          includes.caps, [&](const std::string& cap) { return std::ranges::find(caps, cap) != caps.end(); }))
     return false;
-  return in.min_kernel.empty() || kernel_at_least(in.min_kernel, m);
+  return includes.min_kernel.empty() || kernel_at_least(includes.min_kernel, m);
 }
 
-std::string_view native_architecture(const std::string& docker) {
+std::string_view native_architecture(const std::string& docker_name) {
   static constexpr std::array<std::pair<std::string_view, std::string_view>, 7> kNames = {
       {{"amd64", "SCMP_ARCH_X86_64"},
        {"arm64", "SCMP_ARCH_AARCH64"},
@@ -149,7 +150,7 @@ std::string_view native_architecture(const std::string& docker) {
        {"s390x", "SCMP_ARCH_S390X"},
        {"riscv64", "SCMP_ARCH_RISCV64"}}};
   for (const auto& [name, scmp] : kNames)
-    if (name == docker) return scmp;
+    if (name == docker_name) return scmp;
   return "";
 }
 
@@ -169,18 +170,19 @@ JsonObject rule_json(const Rule& r) {
 }  // namespace
 
 Result<std::string> seccomp_config(const std::string& profile, const std::vector<std::string>& caps,
-                                   const SeccompMachine& machine) {
-  auto parsed = from_text<Profile>(profile);
+                                   const SeccompHost& machine) {
+  auto parsed = decode_json<Profile>(profile);
   if (!parsed) return fail(wrap("Decoding seccomp profile failed", parsed.error()));
-  if (auto good = check_profile(*parsed); !good) return fail(wrap("invalid seccomp profile", good.error()));
+  if (auto valid = check_profile(*parsed); !valid)
+    return fail(wrap("invalid seccomp profile", valid.error()));
   Profile& p = *parsed;
   std::vector<std::string> architectures = p.architectures;
   for (const auto& m : p.arch_map)
     if (m.architecture == native_architecture(machine.architecture)) {
       architectures = {m.architecture};
-      architectures.insert(architectures.end(), m.subs.begin(), m.subs.end());
+      architectures.insert(architectures.end(), m.sub_architectures.begin(), m.sub_architectures.end());
     }
-  std::erase_if(p.rules, [&](const Rule& r) { return !applies(r, caps, machine); });
+  std::erase_if(p.rules, [&](const Rule& r) { return !rule_applies(r, caps, machine); });
   JsonArray rules;
   for (const auto& r : p.rules) rules.push_back(rule_json(r));
   JsonObject out{{"defaultAction", p.default_action}};

@@ -120,23 +120,25 @@ constexpr std::string_view kDenied =
     "kexec_file_load swapon swapoff pivot_root migrate_pages move_pages uselib ustat sysfs _sysctl bdflush "
     "nfsservctl create_module query_module get_kernel_syms vm86 vm86old";
 
-Json words(std::string_view text) { return to_json(split(text, ' ')); }
+Json split_names(std::string_view text) { return to_json(split(text, ' ')); }
 
-JsonObject allow(std::string_view calls) { return {{"names", words(calls)}, {"action", "SCMP_ACT_ALLOW"}}; }
+JsonObject allow(std::string_view calls) {
+  return {{"names", split_names(calls)}, {"action", "SCMP_ACT_ALLOW"}};
+}
 
 JsonObject deny(std::string_view calls, int error = EPERM) {
-  return {{"names", words(calls)}, {"action", "SCMP_ACT_ERRNO"}, {"errnoRet", error}};
+  return {{"names", split_names(calls)}, {"action", "SCMP_ACT_ERRNO"}, {"errnoRet", error}};
 }
 
 JsonObject only_with(JsonObject rule, const char* kind, std::string_view values) {
-  rule["includes"].emplace_object()[kind] = words(values);
+  rule["includes"].emplace_object()[kind] = split_names(values);
   return rule;
 }
 
 JsonObject only_without(JsonObject rule, const char* kind, std::string_view values) {
   Json& excludes = rule["excludes"];
   if (excludes.is_null()) excludes.emplace_object();
-  excludes.get_object()[kind] = words(values);
+  excludes.get_object()[kind] = split_names(values);
   return rule;
 }
 
@@ -193,7 +195,7 @@ void add_clone_rules(JsonArray& rules) {
 }
 
 JsonObject architecture(const char* native, std::string_view compatible) {
-  return {{"architecture", native}, {"subArchitectures", words(compatible)}};
+  return {{"architecture", native}, {"subArchitectures", split_names(compatible)}};
 }
 
 }  // namespace

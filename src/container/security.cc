@@ -8,20 +8,20 @@
 namespace panal {
 
 static std::pair<std::string, std::optional<std::string>> key_and_value(const std::string& option) {
-  const size_t cut = option.find_first_of("=:");  // the colon is Docker's old spelling
-  if (cut == std::string::npos) return {option, std::nullopt};
-  return {option.substr(0, cut), option.substr(cut + 1)};
+  const size_t separator = option.find_first_of("=:");  // the colon is Docker's old spelling
+  if (separator == std::string::npos) return {option, std::nullopt};
+  return {option.substr(0, separator), option.substr(separator + 1)};
 }
 
 static std::optional<bool> parse_bool(const std::string& text) {
-  const std::string word = lower(text);
-  if (word == "true" || word == "t" || word == "1") return true;
-  if (word == "false" || word == "f" || word == "0") return false;
+  const std::string lowered = lower(text);
+  if (lowered == "true" || lowered == "t" || lowered == "1") return true;
+  if (lowered == "false" || lowered == "f" || lowered == "0") return false;
   return std::nullopt;
 }
 
 // The last word counts.
-static std::optional<bool> switched(const std::vector<std::string>& options, std::string_view name) {
+static std::optional<bool> last_bool_option(const std::vector<std::string>& options, std::string_view name) {
   std::optional<bool> out;
   for (const auto& option : options)
     if (const auto [key, value] = key_and_value(option); key == name)
@@ -30,11 +30,11 @@ static std::optional<bool> switched(const std::vector<std::string>& options, std
 }
 
 bool no_new_privileges(const std::vector<std::string>& options) {
-  return switched(options, "no-new-privileges").value_or(false);
+  return last_bool_option(options, "no-new-privileges").value_or(false);
 }
 
 std::optional<bool> writable_cgroups(const std::vector<std::string>& options) {
-  return switched(options, "writable-cgroups");
+  return last_bool_option(options, "writable-cgroups");
 }
 
 // SELinux labels are accepted and have no effect, as with a dockerd that runs without selinux-enabled.
@@ -42,45 +42,48 @@ Result<SecurityOptions> parse_security_options(const std::vector<std::string>& o
   SecurityOptions out;
   for (const auto& option : options) {
     const auto [key, value] = key_and_value(option);
-    const std::string shown = ": \"" + option.substr(0, 256) + "\"";
+    const std::string quoted = ": \"" + option.substr(0, 256) + "\"";
     if (key == "no-new-privileges" || key == "writable-cgroups") {
-      if (value && !parse_bool(*value)) return fail(Code::kInvalid, "invalid --security-opt 2" + shown);
+      if (value && !parse_bool(*value)) return fail(Code::kInvalid, "invalid --security-opt 2" + quoted);
     } else if (key == "seccomp" && value) {
       if (*value != "unconfined" && *value != "builtin") TRYV(seccomp_config(*value, {}, {}));
       out.seccomp = *value;
     } else if (key == "apparmor" && value) {
       out.apparmor = *value;
     } else if (key != "label" && option != "disable") {
-      return fail(Code::kInvalid, std::string("invalid --security-opt ") + (value ? "2" : "1") + shown);
+      return fail(Code::kInvalid, std::string("invalid --security-opt ") + (value ? "2" : "1") + quoted);
     } else if (key == "label" && !value) {
-      return fail(Code::kInvalid, "invalid --security-opt 1" + shown);
+      return fail(Code::kInvalid, "invalid --security-opt 1" + quoted);
     }
   }
   out.no_new_privileges = no_new_privileges(options);
   return out;
 }
 
-SeccompDefault::SeccompDefault(std::string setting, std::string text, SeccompMachine machine)
+SeccompProfiles::SeccompProfiles(std::string setting, std::string text, SeccompHost machine)
     : setting_(std::move(setting)), text_(std::move(text)), machine_(std::move(machine)) {}
 
-Result<> SeccompDefault::check() const {
+Result<> SeccompProfiles::check() const {
   if (setting_ == "unconfined" || setting_ == "builtin") return {};
   TRYV(seccomp_config(text_, {}, machine_));
   return {};
 }
 
-Result<std::string> SeccompDefault::config(const SecurityOptions& options, bool privileged,
-                                           const std::vector<std::string>& capabilities) {
-  const std::string wish = !options.seccomp.empty() ? options.seccomp : privileged ? "unconfined" : setting_;
-  if (wish == "unconfined") return std::string();
-  if (!options.seccomp.empty() && wish != "builtin")
+Result<std::string> SeccompProfiles::config(const SecurityOptions& options, bool privileged,
+                                            const std::vector<std::string>& capabilities) {
+  const std::string profile = !options.seccomp.empty() ? options.seccomp
+                              : privileged             ? "unconfined"
+                                                       : setting_;
+  if (profile == "unconfined") return std::string();
+  if (!options.seccomp.empty() && profile != "builtin")
     return seccomp_config(options.seccomp, capabilities, machine_);
-  const bool builtin = wish == "builtin";
+  const bool builtin = profile == "builtin";
   const std::pair key{builtin, capabilities};
   if (auto it = translated_.find(key); it != translated_.end()) return it->second;
-  TRY(std::string made, seccomp_config(builtin ? builtin_seccomp_profile() : text_, capabilities, machine_));
+  TRY(std::string translated,
+      seccomp_config(builtin ? builtin_seccomp_profile() : text_, capabilities, machine_));
   if (translated_.size() >= 64) translated_.clear();
-  return translated_[key] = std::move(made);
+  return translated_[key] = std::move(translated);
 }
 
 }  // namespace panal

@@ -22,23 +22,23 @@ bool no_new_privileges(const std::vector<std::string>& options);
 /// Refuses by name what is not there (SELinux labels) and profiles that cannot be read.
 Result<SecurityOptions> parse_security_options(const std::vector<std::string>& options);
 
-struct SeccompMachine {
+struct SeccompHost {
   std::string architecture = "amd64";  // as Docker names it
   int kernel_major = 0, kernel_minor = 0;
 };
 /// Translates a profile in Docker's format into the "linux.seccomp" value of the OCI configuration, for a
 /// container with these capabilities.
 Result<std::string> seccomp_config(const std::string& profile, const std::vector<std::string>& capabilities,
-                                   const SeccompMachine& machine);
+                                   const SeccompHost& machine);
 
 /// The profile of containers that name none, read once; its translations are kept per capability set.
-class SeccompDefault {
+class SeccompProfiles {
  public:
   /// `setting` is "builtin", "unconfined", or the path that `text` was read from.
-  SeccompDefault(std::string setting, std::string text, SeccompMachine machine);
-  SeccompDefault(std::string setting, const Result<std::string>&, std::string text, SeccompMachine machine)
-      : SeccompDefault(std::move(setting), std::move(text), std::move(machine)) {}
-  SeccompDefault() : SeccompDefault("unconfined", std::string(), {}) {}
+  SeccompProfiles(std::string setting, std::string text, SeccompHost machine);
+  SeccompProfiles(std::string setting, const Result<std::string>&, std::string text, SeccompHost machine)
+      : SeccompProfiles(std::move(setting), std::move(text), std::move(machine)) {}
+  SeccompProfiles() : SeccompProfiles("unconfined", std::string(), {}) {}
   /// Validates the profile that was read from a file.
   Result<> check() const;
   /// Text for a container; empty: no filter.
@@ -47,7 +47,7 @@ class SeccompDefault {
 
  private:
   std::string setting_, text_;
-  SeccompMachine machine_;
+  SeccompHost machine_;
   std::map<std::pair<bool, std::vector<std::string>>, std::string> translated_;
 };
 

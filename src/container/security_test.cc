@@ -8,12 +8,12 @@
 namespace panal {
 namespace {
 
-using Words = std::vector<std::string>;
-const SeccompMachine kAmd{"amd64", 6, 1};
+using Strings = std::vector<std::string>;
+const SeccompHost kAmd{"amd64", 6, 1};
 
 // name -> {action, errno, arguments as text}, one entry per rule
-std::multimap<std::string, std::string> rules(const std::string& profile, const Words& caps,
-                                              const SeccompMachine& machine = kAmd) {
+std::multimap<std::string, std::string> rules(const std::string& profile, const Strings& caps,
+                                              const SeccompHost& machine = kAmd) {
   std::multimap<std::string, std::string> out;
   const Json j = parse_json(seccomp_config(profile, caps, machine).value()).value();
   for (const auto& rule : j.at("syscalls").get_array())
@@ -25,9 +25,9 @@ std::multimap<std::string, std::string> rules(const std::string& profile, const 
     }
   return out;
 }
-std::string refusal(const std::string& profile) {
-  const auto made = seccomp_config(profile, {}, kAmd);
-  return made ? "" : made.error().message;
+std::string error_of(const std::string& profile) {
+  const auto translated = seccomp_config(profile, {}, kAmd);
+  return translated ? "" : translated.error().message;
 }
 
 constexpr const char* kConditional =
@@ -83,28 +83,28 @@ TEST_CASE("seccomp: the built-in profile depends on the container's capabilities
 }
 
 TEST_CASE("profiles that cannot be used are refused with their fault") {
-  CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW"})") == "");
-  CHECK(refusal("nonsense").starts_with("Decoding seccomp profile failed: "));
-  CHECK(refusal("{}") == "invalid seccomp profile: unknown action \"\"");
-  CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"NO"}]})") ==
+  CHECK(error_of(R"({"defaultAction":"SCMP_ACT_ALLOW"})") == "");
+  CHECK(error_of("nonsense").starts_with("Decoding seccomp profile failed: "));
+  CHECK(error_of("{}") == "invalid seccomp profile: unknown action \"\"");
+  CHECK(error_of(R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"NO"}]})") ==
         "invalid seccomp profile: unknown action \"NO\"");
   CHECK(
-      refusal(
+      error_of(
           R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"name":"b","names":["a"],"action":"SCMP_ACT_LOG"}]})")
           .find("use either 'name' or 'names'") != std::string::npos);
   CHECK(
-      refusal(
+      error_of(
           R"({"defaultAction":"SCMP_ACT_ALLOW","architectures":["SCMP_ARCH_X86"],"archMap":[{"architecture":"SCMP_ARCH_X86_64"}]})")
           .find("use either 'architectures' or 'archMap'") != std::string::npos);
   CHECK(
-      refusal(
+      error_of(
           R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"SCMP_ACT_LOG","args":[{"index":6,"op":"SCMP_CMP_EQ"}]}]})") !=
       "");
-  CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"SCMP_ACT_ERRNO",)"
-                R"("includes":{"minKernel":"five"}}]})")
+  CHECK(error_of(R"({"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["a"],"action":"SCMP_ACT_ERRNO",)"
+                 R"("includes":{"minKernel":"five"}}]})")
             .contains("invalid minKernel"));
-  CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","flags":["X"]})") != "");
-  CHECK(refusal(R"({"defaultAction":"SCMP_ACT_ALLOW","listenerPath":"/x"})").find("listenerPath") !=
+  CHECK(error_of(R"({"defaultAction":"SCMP_ACT_ALLOW","flags":["X"]})") != "");
+  CHECK(error_of(R"({"defaultAction":"SCMP_ACT_ALLOW","listenerPath":"/x"})").find("listenerPath") !=
         std::string::npos);
 }
 
@@ -131,25 +131,25 @@ TEST_CASE("security options") {
 }
 
 TEST_CASE("which profile a container gets") {
-  const std::string mine = R"({"defaultAction":"SCMP_ACT_LOG"})",
+  const std::string inline_profile = R"({"defaultAction":"SCMP_ACT_LOG"})",
                     file = R"({"defaultAction":"SCMP_ACT_TRAP"})";
   const auto with = [](std::string seccomp) { return SecurityOptions{false, std::move(seccomp)}; };
-  SeccompDefault builtin("builtin", "", kAmd);
+  SeccompProfiles builtin("builtin", "", kAmd);
   CHECK(builtin.check());
   CHECK(builtin.config({}, false, {}).value().find("keyctl") != std::string::npos);
   CHECK(builtin.config({}, false, {}).value() == builtin.config({}, false, {}).value());
   CHECK(builtin.config({}, false, {"CAP_SYS_ADMIN"}).value() != builtin.config({}, false, {}).value());
   CHECK(builtin.config({}, true, {}).value().empty());
   CHECK(builtin.config(with("unconfined"), false, {}).value().empty());
-  CHECK(builtin.config(with(mine), false, {}).value().find("ACT_LOG") != std::string::npos);
-  CHECK(builtin.config(with(mine), true, {}).value().find("ACT_LOG") != std::string::npos);
-  SeccompDefault custom("/a/file", file, kAmd);
+  CHECK(builtin.config(with(inline_profile), false, {}).value().find("ACT_LOG") != std::string::npos);
+  CHECK(builtin.config(with(inline_profile), true, {}).value().find("ACT_LOG") != std::string::npos);
+  SeccompProfiles custom("/a/file", file, kAmd);
   CHECK(custom.config({}, false, {}).value().find("ACT_TRAP") != std::string::npos);
   CHECK(custom.config(with("builtin"), false, {}).value().find("keyctl") != std::string::npos);
-  CHECK(!SeccompDefault("/a/file", "{}", kAmd).check());
-  SeccompDefault off("unconfined", "", kAmd);
-  CHECK(off.check());
-  CHECK(off.config({}, false, {}).value().empty());
+  CHECK(!SeccompProfiles("/a/file", "{}", kAmd).check());
+  SeccompProfiles unconfined("unconfined", "", kAmd);
+  CHECK(unconfined.check());
+  CHECK(unconfined.config({}, false, {}).value().empty());
 }
 
 }  // namespace panal

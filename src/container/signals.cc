@@ -11,7 +11,7 @@
 namespace panal {
 
 // Linux's numbers on amd64 and arm64, with the older names that some have.
-static constexpr std::array<std::pair<std::string_view, int>, 34> kNames = {
+static constexpr std::array<std::pair<std::string_view, int>, 34> kSignalNames = {
     {{"HUP", 1},    {"INT", 2},   {"QUIT", 3},  {"ILL", 4},   {"TRAP", 5},  {"ABRT", 6},    {"IOT", 6},
      {"BUS", 7},    {"FPE", 8},   {"KILL", 9},  {"USR1", 10}, {"SEGV", 11}, {"USR2", 12},   {"PIPE", 13},
      {"ALRM", 14},  {"TERM", 15}, {"CHLD", 17}, {"CLD", 17},  {"CONT", 18}, {"STOP", 19},   {"TSTP", 20},
@@ -21,15 +21,15 @@ static constexpr std::array<std::pair<std::string_view, int>, 34> kNames = {
 // The first two real-time signals are the C library's own.
 static constexpr int kFirstRealTime = 34, kLastSignal = 64;
 
-static std::optional<int> real_time(std::string_view name) {
-  const bool from_first = name.starts_with("RTMIN");
-  if (!from_first && !name.starts_with("RTMAX")) return std::nullopt;
-  const std::string_view distance = name.substr(5);
-  if (distance.empty()) return from_first ? kFirstRealTime : kLastSignal;
-  if (distance[0] != (from_first ? '+' : '-')) return std::nullopt;
-  const auto steps = parse_int(distance.substr(1));
-  if (!steps || *steps < 0 || *steps > kLastSignal - kFirstRealTime) return std::nullopt;
-  return from_first ? kFirstRealTime + static_cast<int>(*steps) : kLastSignal - static_cast<int>(*steps);
+static std::optional<int> parse_real_time_signal(std::string_view name) {
+  const bool from_min = name.starts_with("RTMIN");
+  if (!from_min && !name.starts_with("RTMAX")) return std::nullopt;
+  const std::string_view suffix = name.substr(5);
+  if (suffix.empty()) return from_min ? kFirstRealTime : kLastSignal;
+  if (suffix[0] != (from_min ? '+' : '-')) return std::nullopt;
+  const auto offset = parse_int(suffix.substr(1));
+  if (!offset || *offset < 0 || *offset > kLastSignal - kFirstRealTime) return std::nullopt;
+  return from_min ? kFirstRealTime + static_cast<int>(*offset) : kLastSignal - static_cast<int>(*offset);
 }
 
 Result<int> parse_signal(const std::string& text) {
@@ -40,9 +40,10 @@ Result<int> parse_signal(const std::string& text) {
   }
   std::string name = upper(text);
   if (name.starts_with("SIG")) name = name.substr(3);
-  const auto known = std::ranges::find(kNames, std::string_view(name), &decltype(kNames)::value_type::first);
-  if (known != kNames.end()) return known->second;
-  if (const auto number = real_time(name)) return *number;
+  const auto known =
+      std::ranges::find(kSignalNames, std::string_view(name), &decltype(kSignalNames)::value_type::first);
+  if (known != kSignalNames.end()) return known->second;
+  if (const auto number = parse_real_time_signal(name)) return *number;
   return unknown();
 }
 

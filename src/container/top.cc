@@ -6,58 +6,58 @@
 
 namespace panal {
 
-static std::vector<std::string> words_of(std::string_view line) {
+static std::vector<std::string> split_fields(std::string_view line) {
   std::vector<std::string> out;
-  constexpr std::string_view kBlank = " \t\r\f\n";
-  for (size_t at = line.find_first_not_of(kBlank); at != std::string_view::npos;) {
-    const size_t end = std::min(line.find_first_of(kBlank, at), line.size());
+  constexpr std::string_view kWhitespace = " \t\r\f\n";
+  for (size_t at = line.find_first_not_of(kWhitespace); at != std::string_view::npos;) {
+    const size_t end = std::min(line.find_first_of(kWhitespace, at), line.size());
     out.emplace_back(line.substr(at, end - at));
-    at = line.find_first_not_of(kBlank, end);
+    at = line.find_first_not_of(kWhitespace, end);
   }
   return out;
 }
 
-Result<std::vector<std::string>> ps_words(const std::string& ps_args) {
+Result<std::vector<std::string>> parse_ps_args(const std::string& ps_args) {
   if (ps_args.size() > 4096) return fail(Code::kInvalid, "ps: too many arguments");
-  std::vector<std::string> words = words_of(ps_args);
-  if (words.empty()) words.push_back("-ef");
-  for (size_t i = 0; i < words.size(); ++i) {
-    const size_t equals = words[i].find('=');
+  std::vector<std::string> args = split_fields(ps_args);
+  if (args.empty()) args.push_back("-ef");
+  for (size_t i = 0; i < args.size(); ++i) {
+    const size_t equals = args[i].find('=');
     if (i == 0 || equals == std::string::npos) continue;
-    const std::string column = words[i].substr(0, equals);
-    const std::string title = equals + 1 < words[i].size() ? words[i].substr(equals + 1)
-                              : i + 1 < words.size()       ? words[i + 1]
-                                                           : "";
+    const std::string column = args[i].substr(0, equals);
+    const std::string title = equals + 1 < args[i].size() ? args[i].substr(equals + 1)
+                              : i + 1 < args.size()       ? args[i + 1]
+                                                          : "";
     if (title.starts_with("PID") && column != "pid")
       return fail(Code::kInvalid, "specifying \"" + column + "=" + title + "\" is not allowed");
   }
-  return words;
+  return args;
 }
 
 Result<ProcessTable> parse_ps(const std::string& output, const std::set<int>& pids) {
   ProcessTable table;
   const auto lines = split(output, '\n');
-  table.titles = words_of(lines[0]);
+  table.titles = split_fields(lines[0]);
   const auto title = std::ranges::find(table.titles, "PID");
   if (title == table.titles.end()) return fail(Code::kInternal, "Couldn't find PID field in ps output");
   const auto column = static_cast<size_t>(title - table.titles.begin());
-  bool ours = false;
+  bool in_container = false;
   for (size_t i = 1; i < lines.size(); ++i) {
-    auto words = words_of(lines[i]);
-    if (words.size() <= column) continue;
-    if (words[column] != "-") {
-      const auto pid = parse_int(words[column]);
+    auto columns = split_fields(lines[i]);
+    if (columns.size() <= column) continue;
+    if (columns[column] != "-") {
+      const auto pid = parse_int(columns[column]);
       if (!pid)
-        return fail(Code::kInternal, "Unexpected pid '" + words[column] + "': strconv.Atoi: parsing \"" +
-                                         words[column] + "\": invalid syntax");
-      ours = pids.contains(static_cast<int>(*pid));
+        return fail(Code::kInternal, "Unexpected pid '" + columns[column] + "': strconv.Atoi: parsing \"" +
+                                         columns[column] + "\": invalid syntax");
+      in_container = pids.contains(static_cast<int>(*pid));
     }
-    if (!ours) continue;
-    while (words.size() > table.titles.size()) {  // the command has blanks
-      words[words.size() - 2] += " " + words.back();
-      words.pop_back();
+    if (!in_container) continue;
+    while (columns.size() > table.titles.size()) {  // the command has blanks
+      columns[columns.size() - 2] += " " + columns.back();
+      columns.pop_back();
     }
-    table.rows.push_back(std::move(words));
+    table.rows.push_back(std::move(columns));
   }
   return table;
 }

@@ -14,7 +14,7 @@ struct ProcessTable {
 };
 
 /// Words of `ps_args`, "-ef" when there are none; refuses a column that is only called PID.
-Result<std::vector<std::string>> ps_words(const std::string& ps_args);
+Result<std::vector<std::string>> parse_ps_args(const std::string& ps_args);
 /// Threads (a "-" for their pid) follow their process.
 Result<ProcessTable> parse_ps(const std::string& output, const std::set<int>& pids);
 

@@ -5,11 +5,11 @@
 namespace panal {
 
 TEST_CASE("ps: words, and columns that are only called PID") {
-  CHECK(ps_words("").value() == std::vector<std::string>{"-ef"});
-  CHECK(ps_words("-o pid,cmd").value() == std::vector<std::string>{"-o", "pid,cmd"});
-  CHECK(ps_words("-o pid=PID").has_value());
-  CHECK(ps_words("-o ppid=PID").error().message == "specifying \"ppid=PID\" is not allowed");
-  CHECK(ps_words("-o ppid= PIDX").error().message == "specifying \"ppid=PIDX\" is not allowed");
+  CHECK(parse_ps_args("").value() == std::vector<std::string>{"-ef"});
+  CHECK(parse_ps_args("-o pid,cmd").value() == std::vector<std::string>{"-o", "pid,cmd"});
+  CHECK(parse_ps_args("-o pid=PID").has_value());
+  CHECK(parse_ps_args("-o ppid=PID").error().message == "specifying \"ppid=PID\" is not allowed");
+  CHECK(parse_ps_args("-o ppid= PIDX").error().message == "specifying \"ppid=PIDX\" is not allowed");
 }
 
 TEST_CASE("ps: the container's processes, whole commands, threads with their process") {

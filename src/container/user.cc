@@ -11,7 +11,7 @@ using Row = std::vector<std::string>;
 constexpr size_t kName = 0, kId = 2, kPrimaryGroup = 3, kMembers = 3, kHome = 5;
 constexpr const char* kOutOfRange = "uids and gids must be in range 0-2147483647";
 
-std::vector<Row> rows(const std::string& text, size_t min_columns) {
+std::vector<Row> parse_rows(const std::string& text, size_t min_columns) {
   std::vector<Row> out;
   for (const auto& line : split(text, '\n')) {
     auto row = split(trim(line), ':');
@@ -31,7 +31,7 @@ Result<uint32_t> parse_id(const std::string& text) {
   return static_cast<uint32_t>(*id);
 }
 
-Result<uint32_t> id_in(const Row& row, size_t column, const std::string& file) {
+Result<uint32_t> parse_id_column(const Row& row, size_t column, const std::string& file) {
   if (const auto id = parse_id(row[column])) return *id;
   return fail(Code::kInvalid, "invalid ID \"" + row[column].substr(0, 64) + "\" for " +
                                   row[kName].substr(0, 64) + " in " + file + ": " + kOutOfRange);
@@ -50,28 +50,28 @@ Result<ResolvedUser> find_user(const std::vector<Row>& users, const std::string&
   if (row == users.end())
     return fail(Code::kInvalid, "unable to find user " + user + ": no matching entries in passwd file");
 
-  TRY(out.uid, id_in(*row, kId, "/etc/passwd"));
-  TRY(out.gid, id_in(*row, kPrimaryGroup, "/etc/passwd"));
+  TRY(out.uid, parse_id_column(*row, kId, "/etc/passwd"));
+  TRY(out.gid, parse_id_column(*row, kPrimaryGroup, "/etc/passwd"));
   if (row->size() > kHome && !(*row)[kHome].empty()) out.home = (*row)[kHome];
   name = (*row)[kName];
   return out;
 }
 
 Result<uint32_t> find_group(const std::vector<Row>& groups, const std::string& group,
-                            std::string if_missing) {
+                            std::string not_found_message) {
   if (is_number(group)) return parse_id(group);
   for (const Row& row : groups)
-    if (row[kName] == group) return id_in(row, kId, "/etc/group");
-  return fail(Code::kInvalid, std::move(if_missing));
+    if (row[kName] == group) return parse_id_column(row, kId, "/etc/group");
+  return fail(Code::kInvalid, std::move(not_found_message));
 }
 
-Result<std::vector<uint32_t>> groups_of(const std::vector<Row>& groups, const std::string& user) {
+Result<std::vector<uint32_t>> supplementary_groups(const std::vector<Row>& groups, const std::string& user) {
   std::vector<uint32_t> out;
   for (const Row& row : groups) {
     if (row.size() <= kMembers) continue;
     const auto members = split(row[kMembers], ',');
     if (std::ranges::find(members, user) == members.end()) continue;
-    TRY(const uint32_t id, id_in(row, kId, "/etc/group"));
+    TRY(const uint32_t id, parse_id_column(row, kId, "/etc/group"));
     out.push_back(id);
   }
   return out;
@@ -81,18 +81,19 @@ Result<std::vector<uint32_t>> groups_of(const std::vector<Row>& groups, const st
 
 Result<ResolvedUser> resolve_user(const std::string& text, const std::vector<std::string>& extra_groups,
                                   const std::string& passwd, const std::string& group) {
-  const auto groups = rows(group, kId + 1);
+  const auto groups = parse_rows(group, kId + 1);
   const size_t colon = text.find(':');
   const std::string user = text.substr(0, colon);
-  const std::string wanted_group = colon == std::string::npos ? "" : text.substr(colon + 1);
+  const std::string requested_group = colon == std::string::npos ? "" : text.substr(colon + 1);
 
   std::string name;
-  TRY(ResolvedUser out, find_user(rows(passwd, kPrimaryGroup + 1), user.empty() ? "0" : user, name));
-  if (!wanted_group.empty()) {
-    TRY(out.gid, find_group(groups, wanted_group,
-                            "unable to find group " + wanted_group + ": no matching entries in group file"));
+  TRY(ResolvedUser out, find_user(parse_rows(passwd, kPrimaryGroup + 1), user.empty() ? "0" : user, name));
+  if (!requested_group.empty()) {
+    TRY(out.gid,
+        find_group(groups, requested_group,
+                   "unable to find group " + requested_group + ": no matching entries in group file"));
   } else if (!name.empty()) {
-    TRY(out.groups, groups_of(groups, name));
+    TRY(out.groups, supplementary_groups(groups, name));
   }
   for (const auto& extra : extra_groups) {
     TRY(const uint32_t id, find_group(groups, extra, "Unable to find group " + extra));

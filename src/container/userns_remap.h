@@ -14,13 +14,15 @@ struct RemapUser {
 
 /// "default" (the user dockremap), "USER", "UID", "USER:GROUP", "UID:GID" against the host's /etc/passwd and
 /// /etc/group. kNotFound for "default" where there is no such user.
-Result<RemapUser> remap_user(const std::string& setting, const std::string& passwd, const std::string& group);
+Result<RemapUser> resolve_remap_user(const std::string& setting, const std::string& passwd,
+                                     const std::string& group);
 /// The user's lines of `file` (/etc/subuid or /etc/subgid, whose content is `text`) as one map, in their
 /// order.
-Result<std::vector<IdRange>> subordinate_ids(const RemapUser& user, const std::string& file,
-                                             const std::string& text);
-/// Where kNewRange ids begin that no line of such a file gives to anybody, from 100000 on; nullopt: nowhere.
-constexpr uint32_t kNewRange = 65536;
-std::optional<uint32_t> free_range(const std::string& text);
+Result<std::vector<IdRange>> parse_subordinate_ids(const RemapUser& user, const std::string& file,
+                                                   const std::string& text);
+/// Where kDefaultRangeSize ids begin that no line of such a file gives to anybody, from 100000 on; nullopt:
+/// nowhere.
+constexpr uint32_t kDefaultRangeSize = 65536;
+std::optional<uint32_t> find_free_range(const std::string& text);
 
 }  // namespace panal

@@ -9,25 +9,25 @@ static const std::string
     kGroup = "root:x:0:\nann:x:1001:\nstaff:x:50:ann\ndockremap:x:980:\n";
 
 static std::string user_error(const std::string& setting) {
-  const auto user = remap_user(setting, kPasswd, kGroup);
+  const auto user = resolve_remap_user(setting, kPasswd, kGroup);
   return user ? "" : user.error().message;
 }
 static std::string range_error(const std::string& text) {
-  const auto ranges = subordinate_ids({"ann", "ann", 1000}, "/etc/subuid", text);
+  const auto ranges = parse_subordinate_ids({"ann", "ann", 1000}, "/etc/subuid", text);
   return ranges ? "" : ranges.error().message;
 }
 
 TEST_CASE("userns-remap names a user") {
-  const auto named = [](const std::string& setting) {
-    const auto user = remap_user(setting, kPasswd, kGroup);
+  const auto resolved_name = [](const std::string& setting) {
+    const auto user = resolve_remap_user(setting, kPasswd, kGroup);
     return user ? user->name + ":" + user->group : user.error().message;
   };
-  CHECK(named("ann") == "ann:ann");
-  CHECK(named("ann:staff") == "ann:staff");
-  CHECK(named("1000:50") == "ann:staff");
-  CHECK(named("990:980") == "dockremap:dockremap");
-  CHECK(named("default") == "dockremap:dockremap");
-  CHECK(named("root:0") == "root:root");
+  CHECK(resolved_name("ann") == "ann:ann");
+  CHECK(resolved_name("ann:staff") == "ann:staff");
+  CHECK(resolved_name("1000:50") == "ann:staff");
+  CHECK(resolved_name("990:980") == "dockremap:dockremap");
+  CHECK(resolved_name("default") == "dockremap:dockremap");
+  CHECK(resolved_name("root:0") == "root:root");
 }
 
 TEST_CASE("userns-remap: users that are none") {
@@ -37,33 +37,34 @@ TEST_CASE("userns-remap: users that are none") {
   CHECK(user_error("1000") == "Gid 1000 has no entry in /etc/group");
   CHECK(user_error("ann:none") == "Error during gid lookup for \"none\": no such group");
   CHECK(user_error("ann:77") == "Gid 77 has no entry in /etc/group");
-  CHECK(remap_user("default", "", "").error().code == Code::kNotFound);
+  CHECK(resolve_remap_user("default", "", "").error().code == Code::kNotFound);
   CHECK(!user_error("").empty());
 }
 
 TEST_CASE("subordinate ids") {
   const RemapUser ann{"ann", "ann", 1000};
-  const auto ids = subordinate_ids(ann, "/etc/subuid", "# x\nbob:1:2\n ann:100000:65536 \n\nann:300000:10\n");
+  const auto ids =
+      parse_subordinate_ids(ann, "/etc/subuid", "# x\nbob:1:2\n ann:100000:65536 \n\nann:300000:10\n");
   REQUIRE(ids);
   CHECK(*ids == std::vector<IdRange>{{0, 100000, 65536}, {65536, 300000, 10}});
-  CHECK(id_map_text(*ids) == "0 100000 65536\n65536 300000 10\n");
-  CHECK(id_outside(*ids, 0) == 100000);
-  CHECK(id_outside(*ids, 65537) == 300001);
-  CHECK(!id_outside(*ids, 65546));
+  CHECK(format_id_map(*ids) == "0 100000 65536\n65536 300000 10\n");
+  CHECK(to_host_id(*ids, 0) == 100000);
+  CHECK(to_host_id(*ids, 65537) == 300001);
+  CHECK(!to_host_id(*ids, 65546));
   // The user's number goes before its name, as in Docker.
-  CHECK(subordinate_ids(ann, "/etc/subuid", "ann:5:1\n1000:7:1\n").value() ==
+  CHECK(parse_subordinate_ids(ann, "/etc/subuid", "ann:5:1\n1000:7:1\n").value() ==
         std::vector<IdRange>{{0, 7, 1}});
-  CHECK(subordinate_ids(ann, "/etc/subuid", "ann:4294967294:1\n"));
+  CHECK(parse_subordinate_ids(ann, "/etc/subuid", "ann:4294967294:1\n"));
 }
 
 TEST_CASE("a range that nobody has") {
-  CHECK(free_range("") == 100000);
-  CHECK(free_range("# x\nann:100000:65536\n") == 165536);
-  CHECK(free_range("bob:300000:10\nann:100000:65536\nbad:x:1\n") == 165536);
-  CHECK(free_range("b:231000:65536\na:100000:65536\n") == 296536);
-  CHECK(free_range("a:1000:10\nb:99999:1\n") == 100000);
-  CHECK(free_range("a:150000:5\n") == 150005);
-  CHECK(free_range("a:1:4294967290\n") == std::nullopt);
+  CHECK(find_free_range("") == 100000);
+  CHECK(find_free_range("# x\nann:100000:65536\n") == 165536);
+  CHECK(find_free_range("bob:300000:10\nann:100000:65536\nbad:x:1\n") == 165536);
+  CHECK(find_free_range("b:231000:65536\na:100000:65536\n") == 296536);
+  CHECK(find_free_range("a:1000:10\nb:99999:1\n") == 100000);
+  CHECK(find_free_range("a:150000:5\n") == 150005);
+  CHECK(find_free_range("a:1:4294967290\n") == std::nullopt);
 }
 
 TEST_CASE("subordinate ids that cannot be") {
@@ -80,9 +81,9 @@ TEST_CASE("subordinate ids that cannot be") {
   CHECK(range_error("ann:1:4294967294\nann:4294967295:1\n").ends_with("exceeds the largest valid ID"));
   CHECK(range_error("ann:100:10\nann:109:1\n") ==
         "/etc/subuid: ann:109:1 overlaps another range of the same user");
-  std::string many;
-  for (int i = 1; i < 400; ++i) many += "ann:" + std::to_string(i * 1000000) + ":10\n";
-  CHECK(range_error(many) == "/etc/subuid: user ann has more ID ranges than the kernel allows");
+  std::string many_ranges;
+  for (int i = 1; i < 400; ++i) many_ranges += "ann:" + std::to_string(i * 1000000) + ":10\n";
+  CHECK(range_error(many_ranges) == "/etc/subuid: user ann has more ID ranges than the kernel allows");
 }
 
 }  // namespace panal

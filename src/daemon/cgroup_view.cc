@@ -19,8 +19,8 @@
 namespace panal {
 
 static bool is_cgroup2(const char* path) {
-  struct statfs s{};
-  return ::statfs(path, &s) == 0 && s.f_type == CGROUP2_SUPER_MAGIC;
+  struct statfs info{};
+  return ::statfs(path, &info) == 0 && info.f_type == CGROUP2_SUPER_MAGIC;
 }
 
 bool cgroup_is_v2() { return is_cgroup2("/sys/fs/cgroup"); }
@@ -34,20 +34,20 @@ static bool has_bfq() {
   return false;
 }
 
-HostLimits host_limits(int cpus) {
-  const auto first_of = [](std::initializer_list<const char*> paths) {
+HostFeatures host_limits(int cpus) {
+  const auto read_first_of = [](std::initializer_list<const char*> paths) {
     for (const char* path : paths)
       if (auto text = read_file(path, 65536); text && !trim(*text).empty()) return std::string(trim(*text));
     return std::string();
   };
-  HostLimits limits{cpus,
-                    first_of({"/sys/fs/cgroup/cpuset.cpus.effective", "/sys/fs/cgroup/cpuset/cpuset.cpus"}),
-                    first_of({"/sys/fs/cgroup/cpuset.mems.effective", "/sys/fs/cgroup/cpuset/cpuset.mems"})};
+  HostFeatures limits{
+      cpus, read_first_of({"/sys/fs/cgroup/cpuset.cpus.effective", "/sys/fs/cgroup/cpuset/cpuset.cpus"}),
+      read_first_of({"/sys/fs/cgroup/cpuset.mems.effective", "/sys/fs/cgroup/cpuset/cpuset.mems"})};
   // The root group has no weight: a look into the one that containers' groups are made in.
-  const std::string group = cgroup_is_v2() ? "/sys/fs/cgroup/panal" : "/sys/fs/cgroup/blkio/panal";
-  (void)make_dirs(group, 0755);
+  const std::string cgroup = cgroup_is_v2() ? "/sys/fs/cgroup/panal" : "/sys/fs/cgroup/blkio/panal";
+  (void)make_dirs(cgroup, 0755);
   // A v1 kernel with BFQ has only blkio.bfq.weight, which crun 1.8 does not write.
-  limits.blkio_weight = cgroup_is_v2() || exists(group + "/blkio.weight");
+  limits.blkio_weight = cgroup_is_v2() || exists(cgroup + "/blkio.weight");
   limits.blkio_weight_device = cgroup_is_v2() ? has_bfq() : limits.blkio_weight;
   limits.cpu_realtime = !cgroup_is_v2() && exists("/sys/fs/cgroup/cpu/cpu.rt_runtime_us");
   utsname kernel{};
@@ -58,7 +58,7 @@ HostLimits host_limits(int cpus) {
   return limits;
 }
 
-static bool join_monitors(const std::string& containers_dir) {
+static bool join_conmon_mount_namespace(const std::string& containers_dir) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(containers_dir, error)) {
     const auto pid = read_file(entry.path().string() + "/conmon.pid", 64);
@@ -76,30 +76,30 @@ static bool join_monitors(const std::string& containers_dir) {
 
 Result<> prepare_cgroup_view(const std::string& containers_dir) {
   if (cgroup_is_v2() || !is_cgroup2("/sys/fs/cgroup/unified")) return {};
-  if (join_monitors(containers_dir)) return {};
+  if (join_conmon_mount_namespace(containers_dir)) return {};
   if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare mount namespace"));
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/"));
   // A folder of our own with every v1 hierarchy bound into it, moved over the shared one: nothing is written
   // into that.
-  const std::string temporary = "/tmp/.panal-cgroup-" + std::to_string(::getpid());
-  TRYV(make_dirs(temporary, 0755));
-  if (::mount("cgroup", temporary.c_str(), "tmpfs", 0, "mode=755,size=1m") != 0)
-    return fail(sys_error(errno, "mount", temporary));
+  const std::string staging_dir = "/tmp/.panal-cgroup-" + std::to_string(::getpid());
+  TRYV(make_dirs(staging_dir, 0755));
+  if (::mount("cgroup", staging_dir.c_str(), "tmpfs", 0, "mode=755,size=1m") != 0)
+    return fail(sys_error(errno, "mount", staging_dir));
   TRY(const std::string table, read_file("/proc/self/cgroup"));
   for (const auto& line : split(table, '\n')) {
-    const auto parts = split(line, ':');
-    if (parts.size() < 3 || parts[0] == "0") continue;
-    const std::string name = parts[1].starts_with("name=") ? parts[1].substr(5) : parts[1];
+    const auto fields = split(line, ':');
+    if (fields.size() < 3 || fields[0] == "0") continue;
+    const std::string name = fields[1].starts_with("name=") ? fields[1].substr(5) : fields[1];
     if (!exists("/sys/fs/cgroup/" + name)) continue;
-    const std::string at = temporary + "/" + name;
-    TRYV(make_dirs(at, 0755));
-    if (::mount(("/sys/fs/cgroup/" + name).c_str(), at.c_str(), nullptr, MS_BIND, nullptr) != 0)
-      return fail(sys_error(errno, "mount", at));
+    const std::string target = staging_dir + "/" + name;
+    TRYV(make_dirs(target, 0755));
+    if (::mount(("/sys/fs/cgroup/" + name).c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0)
+      return fail(sys_error(errno, "mount", target));
   }
-  if (::mount(temporary.c_str(), "/sys/fs/cgroup", nullptr, MS_MOVE, nullptr) != 0)
+  if (::mount(staging_dir.c_str(), "/sys/fs/cgroup", nullptr, MS_MOVE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/sys/fs/cgroup"));
-  ::rmdir(temporary.c_str());
+  ::rmdir(staging_dir.c_str());
   log::info("msg=\"detected hybrid cgroups; using the v1 hierarchies in a private mount namespace\"");
   return {};
 }

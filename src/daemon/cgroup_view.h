@@ -10,7 +10,7 @@ namespace panal {
 
 bool cgroup_is_v2();
 /// What a container can be given here, by the root of the hierarchy.
-HostLimits host_limits(int cpus);
+HostFeatures host_limits(int cpus);
 /// Single-threaded: call before the loop exists. A daemon that starts again joins the mount namespace in
 /// which its containers' monitors (below `containers_dir`) still live, so that it finds their mounts.
 Result<> prepare_cgroup_view(const std::string& containers_dir);

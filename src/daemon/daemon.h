@@ -7,10 +7,10 @@
 
 namespace panal {
 
-struct LifeParts {
+struct DaemonDeps {
   AsioLoop& loop;
   DaemonOptions& options;
-  Supervisor& supervisor;
+  Systemd& supervisor;
   Events& events;
   Networks& networks;
   Containers& containers;
@@ -18,34 +18,34 @@ struct LifeParts {
   SwarmNode& swarm;
   Api& api;
   HttpServer& server;
-  std::function<void(const DaemonOptions&)> reloaded;
+  std::function<void(const DaemonOptions&)> on_reload;
 };
 
 /// Signals wait until a Life takes them. Before any thread begins: one that has not held them would be ended
 /// by them, and the process with it.
-void hold_signals();
+void block_signals();
 
-class Life {
+class Daemon {
  public:
-  explicit Life(LifeParts parts);
+  explicit Daemon(DaemonDeps deps);
   /// Runs the loop to its end. Coroutines may still wait for containers then: the process ends without
   /// unwinding them.
   Result<> run();
 
  private:
-  Task<Result<>> begin();
-  Task<void> start_up();
+  Task<Result<>> start_services();
+  Task<void> start();
   void reload();
   Task<void> shut_down(uint32_t signal);
-  Task<void> until_signal();
-  Task<void> watchdog();
+  Task<void> handle_signals();
+  Task<void> run_watchdog();
 
-  LifeParts p_;
+  DaemonDeps deps_;
   AsyncFd signals_;
   Monitoring monitoring_;
   Scope scope_;
-  OpenHosts open_;
-  std::optional<Error> failure_;
+  ApiListeners listeners_;
+  std::optional<Error> start_error_;
 };
 
 }  // namespace panal

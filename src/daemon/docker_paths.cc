@@ -58,7 +58,7 @@ void unmount_views(const std::string& data_root) {
 }
 
 // Returns the reason why the directory must be left alone, or an empty string.
-std::string obstacle(const std::string& data_root) {
+std::string mount_conflict(const std::string& data_root) {
   if (is_docker_installed()) return "Docker is installed";
   if (is_symlink(kDockerRoot)) return "it is a symlink";
   for (const char* directory : kDirectories) {
@@ -101,15 +101,15 @@ bool is_in_docker_root(const std::string& path) { return (path + "/").starts_wit
 
 }  // namespace
 
-void reconcile_docker_mounts(const DaemonOptions& o) {
-  if (is_in_docker_root(o.data_root)) return;
-  if (!o.docker_mounts.value_or(is_same_file(o.data_root, kDefaultDataRoot)))
-    return unmount_views(o.data_root);
-  if (const std::string reason = obstacle(o.data_root); !reason.empty()) {
+void reconcile_docker_mounts(const DaemonOptions& options) {
+  if (is_in_docker_root(options.data_root)) return;
+  if (!options.docker_mounts.value_or(is_same_file(options.data_root, kDefaultDataRoot)))
+    return unmount_views(options.data_root);
+  if (const std::string reason = mount_conflict(options.data_root); !reason.empty()) {
     log::info("msg=\"volumes and logs are not mounted below {}\" reason=\"{}\"", kDockerRoot, reason);
-    return unmount_views(o.data_root);
+    return unmount_views(options.data_root);
   }
-  if (auto mounted = mount_views(o.data_root); !mounted)
+  if (auto mounted = mount_views(options.data_root); !mounted)
     log::warn("msg=\"failed to mount volumes and logs below {}\" error=\"{}\"", kDockerRoot,
               mounted.error().message);
 }
@@ -121,20 +121,23 @@ void release_docker_mounts_for(const std::string& data_root) {
 void link_layer_database(const std::string& data_root) {
   const std::string directory = data_root + "/image/overlay2/layerdb";
   const std::string link = directory + "/mounts";
-  auto done = make_dirs(directory, 0700);
-  if (done && ::symlink("../../../containers", link.c_str()) != 0 && errno != EEXIST)
-    done = fail(sys_error(errno, "symlink", link));
-  if (!done) log::warn("msg=\"cAdvisor will not find the containers\" error=\"{}\"", done.error().message);
+  auto result = make_dirs(directory, 0700);
+  if (result && ::symlink("../../../containers", link.c_str()) != 0 && errno != EEXIST)
+    result = fail(sys_error(errno, "symlink", link));
+  if (!result)
+    log::warn("msg=\"cAdvisor will not find the containers\" error=\"{}\"", result.error().message);
 }
 
 // The file is not read by default: it may be left from a Docker installation, and its data-root or hosts
 // would then change a working node at the next upgrade.
-std::vector<std::string> docker_config_warnings(const DaemonOptions& o) {
-  if (o.config_file_named || is_same_file(o.config_file, kDockerConfig) || is_docker_installed()) return {};
+std::vector<std::string> docker_config_warnings(const DaemonOptions& options) {
+  if (options.is_config_file_explicit || is_same_file(options.config_file, kDockerConfig) ||
+      is_docker_installed())
+    return {};
   const auto text = read_file(kDockerConfig, 1 << 20);
   const auto settings = parse_json(text.value_or(""));
   if (!settings || !settings->is_object() || settings->get_object().empty()) return {};
-  return {kDockerConfig + " has no effect: move its settings to " + o.config_file +
+  return {kDockerConfig + " has no effect: move its settings to " + options.config_file +
           ", or replace that file with a symlink to it"};
 }
 

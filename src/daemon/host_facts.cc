@@ -22,12 +22,12 @@
 namespace panal {
 namespace {
 
-std::string text_of(const std::string& path) { return std::string(trim(read_file(path).value_or(""))); }
+std::string read_trimmed(const std::string& path) { return std::string(trim(read_file(path).value_or(""))); }
 
 // The rows of a table in /proc whose columns are separated by tabs.
-std::vector<std::vector<std::string>> table_of(const std::string& path, size_t min_columns) {
+std::vector<std::vector<std::string>> read_table(const std::string& path, size_t min_columns) {
   std::vector<std::vector<std::string>> rows;
-  for (const auto& line : split(text_of(path), '\n'))
+  for (const auto& line : split(read_trimmed(path), '\n'))
     if (auto row = split(line, '\t'); row.size() >= min_columns) rows.push_back(std::move(row));
   return rows;
 }
@@ -39,7 +39,7 @@ std::filesystem::path own_executable() {
 
 void add_cgroup_facts(KernelFacts& facts) {
   facts.cgroup_v2 = cgroup_is_v2();
-  const auto v2_controllers = split(text_of("/sys/fs/cgroup/cgroup.controllers"), ' ');
+  const auto v2_controllers = split(read_trimmed("/sys/fs/cgroup/cgroup.controllers"), ' ');
   for (const std::string name : {"cpu", "memory", "pids"}) {
     const bool is_available = facts.cgroup_v2 ? std::ranges::count(v2_controllers, name) > 0
                                               : exists("/sys/fs/cgroup/" + name + "/cgroup.procs");
@@ -47,12 +47,12 @@ void add_cgroup_facts(KernelFacts& facts) {
   }
   // Recent kernels omit controllers without v1 support from /proc/cgroups, so the command line decides.
   constexpr std::string_view kDisable = "cgroup_disable=";
-  for (const auto& parameter : split(text_of("/proc/cmdline"), ' '))
+  for (const auto& parameter : split(read_trimmed("/proc/cmdline"), ' '))
     if (parameter.starts_with(kDisable))
       for (const auto& name : split(parameter.substr(kDisable.size()), ','))
         facts.disabled_controllers.insert(name);
   // Older Raspberry Pi kernels disable the memory controller without a parameter.
-  for (const auto& row : table_of("/proc/cgroups", 4))
+  for (const auto& row : read_table("/proc/cgroups", 4))
     if (row[3] == "0") facts.disabled_controllers.insert(row[0]);
 }
 
@@ -64,8 +64,8 @@ KernelFacts kernel_facts() {
   facts.has_module_directory = exists("/lib/modules/" + facts.release);
   facts.is_raspberry_pi = exists("/boot/firmware/cmdline.txt");
   add_cgroup_facts(facts);
-  facts.conntrack_count = parse_int(text_of("/proc/sys/net/netfilter/nf_conntrack_count")).value_or(0);
-  facts.conntrack_max = parse_int(text_of("/proc/sys/net/netfilter/nf_conntrack_max")).value_or(0);
+  facts.conntrack_count = parse_int(read_trimmed("/proc/sys/net/netfilter/nf_conntrack_count")).value_or(0);
+  facts.conntrack_max = parse_int(read_trimmed("/proc/sys/net/netfilter/nf_conntrack_max")).value_or(0);
   return facts;
 }
 
@@ -98,7 +98,7 @@ HostFacts read_host_facts(const DaemonOptions& options) {
 // The IPv4 routes of the main table, including the default route.
 std::vector<HostRoute> read_routes() {
   std::vector<HostRoute> routes;
-  for (const auto& row : table_of("/proc/self/net/route", 8)) {
+  for (const auto& row : read_table("/proc/self/net/route", 8)) {
     if (row[0] == "Iface" || row[0] == "*") continue;  // the heading; a blackhole
     const auto number = [](const std::string& hex) {
       return static_cast<uint32_t>(std::strtoul(hex.c_str(), nullptr, 16));
@@ -140,7 +140,7 @@ bool is_loopback_host(const std::string& host) {
 }
 
 bool starts_at_boot() {
-  const bool is_systemd_unit = (text_of("/proc/self/cgroup") + "\n").contains("/panal.service\n");
+  const bool is_systemd_unit = (read_trimmed("/proc/self/cgroup") + "\n").contains("/panal.service\n");
   const auto is_enabled_in = [](const char* directory) {
     return exists(std::string(directory) + "/multi-user.target.wants/panal.service");
   };
@@ -165,7 +165,8 @@ Task<HostFacts> collect_host_facts(AsioLoop& loop, DaemonOptions options) {
 }
 
 DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
-  DaemonFacts facts{.ip_forward = text_of("/proc/sys/net/ipv4/ip_forward") != "0", .routes = read_routes()};
+  DaemonFacts facts{.ip_forward = read_trimmed("/proc/sys/net/ipv4/ip_forward") != "0",
+                    .routes = read_routes()};
   std::erase_if(facts.routes, [](const HostRoute& route) { return route.interface == "panal-gw"; });
   for (const auto& host : options.hosts)
     if (host.starts_with("tcp://") && !options.tlsverify && !is_loopback_host(host))
@@ -184,23 +185,23 @@ DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
 
 Task<InputFilters> collect_input_filters(AsioLoop& loop) {
   InputFilters filters;
-  filters.ufw = ("\n" + text_of("/etc/ufw/ufw.conf")).contains("\nENABLED=yes");
-  filters.legacy_iptables = text_of("/proc/self/net/ip_tables_names").contains("filter");
+  filters.ufw = ("\n" + read_trimmed("/etc/ufw/ufw.conf")).contains("\nENABLED=yes");
+  filters.legacy_iptables = read_trimmed("/proc/self/net/ip_tables_names").contains("filter");
   const auto listed = co_await run_program(loop, {"nft", "--json", "list", "chains"}, {}, 5s);
   const auto json = parse_json(listed ? listed->out : "");
-  const Json* items = json && json->is_object() ? field_of(json->get_object(), "nftables") : nullptr;
+  const Json* items = json && json->is_object() ? find_field(json->get_object(), "nftables") : nullptr;
   if (!items || !items->is_array()) co_return filters;
 
   for (const Json& item : items->get_array()) {
-    const Json* chain = item.is_object() ? field_of(item.get_object(), "chain") : nullptr;
+    const Json* chain = item.is_object() ? find_field(item.get_object(), "chain") : nullptr;
     if (!chain || !chain->is_object()) continue;
     const auto text = [chain](std::string_view name) {
-      const Json* value = field_of(chain->get_object(), name);
+      const Json* value = find_field(chain->get_object(), name);
       return value ? str(*value) : std::string();
     };
     const std::string table = text("table");
-    const bool is_ours = table == "engine" || table == "mesh" || table.starts_with("panal");
-    if (text("hook") == "input" && text("type") == "filter" && !is_ours)
+    const bool is_panal_table = table == "engine" || table == "mesh" || table.starts_with("panal");
+    if (text("hook") == "input" && text("type") == "filter" && !is_panal_table)
       filters.chains.push_back({text("family"), table, text("name")});
   }
   co_return filters;
@@ -224,7 +225,7 @@ int print_host_report(const std::vector<std::string>& args) {
   Scope scope;
   loop.post([&] { scope.spawn(report_and_stop(loop, *options, config_error, report)); });
   loop.run();
-  std::puts(to_text(report).c_str());
+  std::puts(encode_json(report).c_str());
   return 0;
 }
 

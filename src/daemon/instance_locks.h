@@ -6,11 +6,11 @@
 
 namespace panal {
 
-struct Claims {
+struct InstanceLocks {
   Fd data_root, exec_root, pidfile;
 };
-Result<Claims> claim(const DaemonOptions& o);
+Result<InstanceLocks> acquire_instance_locks(const DaemonOptions& options);
 /// Fails while a daemon runs with this exec root, which must exist.
-Result<Fd> claim_exec_root(const std::string& exec_root);
+Result<Fd> lock_exec_root(const std::string& exec_root);
 
 }  // namespace panal

@@ -8,31 +8,32 @@
 namespace panal {
 namespace {
 
-struct Ready {
+struct BoundSocket {
   Fd fd;
-  HttpServer::From from;
+  HttpServer::Origin from;
 };
 
-std::string insecure_warning(const std::string& host, bool encrypted) {
-  return "[DEPRECATION NOTICE]: API is accessible on " + std::string(encrypted ? "https://" : "http://") +
-         host + (encrypted ? " without TLS client verification.\n" : " without encryption.\n") +
+std::string insecure_warning(const std::string& host, bool is_encrypted) {
+  return "[DEPRECATION NOTICE]: API is accessible on " + std::string(is_encrypted ? "https://" : "http://") +
+         host + (is_encrypted ? " without TLS client verification.\n" : " without encryption.\n") +
          "         Access to the remote API is equivalent to root access on the host. Refer\n"
          "         to the 'Docker daemon attack surface' section in the documentation for\n"
          "         more information: https://docs.docker.com/go/attack-surface/";
 }
 
-Result<std::vector<Ready>> activated(const std::string& wanted, Supervisor& supervisor,
-                                     const DaemonOptions& o, std::vector<std::string>& warnings) {
+Result<std::vector<BoundSocket>> take_activated_sockets(const std::string& selector, Systemd& supervisor,
+                                                        const DaemonOptions& options,
+                                                        std::vector<std::string>& warnings) {
   auto& sockets = supervisor.sockets();
   if (sockets.empty())
     return fail(Code::kInvalid,
                 "no sockets found via socket activation: make sure the service was started by systemd");
-  const auto number = parse_int(wanted);
-  std::vector<Ready> out;
+  const auto number = parse_int(selector);
+  std::vector<BoundSocket> out;
   for (size_t i = 0; i < sockets.size(); ++i) {
-    const bool fits = wanted.empty() || wanted == "*" ||
-                      (number ? *number == static_cast<int64_t>(i) + 3 : sockets[i].name == wanted);
-    if (!fits || !sockets[i].fd) continue;
+    const bool matches = selector.empty() || selector == "*" ||
+                         (number ? *number == static_cast<int64_t>(i) + 3 : sockets[i].name == selector);
+    if (!matches || !sockets[i].fd) continue;
     int listening = 0;
     socklen_t size = sizeof listening;
     sockaddr_storage address{};
@@ -41,54 +42,58 @@ Result<std::vector<Ready>> activated(const std::string& wanted, Supervisor& supe
     if (::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &size) != 0 || !listening ||
         ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length) != 0)
       return fail(Code::kInvalid, "failed to listen on systemd activated file: fd " + std::to_string(i + 3));
-    const bool local = address.ss_family == AF_UNIX;
-    if (!local && !o.tls && !o.allow_plain_tcp)
+    const bool is_unix = address.ss_family == AF_UNIX;
+    if (!is_unix && !options.tls && !options.allow_plain_tcp)
       return fail(Code::kInvalid,
                   "systemd passed a TCP socket, but listening without TLS is refused: use --tlsverify");
-    if (!local && !o.tlsverify) warnings.push_back(insecure_warning("fd " + std::to_string(i + 3), o.tls));
-    out.push_back({std::move(sockets[i].fd), local ? HttpServer::From::kHere : HttpServer::From::kAnywhere});
+    if (!is_unix && !options.tlsverify)
+      warnings.push_back(insecure_warning("fd " + std::to_string(i + 3), options.tls));
+    out.push_back(
+        {std::move(sockets[i].fd), is_unix ? HttpServer::Origin::kLocal : HttpServer::Origin::kRemote});
   }
   if (out.empty())
     return fail(Code::kInvalid,
-                "no socket passed by systemd matches fd://" + wanted + ": check the socket unit");
+                "no socket passed by systemd matches fd://" + selector + ": check the socket unit");
   return out;
 }
 
-Result<Ready> tcp(const std::string& host) {
+Result<BoundSocket> bind_tcp(const std::string& host) {
   const size_t colon = host.rfind(':');
   std::string address = host.substr(0, colon);
   if (address.starts_with('[')) address = address.substr(1, address.size() - 2);
   TRY(Fd fd, listen_tcp(address, static_cast<uint16_t>(parse_int(host.substr(colon + 1)).value_or(0))));
-  return Ready{std::move(fd), HttpServer::From::kAnywhere};
+  return BoundSocket{std::move(fd), HttpServer::Origin::kRemote};
 }
 
 }  // namespace
 
-Result<OpenHosts> open_hosts(const DaemonOptions& o, Supervisor& supervisor, HttpServer& server) {
-  OpenHosts out;
+Result<ApiListeners> open_api_listeners(const DaemonOptions& options, Systemd& supervisor,
+                                        HttpServer& server) {
+  ApiListeners out;
   TlsContext tls;
-  if (o.tls) {
-    TRY(tls, make_api_context(o.tlscert, o.tlskey, o.tlsverify ? o.tlscacert : ""));
+  if (options.tls) {
+    TRY(tls, make_api_context(options.tlscert, options.tlskey, options.tlsverify ? options.tlscacert : ""));
   }
-  std::vector<Ready> ready;
-  for (const auto& host : o.hosts) {
+  std::vector<BoundSocket> bound;
+  for (const auto& host : options.hosts) {
     if (host.starts_with("unix://")) {
-      TRY(Fd fd, listen_unix(host.substr(7), 0660, o.group));
+      TRY(Fd fd, listen_unix(host.substr(7), 0660, options.group));
       out.socket_files.push_back(host.substr(7));
-      ready.push_back({std::move(fd), HttpServer::From::kHere});
+      bound.push_back({std::move(fd), HttpServer::Origin::kLocal});
     } else if (host.starts_with("fd://")) {
-      TRY(auto sockets, activated(host.substr(5), supervisor, o, out.warnings));
-      for (auto& s : sockets) ready.push_back(std::move(s));
+      TRY(auto sockets, take_activated_sockets(host.substr(5), supervisor, options, out.warnings));
+      for (auto& socket : sockets) bound.push_back(std::move(socket));
     } else {
-      auto opened = tcp(host.substr(6));
+      auto opened = bind_tcp(host.substr(6));
       if (!opened) return fail(wrap("failed to load listeners", opened.error()));
-      ready.push_back(std::move(*opened));
-      if (!o.tlsverify) out.warnings.push_back(insecure_warning(host.substr(6), o.tls));
+      bound.push_back(std::move(*opened));
+      if (!options.tlsverify) out.warnings.push_back(insecure_warning(host.substr(6), options.tls));
     }
   }
-  for (const auto& w : out.warnings) log::warn("msg=\"{}\"", w.substr(0, w.find('\n')));
-  for (auto& r : ready)
-    server.listen(std::move(r.fd), r.from, r.from == HttpServer::From::kAnywhere ? tls : nullptr);
+  for (const auto& warning : out.warnings) log::warn("msg=\"{}\"", warning.substr(0, warning.find('\n')));
+  for (auto& socket : bound)
+    server.listen(std::move(socket.fd), socket.from,
+                  socket.from == HttpServer::Origin::kRemote ? tls : nullptr);
   return out;
 }
 

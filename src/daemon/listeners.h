@@ -6,11 +6,12 @@
 
 namespace panal {
 
-struct OpenHosts {
+struct ApiListeners {
   std::vector<std::string> socket_files;  // ours to remove at the end
   std::vector<std::string> warnings;      // for `docker info`
 };
 /// All or none: the server listens once every host could be opened.
-Result<OpenHosts> open_hosts(const DaemonOptions& o, Supervisor& supervisor, HttpServer& server);
+Result<ApiListeners> open_api_listeners(const DaemonOptions& options, Systemd& supervisor,
+                                        HttpServer& server);
 
 }  // namespace panal

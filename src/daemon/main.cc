@@ -65,39 +65,39 @@ class KernelEntropy final : public Entropy {
 
 // Secrets never touch a disk: their folder is a tmpfs of its own, which outlives the daemon as the containers
 // do. It takes the memory that is in it, and at most half of the machine's. Earlier releases made it smaller.
-Result<> mount_memory_folder(const std::string& dir) {
+Result<> mount_secrets_tmpfs(const std::string& dir) {
   TRYV(make_dirs(dir, 0700));
-  struct statfs s{};
-  const bool is_there = ::statfs(dir.c_str(), &s) == 0 && s.f_type == 0x01021994;  // TMPFS_MAGIC
-  const unsigned long flags = is_there ? MS_REMOUNT : 0;  // not noexec: a config may be a script
-  if (::mount("tmpfs", dir.c_str(), "tmpfs", flags, "mode=700,size=50%") != 0 && !is_there)
+  struct statfs stats{};
+  const bool is_mounted = ::statfs(dir.c_str(), &stats) == 0 && stats.f_type == 0x01021994;  // TMPFS_MAGIC
+  const unsigned long flags = is_mounted ? MS_REMOUNT : 0;  // not noexec: a config may be a script
+  if (::mount("tmpfs", dir.c_str(), "tmpfs", flags, "mode=700,size=50%") != 0 && !is_mounted)
     return fail(sys_error(errno, "mount tmpfs", dir));
   return {};
 }
 
-Result<SeccompDefault> prepare_seccomp(const DaemonOptions& o, SystemFacts& facts) {
-  TRY(SeccompDefault seccomp,
-      read_seccomp_default(o.seccomp_profile, facts.architecture, facts.kernel_version));
-  facts.security_options.push_back("name=seccomp,profile=" + o.seccomp_profile);
+Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo& info) {
+  TRY(SeccompProfiles seccomp,
+      read_seccomp_default(options.seccomp_profile, info.architecture, info.kernel_version));
+  info.security_options.push_back("name=seccomp,profile=" + options.seccomp_profile);
   return seccomp;
 }
 
-HostLimits supported_limits(const SystemFacts& facts) {
-  HostLimits limits = host_limits(facts.cpus);
-  limits.memory = facts.memory_limit;
-  limits.swap = facts.swap_limit;
-  limits.cpu_shares = facts.cpu_shares;
-  limits.cpu_quota = facts.cpu_quota;
-  limits.cpuset = facts.cpu_set;
-  limits.pids = facts.pids_limit;
+HostFeatures supported_limits(const SystemInfo& info) {
+  HostFeatures limits = host_limits(info.cpus);
+  limits.memory = info.memory_limit;
+  limits.swap = info.swap_limit;
+  limits.cpu_shares = info.cpu_shares;
+  limits.cpu_quota = info.cpu_quota;
+  limits.cpuset = info.cpu_set;
+  limits.pids = info.pids_limit;
   return limits;
 }
 
-void tell_apparmor(const HostLimits& machine, SystemFacts& facts) {
-  if (machine.apparmor_default) {
-    facts.security_options.push_back("name=apparmor");
-  } else if (machine.apparmor) {
-    facts.warnings.push_back(
+void report_apparmor(const HostFeatures& limits, SystemInfo& info) {
+  if (limits.apparmor_default) {
+    info.security_options.push_back("name=apparmor");
+  } else if (limits.apparmor) {
+    info.warnings.push_back(
         "WARNING: containers have no AppArmor profile: install the apparmor package and restart the daemon");
     log::warn("msg=\"containers have no AppArmor profile: apparmor_parser is missing\"");
   }
@@ -113,138 +113,142 @@ void raise_file_limit() {
   }
 }
 
-RegistryOptions registry_options(const DaemonOptions& o) {
-  return {.registry_mirrors = o.registry_mirrors,
-          .insecure_registries = o.insecure_registries,
-          .max_concurrent_downloads = o.max_concurrent_downloads,
-          .max_concurrent_uploads = o.max_concurrent_uploads,
-          .max_download_attempts = o.max_download_attempts};
+RegistryOptions registry_options(const DaemonOptions& options) {
+  return {.registry_mirrors = options.registry_mirrors,
+          .insecure_registries = options.insecure_registries,
+          .max_concurrent_downloads = options.max_concurrent_downloads,
+          .max_concurrent_uploads = options.max_concurrent_uploads,
+          .max_download_attempts = options.max_download_attempts};
 }
 
-NetworkPaths network_settings(const DaemonOptions& o) {
-  NetworkPaths out{.namespaces = o.exec_root + "/netns", .host_resolver = host_resolver};
-  NetworkDefaults& d = out.defaults;
-  d.bridge = o.bridge != "none";
-  d.bip = o.bip;
-  d.fixed_cidr = o.fixed_cidr;
-  d.ipv6 = o.ipv6;
-  d.fixed_cidr6 = o.fixed_cidr_v6;
-  d.host_ip = o.ip;
-  d.host_gateways = o.host_gateway_ips;
-  d.mtu = o.mtu;
-  d.icc = o.icc;
-  d.masquerade = o.ip_masq;
-  d.resolv.servers = o.dns;
-  d.driver_options = o.default_network_opts;
-  if (o.default_address_pools.empty()) return out;
-  d.pools.clear();
-  for (const auto& p : o.default_address_pools) d.pools.push_back({*parse_subnet(p.base), p.size});
+NetworksOptions network_settings(const DaemonOptions& options) {
+  NetworksOptions out{.namespaces = options.exec_root + "/netns", .host_resolver = host_resolver};
+  NetworkDefaults& defaults = out.defaults;
+  defaults.bridge = options.bridge != "none";
+  defaults.bip = options.bip;
+  defaults.fixed_cidr = options.fixed_cidr;
+  defaults.ipv6 = options.ipv6;
+  defaults.fixed_cidr6 = options.fixed_cidr_v6;
+  defaults.host_ip = options.ip;
+  defaults.host_gateways = options.host_gateway_ips;
+  defaults.mtu = options.mtu;
+  defaults.icc = options.icc;
+  defaults.masquerade = options.ip_masq;
+  defaults.resolv.servers = options.dns;
+  defaults.driver_options = options.default_network_opts;
+  if (options.default_address_pools.empty()) return out;
+  defaults.pools.clear();
+  for (const auto& pool : options.default_address_pools)
+    defaults.pools.push_back({*parse_subnet(pool.base), pool.size});
   return out;
 }
 
-ContainerDefaults container_defaults(const DaemonOptions& o, bool cgroup_v2) {
-  ContainerDefaults d;
-  d.log = {o.log_driver, o.log_opts};
-  d.ulimits = o.default_ulimits;
-  d.shm_size_bytes = o.default_shm_size;
-  d.ipc_mode = o.default_ipc_mode;
-  d.cgroup_parent = o.cgroup_parent;
-  if (cgroup_v2) d.cgroupns_mode = "private";
-  if (!o.default_cgroupns_mode.empty()) d.cgroupns_mode = o.default_cgroupns_mode;
-  if (cgroup_v2) d.privileged_cgroupns_mode = d.cgroupns_mode;
-  d.init = o.init;
-  d.no_new_privileges = o.no_new_privileges;
-  d.dns_options = o.dns_opts;
-  d.dns_search = o.dns_search;
-  return d;
+ContainerDefaults container_defaults(const DaemonOptions& options, bool cgroup_v2) {
+  ContainerDefaults defaults;
+  defaults.log = {options.log_driver, options.log_opts};
+  defaults.ulimits = options.default_ulimits;
+  defaults.shm_size_bytes = options.default_shm_size;
+  defaults.ipc_mode = options.default_ipc_mode;
+  defaults.cgroup_parent = options.cgroup_parent;
+  if (cgroup_v2) defaults.cgroupns_mode = "private";
+  if (!options.default_cgroupns_mode.empty()) defaults.cgroupns_mode = options.default_cgroupns_mode;
+  if (cgroup_v2) defaults.privileged_cgroupns_mode = defaults.cgroupns_mode;
+  defaults.init = options.init;
+  defaults.no_new_privileges = options.no_new_privileges;
+  defaults.dns_options = options.dns_opts;
+  defaults.dns_search = options.dns_search;
+  return defaults;
 }
 
-void tell_namespaces(const IdMap& ids, const ContainerDefaults& defaults, SystemFacts& facts) {
-  if (!ids.empty()) facts.security_options.push_back("name=userns");
-  if (defaults.cgroupns_mode == "private") facts.security_options.push_back("name=cgroupns");
+void report_namespaces(const IdMap& ids, const ContainerDefaults& defaults, SystemInfo& info) {
+  if (!ids.empty()) info.security_options.push_back("name=userns");
+  if (defaults.cgroupns_mode == "private") info.security_options.push_back("name=cgroupns");
 }
 
 // The programs that fetch for the daemon read the environment; small letters go before large ones there.
-void use_proxies(const DaemonOptions& o) {
-  for (const auto& [name, value] :
-       {std::pair{"HTTP_PROXY", o.http_proxy}, {"HTTPS_PROXY", o.https_proxy}, {"NO_PROXY", o.no_proxy}}) {
+void export_proxy_variables(const DaemonOptions& options) {
+  for (const auto& [name, value] : {std::pair{"HTTP_PROXY", options.http_proxy},
+                                    {"HTTPS_PROXY", options.https_proxy},
+                                    {"NO_PROXY", options.no_proxy}}) {
     if (value.empty()) continue;
     ::unsetenv(lower(name).c_str());
     ::setenv(name, value.c_str(), 1);
   }
 }
 
-void apply_to_process(DaemonOptions& o) {
-  for (auto& warning : docker_config_warnings(o)) o.warnings.push_back(std::move(warning));
-  for (const auto& warning : o.warnings) log::warn("msg=\"ignoring a setting\" setting=\"{}\"", warning);
-  use_proxies(o);
-  release_docker_mounts_for(o.data_root);
-  o.data_root = panal_data_root(o.data_root);
+void apply_to_process(DaemonOptions& options) {
+  for (auto& warning : docker_config_warnings(options)) options.warnings.push_back(std::move(warning));
+  for (const auto& warning : options.warnings)
+    log::warn("msg=\"ignoring a setting\" setting=\"{}\"", warning);
+  export_proxy_variables(options);
+  release_docker_mounts_for(options.data_root);
+  options.data_root = resolve_data_root(options.data_root);
 }
 
 // With hybrid cgroups the daemon moves to a mount namespace of its own. The mounts below /var/lib/docker
 // belong in the host's namespace, and in that one, too.
-Result<> prepare_mounts(const DaemonOptions& o) {
+Result<> prepare_mounts(const DaemonOptions& options) {
   const auto mount_namespace = [] { return std::filesystem::read_symlink("/proc/self/ns/mnt"); };
-  const auto of_host = mount_namespace();
-  reconcile_docker_mounts(o);
-  TRYV(prepare_cgroup_view(o.data_root + "/containers"));
-  if (mount_namespace() != of_host) reconcile_docker_mounts(o);
+  const auto host_namespace = mount_namespace();
+  reconcile_docker_mounts(options);
+  TRYV(prepare_cgroup_view(options.data_root + "/containers"));
+  if (mount_namespace() != host_namespace) reconcile_docker_mounts(options);
   return {};
 }
 
-Result<Claims> prepare_process(DaemonOptions& o) {
-  apply_to_process(o);
-  TRYV(make_roots(o.data_root, o.exec_root));
-  TRY(Claims claims, claim(o));
-  TRYV(prepare_mounts(o));
-  return claims;
+Result<InstanceLocks> prepare_process(DaemonOptions& options) {
+  apply_to_process(options);
+  TRYV(make_root_directories(options.data_root, options.exec_root));
+  TRY(InstanceLocks locks, acquire_instance_locks(options));
+  TRYV(prepare_mounts(options));
+  return locks;
 }
 
-Result<> open_layers(DiskLayers& layers, const IdMap& ids, const std::string& exec_root) {
+Result<> open_layers(DiskLayerStore& layers, const IdMap& ids, const std::string& exec_root) {
   TRYV(layers.open());
   TRYV(layers.map_ids(ids, exec_root + "/idmap"));
   return make_mapped_roots(exec_root + "/roots", ids);
 }
 
 // A running daemon would restore the rules at once.
-Result<> remove_rules_of_stopped_daemon(const DaemonOptions& o) {
+Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
   Fd lock;
-  if (exists(o.exec_root)) {
-    TRY(lock, claim_exec_root(o.exec_root));
+  if (exists(options.exec_root)) {
+    TRY(lock, lock_exec_root(options.exec_root));
   }
-  return remove_firewall_rules(o.exec_root);
+  return remove_firewall_rules(options.exec_root);
 }
 
 std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
 
 /// docker build: the classic way and BuildKit's, over one builder.
-struct Building {
-  Building(AsioLoop& loop, const BuildParts& parts, ImagePush& push, Networks& networks)
+struct BuildServices {
+  BuildServices(AsioLoop& loop, const BuildDeps& deps, ImagePusher& push, Networks& networks)
       : grpc(loop),
-        builder(parts),
-        kit({loop, grpc, builder, parts.images, parts.pull, push, parts.containers, parts.layers, parts.files,
-             parts.dir, boot_id(), [&networks] { return networks.host_gateways(); }, listen_locally(loop)}) {}
+        builder(deps),
+        buildkit({loop, grpc, builder, deps.images, deps.pull, push, deps.containers, deps.layers, deps.files,
+                  deps.dir, boot_id(), [&networks] { return networks.host_gateways(); },
+                  unix_listener_factory(loop)}) {}
   GrpcWire grpc;
   Builder builder;
-  Kit kit;
+  BuildKitServer buildkit;
 };
 
-NodeDescription describe(const SystemFacts& facts) {
+NodeDescription describe_node(const SystemInfo& info) {
   NodeDescription out;
-  out.hostname = facts.node_name;
-  out.architecture = facts.architecture;
+  out.hostname = info.node_name;
+  out.architecture = info.architecture;
   out.engine_version = kVersion;
-  out.nano_cpus = facts.cpus * 1'000'000'000LL;
-  out.memory_bytes = facts.memory_bytes;
-  out.generic_resources = facts.generic_resources;
-  for (const auto& label : facts.labels)
+  out.nano_cpus = info.cpus * 1'000'000'000LL;
+  out.memory_bytes = info.memory_bytes;
+  out.generic_resources = info.generic_resources;
+  for (const auto& label : info.labels)
     out.engine_labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
   return out;
 }
 
 // The handler lives until the connection has ended; what serve_http() takes by default must, too.
-ServeHttp answer_http(Loop& loop) {
+ServeHttp make_http_handler(Loop& loop) {
   return [&loop](Stream& stream, std::string remote,
                  const std::function<Task<void>(HttpExchange&)>& handler) -> Task<void> {
     co_await serve_http(stream, std::move(remote), handler, &loop);
@@ -252,69 +256,72 @@ ServeHttp answer_http(Loop& loop) {
 }
 
 // No destructor runs: coroutines may still wait for containers, which continue without the daemon.
-[[noreturn]] void run_and_exit(Life& life, LinuxNetwork& kernel) {
-  const auto ended = life.run();
+[[noreturn]] void run_and_exit(Daemon& daemon, LinuxNetwork& kernel) {
+  const auto result = daemon.run();
   kernel.alias_as_docker0("");  // a stopped daemon could not release the name when Docker is installed
-  if (!ended) std::fprintf(stderr, "panald: %s\n", ended.error().message.c_str());
-  std::_Exit(ended ? 0 : 1);
+  if (!result) std::fprintf(stderr, "panald: %s\n", result.error().message.c_str());
+  std::_Exit(result ? 0 : 1);
 }
 
-Result<> run(DaemonOptions o) {
-  Supervisor supervisor = Supervisor::from_environment();
-  TRY(const Claims claims, prepare_process(o));
+Result<> run(DaemonOptions options) {
+  Systemd supervisor = Systemd::from_environment();
+  TRY(const InstanceLocks locks, prepare_process(options));
 
   AsioLoop loop;
   KernelEntropy entropy;
-  const std::string self = std::filesystem::read_symlink("/proc/self/exe").parent_path();
-  TRY(const IdMap ids, remap_of(o));
-  TRY(auto db, open_database(loop, o.data_root + "/node.db"));
-  link_layer_database(o.data_root);  // after node.db exists, or panal_data_root() would take it for Docker's
-  DiskLayers layers(loop, entropy, o.data_root, self + "/panal-unpack");
-  TRYV(open_layers(layers, ids, o.exec_root));
-  ConfinedFiles files(loop, self + "/panal-unpack");
-  LinuxNetwork kernel(loop, o.exec_root + "/netns",
-                      {.iptables = o.iptables,
-                       .ip6tables = o.ip6tables,
-                       .ip_forward = o.ip_forward,
-                       .ip_forward_no_drop = o.ip_forward_no_drop});
-  CrunRuntime runtime(loop, {o.exec_root + "/crun", o.exec_root + "/exits", o.exec_root + "/runtimes",
-                             self + "/panal-slim.so"});
+  const std::string program_dir = std::filesystem::read_symlink("/proc/self/exe").parent_path();
+  TRY(const IdMap ids, load_userns_remap(options));
+  TRY(auto db, open_database(loop, options.data_root + "/node.db"));
+  link_layer_database(
+      options.data_root);  // after node.db exists, or resolve_data_root() would take it for Docker's
+  DiskLayerStore layers(loop, entropy, options.data_root, program_dir + "/panal-unpack");
+  TRYV(open_layers(layers, ids, options.exec_root));
+  ConfinedFiles files(loop, program_dir + "/panal-unpack");
+  LinuxNetwork kernel(loop, options.exec_root + "/netns",
+                      {.iptables = options.iptables,
+                       .ip6tables = options.ip6tables,
+                       .ip_forward = options.ip_forward,
+                       .ip_forward_no_drop = options.ip_forward_no_drop});
+  CrunRuntime runtime(loop, {options.exec_root + "/crun", options.exec_root + "/exits",
+                             options.exec_root + "/runtimes", program_dir + "/panal-slim.so"});
   Events events(loop);
   Images images(loop, layers, *db, events, boot_id());
   TRYV(images.load());
-  Networks networks(loop, entropy, kernel, *db, events, network_settings(o));
+  Networks networks(loop, entropy, kernel, *db, events, network_settings(options));
   TRYV(networks.load());
-  Volumes volumes(loop, entropy, *db, events, layers, o.data_root + "/volumes", ids, limit_folder);
+  Volumes volumes(loop, entropy, *db, events, layers, options.data_root + "/volumes", ids,
+                  set_directory_quota);
   TRYV(volumes.load());
-  SystemFacts facts = gather_facts(o, entropy);
-  const HostLimits machine = supported_limits(facts);
-  const ContainerDefaults defaults = container_defaults(o, facts.cgroup_v2);
-  tell_apparmor(machine, facts);
-  TRY(SeccompDefault seccomp, prepare_seccomp(o, facts));
-  tell_namespaces(ids, defaults, facts);
+  SystemInfo info = collect_system_info(options, entropy);
+  const HostFeatures limits = supported_limits(info);
+  const ContainerDefaults defaults = container_defaults(options, info.cgroup_v2);
+  report_apparmor(limits, info);
+  TRY(SeccompProfiles seccomp, prepare_seccomp(options, info));
+  report_namespaces(ids, defaults, info);
   const WatchFile watcher = [&loop](const std::string& path) { return watch_file(loop, path); };
   const OpenLogSink open_sink = [&loop](LogAddress address) {
     return open_log_sink(loop, std::move(address));
   };
   Containers containers(
       loop, entropy, runtime, layers, files, *db, events, images, networks, volumes,
-      {.data = o.data_root + "/containers",
-       .init_layers = o.data_root + "/init-layers",
-       .boot = boot_id(),
-       .execs = o.exec_root + "/execs",
-       .cgroup_v2 = facts.cgroup_v2,
-       .machine = machine,
+      {.containers_dir = options.data_root + "/containers",
+       .init_layers_dir = options.data_root + "/init-layers",
+       .boot_id = boot_id(),
+       .execs_dir = options.exec_root + "/execs",
+       .cgroup_v2 = info.cgroup_v2,
+       .machine = limits,
        .seccomp = std::move(seccomp),
        .defaults = defaults,
-       .runtimes = &o.runtime_programs,
-       .default_runtime = &o.default_runtime,
-       .log = {facts.node_name, ring_on_write(loop), open_sink},
-       .ready_apparmor = [&loop](std::string profile) { return ready_apparmor(loop, std::move(profile)); },
+       .runtimes = &options.runtime_programs,
+       .default_runtime = &options.default_runtime,
+       .log = {info.node_name, make_write_notifier(loop), open_sink},
+       .load_apparmor_profile =
+           [&loop](std::string profile) { return ensure_apparmor_profile(loop, std::move(profile)); },
        .ids = ids,
-       .mapped_roots = o.exec_root + "/roots",
-       .mapped_namespace = o.exec_root + "/idmap/user",
-       .device_drivers = find_device_drivers(o),
-       .limit_folder = limit_folder});
+       .mapped_roots_dir = options.exec_root + "/roots",
+       .mapped_namespace = options.exec_root + "/idmap/user",
+       .device_drivers = find_device_drivers(options),
+       .set_quota = set_directory_quota});
   TRYV(containers.load());
   TRYV(runtime.watch_exits());
 
@@ -322,47 +329,47 @@ Result<> run(DaemonOptions o) {
   transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
-  const std::string secrets = o.exec_root + "/secrets";
-  TRYV(mount_memory_folder(secrets));
-  const NodeDescription description = describe(facts);
-  FetchClient http(loop, entropy, self + "/panal-unpack", o.data_root + "/ingest");
-  RegistryClient registry(loop, http, registry_options(o));
+  const std::string secrets_dir = options.exec_root + "/secrets";
+  TRYV(mount_secrets_tmpfs(secrets_dir));
+  const NodeDescription description = describe_node(info);
+  FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.data_root + "/ingest");
+  RegistryClient registry(loop, http, registry_options(options));
   registry.sha256 = [&layers](std::string_view text) { return layers.sha256(text); };
-  ImagePull image_pull(loop, registry, images, layers, events);
-  ImagePush image_push(loop, registry, images, layers, events);
-  peers.pull = [&image_pull](std::string reference, std::string auth, std::shared_ptr<Halt> halt) {
-    return image_pull.pull_for_task(std::move(reference), std::move(auth), std::move(halt));
+  ImagePuller image_pull(loop, registry, images, layers, events);
+  ImagePusher image_push(loop, registry, images, layers, events);
+  peers.pull = [&image_pull](std::string reference, std::string auth, std::shared_ptr<CancelToken> cancel) {
+    return image_pull.pull_for_task(std::move(reference), std::move(auth), std::move(cancel));
   };
-  GitProgram repositories(loop);
-  Building building(loop,
-                    {loop, entropy, containers, images, image_pull, peers, layers, files, http, repositories,
-                     o.data_root + "/builds"},
-                    image_push, networks);
-  TaskExecutor executor({loop, containers, networks, peers, description, secrets, ids});
+  GitCli repositories(loop);
+  BuildServices build_services(loop,
+                               {loop, entropy, containers, images, image_pull, peers, layers, files, http,
+                                repositories, options.data_root + "/builds"},
+                               image_push, networks);
+  TaskExecutor executor({loop, containers, networks, peers, description, secrets_dir, ids});
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(),
        std::bind_front(&KernelNetwork::host_addresses, &kernel),
        [&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
-       o.data_root + "/swarm", open_vault(o.data_root + "/swarm")});
-  Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, facts, http,
-           registry, image_pull, image_push, building.builder, building.kit, &swarm, ask_components(loop),
-           answer_http(loop)});
-  DiskUsage disk({loop, images, layers, containers, volumes, o.data_root});
-  api.parts().disk = &disk;
-  ImageCollector image_collector(
-      {loop, images, layers, image_pull, containers, swarm, o.data_root, o.disk_watermark_percent});
+       options.data_root + "/swarm", open_vault(options.data_root + "/swarm")});
+  Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, info, http,
+           registry, image_pull, image_push, build_services.builder, build_services.buildkit, &swarm,
+           make_component_lookup(loop), make_http_handler(loop)});
+  DiskUsage disk({loop, images, layers, containers, volumes, options.data_root});
+  api.deps().disk = &disk;
+  ImageCollector image_collector({loop, images, layers, image_pull, containers, swarm, options.data_root,
+                                  options.disk_watermark_percent});
   HttpServer server(
       loop, [&api](HttpExchange& http) { return api.handle(http); },
-      [&building](Stream& stream) { return building.kit.serve(stream); });
+      [&build_services](Stream& stream) { return build_services.buildkit.serve(stream); });
 
   raise_file_limit();
-  const auto reloaded = [&registry](const DaemonOptions& fresh) {
-    registry.set_options(registry_options(fresh));
+  const auto on_reload = [&registry](const DaemonOptions& new_options) {
+    registry.set_options(registry_options(new_options));
   };
-  Life life(
-      {loop, o, supervisor, events, networks, containers, building.builder, swarm, api, server, reloaded});
-  run_and_exit(life, kernel);
+  Daemon daemon({loop, options, supervisor, events, networks, containers, build_services.builder, swarm, api,
+                 server, on_reload});
+  run_and_exit(daemon, kernel);
 }
 
 }  // namespace
@@ -386,12 +393,12 @@ int main(int argc, char** argv) {
     std::fputs("configuration OK\n", stderr);
     return 0;
   }
-  if (!options->remove_firewall_rules) hold_signals();
+  if (!options->remove_firewall_rules) block_signals();
   log::set_level(options->level());
   log::set_format(options->log_format == "json" ? log::Format::kJson : log::Format::kText);
-  auto done = options->remove_firewall_rules ? remove_rules_of_stopped_daemon(*options) : run(*options);
-  if (!done) {
-    std::fprintf(stderr, "panald: %s\n", done.error().message.c_str());
+  auto result = options->remove_firewall_rules ? remove_rules_of_stopped_daemon(*options) : run(*options);
+  if (!result) {
+    std::fprintf(stderr, "panald: %s\n", result.error().message.c_str());
     return 1;
   }
   return 0;

@@ -13,12 +13,12 @@ static constexpr Duration kListenRetryInterval = 5s;
 Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api)
     : loop_(loop),
       options_(options),
-      parts_(api.parts()),
+      deps_(api.deps()),
       crypto_(make_openssl_crypto()),
       probes_(make_socket_probes(loop)),
-      metrics_(parts_, *crypto_),
+      metrics_(deps_, *crypto_),
       metrics_server_(loop, [this](HttpExchange& http) { return metrics_.handle(http); }),
-      inspector_(parts_, *crypto_, *probes_,
+      inspector_(deps_, *crypto_, *probes_,
                  {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}) {
   add_doctor_route(api, inspector_, *crypto_);
 }
@@ -42,7 +42,7 @@ Task<Result<>> Monitoring::listen() {
     hosts = {"::", "0.0.0.0"};
   } else if (!is_ip(address->host)) {
     CO_TRY(hosts,
-           co_await blocking(loop_, [&address] { return addresses_of(address->host); }, Lane::kRemote));
+           co_await blocking(loop_, [&address] { return resolve_host(address->host); }, Lane::kRemote));
     std::ranges::stable_partition(hosts, [](const std::string& host) { return !host.contains(':'); });
   }
 
@@ -50,7 +50,7 @@ Task<Result<>> Monitoring::listen() {
   if (!listener && address->host.empty()) listener = listen_tcp(hosts.back(), address->port);
   if (!listener) co_return fail(listener.error());
   if (stopping_) co_return Result<>{};
-  metrics_server_.listen(std::move(*listener), HttpServer::From::kAnywhere);
+  metrics_server_.listen(std::move(*listener), HttpServer::Origin::kRemote);
   log::info("msg=\"serving metrics\" address={}", options_.metrics_addr);
   co_return Result<>{};
 }
@@ -58,10 +58,10 @@ Task<Result<>> Monitoring::listen() {
 void Monitoring::set_metrics_error(std::string error) {
   const std::string prefix = "WARNING: metrics are not served: ";
   if (error == metrics_error_) return;
-  std::erase(parts_.facts.warnings, prefix + metrics_error_);
+  std::erase(deps_.system_info.warnings, prefix + metrics_error_);
   metrics_error_ = std::move(error);
   if (metrics_error_.empty()) return;
-  parts_.facts.warnings.push_back(prefix + metrics_error_);
+  deps_.system_info.warnings.push_back(prefix + metrics_error_);
   log::warn("msg=\"failed to listen on metrics-addr\" error=\"{}\"", metrics_error_);
 }
 

@@ -25,7 +25,7 @@ class Monitoring {
 
   AsioLoop& loop_;
   const DaemonOptions& options_;
-  ApiParts& parts_;
+  ApiDeps& deps_;
   const std::unique_ptr<Crypto> crypto_;
   const std::unique_ptr<NetworkProbes> probes_;
   MetricsEndpoint metrics_;

@@ -7,12 +7,13 @@
 
 namespace panal {
 
-std::string panal_data_root(const std::string& configured) {
-  const std::string own = configured + "/panal";
-  const bool of_docker = exists(configured + "/image") || exists(configured + "/volumes/metadata.db");
-  if (!exists(own + "/node.db") && (!of_docker || exists(configured + "/node.db"))) return configured;
-  log::info("msg=\"the data root contains Docker's data; using a subdirectory\" directory={}", own);
-  return own;
+std::string resolve_data_root(const std::string& configured) {
+  const std::string subdirectory = configured + "/panal";
+  const bool has_docker_data = exists(configured + "/image") || exists(configured + "/volumes/metadata.db");
+  if (!exists(subdirectory + "/node.db") && (!has_docker_data || exists(configured + "/node.db")))
+    return configured;
+  log::info("msg=\"the data root contains Docker's data; using a subdirectory\" directory={}", subdirectory);
+  return subdirectory;
 }
 
 // Also what an older version or somebody else has made.
@@ -21,10 +22,11 @@ static Result<> set_mode(const std::string& path, mode_t mode) {
   return {};
 }
 
-Result<> make_roots(const std::string& data, const std::string& exec) {
-  for (const auto& path : {data, exec}) TRYV(make_dirs(path, 0711));  // the folders above belong to all
-  TRYV(set_mode(data, 0700));
-  return set_mode(exec, 0711);
+Result<> make_root_directories(const std::string& data_root, const std::string& exec_root) {
+  for (const auto& path : {data_root, exec_root})
+    TRYV(make_dirs(path, 0711));  // the folders above belong to all
+  TRYV(set_mode(data_root, 0700));
+  return set_mode(exec_root, 0711);
 }
 
 }  // namespace panal

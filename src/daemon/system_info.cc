@@ -15,9 +15,9 @@
 namespace panal {
 
 std::string file_system_of(const std::string& path) {
-  struct statfs s{};
-  if (::statfs(path.c_str(), &s) != 0) return "<unknown>";
-  switch (static_cast<uint32_t>(s.f_type)) {
+  struct statfs stats{};
+  if (::statfs(path.c_str(), &stats) != 0) return "<unknown>";
+  switch (static_cast<uint32_t>(stats.f_type)) {
     case 0xEF53:
       return "extfs";
     case 0x58465342:
@@ -48,76 +48,78 @@ std::string file_system_of(const std::string& path) {
   }
 }
 
-static void look_at_cgroups(SystemFacts& f) {
-  f.cgroup_v2 = cgroup_is_v2();
+static void detect_cgroup_support(SystemInfo& info) {
+  info.cgroup_v2 = cgroup_is_v2();
   const auto has = [](const char* path) { return exists(std::string("/sys/fs/cgroup/") + path); };
-  if (f.cgroup_v2) {
+  if (info.cgroup_v2) {
     const auto controllers = split(trim(read_file("/sys/fs/cgroup/cgroup.controllers").value_or("")), ' ');
-    const auto on = [&](const char* name) {
+    const auto is_enabled = [&](const char* name) {
       return std::ranges::find(controllers, name) != controllers.end();
     };
-    f.memory_limit = f.swap_limit = on("memory"), f.cpu_shares = f.cpu_quota = on("cpu"),
-    f.cpu_set = on("cpuset"), f.pids_limit = on("pids");
+    info.memory_limit = info.swap_limit = is_enabled("memory"),
+    info.cpu_shares = info.cpu_quota = is_enabled("cpu"), info.cpu_set = is_enabled("cpuset"),
+    info.pids_limit = is_enabled("pids");
     return;
   }
-  f.memory_limit = has("memory/memory.limit_in_bytes") || has("memory/memory.usage_in_bytes");
-  f.swap_limit = has("memory/memory.memsw.limit_in_bytes") || has("memory/memory.memsw.usage_in_bytes");
-  f.oom_kill_disable = has("memory/memory.oom_control"), f.cpu_shares = has("cpu/cpu.shares"),
-  f.cpu_quota = has("cpu/cpu.cfs_quota_us");
-  f.cpu_set = has("cpuset/cpuset.cpus"), f.pids_limit = has("pids");
+  info.memory_limit = has("memory/memory.limit_in_bytes") || has("memory/memory.usage_in_bytes");
+  info.swap_limit = has("memory/memory.memsw.limit_in_bytes") || has("memory/memory.memsw.usage_in_bytes");
+  info.oom_kill_disable = has("memory/memory.oom_control"), info.cpu_shares = has("cpu/cpu.shares"),
+  info.cpu_quota = has("cpu/cpu.cfs_quota_us");
+  info.cpu_set = has("cpuset/cpuset.cpus"), info.pids_limit = has("pids");
 }
 
-void take_settings(SystemFacts& f, const DaemonOptions& o) {
-  f.debug = o.debug, f.labels = o.labels, f.live_restore = o.live_restore;
-  f.default_runtime = o.default_runtime;
-  f.runtimes = o.runtime_programs;
+void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options) {
+  info.debug = options.debug, info.labels = options.labels, info.live_restore = options.live_restore;
+  info.default_runtime = options.default_runtime;
+  info.runtimes = options.runtime_programs;
 }
 
-SystemFacts gather_facts(const DaemonOptions& o, Entropy& entropy) {
-  SystemFacts f;
-  if (auto resources = parse_generic_resources(o.node_generic_resources))
-    f.generic_resources = std::move(*resources);
-  utsname u{};
-  ::uname(&u);
-  f.node_name = o.node_name.empty() ? u.nodename : o.node_name;
-  f.kernel_version = u.release;
-  const std::string machine = u.machine;
-  f.architecture = machine == "x86_64"          ? "amd64"
-                   : machine == "aarch64"       ? "arm64"
-                   : machine.starts_with("arm") ? "arm"
-                                                : machine;
-  struct sysinfo s{};
-  ::sysinfo(&s);
-  f.memory_bytes = static_cast<int64_t>(s.totalram) * s.mem_unit;
-  f.cpus = static_cast<int>(::sysconf(_SC_NPROCESSORS_ONLN));
-  f.data_root = o.data_root, f.file_system = file_system_of(o.data_root), f.logging_driver = o.log_driver,
-  f.cdi_spec_dirs = o.cdi_spec_dirs;
-  for (const auto& p : o.default_address_pools) f.address_pools.emplace_back(p.base, p.size);
-  f.experimental = o.experimental;
-  take_settings(f, o);
-  for (const auto& warning : o.warnings) f.warnings.push_back("WARNING: " + warning);
+SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
+  SystemInfo info;
+  if (auto resources = parse_generic_resources(options.node_generic_resources))
+    info.generic_resources = std::move(*resources);
+  utsname kernel{};
+  ::uname(&kernel);
+  info.node_name = options.node_name.empty() ? kernel.nodename : options.node_name;
+  info.kernel_version = kernel.release;
+  const std::string machine = kernel.machine;
+  info.architecture = machine == "x86_64"          ? "amd64"
+                      : machine == "aarch64"       ? "arm64"
+                      : machine.starts_with("arm") ? "arm"
+                                                   : machine;
+  struct sysinfo memory{};
+  ::sysinfo(&memory);
+  info.memory_bytes = static_cast<int64_t>(memory.totalram) * memory.mem_unit;
+  info.cpus = static_cast<int>(::sysconf(_SC_NPROCESSORS_ONLN));
+  info.data_root = options.data_root, info.file_system = file_system_of(options.data_root),
+  info.logging_driver = options.log_driver, info.cdi_spec_dirs = options.cdi_spec_dirs;
+  for (const auto& pool : options.default_address_pools)
+    info.address_pools.emplace_back(pool.base, pool.size);
+  info.experimental = options.experimental;
+  apply_reloadable_info(info, options);
+  for (const auto& warning : options.warnings) info.warnings.push_back("WARNING: " + warning);
   for (const auto& line : split(read_file("/etc/os-release").value_or(""), '\n')) {
-    if (line.starts_with("PRETTY_NAME=")) f.operating_system = std::string(trim(line.substr(12)));
-    if (line.starts_with("VERSION_ID=")) f.os_version = std::string(trim(line.substr(11)));
+    if (line.starts_with("PRETTY_NAME=")) info.operating_system = std::string(trim(line.substr(12)));
+    if (line.starts_with("VERSION_ID=")) info.os_version = std::string(trim(line.substr(11)));
   }
-  for (std::string* text : {&f.operating_system, &f.os_version}) std::erase(*text, '"');
-  const std::string id_file = o.data_root + "/engine-id";
-  f.id = std::string(trim(read_file(id_file).value_or("")));
-  if (f.id.empty()) {
-    f.id = hex(entropy.bytes(16));
-    (void)write_file_atomic(id_file, f.id);
+  for (std::string* text : {&info.operating_system, &info.os_version}) std::erase(*text, '"');
+  const std::string id_file = options.data_root + "/engine-id";
+  info.id = std::string(trim(read_file(id_file).value_or("")));
+  if (info.id.empty()) {
+    info.id = hex(entropy.bytes(16));
+    (void)write_file_atomic(id_file, info.id);
   }
-  look_at_cgroups(f);
-  return f;
+  detect_cgroup_support(info);
+  return info;
 }
 
-DeviceDrivers find_device_drivers(const DaemonOptions& o) {
+DeviceDrivers find_device_drivers(const DaemonOptions& options) {
   DeviceDrivers out;
-  out.cdi_dirs = o.cdi_spec_dirs, out.nvidia_hook = find_program("nvidia-container-runtime-hook");
+  out.cdi_dirs = options.cdi_spec_dirs, out.nvidia_hook = find_program("nvidia-container-runtime-hook");
   out.nvidia_cdi = !out.cdi_dirs.empty() && !find_program("nvidia-cdi-hook").empty();
   out.amd = !find_program("amd-container-runtime").empty();
   if (!out.nvidia_hook.empty())
-    for (char** e = environ; *e; ++e) out.environment.emplace_back(*e);
+    for (char** entry = environ; *entry; ++entry) out.environment.emplace_back(*entry);
   return out;
 }
 
@@ -130,7 +132,7 @@ ResolvConf host_resolver() {
 }
 
 // "crun version 1.8.1\ncommit: f8a0...", "tini version 0.19.0"
-static Component component_of(const std::string& name, const std::string& text) {
+static Component parse_component_version(const std::string& name, const std::string& text) {
   Component out{name, "", ""};
   for (const auto& line : split(text, '\n')) {
     if (const size_t at = line.find("version "); out.version.empty() && at != std::string::npos)
@@ -140,19 +142,21 @@ static Component component_of(const std::string& name, const std::string& text) 
   return out;
 }
 
-static Task<std::vector<Component>> ask(AsioLoop& loop, std::shared_ptr<std::vector<Component>> known) {
-  if (!known->empty()) co_return *known;
+static Task<std::vector<Component>> query_components(AsioLoop& loop,
+                                                     std::shared_ptr<std::vector<Component>> cache) {
+  if (!cache->empty()) co_return *cache;
   std::vector<Component> found;
   for (const char* name : {"crun", "conmon", "tini"}) {
     auto out = co_await run_program(loop, {name, "--version"}, {}, 5s);
-    found.push_back(component_of(name, out ? out->out : ""));
+    found.push_back(parse_component_version(name, out ? out->out : ""));
   }
-  *known = found;
+  *cache = found;
   co_return found;
 }
 
-std::function<Task<std::vector<Component>>()> ask_components(AsioLoop& loop) {
-  return [&loop, known = std::make_shared<std::vector<Component>>()] { return ask(loop, known); };
+std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop) {
+  return
+      [&loop, cache = std::make_shared<std::vector<Component>>()] { return query_components(loop, cache); };
 }
 
 }  // namespace panal

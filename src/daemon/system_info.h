@@ -8,17 +8,17 @@
 
 namespace panal {
 
-SystemFacts gather_facts(const DaemonOptions& o, Entropy& entropy);
+SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy);
 /// The name of the file system that holds `path`, as `docker info` prints it.
 std::string file_system_of(const std::string& path);
 /// Programs of vendors on the PATH, and where CDI specifications are.
-DeviceDrivers find_device_drivers(const DaemonOptions& o);
+DeviceDrivers find_device_drivers(const DaemonOptions& options);
 /// The part of the facts that a reload may change.
-void take_settings(SystemFacts& facts, const DaemonOptions& o);
+void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options);
 /// Read again for each use: it changes with the host's networks. Where systemd-resolved is all there is, its
 /// upstream servers count.
 ResolvConf host_resolver();
 /// Asks the programs beside the daemon what they are, once, when somebody wants to know.
-std::function<Task<std::vector<Component>>()> ask_components(AsioLoop& loop);
+std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop);
 
 }  // namespace panal

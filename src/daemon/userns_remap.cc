@@ -14,40 +14,42 @@
 
 namespace panal {
 
-static Result<> run(std::vector<std::string> argv) {
+static Result<> run_command(std::vector<std::string> argv) {
   const std::string name = argv[0];
-  Spawn what;
-  what.argv = std::move(argv), what.fds = {{2, 2}};
-  TRY(const int pid, spawn(what));
+  SpawnOptions command;
+  command.argv = std::move(argv), command.fds = {{2, 2}};
+  TRY(const int pid, spawn(command));
   int status = 0;
   if (::waitpid(pid, &status, 0) != pid || status != 0) return fail(Code::kInternal, name + " failed");
   return {};
 }
 
 // As Docker does: a user, and ids that nobody else has.
-static Result<> make_dockremap() {
-  TRYV(run({"/usr/sbin/useradd", "--system", "--user-group", "--no-create-home", "--shell", "/bin/false",
-            "dockremap"}));
+static Result<> create_dockremap_user() {
+  TRYV(run_command({"/usr/sbin/useradd", "--system", "--user-group", "--no-create-home", "--shell",
+                    "/bin/false", "dockremap"}));
   for (const auto& [file, flag] :
        {std::pair{"/etc/subuid", "--add-subuids"}, {"/etc/subgid", "--add-subgids"}}) {
-    const auto first = free_range(read_file(file).value_or(""));
+    const auto first = find_free_range(read_file(file).value_or(""));
     if (!first) return fail(Code::kInvalid, std::string(file) + " has no free range of 65536 IDs");
-    TRYV(run({"/usr/sbin/usermod", flag,
-              std::to_string(*first) + "-" + std::to_string(*first + kNewRange - 1), "dockremap"}));
+    TRYV(run_command({"/usr/sbin/usermod", flag,
+                      std::to_string(*first) + "-" + std::to_string(*first + kDefaultRangeSize - 1),
+                      "dockremap"}));
   }
   log::info("msg=\"created the user dockremap with subordinate IDs\"");
   return {};
 }
 
-static Result<RemapUser> user_of(const std::string& setting) {
+static Result<RemapUser> find_remap_user(const std::string& setting) {
   TRY(const std::string passwd, read_file("/etc/passwd"));
   TRY(const std::string group, read_file("/etc/group"));
-  return remap_user(setting, passwd, group);
+  return resolve_remap_user(setting, passwd, group);
 }
 
 static Result<IdMap> read_remap(const std::string& setting) {
-  auto user = user_of(setting);
-  if (!user && user.error().code == Code::kNotFound && make_dockremap()) user = user_of(setting);
+  auto user = find_remap_user(setting);
+  if (!user && user.error().code == Code::kNotFound && create_dockremap_user())
+    user = find_remap_user(setting);
   if (!user && user.error().code == Code::kNotFound)
     return fail(Code::kInvalid,
                 user.error().message +
@@ -62,15 +64,15 @@ static Result<IdMap> read_remap(const std::string& setting) {
   for (const auto& [file, ranges] : {std::pair{"/etc/subuid", &out.uids}, {"/etc/subgid", &out.gids}}) {
     auto text = read_file(file);
     if (!text && text.error().code != Code::kNotFound) return std::unexpected(text.error());
-    TRY(*ranges, subordinate_ids(*user, file, text.value_or("")));
+    TRY(*ranges, parse_subordinate_ids(*user, file, text.value_or("")));
   }
   log::info("msg=\"user namespace remapping is enabled\" user={} uid={} gid={}", user->name, out.root_uid(),
             out.root_gid());
   return out;
 }
 
-Result<IdMap> remap_of(const DaemonOptions& o) {
-  if (o.userns_remap.empty()) return IdMap{};
+Result<IdMap> load_userns_remap(const DaemonOptions& options) {
+  if (options.userns_remap.empty()) return IdMap{};
   utsname kernel{};
   int major = 0, minor = 0;
   if (::uname(&kernel) == 0 && std::sscanf(kernel.release, "%d.%d", &major, &minor) == 2 &&
@@ -78,7 +80,7 @@ Result<IdMap> remap_of(const DaemonOptions& o) {
     return fail(
         Code::kUnsupported,
         std::string("userns-remap requires Linux 5.19 or later, but this host runs ") + kernel.release);
-  auto out = read_remap(o.userns_remap);
+  auto out = read_remap(options.userns_remap);
   if (!out) return fail(wrap("userns-remap", out.error()));
   return out;
 }

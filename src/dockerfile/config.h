@@ -18,7 +18,7 @@ struct ImageDraft {
 struct ExposedPort {
   std::string address, host, container, protocol;
 };
-ExposedPort split_exposed(const std::string& text);
+ExposedPort split_exposed_port(const std::string& text);
 
 /// Applies an instruction that changes the config only; `variables` expand its words.
 Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, char escape,

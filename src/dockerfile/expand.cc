@@ -4,17 +4,17 @@
 
 namespace panal {
 
-static constexpr size_t kMostExpanded = 1 << 20;
-static constexpr int kDeepest = 32;
+static constexpr size_t kMaxExpandedBytes = 1 << 20;
+static constexpr int kMaxNestingDepth = 32;
 
-static bool name_char(char c, bool first) {
+static bool is_name_char(char c, bool first) {
   return c == '_' || std::isalpha(static_cast<unsigned char>(c)) ||
          (!first && std::isdigit(static_cast<unsigned char>(c)));
 }
-static Error bad(std::string message) { return {Code::kInvalid, std::move(message)}; }
+static Error invalid(std::string message) { return {Code::kInvalid, std::move(message)}; }
 
 // Shell patterns of ${name#pattern} and ${name/pattern/text}: * and ?, a backslash keeps the next.
-static bool pattern_match(std::string_view pattern, std::string_view text) {
+static bool matches_shell_pattern(std::string_view pattern, std::string_view text) {
   const auto is_star = [&](size_t p) { return pattern[p] == '*'; };
   const auto step = [&](size_t p, size_t t) -> size_t {
     if (pattern[p] == '\\') return p + 1 < pattern.size() && pattern[p + 1] == text[t] ? 2 : 0;
@@ -23,28 +23,31 @@ static bool pattern_match(std::string_view pattern, std::string_view text) {
   return match_with_stars(pattern.size(), text.size(), is_star, step);
 }
 
-static std::string cut_front(const std::string& value, const std::string& pattern, bool longest) {
+static std::string remove_matching_prefix(const std::string& value, const std::string& pattern,
+                                          bool longest) {
   for (size_t k = 0; k <= value.size(); ++k) {
     const size_t length = longest ? value.size() - k : k;
-    if (pattern_match(pattern, std::string_view(value).substr(0, length))) return value.substr(length);
+    if (matches_shell_pattern(pattern, std::string_view(value).substr(0, length)))
+      return value.substr(length);
   }
   return value;
 }
-static std::string cut_back(const std::string& value, const std::string& pattern, bool longest) {
+static std::string remove_matching_suffix(const std::string& value, const std::string& pattern,
+                                          bool longest) {
   for (size_t k = 0; k <= value.size(); ++k) {
     const size_t length = longest ? value.size() - k : k;
-    if (pattern_match(pattern, std::string_view(value).substr(value.size() - length)))
+    if (matches_shell_pattern(pattern, std::string_view(value).substr(value.size() - length)))
       return value.substr(0, value.size() - length);
   }
   return value;
 }
 // The longest match at the first place where there is one; with `all` also after it.
-static std::string replaced(const std::string& value, const std::string& pattern, const std::string& text,
-                            bool all) {
+static std::string replace_matches(const std::string& value, const std::string& pattern,
+                                   const std::string& text, bool all) {
   std::string out;
   for (size_t i = 0; i < value.size();) {
     size_t length = value.size() - i;
-    while (length > 0 && !pattern_match(pattern, std::string_view(value).substr(i, length))) --length;
+    while (length > 0 && !matches_shell_pattern(pattern, std::string_view(value).substr(i, length))) --length;
     if (length == 0) {
       out += value[i++];
       continue;
@@ -59,41 +62,41 @@ namespace {
 
 class Expander {
  public:
-  Expander(std::string_view text, char escape, const Variables& variables, bool quotes)
-      : text_(text), escape_(escape), variables_(variables), quotes_(quotes) {}
+  Expander(std::string_view text, char escape, const Variables& variables, bool handle_quotes)
+      : text_(text), escape_(escape), variables_(variables), handle_quotes_(handle_quotes) {}
 
   Result<> run(char until = 0) {
-    while (i_ < text_.size() && text_[i_] != until) {
-      const char c = text_[i_];
-      if (quotes_ && c == '\'') {
-        TRYV(single());
-      } else if (quotes_ && c == '"') {
-        TRYV(doubled());
+    while (pos_ < text_.size() && text_[pos_] != until) {
+      const char c = text_[pos_];
+      if (handle_quotes_ && c == '\'') {
+        TRYV(read_single_quoted());
+      } else if (handle_quotes_ && c == '"') {
+        TRYV(read_double_quoted());
       } else if (c == '$') {
-        TRYV(dollar(false));
+        TRYV(read_variable(false));
       } else if (c == escape_) {
-        if (++i_ < text_.size()) put(text_[i_++]);  // as the last character it is dropped
+        if (++pos_ < text_.size()) append(text_[pos_++]);  // as the last character it is dropped
       } else {
-        split_or_put(c);
-        ++i_;
+        append_or_split(c);
+        ++pos_;
       }
-      if (whole_.size() > kMostExpanded)
-        return fail(bad("variable expansion produces a word longer than the limit of 1 MiB"));
+      if (expanded_.size() > kMaxExpandedBytes)
+        return fail(invalid("variable expansion produces a word longer than the limit of 1 MiB"));
     }
     return {};
   }
-  std::string whole() const { return whole_; }
+  std::string expanded_text() const { return expanded_; }
   std::vector<std::string> words() {
     end_word();
     return std::move(words_);
   }
-  size_t position() const { return i_; }
+  size_t position() const { return pos_; }
   int depth_ = 0;
 
  private:
-  void put(char c) { whole_ += c, word_ += c, in_word_ = true; }
-  void split_or_put(char c) {
-    whole_ += c;
+  void append(char c) { expanded_ += c, word_ += c, in_word_ = true; }
+  void append_or_split(char c) {
+    expanded_ += c;
     if (c == ' ' || c == '\t' || c == '\n')
       end_word();
     else
@@ -103,44 +106,44 @@ class Expander {
     if (in_word_) words_.push_back(std::exchange(word_, {}));
     in_word_ = false;
   }
-  Result<> single() {
+  Result<> read_single_quoted() {
     in_word_ = true;
-    for (++i_; i_ < text_.size(); ++i_) {
-      if (text_[i_] == '\'') {
-        ++i_;
+    for (++pos_; pos_ < text_.size(); ++pos_) {
+      if (text_[pos_] == '\'') {
+        ++pos_;
         return {};
       }
-      put(text_[i_]);
+      append(text_[pos_]);
     }
-    return fail(bad("unexpected end of statement while looking for matching single-quote"));
+    return fail(invalid("unexpected end of statement while looking for matching single-quote"));
   }
-  Result<> doubled() {
+  Result<> read_double_quoted() {
     in_word_ = true;
-    ++i_;
-    while (i_ < text_.size()) {
-      const char c = text_[i_];
+    ++pos_;
+    while (pos_ < text_.size()) {
+      const char c = text_[pos_];
       if (c == '"') {
-        ++i_;
+        ++pos_;
         return {};
       }
       if (c == '$') {
-        TRYV(dollar(true));
+        TRYV(read_variable(true));
       } else if (c == escape_) {
-        if (++i_ >= text_.size()) break;
-        if (text_[i_] != '"' && text_[i_] != '$' && text_[i_] != escape_) put(c);
-        put(text_[i_++]);
+        if (++pos_ >= text_.size()) break;
+        if (text_[pos_] != '"' && text_[pos_] != '$' && text_[pos_] != escape_) append(c);
+        append(text_[pos_++]);
       } else {
-        put(c), ++i_;
+        append(c), ++pos_;
       }
     }
-    return fail(bad("unexpected end of statement while looking for matching double-quote"));
+    return fail(invalid("unexpected end of statement while looking for matching double-quote"));
   }
-  void value(const std::string& text, bool quoted) {
+  void append_value(const std::string& text, bool quoted) {
     if (quoted) in_word_ = true;
-    for (const char c : text) quoted ? put(c) : split_or_put(c);
+    for (const char c : text) quoted ? append(c) : append_or_split(c);
   }
-  std::string name() {
-    size_t end = i_;
+  std::string read_name() {
+    size_t end = pos_;
     const auto digit = [&] {
       return end < text_.size() && std::isdigit(static_cast<unsigned char>(text_[end]));
     };
@@ -149,118 +152,121 @@ class Expander {
     else if (digit())
       while (digit()) ++end;
     else
-      while (end < text_.size() && name_char(text_[end], end == i_)) ++end;
-    std::string out(text_.substr(i_, end - i_));
-    i_ = end;
+      while (end < text_.size() && is_name_char(text_[end], end == pos_)) ++end;
+    std::string out(text_.substr(pos_, end - pos_));
+    pos_ = end;
     return out;
   }
   // At "$".
-  Result<> dollar(bool quoted) {
-    ++i_;
-    if (i_ < text_.size() && text_[i_] == '{') return braced(quoted);
-    const std::string variable = name();
+  Result<> read_variable(bool quoted) {
+    ++pos_;
+    if (pos_ < text_.size() && text_[pos_] == '{') return read_braced_variable(quoted);
+    const std::string variable = read_name();
     if (variable.empty()) {
-      put('$');
+      append('$');
       return {};
     }
-    value(variables_(variable).value_or(""), quoted);
+    append_value(variables_(variable).value_or(""), quoted);
     return {};
   }
   // Up to `stop`, itself expanded; used for the word of ${name:-word}.
-  Result<std::string> inner(std::string_view stops) {
-    if (++depth_ > kDeepest) return fail(bad("variables are nested too deeply"));
+  Result<std::string> read_operand(std::string_view stops) {
+    if (++depth_ > kMaxNestingDepth) return fail(invalid("variables are nested too deeply"));
     std::string out;
-    while (i_ < text_.size() && !stops.contains(text_[i_])) {
-      if (text_[i_] == '$' || text_[i_] == '\'' || text_[i_] == '"') {
-        Expander part(text_.substr(i_), escape_, variables_, quotes_);
-        part.depth_ = depth_;
-        if (text_[i_] == '$') {
-          TRYV(part.dollar(true));
-        } else if (!quotes_) {
-          part.put(part.text_[part.i_++]);
+    while (pos_ < text_.size() && !stops.contains(text_[pos_])) {
+      if (text_[pos_] == '$' || text_[pos_] == '\'' || text_[pos_] == '"') {
+        Expander nested(text_.substr(pos_), escape_, variables_, handle_quotes_);
+        nested.depth_ = depth_;
+        if (text_[pos_] == '$') {
+          TRYV(nested.read_variable(true));
+        } else if (!handle_quotes_) {
+          nested.append(nested.text_[nested.pos_++]);
         } else {
-          TRYV(text_[i_] == '"' ? part.doubled() : part.single());
+          TRYV(text_[pos_] == '"' ? nested.read_double_quoted() : nested.read_single_quoted());
         }
-        out += part.whole_, i_ += part.i_;
-      } else if (text_[i_] == escape_ && i_ + 1 < text_.size()) {
-        if (text_[i_ + 1] == '*' || text_[i_ + 1] == '?' || text_[i_ + 1] == '\\')
+        out += nested.expanded_, pos_ += nested.pos_;
+      } else if (text_[pos_] == escape_ && pos_ + 1 < text_.size()) {
+        if (text_[pos_ + 1] == '*' || text_[pos_ + 1] == '?' || text_[pos_ + 1] == '\\')
           out += '\\';  // stays one for the pattern
-        out += text_[i_ + 1], i_ += 2;
+        out += text_[pos_ + 1], pos_ += 2;
       } else {
-        out += text_[i_++];
+        out += text_[pos_++];
       }
     }
     --depth_;
     return out;
   }
-  Result<> close() {
-    if (i_ >= text_.size()) return fail(bad("syntax error: missing '}'"));
-    ++i_;
+  Result<> read_closing_brace() {
+    if (pos_ >= text_.size()) return fail(invalid("syntax error: missing '}'"));
+    ++pos_;
     return {};
   }
   // At "{" of "${name...}".
-  Result<> braced(bool quoted) {
-    ++i_;
-    if (i_ < text_.size() && text_[i_] == '}') return fail(bad("${}: bad substitution"));
-    if (i_ < text_.size() && text_[i_] == ':')
-      return fail(bad("${" + std::string(text_.substr(i_)) + ": bad substitution"));
-    const std::string variable = name();
-    if (variable.empty()) return fail(bad("${" + std::string(text_.substr(i_)) + ": bad substitution"));
-    if (i_ >= text_.size()) return fail(bad("syntax error: missing '}'"));
-    const auto set = variables_(variable);
-    if (text_[i_] == '}') {
-      ++i_;
-      value(set.value_or(""), quoted);
+  Result<> read_braced_variable(bool quoted) {
+    ++pos_;
+    if (pos_ < text_.size() && text_[pos_] == '}') return fail(invalid("${}: bad substitution"));
+    if (pos_ < text_.size() && text_[pos_] == ':')
+      return fail(invalid("${" + std::string(text_.substr(pos_)) + ": bad substitution"));
+    const std::string variable = read_name();
+    if (variable.empty()) return fail(invalid("${" + std::string(text_.substr(pos_)) + ": bad substitution"));
+    if (pos_ >= text_.size()) return fail(invalid("syntax error: missing '}'"));
+    const auto current = variables_(variable);
+    if (text_[pos_] == '}') {
+      ++pos_;
+      append_value(current.value_or(""), quoted);
       return {};
     }
-    const bool colon = text_[i_] == ':';
-    if (colon) ++i_;
-    const char what = i_ < text_.size() ? text_[i_] : 0;
-    const bool missing = !set || (colon && set->empty());
-    const auto again = [&] { return i_ + 1 < text_.size() && text_[i_ + 1] == what; };
-    if (what == '-' || what == '+' || what == '?') {
-      ++i_;
-      TRY(const std::string word, inner("}"));
-      TRYV(close());
-      if (what == '?' && missing)
+    const bool colon = text_[pos_] == ':';
+    if (colon) ++pos_;
+    const char modifier = pos_ < text_.size() ? text_[pos_] : 0;
+    const bool missing = !current || (colon && current->empty());
+    const auto is_doubled = [&] { return pos_ + 1 < text_.size() && text_[pos_ + 1] == modifier; };
+    if (modifier == '-' || modifier == '+' || modifier == '?') {
+      ++pos_;
+      TRY(const std::string word, read_operand("}"));
+      TRYV(read_closing_brace());
+      if (modifier == '?' && missing)
         return fail(
-            bad(variable + ": " +
-                (word.empty() ? "not allowed to be " + std::string(colon ? "empty" : "unset") : word)));
-      value(what == '-' ? (missing ? word : *set) : what == '+' ? (missing ? "" : word) : *set, quoted);
+            invalid(variable + ": " +
+                    (word.empty() ? "not allowed to be " + std::string(colon ? "empty" : "unset") : word)));
+      append_value(modifier == '-'   ? (missing ? word : *current)
+                   : modifier == '+' ? (missing ? "" : word)
+                                     : *current,
+                   quoted);
       return {};
     }
-    if (!colon && (what == '#' || what == '%')) {
-      const bool longest = again();
-      i_ += longest ? 2 : 1;
-      TRY(const std::string pattern, inner("}"));
-      TRYV(close());
-      value(what == '#' ? cut_front(set.value_or(""), pattern, longest)
-                        : cut_back(set.value_or(""), pattern, longest),
-            quoted);
+    if (!colon && (modifier == '#' || modifier == '%')) {
+      const bool longest = is_doubled();
+      pos_ += longest ? 2 : 1;
+      TRY(const std::string pattern, read_operand("}"));
+      TRYV(read_closing_brace());
+      append_value(modifier == '#' ? remove_matching_prefix(current.value_or(""), pattern, longest)
+                                   : remove_matching_suffix(current.value_or(""), pattern, longest),
+                   quoted);
       return {};
     }
-    if (!colon && what == '/') {
-      const bool all = again();
-      i_ += all ? 2 : 1;
-      TRY(const std::string pattern, inner("/}"));
-      if (i_ >= text_.size() || text_[i_] != '/')
-        return fail(bad("syntax error: missing '/' in ${" + variable + "/" + pattern + "}"));
-      ++i_;
-      TRY(const std::string text, inner("}"));
-      TRYV(close());
-      value(replaced(set.value_or(""), pattern, text, all), quoted);
+    if (!colon && modifier == '/') {
+      const bool all = is_doubled();
+      pos_ += all ? 2 : 1;
+      TRY(const std::string pattern, read_operand("/}"));
+      if (pos_ >= text_.size() || text_[pos_] != '/')
+        return fail(invalid("syntax error: missing '/' in ${" + variable + "/" + pattern + "}"));
+      ++pos_;
+      TRY(const std::string text, read_operand("}"));
+      TRYV(read_closing_brace());
+      append_value(replace_matches(current.value_or(""), pattern, text, all), quoted);
       return {};
     }
-    return fail(bad(std::string("unsupported modifier (") + (what ? std::string(1, what) : "") +
-                    ") in substitution"));
+    return fail(invalid(std::string("unsupported modifier (") + (modifier ? std::string(1, modifier) : "") +
+                        ") in substitution"));
   }
 
   std::string_view text_;
   char escape_;
   const Variables& variables_;
-  bool quotes_;
-  size_t i_ = 0;
-  std::string whole_, word_;
+  bool handle_quotes_;
+  size_t pos_ = 0;
+  std::string expanded_, word_;
   bool in_word_ = false;
   std::vector<std::string> words_;
 };
@@ -268,22 +274,22 @@ class Expander {
 }  // namespace
 
 Result<std::string> expand_word(std::string_view text, char escape, const Variables& variables) {
-  Expander e(text, escape, variables, true);
-  TRYV(e.run());
-  return e.whole();
+  Expander expander(text, escape, variables, true);
+  TRYV(expander.run());
+  return expander.expanded_text();
 }
 
 Result<std::vector<std::string>> expand_words(std::string_view text, char escape,
                                               const Variables& variables) {
-  Expander e(text, escape, variables, true);
-  TRYV(e.run());
-  return e.words();
+  Expander expander(text, escape, variables, true);
+  TRYV(expander.run());
+  return expander.words();
 }
 
 Result<std::string> expand_text(std::string_view text, const Variables& variables) {
-  Expander e(text, '\\', variables, false);
-  TRYV(e.run());
-  return e.whole();
+  Expander expander(text, '\\', variables, false);
+  TRYV(expander.run());
+  return expander.expanded_text();
 }
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-static std::optional<std::string> lookup(const std::string& name) {
+static std::optional<std::string> lookup_test_variable(const std::string& name) {
   if (name == "a") return "A";
   if (name == "empty") return "";
   if (name == "two") return "x y";
@@ -13,7 +13,7 @@ static std::optional<std::string> lookup(const std::string& name) {
   return std::nullopt;
 }
 static std::string expanded(std::string_view text) {
-  const auto out = expand_word(text, '\\', lookup);
+  const auto out = expand_word(text, '\\', lookup_test_variable);
   return out ? *out : "error: " + out.error().message;
 }
 
@@ -75,15 +75,15 @@ TEST_CASE("variables in a word") {
 
 TEST_CASE("words of a value that is not quoted come apart") {
   using Strings = std::vector<std::string>;
-  CHECK(*expand_words("$two \"$two\" 'c d'", '\\', lookup) == Strings{"x", "y", "x y", "c d"});
-  CHECK(*expand_words("$none", '\\', lookup) == Strings{});
-  CHECK(*expand_words("\"\"", '\\', lookup) == Strings{""});
+  CHECK(*expand_words("$two \"$two\" 'c d'", '\\', lookup_test_variable) == Strings{"x", "y", "x y", "c d"});
+  CHECK(*expand_words("$none", '\\', lookup_test_variable) == Strings{});
+  CHECK(*expand_words("\"\"", '\\', lookup_test_variable) == Strings{""});
 }
 
 TEST_CASE("text of a here-document") {
-  CHECK(*expand_text("'$a' \"${a}\" \\$a \\n\n", lookup) == "'A' \"A\" $a n\n");
-  CHECK(*expand_text("\\\n", lookup) == "\n");
-  CHECK(*expand_text("\\\\\n", lookup) == "\\\n");
+  CHECK(*expand_text("'$a' \"${a}\" \\$a \\n\n", lookup_test_variable) == "'A' \"A\" $a n\n");
+  CHECK(*expand_text("\\\n", lookup_test_variable) == "\n");
+  CHECK(*expand_text("\\\\\n", lookup_test_variable) == "\\\n");
 }
 
 TEST_CASE("nesting has an end") {

@@ -8,12 +8,13 @@
 
 namespace panal {
 
-static constexpr size_t kMostPatterns = 10'000, kLongestPattern = 4096, kMostParts = 256, kMostMixed = 8;
+static constexpr size_t kMaxPatterns = 10'000, kMaxPatternBytes = 4096, kMaxPatternComponents = 256,
+                        kMaxEmbeddedDoubleStars = 8;
 
 // "[a-z]" at `p`: whether `c` is in it; moves behind it. No value: the class is never closed, or a range has
 // no end.
 template <class Char>
-static std::optional<bool> in_class(std::basic_string_view<Char> pattern, size_t& p, Char c) {
+static std::optional<bool> match_character_class(std::basic_string_view<Char> pattern, size_t& p, Char c) {
   using Value = std::make_unsigned_t<Char>;
   ++p;
   const bool negated = p < pattern.size() && pattern[p] == '^';
@@ -45,7 +46,7 @@ static std::optional<bool> in_class(std::basic_string_view<Char> pattern, size_t
 static Result<> check_component(std::string_view pattern) {
   for (size_t p = 0; p < pattern.size();) {
     if (pattern[p] == '[') {
-      if (!in_class(pattern, p, '\0')) return fail(Code::kInvalid, "syntax error in pattern");
+      if (!match_character_class(pattern, p, '\0')) return fail(Code::kInvalid, "syntax error in pattern");
     } else if (pattern[p] == '\\') {
       if (p + 1 >= pattern.size()) return fail(Code::kInvalid, "syntax error in pattern");
       p += 2;
@@ -64,7 +65,7 @@ static bool characters_match(std::basic_string_view<Char> pattern, std::basic_st
     if (pattern[p] == '?') return 1;
     if (pattern[p] == '[') {
       size_t end = p;
-      return in_class(pattern, end, name[n]).value_or(false) ? end - p : 0;
+      return match_character_class(pattern, end, name[n]).value_or(false) ? end - p : 0;
     }
     const size_t escaped = pattern[p] == '\\' && p + 1 < pattern.size() ? 1 : 0;
     return pattern[p + escaped] == name[n] ? escaped + 1 : 0;
@@ -73,7 +74,7 @@ static bool characters_match(std::basic_string_view<Char> pattern, std::basic_st
 }
 
 // UTF-8 as characters; a byte that is none stands for itself.
-static std::u32string characters(std::string_view text) {
+static std::u32string decode_utf8(std::string_view text) {
   std::u32string out;
   for (size_t i = 0; i < text.size();) {
     const auto byte = [&](size_t k) { return static_cast<uint8_t>(text[i + k]); };
@@ -82,12 +83,12 @@ static std::u32string characters(std::string_view text) {
                           : (byte(0) & 0xf0) == 0xe0          ? 3
                           : byte(0) >= 0xf0 && byte(0) < 0xf5 ? 4
                                                               : 0;
-    bool whole = length > 0 && i + length <= text.size();
+    bool valid = length > 0 && i + length <= text.size();
     char32_t code = length == 1 ? byte(0) : byte(0) & (0x7fu >> length);
-    for (size_t k = 1; whole && k < length; ++k)
-      whole = (byte(k) & 0xc0) == 0x80, code = code << 6 | (byte(k) & 63u);
-    out += whole ? code : 0x110000u + byte(0);
-    i += whole ? length : 1;
+    for (size_t k = 1; valid && k < length; ++k)
+      valid = (byte(k) & 0xc0) == 0x80, code = code << 6 | (byte(k) & 63u);
+    out += valid ? code : 0x110000u + byte(0);
+    i += valid ? length : 1;
   }
   return out;
 }
@@ -95,7 +96,7 @@ static std::u32string characters(std::string_view text) {
 static bool component_matches(std::string_view pattern, std::string_view name) {
   if (std::ranges::all_of(name, [](char c) { return static_cast<uint8_t>(c) < 0x80; }))
     return characters_match(pattern, name);
-  const std::u32string p = characters(pattern), n = characters(name);
+  const std::u32string p = decode_utf8(pattern), n = decode_utf8(name);
   return characters_match<char32_t>(p, n);
 }
 
@@ -105,15 +106,15 @@ Result<bool> match_component(std::string_view pattern, std::string_view name) {
 }
 
 // The first `length` components of `path`; ** is the star.
-static bool parts_match(const std::vector<std::string>& pattern, const std::vector<std::string>& path,
-                        size_t length) {
+static bool components_match(const std::vector<std::string>& pattern, const std::vector<std::string>& path,
+                             size_t length) {
   const auto is_star = [&](size_t p) { return pattern[p] == "**"; };
   const auto step = [&](size_t p, size_t n) -> size_t { return component_matches(pattern[p], path[n]); };
   return match_with_stars(pattern.size(), length, is_star, step);
 }
 
 bool match_path(const std::vector<std::string>& pattern, const std::vector<std::string>& path) {
-  return parts_match(pattern, path, path.size());
+  return components_match(pattern, path, path.size());
 }
 
 Result<> PathPatterns::add(std::string text) {
@@ -125,53 +126,54 @@ Result<> PathPatterns::add(std::string text) {
     if (rest.empty()) return fail(Code::kInvalid, "illegal exclusion pattern: \"!\"");
   }
   if (rest.empty()) return {};
-  if (rest.size() > kLongestPattern) return fail(Code::kInvalid, "a pattern is longer than 4096 characters");
+  if (rest.size() > kMaxPatternBytes) return fail(Code::kInvalid, "a pattern is longer than 4096 characters");
   const std::string cleaned = clean_path(rest);
   if (cleaned.empty()) return {};  // "." and "/" name the context itself
-  out.parts = split(cleaned, '/');
-  if (out.parts.back() == "**" &&
-      std::ranges::any_of(out.parts, [](const auto& part) { return part != "**"; }))
-    out.parts.emplace_back("*");  // "a/**": all that is in it, not the folder
-  if (out.parts.size() > kMostParts) return fail(Code::kInvalid, "a pattern has too many path components");
-  size_t mixed = 0;  // each doubles what add_plain() makes of it
-  for (const auto& part : out.parts)
-    for (size_t at = part == "**" ? std::string::npos : part.find("**"); at != std::string::npos;
-         at = part.find("**", at + 2))
-      ++mixed;
-  if (mixed > kMostMixed) return fail(Code::kInvalid, "a pattern has too many ** wildcards");
-  for (const auto& part : out.parts)
-    if (!check_component(part))
+  out.components = split(cleaned, '/');
+  if (out.components.back() == "**" &&
+      std::ranges::any_of(out.components, [](const auto& component) { return component != "**"; }))
+    out.components.emplace_back("*");  // "a/**": all that is in it, not the folder
+  if (out.components.size() > kMaxPatternComponents)
+    return fail(Code::kInvalid, "a pattern has too many path components");
+  size_t embedded = 0;  // each doubles what add_normalized() makes of it
+  for (const auto& component : out.components)
+    for (size_t pos = component == "**" ? std::string::npos : component.find("**"); pos != std::string::npos;
+         pos = component.find("**", pos + 2))
+      ++embedded;
+  if (embedded > kMaxEmbeddedDoubleStars) return fail(Code::kInvalid, "a pattern has too many ** wildcards");
+  for (const auto& component : out.components)
+    if (!check_component(component))
       return fail(Code::kInvalid,
                   "failed to parse pattern \"" + std::string(rest) + "\": syntax error in pattern");
-  return add_plain(std::move(out));
+  return add_normalized(std::move(out));
 }
 
 // Docker reads "a**b" as "a", then any folders or none, then "b": "ab" and "ax/y/b", but not "axb".
-Result<> PathPatterns::add_plain(Pattern pattern) {
-  if (patterns_.size() >= kMostPatterns) return fail(Code::kInvalid, "too many patterns");
-  auto& parts = pattern.parts;
-  const auto mixed = std::ranges::find_if(
-      parts, [](const std::string& part) { return part != "**" && part.contains("**"); });
-  if (mixed == parts.end()) {
+Result<> PathPatterns::add_normalized(Pattern pattern) {
+  if (patterns_.size() >= kMaxPatterns) return fail(Code::kInvalid, "too many patterns");
+  auto& components = pattern.components;
+  const auto embedded = std::ranges::find_if(
+      components, [](const std::string& component) { return component != "**" && component.contains("**"); });
+  if (embedded == components.end()) {
     patterns_.push_back(std::move(pattern));
     return {};
   }
-  const size_t cut = mixed->find("**");
-  const std::string before = mixed->substr(0, cut);
-  std::string after = mixed->substr(cut + 2);
-  auto rest = mixed + 1;
-  if (after.empty() && rest != parts.end()) after = *rest++;
+  const size_t cut = embedded->find("**");
+  const std::string before = embedded->substr(0, cut);
+  std::string after = embedded->substr(cut + 2);
+  auto rest = embedded + 1;
+  if (after.empty() && rest != components.end()) after = *rest++;
   if (after.empty()) {
-    *mixed = before + "*";
-    return add_plain(std::move(pattern));
+    *embedded = before + "*";
+    return add_normalized(std::move(pattern));
   }
-  Pattern joined{{parts.begin(), mixed}, pattern.exception}, apart = joined;
-  joined.parts.push_back(before + after);
-  if (!before.empty()) apart.parts.push_back(before + "*");
-  apart.parts.insert(apart.parts.end(), {"**", after});
-  for (auto* p : {&joined, &apart}) p->parts.insert(p->parts.end(), rest, parts.end());
-  if (!before.empty()) TRYV(add_plain(std::move(joined)));
-  return add_plain(std::move(apart));
+  Pattern joined{{components.begin(), embedded}, pattern.exception}, separate = joined;
+  joined.components.push_back(before + after);
+  if (!before.empty()) separate.components.push_back(before + "*");
+  separate.components.insert(separate.components.end(), {"**", after});
+  for (auto* p : {&joined, &separate}) p->components.insert(p->components.end(), rest, components.end());
+  if (!before.empty()) TRYV(add_normalized(std::move(joined)));
+  return add_normalized(std::move(separate));
 }
 
 Result<PathPatterns> PathPatterns::parse(std::string_view text) {
@@ -182,13 +184,13 @@ Result<PathPatterns> PathPatterns::parse(std::string_view text) {
   return out;
 }
 
-bool PathPatterns::match(std::string_view path) const {
-  const auto parts = split(clean_path(path), '/');
+bool PathPatterns::matches(std::string_view path) const {
+  const auto components = split(clean_path(path), '/');
   bool out = false;
   for (const auto& pattern : patterns_) {
     if (pattern.exception != out) continue;  // it would change nothing
-    for (size_t length = 1; length <= parts.size(); ++length)
-      if (parts_match(pattern.parts, parts, length)) {
+    for (size_t length = 1; length <= components.size(); ++length)
+      if (components_match(pattern.components, components, length)) {
         out = !pattern.exception;
         break;
       }
@@ -196,12 +198,13 @@ bool PathPatterns::match(std::string_view path) const {
   return out;
 }
 
-bool PathPatterns::may_except_below(std::string_view path) const {
-  const auto parts = split(clean_path(path), '/');
+bool PathPatterns::may_include_descendant(std::string_view path) const {
+  const auto components = split(clean_path(path), '/');
   return std::ranges::any_of(patterns_, [&](const Pattern& pattern) {
     if (!pattern.exception) return false;
-    for (size_t i = 0; i < std::min(parts.size(), pattern.parts.size()) && pattern.parts[i] != "**"; ++i)
-      if (!component_matches(pattern.parts[i], parts[i])) return false;
+    for (size_t i = 0;
+         i < std::min(components.size(), pattern.components.size()) && pattern.components[i] != "**"; ++i)
+      if (!component_matches(pattern.components[i], components[i])) return false;
     return true;
   });
 }

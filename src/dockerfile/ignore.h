@@ -19,17 +19,17 @@ class PathPatterns {
   Result<> add(std::string pattern);
   /// `path` without leading slash: "a/b.txt". True when the last pattern that matches it or a folder above it
   /// is no exception.
-  bool match(std::string_view path) const;
+  bool matches(std::string_view path) const;
   /// Whether an exception may match something below the folder `path`.
-  bool may_except_below(std::string_view path) const;
+  bool may_include_descendant(std::string_view path) const;
   bool empty() const { return patterns_.empty(); }
 
  private:
   struct Pattern {
-    std::vector<std::string> parts;  // between slashes
+    std::vector<std::string> components;  // between slashes
     bool exception = false;
   };
-  Result<> add_plain(Pattern pattern);
+  Result<> add_normalized(Pattern pattern);
   std::vector<Pattern> patterns_;
 };
 

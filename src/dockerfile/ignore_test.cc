@@ -9,7 +9,7 @@ namespace panal {
 static bool out(const char* patterns, const char* path) {
   const auto list = PathPatterns::parse(patterns);
   REQUIRE(list.has_value());
-  return list->match(path);
+  return list->matches(path);
 }
 
 TEST_CASE("what a .dockerignore leaves out") {

@@ -5,33 +5,35 @@
 
 namespace panal {
 
-static std::unexpected<Error> bad(std::string message) { return fail(Code::kInvalid, std::move(message)); }
+static std::unexpected<Error> invalid(std::string message) {
+  return fail(Code::kInvalid, std::move(message));
+}
 
-static Result<bool> flag_value(const std::string& key, const std::string& value) {
+static Result<bool> parse_mount_bool(const std::string& key, const std::string& value) {
   const std::string word = lower(value);
   if (word.empty() || word == "true" || word == "1" || word == "t") return true;
   if (word == "false" || word == "0" || word == "f") return false;
-  return bad("invalid value for " + key + ": " + value.substr(0, 64));
+  return invalid("invalid value for " + key + ": " + value.substr(0, 64));
 }
 
-static Result<RunMount::Type> type_of(const std::string& text) {
+static Result<RunMount::Type> parse_mount_type(const std::string& text) {
   static const std::vector<std::string> kTypes = {"bind", "cache", "tmpfs", "secret", "ssh"};
   if (text == "bind") return RunMount::Type::kBind;
   if (text == "cache") return RunMount::Type::kCache;
   if (text == "tmpfs") return RunMount::Type::kTmpfs;
   if (text == "secret") return RunMount::Type::kSecret;
   if (text == "ssh") return RunMount::Type::kSsh;
-  return bad("unsupported mount type \"" + text.substr(0, 64) + "\"" + did_you_mean(text, kTypes));
+  return invalid("unsupported mount type \"" + text.substr(0, 64) + "\"" + did_you_mean(text, kTypes));
 }
 
-static Result<uint32_t> number(const std::string& key, const std::string& value, int base) {
+static Result<uint32_t> parse_mount_number(const std::string& key, const std::string& value, int base) {
   uint64_t out = 0;
   for (const char c : value) {
     if (c < '0' || c >= '0' + base || out > UINT32_MAX / 16)
-      return bad("invalid value for " + key + ": " + value.substr(0, 64));
+      return invalid("invalid value for " + key + ": " + value.substr(0, 64));
     out = out * static_cast<uint64_t>(base) + static_cast<uint64_t>(c - '0');
   }
-  if (value.empty()) return bad("invalid value for " + key + ": it must not be empty");
+  if (value.empty()) return invalid("invalid value for " + key + ": it must not be empty");
   return static_cast<uint32_t>(out);
 }
 
@@ -43,62 +45,62 @@ static Error unknown_key(const std::string& key, const std::string& value) {
                               value.substr(0, 64) + "'" + did_you_mean(key, kKeys)};
 }
 
-static Result<> take(RunMount& m, const std::string& key, const std::string& value) {
+static Result<> apply_mount_option(RunMount& mount, const std::string& key, const std::string& value) {
   using Type = RunMount::Type;
-  const auto only = [&](std::initializer_list<Type> types) -> Result<> {
+  const auto require_type = [&](std::initializer_list<Type> types) -> Result<> {
     for (const Type t : types)
-      if (m.type == t) return {};
-    return bad("unexpected key '" + key + "' for this type of mount");
+      if (mount.type == t) return {};
+    return invalid("unexpected key '" + key + "' for this type of mount");
   };
   if (key == "type") return {};
   if (key == "target" || key == "dst" || key == "destination") {
-    m.target = value;
+    mount.target = value;
   } else if (key == "source" || key == "src") {
-    TRYV(only({Type::kBind, Type::kCache, Type::kSecret}));
-    m.source = value;
+    TRYV(require_type({Type::kBind, Type::kCache, Type::kSecret}));
+    mount.source = value;
   } else if (key == "from") {
-    TRYV(only({Type::kBind, Type::kCache}));
-    m.from = value;
+    TRYV(require_type({Type::kBind, Type::kCache}));
+    mount.from = value;
   } else if (key == "readonly" || key == "ro") {
-    TRY(m.read_only, flag_value(key, value));
+    TRY(mount.read_only, parse_mount_bool(key, value));
   } else if (key == "readwrite" || key == "rw") {
-    TRY(const bool writable, flag_value(key, value));
-    m.read_only = !writable;
+    TRY(const bool writable, parse_mount_bool(key, value));
+    mount.read_only = !writable;
   } else if (key == "id") {
-    TRYV(only({Type::kCache, Type::kSecret, Type::kSsh}));
-    m.id = value;
+    TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh}));
+    mount.id = value;
   } else if (key == "sharing") {
-    TRYV(only({Type::kCache}));
+    TRYV(require_type({Type::kCache}));
     const std::string word = lower(value);
     if (word == "shared")
-      m.sharing = RunMount::Sharing::kShared;
+      mount.sharing = RunMount::Sharing::kShared;
     else if (word == "private")
-      m.sharing = RunMount::Sharing::kPrivate;
+      mount.sharing = RunMount::Sharing::kPrivate;
     else if (word == "locked")
-      m.sharing = RunMount::Sharing::kLocked;
+      mount.sharing = RunMount::Sharing::kLocked;
     else
-      return bad("unsupported sharing value \"" + value.substr(0, 64) + "\"");
+      return invalid("unsupported sharing value \"" + value.substr(0, 64) + "\"");
   } else if (key == "required") {
-    TRYV(only({Type::kSecret, Type::kSsh}));
-    TRY(m.required, flag_value(key, value));
+    TRYV(require_type({Type::kSecret, Type::kSsh}));
+    TRY(mount.required, parse_mount_bool(key, value));
   } else if (key == "env") {
-    TRYV(only({Type::kSecret}));
-    m.env = value;
+    TRYV(require_type({Type::kSecret}));
+    mount.env = value;
   } else if (key == "mode") {
-    TRYV(only({Type::kCache, Type::kSecret, Type::kSsh, Type::kTmpfs}));
-    TRY(m.mode, number(key, value, 8));
-    if (*m.mode > 07777) return bad("invalid value for mode: " + value);
+    TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh, Type::kTmpfs}));
+    TRY(mount.mode, parse_mount_number(key, value, 8));
+    if (*mount.mode > 07777) return invalid("invalid value for mode: " + value);
   } else if (key == "uid") {
-    TRYV(only({Type::kCache, Type::kSecret, Type::kSsh}));
-    TRY(m.uid, number(key, value, 10));
+    TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh}));
+    TRY(mount.uid, parse_mount_number(key, value, 10));
   } else if (key == "gid") {
-    TRYV(only({Type::kCache, Type::kSecret, Type::kSsh}));
-    TRY(m.gid, number(key, value, 10));
+    TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh}));
+    TRY(mount.gid, parse_mount_number(key, value, 10));
   } else if (key == "size") {
-    TRYV(only({Type::kTmpfs}));
+    TRYV(require_type({Type::kTmpfs}));
     const auto bytes = parse_bytes(value);
-    if (!bytes || *bytes <= 0) return bad("invalid value for size: " + value.substr(0, 64));
-    m.size_bytes = *bytes;
+    if (!bytes || *bytes <= 0) return invalid("invalid value for size: " + value.substr(0, 64));
+    mount.size_bytes = *bytes;
   } else {
     return fail(unknown_key(key, value));
   }
@@ -112,7 +114,7 @@ std::string secret_id(const RunMount& mount) {
 }
 
 // A field that begins with a double quote may contain commas; two quotes in it stand for one.
-static std::vector<std::string> csv_fields(const std::string& text) {
+static std::vector<std::string> split_csv(const std::string& text) {
   std::vector<std::string> fields(1);
   bool quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -131,14 +133,14 @@ static std::vector<std::string> csv_fields(const std::string& text) {
 
 using MountOptions = std::vector<std::pair<std::string, std::string>>;
 
-static Result<MountOptions> mount_options(const std::string& text, const ExpandValue& expand) {
+static Result<MountOptions> parse_mount_options(const std::string& text, const ExpandValue& expand) {
   MountOptions options;
-  for (const auto& field : csv_fields(text)) {
+  for (const auto& field : split_csv(text)) {
     const size_t equals = field.find('=');
     const std::string key = field.substr(0, equals);
     if (expand && key.contains('$')) {  // a variable may hold whole options
       TRY(const std::string expanded, expand(field));
-      TRY(const MountOptions inner, mount_options(expanded, {}));
+      TRY(const MountOptions inner, parse_mount_options(expanded, {}));
       options.insert(options.end(), inner.begin(), inner.end());
       continue;
     }
@@ -152,15 +154,15 @@ static Result<MountOptions> mount_options(const std::string& text, const ExpandV
 }
 
 Result<RunMount> parse_run_mount(const std::string& text, const ExpandValue& expand) {
-  RunMount m;
-  TRY(const MountOptions options, mount_options(text, expand));
+  RunMount mount;
+  TRY(const MountOptions options, parse_mount_options(text, expand));
   for (const auto& [key, value] : options) {
     if (key != "type") continue;
-    TRY(m.type, type_of(lower(value)));
+    TRY(mount.type, parse_mount_type(lower(value)));
   }
-  m.read_only = m.type == RunMount::Type::kBind;
-  for (const auto& [key, value] : options) TRYV(take(m, key, value));
-  return m;
+  mount.read_only = mount.type == RunMount::Type::kBind;
+  for (const auto& [key, value] : options) TRYV(apply_mount_option(mount, key, value));
+  return mount;
 }
 
 }  // namespace panal

@@ -15,18 +15,18 @@ struct OutlineEntry {
 
 struct Outline {
   std::string name, description;  // of the target
-  std::vector<OutlineEntry> arguments, secrets, keys;
+  std::vector<OutlineEntry> arguments, secrets, ssh_keys;
 };
 
 /// `globals`: arguments before FROM and the platforms; `given`: what --build-arg says.
-Result<Outline> outline_of(const Dockerfile& file, std::string_view text, const BuildPlan& plan,
-                           const Variables& globals, const Variables& given);
+Result<Outline> make_outline(const Dockerfile& file, std::string_view text, const BuildPlan& plan,
+                             const Variables& globals, const Variables& build_args);
 
 struct TargetEntry {
   std::string name, description, base, platform;
   bool is_default = false;
   int line = 0;
 };
-std::vector<TargetEntry> targets_of(const Dockerfile& file, std::string_view text);
+std::vector<TargetEntry> list_targets(const Dockerfile& file, std::string_view text);
 
 }  // namespace panal

@@ -12,7 +12,7 @@ namespace panal {
 
 namespace {
 
-enum class Form {
+enum class ArgumentForm {
   kWords,        // ONBUILD's and FROM's: words
   kText,         // the whole rest
   kShellOrExec,  // CMD: text for a shell, or a JSON array
@@ -21,66 +21,69 @@ enum class Form {
   kArguments     // ARG
 };
 
-struct Rule {
-  Word word;
+struct InstructionSyntax {
+  Keyword keyword;
   std::string_view name;
-  Form form;
+  ArgumentForm form;
   std::vector<std::string_view> flags;
 };
 
-const std::array<Rule, 18>& rules() {
-  static const std::array<Rule, 18> kRules{{
-      {Word::kAdd,
+const std::array<InstructionSyntax, 18>& instruction_syntaxes() {
+  static const std::array<InstructionSyntax, 18> kSyntaxes{{
+      {Keyword::kAdd,
        "ADD",
-       Form::kWordsOrExec,
+       ArgumentForm::kWordsOrExec,
        {"chown", "chmod", "link", "checksum", "keep-git-dir", "exclude", "unpack"}},
-      {Word::kArg, "ARG", Form::kArguments, {}},
-      {Word::kCmd, "CMD", Form::kShellOrExec, {}},
-      {Word::kCopy, "COPY", Form::kWordsOrExec, {"from", "chown", "chmod", "link", "parents", "exclude"}},
-      {Word::kEntrypoint, "ENTRYPOINT", Form::kShellOrExec, {}},
-      {Word::kEnv, "ENV", Form::kPairs, {}},
-      {Word::kExpose, "EXPOSE", Form::kWords, {}},
-      {Word::kFrom, "FROM", Form::kWords, {"platform"}},
-      {Word::kHealthcheck,
+      {Keyword::kArg, "ARG", ArgumentForm::kArguments, {}},
+      {Keyword::kCmd, "CMD", ArgumentForm::kShellOrExec, {}},
+      {Keyword::kCopy,
+       "COPY",
+       ArgumentForm::kWordsOrExec,
+       {"from", "chown", "chmod", "link", "parents", "exclude"}},
+      {Keyword::kEntrypoint, "ENTRYPOINT", ArgumentForm::kShellOrExec, {}},
+      {Keyword::kEnv, "ENV", ArgumentForm::kPairs, {}},
+      {Keyword::kExpose, "EXPOSE", ArgumentForm::kWords, {}},
+      {Keyword::kFrom, "FROM", ArgumentForm::kWords, {"platform"}},
+      {Keyword::kHealthcheck,
        "HEALTHCHECK",
-       Form::kText,
+       ArgumentForm::kText,
        {"interval", "timeout", "start-period", "start-interval", "retries"}},
-      {Word::kLabel, "LABEL", Form::kPairs, {}},
-      {Word::kMaintainer, "MAINTAINER", Form::kText, {}},
-      {Word::kOnbuild, "ONBUILD", Form::kText, {}},
-      {Word::kRun, "RUN", Form::kShellOrExec, {"mount", "network", "security"}},
-      {Word::kShell, "SHELL", Form::kShellOrExec, {}},
-      {Word::kStopsignal, "STOPSIGNAL", Form::kText, {}},
-      {Word::kUser, "USER", Form::kText, {}},
-      {Word::kVolume, "VOLUME", Form::kWordsOrExec, {}},
-      {Word::kWorkdir, "WORKDIR", Form::kText, {}},
+      {Keyword::kLabel, "LABEL", ArgumentForm::kPairs, {}},
+      {Keyword::kMaintainer, "MAINTAINER", ArgumentForm::kText, {}},
+      {Keyword::kOnbuild, "ONBUILD", ArgumentForm::kText, {}},
+      {Keyword::kRun, "RUN", ArgumentForm::kShellOrExec, {"mount", "network", "security"}},
+      {Keyword::kShell, "SHELL", ArgumentForm::kShellOrExec, {}},
+      {Keyword::kStopsignal, "STOPSIGNAL", ArgumentForm::kText, {}},
+      {Keyword::kUser, "USER", ArgumentForm::kText, {}},
+      {Keyword::kVolume, "VOLUME", ArgumentForm::kWordsOrExec, {}},
+      {Keyword::kWorkdir, "WORKDIR", ArgumentForm::kText, {}},
   }};
-  return kRules;
+  return kSyntaxes;
 }
 
 std::vector<std::string> instruction_names() {
   std::vector<std::string> out;
-  for (const auto& rule : rules()) out.emplace_back(rule.name);
+  for (const auto& syntax : instruction_syntaxes()) out.emplace_back(syntax.name);
   return out;
 }
 
-bool blank(char c) { return c == ' ' || c == '\t'; }
+bool is_blank(char c) { return c == ' ' || c == '\t'; }
 
 std::string_view next_word(std::string_view& text) {
-  while (!text.empty() && blank(text[0])) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text[0])) text.remove_prefix(1);
   size_t end = 0;
-  while (end < text.size() && !blank(text[end])) ++end;
+  while (end < text.size() && !is_blank(text[end])) ++end;
   const auto out = text.substr(0, end);
   text.remove_prefix(end);
-  while (!text.empty() && blank(text[0])) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text[0])) text.remove_prefix(1);
   return out;
 }
 
 using Parsed = Result<>;
-Error bad(std::string message) { return {Code::kInvalid, std::move(message)}; }
+Error invalid(std::string message) { return {Code::kInvalid, std::move(message)}; }
 
 // A JSON array of strings; nothing when it is no JSON, which makes it shell form.
-Result<std::optional<std::vector<std::string>>> json_strings(std::string_view text) {
+Result<std::optional<std::vector<std::string>>> parse_json_strings(std::string_view text) {
   text = trim(text);
   if (!text.starts_with('[') || !text.ends_with(']')) return std::nullopt;
   const auto parsed = parse_json(text);
@@ -88,129 +91,137 @@ Result<std::optional<std::vector<std::string>>> json_strings(std::string_view te
   std::vector<std::string> out;
   for (const auto& item : parsed->get_array()) {
     if (!item.is_string())
-      return fail(bad("when using JSON array syntax, arrays must be comprised of strings only"));
+      return fail(invalid("when using JSON array syntax, arrays must be comprised of strings only"));
     out.emplace_back(item.get_string());
   }
   return out;
 }
 
 // ENV and LABEL: "a=b c=d", or the old "a b with blanks".
-Parsed take_pairs(Instruction& in, const std::string& name, char escape) {
-  const auto words = dockerfile_words(in.rest, escape);
-  if (words.empty()) return fail(bad(name + " requires at least one argument"));
+Parsed parse_key_value_pairs(Instruction& instruction, const std::string& name, char escape) {
+  const auto words = split_dockerfile_words(instruction.rest, escape);
+  if (words.empty()) return fail(invalid(name + " requires at least one argument"));
   if (words[0].find('=') == std::string::npos) {
-    std::string_view rest = in.rest;
+    std::string_view rest = instruction.rest;
     const std::string key(next_word(rest));
-    if (rest.empty()) return fail(bad(name + " must have two arguments"));
-    in.pairs.emplace_back(key, std::string(rest));
+    if (rest.empty()) return fail(invalid(name + " must have two arguments"));
+    instruction.pairs.emplace_back(key, std::string(rest));
     return {};
   }
   for (const auto& word : words) {
     const size_t equals = word.find('=');
     if (equals == std::string::npos)
-      return fail(bad("Syntax error - can't find = in \"" + word + "\". Must be of the form: name=value"));
-    if (equals == 0) return fail(bad(name + " names can not be blank"));
-    in.pairs.emplace_back(word.substr(0, equals), word.substr(equals + 1));
+      return fail(
+          invalid("Syntax error - can't find = in \"" + word + "\". Must be of the form: name=value"));
+    if (equals == 0) return fail(invalid(name + " names can not be blank"));
+    instruction.pairs.emplace_back(word.substr(0, equals), word.substr(equals + 1));
   }
   return {};
 }
 
-Parsed take_arguments(Instruction& in, char escape) {
-  for (const auto& word : dockerfile_words(in.rest, escape)) {
+Parsed parse_arg_declarations(Instruction& instruction, char escape) {
+  for (const auto& word : split_dockerfile_words(instruction.rest, escape)) {
     const size_t equals = word.find('=');
-    if (equals == 0) return fail(bad("ARG names can not be blank"));
-    in.pairs.emplace_back(word.substr(0, equals), equals == std::string::npos ? "" : word.substr(equals + 1));
-    in.has_value.push_back(equals != std::string::npos);
+    if (equals == 0) return fail(invalid("ARG names can not be blank"));
+    instruction.pairs.emplace_back(word.substr(0, equals),
+                                   equals == std::string::npos ? "" : word.substr(equals + 1));
+    instruction.has_value.push_back(equals != std::string::npos);
   }
-  if (in.pairs.empty()) return fail(bad("ARG requires at least one argument"));
+  if (instruction.pairs.empty()) return fail(invalid("ARG requires at least one argument"));
   return {};
 }
 
-Parsed check_healthcheck(Instruction& in) {
-  std::string_view rest = in.rest;
+Parsed parse_healthcheck(Instruction& instruction) {
+  std::string_view rest = instruction.rest;
   const std::string kind = upper(next_word(rest));
-  if (kind.empty()) return fail(bad("HEALTHCHECK requires at least one argument"));
+  if (kind.empty()) return fail(invalid("HEALTHCHECK requires at least one argument"));
   if (kind == "NONE") {
-    if (!rest.empty()) return fail(bad("HEALTHCHECK NONE takes no arguments"));
-    in.args = {"NONE"};
+    if (!rest.empty()) return fail(invalid("HEALTHCHECK NONE takes no arguments"));
+    instruction.args = {"NONE"};
     return {};
   }
-  if (kind != "CMD") return fail(bad("Unknown type \"" + kind + "\" in HEALTHCHECK (try CMD)"));
-  if (rest.empty()) return fail(bad("Missing command after HEALTHCHECK CMD"));
-  TRY(auto list, json_strings(rest));
+  if (kind != "CMD") return fail(invalid("Unknown type \"" + kind + "\" in HEALTHCHECK (try CMD)"));
+  if (rest.empty()) return fail(invalid("Missing command after HEALTHCHECK CMD"));
+  TRY(auto list, parse_json_strings(rest));
   if (list) {
-    in.args = std::move(*list);
-    in.exec_form = true;
-    in.args.insert(in.args.begin(), "CMD");
+    instruction.args = std::move(*list);
+    instruction.exec_form = true;
+    instruction.args.insert(instruction.args.begin(), "CMD");
   } else {
-    in.args = {"CMD-SHELL", std::string(rest)};
+    instruction.args = {"CMD-SHELL", std::string(rest)};
   }
   return {};
 }
 
-Parsed check_onbuild(const Instruction& in, std::string_view name, char escape) {
-  std::string_view rest = in.rest;
+Parsed check_onbuild(const Instruction& instruction, std::string_view name, char escape) {
+  std::string_view rest = instruction.rest;
   const std::string trigger = upper(next_word(rest));
-  if (trigger.empty()) return fail(bad("ONBUILD requires at least one argument"));
-  if (trigger == "ONBUILD") return fail(bad("Chaining ONBUILD via `ONBUILD ONBUILD` isn't allowed"));
+  if (trigger.empty()) return fail(invalid("ONBUILD requires at least one argument"));
+  if (trigger == "ONBUILD") return fail(invalid("Chaining ONBUILD via `ONBUILD ONBUILD` isn't allowed"));
   if (trigger == "FROM" || trigger == "MAINTAINER")
-    return fail(bad(trigger + " isn't allowed as an ONBUILD trigger"));
+    return fail(invalid(trigger + " isn't allowed as an ONBUILD trigger"));
   SourceLine line;
-  line.line = in.line, line.text = in.rest, line.heredocs = in.heredocs;
+  line.line = instruction.line, line.text = instruction.rest, line.heredocs = instruction.heredocs;
   TRYV(parse_instruction(line, escape, name));
   return {};
 }
 
-Parsed check(Instruction& in, const Rule& rule, std::string_view name, char escape) {
-  const std::string word(rule.name);
-  const auto one = [&]() -> Parsed {
-    if (in.rest.empty()) return fail(bad(word + " requires exactly one argument"));
-    in.args = {in.rest};
+Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& syntax, std::string_view name,
+                            char escape) {
+  const std::string keyword(syntax.name);
+  const auto require_one_argument = [&]() -> Parsed {
+    if (instruction.rest.empty()) return fail(invalid(keyword + " requires exactly one argument"));
+    instruction.args = {instruction.rest};
     return {};
   };
-  switch (in.word) {
-    case Word::kFrom:
-      if (in.args.size() != 1 && !(in.args.size() == 3 && lower(in.args[1]) == "as"))
-        return fail(bad("FROM requires either one or three arguments"));
+  switch (instruction.keyword) {
+    case Keyword::kFrom:
+      if (instruction.args.size() != 1 &&
+          !(instruction.args.size() == 3 && lower(instruction.args[1]) == "as"))
+        return fail(invalid("FROM requires either one or three arguments"));
       return {};
-    case Word::kAdd:
-    case Word::kCopy:
-      if (in.args.empty())
-        return fail(bad(word + " requires at least two arguments, but no arguments were provided. Source "
-                               "could not be determined."));
-      if (in.args.size() == 1)
-        return fail(bad(word + " requires at least two arguments, but only one was provided. Destination "
-                               "could not be determined."));
-      if (std::ranges::find(in.heredocs, in.args.back(), &Heredoc::word) != in.heredocs.end())
-        return fail(bad(word + " cannot accept a heredoc as a destination"));
+    case Keyword::kAdd:
+    case Keyword::kCopy:
+      if (instruction.args.empty())
+        return fail(invalid(keyword +
+                            " requires at least two arguments, but no arguments were provided. Source "
+                            "could not be determined."));
+      if (instruction.args.size() == 1)
+        return fail(invalid(keyword +
+                            " requires at least two arguments, but only one was provided. Destination "
+                            "could not be determined."));
+      if (std::ranges::find(instruction.heredocs, instruction.args.back(), &Heredoc::token) !=
+          instruction.heredocs.end())
+        return fail(invalid(keyword + " cannot accept a heredoc as a destination"));
       return {};
-    case Word::kRun:
-    case Word::kCmd:
-    case Word::kEntrypoint:
-      if (in.word == Word::kRun && in.rest.empty()) return fail(bad("RUN requires at least one argument"));
+    case Keyword::kRun:
+    case Keyword::kCmd:
+    case Keyword::kEntrypoint:
+      if (instruction.keyword == Keyword::kRun && instruction.rest.empty())
+        return fail(invalid("RUN requires at least one argument"));
       return {};
-    case Word::kShell:
-      if (!in.exec_form) return fail(bad("SHELL requires the arguments to be in JSON form"));
-      if (in.args.empty()) return fail(bad("SHELL requires at least one argument"));
+    case Keyword::kShell:
+      if (!instruction.exec_form) return fail(invalid("SHELL requires the arguments to be in JSON form"));
+      if (instruction.args.empty()) return fail(invalid("SHELL requires at least one argument"));
       return {};
-    case Word::kExpose:
-    case Word::kVolume:
-      if (in.args.empty()) return fail(bad(word + " requires at least one argument"));
-      if (std::ranges::find(in.args, "") != in.args.end())
-        return fail(bad(word + " specified can not be an empty string"));
+    case Keyword::kExpose:
+    case Keyword::kVolume:
+      if (instruction.args.empty()) return fail(invalid(keyword + " requires at least one argument"));
+      if (std::ranges::find(instruction.args, "") != instruction.args.end())
+        return fail(invalid(keyword + " specified can not be an empty string"));
       return {};
-    case Word::kHealthcheck:
-      return check_healthcheck(in);
-    case Word::kOnbuild:
-      return check_onbuild(in, name, escape);
-    case Word::kMaintainer:
-    case Word::kUser:
-    case Word::kWorkdir:
-    case Word::kStopsignal:
-      return one();
-    case Word::kArg:
-    case Word::kEnv:
-    case Word::kLabel:
+    case Keyword::kHealthcheck:
+      return parse_healthcheck(instruction);
+    case Keyword::kOnbuild:
+      return check_onbuild(instruction, name, escape);
+    case Keyword::kMaintainer:
+    case Keyword::kUser:
+    case Keyword::kWorkdir:
+    case Keyword::kStopsignal:
+      return require_one_argument();
+    case Keyword::kArg:
+    case Keyword::kEnv:
+    case Keyword::kLabel:
       return {};
   }
   return {};
@@ -234,94 +245,96 @@ std::string without_quotes(std::string_view word, char escape) {
   return out;
 }
 
-Parsed take_flag(Instruction& in, const Rule& rule, const std::string& flag) {
-  static const std::set<std::string_view> kSwitches = {"link", "parents", "keep-git-dir", "unpack"};
+Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, const std::string& flag) {
+  static const std::set<std::string_view> kBoolFlags = {"link", "parents", "keep-git-dir", "unpack"};
   const size_t equals = flag.find('=');
   const std::string written = flag.substr(0, equals), key = written.substr(2);
   std::string value = equals == std::string::npos ? "" : flag.substr(equals + 1);
-  if (std::ranges::find(rule.flags, std::string_view(key)) == rule.flags.end()) {
-    const std::vector<std::string> known(rule.flags.begin(), rule.flags.end());
-    return fail(bad("unknown flag: " + written.substr(0, 128) + did_you_mean(key, known)));
+  if (std::ranges::find(syntax.flags, std::string_view(key)) == syntax.flags.end()) {
+    const std::vector<std::string> known(syntax.flags.begin(), syntax.flags.end());
+    return fail(invalid("unknown flag: " + written.substr(0, 128) + did_you_mean(key, known)));
   }
-  const bool is_switch = kSwitches.contains(key);
-  if (equals == std::string::npos ? !is_switch : is_switch && value.empty())
-    return fail(bad("missing a value on flag: " + written));
-  const auto same = [&key](const auto& other) { return other.first == key; };
-  if (key != "mount" && key != "exclude" && std::ranges::any_of(in.flags, same))
-    return fail(bad("duplicate flag specified: " + written));
-  if (is_switch) {
+  const bool is_bool = kBoolFlags.contains(key);
+  if (equals == std::string::npos ? !is_bool : is_bool && value.empty())
+    return fail(invalid("missing a value on flag: " + written));
+  const auto has_same_name = [&key](const auto& other) { return other.first == key; };
+  if (key != "mount" && key != "exclude" && std::ranges::any_of(instruction.flags, has_same_name))
+    return fail(invalid("duplicate flag specified: " + written));
+  if (is_bool) {
     const std::string word = equals == std::string::npos ? "true" : lower(value);
     if (word != "true" && word != "false")
-      return fail(bad("expecting boolean value for flag " + written + ", not: " + value.substr(0, 64)));
+      return fail(invalid("expecting boolean value for flag " + written + ", not: " + value.substr(0, 64)));
     value = word;
   }
-  in.flags.emplace_back(key, std::move(value));
+  instruction.flags.emplace_back(key, std::move(value));
   return {};
 }
 
 // Flags stand before everything else; "--" ends them. What a program is given has none.
-Parsed take_flags(Instruction& in, const Rule& rule, std::string_view& rest, char escape) {
-  const bool program = in.word == Word::kCmd || in.word == Word::kEntrypoint;
-  while (!program && rest.starts_with("--")) {
-    const std::string word = dockerfile_words(rest, escape)[0];
+Parsed parse_flags(Instruction& instruction, const InstructionSyntax& syntax, std::string_view& rest,
+                   char escape) {
+  const bool is_command = instruction.keyword == Keyword::kCmd || instruction.keyword == Keyword::kEntrypoint;
+  while (!is_command && rest.starts_with("--")) {
+    const std::string word = split_dockerfile_words(rest, escape)[0];
     rest.remove_prefix(word.size());
-    while (!rest.empty() && blank(rest[0])) rest.remove_prefix(1);
+    while (!rest.empty() && is_blank(rest[0])) rest.remove_prefix(1);
     if (word == "--") return {};
-    TRYV(take_flag(in, rule, without_quotes(word, escape)));
+    TRYV(parse_flag(instruction, syntax, without_quotes(word, escape)));
   }
   return {};
 }
 
-Parsed take_arguments_by_form(Instruction& in, const Rule& rule, char escape) {
-  const std::string word(rule.name);
-  switch (rule.form) {
-    case Form::kPairs:
-      return take_pairs(in, word, escape);
-    case Form::kArguments:
-      return take_arguments(in, escape);
-    case Form::kText:
+Parsed parse_arguments(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
+  const std::string keyword(syntax.name);
+  switch (syntax.form) {
+    case ArgumentForm::kPairs:
+      return parse_key_value_pairs(instruction, keyword, escape);
+    case ArgumentForm::kArguments:
+      return parse_arg_declarations(instruction, escape);
+    case ArgumentForm::kText:
       return {};
-    case Form::kWords:
-      in.args = dockerfile_words(in.rest, escape);
+    case ArgumentForm::kWords:
+      instruction.args = split_dockerfile_words(instruction.rest, escape);
       return {};
-    case Form::kShellOrExec:
-    case Form::kWordsOrExec:
+    case ArgumentForm::kShellOrExec:
+    case ArgumentForm::kWordsOrExec:
       break;
   }
-  if (in.heredocs.empty()) {
-    TRY(auto list, json_strings(in.rest));
-    in.exec_form = list.has_value();
-    if (list) in.args = std::move(*list);
+  if (instruction.heredocs.empty()) {
+    TRY(auto list, parse_json_strings(instruction.rest));
+    instruction.exec_form = list.has_value();
+    if (list) instruction.args = std::move(*list);
   }
-  if (in.exec_form) return {};
-  if (rule.form == Form::kShellOrExec)
-    in.args = {in.rest};
+  if (instruction.exec_form) return {};
+  if (syntax.form == ArgumentForm::kShellOrExec)
+    instruction.args = {instruction.rest};
   else
-    in.args = dockerfile_words(in.rest, escape);
+    instruction.args = split_dockerfile_words(instruction.rest, escape);
   return {};
 }
 
-Result<Instruction> parse_one(const SourceLine& line, char escape, std::string_view name) {
-  Instruction in;
-  in.line = line.line;
-  in.heredocs = line.heredocs;
+Result<Instruction> parse_instruction_text(const SourceLine& line, char escape, std::string_view name) {
+  Instruction instruction;
+  instruction.line = line.line;
+  instruction.heredocs = line.heredocs;
   std::string_view rest = line.text;
   const std::string written(next_word(rest));
-  const std::string word = upper(written);
-  const auto rule = std::ranges::find(rules(), std::string_view(word), &Rule::name);
-  if (rule == rules().end())
-    return fail(
-        bad("unknown instruction: " + written.substr(0, 128) + did_you_mean(word, instruction_names())));
-  in.word = rule->word;
-  in.text = word + (rest.empty() ? "" : " " + std::string(rest));
-  TRYV(take_flags(in, *rule, rest, escape));
-  in.rest = rest;
-  TRYV(take_arguments_by_form(in, *rule, escape));
-  TRYV(check(in, *rule, name, escape));
-  return in;
+  const std::string keyword = upper(written);
+  const auto syntax =
+      std::ranges::find(instruction_syntaxes(), std::string_view(keyword), &InstructionSyntax::name);
+  if (syntax == instruction_syntaxes().end())
+    return fail(invalid("unknown instruction: " + written.substr(0, 128) +
+                        did_you_mean(keyword, instruction_names())));
+  instruction.keyword = syntax->keyword;
+  instruction.text = keyword + (rest.empty() ? "" : " " + std::string(rest));
+  TRYV(parse_flags(instruction, *syntax, rest, escape));
+  instruction.rest = rest;
+  TRYV(parse_arguments(instruction, *syntax, escape));
+  TRYV(validate_instruction(instruction, *syntax, name, escape));
+  return instruction;
 }
 
-bool valid_stage_name(const std::string& name) {
+bool is_valid_stage_name(const std::string& name) {
   if (name.empty() || !std::islower(static_cast<unsigned char>(name[0]))) return false;
   return std::ranges::all_of(name, [](unsigned char c) {
     return std::islower(c) || std::isdigit(c) || c == '-' || c == '_' || c == '.';
@@ -336,13 +349,16 @@ std::string Instruction::flag(std::string_view name) const {
   return "";
 }
 
-std::string_view word_name(Word word) { return std::ranges::find(rules(), word, &Rule::word)->name; }
+std::string_view keyword_name(Keyword keyword) {
+  return std::ranges::find(instruction_syntaxes(), keyword, &InstructionSyntax::keyword)->name;
+}
 
 Result<Instruction> parse_instruction(const SourceLine& line, char escape, std::string_view name) {
-  auto in = parse_one(line, escape, name);
-  const std::string place = std::string(name) + ":" + std::to_string(line.line);
-  if (!in && !in.error().message.starts_with(place)) return fail(wrap(place, in.error()));
-  return in;
+  auto instruction = parse_instruction_text(line, escape, name);
+  const std::string location = std::string(name) + ":" + std::to_string(line.line);
+  if (!instruction && !instruction.error().message.starts_with(location))
+    return fail(wrap(location, instruction.error()));
+  return instruction;
 }
 
 Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name) {
@@ -350,30 +366,31 @@ Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name
   Dockerfile out;
   out.escape = source.escape, out.warnings = std::move(source.warnings);
   for (const auto& line : source.lines) {
-    TRY(auto in, parse_instruction(line, out.escape, name));
-    const auto at = [&](std::string message) {
-      return fail(bad(std::string(name) + ":" + std::to_string(in.line) + ": " + std::move(message)));
+    TRY(auto instruction, parse_instruction(line, out.escape, name));
+    const auto error_at = [&](std::string message) {
+      return fail(
+          invalid(std::string(name) + ":" + std::to_string(instruction.line) + ": " + std::move(message)));
     };
-    if (in.word == Word::kFrom) {
+    if (instruction.keyword == Keyword::kFrom) {
       Stage stage;
-      stage.base = in.args[0];
-      if (in.args.size() == 3) {
-        stage.name = lower(in.args[2]);
-        if (!valid_stage_name(stage.name))
-          return at("invalid name for build stage: \"" + in.args[2] +
-                    "\", name can't start with a number or contain symbols");
+      stage.base = instruction.args[0];
+      if (instruction.args.size() == 3) {
+        stage.name = lower(instruction.args[2]);
+        if (!is_valid_stage_name(stage.name))
+          return error_at("invalid name for build stage: \"" + instruction.args[2] +
+                          "\", name can't start with a number or contain symbols");
       }
-      stage.from = std::move(in);
+      stage.from = std::move(instruction);
       out.stages.push_back(std::move(stage));
     } else if (!out.stages.empty()) {
-      out.stages.back().steps.push_back(std::move(in));
-    } else if (in.word == Word::kArg) {
-      out.arguments.push_back(std::move(in));
+      out.stages.back().steps.push_back(std::move(instruction));
+    } else if (instruction.keyword == Keyword::kArg) {
+      out.arguments.push_back(std::move(instruction));
     } else {
-      return at("no build stage in current context");
+      return error_at("no build stage in current context");
     }
   }
-  if (out.stages.empty()) return fail(bad("dockerfile contains no stages to build"));
+  if (out.stages.empty()) return fail(invalid("dockerfile contains no stages to build"));
   return out;
 }
 

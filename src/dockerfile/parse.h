@@ -8,7 +8,7 @@
 
 namespace panal {
 
-enum class Word {
+enum class Keyword {
   kAdd,
   kArg,
   kCmd,
@@ -30,7 +30,7 @@ enum class Word {
 };
 
 struct Instruction {
-  Word word = Word::kRun;
+  Keyword keyword = Keyword::kRun;
   int line = 0;
   std::string
       text;  // "RUN make": the name in capitals, then the rest as written, here-documents' contents left out
@@ -63,6 +63,6 @@ struct Dockerfile {
 Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name = "Dockerfile");
 /// One instruction by itself: an ONBUILD trigger, or a `changes` entry of commit and import.
 Result<Instruction> parse_instruction(const SourceLine& line, char escape, std::string_view name);
-std::string_view word_name(Word word);
+std::string_view keyword_name(Keyword keyword);
 
 }  // namespace panal

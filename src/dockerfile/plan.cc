@@ -11,56 +11,57 @@
 
 namespace panal {
 
-std::optional<size_t> stage_named(const Dockerfile& file, const std::string& name, size_t at) {
-  const std::string wanted = lower(name);
-  for (size_t i = std::min(at, file.stages.size()); i-- > 0;)
-    if (!wanted.empty() && file.stages[i].name == wanted) return i;
+std::optional<size_t> find_stage(const Dockerfile& file, const std::string& name, size_t stage_index) {
+  const std::string lower_name = lower(name);
+  for (size_t i = std::min(stage_index, file.stages.size()); i-- > 0;)
+    if (!lower_name.empty() && file.stages[i].name == lower_name) return i;
   const auto number = parse_int(name);
-  if (number && *number >= 0 && static_cast<size_t>(*number) < at) return static_cast<size_t>(*number);
+  if (number && *number >= 0 && static_cast<size_t>(*number) < stage_index)
+    return static_cast<size_t>(*number);
   return std::nullopt;
 }
 
-std::optional<size_t> stage_of_base(const Dockerfile& file, const std::string& base, size_t at) {
-  const std::string wanted = lower(base);
-  for (size_t i = at; i-- > 0;)
-    if (!wanted.empty() && file.stages[i].name == wanted) return i;
+std::optional<size_t> find_base_stage(const Dockerfile& file, const std::string& base, size_t stage_index) {
+  const std::string lower_name = lower(base);
+  for (size_t i = stage_index; i-- > 0;)
+    if (!lower_name.empty() && file.stages[i].name == lower_name) return i;
   return std::nullopt;
 }
 
 static Result<size_t> find_target(const Dockerfile& file, const std::string& target) {
   if (target.empty()) return file.stages.size() - 1;
-  if (const auto found = stage_named(file, target, file.stages.size())) return *found;
+  if (const auto found = find_stage(file, target, file.stages.size())) return *found;
   std::vector<std::string> names;
   for (const auto& stage : file.stages) names.push_back(stage.name);
   return fail(Code::kInvalid, "target stage \"" + target.substr(0, 128) + "\" could not be found" +
                                   did_you_mean(lower(target), names));
 }
 
-const std::vector<std::string>& platform_names() {
+const std::vector<std::string>& platform_arg_names() {
   static const std::vector<std::string> kNames = {
       "BUILDPLATFORM", "BUILDOS",         "BUILDOSVERSION", "BUILDARCH",     "BUILDVARIANT", "TARGETPLATFORM",
       "TARGETOS",      "TARGETOSVERSION", "TARGETARCH",     "TARGETVARIANT", "TARGETSTAGE"};
   return kNames;
 }
 
-std::vector<std::string> global_names(const Dockerfile& file) {
-  std::vector<std::string> out = platform_names();
-  for (const auto& in : file.arguments)
-    for (const auto& [name, value] : in.pairs) out.push_back(name);
+std::vector<std::string> global_arg_names(const Dockerfile& file) {
+  std::vector<std::string> out = platform_arg_names();
+  for (const auto& instruction : file.arguments)
+    for (const auto& [name, value] : instruction.pairs) out.push_back(name);
   return out;
 }
 
 // What a step takes files from: names or numbers of stages, images; "" is the context.
-static Result<std::vector<std::string>> sources_of(const Instruction& step) {
+static Result<std::vector<std::string>> step_sources(const Instruction& step) {
   std::vector<std::string> out;
-  if (step.word == Word::kCopy) {
+  if (step.keyword == Keyword::kCopy) {
     out.push_back(step.flag("from"));
     if (out.back().contains('$'))
       return fail(Code::kInvalid,
                   "variable expansion is not supported for --from, define a new stage with FROM using ARG "
                   "from global scope as a workaround");
   }
-  if (step.word != Word::kRun) return out;
+  if (step.keyword != Keyword::kRun) return out;
   for (const auto& [flag, value] : step.flags) {
     if (flag != "mount") continue;
     auto mount = parse_run_mount(value);
@@ -75,28 +76,28 @@ static Result<std::vector<std::string>> sources_of(const Instruction& step) {
 
 // One word of COPY or ADD, or a mount's source, as a path below the context; nullopt: it may be anything
 // there.
-static std::optional<std::string> context_path(const std::string& word, char escape) {
-  if (word.contains('$') || word.contains("**")) return std::nullopt;
-  const auto path = expand_word(word, escape, [](const std::string&) { return std::nullopt; });
+static std::optional<std::string> context_path(const std::string& source, char escape) {
+  if (source.contains('$') || source.contains("**")) return std::nullopt;
+  const auto path = expand_word(source, escape, [](const std::string&) { return std::nullopt; });
   const std::string clean = path ? clean_path(*path) : "";
   return clean.empty() ? std::nullopt : std::optional(clean);
 }
 
-static bool take_context_paths(const Instruction& step, char escape, std::set<std::string>& out) {
-  std::vector<std::string> words;
-  if ((step.word == Word::kCopy || step.word == Word::kAdd) && step.flag("from").empty())
+static bool collect_context_paths(const Instruction& step, char escape, std::set<std::string>& out) {
+  std::vector<std::string> sources;
+  if ((step.keyword == Keyword::kCopy || step.keyword == Keyword::kAdd) && step.flag("from").empty())
     for (size_t i = 0; i + 1 < step.args.size(); ++i)
-      if (std::ranges::find(step.heredocs, step.args[i], &Heredoc::word) == step.heredocs.end() &&
+      if (std::ranges::find(step.heredocs, step.args[i], &Heredoc::token) == step.heredocs.end() &&
           !step.args[i].contains("://"))
-        words.push_back(step.args[i]);
+        sources.push_back(step.args[i]);
   for (const auto& [flag, value] : step.flags) {
-    if (step.word != Word::kRun || flag != "mount") continue;
+    if (step.keyword != Keyword::kRun || flag != "mount") continue;
     const auto mount = parse_run_mount(value);
     if (!mount || value.contains('$')) return false;
-    if (mount->type == RunMount::Type::kBind && mount->from.empty()) words.push_back(mount->source);
+    if (mount->type == RunMount::Type::kBind && mount->from.empty()) sources.push_back(mount->source);
   }
-  for (const auto& word : words) {
-    auto path = context_path(word, escape);
+  for (const auto& source : sources) {
+    auto path = context_path(source, escape);
     if (!path) return false;
     out.insert(std::move(*path));
   }
@@ -106,66 +107,72 @@ static bool take_context_paths(const Instruction& step, char escape, std::set<st
 std::optional<std::vector<std::string>> context_paths(const Dockerfile& file, const BuildPlan& plan) {
   std::set<std::string> out;
   for (size_t i = 0; i < file.stages.size(); ++i) {
-    if (!plan.stages[i].wanted) continue;
+    if (!plan.stages[i].needed) continue;
     for (const auto& step : file.stages[i].steps)
-      if (!take_context_paths(step, file.escape, out)) return std::nullopt;
+      if (!collect_context_paths(step, file.escape, out)) return std::nullopt;
   }
   return std::vector<std::string>(out.begin(), out.end());
 }
 
-static void need(StagePlan& plan, std::optional<size_t> stage) {
-  if (stage && std::ranges::find(plan.needs, *stage) == plan.needs.end()) plan.needs.push_back(*stage);
+static void add_dependency(StagePlan& plan, std::optional<size_t> stage) {
+  if (stage && std::ranges::find(plan.dependencies, *stage) == plan.dependencies.end())
+    plan.dependencies.push_back(*stage);
 }
 
 // A source that is a stage, but none before `at`, is no image of that name: an error in Docker's words.
-static Result<> check_order(const Dockerfile& file, const Instruction& step, const std::string& source,
-                            size_t at) {
-  const bool copy = step.word == Word::kCopy;
-  if (source.empty() || stage_named(file, source, at)) return {};
+static Result<> check_stage_order(const Dockerfile& file, const Instruction& step, const std::string& source,
+                                  size_t stage_index) {
+  const bool is_copy = step.keyword == Keyword::kCopy;
+  if (source.empty() || find_stage(file, source, stage_index)) return {};
   const auto index = parse_int(source);
-  if (copy && index && (*index < 0 || static_cast<size_t>(*index) >= file.stages.size()))
+  if (is_copy && index && (*index < 0 || static_cast<size_t>(*index) >= file.stages.size()))
     return fail(Code::kInvalid, "invalid stage index " + source);
-  if (!stage_named(file, source, file.stages.size()) || (index && !copy)) return {};
-  const std::string& own = file.stages[at].name;
-  const std::string here = own.empty() ? "stage-" + std::to_string(at) : own;
-  return fail(Code::kInvalid, copy ? "cannot copy from stage \"" + source +
-                                         "\", it needs to be defined before current stage \"" + here + "\""
-                                   : "cannot mount from stage \"" + source +
-                                         "\", stage needs to be defined before current command");
+  if (!find_stage(file, source, file.stages.size()) || (index && !is_copy)) return {};
+  const std::string& stage_name = file.stages[stage_index].name;
+  const std::string current_stage = stage_name.empty() ? "stage-" + std::to_string(stage_index) : stage_name;
+  return fail(Code::kInvalid, is_copy ? "cannot copy from stage \"" + source +
+                                            "\", it needs to be defined before current stage \"" +
+                                            current_stage + "\""
+                                      : "cannot mount from stage \"" + source +
+                                            "\", stage needs to be defined before current command");
 }
 
-static Result<> plan_base(const Dockerfile& file, size_t at, const Variables& globals, StagePlan& plan) {
-  const Stage& stage = file.stages[at];
+static Result<> plan_base(const Dockerfile& file, size_t stage_index, const Variables& globals,
+                          StagePlan& plan) {
+  const Stage& stage = file.stages[stage_index];
   std::vector<std::string> unknown;
-  const Variables look = [&](const std::string& name) {
+  const Variables lookup = [&](const std::string& name) {
     auto value = globals(name);
     if (!value) unknown.push_back(name);
     return value;
   };
-  TRY(plan.base, expand_word(stage.base, file.escape, look));
+  TRY(plan.base, expand_word(stage.base, file.escape, lookup));
   if (plan.base.empty())
     return fail(Code::kInvalid, "base name (" + stage.base.substr(0, 128) + ") should not be blank");
   unknown.clear();
   const std::string platform = stage.from.flag("platform");
-  TRY(plan.platform, expand_word(platform, file.escape, look));
-  const auto meant = [&] { return unknown.empty() ? "" : did_you_mean(unknown[0], global_names(file)); };
+  TRY(plan.platform, expand_word(platform, file.escape, lookup));
+  const auto suggestion = [&] {
+    return unknown.empty() ? "" : did_you_mean(unknown[0], global_arg_names(file));
+  };
   if (!platform.empty() && plan.platform.empty())
-    return fail(Code::kInvalid, "empty platform value from expression " + platform.substr(0, 128) + meant());
+    return fail(Code::kInvalid,
+                "empty platform value from expression " + platform.substr(0, 128) + suggestion());
   if (const auto parsed = parse_platform(plan.platform); !parsed)
     return fail(Code::kInvalid, "failed to parse platform " + platform.substr(0, 128) + ": " +
-                                    parsed.error().message + meant());
-  plan.base_stage = stage_of_base(file, plan.base, at);
-  need(plan, plan.base_stage);
+                                    parsed.error().message + suggestion());
+  plan.base_stage = find_base_stage(file, plan.base, stage_index);
+  add_dependency(plan, plan.base_stage);
   return {};
 }
 
 // The stage's own steps, and what its base has left for it.
-static Result<std::vector<Instruction>> steps_of(const Dockerfile& file, size_t at, const StagePlan& plan,
-                                                 std::string_view name) {
-  std::vector<Instruction> out = file.stages[at].steps;
+static Result<std::vector<Instruction>> steps_with_triggers(const Dockerfile& file, size_t stage_index,
+                                                            const StagePlan& plan, std::string_view name) {
+  std::vector<Instruction> out = file.stages[stage_index].steps;
   if (!plan.base_stage) return out;
   for (const auto& step : file.stages[*plan.base_stage].steps) {
-    if (step.word != Word::kOnbuild) continue;
+    if (step.keyword != Keyword::kOnbuild) continue;
     TRY(Instruction trigger, parse_instruction({step.line, step.rest, step.heredocs}, file.escape, name));
     out.push_back(std::move(trigger));
   }
@@ -173,40 +180,41 @@ static Result<std::vector<Instruction>> steps_of(const Dockerfile& file, size_t 
 }
 
 Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, const Variables& globals,
-                             std::string_view name, Stages stages) {
+                             std::string_view name, StageSelection selection) {
   BuildPlan out;
   out.stages.resize(file.stages.size());
   TRY(out.target, find_target(file, target));
-  const auto placed = [name](int line, Error error) {
+  const auto error_at = [name](int line, Error error) {
     return fail(wrap(std::string(name) + ":" + std::to_string(line), std::move(error)));
   };
-  std::vector<size_t> open;
+  std::vector<size_t> pending;
   for (size_t i = 0; i < out.target; ++i)
-    if (stages == Stages::kAlsoUnnamed && file.stages[i].name.empty()) open.push_back(i);
-  open.push_back(out.target);
-  while (!open.empty()) {
-    const size_t at = open.back();
-    open.pop_back();
-    StagePlan& plan = out.stages[at];
-    if (std::exchange(plan.wanted, true)) continue;
-    if (auto done = plan_base(file, at, globals, plan); !done)
-      return placed(file.stages[at].from.line, done.error());
-    TRY(const auto steps, steps_of(file, at, plan, name));
+    if (selection == StageSelection::kAlsoUnnamed && file.stages[i].name.empty()) pending.push_back(i);
+  pending.push_back(out.target);
+  while (!pending.empty()) {
+    const size_t stage_index = pending.back();
+    pending.pop_back();
+    StagePlan& plan = out.stages[stage_index];
+    if (std::exchange(plan.needed, true)) continue;
+    if (auto result = plan_base(file, stage_index, globals, plan); !result)
+      return error_at(file.stages[stage_index].from.line, result.error());
+    TRY(const auto steps, steps_with_triggers(file, stage_index, plan, name));
     for (const auto& step : steps) {
-      const auto sources = sources_of(step);
-      if (!sources) return placed(step.line, sources.error());
+      const auto sources = step_sources(step);
+      if (!sources) return error_at(step.line, sources.error());
       for (const auto& source : *sources) {
-        if (auto done = check_order(file, step, source, at); !done) return placed(step.line, done.error());
-        need(plan, stage_named(file, source, at));
+        if (auto result = check_stage_order(file, step, source, stage_index); !result)
+          return error_at(step.line, result.error());
+        add_dependency(plan, find_stage(file, source, stage_index));
       }
     }
-    open.insert(open.end(), plan.needs.begin(), plan.needs.end());
+    pending.insert(pending.end(), plan.dependencies.begin(), plan.dependencies.end());
   }
-  out.steps = static_cast<int>(file.arguments.size());
+  out.step_count = static_cast<int>(file.arguments.size());
   for (size_t i = 0; i < out.stages.size(); ++i) {
-    if (!out.stages[i].wanted) continue;
-    out.stages[i].first_step = out.steps + 1;
-    out.steps += 1 + static_cast<int>(file.stages[i].steps.size());
+    if (!out.stages[i].needed) continue;
+    out.stages[i].first_step = out.step_count + 1;
+    out.step_count += 1 + static_cast<int>(file.stages[i].steps.size());
   }
   return out;
 }

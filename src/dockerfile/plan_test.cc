@@ -23,16 +23,16 @@ TEST_CASE("only the stages that the target needs are built, and counted") {
   REQUIRE(p.has_value());
   CHECK(p->target == 3);
   CHECK(p->stages[0].base == "alpine:3");
-  CHECK((p->stages[0].wanted && !p->stages[1].wanted && p->stages[2].wanted && p->stages[3].wanted));
+  CHECK((p->stages[0].needed && !p->stages[1].needed && p->stages[2].needed && p->stages[3].needed));
   CHECK(p->stages[2].base_stage == 0);
-  CHECK(p->stages[2].needs == std::vector<size_t>{0});
-  CHECK(p->stages[3].needs == std::vector<size_t>{2, 0});
-  CHECK(p->steps == 1 + 2 + 2 + 3);
+  CHECK(p->stages[2].dependencies == std::vector<size_t>{0});
+  CHECK(p->stages[3].dependencies == std::vector<size_t>{2, 0});
+  CHECK(p->step_count == 1 + 2 + 2 + 3);
   CHECK(p->stages[0].first_step == 2);
   CHECK(p->stages[2].first_step == 4);
   p = plan(text, "TWO");
   REQUIRE(p.has_value());
-  CHECK((p->target == 2 && p->steps == 5 && !p->stages[3].wanted));
+  CHECK((p->target == 2 && p->step_count == 5 && !p->stages[3].needed));
   CHECK(plan(text, "1")->target == 1);
   CHECK(plan(text, "nothere").error().message == "target stage \"nothere\" could not be found");
 }
@@ -41,7 +41,7 @@ TEST_CASE("a stage's name is an image's outside of what comes before it") {
   const auto p = plan("FROM b AS a\nFROM a AS b\nCOPY --from=c /x /\n");
   REQUIRE(p.has_value());
   CHECK(!p->stages[0].base_stage);
-  CHECK(p->stages[1].needs == std::vector<size_t>{0});
+  CHECK(p->stages[1].dependencies == std::vector<size_t>{0});
   CHECK(plan("FROM $NOT\n").error().message == "Dockerfile:1: base name ($NOT) should not be blank");
 }
 
@@ -60,7 +60,7 @@ TEST_CASE("a stage that comes later is no image") {
 TEST_CASE("of two stages of one name the later one counts") {
   const auto p = plan("FROM b AS a\nFROM b AS a\nFROM a\nCOPY --from=a /x /\n");
   REQUIRE(p.has_value());
-  CHECK(p->stages[2].needs == std::vector<size_t>{1});
+  CHECK(p->stages[2].dependencies == std::vector<size_t>{1});
   CHECK(plan("FROM b AS a\nFROM b AS a\nFROM b\n", "a")->target == 1);
 }
 
@@ -77,7 +77,7 @@ TEST_CASE("what a stage's ONBUILD copies from is built for those that begin with
       "FROM b AS src\nRUN a\nFROM b AS base\nONBUILD COPY --from=src /x /\nFROM base AS mid\nFROM scratch\n"
       "COPY --from=mid /x /\n");
   REQUIRE(p.has_value());
-  CHECK(p->stages[2].needs == std::vector<size_t>{1, 0});
+  CHECK(p->stages[2].dependencies == std::vector<size_t>{1, 0});
 }
 
 TEST_CASE("where files come from is said without variables, and mounts are read before anything is built") {

@@ -8,23 +8,23 @@
 
 namespace panal {
 
-static constexpr size_t kMostText = 4 << 20, kMostLines = 100'000, kMostHeredocs = 64;
+static constexpr size_t kMaxDockerfileTextBytes = 4 << 20, kMaxLines = 100'000, kMaxHeredocs = 64;
 
-static bool blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\v' || c == '\f'; }
+static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\v' || c == '\f'; }
 static std::string_view trim_left(std::string_view text) {
-  while (!text.empty() && blank(text[0])) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text[0])) text.remove_prefix(1);
   return text;
 }
 static std::string_view trim_right(std::string_view text) {
-  while (!text.empty() && blank(text.back())) text.remove_suffix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
 }
-static Error at(std::string_view name, size_t line, std::string message) {
+static Error error_at(std::string_view name, size_t line, std::string message) {
   return {Code::kInvalid, std::string(name) + ":" + std::to_string(line) + ": " + std::move(message)};
 }
 
 // "# escape=`": {key, value}, or nothing when the line is no directive.
-static std::optional<std::pair<std::string, std::string>> directive(std::string_view line) {
+static std::optional<std::pair<std::string, std::string>> parse_directive(std::string_view line) {
   line = trim_right(trim_left(line));
   if (!line.starts_with('#')) return std::nullopt;
   line = trim_left(line.substr(1));
@@ -39,7 +39,7 @@ static std::optional<std::pair<std::string, std::string>> directive(std::string_
 }
 
 // Whether the line goes on: it ends in an escape that is not itself escaped. Cuts it off.
-static bool continues(std::string_view& line, char escape) {
+static bool strip_continuation(std::string_view& line, char escape) {
   const auto end = trim_right(line);
   if (end.empty() || end.back() != escape) return false;
   if (end.size() > 1 && end[end.size() - 2] == escape) return false;
@@ -59,16 +59,16 @@ static size_t word_end(std::string_view text, size_t i, char escape) {
       quote = c == quote ? 0 : quote;
     else if (c == '"' || c == '\'')
       quote = c;
-    else if (blank(c))
+    else if (is_blank(c))
       break;
   }
   return i;
 }
 
-std::vector<std::string> dockerfile_words(std::string_view text, char escape) {
+std::vector<std::string> split_dockerfile_words(std::string_view text, char escape) {
   std::vector<std::string> out;
   for (size_t i = 0; i < text.size();) {
-    if (blank(text[i])) {
+    if (is_blank(text[i])) {
       ++i;
       continue;
     }
@@ -79,20 +79,20 @@ std::vector<std::string> dockerfile_words(std::string_view text, char escape) {
   return out;
 }
 
-static bool digit(char c) { return c >= '0' && c <= '9'; }
+static bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 // "3<<-'EOT'": a here-document's beginning. `strip`: tabs at the lines' beginning go.
-static std::optional<Heredoc> heredoc_word(const std::string& word, bool& strip) {
+static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool& strip_tabs) {
   size_t i = 0;
-  while (i < word.size() && digit(word[i])) ++i;
+  while (i < word.size() && is_digit(word[i])) ++i;
   if (i > 3 || word.compare(i, 2, "<<") != 0) return std::nullopt;
   Heredoc out;
-  out.word = word;
+  out.token = word;
   if (i > 0) out.descriptor = static_cast<int>(*parse_int(word.substr(0, i)));
   i += 2;
-  strip = i < word.size() && word[i] == '-';
-  if (strip) ++i;
-  while (i < word.size() && blank(word[i])) ++i;
+  strip_tabs = i < word.size() && word[i] == '-';
+  if (strip_tabs) ++i;
+  while (i < word.size() && is_blank(word[i])) ++i;
   for (char quote = 0; i < word.size(); ++i) {
     const char c = word[i];
     if (quote ? c == quote : c == '"' || c == '\'')
@@ -109,10 +109,10 @@ static std::optional<Heredoc> heredoc_word(const std::string& word, bool& strip)
   return out;
 }
 
-// As dockerfile_words; of "<< EOT" and "<<- EOT" both parts are one word.
-static std::vector<std::string> words_with_heredocs(std::string_view text, char escape) {
+// As split_dockerfile_words; of "<< EOT" and "<<- EOT" both parts are one word.
+static std::vector<std::string> split_heredoc_words(std::string_view text, char escape) {
   std::vector<std::string> out;
-  for (const auto& word : dockerfile_words(text, escape)) {
+  for (const auto& word : split_dockerfile_words(text, escape)) {
     const std::string_view last = out.empty() ? "" : std::string_view(out.back());
     const std::string_view opening = last.substr(std::min(last.find_first_not_of("0123456789"), last.size()));
     if (opening == "<<" || opening == "<<-")
@@ -123,7 +123,7 @@ static std::vector<std::string> words_with_heredocs(std::string_view text, char 
   return out;
 }
 
-static bool takes_heredocs(const std::vector<std::string>& words) {
+static bool accepts_heredocs(const std::vector<std::string>& words) {
   size_t i = 0;
   if (!words.empty() && lower(words[0]) == "onbuild") ++i;
   if (i >= words.size()) return false;
@@ -134,18 +134,19 @@ static bool takes_heredocs(const std::vector<std::string>& words) {
 
 // What stands between the line that begins it and the one with its name, from `i` on. Where that one ends as
 // Windows' lines do, so does the file, and the content is Linux' text all the same.
-static bool read_heredoc(const std::vector<std::string_view>& raw, size_t& i, bool strip, Heredoc& doc) {
+static bool read_heredoc(const std::vector<std::string_view>& raw_lines, size_t& i, bool strip_tabs,
+                         Heredoc& heredoc) {
   std::vector<std::string_view> lines;
-  for (; i < raw.size(); lines.push_back(raw[i++])) {
-    std::string_view end = raw[i];
-    if (strip) end.remove_prefix(std::min(end.find_first_not_of('\t'), end.size()));
-    const bool windows = end.ends_with('\r');
-    if (windows) end.remove_suffix(1);
-    if (end != doc.name) continue;
+  for (; i < raw_lines.size(); lines.push_back(raw_lines[i++])) {
+    std::string_view end = raw_lines[i];
+    if (strip_tabs) end.remove_prefix(std::min(end.find_first_not_of('\t'), end.size()));
+    const bool has_crlf = end.ends_with('\r');
+    if (has_crlf) end.remove_suffix(1);
+    if (end != heredoc.name) continue;
     for (std::string_view line : lines) {
-      if (strip) line.remove_prefix(std::min(line.find_first_not_of('\t'), line.size()));
-      if (windows && line.ends_with('\r')) line.remove_suffix(1);
-      doc.content.append(line).append("\n");
+      if (strip_tabs) line.remove_prefix(std::min(line.find_first_not_of('\t'), line.size()));
+      if (has_crlf && line.ends_with('\r')) line.remove_suffix(1);
+      heredoc.content.append(line).append("\n");
     }
     ++i;
     return true;
@@ -154,99 +155,102 @@ static bool read_heredoc(const std::vector<std::string_view>& raw, size_t& i, bo
 }
 
 // Parser directives stand before everything else. Returns the first line that is none.
-static Result<size_t> read_directives(const std::vector<std::string_view>& raw, std::string_view name,
+static Result<size_t> read_directives(const std::vector<std::string_view>& raw_lines, std::string_view name,
                                       char& escape) {
   std::vector<std::string> seen;
-  for (size_t i = 0; i < raw.size(); ++i) {
-    const auto found = directive(raw[i]);
+  for (size_t i = 0; i < raw_lines.size(); ++i) {
+    const auto found = parse_directive(raw_lines[i]);
     if (!found || (found->first != "escape" && found->first != "syntax" && found->first != "check")) return i;
     if (std::ranges::find(seen, found->first) != seen.end())
-      return fail(at(name, i + 1, "only one " + found->first + " parser directive can be used"));
+      return fail(error_at(name, i + 1, "only one " + found->first + " parser directive can be used"));
     seen.push_back(found->first);
     if (found->first != "escape") continue;
     if (found->second != "\\" && found->second != "`")
-      return fail(at(name, i + 1, "invalid ESCAPE '" + found->second + "'. Must be ` or \\"));
+      return fail(error_at(name, i + 1, "invalid ESCAPE '" + found->second + "'. Must be ` or \\"));
     escape = found->second[0];
   }
-  return raw.size();
+  return raw_lines.size();
 }
 
 // One line with what continues it, from `i` on.
-static SourceLine read_line(const std::vector<std::string_view>& raw, size_t& i, char escape) {
+static SourceLine read_line(const std::vector<std::string_view>& raw_lines, size_t& i, char escape) {
   SourceLine line;
   line.line = static_cast<int>(i + 1);
-  std::string_view piece = trim_left(raw[i++]);
-  bool more = continues(piece, escape);
-  line.text = more ? piece : trim_right(piece);
-  while (more && i < raw.size()) {
-    piece = raw[i++];
-    if (trim_left(piece).starts_with('#')) continue;
-    if (trim_right(piece).empty()) {
+  std::string_view physical_line = trim_left(raw_lines[i++]);
+  bool continued = strip_continuation(physical_line, escape);
+  line.text = continued ? physical_line : trim_right(physical_line);
+  while (continued && i < raw_lines.size()) {
+    physical_line = raw_lines[i++];
+    if (trim_left(physical_line).starts_with('#')) continue;
+    if (trim_right(physical_line).empty()) {
       line.empty_continuation = true;
       continue;
     }
-    more = continues(piece, escape);
-    line.text += more ? piece : trim_right(piece);
+    continued = strip_continuation(physical_line, escape);
+    line.text += continued ? physical_line : trim_right(physical_line);
   }
   line.last_line = static_cast<int>(i);
   return line;
 }
 
-static Result<> read_heredocs(const std::vector<std::string_view>& raw, size_t& i, char escape,
+static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, size_t& i, char escape,
                               std::string_view name, SourceLine& line) {
-  const auto words = words_with_heredocs(line.text, escape);
-  if (!takes_heredocs(words)) return {};
+  const auto words = split_heredoc_words(line.text, escape);
+  if (!accepts_heredocs(words)) return {};
   for (const auto& word : words) {
-    bool strip = false;
-    auto doc = heredoc_word(word, strip);
-    if (!doc) continue;
-    if (line.heredocs.size() >= kMostHeredocs)
-      return fail(at(name, static_cast<size_t>(line.line), "an instruction can have at most 64 heredocs"));
+    bool strip_tabs = false;
+    auto heredoc = parse_heredoc_token(word, strip_tabs);
+    if (!heredoc) continue;
+    if (line.heredocs.size() >= kMaxHeredocs)
+      return fail(
+          error_at(name, static_cast<size_t>(line.line), "an instruction can have at most 64 heredocs"));
     size_t end = i;
-    if (!read_heredoc(raw, end, strip, *doc)) {
+    if (!read_heredoc(raw_lines, end, strip_tabs, *heredoc)) {
       if (word.contains(' ')) continue;  // the shell's arithmetic: 1 << 2
-      return fail(at(name, static_cast<size_t>(line.line), "unterminated heredoc"));
+      return fail(error_at(name, static_cast<size_t>(line.line), "unterminated heredoc"));
     }
     i = end;
-    line.heredocs.push_back(std::move(*doc));
+    line.heredocs.push_back(std::move(*heredoc));
   }
   return {};
 }
 
 Result<DockerfileSource> read_dockerfile(std::string_view bytes, std::string_view name) {
-  if (bytes.size() > kMostText) return fail(Code::kInvalid, std::string(name) + " is larger than 4 MiB");
-  const auto plain = plain_text(bytes);
+  if (bytes.size() > kMaxDockerfileTextBytes)
+    return fail(Code::kInvalid, std::string(name) + " is larger than 4 MiB");
+  const auto plain = decode_text_file(bytes);
   if (!plain) return fail(wrap(name, plain.error()));
   const std::string_view text = *plain;
   if (text.find('\0') != std::string_view::npos)
     return fail(Code::kInvalid, std::string(name) + ": contains a NUL byte");
-  std::vector<std::string_view> raw;
+  std::vector<std::string_view> raw_lines;
   for (size_t i = 0; i <= text.size();) {
     const size_t end = std::min(text.find('\n', i), text.size());
-    raw.push_back(text.substr(i, end - i));
+    raw_lines.push_back(text.substr(i, end - i));
     i = end + 1;
   }
-  if (raw.size() > kMostLines) return fail(Code::kInvalid, std::string(name) + " has more than 100000 lines");
+  if (raw_lines.size() > kMaxLines)
+    return fail(Code::kInvalid, std::string(name) + " has more than 100000 lines");
   DockerfileSource out;
-  TRY(size_t i, read_directives(raw, name, out.escape));
+  TRY(size_t i, read_directives(raw_lines, name, out.escape));
   std::vector<std::string> comments;
-  while (i < raw.size()) {
-    const auto piece = trim_left(raw[i]);
-    if (piece.starts_with('#')) {
-      const std::string comment(trim(piece.substr(1)));
+  while (i < raw_lines.size()) {
+    const auto physical_line = trim_left(raw_lines[i]);
+    if (physical_line.starts_with('#')) {
+      const std::string comment(trim(physical_line.substr(1)));
       if (comment.empty())
         comments.clear();
       else
         comments.push_back(comment);
     }
-    if (piece.starts_with('#') || piece.empty()) {
+    if (physical_line.starts_with('#') || physical_line.empty()) {
       ++i;
       continue;
     }
-    SourceLine line = read_line(raw, i, out.escape);
+    SourceLine line = read_line(raw_lines, i, out.escape);
     if (line.empty_continuation)
       out.warnings.push_back("[Warning]: Empty continuation line found in:\n    " + line.text);
-    TRYV(read_heredocs(raw, i, out.escape, name, line));
+    TRYV(read_heredocs(raw_lines, i, out.escape, name, line));
     line.comments = std::exchange(comments, {});
     if (!trim(line.text).empty()) out.lines.push_back(std::move(line));
   }

@@ -14,7 +14,7 @@ namespace panal {
 /// One here-document of a RUN, COPY or ADD line.
 struct Heredoc {
   std::string name;     // the delimiter; what COPY takes as the file's name
-  std::string word;     // "<<EOT" as written on the line
+  std::string token;    // "<<EOT" as written on the line
   std::string content;  // with each line's end
   bool expand = true;   // false: the delimiter was quoted
   int descriptor = 0;
@@ -42,6 +42,6 @@ Result<DockerfileSource> read_dockerfile(std::string_view text, std::string_view
 std::map<int, int> last_lines(std::string_view text);
 
 /// Words of a line, quotes and escapes kept: what stands between them belongs to one word.
-std::vector<std::string> dockerfile_words(std::string_view text, char escape);
+std::vector<std::string> split_dockerfile_words(std::string_view text, char escape);
 
 }  // namespace panal

@@ -75,13 +75,14 @@ void check_kernel(const HostFacts& facts, Problems& out) {
 
 void check_installation(const HostFacts& facts, Problems& out) {
   for (const auto& program : facts.missing_programs) {
-    const bool is_ours = program.starts_with("panal");
-    out.push_back({"programs",
-                   fmt::format("The program {} is missing or not executable, so {}.", program,
-                               is_ours ? "images cannot be pulled or unpacked" : "containers cannot start"),
-                   is_ours ? "Install Panal's package file again." : "Install its package.",
-                   {is_ours ? "apt-get install --reinstall ./panal_*.deb"
-                            : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}});
+    const bool is_panal_program = program.starts_with("panal");
+    out.push_back(
+        {"programs",
+         fmt::format("The program {} is missing or not executable, so {}.", program,
+                     is_panal_program ? "images cannot be pulled or unpacked" : "containers cannot start"),
+         is_panal_program ? "Install Panal's package file again." : "Install its package.",
+         {is_panal_program ? "apt-get install --reinstall ./panal_*.deb"
+                           : "apt-get install --reinstall " + (program == "nft" ? "nftables" : program)}});
   }
   if (facts.daemon.lacks_apparmor_parser)
     out.push_back(

@@ -8,10 +8,10 @@
 namespace panal {
 namespace {
 
-using Texts = std::vector<std::string>;
+using Strings = std::vector<std::string>;
 
 std::string failed_checks(const HostFacts& facts) {
-  Texts names;
+  Strings names;
   for (const Problem& problem : check_host(facts)) names.push_back(problem.check);
   return join(names, " ");
 }
@@ -24,9 +24,9 @@ TEST_CASE("doctor: VXLAN is needed only in a swarm") {
   HostFacts facts{.kernel = {.missing_modules = {"vxlan"}}};
   CHECK(failed_checks(facts) == "");
   facts.swarm.node_id = "n1";
-  CHECK(check_host(facts).at(0).commands == Texts{"modprobe vxlan"});
+  CHECK(check_host(facts).at(0).commands == Strings{"modprobe vxlan"});
   facts.kernel.has_module_directory = false;
-  CHECK(check_host(facts).at(0).commands == Texts{"reboot"});
+  CHECK(check_host(facts).at(0).commands == Strings{"reboot"});
 }
 
 TEST_CASE("doctor: the fix for a disabled memory controller depends on the boot loader") {
@@ -77,15 +77,15 @@ TEST_CASE("doctor: the commands that open a port match the node's firewall") {
   const InputFilters::Chain iptables{"ip", "filter", "INPUT"};
   CHECK(commands_to_allow(udp, {}).empty());
   CHECK(commands_to_allow(udp, {.chains = {iptables, {"ip6", "filter", "INPUT"}}}) ==
-        Texts{"iptables -I INPUT -s 192.0.2.1 -p udp --dport 4789 -j ACCEPT"});
+        Strings{"iptables -I INPUT -s 192.0.2.1 -p udp --dport 4789 -j ACCEPT"});
   CHECK(commands_to_allow(udp, {.chains = {iptables}, .ufw = true}) ==
-        Texts{"ufw prepend allow from 192.0.2.1 to any port 4789 proto udp"});
+        Strings{"ufw prepend allow from 192.0.2.1 to any port 4789 proto udp"});
   CHECK(commands_to_allow({"tcp", 2377}, {.chains = {{"inet", "firewalld", "filter_INPUT"}}}) ==
-        Texts{"firewall-cmd --permanent --add-rich-rule='rule priority=-1 family=ipv4 port port=2377 "
-              "protocol=tcp accept'",
-              "firewall-cmd --reload"});
+        Strings{"firewall-cmd --permanent --add-rich-rule='rule priority=-1 family=ipv4 port port=2377 "
+                "protocol=tcp accept'",
+                "firewall-cmd --reload"});
   CHECK(commands_to_allow({"tcp", 7946}, {.chains = {{"inet", "a'$(b)", "in"}}}) ==
-        Texts{"nft insert rule inet 'a'\\''$(b)' in tcp dport 7946 accept"});
+        Strings{"nft insert rule inet 'a'\\''$(b)' in tcp dport 7946 accept"});
 }
 
 }  // namespace panal

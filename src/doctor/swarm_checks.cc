@@ -161,7 +161,7 @@ Problems check_node(const Store& store, const SwarmFacts& facts, const Node& nod
         {"clock",
          fmt::format("The clock is {} {} the other nodes. Logs are out of order, schedules are off, and "
                      "certificates may be rejected.",
-                     go_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(skew))),
+                     format_go_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(skew))),
                      skew > 0s ? "ahead of" : "behind"),
          "Synchronize the clocks of all nodes.",
          {"timedatectl set-ntp true"}});
@@ -175,17 +175,18 @@ Problems check_node(const Store& store, const SwarmFacts& facts, const Node& nod
 }
 
 // A service that is only starting has no error, and is not a problem.
-std::optional<Problem> check_replicas(const Store& store, const Service& service, WaitingReasons& reasons) {
+std::optional<Problem> check_replicas(const Store& store, const Service& service, PendingReasons& reasons) {
   const auto replicas = count_replicas(store, service);
   if (replicas.running >= replicas.desired) return std::nullopt;
   const ClusterTask* newest = nullptr;
-  for (const auto& id : store.by.tasks_of(service.meta.id)) {
+  for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
     const TaskState state = task.status.state;
-    const bool is_stuck = state == TaskState::kPending && task.desired <= TaskState::kRunning;
+    const bool is_stuck = state == TaskState::kPending && task.desired_state <= TaskState::kRunning;
     const bool has_failed = state == TaskState::kFailed || state == TaskState::kRejected;
     if (task.spec_version != service.spec_version || task.status.error.empty()) continue;
-    if ((is_stuck || has_failed) && (!newest || newest->meta.born < task.meta.born)) newest = &task;
+    if ((is_stuck || has_failed) && (!newest || newest->meta.create_index < task.meta.create_index))
+      newest = &task;
   }
   if (!newest) return std::nullopt;
 
@@ -195,8 +196,8 @@ std::optional<Problem> check_replicas(const Store& store, const Service& service
                               replicas.desired, newest->status.error),
                   "Find the cause in its tasks and their output, and update the service.",
                   {"panal service ps --no-trunc " + name, "panal service logs --tail 20 " + name}};
-  if (const auto waiting = reasons.of(*newest); waiting && !waiting->help.empty()) {
-    const std::string& command = waiting->help.front();  // it starts with "docker"
+  if (const auto pending = reasons.explain(*newest); pending && !pending->commands.empty()) {
+    const std::string& command = pending->commands.front();  // it starts with "docker"
     problem.fix = "Change the service's requirements, or make a node meet them.";
     problem.commands = {"panal" + command.substr(command.find(' '))};
   }
@@ -204,7 +205,7 @@ std::optional<Problem> check_replicas(const Store& store, const Service& service
 }
 
 void check_services(const Store& store, WallTime now, Problems& out) {
-  WaitingReasons reasons(store, now);
+  PendingReasons reasons(store, now);
   for (const auto& [id, service] : store.services) {
     if (is_job(service.spec.mode)) continue;
     if (auto problem = check_replicas(store, service, reasons)) out.push_back(std::move(*problem));

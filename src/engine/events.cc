@@ -15,31 +15,31 @@ void Events::publish(std::string type, std::string action, std::string id,
 void Events::publish(EngineEvent event) {
   event.number = next_++;
   if (event.time == WallTime{}) event.time = loop_.wall_now();
-  Memory& m = memory_[event.scope];
-  m.events.push_back(std::move(event));
-  if (m.events.size() > kMemory) {
-    m.forgotten = m.events.front().number;
-    m.events.pop_front();
+  Buffer& buffer = buffers_[event.scope];
+  buffer.events.push_back(std::move(event));
+  if (buffer.events.size() > kMaxBuffered) {
+    buffer.last_dropped = buffer.events.front().number;
+    buffer.events.pop_front();
   }
   changed_.notify(loop_);
 }
 
-Events::Reader::Reader(Events& events, From from) : events_(events) {
+Events::Reader::Reader(Events& events, StartAt start_at) : events_(events) {
   ++events_.listeners_;
-  if (from == From::kNow) next_ = events_.next_;
-  for (const auto& [scope, m] : events_.memory_) forgotten_[scope] = m.forgotten;
+  if (start_at == StartAt::kNow) next_ = events_.next_;
+  for (const auto& [scope, buffer] : events_.buffers_) dropped_before_start_[scope] = buffer.last_dropped;
 }
 
 Result<const EngineEvent*> Events::Reader::next() {
-  const EngineEvent* first = nullptr;
-  for (const auto& [scope, m] : events_.memory_) {
-    if (m.forgotten >= next_ && m.forgotten > forgotten_[scope])
+  const EngineEvent* earliest = nullptr;
+  for (const auto& [scope, buffer] : events_.buffers_) {
+    if (buffer.last_dropped >= next_ && buffer.last_dropped > dropped_before_start_[scope])
       return fail(Code::kCancelled, "events were dropped because the client reads too slowly");
-    const auto it = std::ranges::lower_bound(m.events, next_, {}, &EngineEvent::number);
-    if (it != m.events.end() && (!first || it->number < first->number)) first = &*it;
+    const auto it = std::ranges::lower_bound(buffer.events, next_, {}, &EngineEvent::number);
+    if (it != buffer.events.end() && (!earliest || it->number < earliest->number)) earliest = &*it;
   }
-  if (first) next_ = first->number + 1;
-  return first;
+  if (earliest) next_ = earliest->number + 1;
+  return earliest;
 }
 
 }  // namespace panal

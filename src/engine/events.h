@@ -22,7 +22,7 @@ struct EngineEvent {
 class Events {
  public:
   /// Of each scope: what containers do all the time does not push out what the swarm has told.
-  static constexpr size_t kMemory = 1024;
+  static constexpr size_t kMaxBuffered = 1024;
   explicit Events(Loop& loop) : loop_(loop) {}
 
   void publish(std::string type, std::string action, std::string id,
@@ -32,11 +32,11 @@ class Events {
   Event& changed() { return changed_; }
   int listeners() const { return listeners_; }
 
-  enum class From { kNow, kMemory };
+  enum class StartAt { kNow, kOldestBuffered };
   /// Where one listener is; stands while it listens.
   class Reader {
    public:
-    Reader(Events& events, From from);
+    Reader(Events& events, StartAt start_at);
     ~Reader() { --events_.listeners_; }
     Reader(const Reader&) = delete;
     Reader& operator=(const Reader&) = delete;
@@ -46,16 +46,16 @@ class Events {
    private:
     Events& events_;
     uint64_t next_ = 1;
-    std::map<std::string, uint64_t> forgotten_;  // before it came
+    std::map<std::string, uint64_t> dropped_before_start_;  // before it came
   };
 
  private:
-  struct Memory {
+  struct Buffer {
     std::deque<EngineEvent> events;
-    uint64_t forgotten = 0;  // the number of the last one that had to go
+    uint64_t last_dropped = 0;  // the number of the last one that had to go
   };
   Loop& loop_;
-  std::map<std::string, Memory> memory_;  // by scope
+  std::map<std::string, Buffer> buffers_;  // by scope
   uint64_t next_ = 1;
   int listeners_ = 0;
   Event changed_;

@@ -6,23 +6,23 @@
 
 namespace panal {
 
-Task<void> send_bytes(Stream& from, RpcStream& to) {
-  std::array<char, 16384> chunk;
+Task<void> copy_to_rpc_stream(Stream& from, RpcStream& to) {
+  std::array<char, 16384> buffer;
   for (;;) {
-    const auto n = co_await from.read(chunk);
+    const auto n = co_await from.read(buffer);
     if (!n || *n == 0) break;
-    kit::Bytes piece;
-    piece.set_data(std::string(chunk.data(), *n));
-    if (!co_await to.write(piece.SerializeAsString())) break;
+    kit::Bytes data_message;
+    data_message.set_data(std::string(buffer.data(), *n));
+    if (!co_await to.write(data_message.SerializeAsString())) break;
   }
 }
 
-Task<void> take_bytes(RpcStream& from, Stream& to) {
+Task<void> copy_from_rpc_stream(RpcStream& from, Stream& to) {
   for (;;) {
     const auto message = co_await from.read();
-    kit::Bytes piece;
-    if (!message || !*message || !piece.ParseFromString(**message)) break;
-    if (!co_await to.write(piece.data())) break;
+    kit::Bytes data_message;
+    if (!message || !*message || !data_message.ParseFromString(**message)) break;
+    if (!co_await to.write(data_message.data())) break;
   }
 }
 

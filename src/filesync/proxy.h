@@ -6,7 +6,7 @@
 namespace panal {
 
 /// Until `from` ends, or nobody takes it any more.
-Task<void> send_bytes(Stream& from, RpcStream& to);
-Task<void> take_bytes(RpcStream& from, Stream& to);
+Task<void> copy_to_rpc_stream(Stream& from, RpcStream& to);
+Task<void> copy_from_rpc_stream(RpcStream& from, Stream& to);
 
 }  // namespace panal

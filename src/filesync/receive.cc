@@ -18,48 +18,51 @@ namespace panal {
 
 namespace {
 
-constexpr size_t kMostEntries = 4'000'000, kMostText = 16 << 20;
-constexpr size_t kPiece = 1 << 20;  // of a large file, written by itself
-constexpr size_t kBatch = 4 << 20, kBatchFiles = 512;
+constexpr size_t kMaxFileListEntries = 4'000'000, kMaxSmallFileBytes = 16 << 20;
+constexpr size_t kWriteChunkBytes = 1 << 20;  // of a large file, written by itself
+constexpr size_t kBatchBytes = 4 << 20, kBatchFiles = 512;
 
 /// One exchange: the list, then what of it is asked for.
-class Exchange {
+class FileReceiver {
  public:
-  Exchange(RpcStream& stream, BytesCame came) : stream_(stream), came_(std::move(came)) {}
+  FileReceiver(RpcStream& stream, ReceiveProgress on_progress)
+      : stream_(stream), on_progress_(std::move(on_progress)) {}
 
-  Task<Result<std::vector<kit::Stat>>> list() {
+  Task<Result<std::vector<kit::Stat>>> read_file_list() {
     std::vector<kit::Stat> out;
     for (;;) {
-      CO_TRY(kit::Packet packet, co_await next());
+      CO_TRY(kit::Packet packet, co_await read_packet());
       if (packet.type() != kit::Packet::STAT)
         co_return fail(Code::kInvalid, "file transfer failed: the client did not send a file list");
       if (!packet.has_stat()) break;
-      if (out.size() >= kMostEntries)
-        co_return fail(Code::kTooLarge, "the directory exceeds the limit of " + std::to_string(kMostEntries) +
+      if (out.size() >= kMaxFileListEntries)
+        co_return fail(Code::kTooLarge, "the directory exceeds the limit of " +
+                                            std::to_string(kMaxFileListEntries) +
                                             " files: exclude some with .dockerignore");
       out.push_back(std::move(*packet.mutable_stat()));
     }
-    CO_TRYV(check_entries(out));
+    CO_TRYV(validate_file_list(out));
     co_return out;
   }
 
   /// `take` gets a file piece by piece, the last one empty; pieces of several files come mixed.
-  using Take = std::function<Task<Result<>>(uint32_t id, std::string data)>;
-  Task<Result<>> files(std::vector<uint32_t> wanted, Take take) {
-    Scope asking;
-    const auto ask = [&]() -> Task<void> {  // beside the reading: the client answers while it is asked
-      for (const uint32_t id : wanted) {
+  using ChunkHandler = std::function<Task<Result<>>(uint32_t id, std::string data)>;
+  Task<Result<>> request_files(std::vector<uint32_t> ids, ChunkHandler on_chunk) {
+    Scope requests;
+    const auto send_requests =
+        [&]() -> Task<void> {  // beside the reading: the client answers while it is asked
+      for (const uint32_t id : ids) {
         kit::Packet request;
         request.set_type(kit::Packet::REQUEST);
         request.set_id(id);
         if (!co_await stream_.write(request.SerializeAsString())) co_return;
       }
     };
-    asking.spawn(ask());
-    auto done = co_await read_files({wanted.begin(), wanted.end()}, take);
-    if (!done) stream_.cancel();
-    co_await asking.join();
-    CO_TRYV(done);
+    requests.spawn(send_requests());
+    auto result = co_await read_files({ids.begin(), ids.end()}, on_chunk);
+    if (!result) stream_.cancel();
+    co_await requests.join();
+    CO_TRYV(result);
     kit::Packet end;
     end.set_type(kit::Packet::END);
     CO_TRYV(co_await stream_.write(end.SerializeAsString()));
@@ -71,18 +74,18 @@ class Exchange {
   }
 
  private:
-  Task<Result<>> read_files(std::set<uint32_t> open, const Take& take) {
-    while (!open.empty()) {
-      CO_TRY(kit::Packet packet, co_await next());
-      if (packet.type() != kit::Packet::DATA || !open.contains(packet.id()))
+  Task<Result<>> read_files(std::set<uint32_t> pending, const ChunkHandler& on_chunk) {
+    while (!pending.empty()) {
+      CO_TRY(kit::Packet packet, co_await read_packet());
+      if (packet.type() != kit::Packet::DATA || !pending.contains(packet.id()))
         co_return fail(Code::kInvalid, "file transfer failed: the client sent a file that was not requested");
-      if (packet.data().empty()) open.erase(packet.id());
-      CO_TRYV(co_await take(packet.id(), std::move(*packet.mutable_data())));
+      if (packet.data().empty()) pending.erase(packet.id());
+      CO_TRYV(co_await on_chunk(packet.id(), std::move(*packet.mutable_data())));
     }
     co_return Result<>{};
   }
 
-  Task<Result<kit::Packet>> next() {
+  Task<Result<kit::Packet>> read_packet() {
     CO_TRY(const auto message, co_await stream_.read());
     if (!message) co_return fail(Code::kInvalid, "file transfer failed: the stream ended unexpectedly");
     kit::Packet packet;
@@ -90,144 +93,147 @@ class Exchange {
       co_return fail(Code::kInvalid, "file transfer failed: malformed packet");
     if (packet.type() == kit::Packet::ERROR)
       co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
-    if (came_) came_(bytes_ += static_cast<int64_t>(message->size()));
+    if (on_progress_) on_progress_(bytes_ += static_cast<int64_t>(message->size()));
     co_return packet;
   }
 
   RpcStream& stream_;
-  BytesCame came_;
+  ReceiveProgress on_progress_;
   int64_t bytes_ = 0;
 };
 
 // ---- on the disk
 
-struct Piece {
+struct FileChunk {
   const kit::Stat* stat;
   std::string data;
   bool first, last;
 };
 
-timespec time_of(const kit::Stat& s) {
-  return {static_cast<time_t>(s.modified() / 1'000'000'000), static_cast<long>(s.modified() % 1'000'000'000)};
+timespec modification_time(const kit::Stat& info) {
+  return {static_cast<time_t>(info.modified() / 1'000'000'000),
+          static_cast<long>(info.modified() % 1'000'000'000)};
 }
 
-Result<> write_piece(const std::string& root, const Piece& piece) {
-  const std::string path = root + "/" + piece.stat->path();
-  const int flags = O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (piece.first ? O_CREAT | O_EXCL : O_APPEND);
+Result<> write_chunk(const std::string& root, const FileChunk& chunk) {
+  const std::string path = root + "/" + chunk.stat->path();
+  const int flags = O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (chunk.first ? O_CREAT | O_EXCL : O_APPEND);
   Fd file(::open(path.c_str(), flags, 0600));
   if (!file && errno == EEXIST) {
     (void)::unlink(path.c_str());
     file = Fd(::open(path.c_str(), flags, 0600));
   }
   if (!file) return fail(sys_error(errno, "open", path));
-  TRYV(write_all(file.get(), piece.data));
-  if (!piece.last) return {};
-  for (const auto& [name, value] : piece.stat->attributes())
+  TRYV(write_all(file.get(), chunk.data));
+  if (!chunk.last) return {};
+  for (const auto& [name, value] : chunk.stat->attributes())
     if (::fsetxattr(file.get(), name.c_str(), value.data(), value.size(), 0) != 0)
       return fail(sys_error(errno, "setxattr", path));
-  if (::fchmod(file.get(), unix_mode(piece.stat->mode()) & 07777) != 0)
+  if (::fchmod(file.get(), unix_mode(chunk.stat->mode()) & 07777) != 0)
     return fail(sys_error(errno, "chmod", path));
-  const timespec times[] = {time_of(*piece.stat), time_of(*piece.stat)};
+  const timespec times[] = {modification_time(*chunk.stat), modification_time(*chunk.stat)};
   return ::futimens(file.get(), times) == 0 ? Result<>{} : fail(sys_error(errno, "utimensat", path));
 }
 
 /// Writes on a thread of the pool while more comes, one batch at a time.
-class Writer {
+class BatchWriter {
  public:
-  Writer(Loop& loop, std::string root) : loop_(loop), root_(std::move(root)) {}
+  BatchWriter(Loop& loop, std::string root) : loop_(loop), root_(std::move(root)) {}
 
-  Task<Result<>> put(Piece piece) {
-    bytes_ += piece.data.size();
-    batch_.push_back(std::move(piece));
-    if (bytes_ < kBatch && batch_.size() < kBatchFiles) co_return Result<>{};
+  Task<Result<>> add(FileChunk chunk) {
+    bytes_ += chunk.data.size();
+    batch_.push_back(std::move(chunk));
+    if (bytes_ < kBatchBytes && batch_.size() < kBatchFiles) co_return Result<>{};
     co_return co_await flush();
   }
   Task<Result<>> flush() {
     co_await running_.join();
-    if (outcome_ && !batch_.empty()) running_.spawn(write(std::exchange(batch_, {})));
+    if (result_ && !batch_.empty()) running_.spawn(write(std::exchange(batch_, {})));
     bytes_ = 0;
-    co_return outcome_;
+    co_return result_;
   }
-  Task<Result<>> end() {
+  Task<Result<>> finish() {
     (void)co_await flush();
     co_await running_.join();
-    co_return outcome_;
+    co_return result_;
   }
 
  private:
-  Task<void> write(std::vector<Piece> batch) {
+  Task<void> write(std::vector<FileChunk> batch) {
     const auto work = [&]() -> Result<> {
-      for (const auto& piece : batch) TRYV(write_piece(root_, piece));
+      for (const auto& chunk : batch) TRYV(write_chunk(root_, chunk));
       return {};
     };
-    outcome_ = co_await blocking(loop_, work, Lane::kLong);
+    result_ = co_await blocking(loop_, work, Lane::kLong);
   }
 
   Loop& loop_;
   std::string root_;
-  std::vector<Piece> batch_;
+  std::vector<FileChunk> batch_;
   size_t bytes_ = 0;
   Scope running_;
-  Result<> outcome_;
+  Result<> result_;
 };
 
-bool same(const kit::Stat& a, const kit::Stat& b) {
+bool has_same_metadata(const kit::Stat& a, const kit::Stat& b) {
   return a.mode() == b.mode() && a.size() == b.size() && a.modified() == b.modified() &&
          a.link() == b.link() && a.device_major() == b.device_major() && a.device_minor() == b.device_minor();
 }
 
-Result<> make_special(const std::string& path, const kit::Stat& s, uint32_t mode) {
+Result<> create_special_file(const std::string& path, const kit::Stat& info, uint32_t mode) {
   (void)::unlink(path.c_str());
   if (S_ISSOCK(mode)) return {};
-  const timespec times[] = {time_of(s), time_of(s)};
-  const auto dated = [&]() -> Result<> {
-    const int done = ::utimensat(AT_FDCWD, path.c_str(), times, AT_SYMLINK_NOFOLLOW);
-    return done == 0 ? Result<>{} : fail(sys_error(errno, "utimensat", path));
+  const timespec times[] = {modification_time(info), modification_time(info)};
+  const auto set_times = [&]() -> Result<> {
+    const int status = ::utimensat(AT_FDCWD, path.c_str(), times, AT_SYMLINK_NOFOLLOW);
+    return status == 0 ? Result<>{} : fail(sys_error(errno, "utimensat", path));
   };
   if (S_ISLNK(mode))
-    return ::symlink(s.link().c_str(), path.c_str()) == 0 ? dated() : fail(sys_error(errno, "symlink", path));
+    return ::symlink(info.link().c_str(), path.c_str()) == 0 ? set_times()
+                                                             : fail(sys_error(errno, "symlink", path));
   const dev_t device =
-      ::makedev(static_cast<unsigned>(s.device_major()), static_cast<unsigned>(s.device_minor()));
+      ::makedev(static_cast<unsigned>(info.device_major()), static_cast<unsigned>(info.device_minor()));
   if (::mknod(path.c_str(), mode, device) != 0) return fail(sys_error(errno, "mknod", path));
-  return ::chmod(path.c_str(), mode & 07777) == 0 ? dated() : fail(sys_error(errno, "chmod", path));
+  return ::chmod(path.c_str(), mode & 07777) == 0 ? set_times() : fail(sys_error(errno, "chmod", path));
 }
 
 /// Makes room for an entry in a folder that others write to: what is in its way and of another kind goes, so
 /// that no link there leads out of the folder.
-Result<> make_way(const std::string& path, bool for_folder) {
-  struct stat there{};
-  if (::lstat(path.c_str(), &there) != 0) return {};
-  if (S_ISDIR(there.st_mode) != for_folder) return remove_tree(path);
-  if (for_folder && ::chmod(path.c_str(), 0700) != 0) return fail(sys_error(errno, "chmod", path));
+Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
+  struct stat existing{};
+  if (::lstat(path.c_str(), &existing) != 0) return {};
+  if (S_ISDIR(existing.st_mode) != for_dir) return remove_tree(path);
+  if (for_dir && ::chmod(path.c_str(), 0700) != 0) return fail(sys_error(errno, "chmod", path));
   return {};
 }
 
 /// What needs no content is made, what has gone goes. Returns the places of the files whose content must
 /// come.
-Result<std::vector<uint32_t>> prepare(const std::string& root, const std::vector<kit::Stat>& entries,
-                                      const std::vector<kit::Stat>& known, bool shared) {
-  std::unordered_map<std::string_view, const kit::Stat*> before, now;
-  before.reserve(known.size());
-  now.reserve(entries.size());
-  for (const auto& e : known) before[e.path()] = &e;
-  for (const auto& e : entries) now[e.path()] = &e;
-  const auto kind = [](const kit::Stat& s) { return unix_mode(s.mode()) & S_IFMT; };
-  for (const auto& [path, old] : before)
-    if (const auto it = now.find(path); it == now.end() || kind(*it->second) != kind(*old))
+Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
+                                                     const std::vector<kit::Stat>& entries,
+                                                     const std::vector<kit::Stat>& known, bool shared) {
+  std::unordered_map<std::string_view, const kit::Stat*> old_entries, new_entries;
+  old_entries.reserve(known.size());
+  new_entries.reserve(entries.size());
+  for (const auto& entry : known) old_entries[entry.path()] = &entry;
+  for (const auto& entry : entries) new_entries[entry.path()] = &entry;
+  const auto kind = [](const kit::Stat& info) { return unix_mode(info.mode()) & S_IFMT; };
+  for (const auto& [path, old] : old_entries)
+    if (const auto it = new_entries.find(path); it == new_entries.end() || kind(*it->second) != kind(*old))
       TRYV(remove_tree(root + "/" + std::string(path)));
   std::vector<uint32_t> missing;
   for (uint32_t i = 0; i < entries.size(); ++i) {
-    const kit::Stat& e = entries[i];
-    const uint32_t mode = unix_mode(e.mode());
-    const std::string path = root + "/" + e.path();
-    if (shared) TRYV(make_way(path, S_ISDIR(mode)));
-    const auto old = before.find(e.path());
-    const bool there = old != before.end() && same(*old->second, e);
+    const kit::Stat& entry = entries[i];
+    const uint32_t mode = unix_mode(entry.mode());
+    const std::string path = root + "/" + entry.path();
+    if (shared) TRYV(remove_conflicting_entry(path, S_ISDIR(mode)));
+    const auto old = old_entries.find(entry.path());
+    const bool unchanged = old != old_entries.end() && has_same_metadata(*old->second, entry);
     if (S_ISDIR(mode)) {
       if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", path));
     } else if (!S_ISREG(mode)) {
-      if (!there) TRYV(make_special(path, e, mode));
-    } else if (!there && e.link().empty()) {
+      if (!unchanged) TRYV(create_special_file(path, entry, mode));
+    } else if (!unchanged && entry.link().empty()) {
       missing.push_back(i);
     }
   }
@@ -235,104 +241,109 @@ Result<std::vector<uint32_t>> prepare(const std::string& root, const std::vector
 }
 
 /// Hard links, which name files that had to come first, and folders, whose times change with what is in them.
-Result<> finish(const std::string& root, const std::vector<kit::Stat>& entries) {
-  for (const auto& e : entries) {
-    if (!S_ISREG(unix_mode(e.mode())) || e.link().empty()) continue;
-    const std::string path = root + "/" + e.path();
+Result<> apply_links_and_times(const std::string& root, const std::vector<kit::Stat>& entries) {
+  for (const auto& entry : entries) {
+    if (!S_ISREG(unix_mode(entry.mode())) || entry.link().empty()) continue;
+    const std::string path = root + "/" + entry.path();
     (void)::unlink(path.c_str());
-    if (::link((root + "/" + e.link()).c_str(), path.c_str()) != 0)
+    if (::link((root + "/" + entry.link()).c_str(), path.c_str()) != 0)
       return fail(sys_error(errno, "link", path));
   }
-  for (auto e = entries.rbegin(); e != entries.rend(); ++e) {
-    const uint32_t mode = unix_mode(e->mode());
+  for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
+    const uint32_t mode = unix_mode(entry->mode());
     if (!S_ISDIR(mode)) continue;
-    const std::string path = root + "/" + e->path();
-    const timespec times[] = {time_of(*e), time_of(*e)};
+    const std::string path = root + "/" + entry->path();
+    const timespec times[] = {modification_time(*entry), modification_time(*entry)};
     if (::chmod(path.c_str(), mode & 07777) != 0 || ::utimensat(AT_FDCWD, path.c_str(), times, 0) != 0)
       return fail(sys_error(errno, "chmod", path));
   }
   return {};
 }
 
-Result<> check_links(const std::vector<kit::Stat>& entries) {
-  const auto is_link = [](const kit::Stat& e) { return S_ISREG(unix_mode(e.mode())) && !e.link().empty(); };
+Result<> validate_hard_links(const std::vector<kit::Stat>& entries) {
+  const auto is_link = [](const kit::Stat& entry) {
+    return S_ISREG(unix_mode(entry.mode())) && !entry.link().empty();
+  };
   if (std::ranges::none_of(entries, is_link)) return {};
   std::unordered_set<std::string_view> files;
-  for (const auto& e : entries) {
-    if (!S_ISREG(unix_mode(e.mode()))) continue;
-    if (!e.link().empty() && !files.contains(e.link()))
-      return fail(Code::kInvalid, "\"" + e.path() + "\" is a link to a file that is not in the directory");
-    files.insert(e.path());
+  for (const auto& entry : entries) {
+    if (!S_ISREG(unix_mode(entry.mode()))) continue;
+    if (!entry.link().empty() && !files.contains(entry.link()))
+      return fail(Code::kInvalid,
+                  "\"" + entry.path() + "\" is a link to a file that is not in the directory");
+    files.insert(entry.path());
   }
   return {};
 }
 
 }  // namespace
 
-Task<Result<std::map<std::string, std::string>>> receive_texts(RpcStream& stream, BytesCame came) {
-  Exchange exchange(stream, std::move(came));
-  CO_TRY(const auto entries, co_await exchange.list());
-  std::vector<uint32_t> wanted;
+Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& stream,
+                                                                     ReceiveProgress on_progress) {
+  FileReceiver receiver(stream, std::move(on_progress));
+  CO_TRY(const auto entries, co_await receiver.read_file_list());
+  std::vector<uint32_t> ids;
   for (uint32_t i = 0; i < entries.size(); ++i)
-    if (S_ISREG(unix_mode(entries[i].mode()))) wanted.push_back(i);
+    if (S_ISREG(unix_mode(entries[i].mode()))) ids.push_back(i);
   std::map<std::string, std::string> out;
   size_t bytes = 0;
-  const auto take = [&](uint32_t id, std::string data) -> Task<Result<>> {
-    if ((bytes += data.size()) > kMostText)
+  const auto on_chunk = [&](uint32_t id, std::string data) -> Task<Result<>> {
+    if ((bytes += data.size()) > kMaxSmallFileBytes)
       co_return fail(Code::kTooLarge, entries[id].path() + " is larger than 16 MiB");
     out[entries[id].path()] += data;
     co_return Result<>{};
   };
-  CO_TRYV(co_await exchange.files(std::move(wanted), take));
-  for (const auto& e : entries) {  // a Dockerfile may be a link to another one
-    if (!S_ISLNK(unix_mode(e.mode()))) continue;
-    const size_t slash = e.path().rfind('/');
-    const std::string folder = slash == std::string::npos ? "" : e.path().substr(0, slash + 1);
-    if (const auto target = out.find(clean_path(folder + e.link())); target != out.end())
-      out[e.path()] = std::string(target->second);
+  CO_TRYV(co_await receiver.request_files(std::move(ids), on_chunk));
+  for (const auto& entry : entries) {  // a Dockerfile may be a link to another one
+    if (!S_ISLNK(unix_mode(entry.mode()))) continue;
+    const size_t slash = entry.path().rfind('/');
+    const std::string dir = slash == std::string::npos ? "" : entry.path().substr(0, slash + 1);
+    if (const auto target = out.find(clean_path(dir + entry.link())); target != out.end())
+      out[entry.path()] = std::string(target->second);
   }
   co_return out;
 }
 
-Task<Result<std::vector<kit::Stat>>> receive_folder(Loop& loop, RpcStream& stream, std::string root,
-                                                    std::optional<std::vector<kit::Stat>> holds,
-                                                    BytesCame came) {
-  const bool shared = !holds;
-  const std::vector<kit::Stat> known = holds ? std::move(*holds) : std::vector<kit::Stat>{};
-  Exchange exchange(stream, std::move(came));
-  CO_TRY(auto entries, co_await exchange.list());
-  CO_TRYV(check_links(entries));
+Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
+                                                       std::optional<std::vector<kit::Stat>> existing_entries,
+                                                       ReceiveProgress on_progress) {
+  const bool shared = !existing_entries;
+  const std::vector<kit::Stat> known =
+      existing_entries ? std::move(*existing_entries) : std::vector<kit::Stat>{};
+  FileReceiver receiver(stream, std::move(on_progress));
+  CO_TRY(auto entries, co_await receiver.read_file_list());
+  CO_TRYV(validate_hard_links(entries));
   const auto equal = [](const kit::Stat& a, const kit::Stat& b) {
-    return a.path() == b.path() && same(a, b);
+    return a.path() == b.path() && has_same_metadata(a, b);
   };
   const bool unchanged = std::ranges::equal(entries, known, equal);
-  const auto begin = [&]() -> Result<std::vector<uint32_t>> {
+  const auto prepare_dir = [&]() -> Result<std::vector<uint32_t>> {
     if (unchanged) return {};
-    return prepare(root, entries, known, shared);
+    return apply_metadata_changes(root, entries, known, shared);
   };
-  CO_TRY(auto missing, co_await blocking(loop, begin, Lane::kLong));
-  Writer writer(loop, root);
-  struct Open {
+  CO_TRY(auto missing, co_await blocking(loop, prepare_dir, Lane::kLong));
+  BatchWriter writer(loop, root);
+  struct PartialFile {
     std::string data;
-    bool begun = false;
+    bool started = false;
   };
-  std::map<uint32_t, Open> open;
-  const auto take = [&](uint32_t id, std::string data) -> Task<Result<>> {
-    Open& file = open[id];
+  std::map<uint32_t, PartialFile> pending;
+  const auto on_chunk = [&](uint32_t id, std::string data) -> Task<Result<>> {
+    PartialFile& file = pending[id];
     const bool last = data.empty();
     file.data += data;
-    if (!last && file.data.size() < kPiece) co_return Result<>{};
-    Piece piece{&entries[id], std::exchange(file.data, {}), !std::exchange(file.begun, true), last};
-    if (last) open.erase(id);
-    co_return co_await writer.put(std::move(piece));
+    if (!last && file.data.size() < kWriteChunkBytes) co_return Result<>{};
+    FileChunk chunk{&entries[id], std::exchange(file.data, {}), !std::exchange(file.started, true), last};
+    if (last) pending.erase(id);
+    co_return co_await writer.add(std::move(chunk));
   };
-  auto came_all = co_await exchange.files(std::move(missing), take);
-  auto written = co_await writer.end();
-  CO_TRYV(came_all);
+  auto received = co_await receiver.request_files(std::move(missing), on_chunk);
+  auto written = co_await writer.finish();
+  CO_TRYV(received);
   CO_TRYV(written);
   if (unchanged) co_return entries;
-  const auto end = [&] { return finish(root, entries); };
-  CO_TRYV(co_await blocking(loop, end, Lane::kLong));
+  const auto finish_dir = [&] { return apply_links_and_times(root, entries); };
+  CO_TRYV(co_await blocking(loop, finish_dir, Lane::kLong));
   co_return entries;
 }
 

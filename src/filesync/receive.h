@@ -11,14 +11,15 @@
 
 namespace panal {
 
-using BytesCame = std::function<void(int64_t total)>;
+using ReceiveProgress = std::function<void(int64_t total)>;
 
 /// Small files, by name.
-Task<Result<std::map<std::string, std::string>>> receive_texts(RpcStream& stream, BytesCame came);
+Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& stream,
+                                                                     ReceiveProgress on_progress);
 /// Makes the folder `root` what the sender's is, and returns its list. `holds`: what is in `root` already;
 /// nullopt: others write there too, what they have stays and is replaced where it is in the way.
-Task<Result<std::vector<kit::Stat>>> receive_folder(Loop& loop, RpcStream& stream, std::string root,
-                                                    std::optional<std::vector<kit::Stat>> holds,
-                                                    BytesCame came);
+Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
+                                                       std::optional<std::vector<kit::Stat>> existing_entries,
+                                                       ReceiveProgress on_progress);
 
 }  // namespace panal

@@ -11,7 +11,7 @@
 
 namespace panal {
 
-Result<kit::Stat> entry_of(const std::string& file, const struct stat& info) {
+Result<kit::Stat> make_stat_entry(const std::string& file, const struct stat& info) {
   kit::Stat out;
   out.set_mode(go_mode(info.st_mode));
   out.set_modified(info.st_mtim.tv_sec * 1'000'000'000 + info.st_mtim.tv_nsec);
@@ -36,15 +36,15 @@ static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string
   packet.set_id(id);
   for (;;) {
     const auto work = [&file]() -> Result<std::string> {
-      std::string data(16 * kKitPiece, '\0');
+      std::string data(16 * kFileSyncChunkBytes, '\0');
       const ssize_t n = ::read(file.get(), data.data(), data.size());
       if (n < 0) return fail(sys_error(errno, "read"));
       data.resize(static_cast<size_t>(n));
       return data;
     };
     CO_TRY(const std::string data, co_await blocking(loop, work, Lane::kLong));
-    for (size_t at = 0; at < data.size(); at += kKitPiece) {
-      packet.set_data(data.substr(at, kKitPiece));
+    for (size_t pos = 0; pos < data.size(); pos += kFileSyncChunkBytes) {
+      packet.set_data(data.substr(pos, kFileSyncChunkBytes));
       CO_TRYV(co_await stream.write(packet.SerializeAsString()));
     }
     bytes += static_cast<int64_t>(data.size());
@@ -54,7 +54,7 @@ static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string
   }
 }
 
-Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, BytesSent sent) {
+Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, SendProgress on_progress) {
   for (const auto& entry : list.entries) {
     kit::Packet packet;
     *packet.mutable_stat() = entry;
@@ -74,8 +74,8 @@ Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, B
     if (packet.type() != kit::Packet::REQUEST || packet.id() >= list.entries.size() ||
         !S_ISREG(unix_mode(list.entries[packet.id()].mode())))
       co_return fail(Code::kInvalid, "file transfer failed: the receiver requested an unknown file");
-    CO_TRYV(co_await send_file(loop, stream, list.files[packet.id()], packet.id(), bytes));
-    if (sent) sent(bytes);
+    CO_TRYV(co_await send_file(loop, stream, list.local_paths[packet.id()], packet.id(), bytes));
+    if (on_progress) on_progress(bytes);
   }
   kit::Packet end;
   end.set_type(kit::Packet::END);

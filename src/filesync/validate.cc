@@ -8,23 +8,23 @@
 
 namespace panal {
 
-Result<> check_entries(const std::vector<kit::Stat>& entries) {
-  std::unordered_set<std::string_view> folders, seen;
+Result<> validate_file_list(const std::vector<kit::Stat>& entries) {
+  std::unordered_set<std::string_view> dirs, seen;
   seen.reserve(entries.size());
-  for (const auto& e : entries) {
-    const std::string_view path = e.path();
-    const auto bad = [&](const char* why) {
+  for (const auto& entry : entries) {
+    const std::string_view path = entry.path();
+    const auto invalid = [&](const char* reason) {
       return fail(Code::kInvalid,
-                  "the client sent an invalid file list: \"" + e.path().substr(0, 256) + "\" " + why);
+                  "the client sent an invalid file list: \"" + entry.path().substr(0, 256) + "\" " + reason);
     };
     if (path.empty() || path.contains('\0') || clean_path(path) != path)
-      return bad("is not a path inside the directory");
-    if (!seen.insert(path).second) return bad("is listed twice");
+      return invalid("is not a path inside the directory");
+    if (!seen.insert(path).second) return invalid("is listed twice");
     const size_t slash = path.rfind('/');
-    if (slash != std::string_view::npos && !folders.contains(path.substr(0, slash)))
-      return bad("is listed without its parent directory");
-    if (S_ISDIR(unix_mode(e.mode()))) folders.insert(path);
-    if (e.size() < 0) return bad("has a negative size");
+    if (slash != std::string_view::npos && !dirs.contains(path.substr(0, slash)))
+      return invalid("is listed without its parent directory");
+    if (S_ISDIR(unix_mode(entry.mode()))) dirs.insert(path);
+    if (entry.size() < 0) return invalid("has a negative size");
   }
   return {};
 }

@@ -11,6 +11,6 @@ namespace panal {
 
 /// Refuses names that lead out of the folder or past something that is no folder, and two files of one name:
 /// then each can be made where it stands.
-Result<> check_entries(const std::vector<kit::Stat>& entries);
+Result<> validate_file_list(const std::vector<kit::Stat>& entries);
 
 }  // namespace panal

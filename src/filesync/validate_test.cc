@@ -6,25 +6,26 @@
 
 namespace panal {
 
-static constexpr uint32_t kFolder = 1u << 31, kSymlink = 1u << 27;
+static constexpr uint32_t kGoModeDir = 1u << 31, kGoModeSymlink = 1u << 27;
 
-static std::vector<kit::Stat> list(std::vector<std::pair<std::string, uint32_t>> entries) {
+static std::vector<kit::Stat> make_file_list(std::vector<std::pair<std::string, uint32_t>> entries) {
   std::vector<kit::Stat> out;
   for (const auto& [path, mode] : entries) {
-    kit::Stat& e = out.emplace_back();
-    e.set_path(path);
-    e.set_mode(mode);
+    kit::Stat& entry = out.emplace_back();
+    entry.set_path(path);
+    entry.set_mode(mode);
   }
   return out;
 }
 
 TEST_CASE("a client's list of files leads nowhere but below its folder") {
-  CHECK(check_entries(list({{"a", kFolder | 0755}, {"a/b", 0644}, {"c", kSymlink | 0777}})));
+  CHECK(validate_file_list(
+      make_file_list({{"a", kGoModeDir | 0755}, {"a/b", 0644}, {"c", kGoModeSymlink | 0777}})));
   for (const char* path : {"", "/etc", "..", "../x", "a/../b", "a//b", "a/", "./a", "."})
-    CHECK_FALSE(check_entries(list({{"a", kFolder}, {path, 0644}})));
-  CHECK_FALSE(check_entries(list({{"a", kSymlink}, {"a/passwd", 0644}})));
-  CHECK_FALSE(check_entries(list({{"a/b", 0644}})));
-  CHECK_FALSE(check_entries(list({{"a", 0644}, {"a", kSymlink}})));
+    CHECK_FALSE(validate_file_list(make_file_list({{"a", kGoModeDir}, {path, 0644}})));
+  CHECK_FALSE(validate_file_list(make_file_list({{"a", kGoModeSymlink}, {"a/passwd", 0644}})));
+  CHECK_FALSE(validate_file_list(make_file_list({{"a/b", 0644}})));
+  CHECK_FALSE(validate_file_list(make_file_list({{"a", 0644}, {"a", kGoModeSymlink}})));
 }
 
 TEST_CASE("kinds and modes of files survive the way there and back") {

@@ -24,39 +24,41 @@ struct ConfigFile {
   std::vector<HistoryEntry> history;
 };
 template <class A>
-void fields(A& a, ConfigFile& c) {
-  a("architecture", c.architecture), a("os", c.os), a.opt("variant", c.variant), a.opt("author", c.author),
-      a.opt("created", c.created);
-  a.opt("comment", c.comment), a("config", c.config), a("rootfs", c.rootfs), a.opt("history", c.history);
+void fields(A& a, ConfigFile& file) {
+  a("architecture", file.architecture), a("os", file.os), a.opt("variant", file.variant),
+      a.opt("author", file.author), a.opt("created", file.created);
+  a.opt("comment", file.comment), a("config", file.config), a("rootfs", file.rootfs),
+      a.opt("history", file.history);
 }
 
 // Old builders wrote a string where the specification has a list of strings.
 static void wrap_command_strings(Json& file) {
-  const Json* config = file.is_object() ? field_of(file.get_object(), "config") : nullptr;
+  const Json* config = file.is_object() ? find_field(file.get_object(), "config") : nullptr;
   if (!config || !config->is_object()) return;
   for (const char* key : {"Cmd", "Entrypoint", "Shell"}) {
-    auto* value = const_cast<Json*>(field_of(config->get_object(), key));
+    auto* value = const_cast<Json*>(find_field(config->get_object(), key));
     if (value && value->is_string()) *value = JsonArray(1, *value);
   }
 }
 
 Result<Image> image_from_config(const std::string& config_json, const std::string& digest,
-                                const Layers& hasher) {
+                                const LayerStore& hasher) {
   auto json = parse_json(config_json);
   if (!json) return fail(wrap("image config", json.error()));
   wrap_command_strings(*json);
   auto parsed = from_json<ConfigFile>(*json);
   if (!parsed) return fail(wrap("image config", parsed.error()));
-  ConfigFile& c = *parsed;
+  ConfigFile& file = *parsed;
   Image image;
   image.id = digest, image.config_json = config_json;
-  image.architecture = c.architecture, image.os = c.os.empty() ? "linux" : c.os, image.variant = c.variant,
-  image.author = c.author;
-  image.created = c.created, image.comment = c.comment, image.config = c.config, image.history = c.history;
+  image.architecture = file.architecture, image.os = file.os.empty() ? "linux" : file.os,
+  image.variant = file.variant, image.author = file.author;
+  image.created = file.created, image.comment = file.comment, image.config = file.config,
+  image.history = file.history;
   if (image.os != "linux")
     return fail(Code::kInvalid,
                 "image operating system \"" + image.os + "\" cannot be used on this platform");
-  image.diff_ids = c.rootfs.diff_ids;
+  image.diff_ids = file.rootfs.diff_ids;
   if (image.diff_ids.size() > 127) return fail(Code::kInvalid, "max depth exceeded");
   // chain id: OCI image-spec config.md, "Layer ChainID"
   for (const auto& diff : image.diff_ids) {
@@ -68,27 +70,28 @@ Result<Image> image_from_config(const std::string& config_json, const std::strin
 }
 
 struct Descriptor {
-  std::string mediaType, digest;
+  std::string media_type, digest;
   int64_t size = 0;
   std::map<std::string, std::string> annotations;
 };
 template <class A>
 void fields(A& a, Descriptor& d) {
-  a("mediaType", d.mediaType), a("digest", d.digest), a("size", d.size), a.opt("annotations", d.annotations);
+  a("mediaType", d.media_type), a("digest", d.digest), a("size", d.size), a.opt("annotations", d.annotations);
 }
 struct Manifest {
-  int schemaVersion = 2;
-  std::string mediaType;
+  int schema_version = 2;
+  std::string media_type;
   Descriptor config;
   std::vector<Descriptor> layers, manifests;
 };
 template <class A>
-void fields(A& a, Manifest& m) {
-  a("schemaVersion", m.schemaVersion), a("mediaType", m.mediaType), a.opt("config", m.config),
-      a.opt("layers", m.layers), a.opt("manifests", m.manifests);
+void fields(A& a, Manifest& manifest) {
+  a("schemaVersion", manifest.schema_version), a("mediaType", manifest.media_type),
+      a.opt("config", manifest.config), a.opt("layers", manifest.layers),
+      a.opt("manifests", manifest.manifests);
 }
 
-PackedLayer packed_layer(const std::string& file, std::string digest, int64_t size_bytes) {
+LayerBlob describe_layer_blob(const std::string& file, std::string digest, int64_t size_bytes) {
   std::ifstream in(file, std::ios::binary);
   std::string head(4, '\0');
   in.read(head.data(), static_cast<std::streamsize>(head.size()));
@@ -100,34 +103,36 @@ PackedLayer packed_layer(const std::string& file, std::string digest, int64_t si
 }
 
 std::string make_manifest(const std::string& config_digest, size_t config_size,
-                          const std::vector<PackedLayer>& layers) {
-  Manifest m;
-  m.mediaType = "application/vnd.oci.image.manifest.v1+json";
-  m.config = {
+                          const std::vector<LayerBlob>& layers) {
+  Manifest manifest;
+  manifest.media_type = "application/vnd.oci.image.manifest.v1+json";
+  manifest.config = {
       "application/vnd.oci.image.config.v1+json", config_digest, static_cast<int64_t>(config_size), {}};
-  for (const auto& l : layers)
-    m.layers.push_back({"application/vnd.oci.image.layer.v1.tar" + l.packing, l.digest, l.size_bytes, {}});
-  return to_text(m);
+  for (const auto& layer : layers)
+    manifest.layers.push_back(
+        {"application/vnd.oci.image.layer.v1.tar" + layer.compression, layer.digest, layer.size_bytes, {}});
+  return encode_json(manifest);
 }
 
-static std::string layer_media_type(const std::string& before, const std::string& packing) {
-  if (!before.starts_with("application/vnd.docker."))
-    return "application/vnd.oci.image.layer.v1.tar" + packing;
-  return "application/vnd.docker.image.rootfs.diff.tar" + (packing.empty() ? "" : "." + packing.substr(1));
+static std::string layer_media_type(const std::string& old_media_type, const std::string& compression) {
+  if (!old_media_type.starts_with("application/vnd.docker."))
+    return "application/vnd.oci.image.layer.v1.tar" + compression;
+  return "application/vnd.docker.image.rootfs.diff.tar" +
+         (compression.empty() ? "" : "." + compression.substr(1));
 }
 
-Result<std::string> repacked_manifest(const std::string& manifest, const std::vector<PackedLayer>& layers) {
+Result<std::string> manifest_with_layers(const std::string& manifest, const std::vector<LayerBlob>& layers) {
   TRY(Json json, parse_json(manifest));
   Json* list = json.is_object() ? json.get_object().if_contains("layers") : nullptr;
   if (!list || !list->is_array() || list->get_array().size() != layers.size())
     return fail(Code::kInvalid, "image manifest: expected " + std::to_string(layers.size()) + " layers");
   bool changed = false;
   for (size_t i = 0; i < layers.size(); ++i) {
-    Json& one = list->get_array()[i];
-    if (!one.is_object()) return fail(Code::kInvalid, "image manifest: invalid layer");
-    JsonObject& descriptor = one.get_object();
+    Json& entry = list->get_array()[i];
+    if (!entry.is_object()) return fail(Code::kInvalid, "image manifest: invalid layer");
+    JsonObject& descriptor = entry.get_object();
     if (str(descriptor["digest"]) == layers[i].digest) continue;
-    descriptor["mediaType"] = layer_media_type(str(descriptor["mediaType"]), layers[i].packing);
+    descriptor["mediaType"] = layer_media_type(str(descriptor["mediaType"]), layers[i].compression);
     descriptor["digest"] = layers[i].digest;
     descriptor["size"] = layers[i].size_bytes;
     changed = true;
@@ -135,31 +140,33 @@ Result<std::string> repacked_manifest(const std::string& manifest, const std::ve
   return changed ? dump(json) : manifest;
 }
 
-Result<std::string> annotated_manifest(const std::string& manifest,
-                                       const std::map<std::string, std::string>& annotations) {
+Result<std::string> manifest_with_annotations(const std::string& manifest,
+                                              const std::map<std::string, std::string>& annotations) {
   if (annotations.empty()) return manifest;
   TRY(Json json, parse_json(manifest));
   if (!json.is_object()) return fail(Code::kInvalid, "image manifest: expected a JSON object");
-  Json& all = json.get_object()["annotations"];
-  if (!all.is_object()) all = JsonObject();
-  for (const auto& [name, value] : annotations) all.get_object()[name] = value;
+  Json& existing = json.get_object()["annotations"];
+  if (!existing.is_object()) existing = JsonObject();
+  for (const auto& [name, value] : annotations) existing.get_object()[name] = value;
   return dump(json);
 }
 
-Result<ManifestParts> parse_manifest(const std::string& json) {
-  TRY(auto m, from_text<Manifest>(json));
-  ManifestParts parts;
-  parts.config_digest = m.config.digest, parts.config_size = m.config.size;
+Result<ManifestInfo> parse_manifest(const std::string& json) {
+  TRY(auto manifest, decode_json<Manifest>(json));
+  ManifestInfo info;
+  info.config_digest = manifest.config.digest, info.config_size = manifest.config.size;
   // Digests become file names: nothing else may stand there.
-  if (!valid_digest(m.config.digest)) return fail(Code::kInvalid, "image manifest: invalid config digest");
-  if (m.config.size < 0) return fail(Code::kInvalid, "image manifest: invalid size");
-  parts.config_media_type = m.config.mediaType;
-  for (const auto& l : m.layers) {
-    if (!valid_digest(l.digest)) return fail(Code::kInvalid, "image manifest: invalid layer digest");
-    if (l.size < 0) return fail(Code::kInvalid, "image manifest: invalid size");
+  if (!is_valid_digest(manifest.config.digest))
+    return fail(Code::kInvalid, "image manifest: invalid config digest");
+  if (manifest.config.size < 0) return fail(Code::kInvalid, "image manifest: invalid size");
+  info.config_media_type = manifest.config.media_type;
+  for (const auto& layer : manifest.layers) {
+    if (!is_valid_digest(layer.digest)) return fail(Code::kInvalid, "image manifest: invalid layer digest");
+    if (layer.size < 0) return fail(Code::kInvalid, "image manifest: invalid size");
   }
-  for (const auto& l : m.layers) parts.layer_digests.push_back(l.digest), parts.layer_sizes.push_back(l.size);
-  return parts;
+  for (const auto& layer : manifest.layers)
+    info.layer_digests.push_back(layer.digest), info.layer_sizes.push_back(layer.size);
+  return info;
 }
 
 struct SavedImage {
@@ -173,9 +180,9 @@ void fields(A& a, SavedImage& s) {
 
 namespace {
 
-class Finder {
+class ArchiveIndex {
  public:
-  explicit Finder(const std::vector<ArchiveFile>& files) {
+  explicit ArchiveIndex(const std::vector<ArchiveFile>& files) {
     for (const auto& f : files) by_path_[f.path] = &f;
   }
   /// Follows links inside the archive (docker save's older layouts link repeated layers).
@@ -191,7 +198,7 @@ class Finder {
   }
   /// kInvalid for one that is not there, and for one whose content is another than its name says.
   Result<ArchiveFile> blob(const std::string& digest) const {
-    const ArchiveFile* file = valid(digest) ? find("blobs/sha256/" + digest.substr(7)) : nullptr;
+    const ArchiveFile* file = is_sha256(digest) ? find("blobs/sha256/" + digest.substr(7)) : nullptr;
     if (!file) return fail(Code::kInvalid, "invalid archive: " + digest + " is missing");
     if (file->digest != digest)
       return fail(Code::kInvalid,
@@ -200,7 +207,7 @@ class Finder {
   }
 
  private:
-  static bool valid(const std::string& digest) {
+  static bool is_sha256(const std::string& digest) {
     return digest.size() == 71 && digest.starts_with("sha256:");
   }
   std::map<std::string, const ArchiveFile*> by_path_;
@@ -208,14 +215,14 @@ class Finder {
 
 }  // namespace
 
-static Result<ArchiveFile> need(const ArchiveFile* file, const std::string& name) {
+static Result<ArchiveFile> require_file(const ArchiveFile* file, const std::string& name) {
   if (!file) return fail(Code::kInvalid, "invalid archive: " + name + " is missing");
   return *file;
 }
 
-static Result<ArchiveImage> from_oci_manifest(const Finder& finder, const Descriptor& descriptor,
+static Result<ArchiveImage> from_oci_manifest(const ArchiveIndex& archive, const Descriptor& descriptor,
                                               const std::optional<ImagePlatform>& platform, int depth) {
-  TRY(const ArchiveFile file, finder.blob(descriptor.digest));
+  TRY(const ArchiveFile file, archive.blob(descriptor.digest));
   TRY(const std::string text, read_file(file.file, 4 << 20));
   TRY(const auto entries, parse_index(text));
   if (entries && depth < 3) {
@@ -224,33 +231,34 @@ static Result<ArchiveImage> from_oci_manifest(const Finder& finder, const Descri
     if (!best)
       return fail(Code::kNotFound, "no suitable image for platform " +
                                        platform.value_or(host_platform()).text() + " in the archive");
-    return from_oci_manifest(finder, {best->media_type, best->digest, best->size_bytes, {}}, platform,
+    return from_oci_manifest(archive, {best->media_type, best->digest, best->size_bytes, {}}, platform,
                              depth + 1);
   }
-  TRY(const ManifestParts parts, parse_manifest(text));
+  TRY(const ManifestInfo info, parse_manifest(text));
   ArchiveImage image;
   image.manifest = text;
-  TRY(image.config, finder.blob(parts.config_digest));
-  for (const auto& digest : parts.layer_digests) {
-    TRY(auto found, finder.blob(digest));
+  TRY(image.config, archive.blob(info.config_digest));
+  for (const auto& digest : info.layer_digests) {
+    TRY(auto found, archive.blob(digest));
     image.layers.push_back(found);
   }
   return image;
 }
 
-static Result<std::vector<ArchiveImage>> from_oci_layout(const Finder& finder, const ArchiveFile& index,
+static Result<std::vector<ArchiveImage>> from_oci_layout(const ArchiveIndex& archive,
+                                                         const ArchiveFile& index,
                                                          const std::optional<ImagePlatform>& platform) {
   TRY(const std::string text, read_file(index.file, 4 << 20));
-  TRY(const auto parsed, from_text<Manifest>(text));
+  TRY(const auto parsed, decode_json<Manifest>(text));
   std::vector<ArchiveImage> out;
-  std::map<std::string, size_t> known;  // one image may stand there under several names
+  std::map<std::string, size_t> image_indexes;  // one image may stand there under several names
   for (const auto& descriptor : parsed.manifests) {
-    const auto [at, is_new] = known.emplace(descriptor.digest, out.size());
+    const auto [it, is_new] = image_indexes.emplace(descriptor.digest, out.size());
     if (is_new) {
-      TRY(auto image, from_oci_manifest(finder, descriptor, platform, 0));
+      TRY(auto image, from_oci_manifest(archive, descriptor, platform, 0));
       out.push_back(std::move(image));
     }
-    auto& tags = out[at->second].tags;
+    auto& tags = out[it->second].tags;
     for (const char* key : {"io.containerd.image.name", "org.opencontainers.image.ref.name"})
       if (auto it = descriptor.annotations.find(key);
           it != descriptor.annotations.end() && it->second.find_first_of(":/") != std::string::npos) {
@@ -263,23 +271,23 @@ static Result<std::vector<ArchiveImage>> from_oci_layout(const Finder& finder, c
 
 Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFile>& files,
                                                     const std::optional<ImagePlatform>& platform) {
-  const Finder finder(files);
-  const ArchiveFile *list = finder.find("manifest.json"), *index = finder.find("index.json");
+  const ArchiveIndex archive(files);
+  const ArchiveFile *list = archive.find("manifest.json"), *index = archive.find("index.json");
   if (!list && !index) return fail(Code::kInvalid, "invalid archive: does not contain a manifest.json");
-  if (!list) return from_oci_layout(finder, *index, platform);
+  if (!list) return from_oci_layout(archive, *index, platform);
   std::map<std::string, std::string> manifests;  // of what stands there in both forms, by config
   if (index)
-    if (const auto same = from_oci_layout(finder, *index, platform))
-      for (const auto& image : *same) manifests[image.config.file] = image.manifest;
+    if (const auto oci_images = from_oci_layout(archive, *index, platform))
+      for (const auto& image : *oci_images) manifests[image.config.file] = image.manifest;
   std::vector<ArchiveImage> out;
   TRY(const std::string text, read_file(list->file, 4 << 20));
-  TRY(const auto saved, from_text<std::vector<SavedImage>>(text));
+  TRY(const auto saved, decode_json<std::vector<SavedImage>>(text));
   for (const auto& s : saved) {
     ArchiveImage image;
     image.tags = s.tags;
-    TRY(image.config, need(finder.find(s.config), s.config));
+    TRY(image.config, require_file(archive.find(s.config), s.config));
     for (const auto& layer : s.layers) {
-      TRY(auto found, need(finder.find(layer), layer));
+      TRY(auto found, require_file(archive.find(layer), layer));
       image.layers.push_back(found);
     }
     if (auto it = manifests.find(image.config.file); it != manifests.end()) image.manifest = it->second;
@@ -288,26 +296,27 @@ Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFil
   return out;
 }
 
-std::string import_config(const std::string& diff_id, const ContainerConfig& config,
-                          const std::string& message, const std::string& created,
-                          const ImagePlatform& platform) {
-  ConfigFile c;
-  c.architecture = platform.architecture, c.os = platform.os, c.variant = platform.variant,
-  c.created = created, c.comment = message, c.config = config;
-  c.rootfs = {"layers", {diff_id}};
-  c.history.push_back({created, "", "", message, false});
-  return to_text(c);
+std::string make_import_config(const std::string& diff_id, const ContainerConfig& config,
+                               const std::string& message, const std::string& created,
+                               const ImagePlatform& platform) {
+  ConfigFile file;
+  file.architecture = platform.architecture, file.os = platform.os, file.variant = platform.variant,
+  file.created = created, file.comment = message, file.config = config;
+  file.rootfs = {"layers", {diff_id}};
+  file.history.push_back({created, "", "", message, false});
+  return encode_json(file);
 }
 
-std::string commit_config(CommitParts p) {
-  ConfigFile c;
-  c.architecture = p.platform.architecture, c.os = p.platform.os, c.variant = p.platform.variant,
-  c.author = p.entry.author, c.created = p.entry.created, c.comment = p.entry.comment;
-  c.config = std::move(p.config);
-  c.rootfs = {"layers", std::move(p.diff_ids)};
-  c.history = std::move(p.history);
-  c.history.push_back(std::move(p.entry));
-  return to_text(c);
+std::string make_commit_config(CommitConfigInput input) {
+  ConfigFile file;
+  file.architecture = input.platform.architecture, file.os = input.platform.os,
+  file.variant = input.platform.variant, file.author = input.entry.author, file.created = input.entry.created,
+  file.comment = input.entry.comment;
+  file.config = std::move(input.config);
+  file.rootfs = {"layers", std::move(input.diff_ids)};
+  file.history = std::move(input.history);
+  file.history.push_back(std::move(input.entry));
+  return encode_json(file);
 }
 
 }  // namespace panal

@@ -12,33 +12,33 @@ namespace panal {
 /// Fills what an Image takes from its config blob: platform, runtime config, history, diff ids and chain ids.
 /// `digest` is the blob's.
 Result<Image> image_from_config(const std::string& config_json, const std::string& digest,
-                                const Layers& hasher);
+                                const LayerStore& hasher);
 /// A layer's blob. `packing`: "+gzip", "+zstd" or nothing, as media types end.
-struct PackedLayer {
+struct LayerBlob {
   std::string digest;
   int64_t size_bytes = 0;
-  std::string packing;
+  std::string compression;
 };
 /// Looks at the file's first bytes.
-PackedLayer packed_layer(const std::string& file, std::string digest, int64_t size_bytes);
+LayerBlob describe_layer_blob(const std::string& file, std::string digest, int64_t size_bytes);
 /// OCI image manifest for a config and its layers.
 std::string make_manifest(const std::string& config_digest, size_t config_size,
-                          const std::vector<PackedLayer>& layers);
+                          const std::vector<LayerBlob>& layers);
 
 /// The same manifest for the same image with its layers packed otherwise. Unchanged where they are not.
-Result<std::string> repacked_manifest(const std::string& manifest, const std::vector<PackedLayer>& layers);
+Result<std::string> manifest_with_layers(const std::string& manifest, const std::vector<LayerBlob>& layers);
 
 /// With these annotations beside those that it has; unchanged without any.
-Result<std::string> annotated_manifest(const std::string& manifest,
-                                       const std::map<std::string, std::string>& annotations);
+Result<std::string> manifest_with_annotations(const std::string& manifest,
+                                              const std::map<std::string, std::string>& annotations);
 
-struct ManifestParts {
+struct ManifestInfo {
   std::string config_digest, config_media_type;
   std::vector<std::string> layer_digests;
   std::vector<int64_t> layer_sizes;
   int64_t config_size = 0;
 };
-Result<ManifestParts> parse_manifest(const std::string& json);
+Result<ManifestInfo> parse_manifest(const std::string& json);
 
 /// One image inside an archive: which files are its config and its layers.
 struct ArchiveImage {
@@ -53,18 +53,18 @@ Result<std::vector<ArchiveImage>> images_in_archive(
     const std::vector<ArchiveFile>& files, const std::optional<ImagePlatform>& platform = std::nullopt);
 
 /// A config for `docker import`: one layer.
-std::string import_config(const std::string& diff_id, const ContainerConfig& config,
-                          const std::string& message, const std::string& created,
-                          const ImagePlatform& platform);
+std::string make_import_config(const std::string& diff_id, const ContainerConfig& config,
+                               const std::string& message, const std::string& created,
+                               const ImagePlatform& platform);
 
 /// A config for `docker commit`: what the container had, and one more layer.
-struct CommitParts {
+struct CommitConfigInput {
   ContainerConfig config;
   std::vector<std::string> diff_ids;
   std::vector<HistoryEntry> history;
   HistoryEntry entry;
   ImagePlatform platform;
 };
-std::string commit_config(CommitParts parts);
+std::string make_commit_config(CommitConfigInput input);
 
 }  // namespace panal

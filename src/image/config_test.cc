@@ -12,13 +12,13 @@ namespace panal {
 static std::string digest(char c) { return "sha256:" + std::string(64, c); }
 
 TEST_CASE("a manifest comes back from its text") {
-  const auto m =
+  const auto manifest =
       parse_manifest(make_manifest(digest('a'), 12, {{digest('b'), 3}, {digest('c'), 4, "+gzip"}}));
-  REQUIRE(m.has_value());
-  CHECK(m->config_digest == digest('a'));
-  CHECK(m->config_size == 12);
-  CHECK(m->layer_digests == std::vector<std::string>{digest('b'), digest('c')});
-  CHECK(m->layer_sizes == std::vector<int64_t>{3, 4});
+  REQUIRE(manifest.has_value());
+  CHECK(manifest->config_digest == digest('a'));
+  CHECK(manifest->config_size == 12);
+  CHECK(manifest->layer_digests == std::vector<std::string>{digest('b'), digest('c')});
+  CHECK(manifest->layer_sizes == std::vector<int64_t>{3, 4});
 }
 
 TEST_CASE("a manifest whose digests are none is refused: they become file names") {
@@ -35,8 +35,9 @@ TEST_CASE("archives: docker save, OCI layouts, links, and what is missing") {
   const auto file = [&](const std::string& path, const std::string& text) {
     const std::string real = dir + "/" + std::to_string(std::hash<std::string>()(path));
     REQUIRE(write_file(real, text).has_value());
-    const std::string named = path.starts_with("blobs/sha256/") ? "sha256:" + path.substr(13) : digest('e');
-    return ArchiveFile{path, "", real, named, static_cast<int64_t>(text.size())};
+    const std::string name_digest =
+        path.starts_with("blobs/sha256/") ? "sha256:" + path.substr(13) : digest('e');
+    return ArchiveFile{path, "", real, name_digest, static_cast<int64_t>(text.size())};
   };
   const auto saved = images_in_archive(
       {file("manifest.json",
@@ -63,10 +64,10 @@ TEST_CASE("archives: docker save, OCI layouts, links, and what is missing") {
   ArchiveFile forged =
       file("blobs/sha256/" + std::string(64, '1'), make_manifest(digest('2'), 2, {{digest('3'), 1}}));
   forged.digest = digest('9');
-  const auto refused = images_in_archive(
+  const auto rejected = images_in_archive(
       {file("index.json", "{\"manifests\":[{\"digest\":\"" + digest('1') + "\"}]}"), std::move(forged)});
-  REQUIRE(!refused);
-  CHECK(refused.error().message ==
+  REQUIRE(!rejected);
+  CHECK(rejected.error().message ==
         "invalid archive: the content of " + digest('1') + " has a different digest, " + digest('9'));
   std::filesystem::remove_all(dir);
 }
@@ -79,15 +80,15 @@ TEST_CASE("a manifest of layers that were packed on their way says so, and keeps
   const auto replaced = [](std::string text, const std::string& what, const std::string& by) {
     return text.replace(text.find(what), what.size(), by);
   };
-  CHECK(repacked_manifest(plain, {{"a", 10, ""}, {"b", 5, "+gzip"}}).value() == plain);
-  CHECK(repacked_manifest(plain, {{"z", 3, "+gzip"}, {"b", 5, "+gzip"}}).value() ==
+  CHECK(manifest_with_layers(plain, {{"a", 10, ""}, {"b", 5, "+gzip"}}).value() == plain);
+  CHECK(manifest_with_layers(plain, {{"z", 3, "+gzip"}, {"b", 5, "+gzip"}}).value() ==
         replaced(plain, R"("T","digest":"a","size":10)",
                  R"("application/vnd.oci.image.layer.v1.tar+gzip","digest":"z","size":3)"));
   const std::string docker = replaced(plain, "\"T\"", "\"application/vnd.docker.image.rootfs.diff.tar\"");
-  CHECK(repacked_manifest(docker, {{"z", 3, "+gzip"}, {"b", 5, ""}})
+  CHECK(manifest_with_layers(docker, {{"z", 3, "+gzip"}, {"b", 5, ""}})
             ->find("application/vnd.docker.image.rootfs.diff.tar.gzip") != std::string::npos);
-  CHECK_FALSE(repacked_manifest(plain, {}));
-  CHECK_FALSE(repacked_manifest("[]", {}));
+  CHECK_FALSE(manifest_with_layers(plain, {}));
+  CHECK_FALSE(manifest_with_layers("[]", {}));
 }
 
 }  // namespace panal

@@ -1,6 +1,6 @@
 // What the daemon asks of panal-unpack's verbs `digest` and `copy`, on standard input because here-documents
 // may be large, and what `digest` answers. The trees themselves are the binds of the TreeJob:
-// copy_tree_at(n), and kCopyBase, the root file system below.
+// copy_tree_path(n), and kCopyBase, the root file system below.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -10,15 +10,15 @@
 namespace panal {
 
 constexpr const char* kCopyBase = "/base";
-inline std::string copy_tree_at(size_t n) { return "/src" + std::to_string(n); }
+inline std::string copy_tree_path(size_t n) { return "/src" + std::to_string(n); }
 
 struct CopyJobTree {
   std::vector<std::string> ignore;
-  bool stage = false;
+  bool is_stage = false;
 };
 template <class A>
 void fields(A& a, CopyJobTree& t) {
-  a.opt("ignore", t.ignore), a.opt("stage", t.stage);
+  a.opt("ignore", t.ignore), a.opt("stage", t.is_stage);
 }
 
 struct CopyJobSource {
@@ -31,22 +31,22 @@ void fields(A& a, CopyJobSource& s) {
   a("tree", s.tree), a("pattern", s.pattern), a.opt("unpack", s.unpack);
 }
 
-struct CopyJobText {
+struct CopyJobHeredoc {
   std::string name, content;  // content: base64, as it may be no UTF-8
 };
 template <class A>
-void fields(A& a, CopyJobText& t) {
+void fields(A& a, CopyJobHeredoc& t) {
   a("name", t.name), a("content", t.content);
 }
 
-/// As ports/files.h has it.
+/// As io/rootfs_files.h has it.
 struct CopyJob {
   std::vector<CopyJobTree> trees;
   std::vector<CopyJobSource> sources;
-  std::vector<CopyJobText> texts;
+  std::vector<CopyJobHeredoc> heredocs;
   std::string destination;
   std::vector<std::string> exclude;
-  bool parents = false, owned = false, one_by_one = false;
+  bool parents = false, set_owner = false, buildkit_semantics = false;
   uint32_t uid = 0, gid = 0;
   std::string chmod;
   std::optional<int64_t> epoch;
@@ -54,10 +54,10 @@ struct CopyJob {
 };
 template <class A>
 void fields(A& a, CopyJob& j) {
-  a("trees", j.trees), a("sources", j.sources), a("texts", j.texts), a("destination", j.destination),
+  a("trees", j.trees), a("sources", j.sources), a("texts", j.heredocs), a("destination", j.destination),
       a.opt("exclude", j.exclude), a.opt("parents", j.parents);
-  a.opt("one_by_one", j.one_by_one);
-  a.opt("owned", j.owned), a.opt("uid", j.uid), a.opt("gid", j.gid), a.opt("chmod", j.chmod),
+  a.opt("one_by_one", j.buildkit_semantics);
+  a.opt("owned", j.set_owner), a.opt("uid", j.uid), a.opt("gid", j.gid), a.opt("chmod", j.chmod),
       a.opt("epoch", j.epoch), a.opt("now", j.now);
 }
 

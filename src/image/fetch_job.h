@@ -15,8 +15,8 @@ struct FetchJob {
   int64_t limit_bytes = 0;
   bool resume = false, skip_verify = false;
   std::string gzip_of;
-  int64_t answer_seconds = 60;
-  std::string authorities, certificate, key;  // PEM; see HttpCall
+  int64_t response_timeout_seconds = 60;
+  std::string ca_certificates, certificate, key;  // PEM; see HttpClientRequest
   std::string host_certs_dir;
   std::string proxy;  // a URL with an explicit port; empty for a direct connection
 };
@@ -27,8 +27,8 @@ void fields(A& a, FetchJob& j) {
   a("dir", j.dir), a("headers", j.headers), a("limit_bytes", j.limit_bytes), a("resume", j.resume),
       a("skip_verify", j.skip_verify);
   a("gzip_of", j.gzip_of);
-  a("answer_seconds", j.answer_seconds);
-  a("authorities", j.authorities);
+  a("answer_seconds", j.response_timeout_seconds);
+  a("authorities", j.ca_certificates);
   a("certificate", j.certificate);
   a("key", j.key);
   a("host_certs_dir", j.host_certs_dir);
@@ -36,7 +36,7 @@ void fields(A& a, FetchJob& j) {
 }
 
 struct FetchLine {
-  int64_t at = 0;  // progress; every line but the last
+  int64_t progress_bytes = 0;  // progress; every line but the last
   bool last = false;
   int status = 0;
   std::map<std::string, std::string> headers;
@@ -44,15 +44,15 @@ struct FetchLine {
   int64_t size = 0;
   std::string sent_digest;
   int64_t sent_size = 0;
-  std::string error, kind;  // kind: connect, verify, broken, large, local
+  std::string error, error_kind;  // kind: connect, verify, broken, large, local
 };
 template <class A>
 void fields(A& a, FetchLine& l) {
-  a.opt("at", l.at), a.opt("last", l.last), a.opt("status", l.status), a.opt("headers", l.headers),
-      a.opt("body", l.body), a.opt("digest", l.digest), a.opt("size", l.size);
+  a.opt("at", l.progress_bytes), a.opt("last", l.last), a.opt("status", l.status),
+      a.opt("headers", l.headers), a.opt("body", l.body), a.opt("digest", l.digest), a.opt("size", l.size);
   a.opt("sent_digest", l.sent_digest);
   a.opt("sent_size", l.sent_size);
-  a.opt("error", l.error), a.opt("kind", l.kind);
+  a.opt("error", l.error), a.opt("kind", l.error_kind);
 }
 
 }  // namespace panal

@@ -11,14 +11,14 @@ namespace panal {
 struct GitReference {
   std::string url;
   std::string ref;     // a branch, a tag or a commit; "": what the repository calls HEAD
-  std::string folder;  // of what is checked out; "": all of it
+  std::string subdir;  // of what is checked out; "": all of it
   std::string commit;  // what it must be, or how that begins; "": any
   std::optional<bool> keep_git_dir;
   bool submodules = true;
 };
 
 /// Whether the text names a repository, and no file or web page.
-bool is_repository(const std::string& text);
+bool is_git_repository(const std::string& text);
 Result<GitReference> parse_git_reference(const std::string& text);
 
 }  // namespace panal

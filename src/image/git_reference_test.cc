@@ -7,20 +7,22 @@ namespace panal {
 TEST_CASE("what names a repository") {
   for (const char* text : {"git://h/a", "git@h:a/b", "ssh://h/a", "github.com/a/b", "https://h/a.git",
                            "https://h/a.git#main:dir", "http://h/a.git?ref=main"})
-    CHECK_MESSAGE(is_repository(text), text);
+    CHECK_MESSAGE(is_git_repository(text), text);
   for (const char* text : {"https://h/a.tar.gz", "https://h/a?x=b.git", "a.git", "./github.com/a", ""})
-    CHECK_MESSAGE(!is_repository(text), text);
+    CHECK_MESSAGE(!is_git_repository(text), text);
 }
 
 TEST_CASE("a repository's branch, folder and commit, after # and as a query") {
-  const auto old = parse_git_reference("github.com/a/b#main:sub/dir");
-  REQUIRE(old.has_value());
-  CHECK((old->url == "https://github.com/a/b" && old->ref == "main" && old->folder == "sub/dir"));
-  const auto all =
+  const auto with_fragment = parse_git_reference("github.com/a/b#main:sub/dir");
+  REQUIRE(with_fragment.has_value());
+  CHECK((with_fragment->url == "https://github.com/a/b" && with_fragment->ref == "main" &&
+         with_fragment->subdir == "sub/dir"));
+  const auto with_query =
       parse_git_reference("https://h/a.git?branch=x%2Fy&subdir=d&commit=1a2b&keep-git-dir&submodules=false");
-  REQUIRE(all.has_value());
-  CHECK((all->url == "https://h/a.git" && all->ref == "refs/heads/x/y" && all->folder == "d"));
-  CHECK((all->commit == "1a2b" && all->keep_git_dir == true && !all->submodules));
+  REQUIRE(with_query.has_value());
+  CHECK((with_query->url == "https://h/a.git" && with_query->ref == "refs/heads/x/y" &&
+         with_query->subdir == "d"));
+  CHECK((with_query->commit == "1a2b" && with_query->keep_git_dir == true && !with_query->submodules));
   CHECK(parse_git_reference("https://h/a.git?tag=v2#refs/tags/v2")->ref == "refs/tags/v2");
 }
 

@@ -32,7 +32,7 @@ ImagePlatform best_host_platform() {
   return platform;
 }
 
-ImagePlatform normal_platform(ImagePlatform p) {
+ImagePlatform normalize_platform(ImagePlatform p) {
   p.os = lower(p.os), p.architecture = lower(p.architecture), p.variant = lower(p.variant);
   if (p.os == "macos") p.os = "darwin";
   if (p.architecture == "x86_64" || p.architecture == "x86-64") p.architecture = "amd64";
@@ -65,43 +65,46 @@ Result<ImagePlatform> parse_platform(std::string_view text) {
                                       (&part == parts.data() ? "OS " : "") + "component of \"" +
                                       std::string(text.substr(0, 256)) + "\": invalid argument");
   if (parts.size() > 3) return invalid();
-  if (parts.size() > 1) return normal_platform({parts[0], parts[1], parts.size() > 2 ? parts[2] : ""});
-  if (lower(parts[0]) == "macos") return normal_platform({"darwin", host.architecture, host.variant});
+  if (parts.size() > 1) return normalize_platform({parts[0], parts[1], parts.size() > 2 ? parts[2] : ""});
+  if (lower(parts[0]) == "macos") return normalize_platform({"darwin", host.architecture, host.variant});
   for (const char* os : {"linux", "windows", "darwin", "freebsd"})
-    if (lower(parts[0]) == os) return normal_platform({os, host.architecture, host.variant});
-  const ImagePlatform named = normal_platform({host.os, parts[0], ""});
+    if (lower(parts[0]) == os) return normalize_platform({os, host.architecture, host.variant});
+  const ImagePlatform architecture_only = normalize_platform({host.os, parts[0], ""});
   for (const char* known :
        {"amd64", "arm64", "arm", "386", "ppc64le", "s390x", "riscv64", "mips64le", "mips64", "loong64"})
-    if (named.architecture == known) return named;
+    if (architecture_only.architecture == known) return architecture_only;
   return invalid();
 }
 
 // Machines of 64 bits run what those of 32 do, which comes after everything that is made for them.
-static int fitness_32(const ImagePlatform& have, const ImagePlatform& want) {
-  if (want.architecture == "amd64" && have.architecture == "386") return 1;
-  if (want.architecture != "arm64" || have.architecture != "arm" || have.variant.size() < 2) return 0;
-  return std::clamp(have.variant[1] - '4', 1, 5);
+static int compatibility_score_32bit(const ImagePlatform& actual, const ImagePlatform& wanted) {
+  if (wanted.architecture == "amd64" && actual.architecture == "386") return 1;
+  if (wanted.architecture != "arm64" || actual.architecture != "arm" || actual.variant.size() < 2) return 0;
+  return std::clamp(actual.variant[1] - '4', 1, 5);
 }
 
 // Newer machines run what older ones of their kind do: 2 is better than 1; 0 does not fit.
-static int fitness(const ImagePlatform& given, const ImagePlatform& wanted) {
-  const ImagePlatform have = normal_platform(given), want = normal_platform(wanted);
-  if (have.os != want.os) return 0;
-  if (have.architecture != want.architecture) return fitness_32(have, want);
-  if (have.variant == want.variant) return 100;
-  if (want.architecture == "arm" && have.variant < want.variant)
-    return have.variant.size() > 1 ? have.variant[1] - '0' : 1;
-  if (have.variant.empty() && want.architecture != "arm") return 50;
-  if (want.architecture == "amd64" && have.variant.size() == 2 && have.variant < want.variant)
-    return 50 + std::clamp(have.variant[1] - '0', 1, 9);
-  return want.variant.empty() && want.architecture != "amd64" ? 10 : 0;
+static int compatibility_score(const ImagePlatform& image_platform, const ImagePlatform& target_platform) {
+  const ImagePlatform actual = normalize_platform(image_platform),
+                      wanted = normalize_platform(target_platform);
+  if (actual.os != wanted.os) return 0;
+  if (actual.architecture != wanted.architecture) return compatibility_score_32bit(actual, wanted);
+  if (actual.variant == wanted.variant) return 100;
+  if (wanted.architecture == "arm" && actual.variant < wanted.variant)
+    return actual.variant.size() > 1 ? actual.variant[1] - '0' : 1;
+  if (actual.variant.empty() && wanted.architecture != "arm") return 50;
+  if (wanted.architecture == "amd64" && actual.variant.size() == 2 && actual.variant < wanted.variant)
+    return 50 + std::clamp(actual.variant[1] - '0', 1, 9);
+  return wanted.variant.empty() && wanted.architecture != "amd64" ? 10 : 0;
 }
 
-bool platform_fits(const ImagePlatform& have, const ImagePlatform& want) { return fitness(have, want) > 0; }
+bool is_platform_compatible(const ImagePlatform& actual, const ImagePlatform& wanted) {
+  return compatibility_score(actual, wanted) > 0;
+}
 
 Result<> check_platform(const std::string& name, const Image& image,
                         const std::optional<ImagePlatform>& platform) {
-  if (!platform || platform_fits(platform_of(image), *platform)) return {};
+  if (!platform || is_platform_compatible(platform_of(image), *platform)) return {};
   return fail(Code::kNotFound, "image with reference " + name + " was found but its platform (" +
                                    platform_of(image).text() + ") does not match the specified platform (" +
                                    platform->text() + ")");
@@ -109,30 +112,30 @@ Result<> check_platform(const std::string& name, const Image& image,
 
 namespace {
 
-struct PlatformPart {
+struct PlatformJson {
   std::string os, architecture, variant;
 };
 template <class A>
-void fields(A& a, PlatformPart& p) {
+void fields(A& a, PlatformJson& p) {
   a("os", p.os), a("architecture", p.architecture), a("variant", p.variant);
 }
-struct EntryPart {
+struct IndexEntryJson {
   std::string media_type, digest;
   int64_t size = 0;
-  std::optional<PlatformPart> platform;
+  std::optional<PlatformJson> platform;
 };
 template <class A>
-void fields(A& a, EntryPart& e) {
+void fields(A& a, IndexEntryJson& e) {
   a("mediaType", e.media_type), a("digest", e.digest), a("size", e.size), a("platform", e.platform);
 }
-struct IndexPart {
+struct IndexJson {
   int schema = 2;
   std::string media_type;
-  std::optional<std::vector<EntryPart>> manifests;
+  std::optional<std::vector<IndexEntryJson>> manifests;
   Json layers, fs_layers;
 };
 template <class A>
-void fields(A& a, IndexPart& i) {
+void fields(A& a, IndexJson& i) {
   a("schemaVersion", i.schema), a("mediaType", i.media_type), a("manifests", i.manifests),
       a("layers", i.layers), a("fsLayers", i.fs_layers);
 }
@@ -140,12 +143,12 @@ void fields(A& a, IndexPart& i) {
 }  // namespace
 
 std::string manifest_media_type(std::string_view json) {
-  const auto parsed = from_text<IndexPart>(json);
+  const auto parsed = decode_json<IndexJson>(json);
   if (parsed && !parsed->media_type.empty()) return parsed->media_type;
-  return parsed && parsed->manifests ? kIndexType : "application/vnd.oci.image.manifest.v1+json";
+  return parsed && parsed->manifests ? kOciIndexMediaType : "application/vnd.oci.image.manifest.v1+json";
 }
 
-IndexEntry index_entry(const std::string& manifest, std::string digest, ImagePlatform platform) {
+IndexEntry make_index_entry(const std::string& manifest, std::string digest, ImagePlatform platform) {
   return {manifest_media_type(manifest), std::move(digest), static_cast<int64_t>(manifest.size()),
           std::move(platform)};
 }
@@ -160,11 +163,11 @@ std::string make_index(const std::vector<IndexEntry>& entries) {
                                    {"size", entry.size_bytes},
                                    {"platform", platform}});
   }
-  return dump(JsonObject{{"schemaVersion", 2}, {"mediaType", kIndexType}, {"manifests", manifests}});
+  return dump(JsonObject{{"schemaVersion", 2}, {"mediaType", kOciIndexMediaType}, {"manifests", manifests}});
 }
 
 Result<std::optional<std::vector<IndexEntry>>> parse_index(std::string_view json) {
-  TRY(const auto parsed, from_text<IndexPart>(json));
+  TRY(const auto parsed, decode_json<IndexJson>(json));
   if (parsed.schema == 1 || !parsed.fs_layers.is_null())
     return fail(
         Code::kUnsupported,
@@ -178,7 +181,7 @@ Result<std::optional<std::vector<IndexEntry>>> parse_index(std::string_view json
                 "invalid manifest: it has both \"manifests\" and \"layers\"");  // CVE-2021-41190
   std::vector<IndexEntry> out;
   for (const auto& e : *parsed.manifests) {
-    if (!valid_digest(e.digest)) return fail(Code::kInvalid, "image index: invalid digest");
+    if (!is_valid_digest(e.digest)) return fail(Code::kInvalid, "image index: invalid digest");
     IndexEntry entry{e.media_type, e.digest, e.size, {}};
     entry.any_platform = !e.platform || (e.platform->os.empty() && e.platform->architecture.empty());
     entry.platform = entry.any_platform
@@ -190,14 +193,14 @@ Result<std::optional<std::vector<IndexEntry>>> parse_index(std::string_view json
   return std::optional(std::move(out));
 }
 
-const IndexEntry* choose_platform(const std::vector<IndexEntry>& entries, const ImagePlatform& want) {
+const IndexEntry* choose_platform(const std::vector<IndexEntry>& entries, const ImagePlatform& wanted) {
   const IndexEntry* best = nullptr;
-  int best_fitness = 0;
+  int best_score = 0;
   for (const auto& entry : entries) {
-    const int fits = entry.any_platform ? 0 : fitness(entry.platform, want);
-    if (fits <= best_fitness) continue;
+    const int score = entry.any_platform ? 0 : compatibility_score(entry.platform, wanted);
+    if (score <= best_score) continue;
     best = &entry;
-    best_fitness = fits;
+    best_score = score;
   }
   if (best) return best;
   const auto fallback = std::ranges::find_if(entries, &IndexEntry::any_platform);

@@ -6,10 +6,10 @@
 
 namespace panal {
 
-static std::string chosen(const std::vector<ImagePlatform>& have, const std::string& want) {
+static std::string chosen_platform(const std::vector<ImagePlatform>& actual, const std::string& wanted) {
   std::vector<IndexEntry> entries;
-  for (const auto& p : have) entries.push_back({"", p.text(), 0, p});
-  const auto* best = choose_platform(entries, parse_platform(want).value());
+  for (const auto& p : actual) entries.push_back({"", p.text(), 0, p});
+  const auto* best = choose_platform(entries, parse_platform(wanted).value());
   return best ? best->digest : "none";
 }
 
@@ -19,26 +19,26 @@ TEST_CASE("the image for a platform") {
                                           {"linux", "arm64", "v8"},
                                           {"linux", "amd64", ""},
                                           {"windows", "amd64", ""}};
-  CHECK(chosen(all, "linux/amd64") == "linux/amd64");
-  CHECK(chosen(all, "linux/x86_64") == "linux/amd64");
-  CHECK(chosen(all, "linux/arm64") == "linux/arm64/v8");
-  CHECK(chosen(all, "linux/aarch64") == "linux/arm64/v8");
-  CHECK(chosen(all, "linux/arm") == "linux/arm/v7");
-  CHECK(chosen(all, "linux/arm/v6") == "linux/arm/v6");
-  CHECK(chosen(all, "linux/arm/v5") == "none");
-  CHECK(chosen({{"linux", "arm", "v5"}, {"linux", "arm", "v6"}}, "linux/arm/v7") == "linux/arm/v6");
-  CHECK(chosen({{"linux", "amd64", "v3"}}, "linux/amd64") == "none");
-  CHECK(chosen(all, "windows/amd64") == "windows/amd64");
-  CHECK(chosen(all, "linux/s390x") == "none");
+  CHECK(chosen_platform(all, "linux/amd64") == "linux/amd64");
+  CHECK(chosen_platform(all, "linux/x86_64") == "linux/amd64");
+  CHECK(chosen_platform(all, "linux/arm64") == "linux/arm64/v8");
+  CHECK(chosen_platform(all, "linux/aarch64") == "linux/arm64/v8");
+  CHECK(chosen_platform(all, "linux/arm") == "linux/arm/v7");
+  CHECK(chosen_platform(all, "linux/arm/v6") == "linux/arm/v6");
+  CHECK(chosen_platform(all, "linux/arm/v5") == "none");
+  CHECK(chosen_platform({{"linux", "arm", "v5"}, {"linux", "arm", "v6"}}, "linux/arm/v7") == "linux/arm/v6");
+  CHECK(chosen_platform({{"linux", "amd64", "v3"}}, "linux/amd64") == "none");
+  CHECK(chosen_platform(all, "windows/amd64") == "windows/amd64");
+  CHECK(chosen_platform(all, "linux/s390x") == "none");
 }
 
 TEST_CASE("the newest amd64 variant that the CPU supports is selected") {
   const std::vector<ImagePlatform> all = {
       {"linux", "amd64", ""}, {"linux", "amd64", "v4"}, {"linux", "amd64", "v2"}, {"linux", "386", ""}};
-  CHECK(chosen(all, "linux/amd64/v4") == "linux/amd64/v4");
-  CHECK(chosen(all, "linux/amd64/v3") == "linux/amd64/v2");
-  CHECK(chosen(all, "linux/amd64") == "linux/amd64");
-  CHECK(chosen({{"linux", "amd64", "v3"}}, "linux/amd64/v2") == "none");
+  CHECK(chosen_platform(all, "linux/amd64/v4") == "linux/amd64/v4");
+  CHECK(chosen_platform(all, "linux/amd64/v3") == "linux/amd64/v2");
+  CHECK(chosen_platform(all, "linux/amd64") == "linux/amd64");
+  CHECK(chosen_platform({{"linux", "amd64", "v3"}}, "linux/amd64/v2") == "none");
 }
 
 TEST_CASE("an index entry without a platform is the last resort") {
@@ -52,14 +52,14 @@ TEST_CASE("an index entry without a platform is the last resort") {
 }
 
 TEST_CASE("a machine of 64 bits takes an image for 32 when there is no other") {
-  CHECK(chosen({{"linux", "386", ""}, {"linux", "s390x", ""}}, "linux/amd64") == "linux/386");
-  CHECK(chosen({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/amd64") == "linux/amd64");
-  CHECK(chosen({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/386") == "linux/386");
-  CHECK(chosen({{"linux", "amd64", ""}}, "linux/386") == "none");
-  CHECK(chosen({{"linux", "arm", "v5"}, {"linux", "arm", "v7"}, {"linux", "arm", "v6"}}, "linux/arm64") ==
-        "linux/arm/v7");
-  CHECK(chosen({{"linux", "arm", "v7"}, {"linux", "arm64", ""}}, "linux/arm64") == "linux/arm64");
-  CHECK(chosen({{"linux", "arm64", ""}}, "linux/arm/v7") == "none");
+  CHECK(chosen_platform({{"linux", "386", ""}, {"linux", "s390x", ""}}, "linux/amd64") == "linux/386");
+  CHECK(chosen_platform({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/amd64") == "linux/amd64");
+  CHECK(chosen_platform({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/386") == "linux/386");
+  CHECK(chosen_platform({{"linux", "amd64", ""}}, "linux/386") == "none");
+  CHECK(chosen_platform({{"linux", "arm", "v5"}, {"linux", "arm", "v7"}, {"linux", "arm", "v6"}},
+                        "linux/arm64") == "linux/arm/v7");
+  CHECK(chosen_platform({{"linux", "arm", "v7"}, {"linux", "arm64", ""}}, "linux/arm64") == "linux/arm64");
+  CHECK(chosen_platform({{"linux", "arm64", ""}}, "linux/arm/v7") == "none");
 }
 
 TEST_CASE("platforms as users write them") {

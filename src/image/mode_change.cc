@@ -10,7 +10,7 @@ namespace panal {
 
 static constexpr mode_t kUmask = 022, kWithoutSticky = 06777;
 
-static Result<mode_t> octal(std::string_view text) {
+static Result<mode_t> parse_octal_mode(std::string_view text) {
   mode_t mode = 0;
   for (const char c : text) {
     mode = mode * 8 + static_cast<mode_t>(c - '0');
@@ -22,7 +22,7 @@ static Result<mode_t> octal(std::string_view text) {
 }
 
 /// Cuts off what `text` begins with, as far as it is made of `letters`.
-static std::string_view take(std::string_view& text, std::string_view letters) {
+static std::string_view consume_prefix(std::string_view& text, std::string_view letters) {
   const std::string_view out = text.substr(0, text.find_first_not_of(letters));
   text.remove_prefix(out.size());
   return out;
@@ -31,56 +31,57 @@ static std::string_view take(std::string_view& text, std::string_view letters) {
 Result<ModeChange> ModeChange::parse(std::string_view text) {
   ModeChange out;
   if (!text.empty() && text[0] >= '0' && text[0] <= '9') {
-    TRY(const mode_t mode, octal(text));
-    out.steps_.push_back({.bits = mode});
+    TRY(const mode_t mode, parse_octal_mode(text));
+    out.clauses_.push_back({.bits = mode});
     return out;
   }
-  const auto wrong = [&](std::string_view why) {
+  const auto invalid = [&](std::string_view reason) {
     return fail(Code::kInvalid,
-                "invalid chmod parameter: '" + std::string(text.substr(0, 64)) + "': " + std::string(why));
+                "invalid chmod parameter: '" + std::string(text.substr(0, 64)) + "': " + std::string(reason));
   };
-  if (text.size() > 1024) return wrong("the mode is too long");
+  if (text.size() > 1024) return invalid("the mode is too long");
   for (const auto& part : split(text, ',')) {
-    std::string_view clause = part;
+    std::string_view rest = part;
     mode_t who = 0;
-    for (const char c : take(clause, "ugoa"))
+    for (const char c : consume_prefix(rest, "ugoa"))
       who |= c == 'u' ? 04700 : c == 'g' ? 02070 : c == 'o' ? 00007 : kWithoutSticky;
-    if (clause.empty()) return wrong("+, - or = is missing in '" + part + "'");
-    while (!clause.empty()) {
-      Step step{.operation = clause[0]};
-      if (step.operation != '+' && step.operation != '-' && step.operation != '=')
-        return wrong("unexpected character '" + std::string(1, clause[0]) +
-                     "': expected one of +, -, =, r, w, x, X, s or t");
-      clause.remove_prefix(1);
-      const auto copied = take(clause, "ugo"), letters = take(clause, "rwxXst");
+    if (rest.empty()) return invalid("+, - or = is missing in '" + part + "'");
+    while (!rest.empty()) {
+      Clause clause{.operation = rest[0]};
+      if (clause.operation != '+' && clause.operation != '-' && clause.operation != '=')
+        return invalid("unexpected character '" + std::string(1, rest[0]) +
+                       "': expected one of +, -, =, r, w, x, X, s or t");
+      rest.remove_prefix(1);
+      const auto copied = consume_prefix(rest, "ugo"), letters = consume_prefix(rest, "rwxXst");
       if (copied.size() > 1 || (!copied.empty() && !letters.empty()))
-        return wrong("u, g or o after +, - or = cannot be combined with other letters");
-      step.like = copied.empty() ? 0 : copied[0];
+        return invalid("u, g or o after +, - or = cannot be combined with other letters");
+      clause.copy_from = copied.empty() ? 0 : copied[0];
       const auto has = [&letters](char c) { return letters.contains(c); };
-      step.bits = (has('r') ? 0444 : 0) | (has('w') ? 0222 : 0) | (has('x') ? 0111 : 0) |
-                  (has('s') ? 06000 : 0) | (has('t') ? 01000 : 0);
-      step.run_if_any = has('X');
+      clause.bits = (has('r') ? 0444 : 0) | (has('w') ? 0222 : 0) | (has('x') ? 0111 : 0) |
+                    (has('s') ? 06000 : 0) | (has('t') ? 01000 : 0);
+      clause.execute_if_any = has('X');
       const mode_t sticky = has('t') && (who == 0 || who & 06770) ? 01000 : 0;
-      step.allowed = (who ? who : kWithoutSticky & ~kUmask) | sticky;
-      step.clears = (who ? who : kWithoutSticky) | sticky;
-      out.steps_.push_back(step);
+      clause.allowed_mask = (who ? who : kWithoutSticky & ~kUmask) | sticky;
+      clause.clear_mask = (who ? who : kWithoutSticky) | sticky;
+      out.clauses_.push_back(clause);
     }
   }
   return out;
 }
 
 mode_t ModeChange::apply(mode_t mode) const {
-  mode_t now = mode & 07777;
-  for (const auto& step : steps_) {
-    mode_t bits = step.bits;
-    if (step.run_if_any && (S_ISDIR(mode) || mode & 0111)) bits |= 0111;
-    if (step.like) bits |= (now >> (step.like == 'u' ? 6 : step.like == 'g' ? 3 : 0) & 7) * 0111;
-    bits &= step.allowed;
-    now = step.operation == '+'   ? now | bits
-          : step.operation == '-' ? now & ~bits
-                                  : (now & ~step.clears) | bits;
+  mode_t current = mode & 07777;
+  for (const auto& clause : clauses_) {
+    mode_t bits = clause.bits;
+    if (clause.execute_if_any && (S_ISDIR(mode) || mode & 0111)) bits |= 0111;
+    if (clause.copy_from)
+      bits |= (current >> (clause.copy_from == 'u' ? 6 : clause.copy_from == 'g' ? 3 : 0) & 7) * 0111;
+    bits &= clause.allowed_mask;
+    current = clause.operation == '+'   ? current | bits
+              : clause.operation == '-' ? current & ~bits
+                                        : (current & ~clause.clear_mask) | bits;
   }
-  return (mode & S_IFMT) | now;
+  return (mode & S_IFMT) | current;
 }
 
 }  // namespace panal

@@ -17,15 +17,15 @@ class ModeChange {
   mode_t apply(mode_t mode) const;
 
  private:
-  struct Step {
+  struct Clause {
     char operation = '=';
-    mode_t clears = 07777;   // of "="
-    mode_t allowed = 07777;  // all else is not touched
+    mode_t clear_mask = 07777;    // of "="
+    mode_t allowed_mask = 07777;  // all else is not touched
     mode_t bits = 0;
-    bool run_if_any = false;  // X
-    char like = 0;            // u, g or o: their permissions as they are then
+    bool execute_if_any = false;  // X
+    char copy_from = 0;           // u, g or o: their permissions as they are then
   };
-  std::vector<Step> steps_;
+  std::vector<Clause> clauses_;
 };
 
 }  // namespace panal

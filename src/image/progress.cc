@@ -7,18 +7,18 @@
 
 namespace panal {
 
-static std::string padded(const std::string& text) {
+static std::string pad_left(const std::string& text) {
   return (text.size() < 8 ? std::string(8 - text.size(), ' ') : "") + text;
 }
 
 std::string progress_bar(int64_t current, int64_t total) {
   if (current <= 0 && total <= 0) return "";
-  const std::string now = human_size(static_cast<double>(current));
-  if (total <= 0) return padded(now);
-  const auto done = static_cast<size_t>(std::clamp<int64_t>(
+  const std::string current_text = human_size(static_cast<double>(current));
+  if (total <= 0) return pad_left(current_text);
+  const auto filled = static_cast<size_t>(std::clamp<int64_t>(
       static_cast<int64_t>(static_cast<double>(current) / static_cast<double>(total) * 50), 0, 50));
-  const std::string bar = "[" + std::string(done, '=') + ">" + std::string(50 - done, ' ') + "] ";
-  return bar + padded(now) + (current > total ? "" : "/" + human_size(static_cast<double>(total)));
+  const std::string bar = "[" + std::string(filled, '=') + ">" + std::string(50 - filled, ' ') + "] ";
+  return bar + pad_left(current_text) + (current > total ? "" : "/" + human_size(static_cast<double>(total)));
 }
 
 std::string progress_json(const ProgressLine& line) {

@@ -13,7 +13,7 @@ struct ProgressLine {
   std::string tag, digest;         // the end of a push: the CLI takes them from here
   int64_t size_bytes = 0;
 };
-using Report = std::function<void(ProgressLine)>;
+using ProgressCallback = std::function<void(ProgressLine)>;
 
 /// "[====>     ]  1.2MB/3.4MB"; empty when nothing is known.
 std::string progress_bar(int64_t current, int64_t total);

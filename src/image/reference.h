@@ -13,8 +13,8 @@ namespace panal {
 /// reference format".
 Result<ImageRef> parse_reference(std::string_view text);
 /// As above, with the tag "latest" when neither tag nor digest is given.
-Result<ImageRef> parse_tagged(std::string_view text);
-bool valid_digest(std::string_view digest);
+Result<ImageRef> parse_tagged_reference(std::string_view text);
+bool is_valid_digest(std::string_view digest);
 /// A full or shortened image id: hex digits with or without "sha256:".
 bool looks_like_id(std::string_view text);
 

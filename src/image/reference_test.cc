@@ -28,8 +28,8 @@ TEST_CASE("familiar names drop what everybody knows") {
   CHECK(parse_reference("docker.io/library/alpine")->familiar_name() == "alpine");
   CHECK(parse_reference("docker.io/bitnami/redis:7")->familiar() == "bitnami/redis:7");
   CHECK(parse_reference("localhost:5000/app")->familiar() == "localhost:5000/app");
-  CHECK(parse_tagged("alpine")->familiar() == "alpine:latest");
-  CHECK(parse_tagged("alpine@" + kDigest)->tag.empty());
+  CHECK(parse_tagged_reference("alpine")->familiar() == "alpine:latest");
+  CHECK(parse_tagged_reference("alpine@" + kDigest)->tag.empty());
 }
 
 TEST_CASE("what is printed reads back as the same") {
@@ -54,9 +54,9 @@ TEST_CASE("bad references get Docker's words") {
 }
 
 TEST_CASE("ids and digests") {
-  CHECK(valid_digest(kDigest));
-  CHECK(!valid_digest("sha256:" + std::string(64, 'A')));
-  CHECK(!valid_digest("sha256:" + std::string(63, 'a')));
+  CHECK(is_valid_digest(kDigest));
+  CHECK(!is_valid_digest("sha256:" + std::string(64, 'A')));
+  CHECK(!is_valid_digest("sha256:" + std::string(63, 'a')));
   CHECK(looks_like_id("abc123"));
   CHECK(looks_like_id(kDigest));
   CHECK(!looks_like_id("alpine"));

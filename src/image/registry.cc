@@ -16,7 +16,7 @@ namespace panal {
 
 // ---- where to ask
 
-static constexpr const char* kHub = "registry-1.docker.io";
+static constexpr const char* kDockerHubHost = "registry-1.docker.io";
 
 std::string host_part(std::string_view domain) {
   if (domain.starts_with('['))
@@ -27,14 +27,14 @@ std::string host_part(std::string_view domain) {
 
 namespace {
 
-struct Network {
+struct IpNetwork {
   std::array<uint8_t, 16> bytes{};
   int family = AF_INET, prefix = 32;
 };
 
-std::optional<Network> parse_network(const std::string& text) {
+std::optional<IpNetwork> parse_network(const std::string& text) {
   const size_t slash = text.find('/');
-  Network n;
+  IpNetwork n;
   const std::string address = text.substr(0, slash);
   if (::inet_pton(AF_INET, address.c_str(), n.bytes.data()) != 1) {
     if (::inet_pton(AF_INET6, address.c_str(), n.bytes.data()) != 1) return std::nullopt;
@@ -47,7 +47,7 @@ std::optional<Network> parse_network(const std::string& text) {
   return n;
 }
 
-bool contains(const Network& outer, const Network& inner) {
+bool contains(const IpNetwork& outer, const IpNetwork& inner) {
   if (outer.family != inner.family) return false;
   for (int bit = 0; bit < outer.prefix; ++bit) {
     const int shift = 7 - bit % 8;
@@ -69,16 +69,16 @@ bool is_insecure(const RegistryOptions& options, const std::string& domain,
     if (entry == domain) return true;
     const auto network = entry.find('/') == std::string::npos ? std::nullopt : parse_network(entry);
     if (network && std::ranges::any_of(addresses, [&](const std::string& a) {
-          const auto one = parse_network(a);
-          return one && contains(*network, *one);
+          const auto address = parse_network(a);
+          return address && contains(*network, *address);
         }))
       return true;
   }
   return false;
 }
 
-void add_both_ways(std::vector<RegistryEndpoint>& out, const RegistryOptions& options,
-                   const std::string& host, bool insecure) {
+void add_https_and_http_endpoints(std::vector<RegistryEndpoint>& out, const RegistryOptions& options,
+                                  const std::string& host, bool insecure) {
   out.push_back({"https://" + host, false, insecure, options.certs_dir + "/" + host});
   if (insecure) out.push_back({"http://" + host, false, false, options.certs_dir + "/" + host});
 }
@@ -87,8 +87,8 @@ void add_both_ways(std::vector<RegistryEndpoint>& out, const RegistryOptions& op
 
 Result<> check_registry_options(const RegistryOptions& options) {
   for (const auto& mirror : options.registry_mirrors) {
-    const auto invalid = [&](const std::string& why) {
-      return fail(Code::kInvalid, "invalid mirror: " + why);
+    const auto invalid = [&](const std::string& reason) {
+      return fail(Code::kInvalid, "invalid mirror: " + reason);
     };
     const size_t scheme = mirror.find("://");
     if (!mirror.starts_with("http://") && !mirror.starts_with("https://"))
@@ -116,7 +116,7 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
                                                  bool with_mirrors) {
   std::vector<RegistryEndpoint> out;
   if (domain != "docker.io") {
-    add_both_ways(out, options, domain, is_insecure(options, domain, addresses));
+    add_https_and_http_endpoints(out, options, domain, is_insecure(options, domain, addresses));
     return out;
   }
   if (with_mirrors)
@@ -126,7 +126,7 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
           url.substr(url.find("://") + 3, url.find('/', url.find("://") + 3) - url.find("://") - 3);
       out.push_back({url, true, is_insecure(options, host, {}), options.certs_dir + "/" + host});
     }
-  out.push_back({std::string("https://") + kHub, false, false, options.certs_dir + "/docker.io"});
+  out.push_back({std::string("https://") + kDockerHubHost, false, false, options.certs_dir + "/docker.io"});
   return out;
 }
 
@@ -134,11 +134,12 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
 
 template <class A>
 void fields(A& a, RegistryAuth& r) {
-  std::string both;  // "auth": base64 of user:password, as the CLI's file has it
-  a("username", r.username), a("password", r.password), a("auth", both), a("serveraddress", r.server_address),
-      a("identitytoken", r.identity_token), a("registrytoken", r.registry_token);
-  if (A::kReading && r.username.empty() && !both.empty()) {
-    const std::string plain = unbase64(both).value_or("");
+  std::string encoded_credentials;  // "auth": base64 of user:password, as the CLI's file has it
+  a("username", r.username), a("password", r.password), a("auth", encoded_credentials),
+      a("serveraddress", r.server_address), a("identitytoken", r.identity_token),
+      a("registrytoken", r.registry_token);
+  if (A::kReading && r.username.empty() && !encoded_credentials.empty()) {
+    const std::string plain = base64_decode(encoded_credentials).value_or("");
     r.username = plain.substr(0, plain.find(':'));
     if (plain.find(':') != std::string::npos) r.password = plain.substr(plain.find(':') + 1);
   }
@@ -146,12 +147,12 @@ void fields(A& a, RegistryAuth& r) {
 
 Result<RegistryAuth> auth_from_json(std::string_view json) {
   if (trim(json).empty()) return RegistryAuth{};
-  return from_text<RegistryAuth>(json);
+  return decode_json<RegistryAuth>(json);
 }
 
 Result<RegistryAuth> parse_registry_auth(std::string_view header) {
   if (header.empty()) return RegistryAuth{};
-  const auto text = unbase64(header);
+  const auto text = base64_decode(header);
   if (!text) return fail(Code::kInvalid, "invalid X-Registry-Auth header: invalid base64");
   auto auth = auth_from_json(*text);
   if (!auth) return fail(wrap("invalid X-Registry-Auth header", auth.error()));
@@ -160,39 +161,39 @@ Result<RegistryAuth> parse_registry_auth(std::string_view header) {
 
 std::vector<Challenge> parse_challenges(std::string_view text) {
   std::vector<Challenge> out;
-  size_t at = 0;
-  const auto skip = [&](std::string_view what) {
-    while (at < text.size() && what.find(text[at]) != std::string_view::npos) ++at;
+  size_t pos = 0;
+  const auto skip = [&](std::string_view characters) {
+    while (pos < text.size() && characters.find(text[pos]) != std::string_view::npos) ++pos;
   };
   const auto token = [&] {
-    const size_t begin = at;
-    while (at < text.size() && std::string_view(" \t,=\"").find(text[at]) == std::string_view::npos) ++at;
-    return std::string(text.substr(begin, at - begin));
+    const size_t begin = pos;
+    while (pos < text.size() && std::string_view(" \t,=\"").find(text[pos]) == std::string_view::npos) ++pos;
+    return std::string(text.substr(begin, pos - begin));
   };
-  while (skip(" \t,="), at < text.size()) {
-    if (text[at] == '"') {
-      ++at;
+  while (skip(" \t,="), pos < text.size()) {
+    if (text[pos] == '"') {
+      ++pos;
       continue;
     }
-    const std::string word = token();
+    const std::string name = token();
     skip(" \t");
-    if (at >= text.size() || text[at] != '=') {  // a scheme of its own
-      out.push_back({lower(word), {}});
+    if (pos >= text.size() || text[pos] != '=') {  // a scheme of its own
+      out.push_back({lower(name), {}});
       continue;
     }
-    ++at;
+    ++pos;
     skip(" \t");
     std::string value;
-    if (at < text.size() && text[at] == '"') {
-      for (++at; at < text.size() && text[at] != '"'; ++at) {
-        if (text[at] == '\\' && at + 1 < text.size()) ++at;
-        value += text[at];
+    if (pos < text.size() && text[pos] == '"') {
+      for (++pos; pos < text.size() && text[pos] != '"'; ++pos) {
+        if (text[pos] == '\\' && pos + 1 < text.size()) ++pos;
+        value += text[pos];
       }
-      if (at < text.size()) ++at;
+      if (pos < text.size()) ++pos;
     } else {
       value = token();
     }
-    if (!out.empty()) out.back().parameters[lower(word)] = value;
+    if (!out.empty()) out.back().parameters[lower(name)] = value;
   }
   return out;
 }
@@ -201,10 +202,10 @@ std::string repository_scope(const std::string& path, bool push) {
   return "repository:" + path + (push ? ":pull,push" : ":pull");
 }
 
-static constexpr const char* kClient = "docker";
+static constexpr const char* kOauthClientId = "docker";
 
-Result<TokenRequest> token_request(const Challenge& bearer, const std::vector<std::string>& scopes,
-                                   const RegistryAuth& auth, bool offline) {
+Result<TokenRequest> make_token_request(const Challenge& bearer, const std::vector<std::string>& scopes,
+                                        const RegistryAuth& auth, bool offline) {
   const auto parameter = [&](const char* name) {
     auto it = bearer.parameters.find(name);
     return it == bearer.parameters.end() ? std::string() : it->second;
@@ -214,14 +215,14 @@ Result<TokenRequest> token_request(const Challenge& bearer, const std::vector<st
     return fail(Code::kInvalid, "invalid token auth challenge realm: " + realm);
   TokenRequest out{realm, "", false};
   if (!auth.identity_token.empty()) {
-    out.form = "grant_type=refresh_token&client_id=" + std::string(kClient) +
+    out.form = "grant_type=refresh_token&client_id=" + std::string(kOauthClientId) +
                "&service=" + url_encode(service) + "&refresh_token=" + url_encode(auth.identity_token);
     if (!scopes.empty()) out.form += "&scope=" + url_encode(join(scopes, " "));
     return out;
   }
   if (!service.empty()) out.url = add_query(out.url, "service", service);
   for (const auto& scope : scopes) out.url = add_query(out.url, "scope", scope);
-  if (offline) out.url = add_query(add_query(out.url, "offline_token", "true"), "client_id", kClient);
+  if (offline) out.url = add_query(add_query(out.url, "offline_token", "true"), "client_id", kOauthClientId);
   if (!auth.username.empty()) out.url = add_query(out.url, "account", auth.username), out.with_basic = true;
   return out;
 }
@@ -235,7 +236,7 @@ void fields(A& a, TokenBody& t) {
 }
 
 Result<RegistryToken> parse_token(std::string_view json) {
-  TRY(auto body, from_text<TokenBody>(json));
+  TRY(auto body, decode_json<TokenBody>(json));
   const std::string& access = body.token.empty() ? body.access_token : body.token;
   if (access.empty())
     return fail(Code::kInvalid, "authorization server did not include a token in the response");
@@ -259,38 +260,38 @@ std::string registry_error_text(std::string_view body) {
   for (const auto& e : errors->get_array()) {
     if (!e.is_object() || out.size() > 2000) continue;
     const Json *code = e.get_object().if_contains("code"), *message = e.get_object().if_contains("message");
-    std::string word = lower(code ? str(*code) : "");
-    std::ranges::replace(word, '_', ' ');
-    const std::string text = message ? str(*message) : word;
-    if (text.empty() && word.empty()) continue;
-    out += (out.empty() ? "" : "\n") + printable_message(word.empty() ? text : word + ": " + text);
+    std::string code_text = lower(code ? str(*code) : "");
+    std::ranges::replace(code_text, '_', ' ');
+    const std::string text = message ? str(*message) : code_text;
+    if (text.empty() && code_text.empty()) continue;
+    out += (out.empty() ? "" : "\n") + printable_message(code_text.empty() ? text : code_text + ": " + text);
   }
   return out;
 }
 
-Error registry_error(int status, std::string_view body, const std::string& call) {
-  const std::string said = registry_error_text(body);
+Error registry_error(int status, std::string_view body, const std::string& request_text) {
+  const std::string registry_message = registry_error_text(body);
   const Code code = status == 401                    ? Code::kUnauthorized
                     : status == 403                  ? Code::kForbidden
                     : status == 404                  ? Code::kNotFound
                     : status == 429 || status >= 500 ? Code::kUnavailable
                                                      : Code::kInternal;
-  if (!said.empty()) return {code, said};
+  if (!registry_message.empty()) return {code, registry_message};
   const std::string text = foreign_error_text(body);
   if (status == 401)
-    return {code, call + ": unauthorized: " + (text.empty() ? "authentication required" : text)};
+    return {code, request_text + ": unauthorized: " + (text.empty() ? "authentication required" : text)};
   if (status == 429) return {code, "toomanyrequests: " + (text.empty() ? "too many requests" : text)};
-  return {code, call + ": unexpected status from the registry: " + std::to_string(status) +
+  return {code, request_text + ": unexpected status from the registry: " + std::to_string(status) +
                     (text.empty() ? "" : ": " + text)};
 }
 
 // Seconds since the epoch. The form of today and the two old ones that a client must still read.
 static std::optional<int64_t> parse_http_date(const std::string& text) {
-  for (const char* form :
+  for (const char* format :
        {"%a, %d %b %Y %H:%M:%S GMT", "%A, %d-%b-%y %H:%M:%S GMT", "%a %b %d %H:%M:%S %Y"}) {
-    std::tm parts{};
-    const char* end = ::strptime(text.c_str(), form, &parts);
-    if (end && *end == '\0') return ::timegm(&parts);
+    std::tm time{};
+    const char* end = ::strptime(text.c_str(), format, &time);
+    if (end && *end == '\0') return ::timegm(&time);
   }
   return std::nullopt;
 }
@@ -302,8 +303,8 @@ std::optional<std::chrono::seconds> parse_retry_after(std::string_view text, Wal
     return std::chrono::seconds(std::min(parse_int(value).value_or(kYear), kYear));
   const auto date = parse_http_date(value);
   if (!date) return std::nullopt;
-  const int64_t begin = now.time_since_epoch() / std::chrono::seconds(1);
-  return std::chrono::seconds(std::clamp<int64_t>(*date - begin, 0, kYear));
+  const int64_t now_seconds = now.time_since_epoch() / std::chrono::seconds(1);
+  return std::chrono::seconds(std::clamp<int64_t>(*date - now_seconds, 0, kYear));
 }
 
 struct TagsBody {
@@ -315,7 +316,7 @@ void fields(A& a, TagsBody& t) {
 }
 
 Result<std::vector<std::string>> parse_tags(std::string_view json) {
-  TRY(auto body, from_text<TagsBody>(json));
+  TRY(auto body, decode_json<TagsBody>(json));
   std::erase_if(body.tags, [](const std::string& t) { return t.empty() || t.size() > 128; });
   return std::move(body.tags);
 }
@@ -326,8 +327,8 @@ std::string origin_of(std::string_view url) {
   const size_t scheme = url.find("://");
   if (scheme == std::string_view::npos) return "";
   std::string out = lower(url.substr(0, url.find_first_of("/?#", scheme + 3)));
-  if (const size_t at = out.rfind('@'); at != std::string::npos)
-    out = out.substr(0, scheme + 3) + out.substr(at + 1);
+  if (const size_t pos = out.rfind('@'); pos != std::string::npos)
+    out = out.substr(0, scheme + 3) + out.substr(pos + 1);
   const size_t colon = out.rfind(':');
   if (colon == scheme || out.find(']', colon) != std::string::npos)
     out += out.starts_with("https:") ? ":443" : ":80";

@@ -58,8 +58,8 @@ struct TokenRequest {
   std::string url, form;  // form: body of a POST; empty: GET
   bool with_basic = false;
 };
-Result<TokenRequest> token_request(const Challenge& bearer, const std::vector<std::string>& scopes,
-                                   const RegistryAuth& auth, bool offline);
+Result<TokenRequest> make_token_request(const Challenge& bearer, const std::vector<std::string>& scopes,
+                                        const RegistryAuth& auth, bool offline);
 struct RegistryToken {
   std::string access, refresh;
 };
@@ -69,7 +69,7 @@ Result<RegistryToken> parse_token(std::string_view json);
 std::string registry_error_text(std::string_view body);
 /// Docker's error for a status that is no success. `what`: "manifest for alpine:1"; `call`: "Get
 /// \"https://...\"".
-Error registry_error(int status, std::string_view body, const std::string& call);
+Error registry_error(int status, std::string_view body, const std::string& request_text);
 
 /// Retry-After (RFC 9110, 10.2.3), which is a number of seconds or a date. Nothing when it is neither.
 std::optional<std::chrono::seconds> parse_retry_after(std::string_view text, WallTime now);

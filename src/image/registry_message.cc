@@ -24,7 +24,7 @@ std::string foreign_error_text(std::string_view body) {
   if (!json) return printable_message(body);
   if (!json->is_object()) return "";
   for (const char* key : {"message", "error_description", "error"})
-    if (const Json* value = field_of(json->get_object(), key); value && value->is_string())
+    if (const Json* value = find_field(json->get_object(), key); value && value->is_string())
       return printable_message(str(*value));
   return "";
 }

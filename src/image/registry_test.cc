@@ -72,19 +72,19 @@ TEST_CASE("challenges") {
 
 TEST_CASE("tokens are asked for as the realm wants them") {
   const Challenge bearer{"bearer", {{"realm", "https://auth.test/token?x=1"}, {"service", "r t"}}};
-  auto t = token_request(bearer, {"repository:a/b:pull"}, {}, false);
+  auto t = make_token_request(bearer, {"repository:a/b:pull"}, {}, false);
   REQUIRE(t);
   CHECK(lower(t->url) == "https://auth.test/token?x=1&service=r%20t&scope=repository%3aa%2fb%3apull");
   CHECK_FALSE(t->with_basic);
-  t = token_request(bearer, {}, {.username = "me", .password = "p"}, true);
+  t = make_token_request(bearer, {}, {.username = "me", .password = "p"}, true);
   REQUIRE(t);
   CHECK(t->with_basic);
   CHECK(t->url.ends_with("&offline_token=true&client_id=docker&account=me"));
-  t = token_request(bearer, {"a", "b"}, {.identity_token = "t/1"}, false);
+  t = make_token_request(bearer, {"a", "b"}, {.identity_token = "t/1"}, false);
   REQUIRE(t);
   CHECK(lower(t->form) ==
         "grant_type=refresh_token&client_id=docker&service=r%20t&refresh_token=t%2f1&scope=a%20b");
-  CHECK_FALSE(token_request({"bearer", {{"realm", "file:///etc/passwd"}}}, {}, {}, false));
+  CHECK_FALSE(make_token_request({"bearer", {{"realm", "file:///etc/passwd"}}}, {}, {}, false));
   CHECK(parse_token(R"({"token":"a"})")->access == "a");
   CHECK(parse_token(R"({"access_token":"b","refresh_token":"r"})")->refresh == "r");
   CHECK_FALSE(parse_token("{}"));
@@ -92,12 +92,12 @@ TEST_CASE("tokens are asked for as the realm wants them") {
 }
 
 TEST_CASE("credentials as clients send them") {
-  const auto header = [](const std::string& json) { return base64(json); };
+  const auto header = [](const std::string& json) { return base64_encode(json); };
   CHECK(parse_registry_auth("")->empty());
   CHECK(parse_registry_auth(header("{}"))->empty());
   CHECK(parse_registry_auth(header(R"({"username":"a","password":"b","serveraddress":"c"})"))->password ==
         "b");
-  const auto joined = parse_registry_auth(header("{\"auth\":\"" + base64("user:pass:word") + "\"}"));
+  const auto joined = parse_registry_auth(header("{\"auth\":\"" + base64_encode("user:pass:word") + "\"}"));
   CHECK(joined->username == "user");
   CHECK(joined->password == "pass:word");
   CHECK_FALSE(parse_registry_auth("***"));

@@ -35,7 +35,7 @@ Result<SearchTerm> parse_search_term(const std::string& text) {
   return out;
 }
 
-Result<int> search_limit(const std::string& text) {
+Result<int> parse_search_limit(const std::string& text) {
   if (text.empty()) return 25;
   const auto n = parse_int(text);
   if (!n || *n < 0) return fail(Code::kInvalid, "invalid limit specified");
@@ -44,10 +44,10 @@ Result<int> search_limit(const std::string& text) {
   return *n == 0 ? 25 : static_cast<int>(*n);
 }
 
-Result<std::vector<SearchHit>> parse_search_hits(std::string_view json, int most) {
-  auto hits = from_text<Hits>(json);
+Result<std::vector<SearchHit>> parse_search_hits(std::string_view json, int limit) {
+  auto hits = decode_json<Hits>(json);
   if (!hits) return fail(wrap("error decoding registry search results", hits.error()));
-  if (hits->results.size() > static_cast<size_t>(most)) hits->results.resize(static_cast<size_t>(most));
+  if (hits->results.size() > static_cast<size_t>(limit)) hits->results.resize(static_cast<size_t>(limit));
   return std::move(hits->results);
 }
 

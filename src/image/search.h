@@ -12,7 +12,7 @@ struct SearchTerm {
 };
 Result<SearchTerm> parse_search_term(const std::string& text);
 /// 0: Docker's default, 25.
-Result<int> search_limit(const std::string& text);
+Result<int> parse_search_limit(const std::string& text);
 
 struct SearchHit {
   std::string name, description;
@@ -20,6 +20,6 @@ struct SearchHit {
   int64_t stars = 0;
 };
 /// An index's answer; at most `most` of it.
-Result<std::vector<SearchHit>> parse_search_hits(std::string_view json, int most);
+Result<std::vector<SearchHit>> parse_search_hits(std::string_view json, int limit);
 
 }  // namespace panal

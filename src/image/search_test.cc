@@ -22,11 +22,11 @@ TEST_CASE("what is searched for where") {
   }
   CHECK(parse_search_term("https://x/y").error().message ==
         "invalid repository name: repository name (https://x/y) should not have a scheme");
-  CHECK(search_limit("").value() == 25);
-  CHECK(search_limit("0").value() == 25);
-  CHECK(search_limit("100").value() == 100);
-  CHECK(search_limit("101").error().message == "limit 101 is outside the range of [1, 100]");
-  for (const char* text : {"-1", "x", "1.5"}) CHECK(!search_limit(text));
+  CHECK(parse_search_limit("").value() == 25);
+  CHECK(parse_search_limit("0").value() == 25);
+  CHECK(parse_search_limit("100").value() == 100);
+  CHECK(parse_search_limit("101").error().message == "limit 101 is outside the range of [1, 100]");
+  for (const char* text : {"-1", "x", "1.5"}) CHECK(!parse_search_limit(text));
 }
 
 TEST_CASE("an index's answer") {

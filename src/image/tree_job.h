@@ -21,7 +21,7 @@ struct TreeJob {
   std::string root;
   bool read_only = false;
   std::vector<TreeBind> binds;
-  bool keep_kinds = false, set_owner = false;  // put
+  bool no_overwrite_dir_non_dir = false, set_owner = false;  // put
   uint32_t uid = 0, gid = 0;
   std::vector<std::string> layers;      // changes: lowest first
   std::optional<int64_t> epoch;         // upper: nothing is newer, seconds
@@ -30,8 +30,8 @@ struct TreeJob {
 };
 template <class A>
 void fields(A& a, TreeJob& j) {
-  a("root", j.root), a("read_only", j.read_only), a("binds", j.binds), a("keep_kinds", j.keep_kinds),
-      a("set_owner", j.set_owner);
+  a("root", j.root), a("read_only", j.read_only), a("binds", j.binds),
+      a("keep_kinds", j.no_overwrite_dir_non_dir), a("set_owner", j.set_owner);
   a("uid", j.uid), a("gid", j.gid), a("layers", j.layers), a.opt("epoch", j.epoch);
   a.opt("user_ns", j.user_ns), a.opt("root_uid", j.root_uid), a.opt("root_gid", j.root_gid);
 }

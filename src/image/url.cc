@@ -16,17 +16,17 @@ struct UrlParts {
 };
 
 UrlParts split_url(std::string_view url) {
-  const auto take = [&url](size_t size) {
+  const auto consume = [&url](size_t size) {
     const std::string_view part = url.substr(0, size);
     url.remove_prefix(part.size());
     return part;
   };
   UrlParts parts;
-  if (const size_t end = url.find("://"); end != std::string_view::npos) parts.scheme = take(end + 3);
+  if (const size_t end = url.find("://"); end != std::string_view::npos) parts.scheme = consume(end + 3);
   const size_t at = url.substr(0, url.find_first_of("/?#")).rfind('@');
-  if (at != std::string_view::npos) parts.userinfo = take(at + 1);
-  parts.authority = take(url.find_first_of("/?#"));
-  parts.path = take(url.find_first_of("?#"));
+  if (at != std::string_view::npos) parts.userinfo = consume(at + 1);
+  parts.authority = consume(url.find_first_of("/?#"));
+  parts.path = consume(url.find_first_of("?#"));
   return parts;
 }
 

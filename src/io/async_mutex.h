@@ -9,13 +9,13 @@ namespace panal {
 
 class AsyncMutex {
  public:
-  class Held {
+  class Guard {
    public:
-    Held(AsyncMutex* mutex, Loop* loop) : mutex_(mutex), loop_(loop) {}
-    Held(Held&& other) noexcept : mutex_(std::exchange(other.mutex_, nullptr)), loop_(other.loop_) {}
-    ~Held() { release(); }
+    Guard(AsyncMutex* mutex, Loop* loop) : mutex_(mutex), loop_(loop) {}
+    Guard(Guard&& other) noexcept : mutex_(std::exchange(other.mutex_, nullptr)), loop_(other.loop_) {}
+    ~Guard() { release(); }
     void release() {
-      if (auto* m = std::exchange(mutex_, nullptr)) m->unlock(*loop_);
+      if (auto* mutex = std::exchange(mutex_, nullptr)) mutex->unlock(*loop_);
     }
 
    private:
@@ -32,8 +32,8 @@ class AsyncMutex {
         mutex->locked_ = true;
         return true;
       }
-      void await_suspend(std::coroutine_handle<> h) { mutex->waiters_.push_back(h); }
-      Held await_resume() { return Held(mutex, loop); }
+      void await_suspend(std::coroutine_handle<> handle) { mutex->waiters_.push_back(handle); }
+      Guard await_resume() { return Guard(mutex, loop); }
     };
     return Awaiter{this, &loop};
   }

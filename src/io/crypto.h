@@ -16,12 +16,12 @@ class Crypto {
  public:
   virtual ~Crypto() = default;
   /// `number` sets it apart from earlier ones of the same swarm; the first has none.
-  virtual Result<KeyPair> make_ca(const std::string& number) = 0;
+  virtual Result<KeyPair> create_ca(const std::string& serial_number) = 0;
   /// A request for a certificate, and its key: a fresh one of P-256 where none is given.
-  virtual Result<KeyPair> make_request(const std::string& key) = 0;
+  virtual Result<KeyPair> create_csr(const std::string& key) = 0;
   /// Whether who made the request has the key of the certificate.
-  virtual bool proves(const std::string& request, const std::string& certificate) = 0;
-  virtual Result<std::string> sign(const std::string& request, const KeyPair& ca, const std::string& node_id,
+  virtual bool csr_matches_certificate(const std::string& csr, const std::string& certificate) = 0;
+  virtual Result<std::string> sign(const std::string& csr, const KeyPair& ca, const std::string& node_id,
                                    const std::string& role, const std::string& cluster, WallTime now,
                                    Duration validity) = 0;
   /// SHA-256 of the certificate's DER, hex.
@@ -33,15 +33,15 @@ class Crypto {
   };
   virtual Result<Subject> subject(const std::string& certificate) = 0;
   /// Of several certificates in one text the one that has signed `certificate`.
-  virtual Result<std::string> issuer(const std::string& certificate, const std::string& authorities) = 0;
+  virtual Result<std::string> find_issuer(const std::string& certificate, const std::string& ca_bundle) = 0;
   /// What Docker shows of the issuer: subject and public key of a certificate, DER.
-  struct Names {
+  struct IssuerInfo {
     std::string subject, public_key;
   };
-  virtual Result<Names> names(const std::string& certificate) = 0;
+  virtual Result<IssuerInfo> issuer_info(const std::string& certificate) = 0;
   /// An authority that users bring, as their files hold it; without a key where somebody else keeps that.
-  /// Returned in the form that make_ca() gives. Refused, with the cause: what cannot sign for a swarm.
-  virtual Result<KeyPair> read_ca(const std::string& certificate, const std::string& key) = 0;
+  /// Returned in the form that create_ca() gives. Refused, with the cause: what cannot sign for a swarm.
+  virtual Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) = 0;
 };
 
 }  // namespace panal

@@ -13,21 +13,21 @@ class Database {
  public:
   virtual ~Database() = default;
   /// Whether a row is worth the disk's work: it lasts beyond a crash of the machine from a moment later on.
-  enum class Lasts { kUntilCrash, kBeyondCrash };
+  enum class Durability { kVolatile, kDurable };
   /// Written when this returns: what is known in memory and what is on record can change together.
   virtual Result<> put(const std::string& kind, const std::string& id, const std::string& json,
-                       Lasts lasts = Lasts::kBeyondCrash) = 0;
+                       Durability durability = Durability::kDurable) = 0;
   virtual Result<> erase(const std::string& kind, const std::string& id,
-                         Lasts lasts = Lasts::kBeyondCrash) = 0;
+                         Durability durability = Durability::kDurable) = 0;
   /// Begins to force out to the disk what was written until now and lasts; tells what to wait for, so that
   /// other work goes on meanwhile.
-  using Written = uint64_t;
-  virtual Written begin_sync() = 0;
+  using WriteSequence = uint64_t;
+  virtual WriteSequence begin_sync() = 0;
   /// One sync serves all callers that wait. After a failure the rows are readable, but may not survive a
   /// crash.
-  virtual Task<Result<>> synced(Written until) = 0;
+  virtual Task<Result<>> wait_synced(WriteSequence until) = 0;
   /// At start, before the loop runs.
-  virtual Result<std::vector<std::pair<std::string, std::string>>> all(const std::string& kind) = 0;
+  virtual Result<std::vector<std::pair<std::string, std::string>>> list(const std::string& kind) = 0;
 };
 
 }  // namespace panal

@@ -16,10 +16,10 @@ Result<> write_durably(DurableFiles::File& file, std::string_view data) {
 }
 
 Result<> replace_file(DurableFiles& files, const std::string& path, std::string_view text) {
-  const std::string fresh = path + ".new";
-  TRY(const auto file, files.create(fresh));
+  const std::string temporary = path + ".new";
+  TRY(const auto file, files.create(temporary));
   TRYV(write_durably(*file, text));
-  return files.rename(fresh, path);
+  return files.rename(temporary, path);
 }
 
 }  // namespace panal

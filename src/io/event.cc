@@ -14,11 +14,11 @@ struct Event::Waiter {
 Event::~Event() { CHECK(waiters_.empty()); }
 
 void Event::notify(Loop& loop) {
-  for (Waiter* w : std::exchange(waiters_, {})) {
-    w->event = nullptr;
-    w->notified = true;
-    if (w->timer) loop.cancel(w->timer);
-    loop.post([h = w->handle] { h.resume(); });
+  for (Waiter* waiter : std::exchange(waiters_, {})) {
+    waiter->event = nullptr;
+    waiter->notified = true;
+    if (waiter->timer) loop.cancel(waiter->timer);
+    loop.post([handle = waiter->handle] { handle.resume(); });
   }
 }
 
@@ -29,14 +29,14 @@ Task<bool> Event::wait(Loop& loop, std::optional<Duration> timeout) {
     std::optional<Duration> timeout;
     Waiter waiter{};
     bool await_ready() const { return false; }
-    void await_suspend(std::coroutine_handle<> h) {
-      waiter.handle = h;
+    void await_suspend(std::coroutine_handle<> handle) {
+      waiter.handle = handle;
       waiter.event = event;
       event->waiters_.push_back(&waiter);
       if (timeout)
-        waiter.timer = loop->call_after(*timeout, [w = &waiter] {
-          w->event->waiters_.remove(w);
-          w->handle.resume();
+        waiter.timer = loop->call_after(*timeout, [pending = &waiter] {
+          pending->event->waiters_.remove(pending);
+          pending->handle.resume();
         });
     }
     bool await_resume() const { return waiter.notified; }

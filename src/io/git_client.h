@@ -7,7 +7,7 @@
 
 namespace panal {
 
-struct RepositoryWish {
+struct GitCheckoutOptions {
   std::string url, ref;  // ref: a branch, a tag or a commit; "" for what the repository calls HEAD
   std::string commit;    // what it must be, or how its name begins; "": any
   std::string dir;       // an empty folder for the files
@@ -17,11 +17,11 @@ struct RepositoryWish {
   std::string private_dir;    // for credentials, in memory; required with either of the above
 };
 
-class Repositories {
+class GitClient {
  public:
-  virtual ~Repositories() = default;
+  virtual ~GitClient() = default;
   /// Checks a repository out. kInvalid: what git says against it.
-  virtual Task<Result<>> check_out(RepositoryWish wish) = 0;
+  virtual Task<Result<>> checkout(GitCheckoutOptions options) = 0;
 };
 
 }  // namespace panal

@@ -33,7 +33,7 @@ struct FirewallStatus {
 /// container, by its file.
 struct NamespaceOwner {
   IdMap ids;
-  std::string joined;
+  std::string joined_path;
 };
 inline std::string user_namespace_of(const std::string& net_path) { return net_path + ".user"; }
 
@@ -49,7 +49,7 @@ class KernelNetwork {
   virtual Task<Result<>> remove_bridge(std::string name) = 0;
   /// A bridge that is somebody else's stays, without what ensure_bridge() made of it; its addresses stay,
   /// too.
-  virtual Task<Result<>> leave_bridge(std::string name) = 0;
+  virtual Task<Result<>> release_bridge(std::string name) = 0;
   /// Gives the bridge the alternative name docker0 for as long as Docker is not installed and the name is
   /// free. An empty name removes the alternative name.
   virtual void alias_as_docker0(const std::string& bridge) = 0;
@@ -57,12 +57,12 @@ class KernelNetwork {
   virtual Result<std::vector<std::string>> bridge_addresses(const std::string& name) = 0;
   /// Make the interface that containers are to share, unless it is there: a VLAN on another one, or one that
   /// leads nowhere.
-  virtual Task<Result<>> ensure_vlan(std::string name, std::string on, int id) = 0;
+  virtual Task<Result<>> ensure_vlan(std::string name, std::string parent, int id) = 0;
   virtual Task<Result<>> ensure_dummy(std::string name) = 0;
   virtual Task<Result<>> attach(AttachPlan plan) = 0;
   virtual Task<Result<>> detach(std::string ns_path, std::string name) = 0;
   /// Names of the interfaces in a namespace that share one of the host's.
-  virtual Task<Result<std::vector<std::string>>> on_parents(std::string ns_path) = 0;
+  virtual Task<Result<std::vector<std::string>>> list_subinterfaces(std::string ns_path) = 0;
   /// Default routes over an interface that is there, one for each family among `gateways`. A gateway of
   /// nothing but zeros: straight over the interface.
   virtual Task<Result<>> set_gateways(std::string ns_path, std::string name,
@@ -72,12 +72,12 @@ class KernelNetwork {
   /// Binds the port on the host, so that no program of the host believes to serve what never reaches it. The
   /// socket ends with the daemon and is never inherited. Fails when a program of the host has the port. What
   /// comes to it on an IPv6 address is relayed: rules reach neither [::1] nor a container without IPv6.
-  virtual Result<> hold_port(const PublishedPort& port) = 0;
-  virtual void release_port(const PublishedPort& port) = 0;
+  virtual Result<> bind_host_port(const PublishedPort& port) = 0;
+  virtual void release_host_port(const PublishedPort& port) = 0;
   /// Networks the host routes to ("192.168.1.0/24"), to keep new pools clear of.
   virtual bool interface_exists(const std::string& name) = 0;
   /// Names of the host's interfaces that begin so.
-  virtual Result<std::vector<std::string>> interfaces(const std::string& prefix) = 0;
+  virtual Result<std::vector<std::string>> list_interfaces(const std::string& prefix) = 0;
   virtual Task<Result<>> remove_interface(std::string name) = 0;
   virtual Result<std::vector<std::string>> host_routes() = 0;
   virtual bool has_ipv6() = 0;
@@ -97,8 +97,8 @@ class KernelNetwork {
   virtual Task<Result<>> remove_overlay(OverlayPlan plan) = 0;
   /// What comes to and leaves for the network's port is encrypted from now on, or dropped. Fails where the
   /// kernel cannot.
-  virtual Task<Result<>> secure_overlay(OverlaySecurity security) = 0;
-  virtual Task<Result<>> forget_security(uint16_t port) = 0;
+  virtual Task<Result<>> encrypt_overlay(OverlayEncryption encryption) = 0;
+  virtual Task<Result<>> remove_encryption(uint16_t port) = 0;
   /// Makes the sandbox's FDB and neighbours equal to `peers`.
   virtual Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers) = 0;
   /// By namespace. One that is gone meanwhile is no error.
@@ -106,30 +106,30 @@ class KernelNetwork {
   /// How many requests programs in there have answered since the first call, which makes the kernel count.
   virtual Task<Result<uint64_t>> count_requests(std::string ns_path) = 0;
   /// Addresses that have refused a connection of this container within the last seconds.
-  virtual Task<std::set<std::string>> refusing(std::string ns_path) = 0;
+  virtual Task<std::set<std::string>> refusing_addresses(std::string ns_path) = 0;
   /// True: it was there with its rules, and serves what an earlier life of the daemon told it.
   virtual Task<Result<bool>> ensure_mesh(MeshTable table) = 0;
   virtual Task<Result<>> set_mesh(MeshTable table) = 0;
   virtual Task<Result<>> remove_mesh() = 0;
   /// Where packets of the cluster's networks have gone within the last minute: addresses of nodes.
-  virtual Task<Result<std::set<std::string>>> sent_to() = 0;
+  virtual Task<Result<std::set<std::string>>> recent_destinations() = 0;
   /// Asks nodes of the mesh, by their addresses there, over the way that data takes. Their kernels answer,
   /// whether a daemon runs there or not. Waits so long; who has answered meanwhile?
-  virtual Task<Result<std::set<std::string>>> ask_neighbours(std::vector<std::string> nodes,
-                                                             Duration patience) = 0;
+  virtual Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string> nodes,
+                                                              Duration timeout) = 0;
   /// Does not answer its neighbours any more: they send no new connections, and those that are there go on.
-  virtual Task<Result<>> hush_mesh() = 0;
+  virtual Task<Result<>> stop_answering_probes() = 0;
   /// Adds the container's leg into the mesh sandbox.
   virtual Task<Result<>> attach_mesh(std::string ns_path, std::string host_name, std::string name,
                                      std::string address) = 0;
 
   /// Serves DNS at 127.0.0.11:53 inside a namespace: `answer(query packet)` -> reply packet, as long as its
   /// way allows.
-  enum class DnsVia { kUdp, kTcp };
-  using DnsAnswer = std::function<Task<std::string>(std::string query, DnsVia via)>;
+  enum class DnsTransport { kUdp, kTcp };
+  using DnsHandler = std::function<Task<std::string>(std::string query, DnsTransport transport)>;
   /// kVisible also installs iptables rules for the resolver, for programs that rewrite Docker's rules.
   enum class DnsIptables { kNone, kVisible };
-  virtual Task<Result<>> serve_dns(std::string ns_path, DnsAnswer answer, DnsIptables iptables) = 0;
+  virtual Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) = 0;
   virtual void stop_dns(const std::string& ns_path) = 0;
   struct DnsUpstream {
     std::string address;
@@ -137,7 +137,7 @@ class KernelNetwork {
   };
   /// Sends a query to the servers in turn and returns the first usable response.
   virtual Task<Result<std::string>> forward_dns(std::string query, std::vector<DnsUpstream> servers,
-                                                DnsVia via) = 0;
+                                                DnsTransport transport) = 0;
 };
 
 }  // namespace panal

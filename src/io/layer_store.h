@@ -33,18 +33,18 @@ struct StoredLayer {
 class Hasher {
  public:
   virtual ~Hasher() = default;
-  virtual void add(std::string_view data) = 0;
+  virtual void update(std::string_view data) = 0;
   /// "sha256:<hex>", once.
-  virtual std::string end() = 0;
+  virtual std::string finish() = 0;
 };
 
 /// Limits what a folder may hold from now on; 0 lifts it. kUnsupported: its file system has no project
 /// quotas.
-using LimitFolder = std::function<Result<>(const std::string& folder, int64_t size_bytes)>;
+using SetDirectoryQuota = std::function<Result<>(const std::string& dir, int64_t size_bytes)>;
 
-class Layers {
+class LayerStore {
  public:
-  virtual ~Layers() = default;
+  virtual ~LayerStore() = default;
   /// Spreads an archive (image tar, any compression) into a fresh ingest folder and names its files.
   virtual Task<Result<std::vector<ArchiveFile>>> open_archive(Source source, std::string ingest_dir) = 0;
   /// Stores a stream as one file; digest and size are computed on the way.
@@ -56,14 +56,14 @@ class Layers {
   /// Stores a stream as the blob `file` and unpacks it into the folder of layer `number`, both as it comes.
   virtual Task<Result<StoredLayer>> save_layer(Source source, std::string file, int64_t number) = 0;
   /// Streams an image archive (docker load's format).
-  virtual Task<Result<>> pack(std::vector<ArchiveFile> files, Sink sink) = 0;
+  virtual Task<Result<>> write_archive(std::vector<ArchiveFile> files, Sink sink) = 0;
   /// Moves a file into the content store under its digest; a blob that is already there wins.
   virtual Result<> adopt_blob(const std::string& file, const std::string& digest) = 0;
   virtual Result<> write_blob(const std::string& digest, std::string_view data) = 0;
   /// Forces what was written until now out to the disk.
   virtual Task<Result<>> sync() = 0;
   /// Whether a blob is there and is what its digest says.
-  virtual Task<bool> blob_is_whole(std::string digest) = 0;
+  virtual Task<bool> verify_blob(std::string digest) = 0;
   virtual std::string blob_path(const std::string& digest) const = 0;
   virtual bool has_blob(const std::string& digest) const = 0;
   virtual void remove_blob(const std::string& digest) = 0;
@@ -75,23 +75,24 @@ class Layers {
   /// Digests of the blobs in the content store.
   virtual std::vector<std::string> stored_blobs() const = 0;
   virtual std::string new_ingest_dir() = 0;
-  virtual Task<void> drop_ingest(std::string dir) = 0;
-  /// Mounts layers (lowest first), then `dir`/init if it exists, and the writable layer on top. kUntilCrash:
+  virtual Task<void> remove_ingest_dir(std::string dir) = 0;
+  /// Mounts layers (lowest first), then `dir`/init if it exists, and the writable layer on top. kVolatile:
   /// nobody sees the changes after a crash of the machine, so they are not forced onto the disk.
-  enum class Lasts { kBeyondCrash, kUntilCrash };
+  enum class Durability { kDurable, kVolatile };
   /// kMapped: owners appear as containers' users are on the host, where userns-remap is set; on the disk they
   /// stay as they are.
-  enum class Ids { kAsStored, kMapped };
+  enum class IdMapping { kAsStored, kMapped };
   virtual Task<Result<>> mount_rootfs(std::string dir, std::vector<int64_t> layers,
-                                      Lasts lasts = Lasts::kBeyondCrash, Ids ids = Ids::kAsStored) = 0;
+                                      Durability durability = Durability::kDurable,
+                                      IdMapping mapping = IdMapping::kAsStored) = 0;
   /// The same of one folder, whatever lies in it, with owners mapped.
-  virtual Task<Result<>> mount_over(std::string dir, std::string lower) = 0;
+  virtual Task<Result<>> mount_directory_overlay(std::string dir, std::string lower) = 0;
   /// A path below the data root by which owners appear mapped; itself where there is no map.
-  virtual std::string mapped(const std::string& path) const = 0;
+  virtual std::string mapped_path(const std::string& path) const = 0;
   virtual Task<Result<>> unmount_rootfs(std::string dir) = 0;
   virtual Task<Result<>> remove_rootfs(std::string dir) = 0;
   /// A memory file system for /dev/shm that several containers may share.
-  virtual Result<> mount_shm(const std::string& dir, int64_t size_bytes, Ids ids) = 0;
+  virtual Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) = 0;
   virtual void unmount_shm(const std::string& dir) = 0;
   /// Mounts what a volume's options name; blocks for as long as the kernel does.
   virtual Task<Result<>> mount_device(std::string device, std::string type, std::string options,
@@ -106,7 +107,8 @@ class Layers {
   /// Reads a small file inside a root without leaving it by symlinks.
   virtual Result<std::string> read_in_root(const std::string& root, const std::string& path) = 0;
   /// Creates a folder inside a root without leaving it; returns its real path.
-  virtual Result<std::string> make_dir_in_root(const std::string& root, const std::string& path, Ids ids) = 0;
+  virtual Result<std::string> make_dir_in_root(const std::string& root, const std::string& path,
+                                               IdMapping mapping) = 0;
   /// Copies the content of `root`/`path` into `target` if target is empty (volume copy-up), or holds no more
   /// than what an earlier copy was cut short with. On failure target is empty.
   virtual Task<Result<>> copy_up(std::string root, std::string path, std::string target) = 0;

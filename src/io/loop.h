@@ -14,10 +14,10 @@ using TimerId = uint64_t;
 
 /// Work that blocks has threads of its own kind, so that what may hang keeps nothing waiting that must go on.
 enum class Lane {
-  kQuick,   // milliseconds: mounts, rules, small files
-  kLong,    // as long as the disk takes for much: big trees, whole file systems
-  kRemote,  // as long as another machine takes: names, network file systems
-  kLog,     // the Raft log, in order of coming
+  kQuick,    // milliseconds: mounts, rules, small files
+  kLong,     // as long as the disk takes for much: big trees, whole file systems
+  kRemote,   // as long as another machine takes: names, network file systems
+  kRaftLog,  // the Raft log, in order of coming
 };
 
 class Loop {
@@ -36,27 +36,29 @@ class Loop {
     offload(std::move(work), std::move(done), Lane::kQuick);
   }
 
-  TimerId call_after(Duration d, std::function<void()> fn) { return call_at(now() + d, std::move(fn)); }
+  TimerId call_after(Duration duration, std::function<void()> fn) {
+    return call_at(now() + duration, std::move(fn));
+  }
 
-  auto sleep(Duration d) {
+  auto sleep(Duration duration) {
     struct Awaiter {
       Loop* loop;
-      Duration d;
+      Duration duration;
       bool await_ready() const { return false; }
-      void await_suspend(std::coroutine_handle<> h) {
-        loop->call_after(d, [h] { h.resume(); });
+      void await_suspend(std::coroutine_handle<> handle) {
+        loop->call_after(duration, [handle] { handle.resume(); });
       }
       void await_resume() {}
     };
-    return Awaiter{this, d};
+    return Awaiter{this, duration};
   }
   /// Continues from the loop's queue.
   auto yield() {
     struct Awaiter {
       Loop* loop;
       bool await_ready() const { return false; }
-      void await_suspend(std::coroutine_handle<> h) {
-        loop->post([h] { h.resume(); });
+      void await_suspend(std::coroutine_handle<> handle) {
+        loop->post([handle] { handle.resume(); });
       }
       void await_resume() {}
     };
@@ -74,8 +76,8 @@ auto blocking(Loop& loop, F work, Lane lane = Lane::kQuick) -> Task<std::invoke_
     std::optional<R>* result;
     Lane lane;
     bool await_ready() const { return false; }
-    void await_suspend(std::coroutine_handle<> h) {
-      loop->offload([w = work, r = result] { r->emplace((*w)()); }, [h] { h.resume(); }, lane);
+    void await_suspend(std::coroutine_handle<> handle) {
+      loop->offload([w = work, r = result] { r->emplace((*w)()); }, [handle] { handle.resume(); }, lane);
     }
     void await_resume() {}
   };

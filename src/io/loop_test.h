@@ -7,7 +7,7 @@
 namespace panal::test {
 
 /// No time passes; what is posted is done at once, work of the pool as well.
-class NowLoop : public Loop {
+class ImmediateLoop : public Loop {
  public:
   MonoTime now() const override { return {}; }
   WallTime wall_now() const override { return {}; }
@@ -19,21 +19,21 @@ class NowLoop : public Loop {
 
 /// Work of the pool waits until it is run: a crash before that is a write that never happened. So do timers,
 /// if there are to be any.
-class ManualLoop final : public NowLoop {
+class ManualLoop final : public ImmediateLoop {
  public:
   std::deque<std::pair<std::function<void()>, std::function<void()>>> work;
   bool timers = false;
-  void offload(std::function<void()> w, std::function<void()> d, Lane) override {
-    work.emplace_back(std::move(w), std::move(d));
+  void offload(std::function<void()> w, std::function<void()> duration, Lane) override {
+    work.emplace_back(std::move(w), std::move(duration));
   }
   TimerId call_at(MonoTime, std::function<void()> fn) override {
     if (timers) work.emplace_back([] {}, std::move(fn));
     return 0;
   }
   void run_one() {
-    auto [w, d] = std::move(work.front());
+    auto [w, duration] = std::move(work.front());
     work.pop_front();
-    w(), d();
+    w(), duration();
   }
   void run() {
     while (!work.empty()) run_one();

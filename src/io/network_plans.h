@@ -14,7 +14,7 @@ struct BridgePlan {
   int mtu = 1500;
   bool internal = false, masquerade4 = true, masquerade6 = true;
   bool unprotected4 = false, unprotected6 = false;  // whoever has a route reaches every port
-  bool borrowed = false;                            // it may be there already, and be somebody else's
+  bool is_external = false;                         // it may be there already, and be somebody else's
   std::string snat4 = {}, snat6 = {};               // source of outgoing traffic; empty: masquerade
 };
 
@@ -36,7 +36,7 @@ struct AttachPlan {
   std::vector<std::string> gateways;   // of the default routes it gets
   std::vector<std::string> on_link;    // further subnets on the same wire, CIDR
   // What comes in for this address is answered over this gateway, wherever the default route leads. IPv4.
-  std::string answer_address, answer_gateway;
+  std::string reply_address, reply_gateway;
   std::vector<std::pair<std::string, std::string>> sysctls;  // IFNAME stands for the interface
   int mtu = 1500;                                            // 0: the parent's
   bool isolated = false;
@@ -57,7 +57,7 @@ struct OverlayPeer {
 };
 
 /// How the packets of an encrypted overlay network are kept from others on their way between nodes.
-struct OverlaySecurity {
+struct OverlayEncryption {
   uint16_t port = 0;  // this network's own
   struct Peer {
     std::string address;
@@ -68,7 +68,7 @@ struct OverlaySecurity {
   std::vector<Peer> peers;
   std::vector<std::string> keys;  // three: the last one, the one to send with, the next one
   uint32_t key_number = 0;        // of the one to send with
-  bool operator==(const OverlaySecurity&) const = default;
+  bool operator==(const OverlayEncryption&) const = default;
 };
 
 /// VIP -> endpoint addresses, for one container.
@@ -120,7 +120,7 @@ struct MeshTable {
 struct VxlanPeers {
   uint16_t port = 0;  // 0: this node is not in a swarm
   std::vector<std::string> addresses;
-  bool current = true;  // false: the list was stored and may be outdated, so no address is removed
+  bool is_current = true;  // false: the list was stored and may be outdated, so no address is removed
   bool operator==(const VxlanPeers&) const = default;
 };
 

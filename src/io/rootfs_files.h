@@ -14,27 +14,27 @@
 namespace panal {
 
 /// Somebody works in a root file system: it stays mounted until the last copy of this is gone.
-struct TreeUse {
-  virtual ~TreeUse() = default;
+struct RootfsLease {
+  virtual ~RootfsLease() = default;
   std::function<void()> stop;  // ends the work at once; set by the adapter while a process is at it
 };
 
-struct TreeMount {
+struct RootfsMount {
   std::string source, target;
   bool read_only = false;
 };
 
-struct Tree {
+struct RootfsView {
   std::string root;
   bool read_only = false;
-  std::vector<TreeMount> mounts;
+  std::vector<RootfsMount> mounts;
   std::string user_ns;                  // whose ids are read and written; empty: the host's
   uint32_t root_uid = 0, root_gid = 0;  // of root there, on the host
-  std::shared_ptr<TreeUse> use;         // let go as soon as the process has ended
+  std::shared_ptr<RootfsLease> lease;   // let go as soon as the process has ended
 };
 
-struct Placing {
-  bool keep_kinds = false;  // a folder is not replaced by a file, nor a file by a folder
+struct ExtractOptions {
+  bool no_overwrite_dir_non_dir = false;  // a folder is not replaced by a file, nor a file by a folder
   std::optional<std::pair<uint32_t, uint32_t>>
       owner;  // uid, gid of all that is written; none: as the archive says
 };
@@ -48,19 +48,19 @@ struct CopySource {
 struct CopyTree {
   std::string root;                 // on this machine
   std::vector<std::string> ignore;  // lines of .dockerignore
-  bool stage = false;  // an image's or a stage's root, no build context: owners stay unless `owned`
+  bool is_stage = false;  // an image's or a stage's root, no build context: owners stay unless `owned`
 };
-struct CopyWish {
+struct CopyRequest {
   std::vector<CopyTree> trees;
   std::vector<CopySource> sources;  // none, and no `texts`: the destination is made as a folder (WORKDIR)
-  std::vector<std::pair<std::string, std::string>> texts;  // here-documents: name, content
-  std::string destination;                                 // absolute; a slash at its end says folder
+  std::vector<std::pair<std::string, std::string>> heredocs;  // here-documents: name, content
+  std::string destination;                                    // absolute; a slash at its end says folder
   std::vector<std::string> exclude;
   bool parents = false;  // --parents: the sources' folders are kept
   /// As BuildKit: a pattern may match nothing, files may follow each other to one name.
-  bool one_by_one = false;
+  bool buildkit_semantics = false;
   std::pair<uint32_t, uint32_t> owner;  // of all that is copied; of what is unpacked only when `owned`
-  bool owned = false;
+  bool has_owner = false;
   std::string chmod;             // as image/mode_change.h reads it; "": modes stay
   WallTime now;                  // of folders that are made
   std::optional<int64_t> epoch;  // seconds: nothing is newer (SOURCE_DATE_EPOCH)
@@ -71,29 +71,30 @@ struct CopyDigest {
                        // stage; not times
 };
 
-class Files {
+class RootfsFiles {
  public:
-  virtual ~Files() = default;
+  virtual ~RootfsFiles() = default;
   /// Docker's path stat as JSON. A path that does not exist is kNotFound, also below.
-  virtual Task<Result<std::string>> stat(Tree tree, std::string path) = 0;
+  virtual Task<Result<std::string>> stat(RootfsView rootfs, std::string path) = 0;
   /// Calls `begin` with the path stat, then streams a tar of what lies there.
-  virtual Task<Result<>> read(Tree tree, std::string path,
-                              std::function<Task<Result<>>(std::string stat)> begin, Sink sink) = 0;
+  virtual Task<Result<>> read_archive(RootfsView rootfs, std::string path,
+                                      std::function<Task<Result<>>(std::string stat)> on_stat, Sink sink) = 0;
   /// Unpacks a tar (plain, gzip, bzip2, xz, zstd) into the folder `path`.
-  virtual Task<Result<>> write(Tree tree, std::string path, Placing placing, Source source) = 0;
+  virtual Task<Result<>> extract_archive(RootfsView rootfs, std::string path, ExtractOptions options,
+                                         Source source) = 0;
   /// Streams a tar of the whole root.
-  virtual Task<Result<>> export_root(Tree tree, Sink sink) = 0;
+  virtual Task<Result<>> export_rootfs(RootfsView rootfs, Sink sink) = 0;
   /// Streams a layer: what the folder `upper` changes, as a tar with whiteouts; nothing in it is newer than
   /// `epoch` (seconds).
-  virtual Task<Result<>> layer(std::string upper, std::optional<int64_t> epoch, Sink sink) = 0;
+  virtual Task<Result<>> export_layer(std::string upper, std::optional<int64_t> epoch, Sink sink) = 0;
   /// Streams Docker's list of changes (JSON): what the folder `upper` changes in `layers`, lowest first.
-  virtual Task<Result<>> changes(std::string upper, std::vector<std::string> layers, Sink sink) = 0;
+  virtual Task<Result<>> list_changes(std::string upper, std::vector<std::string> layers, Sink sink) = 0;
   /// What a copy would take, by content. Sources that are not there and a destination that does not fit are
   /// kInvalid, in the words that Docker puts after "COPY failed: ".
-  virtual Task<Result<CopyDigest>> digest(CopyWish wish) = 0;
+  virtual Task<Result<CopyDigest>> copy_digest(CopyRequest request) = 0;
   /// Streams the layer that the copy adds to the root file system at `base`, as a tar; nothing when it
   /// changes nothing.
-  virtual Task<Result<>> copy_layer(std::string base, CopyWish wish, Sink sink) = 0;
+  virtual Task<Result<>> copy_layer(std::string base, CopyRequest request, Sink sink) = 0;
 };
 
 }  // namespace panal

@@ -18,13 +18,13 @@ class Stream {
  public:
   virtual ~Stream() = default;
   /// Bytes read; 0 is the peer's end.
-  virtual Task<Result<size_t>> read(std::span<char> into) = 0;
+  virtual Task<Result<size_t>> read(std::span<char> buffer) = 0;
   /// Writes all of `data`, or fails.
   virtual Task<Result<>> write(std::string_view data) = 0;
   virtual void close_write() = 0;
   /// Returns once the peer is gone for good, not when it only says that no more comes (read() tells that);
   /// also after close().
-  virtual Task<void> hung_up() = 0;
+  virtual Task<void> wait_for_hangup() = 0;
   /// Wakes both directions with an error; safe to repeat.
   virtual void close() = 0;
 };
@@ -33,7 +33,7 @@ class Stream {
 class LocalListener {
  public:
   virtual ~LocalListener() = default;
-  virtual Task<void> end() = 0;
+  virtual Task<void> shutdown() = 0;
 };
 using ListenLocal = std::function<Result<std::unique_ptr<LocalListener>>(
     const std::string& path, std::function<Task<void>(Stream&)> serve)>;
@@ -59,9 +59,9 @@ struct HttpRequest {
   bool flag(const std::string& name, bool fallback = false) const {
     auto it = query.find(name);
     if (it == query.end()) return fallback;
-    std::string v;
-    for (const char c : it->second) v += static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-    return !(v.empty() || v == "0" || v == "no" || v == "false" || v == "none");
+    std::string value;
+    for (const char c : it->second) value += static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
+    return !(value.empty() || value == "0" || value == "no" || value == "false" || value == "none");
   }
   std::string header(const std::string& name) const {
     auto it = headers.find(name);
@@ -82,9 +82,9 @@ class HttpExchange {
   virtual Task<void> reply(int status, std::string body, std::string content_type = "application/json") = 0;
   virtual void add_header(std::string name, std::string value) = 0;
   /// Starts a chunked response.
-  virtual Task<Result<>> begin(int status, std::string content_type) = 0;
+  virtual Task<Result<>> begin_chunked(int status, std::string content_type) = 0;
   virtual Task<Result<>> write(std::string_view data) = 0;
-  virtual Task<Result<>> end() = 0;
+  virtual Task<Result<>> end_chunked() = 0;
   /// Answers 101 (when the client asked to upgrade) or 200 and hands the raw connection over; valid until the
   /// handler returns.
   virtual Task<Result<Stream*>> hijack(std::string content_type) = 0;
@@ -92,14 +92,14 @@ class HttpExchange {
   virtual Task<Result<Stream*>> upgrade(std::string protocol) = 0;
   /// Hands the raw connection over without an answer: somebody else gives it. Until anything is written to
   /// it, reply() still answers.
-  virtual Stream* pass_on() = 0;
+  virtual Stream* take_connection() = 0;
   /// True once any part of a response has been sent.
-  virtual bool started() const = 0;
+  virtual bool has_started() const = 0;
   /// Calls `fn` once when the peer hangs up before the handler is done; for streams that must end with their
   /// reader. The body must have been read, the answer not begun:
   /// its head says that the connection is closed after such an exchange.
   virtual void on_close(std::function<void()> fn) = 0;
-  virtual bool closed() const = 0;
+  virtual bool is_closed() const = 0;
 };
 
 }  // namespace panal

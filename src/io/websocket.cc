@@ -15,21 +15,21 @@ std::string websocket_accept(const std::string& key) {
   const std::string text = key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   boost::uuids::detail::sha1 hash;
   hash.process_bytes(text.data(), text.size());
-  boost::uuids::detail::sha1::digest_type words;
-  hash.get_digest(words);
+  boost::uuids::detail::sha1::digest_type digest_words;
+  hash.get_digest(digest_words);
   std::string digest;
-  for (const auto word : words)
+  for (const auto word : digest_words)
     for (int shift = 24; shift >= 0; shift -= 8) digest += static_cast<char>(word >> shift);
-  return base64(digest);
+  return base64_encode(digest);
 }
 
-bool asks_for_websocket(const HttpRequest& r) {
-  const std::string key = r.header("sec-websocket-key");
-  return lower(r.header("upgrade")) == "websocket" && !key.empty() && key.size() <= 128;
+bool is_websocket_handshake(const HttpRequest& request) {
+  const std::string key = request.header("sec-websocket-key");
+  return lower(request.header("upgrade")) == "websocket" && !key.empty() && key.size() <= 128;
 }
 
 Task<Result<Stream*>> accept_websocket(HttpExchange& http) {
-  if (!asks_for_websocket(http.request())) co_return fail(Code::kInvalid, "not a websocket handshake");
+  if (!is_websocket_handshake(http.request())) co_return fail(Code::kInvalid, "not a websocket handshake");
   http.add_header("Sec-WebSocket-Accept", websocket_accept(http.request().header("sec-websocket-key")));
   co_return co_await http.upgrade("websocket");
 }
@@ -50,16 +50,16 @@ Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   if (byte(0) & 0x70 || !(byte(1) & 0x80))
     return fail(Code::kInvalid, "websocket: the frame is unmasked or uses an unsupported extension");
   uint64_t size = byte(1) & 0x7f;
-  const size_t extra = size < 126 ? 0 : size == 126 ? 2 : 8, head = 2 + extra + 4;
-  if (buffer_.size() < head) return std::nullopt;
+  const size_t extra = size < 126 ? 0 : size == 126 ? 2 : 8, header_size = 2 + extra + 4;
+  if (buffer_.size() < header_size) return std::nullopt;
   if (extra) size = 0;
   for (size_t i = 0; i < extra; ++i) size = size << 8 | byte(2 + i);
   if (size > kMaxPayload) return fail(Code::kTooLarge, "websocket: the frame exceeds the limit of 1 MiB");
-  if (buffer_.size() < head + size) return std::nullopt;
-  Message message{Kind::kData, buffer_.substr(head, size)};
+  if (buffer_.size() < header_size + size) return std::nullopt;
+  Message message{Kind::kData, buffer_.substr(header_size, size)};
   for (size_t i = 0; i < message.payload.size(); ++i)
-    message.payload[i] = static_cast<char>(message.payload[i] ^ buffer_[head - 4 + i % 4]);
-  buffer_.erase(0, head + size);
+    message.payload[i] = static_cast<char>(message.payload[i] ^ buffer_[header_size - 4 + i % 4]);
+  buffer_.erase(0, header_size + size);
   if (opcode == kClose)
     message.kind = Kind::kClose;
   else if (opcode == kPing)
@@ -73,30 +73,30 @@ Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   return message;
 }
 
-Task<Result<size_t>> WebSocketStream::read(std::span<char> into) {
-  while (ready_.empty() && !ended_) {
+Task<Result<size_t>> WebSocketStream::read(std::span<char> buffer) {
+  while (unread_.empty() && !eof_) {
     CO_TRY(auto message, parser_.next());
     if (!message) {
       std::array<char, 16384> chunk;
       CO_TRY(const size_t n, co_await inner_.read(chunk));
-      if (n == 0) ended_ = true;
+      if (n == 0) eof_ = true;
       parser_.feed({chunk.data(), n});
     } else if (message->kind == WebSocketParser::Kind::kText && on_text_) {
       on_text_(message->payload);
     } else if (message->kind == WebSocketParser::Kind::kData ||
                message->kind == WebSocketParser::Kind::kText) {
-      ready_ = std::move(message->payload);
+      unread_ = std::move(message->payload);
     } else if (message->kind == WebSocketParser::Kind::kPing) {
       CO_TRYV(co_await inner_.write(websocket_frame(kPong, message->payload)));
     } else if (message->kind == WebSocketParser::Kind::kClose) {
-      ended_ = true;  // for both directions (RFC 6455, 5.5.1)
-      co_await finish();
+      eof_ = true;  // for both directions (RFC 6455, 5.5.1)
+      co_await send_close();
       inner_.close();
     }
   }
-  const size_t n = std::min(into.size(), ready_.size());
-  std::copy_n(ready_.data(), n, into.data());
-  ready_.erase(0, n);
+  const size_t n = std::min(buffer.size(), unread_.size());
+  std::copy_n(unread_.data(), n, buffer.data());
+  unread_.erase(0, n);
   co_return n;
 }
 
@@ -104,8 +104,8 @@ Task<Result<>> WebSocketStream::write(std::string_view data) {
   co_return co_await inner_.write(websocket_frame(kBinary, data));
 }
 
-Task<void> WebSocketStream::finish() {
-  if (std::exchange(finished_, true)) co_return;
+Task<void> WebSocketStream::send_close() {
+  if (std::exchange(close_sent_, true)) co_return;
   (void)co_await inner_.write(websocket_frame(kClose, std::string_view("\x03\xe8", 2)));
 }
 

@@ -11,7 +11,7 @@ namespace panal {
 /// Sec-WebSocket-Accept for a client's Sec-WebSocket-Key.
 std::string websocket_accept(const std::string& key);
 /// Whether this is a handshake.
-bool asks_for_websocket(const HttpRequest& request);
+bool is_websocket_handshake(const HttpRequest& request);
 /// Answers it: the bare connection, whose frames are WebSocketStream's. kInvalid where it is none.
 Task<Result<Stream*>> accept_websocket(HttpExchange& http);
 std::string websocket_frame(int opcode, std::string_view payload);
@@ -38,20 +38,20 @@ class WebSocketStream final : public Stream {
   /// `on_text` gets what comes in text frames, which are no part of the stream then.
   explicit WebSocketStream(Stream& inner, std::function<void(std::string_view)> on_text = {})
       : inner_(inner), on_text_(std::move(on_text)) {}
-  Task<Result<size_t>> read(std::span<char> into) override;
+  Task<Result<size_t>> read(std::span<char> buffer) override;
   Task<Result<>> write(std::string_view data) override;
   void close_write() override { inner_.close_write(); }
-  Task<void> hung_up() override { return inner_.hung_up(); }
+  Task<void> wait_for_hangup() override { return inner_.wait_for_hangup(); }
   void close() override { inner_.close(); }
   /// Says goodbye, once.
-  Task<void> finish();
+  Task<void> send_close();
 
  private:
   Stream& inner_;
   std::function<void(std::string_view)> on_text_;
   WebSocketParser parser_;
-  std::string ready_;
-  bool ended_ = false, finished_ = false;
+  std::string unread_;
+  bool eof_ = false, close_sent_ = false;
 };
 
 }  // namespace panal

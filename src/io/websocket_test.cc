@@ -7,11 +7,11 @@ namespace {
 
 std::string masked(int opcode, std::string text) {
   std::string frame = websocket_frame(opcode, text);
-  const size_t head = frame.size() - text.size();
+  const size_t header_size = frame.size() - text.size();
   frame[1] = static_cast<char>(frame[1] | 0x80);
   for (size_t i = 0; i < text.size(); ++i)
-    frame[head + i] = static_cast<char>(frame[head + i] ^ "mask"[i % 4]);
-  return frame.insert(head, "mask");
+    frame[header_size + i] = static_cast<char>(frame[header_size + i] ^ "mask"[i % 4]);
+  return frame.insert(header_size, "mask");
 }
 
 }  // namespace

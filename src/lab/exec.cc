@@ -14,8 +14,8 @@
 namespace panal {
 
 // Where the machine has no docker, Panal's own client answers to that name.
-static Result<std::string> make_tools(const std::string& folder, const std::string& bin) {
-  const std::string tools = folder + "/tools";
+static Result<std::string> make_tools_dir(const std::string& dir, const std::string& bin) {
+  const std::string tools = dir + "/tools";
   TRYV(make_dirs(tools, 0755));
   const std::string link = tools + "/docker";
   if (::symlink((bin + "/panal").c_str(), link.c_str()) != 0 && errno != EEXIST)
@@ -23,18 +23,18 @@ static Result<std::string> make_tools(const std::string& folder, const std::stri
   return tools;
 }
 
-Result<int> Lab::exec(const std::string& name, const std::vector<std::string>& words) {
+Result<int> Lab::exec(const std::string& name, const std::vector<std::string>& args) {
   std::string holder, host;
-  std::string ns = network_of("switch");
+  std::string ns = netns_path("switch");
   if (name != "switch") {
-    TRY(const LabNode n, find(name));
-    holder = std::to_string(n.holder);
-    ns = network_of(n.name);
-    host = "unix://" + socket(n);
+    TRY(const LabNode node, find(name));
+    holder = std::to_string(node.holder_pid);
+    ns = netns_path(node.name);
+    host = "unix://" + socket_path(node);
   }
-  TRY(const std::string tools, make_tools(dir_, bin_));
-  std::error_code gone;
-  const std::string here = std::filesystem::current_path(gone);
+  TRY(const std::string tools, make_tools_dir(dir_, bin_dir_));
+  std::error_code ignored_error;
+  const std::string cwd = std::filesystem::current_path(ignored_error);
   const pid_t pid = ::fork();
   if (pid < 0) return fail(sys_error(errno, "fork"));
   if (pid == 0) {
@@ -44,12 +44,12 @@ Result<int> Lab::exec(const std::string& name, const std::vector<std::string>& w
       std::perror("panal lab exec");
       ::_exit(126);
     }
-    (void)!::chdir(here.c_str());  // another mount namespace begins at its root
+    (void)!::chdir(cwd.c_str());  // another mount namespace begins at its root
     if (!host.empty()) ::setenv("DOCKER_HOST", host.c_str(), 1);
     const char* path = std::getenv("PATH");
-    ::setenv("PATH", (bin_ + ":" + (path ? path : "/usr/bin:/bin") + ":" + tools).c_str(), 1);
+    ::setenv("PATH", (bin_dir_ + ":" + (path ? path : "/usr/bin:/bin") + ":" + tools).c_str(), 1);
     std::vector<char*> argv;
-    for (const auto& w : words) argv.push_back(const_cast<char*>(w.c_str()));
+    for (const auto& arg : args) argv.push_back(const_cast<char*>(arg.c_str()));
     argv.push_back(nullptr);
     ::execvp(argv[0], argv.data());
     std::perror(argv[0]);
@@ -64,23 +64,23 @@ Result<int> Lab::exec(const std::string& name, const std::vector<std::string>& w
 // A prompt from the environment holds in plain shells; bash takes its own files' word for it, so ours is read
 // after them.
 Result<int> Lab::shell(const std::string& name) {
-  std::string place = name;
+  std::string node_name = name;
   if (name != "switch") {
-    TRY(const LabNode n, find(name));
-    place = n.name;
+    TRY(const LabNode node, find(name));
+    node_name = node.name;
   }
-  const char* wish = std::getenv("SHELL");
-  const std::string program = wish && *wish ? wish : "/bin/sh";
+  const char* shell_variable = std::getenv("SHELL");
+  const std::string program = shell_variable && *shell_variable ? shell_variable : "/bin/sh";
   if (std::filesystem::path(program).filename() != "bash") {
-    ::setenv("PS1", (place + " $ ").c_str(), 1);
-    return exec(place, {program});
+    ::setenv("PS1", (node_name + " $ ").c_str(), 1);
+    return exec(node_name, {program});
   }
-  const std::string file = dir_ + "/" + place + ".bashrc";
+  const std::string file = dir_ + "/" + node_name + ".bashrc";
   TRYV(write_file(file,
                   "[ -r /etc/bash.bashrc ] && . /etc/bash.bashrc\n[ -r ~/.bashrc ] && . ~/.bashrc\n"
                   "unset PROMPT_COMMAND\nPS1='\\[\\e[1;33m\\]" +
-                      place + " $\\[\\e[0m\\] '\n"));
-  return exec(place, {program, "--rcfile", file, "-i"});
+                      node_name + " $\\[\\e[0m\\] '\n"));
+  return exec(node_name, {program, "--rcfile", file, "-i"});
 }
 
 }  // namespace panal

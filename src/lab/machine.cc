@@ -31,12 +31,12 @@ static Result<> prepare_namespaces() {
   return fail(sys_error(errno, "mount", dir));
 }
 
-static std::string port_of(const LabNode& n) { return "port" + std::to_string(n.number); }
+static std::string switch_port(const LabNode& node) { return "port" + std::to_string(node.number); }
 
-Result<> Lab::make_switch() {
+Result<> Lab::create_switch() {
   TRYV(prepare_namespaces());
-  TRYV(create_net_namespace(network_of("switch")));
-  TRY(auto inside, InNamespace::enter(network_of("switch")));
+  TRYV(create_net_namespace(netns_path("switch")));
+  TRY(auto ns_guard, NamespaceGuard::enter(netns_path("switch")));
   for (const char* table : {"iptables", "ip6tables", "arptables"})
     (void)write_file(std::string("/proc/sys/net/bridge/bridge-nf-call-") + table, "0");
   TRY(auto rtnl, Rtnl::open());
@@ -46,8 +46,8 @@ Result<> Lab::make_switch() {
   return rtnl.set_up("lab0");
 }
 
-Result<> Lab::make_node(LabNode& n) {
-  const std::string ns = network_of(n.name);
+Result<> Lab::create_node(LabNode& node) {
+  const std::string ns = netns_path(node.name);
   TRYV(create_net_namespace(ns));
   Fd target(::open(ns.c_str(), O_RDONLY | O_CLOEXEC));
   if (!target) return fail(sys_error(errno, "open", ns));
@@ -55,25 +55,25 @@ Result<> Lab::make_node(LabNode& n) {
     // By its number: the others go on reaching a node that takes the place of one that was removed.
     std::string mac = "02:50:4c:00:00:00";
     const std::string_view digits = "0123456789abcdef";
-    mac[15] = digits[static_cast<size_t>(n.number) >> 4 & 15];
-    mac[16] = digits[static_cast<size_t>(n.number) & 15];
-    TRY(auto at_switch, InNamespace::enter(network_of("switch")));
+    mac[15] = digits[static_cast<size_t>(node.number) >> 4 & 15];
+    mac[16] = digits[static_cast<size_t>(node.number) & 15];
+    TRY(auto ns_guard, NamespaceGuard::enter(netns_path("switch")));
     TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.add_veth(port_of(n), "eth0", target.get(), mac, 1500, "lab0"));
+    TRYV(rtnl.add_veth(switch_port(node), "eth0", target.get(), mac, 1500, "lab0"));
   }
   {
-    TRY(auto inside, InNamespace::enter(ns));
+    TRY(auto ns_guard, NamespaceGuard::enter(ns));
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.set_up("lo"));
-    TRYV(rtnl.add_address("eth0", address(n) + "/24"));
+    TRYV(rtnl.add_address("eth0", address(node) + "/24"));
     TRYV(rtnl.set_up("eth0"));
   }
-  TRYV(make_dirs(dir_ + "/" + n.name, 0700));
-  TRYV(spawn_holder(n));
-  return spawn_daemon(n);
+  TRYV(make_dirs(dir_ + "/" + node.name, 0700));
+  TRYV(spawn_holder(node));
+  return spawn_daemon(node);
 }
 
-static void use_null(int fd) {
+static void redirect_to_null(int fd) {
   const int null = ::open("/dev/null", O_RDWR);
   ::dup2(null, fd);
   if (null != fd) ::close(null);
@@ -81,28 +81,28 @@ static void use_null(int fd) {
 
 /// A process that is to outlive this command waits until it is written down: if the command is killed before,
 /// it ends, and nobody is left whom no later command knows.
-class Consent {
+class StartGate {
  public:
-  static Result<Consent> make() {
+  static Result<StartGate> make() {
     TRY(auto pipe, make_pipe());
-    return Consent(std::move(pipe));
+    return StartGate(std::move(pipe));
   }
-  void wait_or_end() {
+  void wait_or_exit() {
     char byte = 0;
     pipe_.second.reset();
     if (::read(pipe_.first.get(), &byte, 1) != 1) ::_exit(1);
   }
-  void give() { (void)!::write(pipe_.second.get(), "y", 1); }
+  void release() { (void)!::write(pipe_.second.get(), "y", 1); }
 
  private:
-  explicit Consent(std::pair<Fd, Fd> pipe) : pipe_(std::move(pipe)) {}
+  explicit StartGate(std::pair<Fd, Fd> pipe) : pipe_(std::move(pipe)) {}
   std::pair<Fd, Fd> pipe_;
 };
 
 // The mounts of a node live in its holder's namespace: they outlive every panald, and go with the holder.
-Result<> Lab::spawn_holder(LabNode& n) {
+Result<> Lab::spawn_holder(LabNode& node) {
   TRY(auto ready, make_pipe());
-  TRY(auto known, Consent::make());
+  TRY(auto gate, StartGate::make());
   const pid_t pid = ::fork();
   if (pid < 0) return fail(sys_error(errno, "fork"));
   if (pid == 0) {
@@ -111,22 +111,22 @@ Result<> Lab::spawn_holder(LabNode& n) {
       if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare"));
       if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
         return fail(sys_error(errno, "mount", "/"));
-      Fd ns(::open(network_of(n.name).c_str(), O_RDONLY | O_CLOEXEC));
+      Fd ns(::open(netns_path(node.name).c_str(), O_RDONLY | O_CLOEXEC));
       if (!ns || ::setns(ns.get(), CLONE_NEWNET) != 0) return fail(sys_error(errno, "setns"));
-      const std::string own = dir_ + "/" + n.name;
-      TRYV(own_cgroup_view(own));
-      return own_run_folder(own, socket(n));
+      const std::string node_dir = dir_ + "/" + node.name;
+      TRYV(mount_private_cgroup_view(node_dir));
+      return mount_private_run_dir(node_dir, socket_path(node));
     };
-    const auto done = prepare();
-    const std::string answer = done ? "ok" : done.error().message;
-    (void)!::write(ready.second.get(), answer.data(), answer.size());
+    const auto result = prepare();
+    const std::string status = result ? "ok" : result.error().message;
+    (void)!::write(ready.second.get(), status.data(), status.size());
     ready.second.reset();
-    known.wait_or_end();
+    gate.wait_or_exit();
     // It lives on without exec, and would keep whatever its maker had open: locks, others' pipes.
     ::close_range(3, ~0U, 0);
-    for (int fd = 0; fd < 3; ++fd) use_null(fd);
+    for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
     ::prctl(PR_SET_NAME, "panal-lab-node");
-    if (!done) ::_exit(1);
+    if (!result) ::_exit(1);
     // Init of its node: conmon and panald are its children by adoption, and are reaped here.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     for (;;) {
@@ -134,82 +134,83 @@ Result<> Lab::spawn_holder(LabNode& n) {
     }
   }
   ready.second.reset();
-  TRY(const std::string answer, read_all(ready.first.get(), 4096));
-  if (answer != "ok")
-    return fail(Code::kInternal,
-                n.name + ": " + (answer.empty() ? "the node's init process exited during startup" : answer));
-  n.holder = pid;
-  n.holder_start = start_time(pid);
-  TRYV(save_node(n));
-  known.give();
+  TRY(const std::string status, read_all(ready.first.get(), 4096));
+  if (status != "ok")
+    return fail(
+        Code::kInternal,
+        node.name + ": " + (status.empty() ? "the node's init process exited during startup" : status));
+  node.holder_pid = pid;
+  node.holder_start_time = process_start_time(pid);
+  TRYV(save_node(node));
+  gate.release();
   return {};
 }
 
-Result<> Lab::spawn_daemon(LabNode& n) {
-  TRY(auto report, make_pipe());
-  TRY(auto known, Consent::make());
-  const pid_t middle = ::fork();
-  if (middle < 0) return fail(sys_error(errno, "fork"));
-  if (middle == 0) {
-    const std::string base = dir_ + "/" + n.name;
-    Fd mnt(::open(("/proc/" + std::to_string(n.holder) + "/ns/mnt").c_str(), O_RDONLY | O_CLOEXEC));
-    Fd net(::open(network_of(n.name).c_str(), O_RDONLY | O_CLOEXEC));
+Result<> Lab::spawn_daemon(LabNode& node) {
+  TRY(auto pid_pipe, make_pipe());
+  TRY(auto gate, StartGate::make());
+  const pid_t intermediate = ::fork();
+  if (intermediate < 0) return fail(sys_error(errno, "fork"));
+  if (intermediate == 0) {
+    const std::string base = dir_ + "/" + node.name;
+    Fd mnt(::open(("/proc/" + std::to_string(node.holder_pid) + "/ns/mnt").c_str(), O_RDONLY | O_CLOEXEC));
+    Fd net(::open(netns_path(node.name).c_str(), O_RDONLY | O_CLOEXEC));
     if (!mnt || !net || ::setns(net.get(), CLONE_NEWNET) != 0 || ::setns(mnt.get(), CLONE_NEWNS) != 0)
       ::_exit(1);
     const pid_t pid = ::fork();
     if (pid != 0) {  // the middle ends: the daemon belongs to init
       const std::string text = std::to_string(pid);
-      (void)!::write(report.second.get(), text.data(), text.size());
+      (void)!::write(pid_pipe.second.get(), text.data(), text.size());
       ::_exit(0);
     }
-    report.second.reset();
-    known.wait_or_end();
+    pid_pipe.second.reset();
+    gate.wait_or_exit();
     ::setsid();
     const int log = ::open((base + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    use_null(0);
+    redirect_to_null(0);
     ::dup2(log, 1);
     ::dup2(log, 2);
-    const std::string program = bin_ + "/panald";
+    const std::string program = bin_dir_ + "/panald";
     const std::string data = base + "/data";
     const std::string run = base + "/run";
     const std::string host = "unix://" + base + "/docker.sock";
-    ::execl(program.c_str(), "panald", "--config-file", "/dev/null", "--node-name", n.name.c_str(),
+    ::execl(program.c_str(), "panald", "--config-file", "/dev/null", "--node-name", node.name.c_str(),
             "--data-root", data.c_str(), "--exec-root", run.c_str(), "-H", host.c_str(), nullptr);
     ::dprintf(2, "%s: %s\n", program.c_str(), ::strerror(errno));
     ::_exit(127);
   }
-  report.second.reset();
-  (void)::waitpid(middle, nullptr, 0);
-  TRY(const std::string text, read_all(report.first.get(), 64));
-  n.daemon = static_cast<int>(parse_int(text).value_or(0));
-  n.daemon_start = start_time(n.daemon);
-  TRYV(save_node(n));
-  known.give();
+  pid_pipe.second.reset();
+  (void)::waitpid(intermediate, nullptr, 0);
+  TRY(const std::string text, read_all(pid_pipe.first.get(), 64));
+  node.daemon_pid = static_cast<int>(parse_int(text).value_or(0));
+  node.daemon_start_time = process_start_time(node.daemon_pid);
+  TRYV(save_node(node));
+  gate.release();
   return {};
 }
 
-Result<> Lab::wait_ready(const LabNode& n) {
-  for (int tries = 0; tries < 3000; ++tries) {  // a minute: a busy machine takes its time
-    cli::Engine api({.host = "unix://" + socket(n)}, {}, "");
-    if (exists(socket(n)) && api.call("GET", "/_ping")) return {};
-    if (!alive(n)) break;
+Result<> Lab::wait_ready(const LabNode& node) {
+  for (int attempt = 0; attempt < 3000; ++attempt) {  // a minute: a busy machine takes its time
+    cli::Client client({.host = "unix://" + socket_path(node)}, {}, "");
+    if (exists(socket_path(node)) && client.call("GET", "/_ping")) return {};
+    if (!is_running(node)) break;
     ::usleep(20'000);
   }
-  auto text = read_file(log(n));
-  if (!text) return fail(wrap(n.name + " failed to start", text.error()));
+  auto text = read_file(log_path(node));
+  if (!text) return fail(wrap(node.name + " failed to start", text.error()));
   return fail(Code::kInternal,
-              n.name + " failed to start: " +
+              node.name + " failed to start: " +
                   std::string(trim(text->substr(text->size() > 400 ? text->size() - 400 : 0))));
 }
 
 // Everything of this node's containers: their processes by cgroup, their cgroups.
-void Lab::kill_containers(const LabNode& n) {
+void Lab::kill_containers(const LabNode& node) {
   std::vector<std::string> ids;
   std::error_code error;
   for (const auto& entry :
-       std::filesystem::directory_iterator(dir_ + "/" + n.name + "/data/containers", error))
+       std::filesystem::directory_iterator(dir_ + "/" + node.name + "/data/containers", error))
     ids.push_back(entry.path().filename());
-  const auto ours = [&](const std::string& text) {
+  const auto mentions_container = [&](const std::string& text) {
     for (const auto& id : ids)
       if (text.find("/panal/" + id) != std::string::npos || text.find(id) != std::string::npos) return true;
     return false;
@@ -221,14 +222,14 @@ void Lab::kill_containers(const LabNode& n) {
       const std::string file = pass == 0 ? "/cmdline" : "/cgroup";
       auto text = read_file("/proc/" + name + file, 1 << 20);
       if (!text) continue;
-      const bool monitor = pass == 0 && text->find("conmon") != std::string::npos &&
-                           text->find(dir_ + "/") != std::string::npos;
-      if ((pass == 0 && monitor && ours(*text)) ||
-          (pass == 1 && text->find("/panal/") != std::string::npos && ours(*text)))
+      const bool is_conmon = pass == 0 && text->find("conmon") != std::string::npos &&
+                             text->find(dir_ + "/") != std::string::npos;
+      if ((pass == 0 && is_conmon && mentions_container(*text)) ||
+          (pass == 1 && text->find("/panal/") != std::string::npos && mentions_container(*text)))
         ::kill(std::atoi(name.c_str()), SIGKILL);
     }
   bool busy = true;  // a group is, until the last process in it is gone
-  for (int tries = 0; busy && tries < 100; ++tries) {
+  for (int attempt = 0; busy && attempt < 100; ++attempt) {
     ::usleep(20'000);
     busy = false;
     for (const auto& controller : std::filesystem::directory_iterator("/sys/fs/cgroup", error))
@@ -237,19 +238,19 @@ void Lab::kill_containers(const LabNode& n) {
   }
 }
 
-Result<> Lab::unmake_node(const LabNode& n) {
-  end_process(n.daemon, n.daemon_start, SIGKILL);
-  kill_containers(n);
-  end_process(n.holder, n.holder_start, SIGKILL);
+Result<> Lab::destroy_node(const LabNode& node) {
+  terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
+  kill_containers(node);
+  terminate_process(node.holder_pid, node.holder_start_time, SIGKILL);
   {
-    TRY(auto inside, InNamespace::enter(network_of("switch")));
+    TRY(auto ns_guard, NamespaceGuard::enter(netns_path("switch")));
     TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.remove(port_of(n)));
+    TRYV(rtnl.remove(switch_port(node)));
   }
-  if (exists(network_of(n.name))) TRYV(remove_net_namespace(network_of(n.name)));
+  if (exists(netns_path(node.name))) TRYV(remove_net_namespace(netns_path(node.name)));
   Result<> removed;
-  for (int tries = 0; tries < 50; ++tries) {  // its last processes may still be on their way out
-    removed = remove_tree(dir_ + "/" + n.name);
+  for (int attempt = 0; attempt < 50; ++attempt) {  // its last processes may still be on their way out
+    removed = remove_tree(dir_ + "/" + node.name);
     if (removed) break;
     ::usleep(50'000);
   }

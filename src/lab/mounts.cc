@@ -14,13 +14,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Result<> mount_memory(const std::string& name, const std::string& target) {
+Result<> mount_tmpfs(const std::string& name, const std::string& target) {
   TRYV(make_dirs(target, 0755));
   if (::mount(name.c_str(), target.c_str(), "tmpfs", 0, "mode=755,size=16m") == 0) return {};
   return fail(sys_error(errno, "mount", target));
 }
 
-Result<> show_at(const std::string& source, const std::string& target) {
+Result<> bind_mount(const std::string& source, const std::string& target) {
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0) return {};
   if (errno == ENOENT) return {};  // others' files come and go in /run
   return fail(sys_error(errno, "mount", source));
@@ -31,7 +31,7 @@ Result<> move_mount(const std::string& from, const std::string& to) {
   return fail(sys_error(errno, "mount", to));
 }
 
-Result<> show_again(const fs::directory_entry& entry, const std::string& target) {
+Result<> mirror_entry(const fs::directory_entry& entry, const std::string& target) {
   if (entry.is_symlink()) {
     std::error_code error;
     fs::copy_symlink(entry.path(), target, error);
@@ -42,34 +42,34 @@ Result<> show_again(const fs::directory_entry& entry, const std::string& target)
   } else {
     TRYV(write_file(target, ""));
   }
-  return show_at(entry.path(), target);
+  return bind_mount(entry.path(), target);
 }
 
 }  // namespace
 
-Result<> own_cgroup_view(const std::string& dir) {
-  struct statfs s{};
-  const bool hybrid = ::statfs("/sys/fs/cgroup/unified", &s) == 0 && s.f_type == 0x63677270;
+Result<> mount_private_cgroup_view(const std::string& dir) {
+  struct statfs fs_info{};
+  const bool hybrid = ::statfs("/sys/fs/cgroup/unified", &fs_info) == 0 && fs_info.f_type == 0x63677270;
   if (!hybrid) return {};
   const std::string view = dir + "/cgroup";
-  TRYV(mount_memory("cgroup", view));
+  TRYV(mount_tmpfs("cgroup", view));
   for (const auto& entry : fs::directory_iterator("/sys/fs/cgroup")) {
     const std::string controller = entry.path().filename();
     if (controller == "unified" || !entry.is_directory() || entry.is_symlink()) continue;
-    TRYV(show_again(entry, view + "/" + controller));
+    TRYV(mirror_entry(entry, view + "/" + controller));
   }
   return move_mount(view, "/sys/fs/cgroup");
 }
 
-Result<> own_run_folder(const std::string& dir, const std::string& socket) {
+Result<> mount_private_run_dir(const std::string& dir, const std::string& socket) {
   const std::string view = dir + "/run-view";
   std::error_code error;
   const std::string run = fs::canonical("/var/run", error);
   if (error) return fail(sys_error(error.value(), "stat", "/var/run"));
-  TRYV(mount_memory("run", view));
+  TRYV(mount_tmpfs("run", view));
   for (const auto& entry : fs::directory_iterator(run)) {
     const std::string name = entry.path().filename();
-    if (name != "docker.sock") TRYV(show_again(entry, view + "/" + name));
+    if (name != "docker.sock") TRYV(mirror_entry(entry, view + "/" + name));
   }
 
   const std::string link = view + "/docker.sock";

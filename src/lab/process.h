@@ -5,10 +5,10 @@
 namespace panal {
 
 /// In the kernel's ticks; 0: there is none with that number, or it has ended.
-uint64_t start_time(int pid);
-bool is_alive(int pid, uint64_t start);
+uint64_t process_start_time(int pid);
+bool is_process_alive(int pid, uint64_t start);
 /// Sends the signal and waits until the process is gone; after 2 s it is killed. Another process that has got
 /// its number since is left alone.
-void end_process(int pid, uint64_t start, int signal);
+void terminate_process(int pid, uint64_t start, int signal);
 
 }  // namespace panal

@@ -8,27 +8,29 @@
 
 namespace panal {
 
-class Confirmed {
+class AckTracker {
  public:
   /// The write at `index` changed what the node is to know.
-  void concern(const std::string& node_id, uint64_t index);
+  void expect(const std::string& node_id, uint64_t index);
   /// The node has programmed the tables as they were at `index`.
-  void confirm(const std::string& node_id, uint64_t index);
+  void acknowledge(const std::string& node_id, uint64_t index);
   /// The node goes on with whatever it has: it may lack every write up to `index`.
-  void lose(const std::string& node_id, uint64_t index);
+  void mark_stale(const std::string& node_id, uint64_t index);
   /// The node serves nobody any more.
-  void forget(const std::string& node_id);
+  void remove(const std::string& node_id);
   /// Whether every node has what the write at `index` and all before it said.
-  bool reaches(uint64_t index) const { return first_.empty() || first_.begin()->first > index; }
+  bool all_acknowledged(uint64_t index) const {
+    return by_first_index_.empty() || by_first_index_.begin()->first > index;
+  }
 
  private:
-  struct Missing {
+  struct Range {
     uint64_t first = 0, last = 0;  // writes
   };
-  void set(const std::string& node_id, Missing missing);
+  void set(const std::string& node_id, Range range);
 
-  std::map<std::string, Missing> missing_;
-  std::set<std::pair<uint64_t, std::string>> first_;  // the same, by the first write
+  std::map<std::string, Range> unacknowledged_;
+  std::set<std::pair<uint64_t, std::string>> by_first_index_;  // the same, by the first write
 };
 
 }  // namespace panal

@@ -5,62 +5,62 @@
 namespace panal {
 
 TEST_CASE("a task is out of the tables when each node that they concern has said so") {
-  Confirmed confirmed;
-  CHECK(confirmed.reaches(5));
-  confirmed.concern("a", 5);
-  confirmed.concern("b", 7);
-  CHECK(confirmed.reaches(4));
-  CHECK_FALSE(confirmed.reaches(5));
-  confirmed.confirm("a", 6);
-  CHECK(confirmed.reaches(6));
-  CHECK_FALSE(confirmed.reaches(7));
-  confirmed.confirm("b", 7);
-  CHECK(confirmed.reaches(100));
+  AckTracker acks;
+  CHECK(acks.all_acknowledged(5));
+  acks.expect("a", 5);
+  acks.expect("b", 7);
+  CHECK(acks.all_acknowledged(4));
+  CHECK_FALSE(acks.all_acknowledged(5));
+  acks.acknowledge("a", 6);
+  CHECK(acks.all_acknowledged(6));
+  CHECK_FALSE(acks.all_acknowledged(7));
+  acks.acknowledge("b", 7);
+  CHECK(acks.all_acknowledged(100));
 }
 
 TEST_CASE("a node that confirms older tables is still behind with the newer ones") {
-  Confirmed confirmed;
-  confirmed.concern("a", 5);
-  confirmed.concern("a", 9);
-  confirmed.confirm("a", 4);
-  CHECK_FALSE(confirmed.reaches(5));
-  confirmed.confirm("a", 6);
-  CHECK(confirmed.reaches(6));
-  CHECK_FALSE(confirmed.reaches(9));
+  AckTracker acks;
+  acks.expect("a", 5);
+  acks.expect("a", 9);
+  acks.acknowledge("a", 4);
+  CHECK_FALSE(acks.all_acknowledged(5));
+  acks.acknowledge("a", 6);
+  CHECK(acks.all_acknowledged(6));
+  CHECK_FALSE(acks.all_acknowledged(9));
 }
 
 TEST_CASE("a node that is away keeps tasks from stopping until it is back or given up") {
-  Confirmed confirmed;
-  confirmed.lose("a", 7);
-  CHECK_FALSE(confirmed.reaches(1));
+  AckTracker acks;
+  acks.mark_stale("a", 7);
+  CHECK_FALSE(acks.all_acknowledged(1));
   SUBCASE("back") {
-    confirmed.concern("a", 8);
-    CHECK_FALSE(confirmed.reaches(1));
-    confirmed.confirm("a", 8);
+    acks.expect("a", 8);
+    CHECK_FALSE(acks.all_acknowledged(1));
+    acks.acknowledge("a", 8);
   }
-  SUBCASE("given up") { confirmed.forget("a"); }
-  CHECK(confirmed.reaches(100));
+  SUBCASE("given up") { acks.remove("a"); }
+  CHECK(acks.all_acknowledged(100));
 }
 
 TEST_CASE("a node that is back first confirms the tables it had before, and still lacks the newer ones") {
-  Confirmed confirmed;
-  confirmed.lose("a", 7);
-  confirmed.confirm("a", 4);
-  CHECK(confirmed.reaches(4));
-  CHECK_FALSE(confirmed.reaches(5));
-  CHECK_FALSE(confirmed.reaches(7));
-  confirmed.confirm("a", 7);
-  CHECK(confirmed.reaches(7));
+  AckTracker acks;
+  acks.mark_stale("a", 7);
+  acks.acknowledge("a", 4);
+  CHECK(acks.all_acknowledged(4));
+  CHECK_FALSE(acks.all_acknowledged(5));
+  CHECK_FALSE(acks.all_acknowledged(7));
+  acks.acknowledge("a", 7);
+  CHECK(acks.all_acknowledged(7));
 }
 
 TEST_CASE("an older write that a node is told of later keeps tasks from stopping, too") {
-  Confirmed confirmed;
-  confirmed.concern("a", 9);
-  confirmed.concern("a", 5);
-  CHECK(confirmed.reaches(4));
-  CHECK_FALSE(confirmed.reaches(5));
-  confirmed.confirm("a", 9);
-  CHECK(confirmed.reaches(9));
+  AckTracker acks;
+  acks.expect("a", 9);
+  acks.expect("a", 5);
+  CHECK(acks.all_acknowledged(4));
+  CHECK_FALSE(acks.all_acknowledged(5));
+  acks.acknowledge("a", 9);
+  CHECK(acks.all_acknowledged(9));
 }
 
 }  // namespace panal

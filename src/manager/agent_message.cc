@@ -39,24 +39,26 @@ void fields(A& a, AgentMessage& m) {
   for (auto& [id, s] : m.statuses) rows.push_back({id, s});
   a.opt("Statuses", rows);
   a.opt("Ack", m.ack);
-  a.opt("Hello", m.hello);
-  if (m.hello) {
+  a.opt("Hello", m.is_hello);
+  if (m.is_hello) {
     a("Description", m.description);
     a("Address", m.address);
     a("ManagerAddress", m.manager_address);
     a("RaftID", m.raft_id);
     a.opt("DataAddress", m.data_address);
   }
-  a.opt("RunsOn", m.runs_on);
-  a.opt("Calms", m.calms);
+  a.opt("RunsOn", m.containers_keep_running);
+  a.opt("Calms", m.supports_scaling);
   usage_field(a, m);
   m.statuses.clear();
   for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
 }
 std::string encode(const AgentMessage& m) {
   AgentMessage copy = m;
-  return to_text(copy);
+  return encode_json(copy);
 }
-Result<AgentMessage> decode_agent_message(const std::string& bytes) { return from_text<AgentMessage>(bytes); }
+Result<AgentMessage> decode_agent_message(const std::string& bytes) {
+  return decode_json<AgentMessage>(bytes);
+}
 
 }  // namespace panal

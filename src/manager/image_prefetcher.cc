@@ -7,40 +7,43 @@
 
 namespace panal {
 
-bool Manager::next_has_image(const ClusterTask& t) {
+bool Manager::is_next_image_ready(const ClusterTask& t) {
   const Service* service = store_.service(t.service_id);
   const Node* node = store_.node(t.next_node);
   if (!service || !node) return true;
   const std::string& image = service->spec.task.container.image;
-  Fetch& fetch = fetches_[t.meta.id];
-  if (fetch.node_id != t.next_node || fetch.image != image) {
-    fetch = {t.next_node, image, parts_.loop.now()};
-    std::erase_if(fetches_, [this](const auto& known) { return !store_.task(known.first); });
-    NextImage wish{image, service->registry_auth};
-    scope_.spawn(
-        fetch_ahead(t.meta.id, fetch.since, HostPort{node->address, kPeerPort}.text(), to_text(wish)));
+  Prefetch& prefetch = prefetches_[t.meta.id];
+  if (prefetch.node_id != t.next_node || prefetch.image != image) {
+    prefetch = {t.next_node, image, deps_.loop.now()};
+    std::erase_if(prefetches_, [this](const auto& entry) { return !store_.task(entry.first); });
+    PrefetchRequest request{image, service->registry_auth};
+    scope_.spawn(prefetch_image(t.meta.id, prefetch.since, HostPort{node->address, kPeerPort}.text(),
+                                encode_json(request)));
   }
-  return fetch.over || parts_.loop.now() - fetch.since >= kLongestFetch;
+  return prefetch.finished || deps_.loop.now() - prefetch.since >= kPrefetchTimeout;
 }
 
 // Each call is short, so that a manager that ends does not wait for it. A node that cannot answer, or knows
 // no such call, holds up nothing.
-Task<void> Manager::fetch_ahead(std::string task_id, MonoTime since, std::string address, std::string wish) {
-  const auto is_this = [&](const Fetch& fetch) { return fetch.since == since && !fetch.over; };
+Task<void> Manager::prefetch_image(std::string task_id, MonoTime since, std::string address,
+                                   std::string request) {
+  const auto is_current = [&](const Prefetch& prefetch) {
+    return prefetch.since == since && !prefetch.finished;
+  };
   while (!stopping_) {
-    const auto reply = co_await parts_.transport.call(address, kNextImageMethod, wish, 5s);
-    const auto it = fetches_.find(task_id);
-    if (it == fetches_.end() || !is_this(it->second) || !store_.task(task_id)) break;
-    if (reply && *reply == kStillFetching && parts_.loop.now() - since < kLongestFetch) continue;
-    if (!reply)
+    const auto response = co_await deps_.transport.call(address, kPrefetchMethod, request, 5s);
+    const auto it = prefetches_.find(task_id);
+    if (it == prefetches_.end() || !is_current(it->second) || !store_.task(task_id)) break;
+    if (response && *response == kStillFetching && deps_.loop.now() - since < kPrefetchTimeout) continue;
+    if (!response)
       log::info("msg=\"failed to pre-pull the image on the task's next node\" task={} node={} error=\"{}\"",
-                task_id, it->second.node_id, reply.error().message);
-    it->second.over = true;
-    work_.notify(parts_.loop);
+                task_id, it->second.node_id, response.error().message);
+    it->second.finished = true;
+    work_.notify(deps_.loop);
     co_return;
   }
-  const auto it = fetches_.find(task_id);
-  if (it != fetches_.end() && is_this(it->second)) fetches_.erase(it);
+  const auto it = prefetches_.find(task_id);
+  if (it != prefetches_.end() && is_current(it->second)) prefetches_.erase(it);
 }
 
 }  // namespace panal

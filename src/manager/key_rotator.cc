@@ -5,14 +5,14 @@
 
 namespace panal {
 
-static constexpr Duration kBetweenLooks = 1min;
+static constexpr Duration kKeyCheckInterval = 1min;
 
-Task<void> tend_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm) {
+Task<void> rotate_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm) {
   for (;;) {
-    co_await loop.sleep(kBetweenLooks);
+    co_await loop.sleep(kKeyCheckInterval);
     const ManagerPtr manager = swarm.manager();
-    if (!manager || !manager->leads()) continue;
-    Command command = next_data_keys(manager->store(), loop.wall_now(), entropy);
+    if (!manager || !manager->is_leader()) continue;
+    Command command = rotate_encryption_keys(manager->store(), loop.wall_now(), entropy);
     if (command.empty()) continue;
     if (auto done = co_await manager->propose(std::move(command)); !done)
       log::warn("msg=\"failed to rotate the keys of encrypted networks\" error=\"{}\"", done.error().message);

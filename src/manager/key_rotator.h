@@ -5,6 +5,6 @@
 namespace panal {
 
 /// Runs as long as the daemon.
-Task<void> tend_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm);
+Task<void> rotate_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm);
 
 }  // namespace panal

@@ -7,10 +7,10 @@
 
 namespace panal {
 
-static uint64_t ms(MonoTime t) { return static_cast<uint64_t>(t.time_since_epoch() / 1ms); }
+static uint64_t monotonic_millis(MonoTime t) { return static_cast<uint64_t>(t.time_since_epoch() / 1ms); }
 
 Task<Result<>> Manager::change_member(raft::Server server, bool remove) {
-  Loop& loop = parts_.loop;
+  Loop& loop = deps_.loop;
   const MonoTime deadline = loop.now() + 30s;
   for (;;) {
     struct State {
@@ -18,7 +18,7 @@ Task<Result<>> Manager::change_member(raft::Server server, bool remove) {
       std::optional<Result<raft::Index>> result;
     };
     auto state = std::make_shared<State>();
-    replica_->change(ms(loop.now()), server, remove, [state, &loop](Result<raft::Index> r) {
+    replica_->change(monotonic_millis(loop.now()), server, remove, [state, &loop](Result<raft::Index> r) {
       state->result = std::move(r);
       state->done.notify(loop);
     });
@@ -34,35 +34,36 @@ Task<Result<>> Manager::change_member(raft::Server server, bool remove) {
   }
 }
 
-Task<bool> Manager::hand_over() {
-  raft::Id heir = 0;
-  raft::Index furthest = 0;
+Task<bool> Manager::transfer_leadership() {
+  raft::Id successor = 0;
+  raft::Index best_match = 0;
   for (const auto& s : replica_->configuration())
-    if (const auto match = replica_->match_index(s.id); s.id != parts_.raft_id &&
+    if (const auto match = replica_->match_index(s.id); s.id != deps_.raft_id &&
                                                         s.role == raft::Role::kVoter && match &&
-                                                        *match >= furthest && can_vote(s.id))
-      heir = s.id, furthest = *match;
-  if (heir == 0) co_return false;
-  replica_->transfer(ms(parts_.loop.now()), heir);
-  const MonoTime deadline = parts_.loop.now() + 2s;
-  while (replica_->leader() && parts_.loop.now() < deadline) (void)co_await changed_.wait(parts_.loop, 100ms);
-  co_return !replica_->leader();
+                                                        *match >= best_match && can_vote(s.id))
+      successor = s.id, best_match = *match;
+  if (successor == 0) co_return false;
+  replica_->transfer(monotonic_millis(deps_.loop.now()), successor);
+  const MonoTime deadline = deps_.loop.now() + 2s;
+  while (replica_->is_leader() && deps_.loop.now() < deadline)
+    (void)co_await changed_.wait(deps_.loop, 100ms);
+  co_return !replica_->is_leader();
 }
 
-Task<Result<>> Manager::seat(std::string node_id, raft::Server server, bool remove) {
+Task<Result<>> Manager::update_member(std::string node_id, raft::Server server, bool remove) {
   if (std::ranges::any_of(store_.nodes,
                           [&](const auto& n) { return n.first != node_id && n.second.raft_id == server.id; }))
     co_return fail(Code::kForbidden, "this Raft ID belongs to another node");
-  if (remove && !can_spare(server.id))
+  if (remove && !can_remove(server.id))
     co_return fail(Code::kUnavailable,
                    "raft: member cannot be removed, because removing it may result in loss of quorum");
   // A leader that is to go lets another one do it. Of two voters the other one would be alone, and who is
   // alone leads without a new term: two leaders could share one.
-  if (remove && server.id == parts_.raft_id) {
-    (void)co_await hand_over();
+  if (remove && server.id == deps_.raft_id) {
+    (void)co_await transfer_leadership();
     co_return fail(Code::kUnavailable, "not the leader: " + leader_address());
   }
-  for (int tries = 0;; ++tries) {
+  for (int attempt = 0;; ++attempt) {
     const Node* found = store_.node(node_id);
     if (!found) co_return fail(Code::kForbidden, "node " + node_id + " is not part of this swarm");
     Node n = *found;
@@ -74,17 +75,17 @@ Task<Result<>> Manager::seat(std::string node_id, raft::Server server, bool remo
       n.raft_id = 0, n.manager_address.clear();
     if (n.raft_id == found->raft_id && n.manager_address == found->manager_address) break;
     Command command;
-    command.time = parts_.loop.wall_now();
+    command.time = deps_.loop.wall_now();
     command.put(Kind::kNode, std::move(n), found->meta.version);
-    if (auto done = co_await propose_here(std::move(command));
-        !done && (done.error().code != Code::kInvalid || tries == 10))
+    if (auto done = co_await append_command(std::move(command));
+        !done && (done.error().code != Code::kInvalid || attempt == 10))
       co_return std::unexpected(done.error());
   }
   co_return co_await change_member(std::move(server), remove);
 }
 
 // Who left is a manager by its role until its user says otherwise, but names no place in the group any more.
-Result<> Manager::may_demote(const Node& node) const {
+Result<> Manager::check_can_demote(const Node& node) const {
   size_t managers = 0, members = 0, reachable = 0;
   for (const auto& [id, n] : store_.nodes) {
     if (n.spec.role != NodeRole::kManager) continue;
@@ -107,13 +108,13 @@ Result<> Manager::may_demote(const Node& node) const {
 std::vector<std::string> Manager::other_addresses() const {
   std::vector<std::string> out;
   for (const auto& s : replica_->configuration())
-    if (s.id != parts_.raft_id) out.push_back(s.address);
+    if (s.id != deps_.raft_id) out.push_back(s.address);
   return out;
 }
 
-bool Manager::votes() const {
+bool Manager::is_voter() const {
   return std::ranges::any_of(replica_->configuration(), [&](const raft::Server& s) {
-    return s.id == parts_.raft_id && s.role == raft::Role::kVoter;
+    return s.id == deps_.raft_id && s.role == raft::Role::kVoter;
   });
 }
 
@@ -121,43 +122,44 @@ bool Manager::is_member(raft::Id id) const {
   return std::ranges::any_of(replica_->configuration(), [&](const raft::Server& s) { return s.id == id; });
 }
 
-bool Manager::silent(raft::Id id) const {
-  const auto heard = heard_.find(id);
-  return id != parts_.raft_id && (heard == heard_.end() || parts_.loop.now() - heard->second >= 3s);
+bool Manager::is_unresponsive(raft::Id id) const {
+  const auto last_seen = peer_last_seen_.find(id);
+  return id != deps_.raft_id &&
+         (last_seen == peer_last_seen_.end() || deps_.loop.now() - last_seen->second >= 3s);
 }
 
 // Whether a majority of the remaining voters can vote.
-bool Manager::can_spare(raft::Id id) const {
-  size_t left = 0, here = 0;
-  bool votes = false;
+bool Manager::can_remove(raft::Id id) const {
+  size_t remaining = 0, available = 0;
+  bool is_voting = false;
   for (const auto& s : replica_->configuration()) {
     if (s.role != raft::Role::kVoter) continue;
     if (s.id == id)
-      votes = true;
+      is_voting = true;
     else
-      ++left, here += can_vote(s.id);
+      ++remaining, available += can_vote(s.id);
   }
-  return !votes || here > left / 2;
+  return !is_voting || available > remaining / 2;
 }
 
-bool Manager::caught_up(const raft::Server& server) const {
+bool Manager::is_caught_up(const raft::Server& server) const {
   const auto match = replica_->match_index(server.id);
   return server.role == raft::Role::kStandby && match && *match + 8 >= replica_->last_index();
 }
 
-bool Manager::is_named(raft::Id id) const {
-  return std::ranges::any_of(store_.by.raft_nodes(std::to_string(id)), [&](const std::string& node) {
-    return store_.node(node)->spec.role == NodeRole::kManager;
-  });
+bool Manager::has_manager_node(raft::Id id) const {
+  return std::ranges::any_of(
+      store_.indexes.nodes_by_raft_id(std::to_string(id)),
+      [&](const std::string& node) { return store_.node(node)->spec.role == NodeRole::kManager; });
 }
 
-std::optional<Manager::MemberChange> Manager::next_change() const {
+std::optional<Manager::MemberChange> Manager::next_member_change() const {
   for (const auto& server : replica_->configuration()) {
-    if (server.id != parts_.raft_id && !is_named(server.id) && can_spare(server.id))
+    if (server.id != deps_.raft_id && !has_manager_node(server.id) && can_remove(server.id))
       return MemberChange{server, true};
-    if (caught_up(server)) return MemberChange{{server.id, server.address, raft::Role::kVoter}, false};
+    if (is_caught_up(server)) return MemberChange{{server.id, server.address, raft::Role::kVoter}, false};
   }
-  for (const auto& [raft_id, nodes] : store_.by.raft_nodes.all())
+  for (const auto& [raft_id, nodes] : store_.indexes.nodes_by_raft_id.all())
     for (const auto& id : nodes)
       if (const Node* n = store_.node(id);
           n->spec.role == NodeRole::kManager && n->state == NodeState::kReady && !is_member(n->raft_id))
@@ -165,18 +167,18 @@ std::optional<Manager::MemberChange> Manager::next_change() const {
   return std::nullopt;
 }
 
-Task<void> Manager::tend_members() {
-  if (tending_) co_return;
-  const auto change = next_change();
+Task<void> Manager::reconcile_members() {
+  if (changing_members_) co_return;
+  const auto change = next_member_change();
   // Whose node was demoted or removed does not take itself out: the next leader does.
-  const bool goes = !change && !is_named(parts_.raft_id);
-  if (!change && !goes) co_return;
-  tending_ = true;
-  if (goes)
-    (void)co_await hand_over();
+  const bool must_step_down = !change && !has_manager_node(deps_.raft_id);
+  if (!change && !must_step_down) co_return;
+  changing_members_ = true;
+  if (must_step_down)
+    (void)co_await transfer_leadership();
   else
     (void)co_await change_member(change->server, change->remove);
-  tending_ = false;
+  changing_members_ = false;
 }
 
 }  // namespace panal

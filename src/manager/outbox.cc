@@ -7,55 +7,57 @@
 
 namespace panal {
 
-static constexpr size_t kLongBytes = 8 << 10, kCallsAtOnce = 4;
-static constexpr size_t kMaxLogError = 1024;
+static constexpr size_t kLargeBatchBytes = 8 << 10, kMaxCallsInFlight = 4;
+static constexpr size_t kMaxLogErrorBytes = 1024;
 
-bool Manager::is_free(const Outbox& box) { return box.calls < kCallsAtOnce && !box.has_long; }
+bool Manager::can_send(const Outbox& box) {
+  return box.calls_in_flight < kMaxCallsInFlight && !box.large_batch_in_flight;
+}
 
 // It says nothing that follows on what the other manager does not have yet.
-bool Manager::may_overtake(const raft::Message& m) const {
+bool Manager::can_bypass_queue(const raft::Message& m) const {
   return m.type == raft::MessageType::kAppend && m.entries.empty() &&
          replica_->match_index(m.to).value_or(0) >= m.prev_index;
 }
 
-Task<void> Manager::send_beside(raft::Message message) {
+Task<void> Manager::send_out_of_band(raft::Message message) {
   Outbox& box = outbox_[message.to];
-  ++box.calls;
-  (void)co_await parts_.transport.call(box.address, kRaftMethod, raft::encode_batch({message}), 5s);
-  --box.calls;
+  ++box.calls_in_flight;
+  (void)co_await deps_.transport.call(box.address, kRaftMethod, raft::encode_batch({message}), 5s);
+  --box.calls_in_flight;
 }
 
 void Manager::send(raft::Message message) {
   Outbox& box = outbox_[message.to];
   if (!message.address.empty()) box.address = message.address;
   if (stopping_) return;
-  if (box.has_long && box.calls < kCallsAtOnce && may_overtake(message))
-    return scope_.spawn(send_beside(std::move(message)));
+  if (box.large_batch_in_flight && box.calls_in_flight < kMaxCallsInFlight && can_bypass_queue(message))
+    return scope_.spawn(send_out_of_band(std::move(message)));
   if (box.messages.size() >= 256) box.messages.erase(box.messages.begin(), box.messages.begin() + 128);
   const raft::Id to = message.to;
   box.messages.push_back(std::move(message));
-  if (!is_free(box) || box.gathers) return;
-  box.gathers = true;
+  if (!can_send(box) || box.flush_scheduled) return;
+  box.flush_scheduled = true;
   scope_.spawn(send_loop(to));
 }
 
 Task<void> Manager::send_loop(raft::Id to) {
-  co_await parts_.loop.yield();
+  co_await deps_.loop.yield();
   Outbox& box = outbox_[to];
-  box.gathers = false;
-  while (!stopping_ && is_free(box) && !box.messages.empty()) {
+  box.flush_scheduled = false;
+  while (!stopping_ && can_send(box) && !box.messages.empty()) {
     const std::string batch = raft::encode_batch(std::exchange(box.messages, {}));
-    const bool is_long = batch.size() > kLongBytes;
-    box.has_long |= is_long;
-    ++box.calls;
-    const auto sent = co_await parts_.transport.call(box.address, kRaftMethod, batch, 5s);
-    box.log_error = sent ? sent->substr(0, kMaxLogError) : "";
+    const bool is_large = batch.size() > kLargeBatchBytes;
+    box.large_batch_in_flight |= is_large;
+    ++box.calls_in_flight;
+    const auto sent = co_await deps_.transport.call(box.address, kRaftMethod, batch, 5s);
+    box.log_error = sent ? sent->substr(0, kMaxLogErrorBytes) : "";
     if (!sent) {
       box.messages.clear();
-      co_await parts_.loop.sleep(50ms);
+      co_await deps_.loop.sleep(50ms);
     }
-    --box.calls;
-    if (is_long) box.has_long = false;
+    --box.calls_in_flight;
+    if (is_large) box.large_batch_in_flight = false;
   }
 }
 

@@ -10,8 +10,8 @@ namespace panal {
 struct Outbox {
   std::vector<raft::Message> messages;
   std::string address;
-  size_t calls = 0;  // under way
-  bool has_long = false, gathers = false;
+  size_t calls_in_flight = 0;  // under way
+  bool large_batch_in_flight = false, flush_scheduled = false;
   std::string log_error;  // from its last response: why that manager cannot write its Raft log
 };
 

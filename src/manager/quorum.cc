@@ -5,15 +5,15 @@
 namespace panal {
 
 std::string Manager::log_error(raft::Id id) const {
-  if (id == parts_.raft_id) return replica_->trouble();
+  if (id == deps_.raft_id) return replica_->write_error();
   const auto box = outbox_.find(id);
-  return box == outbox_.end() || silent(id) ? "" : to_utf8(box->second.log_error);
+  return box == outbox_.end() || is_unresponsive(id) ? "" : to_utf8(box->second.log_error);
 }
 
-bool Manager::can_vote(raft::Id id) const { return !silent(id) && log_error(id).empty(); }
+bool Manager::can_vote(raft::Id id) const { return !is_unresponsive(id) && log_error(id).empty(); }
 
 std::string Manager::manager_name(const raft::Server& server) const {
-  const auto& nodes = store_.by.raft_nodes(std::to_string(server.id));
+  const auto& nodes = store_.indexes.nodes_by_raft_id(std::to_string(server.id));
   const Node* n = nodes.empty() ? nullptr : store_.node(*nodes.begin());
   return n && !n->description.hostname.empty() ? n->description.hostname : server.address;
 }
@@ -26,7 +26,7 @@ std::string Manager::describe_log_errors() const {
   return text.empty() ? "" : text + " Free disk space there; the swarm then recovers by itself.";
 }
 
-std::string Manager::ways_out() const {
+std::string Manager::recovery_hint() const {
   std::vector<std::string> missing;
   size_t voters = 0;
   size_t voting = 0;
@@ -34,7 +34,7 @@ std::string Manager::ways_out() const {
     if (server.role != raft::Role::kVoter) continue;
     ++voters;
     voting += can_vote(server.id);
-    if (silent(server.id)) missing.push_back(manager_name(server));
+    if (is_unresponsive(server.id)) missing.push_back(manager_name(server));
   }
   if (voting > voters / 2) return {};  // an election will succeed
   if (missing.empty()) return describe_log_errors();
@@ -45,11 +45,11 @@ std::string Manager::ways_out() const {
 }
 
 std::string Manager::no_quorum_reason() const {
-  if (replica_->failed()) return "the Raft log of this manager has stopped: " + replica_->failure();
-  if (!replica_->trouble().empty()) return "The swarm's state cannot be written." + describe_log_errors();
+  if (replica_->has_failed()) return "the Raft log of this manager has stopped: " + replica_->failure();
+  if (!replica_->write_error().empty()) return "The swarm's state cannot be written." + describe_log_errors();
   return "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few "
          "managers are online. Make sure more than half of the managers are online." +
-         ways_out();
+         recovery_hint();
 }
 
 }  // namespace panal

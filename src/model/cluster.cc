@@ -32,15 +32,15 @@ static constexpr std::array<std::string_view, 14> kTaskStates = {
 
 static constexpr std::array<std::string_view, 3> kVerdicts = {"", "passed", "failed"};  // open: not stored
 
-std::string_view name_of(NodeRole v) { return kRoles[static_cast<size_t>(v)]; }
-bool from_name(std::string_view n, NodeRole& v) { return lookup(kRoles, n, v); }
-std::string_view name_of(Availability v) { return kAvailabilities[static_cast<size_t>(v)]; }
-bool from_name(std::string_view n, Availability& v) { return lookup(kAvailabilities, n, v); }
-std::string_view name_of(NodeState v) { return kNodeStates[static_cast<size_t>(v)]; }
-bool from_name(std::string_view n, NodeState& v) { return lookup(kNodeStates, n, v); }
-std::string_view name_of(TaskState v) { return kTaskStates[static_cast<size_t>(v)]; }
-bool from_name(std::string_view n, TaskState& v) { return lookup(kTaskStates, n, v); }
-std::string_view name_of(Verdict v) { return kVerdicts[static_cast<size_t>(v)]; }
-bool from_name(std::string_view n, Verdict& v) { return lookup(kVerdicts, n, v); }
+std::string_view name_of(NodeRole value) { return kRoles[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, NodeRole& value) { return lookup(kRoles, name, value); }
+std::string_view name_of(Availability value) { return kAvailabilities[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, Availability& value) { return lookup(kAvailabilities, name, value); }
+std::string_view name_of(NodeState value) { return kNodeStates[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, NodeState& value) { return lookup(kNodeStates, name, value); }
+std::string_view name_of(TaskState value) { return kTaskStates[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, TaskState& value) { return lookup(kTaskStates, name, value); }
+std::string_view name_of(Verdict value) { return kVerdicts[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, Verdict& value) { return lookup(kVerdicts, name, value); }
 
 }  // namespace panal

@@ -13,8 +13,9 @@ struct Meta {
   std::string id;
   uint64_t version = 0;  // index of the write that last changed the object
   WallTime created, updated;
-  uint64_t asked = 0;  // index of the last write that a user asked for: what a stale reader is judged by
-  uint64_t born = 0;   // index of the write that made it: what is older does not hang on a clock
+  uint64_t user_version =
+      0;  // index of the last write that a user asked for: what a stale reader is judged by
+  uint64_t create_index = 0;  // index of the write that made it: what is older does not hang on a clock
 };
 
 // ---- nodes
@@ -41,7 +42,8 @@ struct NodeDescription {
   int64_t nano_cpus = 0, memory_bytes = 0;
   Labels engine_labels;
   std::vector<GenericResource> generic_resources;
-  std::string issuer, trusts;  // fingerprints of authorities: of its certificate's, and of all it trusts
+  std::string issuer_fingerprint,
+      trusted_fingerprints;  // fingerprints of authorities: of its certificate's, and of all it trusts
   std::vector<std::string> routes = {};  // IPv4 subnets that the host routes to; default subnets avoid them
   bool operator==(const NodeDescription&) const = default;
 };
@@ -61,10 +63,10 @@ struct Node {
   std::string mesh_address;     // its address in the ingress network
   std::string data_address;     // where it takes the packets of networks; empty: at `address`
   // Its daemon ended in order and its containers run on: until then a single replica is not lost with it.
-  WallTime keeps_until;
+  WallTime restart_grace_until;
 };
-inline const std::string& data_address(const Node& n) {
-  return n.data_address.empty() ? n.address : n.data_address;
+inline const std::string& data_address(const Node& node) {
+  return node.data_address.empty() ? node.address : node.data_address;
 }
 
 // ---- services
@@ -97,10 +99,10 @@ struct ContainerSpec {
 struct ResourceLimits {
   int64_t nano_cpus = 0, memory_bytes = 0, pids = 0;
   std::vector<GenericResource> generic;  // reserved only
-  bool given = false;                    // also where all are zero; tasks are the same with and without
-  bool operator==(const ResourceLimits& o) const {
-    return nano_cpus == o.nano_cpus && memory_bytes == o.memory_bytes && pids == o.pids &&
-           generic == o.generic;
+  bool is_set = false;                   // also where all are zero; tasks are the same with and without
+  bool operator==(const ResourceLimits& other) const {
+    return nano_cpus == other.nano_cpus && memory_bytes == other.memory_bytes && pids == other.pids &&
+           generic == other.generic;
   }
 };
 
@@ -187,9 +189,9 @@ struct UpdateStatus {
   std::string state,
       message;  // updating, paused, completed, rollback_started, rollback_paused, rollback_completed
   WallTime started, completed;
-  uint64_t target = 0;    // the spec_version it leads to; 0: an earlier release began it
-  uint64_t slots = 0;     // that have their turn in it; 0: not counted yet
-  uint64_t failures = 0;  // of these
+  uint64_t target_version = 0;  // the spec_version it leads to; 0: an earlier release began it
+  uint64_t slot_count = 0;      // that have their turn in it; 0: not counted yet
+  uint64_t failures = 0;        // of these
 };
 
 struct VirtualIp {
@@ -197,7 +199,7 @@ struct VirtualIp {
 };
 
 /// A user's wish that a service's tasks are spread again, and how far that is.
-struct Spreading {
+struct RebalanceStatus {
   WallTime started, completed;
   uint64_t moved = 0;   // tasks so far
   std::string failure;  // why it ended before all was even
@@ -216,13 +218,16 @@ struct Service {
   std::optional<UpdateStatus> update;
   WallTime last_run;  // of a job: when its iteration began
   // What its labels ask of the swarm (swarm/policy/).
-  WallTime scheduled;    // of a job with a timetable: up to here its moments have had their run, or passed
-  uint64_t scaled = 0;   // as many replicas autoscaling wants; 0: as the spec says
-  std::string followed;  // the last digest that its image's tag has led to
-  std::optional<Spreading> spreading;
+  WallTime
+      schedule_cursor;  // of a job with a timetable: up to here its moments have had their run, or passed
+  uint64_t scaled_replicas = 0;  // as many replicas autoscaling wants; 0: as the spec says
+  std::string followed_digest;   // the last digest that its image's tag has led to
+  std::optional<RebalanceStatus> rebalance;
 };
 /// How many tasks a replicated service is to have.
-inline uint64_t replicas_of(const Service& s) { return s.scaled != 0 ? s.scaled : s.spec.replicas; }
+inline uint64_t desired_replicas(const Service& service) {
+  return service.scaled_replicas != 0 ? service.scaled_replicas : service.spec.replicas;
+}
 
 // ---- tasks
 
@@ -245,7 +250,7 @@ enum class TaskState {
 std::string_view name_of(TaskState);
 bool from_name(std::string_view, TaskState&);
 /// Past running: nothing of it is alive or will be.
-inline bool terminal(TaskState s) { return s > TaskState::kRunning; }
+inline bool is_terminal(TaskState state) { return state > TaskState::kRunning; }
 
 struct TaskStatus {
   TaskState state = TaskState::kNew;
@@ -260,7 +265,7 @@ struct TaskStatus {
 };
 
 /// What an update has found out about a task; for good, once it is not open.
-enum class Verdict { kOpen, kPassed, kFailed };
+enum class Verdict { kPending, kPassed, kFailed };
 std::string_view name_of(Verdict);
 bool from_name(std::string_view, Verdict&);
 
@@ -276,51 +281,51 @@ struct ClusterTask {
   uint64_t slot = 0, spec_version = 0;  // slots: 1..n; 0 for global
   TaskSpec spec;
   TaskStatus status;
-  TaskState desired = TaskState::kRunning;
+  TaskState desired_state = TaskState::kRunning;
   std::vector<TaskNetwork> networks;
   std::vector<PortConfig> ports;
-  WallTime not_before;   // restart delay
-  uint64_t attempt = 0;  // restarts of its slot before it, within the policy's window
-  bool serving = true;   // false: out of the endpoint tables, on its way to stop
-  WallTime came_up;      // when the leader first heard that it runs well, or has ended without
-  WallTime turn;         // the same of the first task before it that the restart policy replaced
+  WallTime not_before;        // restart delay
+  uint64_t attempt = 0;       // restarts of its slot before it, within the policy's window
+  bool serving = true;        // false: out of the endpoint tables, on its way to stop
+  WallTime started_at;        // when the leader first heard that it runs well, or has ended without
+  WallTime first_started_at;  // the same of the first task before it that the restart policy replaced
   std::vector<GenericResource> generic_resources;  // what its node has given it
   Labels service_labels;                           // when it was made: for templates
-  Verdict verdict = Verdict::kOpen;
+  Verdict verdict = Verdict::kPending;
   std::vector<int64_t> restarts;  // of its slot, as far as the policy's window reaches: Unix nanoseconds
-  bool job = false;               // of a job: its spec_version names the iteration
+  bool belongs_to_job = false;    // of a job: its spec_version names the iteration
   std::string next_node;          // of a single replica that is to stop: where the next one goes
-  std::string relieves;   // a task of its slot that stops once this one runs well: it has a better node
-  bool measured = false;  // its node tells what it uses
-  bool counted = false;   // and how many requests it answers
+  std::string replaces;        // a task of its slot that stops once this one runs well: it has a better node
+  bool reports_usage = false;  // its node tells what it uses
+  bool reports_requests = false;  // and how many requests it answers
   uint64_t failures = 0;  // consecutive early failures in its slot before it; restarts back off by this count
 };
 
 /// The place of a plain container on an attachable network: a task without a service, on the node that asked
 /// for it.
 constexpr const char* kAttachmentRuntime = "attachment";
-inline bool is_attachment(const ClusterTask& t) { return t.spec.runtime == kAttachmentRuntime; }
+inline bool is_attachment(const ClusterTask& task) { return task.spec.runtime == kAttachmentRuntime; }
 
 // ---- the rest
 
 /// What keeps the packets of an encrypted overlay network from others on their way between nodes.
-struct DataKeys {
+struct EncryptionKeys {
   uint16_t port = 0;              // of this network's packets alone; 0: it is not encrypted
-  uint32_t number = 0;            // of the key to send with; rises with each change
+  uint32_t key_number = 0;        // of the key to send with; rises with each change
   std::vector<std::string> keys;  // the last one, the one to send with, the next one
-  WallTime changed{};
-  bool operator==(const DataKeys&) const = default;
+  WallTime rotated_at{};
+  bool operator==(const EncryptionKeys&) const = default;
 };
 
 struct ClusterNetwork {
   Meta meta;
   Network network;
   uint32_t vni = 0;
-  DataKeys data_keys = {};
+  EncryptionKeys encryption = {};
   std::vector<IpamPool> pools6 = {};  // of IPv6
 };
 /// False: each node makes it for itself (macvlan, ipvlan, bridge) and gives its containers their addresses.
-inline bool spans_nodes(const ClusterNetwork& n) { return n.network.driver == "overlay"; }
+inline bool spans_nodes(const ClusterNetwork& network) { return network.network.driver == "overlay"; }
 
 struct SecretObject {  // also configs
   Meta meta;
@@ -347,7 +352,7 @@ struct ClusterSettings {
   std::string ca_certificate, ca_key;         // PEM
   // While the authority changes: the next one, until every node trusts it; then the last one, until no
   // certificate is from it.
-  std::string next_ca_certificate, next_ca_key, last_ca_certificate;
+  std::string next_ca_certificate, next_ca_key, previous_ca_certificate;
   uint64_t force_rotate = 0;  // users' count of changes
   std::string unlock_key;     // opens the managers' files after a restart; empty: nobody is asked for one
   // Where there is no key to a certificate above, these have it.
@@ -356,14 +361,14 @@ struct ClusterSettings {
   int subnet_size = 24;
   std::optional<LogDriver> log_driver;  // of tasks without one of their own
   // Entries of Raft's log: between two snapshots, and how many stay before one. 0: the managers' own number.
-  uint32_t snapshot_every = 0, trailing = 0;
+  uint32_t snapshot_interval = 0, trailing_entries = 0;
   // Settings in Spec.Raft that have no effect on Panal. The API returns them as the client sent them.
   std::map<std::string, int64_t> raft_hints;
 };
 
 /// What nodes trust, PEM; first the authority that signs.
-inline std::string authorities(const ClusterSettings& c) {
-  return c.ca_certificate + c.next_ca_certificate + c.last_ca_certificate;
+inline std::string ca_bundle(const ClusterSettings& settings) {
+  return settings.ca_certificate + settings.next_ca_certificate + settings.previous_ca_certificate;
 }
 
 }  // namespace panal

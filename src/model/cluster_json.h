@@ -14,11 +14,12 @@ void fields(A& a, NodeSpec& s) {
 }
 
 struct FileTarget {
-  NamedReference& r;
+  NamedReference& reference;
 };
 template <class A>
 void fields(A& a, FileTarget& t) {
-  a("Name", t.r.file_name), a("UID", t.r.uid), a("GID", t.r.gid), a("Mode", t.r.mode);
+  a("Name", t.reference.file_name), a("UID", t.reference.uid), a("GID", t.reference.gid),
+      a("Mode", t.reference.mode);
 }
 struct SecretReference : NamedReference {};
 template <class A>
@@ -35,92 +36,94 @@ void fields(A& a, ConfigReference& r) {
 }
 /// Reads or writes a list of references under the names of one kind.
 template <class R, class A>
-void references(A& a, std::string_view key, std::vector<NamedReference>& list) {
+void references_field(A& a, std::string_view key, std::vector<NamedReference>& list) {
   std::vector<R> typed;
   for (auto& r : list) typed.push_back(R{r});
   a.opt(key, typed);
   list.assign(typed.begin(), typed.end());
 }
 
-struct DnsPart {
-  ContainerSpec& c;
+struct DnsSection {
+  ContainerSpec& container;
 };
 template <class A>
-void fields(A& a, DnsPart& d) {
-  a.opt("Nameservers", d.c.dns), a.opt("Search", d.c.dns_search), a.opt("Options", d.c.dns_options);
+void fields(A& a, DnsSection& d) {
+  a.opt("Nameservers", d.container.dns), a.opt("Search", d.container.dns_search),
+      a.opt("Options", d.container.dns_options);
 }
 
 template <class A>
 void fields(A& a, ContainerSpec& c) {
-  DnsPart dns{c};
+  DnsSection dns{c};
   a("Image", c.image), a.opt("Labels", c.labels), a.opt("Command", c.command), a.opt("Args", c.args),
       a.opt("Hostname", c.hostname), a.opt("Env", c.env);
   a.opt("Dir", c.dir), a.opt("User", c.user), a.opt("Groups", c.groups), a.opt("TTY", c.tty),
       a.opt("OpenStdin", c.open_stdin), a.opt("ReadOnly", c.read_only);
   a.opt("Mounts", c.mounts), a.opt("StopSignal", c.stop_signal),
       a.opt("StopGracePeriod", c.stop_grace_period), a.opt("Healthcheck", c.health), a.opt("Hosts", c.hosts);
-  a.opt("DNSConfig", dns), references<SecretReference>(a, "Secrets", c.secrets),
-      references<ConfigReference>(a, "Configs", c.configs);
+  a.opt("DNSConfig", dns), references_field<SecretReference>(a, "Secrets", c.secrets),
+      references_field<ConfigReference>(a, "Configs", c.configs);
   a.opt("Isolation", c.isolation), a.opt("Init", c.init), a.opt("Sysctls", c.sysctls),
       a.opt("CapabilityAdd", c.cap_add), a.opt("CapabilityDrop", c.cap_drop), a.opt("Ulimits", c.ulimits);
   a.opt("Privileges", c.privileges);
   a.opt("OomScoreAdj", c.oom_score_adj);
 }
 
-struct LimitPart {
-  ResourceLimits l;
+struct LimitsSection {
+  ResourceLimits limits;
 };
 template <class A>
-void fields(A& a, LimitPart& p) {
-  a.opt("NanoCPUs", p.l.nano_cpus), a.opt("MemoryBytes", p.l.memory_bytes), a.opt("Pids", p.l.pids);
+void fields(A& a, LimitsSection& p) {
+  a.opt("NanoCPUs", p.limits.nano_cpus), a.opt("MemoryBytes", p.limits.memory_bytes),
+      a.opt("Pids", p.limits.pids);
   a.refuse("GenericResources", "generic resources can be reserved, but not limited");
 }
-struct ReservationPart {
-  ResourceLimits l;
+struct ReservationsSection {
+  ResourceLimits limits;
 };
 template <class A>
-void fields(A& a, ReservationPart& p) {
-  a.opt("NanoCPUs", p.l.nano_cpus);
-  a.opt("MemoryBytes", p.l.memory_bytes);
-  a.opt("Pids", p.l.pids);
-  a.opt("GenericResources", p.l.generic);
+void fields(A& a, ReservationsSection& p) {
+  a.opt("NanoCPUs", p.limits.nano_cpus);
+  a.opt("MemoryBytes", p.limits.memory_bytes);
+  a.opt("Pids", p.limits.pids);
+  a.opt("GenericResources", p.limits.generic);
 }
 /// {} is not the same as nothing to who compares specs.
 template <class Part, class A>
 void limits_field(A& a, std::string_view key, ResourceLimits& limits) {
-  std::optional<Part> part;
-  if (!A::kReading && (limits.given || limits != ResourceLimits{})) part = Part{limits};
-  a.opt(key, part);
+  std::optional<Part> section;
+  if (!A::kReading && (limits.is_set || limits != ResourceLimits{})) section = Part{limits};
+  a.opt(key, section);
   if (!A::kReading) return;
-  limits = part ? part->l : ResourceLimits{};
-  limits.given = part.has_value();
+  limits = section ? section->limits : ResourceLimits{};
+  limits.is_set = section.has_value();
 }
-struct ResourcePart {
-  TaskSpec& t;
+struct ResourcesSection {
+  TaskSpec& task;
 };
 template <class A>
-void fields(A& a, ResourcePart& p) {
-  limits_field<LimitPart>(a, "Limits", p.t.limits);
-  limits_field<ReservationPart>(a, "Reservations", p.t.reservations);
-  a.opt("SwapBytes", p.t.swap_bytes);
-  a.opt("MemorySwappiness", p.t.memory_swappiness);
+void fields(A& a, ResourcesSection& p) {
+  limits_field<LimitsSection>(a, "Limits", p.task.limits);
+  limits_field<ReservationsSection>(a, "Reservations", p.task.reservations);
+  a.opt("SwapBytes", p.task.swap_bytes);
+  a.opt("MemorySwappiness", p.task.memory_swappiness);
 }
 template <class A>
 void fields(A& a, TaskRestartPolicy& r) {
   a("Condition", r.condition), a("Delay", r.delay), a("MaxAttempts", r.max_attempts), a("Window", r.window);
 }
-struct SpreadOver {
+struct SpreadPreference {
   std::string descriptor;
 };
 template <class A>
-void fields(A& a, SpreadOver& s) {
+void fields(A& a, SpreadPreference& s) {
   a("SpreadDescriptor", s.descriptor);
 }
-struct Preference {
-  SpreadOver spread;
+struct PlacementPreference {
+  SpreadPreference spread;
 };
 template <class A>
-void fields(A& a, Preference& p) {
+void fields(A& a, PlacementPreference& p) {
   a("Spread", p.spread);
 }
 template <class A>
@@ -129,7 +132,7 @@ void fields(A& a, Platform& p) {
 }
 template <class A>
 void fields(A& a, Placement& p) {
-  std::vector<Preference> preferences;
+  std::vector<PlacementPreference> preferences;
   for (auto& s : p.spread) preferences.push_back({{s}});
   a.opt("Constraints", p.constraints), a.opt("Preferences", preferences),
       a.opt("MaxReplicas", p.max_replicas), a.opt("Platforms", p.platforms);
@@ -147,7 +150,7 @@ void fields(A& a, LogDriver& l) {
 }
 template <class A>
 void fields(A& a, TaskSpec& t) {
-  ResourcePart resources{t};
+  ResourcesSection resources{t};
   a("ContainerSpec", t.container), a("Resources", resources), a("RestartPolicy", t.restart),
       a("Placement", t.placement), a("ForceUpdate", t.force_update);
   a.opt("Networks", t.networks), a.opt("LogDriver", t.log_driver), a.opt("Runtime", t.runtime);
@@ -163,37 +166,37 @@ void fields(A& a, PortConfig& p) {
   a.opt("Name", p.name), a("Protocol", p.protocol), a("TargetPort", p.target),
       a.opt("PublishedPort", p.published), a("PublishMode", p.mode);
 }
-struct ReplicatedPart {
+struct ReplicatedSection {
   std::optional<uint64_t> replicas;
 };
 template <class A>
-void fields(A& a, ReplicatedPart& r) {
+void fields(A& a, ReplicatedSection& r) {
   a("Replicas", r.replicas);
 }
-struct ReplicatedJobPart {
-  std::optional<uint64_t> at_once, total;
+struct ReplicatedJobSection {
+  std::optional<uint64_t> max_concurrent, total_completions;
 };
 template <class A>
-void fields(A& a, ReplicatedJobPart& j) {
-  a("MaxConcurrent", j.at_once);
-  a("TotalCompletions", j.total);
+void fields(A& a, ReplicatedJobSection& j) {
+  a("MaxConcurrent", j.max_concurrent);
+  a("TotalCompletions", j.total_completions);
 }
-struct ModePart {
-  std::optional<ReplicatedPart> replicated;
+struct ModeSection {
+  std::optional<ReplicatedSection> replicated;
   std::optional<Empty> global, global_job;
-  std::optional<ReplicatedJobPart> replicated_job;
+  std::optional<ReplicatedJobSection> replicated_job;
 
-  explicit ModePart(const ServiceSpec& s) {
+  explicit ModeSection(const ServiceSpec& s) {
     if (s.mode == ServiceMode::kGlobal)
       global.emplace();
     else if (s.mode == ServiceMode::kGlobalJob)
       global_job.emplace();
     else if (s.mode == ServiceMode::kReplicatedJob)
-      replicated_job = ReplicatedJobPart{s.max_concurrent, s.total_completions};
+      replicated_job = ReplicatedJobSection{s.max_concurrent, s.total_completions};
     else
-      replicated = ReplicatedPart{s.replicas};
+      replicated = ReplicatedSection{s.replicas};
   }
-  ModePart() = default;
+  ModeSection() = default;
   void write_to(ServiceSpec& s) const {
     s.mode = replicated       ? ServiceMode::kReplicated
              : global         ? ServiceMode::kGlobal
@@ -202,18 +205,18 @@ struct ModePart {
                               : ServiceMode::kReplicated;
     if (s.mode == ServiceMode::kReplicated) s.replicas = replicated ? replicated->replicas.value_or(1) : 1;
     if (s.mode != ServiceMode::kReplicatedJob) return;
-    s.max_concurrent = replicated_job->at_once.value_or(1);
-    s.total_completions = replicated_job->total.value_or(s.max_concurrent);
+    s.max_concurrent = replicated_job->max_concurrent.value_or(1);
+    s.total_completions = replicated_job->total_completions.value_or(s.max_concurrent);
   }
 };
 template <class A>
-void fields(A& a, ModePart& m) {
+void fields(A& a, ModeSection& m) {
   if constexpr (A::kReading) {
     a("Replicated", m.replicated), a("Global", m.global);
     if (m.replicated || m.global) {
-      constexpr const char* kOne = "must specify only one service mode";
-      a.refuse("ReplicatedJob", kOne);
-      a.refuse("GlobalJob", kOne);
+      constexpr const char* kOneMode = "must specify only one service mode";
+      a.refuse("ReplicatedJob", kOneMode);
+      a.refuse("GlobalJob", kOneMode);
     } else {
       a("ReplicatedJob", m.replicated_job);
       if (m.replicated_job)
@@ -228,33 +231,33 @@ void fields(A& a, ModePart& m) {
     if (m.global_job) a("GlobalJob", m.global_job);
   }
 }
-struct EndpointPart {
-  ServiceSpec& s;
+struct EndpointSection {
+  ServiceSpec& spec;
 };
 template <class A>
-void fields(A& a, EndpointPart& e) {
-  a("Mode", e.s.endpoint_mode), a.opt("Ports", e.s.ports);
+void fields(A& a, EndpointSection& e) {
+  a("Mode", e.spec.endpoint_mode), a.opt("Ports", e.spec.ports);
 }
 template <class A>
 void fields(A& a, ServiceSpec& s) {
-  EndpointPart endpoint{s};
-  ModePart mode = A::kReading ? ModePart() : ModePart(s);
+  EndpointSection endpoint{s};
+  ModeSection mode = A::kReading ? ModeSection() : ModeSection(s);
   a("Name", s.name), a("Labels", s.labels), a("TaskTemplate", s.task), a("Mode", mode),
       a.opt("UpdateConfig", s.update), a.opt("RollbackConfig", s.rollback), a("EndpointSpec", endpoint);
   a.opt("SentSections", s.sent_sections);
   if constexpr (A::kReading) {
     mode.write_to(s);
-    std::vector<NetworkAttachment> old;  // before API 1.29
-    a("Networks", old);
-    if (s.task.networks.empty()) s.task.networks = old;
+    std::vector<NetworkAttachment> legacy_networks;  // before API 1.29
+    a("Networks", legacy_networks);
+    if (s.task.networks.empty()) s.task.networks = legacy_networks;
   }
 }
 template <class A>
 void fields(A& a, UpdateStatus& u) {
   a("State", u.state), a("Message", u.message), time_field(a, "StartedAt", u.started),
       time_field(a, "CompletedAt", u.completed);
-  a.opt("Target", u.target);
-  a.opt("Slots", u.slots);
+  a.opt("Target", u.target_version);
+  a.opt("Slots", u.slot_count);
   a.opt("Failures", u.failures);
 }
 template <class A>
@@ -266,7 +269,7 @@ void fields(A& a, VirtualIp& v) {
 
 template <class A>
 void fields(A& a, Meta& m) {
-  a("ID", m.id), a("Version", m.version), a("Asked", m.asked), a("Born", m.born),
+  a("ID", m.id), a("Version", m.version), a("Asked", m.user_version), a("Born", m.create_index),
       time_field(a, "Created", m.created), time_field(a, "Updated", m.updated);
 }
 template <class A>
@@ -275,8 +278,8 @@ void fields(A& a, NodeDescription& d) {
       a("EngineVersion", d.engine_version), a("NanoCPUs", d.nano_cpus);
   a("MemoryBytes", d.memory_bytes), a("EngineLabels", d.engine_labels);
   a.opt("GenericResources", d.generic_resources);
-  a.opt("Issuer", d.issuer);
-  a.opt("Trusts", d.trusts);
+  a.opt("Issuer", d.issuer_fingerprint);
+  a.opt("Trusts", d.trusted_fingerprints);
   a.opt("Routes", d.routes);
 }
 template <class A>
@@ -286,10 +289,10 @@ void fields(A& a, Node& n) {
   a("RaftID", n.raft_id), a("ManagerAddress", n.manager_address), a("Reachable", n.reachable),
       a("MeshIndex", n.mesh_index), a("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
-  if (A::kReading || n.keeps_until != WallTime{}) time_field(a, "KeepsUntil", n.keeps_until);
+  if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
 }
 template <class A>
-void fields(A& a, Spreading& s) {
+void fields(A& a, RebalanceStatus& s) {
   time_field(a, "StartedAt", s.started);
   time_field(a, "CompletedAt", s.completed);
   a.opt("Moved", s.moved);
@@ -301,10 +304,10 @@ void fields(A& a, Service& s) {
       a.opt("PreviousAuth", s.previous_auth), a("SpecVersion", s.spec_version), a("VIPs", s.vips),
       a("Ports", s.ports), a.opt("Update", s.update);
   if (A::kReading || s.last_run != WallTime{}) time_field(a, "LastRun", s.last_run);
-  if (A::kReading || s.scheduled != WallTime{}) time_field(a, "Scheduled", s.scheduled);
-  a.opt("Scaled", s.scaled);
-  a.opt("Followed", s.followed);
-  a.opt("Spreading", s.spreading);
+  if (A::kReading || s.schedule_cursor != WallTime{}) time_field(a, "Scheduled", s.schedule_cursor);
+  a.opt("Scaled", s.scaled_replicas);
+  a.opt("Followed", s.followed_digest);
+  a.opt("Spreading", s.rebalance);
 }
 template <class A>
 void fields(A& a, TaskStatus& s) {
@@ -322,39 +325,39 @@ template <class A>
 void fields(A& a, ClusterTask& t) {
   a("Meta", t.meta), a("ServiceID", t.service_id), a("ServiceName", t.service_name), a("NodeID", t.node_id),
       a.opt("RegistryAuth", t.registry_auth), a("Slot", t.slot), a("Spec", t.spec),
-      a("SpecVersion", t.spec_version), a("Status", t.status), a("Desired", t.desired),
+      a("SpecVersion", t.spec_version), a("Status", t.status), a("Desired", t.desired_state),
       a.opt("Networks", t.networks), a.opt("Ports", t.ports), time_field(a, "NotBefore", t.not_before),
-      a.opt("Attempt", t.attempt), a("Serving", t.serving), time_field(a, "CameUp", t.came_up),
-      time_field(a, "Turn", t.turn);
+      a.opt("Attempt", t.attempt), a("Serving", t.serving), time_field(a, "CameUp", t.started_at),
+      time_field(a, "Turn", t.first_started_at);
   a.opt("GenericResources", t.generic_resources);
   a.opt("ServiceLabels", t.service_labels);
   a.opt("Verdict", t.verdict);
   a.opt("Restarts", t.restarts);
-  a.opt("Job", t.job);
+  a.opt("Job", t.belongs_to_job);
   a.opt("NextNode", t.next_node);
-  a.opt("Relieves", t.relieves);
-  a.opt("Measured", t.measured);
-  a.opt("Counted", t.counted);
+  a.opt("Relieves", t.replaces);
+  a.opt("Measured", t.reports_usage);
+  a.opt("Counted", t.reports_requests);
   a.opt("Failures", t.failures);
 }
 template <class A>
-void fields(A& a, DataKeys& k) {
+void fields(A& a, EncryptionKeys& k) {
   a.opt("Port", k.port);
-  a.opt("Number", k.number);
+  a.opt("Number", k.key_number);
   a.opt("Keys", k.keys);
-  if (A::kReading || k.changed != WallTime{}) time_field(a, "Changed", k.changed);
+  if (A::kReading || k.rotated_at != WallTime{}) time_field(a, "Changed", k.rotated_at);
 }
 template <class A>
 void fields(A& a, ClusterNetwork& n) {
   a("Meta", n.meta), a("Network", n.network), a("Vni", n.vni);
-  a.opt("DataKeys", n.data_keys);
+  a.opt("DataKeys", n.encryption);
   a.opt("Pools6", n.pools6);
 }
 template <class A>
 void base64_field(A& a, std::string_view key, std::string& bytes) {
-  std::string text = base64(bytes);
+  std::string text = base64_encode(bytes);
   a(key, text);
-  bytes = unbase64(text).value_or("");
+  bytes = base64_decode(text).value_or("");
 }
 template <class A>
 void fields(A& a, SecretObject& s) {
@@ -377,13 +380,13 @@ void fields(A& a, ClusterSettings& c) {
   a("DefaultPool", c.default_pool), a("SubnetSize", c.subnet_size);
   a.opt("NextCACertificate", c.next_ca_certificate);
   a.opt("NextCAKey", c.next_ca_key);
-  a.opt("LastCACertificate", c.last_ca_certificate);
+  a.opt("LastCACertificate", c.previous_ca_certificate);
   a.opt("ForceRotate", c.force_rotate);
   a.opt("UnlockKey", c.unlock_key);
   a.opt("TaskLogDriver", c.log_driver);
   a.opt("ExternalCAs", c.external_cas);
-  a.opt("SnapshotEvery", c.snapshot_every);
-  a.opt("Trailing", c.trailing);
+  a.opt("SnapshotEvery", c.snapshot_interval);
+  a.opt("Trailing", c.trailing_entries);
   a.opt("RaftHints", c.raft_hints);
 }
 

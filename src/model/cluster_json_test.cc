@@ -12,37 +12,37 @@ TEST_CASE("a task's spec comes back as it was given") {
       R"({"Networks":[{"Target":"n","Aliases":["a"],"DriverOpts":{"k":"v"}}]})",
   };
   for (const char* text : kSpecs) {
-    const Json given = parse_json(text).value();
-    const auto spec = from_json<TaskSpec>(given);
+    const Json input = parse_json(text).value();
+    const auto spec = from_json<TaskSpec>(input);
     REQUIRE_MESSAGE(spec.has_value(), std::string(text));
-    const Json again = to_json(*spec);
-    for (const auto& part : given.get_object()) {
-      const Json& back = again.get_object().at(part.key());
-      if (part.key() != "ContainerSpec") CHECK(dump(back) == dump(part.value()));
+    const Json encoded = to_json(*spec);
+    for (const auto& section : input.get_object()) {
+      const Json& decoded = encoded.get_object().at(section.key());
+      if (section.key() != "ContainerSpec") CHECK(dump(decoded) == dump(section.value()));
     }
-    CHECK(*from_json<TaskSpec>(again) == *spec);
+    CHECK(*from_json<TaskSpec>(encoded) == *spec);
   }
 }
 
 TEST_CASE("limits of nothing change no task") {
-  const auto with = from_text<TaskSpec>(R"({"Resources":{"Limits":{},"Reservations":{}}})").value();
-  CHECK(with == TaskSpec{});
-  CHECK(dump(to_json(with).at("Resources")) == R"({"Limits":{},"Reservations":{}})");
+  const auto spec = decode_json<TaskSpec>(R"({"Resources":{"Limits":{},"Reservations":{}}})").value();
+  CHECK(spec == TaskSpec{});
+  CHECK(dump(to_json(spec).at("Resources")) == R"({"Limits":{},"Reservations":{}})");
 }
 
 TEST_CASE("what is not there is refused by name, also when it is empty") {
-  const auto refused = [](const char* text) {
-    const auto read = from_text<ServiceSpec>(text);
+  const auto error_of = [](const char* text) {
+    const auto read = decode_json<ServiceSpec>(text);
     return read ? std::string() : read.error().message;
   };
-  CHECK(refused(R"({"TaskTemplate":{"ContainerSpec":{"Privileges":{"CredentialSpec":{}}}}})")
+  CHECK(error_of(R"({"TaskTemplate":{"ContainerSpec":{"Privileges":{"CredentialSpec":{}}}}})")
             .starts_with("TaskTemplate.ContainerSpec.Privileges.CredentialSpec is not supported yet"));
-  CHECK(refused(R"({"TaskTemplate":{"ContainerSpec":{"Privileges":{"SELinuxContext":{"User":"u"}}}}})")
+  CHECK(error_of(R"({"TaskTemplate":{"ContainerSpec":{"Privileges":{"SELinuxContext":{"User":"u"}}}}})")
             .contains("SELinuxContext.User is not supported yet"));
-  CHECK(refused(R"({"TaskTemplate":{"ContainerSpec":{"Configs":[{"Runtime":{}}]}}})")
+  CHECK(error_of(R"({"TaskTemplate":{"ContainerSpec":{"Configs":[{"Runtime":{}}]}}})")
             .contains("Runtime is not supported yet"));
   CHECK(
-      refused(
+      error_of(
           R"({"TaskTemplate":{"ContainerSpec":{"Privileges":{"CredentialSpec":null,"SELinuxContext":null}}}})")
           .empty());
 }

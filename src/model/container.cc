@@ -15,7 +15,7 @@ bool Mount::operator==(const Mount&) const = default;
 
 static constexpr std::array<std::string_view, 7> kPhases = {"created",  "running", "paused", "restarting",
                                                             "removing", "exited",  "dead"};
-static constexpr std::array<std::string_view, 5> kWishes = {"none", "up", "down", "again", "gone"};
+static constexpr std::array<std::string_view, 5> kDesiredStates = {"none", "up", "down", "again", "gone"};
 
 template <class E>
 static bool lookup(const auto& names, std::string_view name, E& out) {
@@ -29,14 +29,17 @@ static bool lookup(const auto& names, std::string_view name, E& out) {
 
 std::string_view name_of(Phase phase) { return kPhases[static_cast<size_t>(phase)]; }
 bool from_name(std::string_view name, Phase& out) { return lookup(kPhases, name, out); }
-std::string_view name_of(Wish wish) { return kWishes[static_cast<size_t>(wish)]; }
-bool from_name(std::string_view name, Wish& out) { return lookup(kWishes, name, out); }
+std::string_view name_of(DesiredState desired_state) {
+  return kDesiredStates[static_cast<size_t>(desired_state)];
+}
+bool from_name(std::string_view name, DesiredState& out) { return lookup(kDesiredStates, name, out); }
 
-Wish wish_on_old_record(const Container& c, bool stopped_by_user) {
-  if (c.state.phase == Phase::kRemoving || c.state.phase == Phase::kDead) return Wish::kGone;
-  if (is_running(c.state.phase)) return Wish::kUp;
-  if (stopped_by_user) return Wish::kDown;
-  return c.state.started_at == WallTime{} ? Wish::kNone : Wish::kUp;
+DesiredState infer_desired_state(const Container& container, bool stopped_by_user) {
+  if (container.state.phase == Phase::kRemoving || container.state.phase == Phase::kDead)
+    return DesiredState::kRemoved;
+  if (is_running(container.state.phase)) return DesiredState::kRunning;
+  if (stopped_by_user) return DesiredState::kStopped;
+  return container.state.started_at == WallTime{} ? DesiredState::kNone : DesiredState::kRunning;
 }
 
 }  // namespace panal

@@ -132,26 +132,27 @@ enum class Phase { kCreated, kRunning, kPaused, kRestarting, kRemoving, kExited,
 std::string_view name_of(Phase);
 bool from_name(std::string_view, Phase&);
 /// Its processes are there.
-inline bool is_up(Phase p) { return p == Phase::kRunning || p == Phase::kPaused; }
+inline bool is_up(Phase phase) { return phase == Phase::kRunning || phase == Phase::kPaused; }
 /// Docker's State.Running: also between two lives under a restart policy.
-inline bool is_running(Phase p) { return is_up(p) || p == Phase::kRestarting; }
+inline bool is_running(Phase phase) { return is_up(phase) || phase == Phase::kRestarting; }
 
 /// What was asked for last. Commands alone write it: an end, a timer or the machine's shutdown never does.
-enum class Wish { kNone, kUp, kDown, kAgain, kGone };
-std::string_view name_of(Wish);
-bool from_name(std::string_view, Wish&);
+enum class DesiredState { kNone, kRunning, kStopped, kRestart, kRemoved };
+std::string_view name_of(DesiredState);
+bool from_name(std::string_view, DesiredState&);
 
 struct ContainerState {
   Phase phase = Phase::kCreated;
   bool oom_killed = false;
   int pid = 0;
   uint64_t pid_start = 0;  // start time of `pid` in clock ticks since boot: tells a reused pid
-  std::string boot;        // of the machine, in which this life began
+  std::string boot_id;     // of the machine, in which this life began
   int conmon_pid = 0;
   std::string cgroup;  // of its last start, or its first to come; "": as an older release found it
   uint32_t root_uid = 0, root_gid = 0;  // on the host, of its last start; 0: it had no user namespace
   int exit_code = 0;
-  bool cut_short = false;  // the machine or the daemon ended this life, nobody's command and not its program
+  bool interrupted =
+      false;  // the machine or the daemon ended this life, nobody's command and not its program
   std::string error;
   WallTime started_at, finished_at;
   std::string health;  // "", starting, healthy, unhealthy
@@ -173,24 +174,26 @@ struct Container {
   std::vector<std::string> layers;           // chain ids, lowest first
   std::string hostname;
   int restart_count = 0;
-  Wish wish = Wish::kNone;
-  bool volumes_go = false;      // being removed, its anonymous volumes too
-  bool paused_to_copy = false;  // by docker commit, until it has what it copies
-  bool left_none = false;       // made for network none, and taken out of it since
+  DesiredState desired_state = DesiredState::kNone;
+  bool remove_volumes = false;     // being removed, its anonymous volumes too
+  bool paused_for_commit = false;  // by docker commit, until it has what it copies
+  bool left_none_network = false;  // made for network none, and taken out of it since
   bool managed_by_swarm = false;
-  bool of_build = false;  // a step of docker build: nothing of it outlives the daemon
+  bool is_build_step = false;  // a step of docker build: nothing of it outlives the daemon
 };
 
 /// What the record of a release without wishes says of it. There a start left the mark of the stop before it
 /// on record.
-Wish wish_on_old_record(const Container& c, bool stopped_by_user);
+DesiredState infer_desired_state(const Container& container, bool stopped_by_user);
 
 /// As in force: NetworkDisabled leaves a container alone, whatever its HostConfig says.
-inline std::string_view network_mode(const Container& c) {
-  return c.config.network_disabled ? "none" : std::string_view(c.host.network_mode);
+inline std::string_view network_mode(const Container& container) {
+  return container.config.network_disabled ? "none" : std::string_view(container.host.network_mode);
 }
 
 /// Alone in its network namespace, and to stay so.
-inline bool on_none(const Container& c) { return network_mode(c) == "none" && !c.left_none; }
+inline bool is_on_none_network(const Container& container) {
+  return network_mode(container) == "none" && !container.left_none_network;
+}
 
 }  // namespace panal

@@ -71,45 +71,45 @@ void fields(A& a, LogConfig& l) {
 }
 
 struct MountBindOptions {
-  Mount& m;
+  Mount& mount;
 };
 template <class A>
 void fields(A& a, MountBindOptions& o) {
-  a.opt("Propagation", o.m.propagation), a.opt("NonRecursive", o.m.non_recursive),
-      a.opt("CreateMountpoint", o.m.create_mountpoint);
-  a.opt("ReadOnlyNonRecursive", o.m.ro_non_recursive),
-      a.opt("ReadOnlyForceRecursive", o.m.ro_force_recursive);
+  a.opt("Propagation", o.mount.propagation), a.opt("NonRecursive", o.mount.non_recursive),
+      a.opt("CreateMountpoint", o.mount.create_mountpoint);
+  a.opt("ReadOnlyNonRecursive", o.mount.ro_non_recursive),
+      a.opt("ReadOnlyForceRecursive", o.mount.ro_force_recursive);
 }
 struct MountDriver {
-  Mount& m;
+  Mount& mount;
 };
 template <class A>
 void fields(A& a, MountDriver& o) {
-  a.opt("Name", o.m.driver_name), a.opt("Options", o.m.driver_options);
+  a.opt("Name", o.mount.driver_name), a.opt("Options", o.mount.driver_options);
 }
 struct MountVolumeOptions {
-  Mount& m;
+  Mount& mount;
 };
 template <class A>
 void fields(A& a, MountVolumeOptions& o) {
-  MountDriver driver{o.m};
-  a.opt("NoCopy", o.m.no_copy), a.opt("Labels", o.m.volume_labels), a.opt("DriverConfig", driver),
-      a.opt("Subpath", o.m.subpath);
+  MountDriver driver{o.mount};
+  a.opt("NoCopy", o.mount.no_copy), a.opt("Labels", o.mount.volume_labels), a.opt("DriverConfig", driver),
+      a.opt("Subpath", o.mount.subpath);
 }
 struct MountImageOptions {
-  Mount& m;
+  Mount& mount;
 };
 template <class A>
 void fields(A& a, MountImageOptions& o) {
-  a.opt("Subpath", o.m.image_subpath);
+  a.opt("Subpath", o.mount.image_subpath);
 }
 struct MountTmpfsOptions {
-  Mount& m;
+  Mount& mount;
 };
 template <class A>
 void fields(A& a, MountTmpfsOptions& o) {
-  a.opt("SizeBytes", o.m.tmpfs_size_bytes), a.opt("Mode", o.m.tmpfs_mode),
-      a.opt("Options", o.m.tmpfs_options);
+  a.opt("SizeBytes", o.mount.tmpfs_size_bytes), a.opt("Mode", o.mount.tmpfs_mode),
+      a.opt("Options", o.mount.tmpfs_options);
 }
 template <class A>
 void fields(A& a, Mount& m) {
@@ -169,12 +169,12 @@ void fields(A& a, Endpoint& e) {
   a("IPAMConfig", e.ipam), a("Aliases", e.aliases), a("NetworkID", e.network_id),
       a("EndpointID", e.endpoint_id), a("Gateway", e.gateway);
   if constexpr (A::kReading)
-    a("PanalIndex", e.index), a("PanalMac", e.wanted_mac);
+    a("PanalIndex", e.index), a("PanalMac", e.requested_mac);
   else
-    a("PanalIndex", e.index), a.opt("PanalMac", e.wanted_mac);
+    a("PanalIndex", e.index), a.opt("PanalMac", e.requested_mac);
   a.opt("PanalAttachment", e.attachment);
-  a.opt("PanalLastAddress", e.last_address);
-  a.opt("PanalLastAddress6", e.last_address6);
+  a.opt("PanalLastAddress", e.previous_address);
+  a.opt("PanalLastAddress6", e.previous_address6);
   a("IPAddress", e.ip_address), a("IPPrefixLen", e.ip_prefix_len), a("MacAddress", e.mac_address),
       a.opt("DNSNames", e.dns_names);
   a("IPv6Gateway", e.gateway6), a("GlobalIPv6Address", e.ip6_address),

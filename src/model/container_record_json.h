@@ -29,7 +29,7 @@ void fields(A& a, PublishedPort& p) {
   a("HostPort", p.host_port);
   a("Port", p.port);
   a("Protocol", p.protocol);
-  a.opt("To", p.to);
+  a.opt("To", p.container_ip);
   a.opt("Routed", p.routed);
 }
 template <class A>
@@ -48,8 +48,8 @@ void fields(A& a, ContainerState& s) {
   a("ConmonPid", s.conmon_pid);
   a.opt("RootUid", s.root_uid);
   a.opt("RootGid", s.root_gid);
-  a.opt("Boot", s.boot);
-  a.opt("CutShort", s.cut_short);
+  a.opt("Boot", s.boot_id);
+  a.opt("CutShort", s.interrupted);
   a.opt("Cgroup", s.cgroup);
   a("ExitCode", s.exit_code);
   a("Error", s.error);
@@ -61,15 +61,15 @@ void fields(A& a, ContainerState& s) {
 }
 // "StoppedByUser" is for releases that know no wishes.
 template <class A>
-void wish_fields(A& a, Container& c) {
-  bool stopped_by_user = c.wish == Wish::kDown;
+void desired_state_fields(A& a, Container& c) {
+  bool stopped_by_user = c.desired_state == DesiredState::kStopped;
   a("StoppedByUser", stopped_by_user);
   if constexpr (A::kReading) {
-    std::optional<Wish> wish;
-    a("Wish", wish);
-    c.wish = wish ? *wish : wish_on_old_record(c, stopped_by_user);
+    std::optional<DesiredState> desired_state;
+    a("Wish", desired_state);
+    c.desired_state = desired_state ? *desired_state : infer_desired_state(c, stopped_by_user);
   } else {
-    a("Wish", c.wish);
+    a("Wish", c.desired_state);
   }
 }
 template <class A>
@@ -90,12 +90,12 @@ void fields(A& a, Container& c) {
   a("Layers", c.layers);
   a("Hostname", c.hostname);
   a("RestartCount", c.restart_count);
-  a.opt("VolumesGo", c.volumes_go);
-  a.opt("OfBuild", c.of_build);
+  a.opt("VolumesGo", c.remove_volumes);
+  a.opt("OfBuild", c.is_build_step);
   a("ManagedBySwarm", c.managed_by_swarm);
-  a.opt("PausedToCopy", c.paused_to_copy);
-  a.opt("LeftNone", c.left_none);
-  wish_fields(a, c);
+  a.opt("PausedToCopy", c.paused_for_commit);
+  a.opt("LeftNone", c.left_none_network);
+  desired_state_fields(a, c);
 }
 
 PANAL_JSON(extern, Container)

@@ -24,9 +24,9 @@ struct Endpoint {
   std::string gateway6, ip6_address;
   int ip6_prefix_len = 0, gateway_priority = 0;
   int index = -1;  // of its interface in the container (eth<index>); -1: not plugged in
-  std::string wanted_mac;
-  std::string last_address, last_address6;  // of its last life: it has them again if nobody else does
-  std::string attachment;                   // to a network of the cluster: the task that stands for it there
+  std::string requested_mac;
+  std::string previous_address, previous_address6;  // of its last life: it has them again if nobody else does
+  std::string attachment;  // to a network of the cluster: the task that stands for it there
   std::vector<std::string> dns_names, links;  // links: "container:alias"
   std::map<std::string, std::string> driver_opts;
 };
@@ -36,7 +36,7 @@ struct PublishedPort {
   uint16_t host_port = 0, port = 0;
   uint16_t last_host_port = 0;  // in a wish: any free one from host_port to here
   std::string protocol;         // tcp, udp, sctp
-  std::string to;               // address of the container
+  std::string container_ip;     // address of the container
   bool routed = false;          // reached at `to` itself: nothing is published on the host
 };
 

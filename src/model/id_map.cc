@@ -2,16 +2,18 @@
 
 namespace panal {
 
-std::string id_map_text(const std::vector<IdRange>& ranges) {
+std::string format_id_map(const std::vector<IdRange>& ranges) {
   std::string out;
-  for (const auto& r : ranges)
-    out += std::to_string(r.inside) + " " + std::to_string(r.outside) + " " + std::to_string(r.count) + "\n";
+  for (const auto& range : ranges)
+    out += std::to_string(range.container_id) + " " + std::to_string(range.host_id) + " " +
+           std::to_string(range.count) + "\n";
   return out;
 }
 
-std::optional<uint32_t> id_outside(const std::vector<IdRange>& ranges, uint32_t inside) {
-  for (const auto& r : ranges)
-    if (inside >= r.inside && inside - r.inside < r.count) return r.outside + (inside - r.inside);
+std::optional<uint32_t> to_host_id(const std::vector<IdRange>& ranges, uint32_t container_id) {
+  for (const auto& range : ranges)
+    if (container_id >= range.container_id && container_id - range.container_id < range.count)
+      return range.host_id + (container_id - range.container_id);
   return std::nullopt;
 }
 

@@ -27,11 +27,12 @@ struct Image {
   std::string manifest_digest;    // of the OCI manifest in the content store
   std::string manifest;           // its bytes
   std::string index;              // bytes of the image index it was chosen from, when a registry had one
-  std::string pushed;  // the manifest that registries have where a push has packed layers that lie here plain
+  std::string pushed_manifest;    // the manifest that registries have where a push has packed layers that lie
+                                  // here plain
   std::string pushed_digest;
   /// By its own digest, or by that of a manifest for it.
-  bool is_digest(const std::string& digest) const {
-    return digest == id || digest == manifest_digest || (!pushed.empty() && digest == pushed_digest);
+  bool has_digest(const std::string& digest) const {
+    return digest == id || digest == manifest_digest || (!pushed_manifest.empty() && digest == pushed_digest);
   }
   std::map<std::string, std::string> annotations;  // that its manifest gets on its way out
   std::vector<std::string> repo_digests;  // "alpine@sha256:...": what registries have it under, sorted
@@ -49,20 +50,21 @@ struct Image {
   bool build_step = false;  // made on the way: nobody has asked for it by itself
   int64_t cache_hits = 0;
   WallTime used_at;
-  std::string boot;        // while its blobs may not be on the disk: the boot they were written in
+  std::string boot_id;     // while its blobs may not be on the disk: the boot they were written in
   bool from_peer = false;  // copied from another node; no user built, loaded or tagged it here
-  bool for_tasks = false;  // the swarm fetched it, and no user has pulled, built, tagged or loaded it here
+  bool pulled_for_tasks =
+      false;  // the swarm fetched it, and no user has pulled, built, tagged or loaded it here
   /// Listed only on request; goes with what was made of it.
-  bool hidden() const { return build_step && tags.empty(); }
+  bool is_hidden() const { return build_step && tags.empty(); }
 };
 
 struct Layer {
   std::string chain_id, diff_id, blob_digest;
   int64_t number = 0;  // its folder in the layer store
   int64_t size_bytes = 0;
-  std::string boot;         // as Image::boot, of its folder and blob
-  std::string sent_digest;  // what a plain blob was when a push had packed it
-  int64_t sent_bytes = 0;
+  std::string boot_id;        // as Image::boot, of its folder and blob
+  std::string pushed_digest;  // what a plain blob was when a push had packed it
+  int64_t pushed_bytes = 0;
 };
 
 struct IpamPool {
@@ -77,11 +79,11 @@ struct Network {
   bool internal = false, attachable = false, ingress = false, enable_ipv4 = true, enable_ipv6 = false;
   std::vector<IpamPool> pools;
   std::map<std::string, std::string> options, labels, ipam_options;
-  std::string bridge;        // interface name; macvlan, ipvlan: of the parent
-  bool borrowed = false;     // that interface was there before the network and stays after it
-  uint32_t vni = 0;          // overlay
-  bool config_only = false;  // settings for others, by its name: no containers
-  std::string config_from;   // the network whose settings it has
+  std::string bridge;                // interface name; macvlan, ipvlan: of the parent
+  bool interface_preexists = false;  // that interface was there before the network and stays after it
+  uint32_t vni = 0;                  // overlay
+  bool config_only = false;          // settings for others, by its name: no containers
+  std::string config_from;           // the network whose settings it has
 };
 
 struct Volume {
@@ -89,7 +91,7 @@ struct Volume {
   WallTime created;
   std::map<std::string, std::string> labels, options;
   bool anonymous = false;
-  std::string made_for;  // an anonymous one: the container that takes it along when both are removed
+  std::string owner_container;  // an anonymous one: the container that takes it along when both are removed
 };
 
 }  // namespace panal

@@ -6,12 +6,12 @@
 
 namespace panal {
 
-struct RuntimeProgram {
+struct NamedRuntime {
   std::string name;               // in the settings
   std::string path;               // or a name that is looked up in PATH
   std::vector<std::string> args;  // before those of each call
-  bool operator==(const RuntimeProgram&) const = default;
+  bool operator==(const NamedRuntime&) const = default;
 };
-using RuntimePrograms = std::map<std::string, RuntimeProgram>;
+using NamedRuntimes = std::map<std::string, NamedRuntime>;
 
 }  // namespace panal

@@ -14,22 +14,22 @@ struct GenericResource {
   bool operator==(const GenericResource&) const = default;
 };
 
-struct SeccompChoice {
+struct SeccompOptions {
   std::string mode;     // default, unconfined, custom; empty: not said
   std::string profile;  // of custom: JSON in Docker's format
-  bool operator==(const SeccompChoice&) const = default;
+  bool operator==(const SeccompOptions&) const = default;
 };
-struct AppArmorChoice {
+struct AppArmorOptions {
   std::string mode;  // default, disabled; empty: not said
-  bool operator==(const AppArmorChoice&) const = default;
+  bool operator==(const AppArmorOptions&) const = default;
 };
 struct SelinuxContext {
   bool disable = false;
   bool operator==(const SelinuxContext&) const = default;
 };
 struct Privileges {
-  SeccompChoice seccomp;
-  AppArmorChoice apparmor;
+  SeccompOptions seccomp;
+  AppArmorOptions apparmor;
   SelinuxContext selinux;
   bool no_new_privileges = false;
   bool operator==(const Privileges&) const = default;

@@ -1,4 +1,4 @@
-// JSON of model/service_parts.h. Include in .cc files only.
+// JSON of model/task_options.h. Include in .cc files only.
 #pragma once
 #include <optional>
 
@@ -28,31 +28,31 @@ void fields(A& a, DiscreteResource& r) {
 template <class A>
 void fields(A& a, GenericResource& r) {
   std::optional<NamedResource> named;
-  std::optional<DiscreteResource> counted;
+  std::optional<DiscreteResource> discrete;
   if (!A::kReading && !r.name.empty()) named = NamedResource{r.kind, r.name};
-  if (!A::kReading && r.name.empty()) counted = DiscreteResource{r.kind, r.count};
+  if (!A::kReading && r.name.empty()) discrete = DiscreteResource{r.kind, r.count};
   a.opt("NamedResourceSpec", named);
-  a.opt("DiscreteResourceSpec", counted);
+  a.opt("DiscreteResourceSpec", discrete);
   if (named) r = {named->kind, named->value, 0};
-  if (counted) r = {counted->kind, "", counted->value};
+  if (discrete) r = {discrete->kind, "", discrete->value};
 }
 
 template <class A>
-void fields(A& a, SeccompChoice& s) {
-  std::string profile = base64(s.profile);
+void fields(A& a, SeccompOptions& s) {
+  std::string profile = base64_encode(s.profile);
   a.opt("Mode", s.mode);
   a.opt("Profile", profile);
-  if (A::kReading) s.profile = unbase64(profile).value_or(profile);
+  if (A::kReading) s.profile = base64_decode(profile).value_or(profile);
 }
 template <class A>
-void fields(A& a, AppArmorChoice& s) {
+void fields(A& a, AppArmorOptions& s) {
   a.opt("Mode", s.mode);
 }
 template <class A>
 void fields(A& a, SelinuxContext& s) {
-  constexpr const char* kInstead = "Panal runs containers without SELinux labels";
+  constexpr const char* kReason = "Panal runs containers without SELinux labels";
   a.opt("Disable", s.disable);
-  for (const char* name : {"User", "Role", "Type", "Level"}) a.refuse(name, kInstead);
+  for (const char* name : {"User", "Role", "Type", "Level"}) a.refuse(name, kReason);
 }
 template <class A>
 void fields(A& a, Privileges& p) {

@@ -18,7 +18,7 @@ std::optional<Ip4> parse_ip4(std::string_view text) {
   return ip;
 }
 
-std::string ip4_text(Ip4 ip) {
+std::string format_ip4(Ip4 ip) {
   return std::to_string(ip >> 24) + "." + std::to_string(ip >> 16 & 255) + "." +
          std::to_string(ip >> 8 & 255) + "." + std::to_string(ip & 255);
 }
@@ -32,21 +32,23 @@ std::optional<Cidr> parse_cidr(std::string_view text) {
   return Cidr{*ip, static_cast<int>(*prefix)};
 }
 
-std::string cidr_text(const Cidr& cidr) { return ip4_text(cidr.first()) + "/" + std::to_string(cidr.prefix); }
+std::string format_cidr(const Cidr& cidr) {
+  return format_ip4(cidr.first()) + "/" + std::to_string(cidr.prefix);
+}
 
-std::string mac_of(Ip4 ip) {
+std::string mac_for_ip(Ip4 ip) {
   char text[18];
   std::snprintf(text, sizeof text, "02:42:%02x:%02x:%02x:%02x", ip >> 24, ip >> 16 & 255, ip >> 8 & 255,
                 ip & 255);
   return text;
 }
 
-std::optional<std::string> normal_mac(std::string_view text) {
+std::optional<std::string> normalize_mac(std::string_view text) {
   if (text.size() != 17 || (text[2] != ':' && text[2] != '-')) return std::nullopt;
   std::string out = lower(text);
   for (size_t i = 0; i < out.size(); ++i) {
-    const bool digit = (out[i] >= '0' && out[i] <= '9') || (out[i] >= 'a' && out[i] <= 'f');
-    if (i % 3 == 2 ? text[i] != text[2] : !digit) return std::nullopt;
+    const bool is_hex_digit = (out[i] >= '0' && out[i] <= '9') || (out[i] >= 'a' && out[i] <= 'f');
+    if (i % 3 == 2 ? text[i] != text[2] : !is_hex_digit) return std::nullopt;
     if (i % 3 == 2) out[i] = ':';
   }
   return out;
@@ -61,15 +63,16 @@ std::optional<std::pair<uint16_t, uint16_t>> parse_port_range(std::string_view t
   return std::pair{static_cast<uint16_t>(*first), static_cast<uint16_t>(*last)};
 }
 
-std::optional<Cidr> free_subnet(const std::vector<Cidr>& pools, int prefix, const std::vector<Cidr>& taken) {
-  std::vector<Cidr> in_order = taken;
-  std::ranges::sort(in_order, {}, &Cidr::first);
+std::optional<Cidr> find_free_subnet(const std::vector<Cidr>& pools, int prefix,
+                                     const std::vector<Cidr>& used) {
+  std::vector<Cidr> sorted = used;
+  std::ranges::sort(sorted, {}, &Cidr::first);
   const uint64_t step = 1ull << (32 - prefix);
   for (const auto& pool : pools) {
     uint64_t base = pool.first();
-    for (const auto& t : in_order) {
-      if (t.first() > base + step - 1) break;
-      if (t.last() >= base) base += ((t.last() - base) / step + 1) * step;  // the next one after it
+    for (const auto& subnet : sorted) {
+      if (subnet.first() > base + step - 1) break;
+      if (subnet.last() >= base) base += ((subnet.last() - base) / step + 1) * step;  // the next one after it
     }
     if (base + step - 1 <= pool.last()) return Cidr{static_cast<Ip4>(base), prefix};
   }

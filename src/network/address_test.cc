@@ -8,21 +8,21 @@ static Cidr cidr(const char* text) { return parse_cidr(text).value(); }
 
 TEST_CASE("addresses both ways") {
   for (const auto* text : {"0.0.0.0", "10.0.0.1", "255.255.255.255"})
-    CHECK(ip4_text(parse_ip4(text).value()) == text);
+    CHECK(format_ip4(parse_ip4(text).value()) == text);
   for (const auto* text : {"", "1.2.3", "1.2.3.4.5", "1.2.3.256", "1.2.3.-1", "1.2.3.-0", "1..2.3",
                            "1.2.3.4 ", "a.b.c.d", "0001.2.3.4"})
     CHECK_MESSAGE(!parse_ip4(text), std::string(text));
-  CHECK(mac_of(*parse_ip4("172.17.0.2")) == "02:42:ac:11:00:02");
-  CHECK(normal_mac("02:42:AC:11:00:02") == "02:42:ac:11:00:02");
-  CHECK(normal_mac("02-42-ac-11-00-02") == "02:42:ac:11:00:02");
+  CHECK(mac_for_ip(*parse_ip4("172.17.0.2")) == "02:42:ac:11:00:02");
+  CHECK(normalize_mac("02:42:AC:11:00:02") == "02:42:ac:11:00:02");
+  CHECK(normalize_mac("02-42-ac-11-00-02") == "02:42:ac:11:00:02");
   for (const char* text : {"", "02:42:ac:11:00", "02:42:ac:11:00:0g", "02:42-ac:11:00:02",
                            "02:42:ac:11:00:02:", "0:242:ac:11:00:02"})
-    CHECK_MESSAGE(!normal_mac(text), std::string(text));
+    CHECK_MESSAGE(!normalize_mac(text), std::string(text));
 }
 
 TEST_CASE("networks") {
   const Cidr c = cidr("10.1.2.3/24");
-  CHECK(cidr_text(c) == "10.1.2.0/24");
+  CHECK(format_cidr(c) == "10.1.2.0/24");
   CHECK(c.base == parse_ip4("10.1.2.3"));
   CHECK(c.contains(*parse_ip4("10.1.2.255")));
   CHECK(!c.contains(*parse_ip4("10.1.3.0")));
@@ -38,14 +38,15 @@ TEST_CASE("networks") {
 
 TEST_CASE("free subnets go round what is taken, pool after pool") {
   const std::vector<Cidr> pools = {cidr("10.0.0.0/23"), cidr("192.168.0.0/24")};
-  std::vector<Cidr> taken;
-  std::vector<std::string> got;
-  while (auto next = free_subnet(pools, 24, taken)) taken.push_back(*next), got.push_back(cidr_text(*next));
-  CHECK(got == std::vector<std::string>{"10.0.0.0/24", "10.0.1.0/24", "192.168.0.0/24"});
-  CHECK(cidr_text(free_subnet(pools, 24, {cidr("10.0.0.128/25")}).value()) == "10.0.1.0/24");
-  CHECK(!free_subnet(pools, 16, {}));
-  CHECK(!free_subnet({cidr("255.255.255.0/24")}, 24, {cidr("0.0.0.0/0")}));
-  CHECK(cidr_text(free_subnet({cidr("255.255.255.0/24")}, 25, {cidr("255.255.255.0/25")}).value()) ==
+  std::vector<Cidr> used;
+  std::vector<std::string> allocated;
+  while (auto next = find_free_subnet(pools, 24, used))
+    used.push_back(*next), allocated.push_back(format_cidr(*next));
+  CHECK(allocated == std::vector<std::string>{"10.0.0.0/24", "10.0.1.0/24", "192.168.0.0/24"});
+  CHECK(format_cidr(find_free_subnet(pools, 24, {cidr("10.0.0.128/25")}).value()) == "10.0.1.0/24");
+  CHECK(!find_free_subnet(pools, 16, {}));
+  CHECK(!find_free_subnet({cidr("255.255.255.0/24")}, 24, {cidr("0.0.0.0/0")}));
+  CHECK(format_cidr(find_free_subnet({cidr("255.255.255.0/24")}, 25, {cidr("255.255.255.0/25")}).value()) ==
         "255.255.255.128/25");
 }
 

@@ -5,45 +5,45 @@
 
 namespace panal {
 
-static Result<> read_bool(const std::string& key, const std::string& text, bool& into) {
+static Result<> read_bool(const std::string& key, const std::string& text, bool& out) {
   if (const auto value = parse_bool(text)) {
-    into = *value;
+    out = *value;
     return {};
   }
   return fail(Code::kInvalid, "failed to parse " + key + " value: " + text +
                                   " (strconv.ParseBool: parsing \"" + text + "\": invalid syntax)");
 }
 
-static Result<> read_address(const std::string& key, const std::string& text, bool six, std::string& into) {
+static Result<> read_address(const std::string& key, const std::string& text, bool ipv6, std::string& out) {
   const auto ip = parse_ip(text);
-  if (!ip || ip->six != six)
+  if (!ip || ip->ipv6 != ipv6)
     return fail(Code::kInvalid, "failed to parse " + key + " value: " + text + " (invalid ip)");
-  into = text;
+  out = text;
   return {};
 }
 
-static Result<> read_mode(const std::string& text, GatewayMode& into) {
+static Result<> read_mode(const std::string& text, GatewayMode& out) {
   static const std::map<std::string, GatewayMode> kModes = {{"nat", GatewayMode::kNat},
                                                             {"routed", GatewayMode::kRouted},
                                                             {"nat-unprotected", GatewayMode::kUnprotected},
                                                             {"isolated", GatewayMode::kIsolated}};
   const auto mode = kModes.find(text);
   if (mode == kModes.end()) return fail(Code::kInvalid, "unknown gateway mode " + text);
-  into = mode->second;
+  out = mode->second;
   return {};
 }
 
-Result<std::optional<bool>> family_option(const std::map<std::string, std::string>& options,
-                                          const std::string& key) {
-  const auto given = options.find(key);
-  if (given == options.end()) return std::nullopt;
+Result<std::optional<bool>> parse_ip_version_option(const std::map<std::string, std::string>& options,
+                                                    const std::string& key) {
+  const auto option = options.find(key);
+  if (option == options.end()) return std::nullopt;
   bool enabled = false;
-  if (!read_bool(key, given->second, enabled))
+  if (!read_bool(key, option->second, enabled))
     return fail(Code::kInvalid, "driver-opt \"" + key + "\" is not a valid bool");
   return enabled;
 }
 
-Result<BridgeOptions> read_bridge_options(const std::map<std::string, std::string>& options) {
+Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::string>& options) {
   BridgeOptions out;
   for (const auto& [key, value] : options) {
     if (key == "com.docker.network.bridge.name") {
@@ -77,7 +77,7 @@ Result<BridgeOptions> read_bridge_options(const std::map<std::string, std::strin
     } else if (key == "com.docker.network.bridge.gateway_mode_ipv6") {
       TRYV(read_mode(value, out.mode6));
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
-      TRYV(family_option(options, key));  // whoever makes the network has read it
+      TRYV(parse_ip_version_option(options, key));  // whoever makes the network has read it
     } else if (key != "com.docker.network.bridge.default_bridge" && key.starts_with("com.docker.network.")) {
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }

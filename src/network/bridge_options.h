@@ -22,15 +22,15 @@ struct BridgeOptions {
   int mtu = 1500;
   bool icc = true, masquerade = true, inhibit_ipv4 = false;
   GatewayMode mode4 = GatewayMode::kNat, mode6 = GatewayMode::kNat;
-  GatewayMode mode(bool six) const { return six ? mode6 : mode4; }
-  bool routed(bool six) const { return mode(six) == GatewayMode::kRouted; }
+  GatewayMode mode(bool ipv6) const { return ipv6 ? mode6 : mode4; }
+  bool is_routed(bool ipv6) const { return mode(ipv6) == GatewayMode::kRouted; }
 };
 
 /// Refuses values that say nothing, and by name what is not there.
-Result<BridgeOptions> read_bridge_options(const std::map<std::string, std::string>& options);
+Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::string>& options);
 
 /// com.docker.network.enable_ipv4 or enable_ipv6, which stand for fields of the request; nothing: not given.
-Result<std::optional<bool>> family_option(const std::map<std::string, std::string>& options,
-                                          const std::string& key);
+Result<std::optional<bool>> parse_ip_version_option(const std::map<std::string, std::string>& options,
+                                                    const std::string& key);
 
 }  // namespace panal

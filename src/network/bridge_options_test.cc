@@ -7,20 +7,21 @@ namespace panal {
 static const std::string kBridge = "com.docker.network.bridge.";
 
 TEST_CASE("a bridge's options mean what Docker's mean") {
-  const auto plain = read_bridge_options({});
-  CHECK((plain->icc && plain->masquerade && plain->mtu == 1500 && plain->interface_prefix == "eth" &&
-         plain->mode4 == GatewayMode::kNat));
-  const auto o = read_bridge_options({{kBridge + "enable_icc", "False"},
-                                      {kBridge + "enable_ip_masquerade", "0"},
-                                      {kBridge + "host_binding_ipv4", "127.0.0.1"},
-                                      {kBridge + "name", "br-own"},
-                                      {kBridge + "gateway_mode_ipv4", "routed"},
-                                      {kBridge + "gateway_mode_ipv6", "nat"},
-                                      {"com.docker.network.driver.mtu", "1400"},
-                                      {"com.docker.network.container_iface_prefix", "lan"}});
-  REQUIRE(o.has_value());
-  CHECK((!o->icc && !o->masquerade && o->host_binding == "127.0.0.1" && o->name == "br-own" &&
-         o->routed(false) && !o->routed(true) && o->mtu == 1400 && o->interface_prefix == "lan"));
+  const auto defaults = parse_bridge_options({});
+  CHECK((defaults->icc && defaults->masquerade && defaults->mtu == 1500 &&
+         defaults->interface_prefix == "eth" && defaults->mode4 == GatewayMode::kNat));
+  const auto options = parse_bridge_options({{kBridge + "enable_icc", "False"},
+                                             {kBridge + "enable_ip_masquerade", "0"},
+                                             {kBridge + "host_binding_ipv4", "127.0.0.1"},
+                                             {kBridge + "name", "br-own"},
+                                             {kBridge + "gateway_mode_ipv4", "routed"},
+                                             {kBridge + "gateway_mode_ipv6", "nat"},
+                                             {"com.docker.network.driver.mtu", "1400"},
+                                             {"com.docker.network.container_iface_prefix", "lan"}});
+  REQUIRE(options.has_value());
+  CHECK((!options->icc && !options->masquerade && options->host_binding == "127.0.0.1" &&
+         options->name == "br-own" && options->is_routed(false) && !options->is_routed(true) &&
+         options->mtu == 1400 && options->interface_prefix == "lan"));
 }
 
 TEST_CASE("a bridge's options that mean nothing are refused") {
@@ -32,11 +33,11 @@ TEST_CASE("a bridge's options that mean nothing are refused") {
                                           {kBridge + "gateway_mode_ipv4", "magic"},
                                           {"com.docker.network.container_iface_prefix", "much-too-long"}}) {
     CAPTURE(key);
-    CHECK(read_bridge_options({{key, value}}).error().code == Code::kInvalid);
+    CHECK(parse_bridge_options({{key, value}}).error().code == Code::kInvalid);
   }
-  CHECK(read_bridge_options({{kBridge + "trusted_host_interfaces", "eth0"}}).error().code ==
+  CHECK(parse_bridge_options({{kBridge + "trusted_host_interfaces", "eth0"}}).error().code ==
         Code::kUnsupported);
-  const auto modes = read_bridge_options(
+  const auto modes = parse_bridge_options(
       {{kBridge + "gateway_mode_ipv4", "isolated"}, {kBridge + "gateway_mode_ipv6", "nat-unprotected"}});
   CHECK((modes->mode4 == GatewayMode::kIsolated && modes->mode6 == GatewayMode::kUnprotected));
 }

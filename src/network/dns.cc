@@ -9,44 +9,45 @@
 
 namespace panal {
 
-static uint16_t u16(std::string_view p, size_t at) {
-  return static_cast<uint16_t>(static_cast<uint8_t>(p[at]) << 8 | static_cast<uint8_t>(p[at + 1]));
+static uint16_t read_u16(std::string_view packet, size_t offset) {
+  return static_cast<uint16_t>(static_cast<uint8_t>(packet[offset]) << 8 |
+                               static_cast<uint8_t>(packet[offset + 1]));
 }
-static void put16(std::string& out, unsigned v) {
+static void append_u16(std::string& out, unsigned v) {
   out += static_cast<char>(v >> 8);
   out += static_cast<char>(v);
 }
 
 // End of the question section's only name, or npos.
-static size_t read_name(std::string_view packet, size_t at, std::string& name) {
-  while (at < packet.size()) {
-    const auto length = static_cast<uint8_t>(packet[at]);
-    if (length == 0) return at + 1;
-    if (length > 63 || at + 1 + length > packet.size() || name.size() > 255)
+static size_t read_name(std::string_view packet, size_t offset, std::string& name) {
+  while (offset < packet.size()) {
+    const auto length = static_cast<uint8_t>(packet[offset]);
+    if (length == 0) return offset + 1;
+    if (length > 63 || offset + 1 + length > packet.size() || name.size() > 255)
       return std::string_view::npos;  // no compression in a question
     if (!name.empty()) name += '.';
-    name += packet.substr(at + 1, length);
-    at += 1u + length;
+    name += packet.substr(offset + 1, length);
+    offset += 1u + length;
   }
   return std::string_view::npos;
 }
 
 std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
-  if (packet.size() < 12 || (static_cast<uint8_t>(packet[2]) & 0xf8) != 0 || u16(packet, 4) != 1)
+  if (packet.size() < 12 || (static_cast<uint8_t>(packet[2]) & 0xf8) != 0 || read_u16(packet, 4) != 1)
     return std::nullopt;
   DnsQuestion q;
   std::string name;
   const size_t end = read_name(packet, 12, name);
   if (end == std::string_view::npos || end + 4 > packet.size()) return std::nullopt;
-  q.name = lower(name), q.type = u16(packet, end), q.klass = u16(packet, end + 2);
+  q.name = lower(name), q.type = read_u16(packet, end), q.klass = read_u16(packet, end + 2);
   return q;
 }
 
-static std::string reply_head(std::string_view query, int rcode, unsigned answers) {
+static std::string response_header(std::string_view query, int rcode, unsigned answers) {
   std::string out(query.substr(0, 2));
   out += static_cast<char>(0x80 | (static_cast<uint8_t>(query[2]) & 0x01));  // QR, RD as asked
   out += static_cast<char>(0x80 | rcode);                                    // RA
-  put16(out, 1), put16(out, answers), put16(out, 0), put16(out, 0);
+  append_u16(out, 1), append_u16(out, answers), append_u16(out, 0), append_u16(out, 0);
   std::string name;
   const size_t end = read_name(query, 12, name);
   if (end != std::string_view::npos && end + 4 <= query.size())
@@ -56,102 +57,104 @@ static std::string reply_head(std::string_view query, int rcode, unsigned answer
   return out;
 }
 
-static void put_record(std::string& out, uint16_t type, std::string_view data) {
-  put16(out, 0xc00c), put16(out, type), put16(out, 1), put16(out, 0), put16(out, 600);
-  put16(out, static_cast<unsigned>(data.size()));
+static void append_record(std::string& out, uint16_t type, std::string_view data) {
+  append_u16(out, 0xc00c), append_u16(out, type), append_u16(out, 1), append_u16(out, 0),
+      append_u16(out, 600);
+  append_u16(out, static_cast<unsigned>(data.size()));
   out += data;
 }
 
-std::string dns_answer(std::string_view query, const std::vector<std::string>& addresses) {
-  std::string out = reply_head(query, 0, static_cast<unsigned>(addresses.size()));
+std::string dns_address_response(std::string_view query, const std::vector<std::string>& addresses) {
+  std::string out = response_header(query, 0, static_cast<unsigned>(addresses.size()));
   for (const auto& address : addresses) {
-    const bool six = address.find(':') != std::string::npos;
+    const bool ipv6 = address.find(':') != std::string::npos;
     std::array<char, 16> bytes{};
-    ::inet_pton(six ? AF_INET6 : AF_INET, address.c_str(), bytes.data());
-    put_record(out, six ? kDnsAaaa : kDnsA, {bytes.data(), six ? 16u : 4u});
+    ::inet_pton(ipv6 ? AF_INET6 : AF_INET, address.c_str(), bytes.data());
+    append_record(out, ipv6 ? kDnsAaaa : kDnsA, {bytes.data(), ipv6 ? 16u : 4u});
   }
   return out;
 }
 
-std::string dns_ptr_answer(std::string_view query, const std::string& name) {
-  std::string out = reply_head(query, 0, 1), data;
+std::string dns_ptr_response(std::string_view query, const std::string& name) {
+  std::string out = response_header(query, 0, 1), data;
   for (const auto& label : split(name, '.')) {
     data += static_cast<char>(std::min<size_t>(label.size(), 63));
     data += label.substr(0, 63);
   }
   data += '\0';
-  put_record(out, kDnsPtr, data);
+  append_record(out, kDnsPtr, data);
   return out;
 }
 
-std::string dns_error(std::string_view query, int rcode) {
+std::string dns_error_response(std::string_view query, int rcode) {
   if (query.size() < 12) return {};
-  return reply_head(query, rcode, 0);
+  return response_header(query, rcode, 0);
 }
 
 namespace {
 
 /// Ends of the records after the question, and where the OPT record's size field stands.
-struct Walk {
+struct RecordScan {
   size_t answers_end = 0;  // of the question, or the last whole answer inside the room
   unsigned answers = 0;
   std::optional<uint16_t> udp_size;
 };
 
-size_t skip_name(std::string_view p, size_t at) {
-  while (at < p.size()) {
-    const auto length = static_cast<uint8_t>(p[at]);
-    if (length == 0) return at + 1;
-    if (length >= 0xc0) return at + 2;
+size_t skip_name(std::string_view packet, size_t offset) {
+  while (offset < packet.size()) {
+    const auto length = static_cast<uint8_t>(packet[offset]);
+    if (length == 0) return offset + 1;
+    if (length >= 0xc0) return offset + 2;
     if (length > 63) break;
-    at += 1u + length;
+    offset += 1u + length;
   }
   return std::string_view::npos;
 }
 
-std::optional<Walk> walk(std::string_view p, size_t room) {
-  if (p.size() < 12) return std::nullopt;
-  Walk out;
-  size_t at = 12;
-  for (unsigned i = 0; i < u16(p, 4); ++i) {
-    at = skip_name(p, at);
-    if (at == std::string_view::npos || at + 4 > p.size()) return std::nullopt;
-    at += 4;
+std::optional<RecordScan> scan_records(std::string_view packet, size_t max_size) {
+  if (packet.size() < 12) return std::nullopt;
+  RecordScan out;
+  size_t offset = 12;
+  for (unsigned i = 0; i < read_u16(packet, 4); ++i) {
+    offset = skip_name(packet, offset);
+    if (offset == std::string_view::npos || offset + 4 > packet.size()) return std::nullopt;
+    offset += 4;
   }
-  out.answers_end = at;
-  const unsigned answers = u16(p, 6), records = answers + u16(p, 8) + u16(p, 10);
+  out.answers_end = offset;
+  const unsigned answers = read_u16(packet, 6),
+                 records = answers + read_u16(packet, 8) + read_u16(packet, 10);
   for (unsigned i = 0; i < records; ++i) {
-    at = skip_name(p, at);
-    if (at == std::string_view::npos || at + 10 > p.size()) break;
-    if (u16(p, at) == kDnsOpt) out.udp_size = u16(p, at + 2);
-    at += 10u + u16(p, at + 8);
-    if (at > p.size()) break;
-    if (i < answers && at <= room) out.answers_end = at, out.answers = i + 1;
+    offset = skip_name(packet, offset);
+    if (offset == std::string_view::npos || offset + 10 > packet.size()) break;
+    if (read_u16(packet, offset) == kDnsOpt) out.udp_size = read_u16(packet, offset + 2);
+    offset += 10u + read_u16(packet, offset + 8);
+    if (offset > packet.size()) break;
+    if (i < answers && offset <= max_size) out.answers_end = offset, out.answers = i + 1;
   }
   return out;
 }
 
 }  // namespace
 
-size_t dns_udp_room(std::string_view query) {
-  const auto w = walk(query, query.size());
-  return w && w->udp_size ? std::clamp<size_t>(*w->udp_size, 512, 4096) : 512;
+size_t dns_max_udp_size(std::string_view query) {
+  const auto scan = scan_records(query, query.size());
+  return scan && scan->udp_size ? std::clamp<size_t>(*scan->udp_size, 512, 4096) : 512;
 }
 
-std::string dns_cut(std::string reply, size_t room) {
-  if (reply.size() <= room) return reply;
-  const auto w = walk(reply, room);
-  reply.resize(w && w->answers_end <= room ? w->answers_end : 12);
-  reply[2] = static_cast<char>(reply[2] | 0x02);
-  for (size_t i = 6; i < 12; ++i) reply[i] = 0;
-  if (reply.size() == 12)
-    reply[4] = reply[5] = 0;
+std::string truncate_dns_response(std::string response, size_t max_size) {
+  if (response.size() <= max_size) return response;
+  const auto scan = scan_records(response, max_size);
+  response.resize(scan && scan->answers_end <= max_size ? scan->answers_end : 12);
+  response[2] = static_cast<char>(response[2] | 0x02);
+  for (size_t i = 6; i < 12; ++i) response[i] = 0;
+  if (response.size() == 12)
+    response[4] = response[5] = 0;
   else
-    reply[6] = static_cast<char>(w->answers >> 8), reply[7] = static_cast<char>(w->answers);
-  return reply;
+    response[6] = static_cast<char>(scan->answers >> 8), response[7] = static_cast<char>(scan->answers);
+  return response;
 }
 
-std::optional<std::string> reverse_name(std::string_view name) {
+std::optional<std::string> address_of_reverse_name(std::string_view name) {
   static constexpr std::string_view kSuffix = ".in-addr.arpa", kSuffix6 = ".ip6.arpa";
   if (name.ends_with(kSuffix6)) {
     const auto digits = split(name.substr(0, name.size() - kSuffix6.size()), '.');

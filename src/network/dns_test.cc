@@ -24,24 +24,24 @@ TEST_CASE("a query is read, in lower case") {
 }
 
 TEST_CASE("what is no single question is none, at any length") {
-  const std::string whole = query("\3web");
-  for (size_t size = 0; size < whole.size(); ++size) CHECK(!parse_dns_query(whole.substr(0, size)));
-  std::string answer = whole;
+  const std::string full = query("\3web");
+  for (size_t size = 0; size < full.size(); ++size) CHECK(!parse_dns_query(full.substr(0, size)));
+  std::string answer = full;
   answer[2] = static_cast<char>(0x80);
   CHECK(!parse_dns_query(answer));
-  std::string two = whole;
+  std::string two = full;
   two[5] = 2;
   CHECK(!parse_dns_query(two));
   CHECK(!parse_dns_query(query("\xc0\x0c")));
   CHECK(!parse_dns_query(query("\x40" + std::string(64, 'a'))));
-  std::string endless;
-  for (int i = 0; i < 200; ++i) endless += "\1a";
-  CHECK(!parse_dns_query(query(endless)));
+  std::string too_long;
+  for (int i = 0; i < 200; ++i) too_long += "\1a";
+  CHECK(!parse_dns_query(query(too_long)));
 }
 
 TEST_CASE("answers carry id, question and addresses") {
   const std::string q = query("\3web");
-  const std::string a = dns_answer(q, {"10.0.0.2", "10.0.0.3"});
+  const std::string a = dns_address_response(q, {"10.0.0.2", "10.0.0.3"});
   CHECK(a.substr(0, 2) == q.substr(0, 2));
   CHECK((static_cast<uint8_t>(a[2]) & 0x80) != 0);
   CHECK((a[2] & 1) == 1);
@@ -50,35 +50,35 @@ TEST_CASE("answers carry id, question and addresses") {
   CHECK(a.substr(12, q.size() - 12) == q.substr(12));
   CHECK(a.size() == q.size() + 2 * 16);
   CHECK(a.substr(a.size() - 4) == std::string("\x0a\x00\x00\x03", 4));
-  CHECK(dns_answer(q, {}).size() == q.size());
-  CHECK(rcode(dns_answer(q, {})) == 0);
-  const std::string p = dns_ptr_answer(q, "web.1.net");
+  CHECK(dns_address_response(q, {}).size() == q.size());
+  CHECK(rcode(dns_address_response(q, {})) == 0);
+  const std::string packet = dns_ptr_response(q, "web.1.net");
   CHECK(
-      p.ends_with(std::string("\3web\1"
-                              "1\3net\0",
-                              11)));
+      packet.ends_with(std::string("\3web\1"
+                                   "1\3net\0",
+                                   11)));
 }
 
 TEST_CASE("errors answer what can be answered") {
-  CHECK(rcode(dns_error(query("\3web"), 3)) == 3);
-  CHECK(rcode(dns_error(query("\3web").substr(0, 12), 1)) == 1);
-  CHECK(dns_error(query("\3web").substr(0, 13), 1).size() == 12);
-  CHECK(dns_error(query("\3web").substr(0, 13), 1)[5] == 0);
-  CHECK(dns_error("short", 1).empty());
+  CHECK(rcode(dns_error_response(query("\3web"), 3)) == 3);
+  CHECK(rcode(dns_error_response(query("\3web").substr(0, 12), 1)) == 1);
+  CHECK(dns_error_response(query("\3web").substr(0, 13), 1).size() == 12);
+  CHECK(dns_error_response(query("\3web").substr(0, 13), 1)[5] == 0);
+  CHECK(dns_error_response("short", 1).empty());
 }
 
 TEST_CASE("reverse names") {
-  CHECK(reverse_name("4.3.2.1.in-addr.arpa") == "1.2.3.4");
-  CHECK(!reverse_name("3.2.1.in-addr.arpa"));
-  CHECK(!reverse_name("web"));
-  CHECK(reverse_name("2.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.1.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa") ==
+  CHECK(address_of_reverse_name("4.3.2.1.in-addr.arpa") == "1.2.3.4");
+  CHECK(!address_of_reverse_name("3.2.1.in-addr.arpa"));
+  CHECK(!address_of_reverse_name("web"));
+  CHECK(address_of_reverse_name("2.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.1.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa") ==
         "fd00:0:0:1::2");
-  CHECK(!reverse_name("2.0.0.0.ip6.arpa"));
-  CHECK(!reverse_name("g.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.1.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa"));
+  CHECK(!address_of_reverse_name("2.0.0.0.ip6.arpa"));
+  CHECK(!address_of_reverse_name("g.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.1.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa"));
 }
 
 TEST_CASE("IPv6 addresses are AAAA records") {
-  const std::string q = query("\3web", kDnsAaaa), a = dns_answer(q, {"fd00::2"});
+  const std::string q = query("\3web", kDnsAaaa), a = dns_address_response(q, {"fd00::2"});
   CHECK(a.size() == q.size() + 12 + 16);
   CHECK(a.substr(q.size() + 2, 2) == std::string("\0\x1c", 2));
   CHECK(a.ends_with(std::string("\xfd\0\0\0\0\0\0\0\0\0\0\0\0\0\0\2", 16)));
@@ -91,25 +91,25 @@ TEST_CASE("a client gets as much in a datagram as it said it takes") {
     return q + std::string("\0\0\x29", 3) + static_cast<char>(size >> 8) + static_cast<char>(size) +
            std::string(6, '\0');
   };
-  CHECK(dns_udp_room(query("\3web")) == 512);
-  CHECK(dns_udp_room(with_edns(1232)) == 1232);
-  CHECK(dns_udp_room(with_edns(65535)) == 4096);
-  CHECK(dns_udp_room(with_edns(100)) == 512);
-  CHECK(dns_udp_room("x") == 512);
+  CHECK(dns_max_udp_size(query("\3web")) == 512);
+  CHECK(dns_max_udp_size(with_edns(1232)) == 1232);
+  CHECK(dns_max_udp_size(with_edns(65535)) == 4096);
+  CHECK(dns_max_udp_size(with_edns(100)) == 512);
+  CHECK(dns_max_udp_size("x") == 512);
 }
 
 TEST_CASE("a long reply is cut between two answers, and says so") {
   const std::string q = query("\4pool");
-  const std::string whole = dns_answer(q, std::vector<std::string>(100, "10.0.0.1"));
-  CHECK(dns_cut(whole, whole.size()) == whole);
-  const std::string cut = dns_cut(whole, 512);
-  const size_t fit = (512 - q.size()) / 16;
-  CHECK(cut.size() == q.size() + fit * 16);
-  CHECK((cut[2] & 2) == 2);
-  CHECK(static_cast<size_t>(static_cast<uint8_t>(cut[7])) == fit);
-  CHECK(cut.substr(12) == whole.substr(12, cut.size() - 12));
-  for (size_t size = 12; size < whole.size(); size += 7)
-    CHECK(dns_cut(whole.substr(0, size), 12).size() <= 12);
+  const std::string full = dns_address_response(q, std::vector<std::string>(100, "10.0.0.1"));
+  CHECK(truncate_dns_response(full, full.size()) == full);
+  const std::string truncated = truncate_dns_response(full, 512);
+  const size_t fitting = (512 - q.size()) / 16;
+  CHECK(truncated.size() == q.size() + fitting * 16);
+  CHECK((truncated[2] & 2) == 2);
+  CHECK(static_cast<size_t>(static_cast<uint8_t>(truncated[7])) == fitting);
+  CHECK(truncated.substr(12) == full.substr(12, truncated.size() - 12));
+  for (size_t size = 12; size < full.size(); size += 7)
+    CHECK(truncate_dns_response(full.substr(0, size), 12).size() <= 12);
 }
 
 }  // namespace panal

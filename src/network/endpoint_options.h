@@ -15,7 +15,7 @@ struct EndpointOptions {
   std::vector<std::pair<std::string, std::string>> sysctls;  // "net/ipv4/conf/IFNAME/forwarding" -> "1"
 };
 /// Docker's texts; what Panal does not know is refused by name.
-Result<EndpointOptions> read_endpoint_options(const std::map<std::string, std::string>& options);
+Result<EndpointOptions> parse_endpoint_options(const std::map<std::string, std::string>& options);
 
 /// Whether a container's sysctls (--sysctl) switch IPv6 off on all of its interfaces.
 bool disables_ipv6(const std::map<std::string, std::string>& sysctls);

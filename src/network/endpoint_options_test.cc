@@ -6,9 +6,9 @@ namespace panal {
 
 TEST_CASE("options of an endpoint") {
   const auto with = [](const char* key, std::string value) {
-    return read_endpoint_options({{std::string("com.docker.network.endpoint.") + key, std::move(value)}});
+    return parse_endpoint_options({{std::string("com.docker.network.endpoint.") + key, std::move(value)}});
   };
-  CHECK(read_endpoint_options({})->interface.empty());
+  CHECK(parse_endpoint_options({})->interface.empty());
   CHECK(with("ifname", "front0")->interface == "front0");
   for (const char* name : {"", "lo", "..", "a/b", "a b", "a:1", "sixteen-letters-"})
     CHECK_MESSAGE(!with("ifname", name), std::string(name));
@@ -19,9 +19,9 @@ TEST_CASE("options of an endpoint") {
   for (const char* text :
        {"", "net.ipv4.conf.eth0.x=1", "net.ipv4.conf.IFNAME.x", "net.core.conf.IFNAME.x=1",
         "net.ipv4.../conf.IFNAME.x=1", "net.ipv4.conf.IFNAME../x=1", "a,net.ipv4.conf.IFNAME.x=1"}) {
-    const auto got = with("sysctls", text);
-    REQUIRE_MESSAGE(!got, std::string(text));
-    CHECK(got.error().message.find("unrecognised network interface sysctl") != std::string::npos);
+    const auto parsed = with("sysctls", text);
+    REQUIRE_MESSAGE(!parsed, std::string(text));
+    CHECK(parsed.error().message.find("unrecognised network interface sysctl") != std::string::npos);
   }
   CHECK(with("other", "x").error().code == Code::kUnsupported);
 }

@@ -19,18 +19,18 @@ static std::vector<std::string_view> lines_of(std::string_view text) {
 std::string merge_hosts(std::string_view current, std::string_view before, std::string_view after) {
   const auto before_lines = lines_of(before);
   const auto after_lines = lines_of(after);
-  const std::set<std::string_view> had(before_lines.begin(), before_lines.end());
-  const std::set<std::string_view> has(after_lines.begin(), after_lines.end());
+  const std::set<std::string_view> old_lines(before_lines.begin(), before_lines.end());
+  const std::set<std::string_view> new_lines(after_lines.begin(), after_lines.end());
 
   std::string out;
   std::set<std::string_view> present;
   for (const std::string_view line : lines_of(current)) {
-    if (had.contains(line) && !has.contains(line)) continue;
-    if (has.contains(line)) present.insert(line);
+    if (old_lines.contains(line) && !new_lines.contains(line)) continue;
+    if (new_lines.contains(line)) present.insert(line);
     out.append(line).push_back('\n');
   }
   for (const std::string_view line : after_lines)
-    if (!had.contains(line) && present.insert(line).second) out.append(line).push_back('\n');
+    if (!old_lines.contains(line) && present.insert(line).second) out.append(line).push_back('\n');
   return out;
 }
 

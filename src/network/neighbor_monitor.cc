@@ -4,95 +4,101 @@
 
 namespace panal {
 
-static constexpr int kMissedRounds = 3, kSteadyRounds = 3, kLongestProof = 6;  // doublings of kSteadyRounds
-static constexpr int kAskedAgain = 3;
-static constexpr Duration kForgiven = 5min;  // after that long without a change
-static constexpr std::chrono::seconds kBetweenGreetings = 1s;
-static constexpr int kLongestPause = 6;  // doublings of it
-static constexpr Duration kLongestLine = 1s, kForEachStranger = 100ms;
+static constexpr int kMissedRounds = 3, kRecoveryRounds = 3,
+                     kMaxRecoveryDoublings = 6;  // doublings of kRecoveryRounds
+static constexpr int kRetryProbes = 3;
+static constexpr Duration kFailureResetTime = 5min;  // after that long without a change
+static constexpr std::chrono::seconds kIdleProbeInterval = 1s;
+static constexpr int kMaxIdleDoublings = 6;  // doublings of it
+static constexpr Duration kMaxLatency = 1s, kIdleProbeSpacing = 100ms;
 
-void Neighbours::note_answer(const std::string& name, Node& node, MonoTime now) {
-  if (!node.heard) node.lag = node.missed;
-  node.known = node.heard = true;
-  node.missed = 0;
-  ++node.steady;
-  if (!silent_.contains(name) || node.steady < kSteadyRounds << std::min(node.falls - 1, kLongestProof))
+void NeighborMonitor::record_response(const std::string& name, Node& node, MonoTime now) {
+  if (!node.has_measured_latency) node.latency_rounds = node.missed_rounds;
+  node.has_responded = node.has_measured_latency = true;
+  node.missed_rounds = 0;
+  ++node.responsive_rounds;
+  if (!silent_.contains(name) ||
+      node.responsive_rounds < kRecoveryRounds << std::min(node.failure_count - 1, kMaxRecoveryDoublings))
     return;
   silent_.erase(name);
-  node.changed = now;
+  node.changed_at = now;
 }
 
-void Neighbours::note_silence(const std::string& name, Node& node, MonoTime now) {
-  ++node.missed;
-  node.steady = 0;
-  if (!node.known || silent_.contains(name) || node.missed < kMissedRounds + node.lag) return;
+void NeighborMonitor::record_miss(const std::string& name, Node& node, MonoTime now) {
+  ++node.missed_rounds;
+  node.responsive_rounds = 0;
+  if (!node.has_responded || silent_.contains(name) ||
+      node.missed_rounds < kMissedRounds + node.latency_rounds)
+    return;
   silent_.insert(name);
-  if (now - node.changed > kForgiven) node.falls = 0;
-  ++node.falls;
-  node.changed = now;
+  if (now - node.changed_at > kFailureResetTime) node.failure_count = 0;
+  ++node.failure_count;
+  node.changed_at = now;
 }
 
-void Neighbours::meet(const std::set<std::string>& nodes) {
-  const auto is_gone = [&](const std::string& name) { return !nodes.contains(name); };
-  std::erase_if(nodes_, [&](const auto& entry) { return is_gone(entry.first); });
-  std::erase_if(silent_, is_gone);
-  std::erase_if(waited_for_, is_gone);
-  std::erase_if(strangers_, [&](const auto& entry) { return is_gone(entry.second); });
+void NeighborMonitor::set_nodes(const std::set<std::string>& nodes) {
+  const auto is_removed = [&](const std::string& name) { return !nodes.contains(name); };
+  std::erase_if(nodes_, [&](const auto& entry) { return is_removed(entry.first); });
+  std::erase_if(silent_, is_removed);
+  std::erase_if(pending_, is_removed);
+  std::erase_if(unconfirmed_, [&](const auto& entry) { return is_removed(entry.second); });
   for (const auto& name : nodes)
-    if (nodes_.try_emplace(name).second) strangers_.emplace(MonoTime{}, name);
+    if (nodes_.try_emplace(name).second) unconfirmed_.emplace(MonoTime{}, name);
 }
 
 // Who has never answered may not know how. Thousands of them are asked no more often than a few.
-Duration Neighbours::pause(const Node& node) const {
-  if (node.known) return kBetweenGreetings;
-  if (node.greetings == 0) return {};
-  return std::max<Duration>(kBetweenGreetings * (1 << std::min(node.greetings, kLongestPause)),
-                            kForEachStranger * strangers_.size());
+Duration NeighborMonitor::idle_probe_interval(const Node& node) const {
+  if (node.has_responded) return kIdleProbeInterval;
+  if (node.idle_probes == 0) return {};
+  return std::max<Duration>(kIdleProbeInterval * (1 << std::min(node.idle_probes, kMaxIdleDoublings)),
+                            kIdleProbeSpacing * unconfirmed_.size());
 }
 
-std::vector<std::string> Neighbours::round(const std::set<std::string>& busy,
-                                           const std::set<std::string>& answered, MonoTime now) {
-  std::set<std::string> looked_at = waited_for_;
-  for (const auto& [due, name] : strangers_) {
-    if (due > now) break;
-    looked_at.insert(name);
+std::vector<std::string> NeighborMonitor::next_round(const std::set<std::string>& active,
+                                                     const std::set<std::string>& responded, MonoTime now) {
+  std::set<std::string> candidates = pending_;
+  for (const auto& [due_at, name] : unconfirmed_) {
+    if (due_at > now) break;
+    candidates.insert(name);
   }
-  for (const auto* names : {&busy, &answered})
+  for (const auto* names : {&active, &responded})
     for (const auto& name : *names)
-      if (nodes_.contains(name)) looked_at.insert(name);
+      if (nodes_.contains(name)) candidates.insert(name);
   std::vector<std::string> out;
-  for (const auto& name : looked_at) {
+  for (const auto& name : candidates) {
     Node& node = nodes_[name];
-    if (answered.contains(name))
-      note_answer(name, node, now);
-    else if (node.asked || !node.known)
-      note_silence(name, node, now);
+    if (responded.contains(name))
+      record_response(name, node, now);
+    else if (node.was_probed || !node.has_responded)
+      record_miss(name, node, now);
 
-    const bool matters = busy.contains(name);
-    const bool is_missed = !node.known || silent_.contains(name);
-    const bool greet = !matters && is_missed && now - node.greeted >= pause(node);
-    if (greet) {
-      node.greeted = now;
-      ++node.greetings;
+    const bool is_active = active.contains(name);
+    const bool is_unconfirmed_or_silent = !node.has_responded || silent_.contains(name);
+    const bool sends_idle_probe =
+        !is_active && is_unconfirmed_or_silent && now - node.idle_probed_at >= idle_probe_interval(node);
+    if (sends_idle_probe) {
+      node.idle_probed_at = now;
+      ++node.idle_probes;
     }
-    if (greet || (matters && !node.asked)) {
-      node.heard = false;
-      node.missed = 0;
+    if (sends_idle_probe || (is_active && !node.was_probed)) {
+      node.has_measured_latency = false;
+      node.missed_rounds = 0;
     }
-    node.asked = matters;
-    const bool doubted = matters && node.known && node.missed > 0 && !silent_.contains(name);
-    if (matters || greet) out.insert(out.end(), doubted ? kAskedAgain : 1, name);
-    const bool is_stranger = !node.known && !matters;
-    if (matters || (is_missed && !is_stranger))
-      waited_for_.insert(name);
+    node.was_probed = is_active;
+    const bool is_suspect =
+        is_active && node.has_responded && node.missed_rounds > 0 && !silent_.contains(name);
+    if (is_active || sends_idle_probe) out.insert(out.end(), is_suspect ? kRetryProbes : 1, name);
+    const bool is_unconfirmed = !node.has_responded && !is_active;
+    if (is_active || (is_unconfirmed_or_silent && !is_unconfirmed))
+      pending_.insert(name);
     else
-      waited_for_.erase(name);
-    strangers_.erase({node.due, name});
-    if (!is_stranger) continue;
+      pending_.erase(name);
+    unconfirmed_.erase({node.due_at, name});
+    if (!is_unconfirmed) continue;
     // Until an answer could have come each round is counted: it tells how long the line is.
-    const bool may_answer = now - node.greeted < kLongestLine;
-    node.due = may_answer ? now : node.greeted + pause(node);
-    strangers_.emplace(node.due, name);
+    const bool may_still_respond = now - node.idle_probed_at < kMaxLatency;
+    node.due_at = may_still_respond ? now : node.idle_probed_at + idle_probe_interval(node);
+    unconfirmed_.emplace(node.due_at, name);
   }
   return out;
 }

@@ -7,30 +7,30 @@ namespace panal {
 namespace {
 
 /// Rounds with neighbours whose lines a test cuts.
-struct Line {
-  Neighbours neighbours;
-  std::set<std::string> nodes{"a", "b"}, busy{"a", "b"}, cut;
+struct ProbeFixture {
+  NeighborMonitor monitor;
+  std::set<std::string> nodes{"a", "b"}, active{"a", "b"}, unreachable;
   MonoTime now{1h};
-  std::vector<std::string> asked;
-  std::vector<std::set<std::string>> under_way =
+  std::vector<std::string> probed;
+  std::vector<std::set<std::string>> in_flight =
       std::vector<std::set<std::string>>(1);  // longer: a long line
 
   void round() {
-    std::set<std::string> answered = under_way.front();
-    under_way.erase(under_way.begin());
-    neighbours.meet(nodes);
-    asked = neighbours.round(busy, answered, now);
-    std::set<std::string> answers(asked.begin(), asked.end());
-    for (const auto& name : cut) answers.erase(name);
-    under_way.push_back(answers);
-    now += Neighbours::kRound;
+    std::set<std::string> responded = in_flight.front();
+    in_flight.erase(in_flight.begin());
+    monitor.set_nodes(nodes);
+    probed = monitor.next_round(active, responded, now);
+    std::set<std::string> responses(probed.begin(), probed.end());
+    for (const auto& name : unreachable) responses.erase(name);
+    in_flight.push_back(responses);
+    now += NeighborMonitor::kProbeInterval;
   }
   void rounds(int count) {
     for (int i = 0; i < count; ++i) round();
   }
   int rounds_until(bool silent) {
     int count = 0;
-    for (; neighbours.silent().contains("a") != silent && count < 1000; ++count) round();
+    for (; monitor.silent().contains("a") != silent && count < 1000; ++count) round();
     return count;
   }
 };
@@ -38,131 +38,131 @@ struct Line {
 }  // namespace
 
 TEST_CASE("a neighbour that falls silent is noticed within 0.6 s, and used again when it answers") {
-  Line line;
-  line.rounds(10);
-  CHECK(line.neighbours.silent().empty());
-  line.cut = {"a"};
-  CHECK(line.rounds_until(true) * Neighbours::kRound <= 600ms);
-  CHECK(line.neighbours.silent() == std::set<std::string>{"a"});
-  line.cut = {};
-  CHECK(line.rounds_until(false) * Neighbours::kRound <= 1s);
+  ProbeFixture fixture;
+  fixture.rounds(10);
+  CHECK(fixture.monitor.silent().empty());
+  fixture.unreachable = {"a"};
+  CHECK(fixture.rounds_until(true) * NeighborMonitor::kProbeInterval <= 600ms);
+  CHECK(fixture.monitor.silent() == std::set<std::string>{"a"});
+  fixture.unreachable = {};
+  CHECK(fixture.rounds_until(false) * NeighborMonitor::kProbeInterval <= 1s);
 }
 
 TEST_CASE("two lost answers are no silence, and make it ask more often") {
-  Line line;
-  line.rounds(5);
-  line.cut = {"a"};
-  line.rounds(3);
-  CHECK(std::count(line.asked.begin(), line.asked.end(), "a") == 3);
-  CHECK(std::count(line.asked.begin(), line.asked.end(), "b") == 1);
-  line.cut = {};
-  line.rounds(20);
-  CHECK(line.neighbours.silent().empty());
+  ProbeFixture fixture;
+  fixture.rounds(5);
+  fixture.unreachable = {"a"};
+  fixture.rounds(3);
+  CHECK(std::count(fixture.probed.begin(), fixture.probed.end(), "a") == 3);
+  CHECK(std::count(fixture.probed.begin(), fixture.probed.end(), "b") == 1);
+  fixture.unreachable = {};
+  fixture.rounds(20);
+  CHECK(fixture.monitor.silent().empty());
 }
 
 TEST_CASE("a neighbour that comes and goes must answer longer each time") {
-  Line line;
-  line.rounds(5);
+  ProbeFixture fixture;
+  fixture.rounds(5);
   int last = 0;
-  for (int fall = 0; fall < 5; ++fall) {
-    line.cut = {"a"};
-    line.rounds_until(true);
-    line.cut = {};
-    const int needed = line.rounds_until(false);
+  for (int failure = 0; failure < 5; ++failure) {
+    fixture.unreachable = {"a"};
+    fixture.rounds_until(true);
+    fixture.unreachable = {};
+    const int needed = fixture.rounds_until(false);
     CHECK(needed > last);
     last = needed;
   }
-  line.now += 10min;  // forgiven
-  line.cut = {"a"};
-  line.rounds_until(true);
-  line.cut = {};
-  CHECK(line.rounds_until(false) <= 5);
+  fixture.now += 10min;  // forgiven
+  fixture.unreachable = {"a"};
+  fixture.rounds_until(true);
+  fixture.unreachable = {};
+  CHECK(fixture.rounds_until(false) <= 5);
 }
 
 TEST_CASE("who has never answered is not given up, and hardly asked without need") {
-  Line line;
-  line.cut = {"a", "b"};
-  line.rounds(50);
-  CHECK(line.neighbours.silent().empty());
-  line.busy = {};
-  int asked = 0;
+  ProbeFixture fixture;
+  fixture.unreachable = {"a", "b"};
+  fixture.rounds(50);
+  CHECK(fixture.monitor.silent().empty());
+  fixture.active = {};
+  int probed = 0;
   for (int i = 0; i < 100; ++i) {
-    line.round();
-    asked += static_cast<int>(line.asked.size());
+    fixture.round();
+    probed += static_cast<int>(fixture.probed.size());
   }
-  CHECK(asked <= 2 * 16);
-  asked = 0;
+  CHECK(probed <= 2 * 16);
+  probed = 0;
   for (int i = 0; i < 4000; ++i) {  // ten minutes
-    line.round();
-    asked += static_cast<int>(line.asked.size());
+    fixture.round();
+    probed += static_cast<int>(fixture.probed.size());
   }
-  CHECK(asked <= 2 * 16);
+  CHECK(probed <= 2 * 16);
 }
 
 TEST_CASE("thousands who never answer are asked at once, and then ten in a second at most") {
-  Line line;
-  line.busy = line.nodes = {};
-  line.now = MonoTime{5min};  // the machine has just started
-  for (int i = 0; i < 3000; ++i) line.nodes.insert(std::to_string(i));
-  line.cut = line.nodes;
-  line.round();
-  CHECK(line.asked.size() == 3000);
-  size_t asked = 0;
+  ProbeFixture fixture;
+  fixture.active = fixture.nodes = {};
+  fixture.now = MonoTime{5min};  // the machine has just started
+  for (int i = 0; i < 3000; ++i) fixture.nodes.insert(std::to_string(i));
+  fixture.unreachable = fixture.nodes;
+  fixture.round();
+  CHECK(fixture.probed.size() == 3000);
+  size_t probed = 0;
   for (int i = 0; i < 4000; ++i) {  // ten minutes
-    line.round();
-    asked += line.asked.size();
+    fixture.round();
+    probed += fixture.probed.size();
   }
-  CHECK(asked >= 3000);
-  CHECK(asked <= 6000);
+  CHECK(probed >= 3000);
+  CHECK(probed <= 6000);
 }
 
 TEST_CASE("who is known and not sent to is not asked") {
-  Line line;
-  line.busy = {};
-  line.rounds(10);
-  CHECK(line.asked.empty());
+  ProbeFixture fixture;
+  fixture.active = {};
+  fixture.rounds(10);
+  CHECK(fixture.probed.empty());
 }
 
 TEST_CASE("a long line is no silence") {
-  Line line;
-  line.under_way.resize(6);  // 0.9 s
-  line.rounds(30);
-  CHECK(line.neighbours.silent().empty());
-  line.busy = {};
-  line.rounds(30);
-  line.busy = {"a", "b"};
-  line.rounds(30);
-  CHECK(line.neighbours.silent().empty());
-  line.cut = {"a"};
-  line.rounds_until(true);
-  CHECK(line.neighbours.silent() == std::set<std::string>{"a"});
+  ProbeFixture fixture;
+  fixture.in_flight.resize(6);  // 0.9 s
+  fixture.rounds(30);
+  CHECK(fixture.monitor.silent().empty());
+  fixture.active = {};
+  fixture.rounds(30);
+  fixture.active = {"a", "b"};
+  fixture.rounds(30);
+  CHECK(fixture.monitor.silent().empty());
+  fixture.unreachable = {"a"};
+  fixture.rounds_until(true);
+  CHECK(fixture.monitor.silent() == std::set<std::string>{"a"});
 }
 
 TEST_CASE("a dead node that nothing is sent to is asked now and then, until it is back") {
-  Line line;
-  line.rounds(10);
-  line.cut = {"a"};
-  line.rounds_until(true);
-  line.busy = {};
-  int asked = 0;
+  ProbeFixture fixture;
+  fixture.rounds(10);
+  fixture.unreachable = {"a"};
+  fixture.rounds_until(true);
+  fixture.active = {};
+  int probed = 0;
   for (int i = 0; i < 100; ++i) {
-    line.round();
-    asked += static_cast<int>(line.asked.size());
+    fixture.round();
+    probed += static_cast<int>(fixture.probed.size());
   }
-  CHECK(asked > 5);
-  CHECK(asked <= 16);
-  line.cut = {};
-  CHECK(line.rounds_until(false) < 40);
+  CHECK(probed > 5);
+  CHECK(probed <= 16);
+  fixture.unreachable = {};
+  CHECK(fixture.rounds_until(false) < 40);
 }
 
 TEST_CASE("a node that has left the tables is forgotten") {
-  Line line;
-  line.rounds(5);
-  line.cut = {"a"};
-  line.rounds_until(true);
-  line.nodes = {"b"};
-  line.round();
-  CHECK(line.neighbours.silent().empty());
+  ProbeFixture fixture;
+  fixture.rounds(5);
+  fixture.unreachable = {"a"};
+  fixture.rounds_until(true);
+  fixture.nodes = {"b"};
+  fixture.round();
+  CHECK(fixture.monitor.silent().empty());
 }
 
 }  // namespace panal

@@ -4,29 +4,29 @@
 
 namespace panal {
 
-static constexpr int kVxlanHeaders = 50, kSmallestMtu = 68;  // RFC 791
-static constexpr int kEncryption = 38;                       // ESP's header, filling and end
+static constexpr int kVxlanOverhead = 50, kMinMtu = 68;  // RFC 791
+static constexpr int kEspOverhead = 38;                  // ESP's header, filling and end
 
-Result<OverlayOptions> read_overlay_options(const std::map<std::string, std::string>& options) {
+Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options) {
   OverlayOptions out;
   for (const auto& [key, value] : options) {
     if (key == "com.docker.network.driver.mtu") {
       const auto mtu = parse_int(value);
       if (!mtu) return fail(Code::kInvalid, "failed to parse " + key + " value: " + value);
       if (*mtu == 0) continue;
-      if (*mtu < kSmallestMtu + kVxlanHeaders + kEncryption || *mtu > 65535)
+      if (*mtu < kMinMtu + kVxlanOverhead + kEspOverhead || *mtu > 65535)
         return fail(Code::kInvalid, "invalid MTU value: " + value);
-      out.mtu = static_cast<int>(*mtu) - kVxlanHeaders;
+      out.mtu = static_cast<int>(*mtu) - kVxlanOverhead;
     } else if (key == "encrypted") {
-      const auto wish = value.empty() ? true : parse_bool(value);
-      if (!wish) return fail(Code::kInvalid, "failed to parse encrypted value: " + value);
-      out.encrypted = *wish;
+      const auto encrypted = value.empty() ? true : parse_bool(value);
+      if (!encrypted) return fail(Code::kInvalid, "failed to parse encrypted value: " + value);
+      out.encrypted = *encrypted;
     } else if (key.starts_with("com.docker.network.") && key != "com.docker.network.enable_ipv4" &&
                key != "com.docker.network.enable_ipv6") {  // whoever makes the network has read these
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }
   }
-  if (out.encrypted) out.mtu -= kEncryption;
+  if (out.encrypted) out.mtu -= kEspOverhead;
   return out;
 }
 

@@ -13,6 +13,6 @@ struct OverlayOptions {
 };
 
 /// Refuses what is not supported.
-Result<OverlayOptions> read_overlay_options(const std::map<std::string, std::string>& options);
+Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options);
 
 }  // namespace panal

@@ -4,41 +4,43 @@
 
 namespace panal {
 
-static std::optional<IpSubnet> six_of(const std::vector<IpamPool>& pools) {
+static std::optional<IpSubnet> ipv6_subnet_of(const std::vector<IpamPool>& pools) {
   for (const auto& pool : pools)
-    if (const auto subnet = parse_subnet(pool.subnet); subnet && subnet->base.six) return subnet;
+    if (const auto subnet = parse_subnet(pool.subnet); subnet && subnet->base.ipv6) return subnet;
   return std::nullopt;
 }
 
 // The whole address where there is room for it, so that people recognise it; else its place in the subnet.
-static std::optional<IpAddress> pair(const IpSubnet& six, const IpSubnet& subnet, const IpAddress& four) {
-  const bool whole = six.prefix <= 96;
-  IpAddress out = six.first();
-  out.value += whole ? four.value : four.value - subnet.first().value;
-  return six.contains(out) ? std::optional(out) : std::nullopt;
+static std::optional<IpAddress> derive_ipv6(const IpSubnet& ipv6, const IpSubnet& subnet,
+                                            const IpAddress& ipv4) {
+  const bool embeds_address = ipv6.prefix <= 96;
+  IpAddress out = ipv6.first();
+  out.value += embeds_address ? ipv4.value : ipv4.value - subnet.first().value;
+  return ipv6.contains(out) ? std::optional(out) : std::nullopt;
 }
 
-std::string paired_address(const std::vector<IpamPool>& pools, const std::string& four) {
-  const auto six = six_of(pools);
-  const auto address = parse_ip(four);
-  if (!six || !address || address->six) return {};
+std::string paired_ipv6_address(const std::vector<IpamPool>& pools, const std::string& ipv4) {
+  const auto ipv6 = ipv6_subnet_of(pools);
+  const auto address = parse_ip(ipv4);
+  if (!ipv6 || !address || address->ipv6) return {};
   for (const auto& pool : pools)
     if (const auto subnet = parse_subnet(pool.subnet); subnet && subnet->contains(*address))
-      if (const auto found = pair(*six, *subnet, *address)) return ip_text(*found);
+      if (const auto found = derive_ipv6(*ipv6, *subnet, *address)) return format_ip(*found);
   return {};
 }
 
-Result<> check_paired(const std::vector<IpamPool>& pools) {
-  const auto six = six_of(pools);
-  if (!six) return {};
-  size_t others = 0;
+Result<> validate_paired_ipv6(const std::vector<IpamPool>& pools) {
+  const auto ipv6 = ipv6_subnet_of(pools);
+  if (!ipv6) return {};
+  size_t ipv4_subnet_count = 0;
   for (const auto& pool : pools) {
     const auto subnet = parse_subnet(pool.subnet);
-    if (!subnet || subnet->base.six) continue;
-    ++others;
-    const bool fits = pair(*six, *subnet, subnet->last()).has_value() && (six->prefix <= 96 || others == 1);
+    if (!subnet || subnet->base.ipv6) continue;
+    ++ipv4_subnet_count;
+    const bool fits = derive_ipv6(*ipv6, *subnet, subnet->last()).has_value() &&
+                      (ipv6->prefix <= 96 || ipv4_subnet_count == 1);
     if (!fits)
-      return fail(Code::kInvalid, "the IPv6 subnet " + subnet_text(*six) +
+      return fail(Code::kInvalid, "the IPv6 subnet " + format_subnet(*ipv6) +
                                       " is too small for an overlay network: it must have at least as many "
                                       "addresses as the IPv4 subnet (a /96 is always large enough)");
   }

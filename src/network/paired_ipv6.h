@@ -7,8 +7,8 @@
 namespace panal {
 
 /// The IPv6 address that goes with `four`, by a network's pools of both families; empty without IPv6.
-std::string paired_address(const std::vector<IpamPool>& pools, const std::string& four);
+std::string paired_ipv6_address(const std::vector<IpamPool>& pools, const std::string& ipv4);
 /// Has the IPv6 subnet room for all addresses of the others?
-Result<> check_paired(const std::vector<IpamPool>& pools);
+Result<> validate_paired_ipv6(const std::vector<IpamPool>& pools);
 
 }  // namespace panal

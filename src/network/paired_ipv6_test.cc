@@ -5,17 +5,17 @@
 namespace panal {
 
 TEST_CASE("an overlay network's IPv6 addresses follow from those of IPv4") {
-  const auto pools = [](const char* six) { return std::vector<IpamPool>{{"10.0.9.0/24"}, {six}}; };
-  CHECK(paired_address(pools("fd00:9::/64"), "10.0.9.7") == "fd00:9::a00:907");
-  CHECK(paired_address(pools("fd00:9::/120"), "10.0.9.7") == "fd00:9::7");
-  CHECK(paired_address({{"10.0.9.0/24"}}, "10.0.9.7").empty());
-  CHECK(paired_address(pools("fd00:9::/64"), "10.1.9.7").empty());
-  CHECK(paired_address(pools("fd00:9::/64"), "").empty());
-  CHECK(check_paired(pools("fd00:9::/64")));
-  CHECK(check_paired(pools("fd00:9::/120")));
-  CHECK(!check_paired(pools("fd00:9::/121")));
-  CHECK(check_paired({{"10.0.9.0/24"}, {"10.0.10.0/24"}, {"fd00::/96"}}));
-  CHECK(!check_paired({{"10.0.9.0/24"}, {"10.0.10.0/24"}, {"fd00::/112"}}));
+  const auto pools = [](const char* ipv6) { return std::vector<IpamPool>{{"10.0.9.0/24"}, {ipv6}}; };
+  CHECK(paired_ipv6_address(pools("fd00:9::/64"), "10.0.9.7") == "fd00:9::a00:907");
+  CHECK(paired_ipv6_address(pools("fd00:9::/120"), "10.0.9.7") == "fd00:9::7");
+  CHECK(paired_ipv6_address({{"10.0.9.0/24"}}, "10.0.9.7").empty());
+  CHECK(paired_ipv6_address(pools("fd00:9::/64"), "10.1.9.7").empty());
+  CHECK(paired_ipv6_address(pools("fd00:9::/64"), "").empty());
+  CHECK(validate_paired_ipv6(pools("fd00:9::/64")));
+  CHECK(validate_paired_ipv6(pools("fd00:9::/120")));
+  CHECK(!validate_paired_ipv6(pools("fd00:9::/121")));
+  CHECK(validate_paired_ipv6({{"10.0.9.0/24"}, {"10.0.10.0/24"}, {"fd00::/96"}}));
+  CHECK(!validate_paired_ipv6({{"10.0.9.0/24"}, {"10.0.10.0/24"}, {"fd00::/112"}}));
 }
 
 }  // namespace panal

@@ -8,33 +8,34 @@
 
 namespace panal {
 
-static constexpr size_t kLongestInterface = 15;
+static constexpr size_t kMaxInterfaceNameLength = 15;
 
-bool shares_parent(const std::string& driver) { return driver == "macvlan" || driver == "ipvlan"; }
+bool uses_parent_interface(const std::string& driver) { return driver == "macvlan" || driver == "ipvlan"; }
 
 template <size_t N>
-static Result<> read_word(const std::string& driver, std::string_view what, const std::string& text,
-                          const std::array<const char*, N>& words, std::string& into) {
+static Result<> read_choice(const std::string& driver, std::string_view option, const std::string& text,
+                            const std::array<const char*, N>& choices, std::string& out) {
   if (text.empty()) return {};  // what a script sends for a variable that is not set
-  if (std::ranges::find(words, text) == words.end())
-    return fail(Code::kInvalid, "requested " + driver + " " + std::string(what) + " '" + text.substr(0, 64) +
-                                    "' is not valid, '" + into + (what == "mode" ? "' mode" : "'") +
-                                    " is the " + driver + " driver default");
-  into = text;
+  if (std::ranges::find(choices, text) == choices.end())
+    return fail(Code::kInvalid, "requested " + driver + " " + std::string(option) + " '" +
+                                    text.substr(0, 64) + "' is not valid, '" + out +
+                                    (option == "mode" ? "' mode" : "'") + " is the " + driver +
+                                    " driver default");
+  out = text;
   return {};
 }
 
 static Result<> read_parent(const std::string& driver, const std::string& text, ParentOptions& out) {
   if (text == "lo")
     return fail(Code::kInvalid, "loopback interface is not a valid " + driver + " parent link");
-  if (text.size() > kLongestInterface || text.find_first_of("/: \t\n") != std::string::npos)
+  if (text.size() > kMaxInterfaceNameLength || text.find_first_of("/: \t\n") != std::string::npos)
     return fail(Code::kInvalid, "parent " + text.substr(0, 64) + " is not a valid interface name");
   out.parent = text;
   return {};
 }
 
-Result<ParentOptions> read_parent_options(const std::string& driver,
-                                          const std::map<std::string, std::string>& options) {
+Result<ParentOptions> parse_parent_options(const std::string& driver,
+                                           const std::map<std::string, std::string>& options) {
   static constexpr std::array kMacvlanModes = {"bridge", "private", "vepa", "passthru"};
   static constexpr std::array kIpvlanModes = {"l2", "l3", "l3s"};
   static constexpr std::array kIpvlanFlags = {"bridge", "private", "vepa"};
@@ -46,18 +47,18 @@ Result<ParentOptions> read_parent_options(const std::string& driver,
     if (key == "parent") {
       TRYV(read_parent(driver, value, out));
     } else if (key == "macvlan_mode" && macvlan) {
-      TRYV(read_word(driver, "mode", value, kMacvlanModes, out.mode));
+      TRYV(read_choice(driver, "mode", value, kMacvlanModes, out.mode));
     } else if (key == "ipvlan_mode" && !macvlan) {
-      TRYV(read_word(driver, "mode", value, kIpvlanModes, out.mode));
+      TRYV(read_choice(driver, "mode", value, kIpvlanModes, out.mode));
     } else if (key == "ipvlan_flag" && !macvlan) {
-      TRYV(read_word(driver, "flag", value, kIpvlanFlags, out.flag));
+      TRYV(read_choice(driver, "flag", value, kIpvlanFlags, out.flag));
     } else if (key == "com.docker.network.driver.mtu") {
       const auto mtu = parse_int(value);
       if (!mtu || *mtu < 0 || *mtu > 65535)
         return fail(Code::kInvalid, "failed to parse " + key + " value: " + value.substr(0, 64));
       out.mtu = static_cast<int>(*mtu);
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
-      TRYV(family_option(options, key));  // whoever makes the network has read it
+      TRYV(parse_ip_version_option(options, key));  // whoever makes the network has read it
     } else if (key.starts_with("com.docker.network.") || key == "macvlan_mode" || key == "ipvlan_mode" ||
                key == "ipvlan_flag") {
       return fail(Code::kUnsupported,

@@ -14,17 +14,17 @@ struct ParentOptions {
   std::string flag;    // ipvlan: bridge, private, vepa
   int mtu = 0;         // 0: the parent's
   /// Packets are routed to the parent, without a neighbour that would be a gateway.
-  bool routed() const { return mode == "l3" || mode == "l3s"; }
+  bool is_routed() const { return mode == "l3" || mode == "l3s"; }
 };
 
-bool shares_parent(const std::string& driver);
+bool uses_parent_interface(const std::string& driver);
 
 /// Refuses values that say nothing, and by name what such a driver does not have.
-Result<ParentOptions> read_parent_options(const std::string& driver,
-                                          const std::map<std::string, std::string>& options);
+Result<ParentOptions> parse_parent_options(const std::string& driver,
+                                           const std::map<std::string, std::string>& options);
 
 struct VlanName {
-  std::string on;  // the interface that carries it
+  std::string parent;  // the interface that carries it
   int id = 0;
 };
 /// "eth0.50": VLAN 50 on eth0.

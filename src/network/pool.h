@@ -7,13 +7,14 @@
 namespace panal {
 
 /// Whether the user's range, gateway and reserved addresses fit the subnet, which is there.
-Result<> check_pool(const IpamPool& pool);
+Result<> validate_pool(const IpamPool& pool);
 /// The first address that nobody has reserved.
-Result<IpAddress> free_gateway(const IpamPool& pool);
+Result<IpAddress> default_gateway(const IpamPool& pool);
 /// Of IPv6, by what it names.
-bool is_six(const IpamPool& pool);
+bool is_ipv6(const IpamPool& pool);
 /// A bridge that was there keeps its addresses (CIDR): where the user named no subnet of that family, the
 /// network is theirs, and where no gateway, the host's own address is it.
-void follow_bridge(std::vector<IpamPool>& pools, const std::vector<std::string>& addresses, bool six);
+void adopt_bridge_addresses(std::vector<IpamPool>& pools, const std::vector<std::string>& addresses,
+                            bool ipv6);
 
 }  // namespace panal

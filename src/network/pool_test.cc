@@ -5,41 +5,41 @@
 namespace panal {
 
 TEST_CASE("what a subnet is said to hold must be inside") {
-  const auto said = [](const IpamPool& pool) {
-    const auto checked = check_pool(pool);
+  const auto error_of = [](const IpamPool& pool) {
+    const auto checked = validate_pool(pool);
     return checked ? std::string() : checked.error().message;
   };
   const std::map<std::string, std::string> printer = {{"printer", "10.1.0.9"}};
-  CHECK(said({"10.1.0.0/24", "10.1.0.254", "10.1.0.64/26", printer}).empty());
-  CHECK(said({"fd00:1::/64", "fd00:1::1", "fd00:1::/80", {}}).empty());
-  CHECK(said({"10.1.0.0", "", "", {}}).contains("invalid CIDR block notation"));
-  CHECK(said({"10.1.0.1/24", "", "", {}}).contains("it should be 10.1.0.0/24"));
-  CHECK(said({"10.1.0.0/24", "10.2.0.1", "", {}}).contains("no matching subnet for gateway 10.2.0.1"));
-  CHECK(said({"10.1.0.0/24", "10.1.0.9", "", printer}).contains("Address already in use"));
-  CHECK(said({"10.1.0.0/24", "", "10.1.0.0/16", {}}).contains("invalid ip-range 10.1.0.0/16"));
-  CHECK(said({"10.2.0.0/24", "", "", printer}).contains("invalid auxiliary address 10.1.0.9"));
+  CHECK(error_of({"10.1.0.0/24", "10.1.0.254", "10.1.0.64/26", printer}).empty());
+  CHECK(error_of({"fd00:1::/64", "fd00:1::1", "fd00:1::/80", {}}).empty());
+  CHECK(error_of({"10.1.0.0", "", "", {}}).contains("invalid CIDR block notation"));
+  CHECK(error_of({"10.1.0.1/24", "", "", {}}).contains("it should be 10.1.0.0/24"));
+  CHECK(error_of({"10.1.0.0/24", "10.2.0.1", "", {}}).contains("no matching subnet for gateway 10.2.0.1"));
+  CHECK(error_of({"10.1.0.0/24", "10.1.0.9", "", printer}).contains("Address already in use"));
+  CHECK(error_of({"10.1.0.0/24", "", "10.1.0.0/16", {}}).contains("invalid ip-range 10.1.0.0/16"));
+  CHECK(error_of({"10.2.0.0/24", "", "", printer}).contains("invalid auxiliary address 10.1.0.9"));
 }
 
 TEST_CASE("a gateway nobody names is the first address that is free") {
-  CHECK(ip_text(*free_gateway({"10.1.0.0/24", "", "", {}})) == "10.1.0.1");
-  CHECK(ip_text(*free_gateway({"10.1.0.0/24", "", "", {{"a", "10.1.0.1"}, {"b", "10.1.0.2"}}})) ==
+  CHECK(format_ip(*default_gateway({"10.1.0.0/24", "", "", {}})) == "10.1.0.1");
+  CHECK(format_ip(*default_gateway({"10.1.0.0/24", "", "", {{"a", "10.1.0.1"}, {"b", "10.1.0.2"}}})) ==
         "10.1.0.3");
-  CHECK_FALSE(free_gateway({"10.1.0.0/32", "", "", {{"a", "10.1.0.0"}}}).has_value());
+  CHECK_FALSE(default_gateway({"10.1.0.0/32", "", "", {{"a", "10.1.0.0"}}}).has_value());
 }
 
 TEST_CASE("a network on a bridge that was there has the bridge's addresses") {
-  const std::vector<std::string> held = {"192.168.1.10/24", "10.9.0.1/16", "fd00:9::5/64"};
-  const auto follow = [&](std::vector<IpamPool> pools, bool six) {
-    follow_bridge(pools, held, six);
+  const std::vector<std::string> assigned = {"192.168.1.10/24", "10.9.0.1/16", "fd00:9::5/64"};
+  const auto adopt = [&](std::vector<IpamPool> pools, bool ipv6) {
+    adopt_bridge_addresses(pools, assigned, ipv6);
     return pools.empty() ? "none" : pools.back().subnet + " " + pools.back().gateway;
   };
-  CHECK(follow({}, false) == "192.168.1.0/24 192.168.1.10");
-  CHECK(follow({}, true) == "fd00:9::/64 fd00:9::5");
-  CHECK(follow({{"10.9.0.0/16", "", "", {}}}, false) == "10.9.0.0/16 10.9.0.1");
-  CHECK(follow({{"192.168.1.0/24", "192.168.1.1", "", {}}}, false) == "192.168.1.0/24 192.168.1.1");
-  CHECK(follow({{"10.7.0.0/24", "", "", {}}}, false) == "10.7.0.0/24 ");
+  CHECK(adopt({}, false) == "192.168.1.0/24 192.168.1.10");
+  CHECK(adopt({}, true) == "fd00:9::/64 fd00:9::5");
+  CHECK(adopt({{"10.9.0.0/16", "", "", {}}}, false) == "10.9.0.0/16 10.9.0.1");
+  CHECK(adopt({{"192.168.1.0/24", "192.168.1.1", "", {}}}, false) == "192.168.1.0/24 192.168.1.1");
+  CHECK(adopt({{"10.7.0.0/24", "", "", {}}}, false) == "10.7.0.0/24 ");
   std::vector<IpamPool> none;
-  follow_bridge(none, {}, false);
+  adopt_bridge_addresses(none, {}, false);
   CHECK(none.empty());
 }
 

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-static std::vector<std::string> words(std::string_view line) {
+static std::vector<std::string> split_fields(std::string_view line) {
   std::vector<std::string> out;
   std::string word;
   for (const char c : std::string(line) + ' ') {
@@ -21,7 +21,7 @@ static std::vector<std::string> words(std::string_view line) {
 ResolvConf parse_resolv_conf(std::string_view text) {
   ResolvConf out;
   for (const auto& line : split(text, '\n')) {
-    auto parts = words(std::string_view(line).substr(0, line.find_first_of("#;")));
+    auto parts = split_fields(std::string_view(line).substr(0, line.find_first_of("#;")));
     if (parts.size() < 2) continue;
     const std::string key = parts[0];
     parts.erase(parts.begin());
@@ -35,37 +35,38 @@ ResolvConf parse_resolv_conf(std::string_view text) {
   return out;
 }
 
-std::vector<std::string> beyond_loopback(const std::vector<std::string>& servers) {
+std::vector<std::string> non_loopback_servers(const std::vector<std::string>& servers) {
   std::vector<std::string> out;
   for (const auto& s : servers)
     if (!s.starts_with("127.") && s != "::1" && !s.starts_with("::1%")) out.push_back(s);
   return out;
 }
 
-Resolver resolver_without_names(const ResolvConf& host, const ResolvWish& daemon,
-                                const ResolvWish& container) {
-  const bool named = !container.servers.empty() || !daemon.servers.empty();
-  return named || host.servers.empty() || !beyond_loopback(host.servers).empty() ? Resolver::kServers
-                                                                                 : Resolver::kForwarder;
+ResolverMode default_bridge_resolver_mode(const ResolvConf& host, const DnsOptions& daemon,
+                                          const DnsOptions& container) {
+  const bool has_servers = !container.servers.empty() || !daemon.servers.empty();
+  return has_servers || host.servers.empty() || !non_loopback_servers(host.servers).empty()
+             ? ResolverMode::kDirect
+             : ResolverMode::kForwarder;
 }
 
-std::string container_resolv_conf(const ResolvConf& host, const ResolvWish& daemon,
-                                  const ResolvWish& container, Resolver resolver) {
-  const auto first_given = [](const auto& a, const auto& b, const auto& c) {
+std::string container_resolv_conf(const ResolvConf& host, const DnsOptions& daemon,
+                                  const DnsOptions& container, ResolverMode resolver) {
+  const auto first_non_empty = [](const auto& a, const auto& b, const auto& c) {
     return !a.empty() ? a : !b.empty() ? b : c;
   };
   std::vector<std::string> servers = {"127.0.0.11"};
-  if (resolver == Resolver::kServers)
-    servers = first_given(container.servers, daemon.servers, beyond_loopback(host.servers));
-  if (resolver == Resolver::kHostNetwork)
-    servers = first_given(container.servers, daemon.servers, host.servers);
+  if (resolver == ResolverMode::kDirect)
+    servers = first_non_empty(container.servers, daemon.servers, non_loopback_servers(host.servers));
+  if (resolver == ResolverMode::kHostNetwork)
+    servers = first_non_empty(container.servers, daemon.servers, host.servers);
   std::string out;
   for (const auto& server : servers) out += "nameserver " + server + "\n";
-  auto search = first_given(container.search, daemon.search, host.search);
+  auto search = first_non_empty(container.search, daemon.search, host.search);
   if (search.size() == 1 && search[0] == ".") search.clear();  // as asked: none
   if (!search.empty()) out += "search " + join(search, " ") + "\n";
-  auto options = first_given(container.options, daemon.options, host.options);
-  if (resolver == Resolver::kNames &&
+  auto options = first_non_empty(container.options, daemon.options, host.options);
+  if (resolver == ResolverMode::kEmbedded &&
       std::ranges::none_of(options, [](const std::string& o) { return o.starts_with("ndots:"); }))
     options.push_back("ndots:0");
   if (!options.empty()) out += "options " + join(options, " ") + "\n";

@@ -16,37 +16,37 @@ TEST_CASE("resolv.conf is read as the resolver reads it") {
 }
 
 TEST_CASE("a server on the host's loopback is none for a container") {
-  CHECK(beyond_loopback({"127.0.0.53", "192.0.2.1", "::1", "fe80::1%eth0"}) ==
+  CHECK(non_loopback_servers({"127.0.0.53", "192.0.2.1", "::1", "fe80::1%eth0"}) ==
         std::vector<std::string>{"192.0.2.1", "fe80::1%eth0"});
 }
 
 TEST_CASE("the container's wish goes before the daemon's, that before the host's") {
   const ResolvConf host{{"127.0.0.53", "192.0.2.1"}, {"host.example"}, {"edns0"}};
-  CHECK(container_resolv_conf(host, {}, {}, Resolver::kServers) ==
+  CHECK(container_resolv_conf(host, {}, {}, ResolverMode::kDirect) ==
         "nameserver 192.0.2.1\nsearch host.example\noptions edns0\n");
-  CHECK(container_resolv_conf(host, {}, {}, Resolver::kNames) ==
+  CHECK(container_resolv_conf(host, {}, {}, ResolverMode::kEmbedded) ==
         "nameserver 127.0.0.11\nsearch host.example\noptions edns0 ndots:0\n");
-  CHECK(container_resolv_conf(host, {{"198.51.100.1"}, {}, {"rotate"}}, {}, Resolver::kServers) ==
+  CHECK(container_resolv_conf(host, {{"198.51.100.1"}, {}, {"rotate"}}, {}, ResolverMode::kDirect) ==
         "nameserver 198.51.100.1\nsearch host.example\noptions rotate\n");
   CHECK(container_resolv_conf(host, {{"198.51.100.1"}, {}, {}},
-                              {{"198.51.100.2"}, {"own.example"}, {"ndots:3"}}, Resolver::kNames) ==
+                              {{"198.51.100.2"}, {"own.example"}, {"ndots:3"}}, ResolverMode::kEmbedded) ==
         "nameserver 127.0.0.11\nsearch own.example\noptions ndots:3\n");
-  CHECK(container_resolv_conf(host, {}, {{}, {"."}, {}}, Resolver::kServers) ==
+  CHECK(container_resolv_conf(host, {}, {{}, {"."}, {}}, ResolverMode::kDirect) ==
         "nameserver 192.0.2.1\noptions edns0\n");
-  CHECK(container_resolv_conf({}, {}, {}, Resolver::kServers).empty());
+  CHECK(container_resolv_conf({}, {}, {}, ResolverMode::kDirect).empty());
 }
 
 TEST_CASE("servers on the host's loopback alone are asked by the engine") {
   const ResolvConf local{{"127.0.0.1", "::1"}, {"host.example"}, {}},
       mixed{{"127.0.0.1", "192.0.2.1"}, {}, {}};
-  CHECK(resolver_without_names(local, {}, {}) == Resolver::kForwarder);
-  CHECK(resolver_without_names(local, {{"192.0.2.1"}, {}, {}}, {}) == Resolver::kServers);
-  CHECK(resolver_without_names(local, {}, {{"127.0.0.1"}, {}, {}}) == Resolver::kServers);
-  CHECK(resolver_without_names(mixed, {}, {}) == Resolver::kServers);
-  CHECK(resolver_without_names({}, {}, {}) == Resolver::kServers);
-  CHECK(container_resolv_conf(local, {}, {}, Resolver::kForwarder) ==
+  CHECK(default_bridge_resolver_mode(local, {}, {}) == ResolverMode::kForwarder);
+  CHECK(default_bridge_resolver_mode(local, {{"192.0.2.1"}, {}, {}}, {}) == ResolverMode::kDirect);
+  CHECK(default_bridge_resolver_mode(local, {}, {{"127.0.0.1"}, {}, {}}) == ResolverMode::kDirect);
+  CHECK(default_bridge_resolver_mode(mixed, {}, {}) == ResolverMode::kDirect);
+  CHECK(default_bridge_resolver_mode({}, {}, {}) == ResolverMode::kDirect);
+  CHECK(container_resolv_conf(local, {}, {}, ResolverMode::kForwarder) ==
         "nameserver 127.0.0.11\nsearch host.example\n");
-  CHECK(container_resolv_conf(local, {}, {}, Resolver::kHostNetwork) ==
+  CHECK(container_resolv_conf(local, {}, {}, ResolverMode::kHostNetwork) ==
         "nameserver 127.0.0.1\nnameserver ::1\nsearch host.example\n");
 }
 

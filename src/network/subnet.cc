@@ -14,25 +14,25 @@ static Bits host_mask(const IpSubnet& s) {
   const int host = s.bits() - s.prefix;
   return host >= 128 ? ~Bits{0} : (Bits{1} << host) - 1;
 }
-IpAddress IpSubnet::first() const { return {base.six, base.value & ~host_mask(*this)}; }
-IpAddress IpSubnet::last() const { return {base.six, base.value | host_mask(*this)}; }
+IpAddress IpSubnet::first() const { return {base.ipv6, base.value & ~host_mask(*this)}; }
+IpAddress IpSubnet::last() const { return {base.ipv6, base.value | host_mask(*this)}; }
 
 std::optional<IpAddress> parse_ip(std::string_view text) {
   std::array<uint8_t, 16> bytes{};
-  const std::string whole(text);
-  const bool six = text.find(':') != std::string_view::npos;
-  if (::inet_pton(six ? AF_INET6 : AF_INET, whole.c_str(), bytes.data()) != 1) return std::nullopt;
-  IpAddress ip{six, 0};
-  for (size_t i = 0; i < (six ? 16u : 4u); ++i) ip.value = ip.value << 8 | bytes[i];
+  const std::string terminated(text);
+  const bool ipv6 = text.find(':') != std::string_view::npos;
+  if (::inet_pton(ipv6 ? AF_INET6 : AF_INET, terminated.c_str(), bytes.data()) != 1) return std::nullopt;
+  IpAddress ip{ipv6, 0};
+  for (size_t i = 0; i < (ipv6 ? 16u : 4u); ++i) ip.value = ip.value << 8 | bytes[i];
   return ip;
 }
 
-std::string ip_text(const IpAddress& ip) {
+std::string format_ip(const IpAddress& ip) {
   std::array<uint8_t, 16> bytes{};
-  const size_t size = ip.six ? 16 : 4;
+  const size_t size = ip.ipv6 ? 16 : 4;
   for (size_t i = 0; i < size; ++i) bytes[size - 1 - i] = static_cast<uint8_t>(ip.value >> (8 * i));
   std::array<char, INET6_ADDRSTRLEN> text{};
-  return ::inet_ntop(ip.six ? AF_INET6 : AF_INET, bytes.data(), text.data(), text.size());
+  return ::inet_ntop(ip.ipv6 ? AF_INET6 : AF_INET, bytes.data(), text.data(), text.size());
 }
 
 std::optional<IpSubnet> parse_subnet(std::string_view text) {
@@ -40,11 +40,11 @@ std::optional<IpSubnet> parse_subnet(std::string_view text) {
   if (slash == std::string_view::npos) return std::nullopt;
   const auto ip = parse_ip(text.substr(0, slash));
   const auto prefix = parse_int(text.substr(slash + 1));
-  if (!ip || !prefix || *prefix < 0 || *prefix > (ip->six ? 128 : 32)) return std::nullopt;
+  if (!ip || !prefix || *prefix < 0 || *prefix > (ip->ipv6 ? 128 : 32)) return std::nullopt;
   return IpSubnet{*ip, static_cast<int>(*prefix)};
 }
 
-std::string subnet_text(const IpSubnet& s) { return ip_text(s.first()) + "/" + std::to_string(s.prefix); }
+std::string format_subnet(const IpSubnet& s) { return format_ip(s.first()) + "/" + std::to_string(s.prefix); }
 
 std::vector<SubnetPool> default_subnet_pools() {
   std::vector<SubnetPool> pools;
@@ -55,20 +55,20 @@ std::vector<SubnetPool> default_subnet_pools() {
   return pools;
 }
 
-std::optional<IpSubnet> free_subnet(const std::vector<SubnetPool>& pools, bool six,
-                                    const std::vector<IpSubnet>& taken) {
+std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,
+                                         const std::vector<IpSubnet>& used) {
   for (const auto& pool : pools) {
-    if (pool.base.base.six != six || pool.prefix < pool.base.prefix || pool.prefix > pool.base.bits())
+    if (pool.base.base.ipv6 != ipv6 || pool.prefix < pool.base.prefix || pool.prefix > pool.base.bits())
       continue;
     IpSubnet candidate{pool.base.first(), pool.prefix};
     while (pool.base.contains(candidate)) {
       const IpSubnet* blocker = nullptr;
-      for (const auto& t : taken)
-        if (candidate.overlaps(t)) blocker = &t;
+      for (const auto& subnet : used)
+        if (candidate.overlaps(subnet)) blocker = &subnet;
       if (!blocker) return candidate;
-      const IpSubnet behind{std::max(blocker->last(), candidate.last()),
-                            pool.prefix};  // every step leaves one of `taken` behind
-      const IpAddress next{six, behind.last().value + 1};
+      const IpSubnet skipped{std::max(blocker->last(), candidate.last()),
+                             pool.prefix};  // every step leaves one of `taken` behind
+      const IpAddress next{ipv6, skipped.last().value + 1};
       if (next <= candidate.base) break;  // past the last address there is
       candidate.base = next;
     }
@@ -76,8 +76,8 @@ std::optional<IpSubnet> free_subnet(const std::vector<SubnetPool>& pools, bool s
   return std::nullopt;
 }
 
-std::optional<IpAddress> free_ip(const IpSubnet& subnet, const IpSubnet& range,
-                                 const std::set<IpAddress>& taken, std::optional<IpAddress> after) {
+std::optional<IpAddress> find_free_ip(const IpSubnet& subnet, const IpSubnet& range,
+                                      const std::set<IpAddress>& used, std::optional<IpAddress> after) {
   IpAddress low = range.first(), high = range.last();
   if (subnet.prefix <
       subnet.bits() - 1) {  // the ends of a subnet belong to nobody (RFC 3021 leaves the pairs)
@@ -87,8 +87,8 @@ std::optional<IpAddress> free_ip(const IpSubnet& subnet, const IpSubnet& range,
   if (high < low) return std::nullopt;
   IpAddress next = low;
   if (after && low <= *after && *after < high) next.value = after->value + 1;
-  for (size_t tries = 0; tries <= taken.size(); ++tries) {
-    if (!taken.contains(next)) return next;
+  for (size_t attempt = 0; attempt <= used.size(); ++attempt) {
+    if (!used.contains(next)) return next;
     if (next == high)
       next = low;
     else

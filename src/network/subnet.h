@@ -11,7 +11,7 @@
 namespace panal {
 
 struct IpAddress {
-  bool six = false;
+  bool ipv6 = false;
   unsigned __int128 value = 0;  // host order
   auto operator<=>(const IpAddress&) const = default;
 };
@@ -19,20 +19,20 @@ struct IpAddress {
 struct IpSubnet {
   IpAddress base;
   int prefix = 32;
-  int bits() const { return base.six ? 128 : 32; }
+  int bits() const { return base.ipv6 ? 128 : 32; }
   IpAddress first() const;
   IpAddress last() const;
-  bool contains(const IpAddress& ip) const { return ip.six == base.six && first() <= ip && ip <= last(); }
-  bool contains(const IpSubnet& o) const { return contains(o.first()) && contains(o.last()); }
-  bool overlaps(const IpSubnet& o) const { return contains(o.first()) || o.contains(first()); }
+  bool contains(const IpAddress& ip) const { return ip.ipv6 == base.ipv6 && first() <= ip && ip <= last(); }
+  bool contains(const IpSubnet& other) const { return contains(other.first()) && contains(other.last()); }
+  bool overlaps(const IpSubnet& other) const { return contains(other.first()) || other.contains(first()); }
 };
 
 std::optional<IpAddress> parse_ip(std::string_view text);
-std::string ip_text(const IpAddress& ip);
+std::string format_ip(const IpAddress& ip);
 /// "10.0.0.5/24", "fd00::1/64"; the host part is kept in `base`.
 std::optional<IpSubnet> parse_subnet(std::string_view text);
 /// The subnet's own spelling, without a host part.
-std::string subnet_text(const IpSubnet& subnet);
+std::string format_subnet(const IpSubnet& subnet);
 
 /// A supply of subnets: those of `prefix` bits inside `base`.
 struct SubnetPool {
@@ -41,11 +41,11 @@ struct SubnetPool {
 };
 std::vector<SubnetPool> default_subnet_pools();
 /// First subnet of that family from `pools` that overlaps none of `taken`.
-std::optional<IpSubnet> free_subnet(const std::vector<SubnetPool>& pools, bool six,
-                                    const std::vector<IpSubnet>& taken);
+std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,
+                                         const std::vector<IpSubnet>& used);
 
 /// Next free address of `range` after `after` (round robin): never in `taken`, nor the ends of `subnet`.
-std::optional<IpAddress> free_ip(const IpSubnet& subnet, const IpSubnet& range,
-                                 const std::set<IpAddress>& taken, std::optional<IpAddress> after);
+std::optional<IpAddress> find_free_ip(const IpSubnet& subnet, const IpSubnet& range,
+                                      const std::set<IpAddress>& used, std::optional<IpAddress> after);
 
 }  // namespace panal

@@ -7,80 +7,81 @@
 
 namespace panal {
 
-static constexpr const char* kWrongListen =
+static constexpr const char* kInvalidListenAddress =
     "listen address must be an IP address or network interface (with optional port number)";
-static constexpr const char* kWrongAdvertised =
+static constexpr const char* kInvalidAdvertiseAddress =
     "advertise address must be a non-zero IP address or network interface (with optional port number)";
 
-static bool is_six(const std::string& address) { return address.find(':') != std::string::npos; }
+static bool is_ipv6_text(const std::string& address) { return address.find(':') != std::string::npos; }
 
 // The address of an interface; empty when there is none of that name.
-static Result<std::string> address_on(const HostAddresses& host, const std::string& interface) {
-  for (const bool six : {false, true}) {
+static Result<std::string> interface_address(const HostAddresses& host, const std::string& interface) {
+  for (const bool ipv6 : {false, true}) {
     std::vector<std::string> found;
     for (const auto& [name, address] : host)
-      if (name == interface && is_six(address) == six) found.push_back(address);
+      if (name == interface && is_ipv6_text(address) == ipv6) found.push_back(address);
     if (found.size() > 1)
-      return fail(Code::kInvalid, "interface " + interface + " has more than one " + (six ? "IPv6" : "IPv4") +
-                                      " address (" + join(found, " and ") + ")");
+      return fail(Code::kInvalid, "interface " + interface + " has more than one " +
+                                      (ipv6 ? "IPv6" : "IPv4") + " address (" + join(found, " and ") + ")");
     if (!found.empty()) return found[0];
   }
   return std::string();
 }
 
-Result<HostPort> listen_address(const HostAddresses& host, const std::string& wanted) {
-  auto given = parse_host_port(wanted, kManagementPort);
-  if (!given) return fail(Code::kInvalid, kWrongListen);
-  TRY(const std::string address, address_on(host, given->host));
-  if (!address.empty()) given->host = address;
-  if (!is_ip(given->host)) return fail(Code::kInvalid, kWrongListen);
-  return *given;
+Result<HostPort> listen_address(const HostAddresses& host, const std::string& requested) {
+  auto parsed = parse_host_port(requested, kManagementPort);
+  if (!parsed) return fail(Code::kInvalid, kInvalidListenAddress);
+  TRY(const std::string address, interface_address(host, parsed->host));
+  if (!address.empty()) parsed->host = address;
+  if (!is_ip(parsed->host)) return fail(Code::kInvalid, kInvalidListenAddress);
+  return *parsed;
 }
 
-Result<std::string> data_path_address(const HostAddresses& host, const std::string& wanted) {
-  if (wanted.empty()) return wanted;
-  TRY(const std::string address, address_on(host, wanted));
+Result<std::string> data_path_address(const HostAddresses& host, const std::string& requested) {
+  if (requested.empty()) return requested;
+  TRY(const std::string address, interface_address(host, requested));
   if (!address.empty()) return address;
-  if (is_ip(wanted) && !is_any_ip(wanted)) return wanted;
+  if (is_ip(requested) && !is_unspecified_ip(requested)) return requested;
   return fail(Code::kInvalid, "data path address must be a non-zero IP address or network interface");
 }
 
 // Docker's words: its client knows them and adds which flag helps.
-static std::string no_single_address(const HostAddresses& addresses) {
+static std::string ambiguous_address_message(const HostAddresses& addresses) {
   if (addresses.empty()) return "could not find the system's IP address";
   const std::string& first = addresses[0].first;
-  const bool same = std::ranges::all_of(addresses, [&](const auto& a) { return a.first == first; });
-  std::string shown;
+  const bool same_interface = std::ranges::all_of(addresses, [&](const auto& a) { return a.first == first; });
+  std::string list;
   for (size_t i = 0; i < addresses.size(); ++i) {
-    if (i > 0) shown += i + 1 == addresses.size() ? " and " : ", ";
-    shown += addresses[i].second;
-    if (!same) shown += " on " + addresses[i].first;
+    if (i > 0) list += i + 1 == addresses.size() ? " and " : ", ";
+    list += addresses[i].second;
+    if (!same_interface) list += " on " + addresses[i].first;
   }
   return "could not choose an IP address to advertise since this system has multiple addresses on " +
-         (same ? "interface " + first : "different interfaces") + " (" + shown + ")";
+         (same_interface ? "interface " + first : "different interfaces") + " (" + list + ")";
 }
 
-static bool is_engines(const std::string& interface, const std::set<std::string>& bridges) {
+static bool is_engine_bridge(const std::string& interface, const std::set<std::string>& bridges) {
   return interface.starts_with("br-") || interface.starts_with("panal") || interface == "docker0" ||
          interface == "docker_gwbridge" || bridges.contains(interface);
 }
 
-Result<HostPort> advertised_address(const HostAddresses& host, const std::string& wanted, uint16_t port,
+Result<HostPort> advertised_address(const HostAddresses& host, const std::string& requested, uint16_t port,
                                     const std::set<std::string>& bridges) {
-  if (!wanted.empty()) {
-    auto given = parse_host_port(wanted, port);
-    if (!given) return fail(Code::kInvalid, kWrongAdvertised);
-    TRY(const std::string address, address_on(host, given->host));
-    if (!address.empty()) given->host = address;
-    if (!is_ip(given->host) || is_any_ip(given->host)) return fail(Code::kInvalid, kWrongAdvertised);
-    return *given;
+  if (!requested.empty()) {
+    auto parsed = parse_host_port(requested, port);
+    if (!parsed) return fail(Code::kInvalid, kInvalidAdvertiseAddress);
+    TRY(const std::string address, interface_address(host, parsed->host));
+    if (!address.empty()) parsed->host = address;
+    if (!is_ip(parsed->host) || is_unspecified_ip(parsed->host))
+      return fail(Code::kInvalid, kInvalidAdvertiseAddress);
+    return *parsed;
   }
   // One of IPv6 counts only on a machine that has no other: it often has several for the same network.
-  HostAddresses four, six;
+  HostAddresses ipv4, ipv6;
   for (const auto& entry : host)
-    if (!is_engines(entry.first, bridges)) (is_six(entry.second) ? six : four).push_back(entry);
-  const HostAddresses& usable = four.empty() ? six : four;
-  if (usable.size() != 1) return fail(Code::kInvalid, no_single_address(usable));
+    if (!is_engine_bridge(entry.first, bridges)) (is_ipv6_text(entry.second) ? ipv6 : ipv4).push_back(entry);
+  const HostAddresses& usable = ipv4.empty() ? ipv6 : ipv4;
+  if (usable.size() != 1) return fail(Code::kInvalid, ambiguous_address_message(usable));
   return HostPort{usable[0].second, port};
 }
 

@@ -13,13 +13,13 @@ namespace panal {
 using HostAddresses = std::vector<std::pair<std::string, std::string>>;
 
 /// "eth0:2377", "0.0.0.0:2377", "[::]:2377".
-Result<HostPort> listen_address(const HostAddresses& host, const std::string& wanted);
+Result<HostPort> listen_address(const HostAddresses& host, const std::string& requested);
 /// "eth0", "192.0.2.1:2377"; without a port `port`. `wanted` empty: the machine's only address. Interfaces of
 /// container engines never count for that: `bridges` are those of this one that have names of their own.
-Result<HostPort> advertised_address(const HostAddresses& host, const std::string& wanted, uint16_t port,
+Result<HostPort> advertised_address(const HostAddresses& host, const std::string& requested, uint16_t port,
                                     const std::set<std::string>& bridges);
 
 /// An interface or an address; empty when none is wanted.
-Result<std::string> data_path_address(const HostAddresses& host, const std::string& wanted);
+Result<std::string> data_path_address(const HostAddresses& host, const std::string& requested);
 
 }  // namespace panal

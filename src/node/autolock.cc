@@ -6,77 +6,78 @@
 
 namespace panal {
 
-static constexpr Duration kTryAgain = 2s, kRenewSoon = 5s;
+static constexpr Duration kAutolockRetryInterval = 2s, kRenewAfterLockDelay = 5s;
 
-static Error is_locked() {
+static Error swarm_locked_error() {
   return {Code::kUnavailable,
           "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm "
           "unlock\" to unlock it."};
 }
 
 std::optional<Error> SwarmNode::lock_error() const {
-  if (!active() || !parts_.vault->locked()) return std::nullopt;
-  return is_locked();
+  if (!is_active() || !deps_.vault->locked()) return std::nullopt;
+  return swarm_locked_error();
 }
 
 // ---- what the managers have agreed on
 
-Result<> SwarmNode::follow_lock(const ClusterSettings& wanted) {
-  if (!parts_.vault->is_news(wanted.unlock_key, wanted.meta.version)) return {};
-  const bool locked_before = parts_.vault->locks(), locks = !wanted.unlock_key.empty();
-  TRYV(parts_.vault->lock_with(wanted.unlock_key, wanted.meta.version));
-  log::info("msg=\"{}\"", locks ? "autolock enabled: this manager will require the unlock key after a restart"
-                                : "autolock disabled: this manager will start without an unlock key");
+Result<> SwarmNode::apply_unlock_key(const ClusterSettings& settings) {
+  if (!deps_.vault->is_newer_unlock_key(settings.unlock_key, settings.meta.version)) return {};
+  const bool was_enabled = deps_.vault->requires_unlock_key(), enabled = !settings.unlock_key.empty();
+  TRYV(deps_.vault->set_unlock_key(settings.unlock_key, settings.meta.version));
+  log::info("msg=\"{}\"", enabled
+                              ? "autolock enabled: this manager will require the unlock key after a restart"
+                              : "autolock disabled: this manager will start without an unlock key");
   if (auto saved = save_identity(); !saved)
     log::warn("msg=\"failed to re-encrypt the node's private key\" error=\"{}\"", saved.error().message);
-  if (locks && !locked_before) {  // whoever could read the disk may have the certificate's key
-    renew_at_ = parts_.loop.wall_now();
-    watch_certificate(kRenewSoon);
+  if (enabled && !was_enabled) {  // whoever could read the disk may have the certificate's key
+    renew_at_ = deps_.loop.wall_now();
+    schedule_renewal_check(kRenewAfterLockDelay);
   }
   return {};
 }
 
-void SwarmNode::keep_lock(const ClusterSettings& wanted) {
+void SwarmNode::reconcile_autolock(const ClusterSettings& settings) {
   if (!manager_) return;  // not for long any more
-  const auto followed = follow_lock(wanted);
-  if (followed || stopping_ || std::exchange(locking_later_, true)) return;
-  log::error("msg=\"failed to apply the new unlock key; retrying\" error=\"{}\"", followed.error().message);
-  scope_.spawn(lock_later());
+  const auto applied = apply_unlock_key(settings);
+  if (applied || stopping_ || std::exchange(retrying_autolock_, true)) return;
+  log::error("msg=\"failed to apply the new unlock key; retrying\" error=\"{}\"", applied.error().message);
+  scope_.spawn(retry_autolock());
 }
 
-Task<void> SwarmNode::lock_later() {
-  do co_await parts_.loop.sleep(kTryAgain);
-  while (manager_ && !stopping_ && !follow_lock(manager_->store().cluster));
-  locking_later_ = false;
+Task<void> SwarmNode::retry_autolock() {
+  do co_await deps_.loop.sleep(kAutolockRetryInterval);
+  while (manager_ && !stopping_ && !apply_unlock_key(manager_->store().cluster));
+  retrying_autolock_ = false;
 }
 
 // ---- after a restart
 
-Task<Result<>> SwarmNode::unlock(std::string given) {
+Task<Result<>> SwarmNode::unlock(std::string input) {
   if (!lock_error()) {
-    if (!manager_) co_return std::unexpected(not_manager());
+    if (!manager_) co_return std::unexpected(not_manager_error());
     co_return fail(Code::kConflict, "swarm is not locked");
   }
   if (busy_)
     co_return fail(Code::kUnavailable,
                    "another swarm init, join, leave or restore is in progress on this node: try again when "
                    "it has finished");
-  CO_TRY(const std::string key, read_unlock_key(given));
-  if (auto unlocked = parts_.vault->unlock(key); !unlocked) {
+  CO_TRY(const std::string key, parse_unlock_key(input));
+  if (auto unlocked = deps_.vault->unlock(key); !unlocked) {
     if (unlocked.error().code != Code::kForbidden) co_return unlocked;
     co_return fail(Code::kInvalid, "swarm could not be unlocked: invalid key provided");
   }
   busy_ = true;
-  co_await stop_parts();
+  co_await stop_components();
   busy_ = false;
   if (stopping_) co_return fail(Code::kUnavailable, "the daemon is shutting down");
-  auto taken = take_up_part();
-  if (!taken) {  // to be tried again
-    parts_.vault->forget();
-    (void)parts_.vault->open();
-    start_worker();
+  auto resumed = resume_membership();
+  if (!resumed) {  // to be tried again
+    deps_.vault->reset();
+    (void)deps_.vault->open();
+    start_agent();
   }
-  co_return taken;
+  co_return resumed;
 }
 
 }  // namespace panal

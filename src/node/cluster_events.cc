@@ -6,87 +6,89 @@ namespace {
 
 using Attributes = std::map<std::string, std::string>;
 
-void note_change(Attributes& a, const std::string& name, std::string_view before, std::string_view now) {
-  if (before == now) return;
-  if (!before.empty()) a[name + ".old"] = before;
-  a[name + ".new"] = now;
+void add_change(Attributes& attributes, const std::string& name, std::string_view before,
+                std::string_view after) {
+  if (before == after) return;
+  if (!before.empty()) attributes[name + ".old"] = before;
+  attributes[name + ".new"] = after;
 }
 
-std::string name_in_events(const Node& n) {
-  return n.spec.name.empty() ? n.description.hostname : n.spec.name;
-}
-std::string name_in_events(const Service& s) { return s.spec.name; }
-std::string name_in_events(const ClusterNetwork& n) { return n.network.name; }
-std::string name_in_events(const SecretObject& s) { return s.name; }
+std::string event_name(const Node& n) { return n.spec.name.empty() ? n.description.hostname : n.spec.name; }
+std::string event_name(const Service& s) { return s.spec.name; }
+std::string event_name(const ClusterNetwork& n) { return n.network.name; }
+std::string event_name(const SecretObject& s) { return s.name; }
 
-void note_changes(Attributes& a, const Node& before, const Node& now) {
+void add_changes(Attributes& attributes, const Node& before, const Node& after) {
   const auto role = [](const Node& n) { return n.raft_id != 0 ? NodeRole::kManager : NodeRole::kWorker; };
   const auto reachability = [](const Node& n) { return n.reachable ? "reachable" : "unreachable"; };
-  note_change(a, "availability", name_of(before.spec.availability), name_of(now.spec.availability));
-  note_change(a, "role", name_of(role(before)), name_of(role(now)));
-  note_change(a, "state", name_of(before.state), name_of(now.state));
-  if (before.raft_id != 0 && now.raft_id != 0)
-    note_change(a, "reachability", reachability(before), reachability(now));
+  add_change(attributes, "availability", name_of(before.spec.availability), name_of(after.spec.availability));
+  add_change(attributes, "role", name_of(role(before)), name_of(role(after)));
+  add_change(attributes, "state", name_of(before.state), name_of(after.state));
+  if (before.raft_id != 0 && after.raft_id != 0)
+    add_change(attributes, "reachability", reachability(before), reachability(after));
 }
 
-void note_changes(Attributes& a, const Service& before, const Service& now) {
+void add_changes(Attributes& attributes, const Service& before, const Service& after) {
   const auto update_state = [](const Service& s) { return s.update ? s.update->state : std::string(); };
-  note_change(a, "image", before.spec.task.container.image, now.spec.task.container.image);
-  if (before.spec.mode == ServiceMode::kReplicated && now.spec.mode == ServiceMode::kReplicated)
-    note_change(a, "replicas", std::to_string(replicas_of(before)), std::to_string(replicas_of(now)));
-  if (now.update) note_change(a, "updatestate", update_state(before), update_state(now));
+  add_change(attributes, "image", before.spec.task.container.image, after.spec.task.container.image);
+  if (before.spec.mode == ServiceMode::kReplicated && after.spec.mode == ServiceMode::kReplicated)
+    add_change(attributes, "replicas", std::to_string(desired_replicas(before)),
+               std::to_string(desired_replicas(after)));
+  if (after.update) add_change(attributes, "updatestate", update_state(before), update_state(after));
 }
 
 template <class T>
-void note_changes(Attributes&, const T&, const T&) {}
+void add_changes(Attributes&, const T&, const T&) {}
 
 template <class T>
-bool is_told(const T&, const T&, const Attributes&) {
+bool should_emit(const T&, const T&, const Attributes&) {
   return true;
 }
 // Its place in the routing mesh is nobody's concern.
-bool is_told(const Node& before, const Node& now, const Attributes& a) {
-  return a.size() > 1 || before.meta.asked != now.meta.asked || before.description != now.description ||
-         before.address != now.address || before.manager_address != now.manager_address ||
-         before.message != now.message;
+bool should_emit(const Node& before, const Node& after, const Attributes& attributes) {
+  return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||
+         before.description != after.description || before.address != after.address ||
+         before.manager_address != after.manager_address || before.message != after.message;
 }
 // What the leader keeps of a rollout with the service, nobody has asked for.
-bool is_told(const Service& before, const Service& now, const Attributes& a) {
-  return a.size() > 1 || before.meta.asked != now.meta.asked || before.ports != now.ports ||
-         before.vips.size() != now.vips.size();
+bool should_emit(const Service& before, const Service& after, const Attributes& attributes) {
+  return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||
+         before.ports != after.ports || before.vips.size() != after.vips.size();
 }
 
 template <class T>
-void tell(const std::map<std::string, T>& table, const Replaced& r, std::vector<EngineEvent>& out) {
-  const auto now = table.find(r.id);
-  const T* before = r.before ? std::get_if<T>(&*r.before) : nullptr;
-  EngineEvent e{.type = std::string(name_of(r.kind)), .id = r.id, .scope = "swarm", .time = r.time};
-  if (now != table.end()) {
-    e.action = before ? "update" : "create";
-    e.attributes["name"] = name_in_events(now->second);
+void append_event(const std::map<std::string, T>& table, const Replaced& change,
+                  std::vector<EngineEvent>& out) {
+  const auto after = table.find(change.id);
+  const T* before = change.before ? std::get_if<T>(&*change.before) : nullptr;
+  EngineEvent event{
+      .type = std::string(name_of(change.kind)), .id = change.id, .scope = "swarm", .time = change.time};
+  if (after != table.end()) {
+    event.action = before ? "update" : "create";
+    event.attributes["name"] = event_name(after->second);
     if (before) {
-      note_changes(e.attributes, *before, now->second);
-      if (!is_told(*before, now->second, e.attributes)) return;
+      add_changes(event.attributes, *before, after->second);
+      if (!should_emit(*before, after->second, event.attributes)) return;
     }
   } else if (before) {
-    e.action = "remove";
-    e.attributes["name"] = name_in_events(*before);
+    event.action = "remove";
+    event.attributes["name"] = event_name(*before);
   } else {
     return;
   }
-  out.push_back(std::move(e));
+  out.push_back(std::move(event));
 }
 
 }  // namespace
 
 std::vector<EngineEvent> cluster_events(const Store& store) {
   std::vector<EngineEvent> out;
-  for (const auto& r : store.replaced) {
-    if (r.kind == Kind::kNode) tell(store.nodes, r, out);
-    if (r.kind == Kind::kService) tell(store.services, r, out);
-    if (r.kind == Kind::kNetwork) tell(store.networks, r, out);
-    if (r.kind == Kind::kSecret) tell(store.secrets, r, out);
-    if (r.kind == Kind::kConfig) tell(store.configs, r, out);
+  for (const auto& change : store.replaced) {
+    if (change.kind == Kind::kNode) append_event(store.nodes, change, out);
+    if (change.kind == Kind::kService) append_event(store.services, change, out);
+    if (change.kind == Kind::kNetwork) append_event(store.networks, change, out);
+    if (change.kind == Kind::kSecret) append_event(store.secrets, change, out);
+    if (change.kind == Kind::kConfig) append_event(store.configs, change, out);
   }
   return out;
 }

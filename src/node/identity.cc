@@ -8,7 +8,7 @@
 
 namespace panal {
 
-static constexpr size_t kMaxFile = 16 << 20;
+static constexpr size_t kMaxIdentityFileBytes = 16 << 20;
 
 template <class A>
 void fields(A& a, SwarmNode::Identity& i) {
@@ -26,47 +26,47 @@ void fields(A& a, SwarmNode::Identity& i) {
 
 // identity.json comes last: without it there is no part in a swarm.
 Result<> SwarmNode::save_identity() {
-  DurableFiles& files = *parts_.files;
-  TRYV(files.make_dirs(parts_.dir));
-  TRY(const std::string pair, write_certificate(*parts_.vault, {certificate_, key_}));
-  TRYV(replace_file(files, parts_.dir + "/certificate.pem", pair));  // in one: they change together
-  TRYV(replace_file(files, parts_.dir + "/ca.pem", ca_));
-  TRYV(replace_file(files, parts_.dir + "/identity.json", to_text(identity_)));
-  on_part();
-  return files.sync_dir(parts_.dir);
+  DurableFiles& files = *deps_.files;
+  TRYV(files.make_dirs(deps_.dir));
+  TRY(const std::string pair, encode_certificate_file(*deps_.vault, {certificate_, key_}));
+  TRYV(replace_file(files, deps_.dir + "/certificate.pem", pair));  // in one: they change together
+  TRYV(replace_file(files, deps_.dir + "/ca.pem", ca_));
+  TRYV(replace_file(files, deps_.dir + "/identity.json", encode_json(identity_)));
+  on_membership_changed();
+  return files.sync_dir(deps_.dir);
 }
 
-Result<> SwarmNode::read_identity() {
-  const auto text = parts_.files->read(parts_.dir + "/identity.json", kMaxFile);
+Result<> SwarmNode::load_identity() {
+  const auto text = deps_.files->read(deps_.dir + "/identity.json", kMaxIdentityFileBytes);
   if (!text) return {};
-  TRY(identity_, from_text<Identity>(*text));
-  return parts_.vault->open();
+  TRY(identity_, decode_json<Identity>(*text));
+  return deps_.vault->open();
 }
 
 // Once the vault is open.
-Result<> SwarmNode::read_own_certificate() {
-  DurableFiles& files = *parts_.files;
-  TRY(const std::string stored, files.read(parts_.dir + "/certificate.pem", kMaxFile));
-  TRY(const std::string ca, files.read(parts_.dir + "/ca.pem", kMaxFile));
-  TRY(const KeyPair pair, read_certificate(*parts_.vault, stored));
+Result<> SwarmNode::load_certificate() {
+  DurableFiles& files = *deps_.files;
+  TRY(const std::string stored, files.read(deps_.dir + "/certificate.pem", kMaxIdentityFileBytes));
+  TRY(const std::string ca, files.read(deps_.dir + "/ca.pem", kMaxIdentityFileBytes));
+  TRY(const KeyPair pair, decode_certificate_file(*deps_.vault, stored));
   TRYV(use_certificate(pair.certificate, pair.key, ca));
   // The certificate decides what this node may be; a change of role that a crash cut short is made again.
-  TRY(const auto subject, parts_.crypto.subject(pair.certificate));
-  const bool manages = subject.role == name_of(NodeRole::kManager) && identity_.raft_id != 0;
-  identity_.role = manages ? NodeRole::kManager : NodeRole::kWorker;
-  if (!manages) identity_.raft_id = 0;
-  if (is_sealed_anew(*parts_.vault, stored)) return {};
+  TRY(const auto subject, deps_.crypto.subject(pair.certificate));
+  const bool is_manager = subject.role == name_of(NodeRole::kManager) && identity_.raft_id != 0;
+  identity_.role = is_manager ? NodeRole::kManager : NodeRole::kWorker;
+  if (!is_manager) identity_.raft_id = 0;
+  if (is_sealed_with_current_key(*deps_.vault, stored)) return {};
   if (auto saved = save_identity(); !saved)
     log::warn("msg=\"failed to encrypt the node's private key\" error=\"{}\"", saved.error().message);
   return {};
 }
 
 // identity.json goes first: a crash in the middle leaves no part in a swarm that cannot be taken up.
-Result<> SwarmNode::forget_files() {
-  DurableFiles& files = *parts_.files;
-  TRYV(files.remove(parts_.dir + "/identity.json"));
-  (void)files.sync_dir(parts_.dir);
-  return files.remove_tree(parts_.dir);
+Result<> SwarmNode::remove_state_files() {
+  DurableFiles& files = *deps_.files;
+  TRYV(files.remove(deps_.dir + "/identity.json"));
+  (void)files.sync_dir(deps_.dir);
+  return files.remove_tree(deps_.dir);
 }
 
 }  // namespace panal

@@ -8,7 +8,7 @@ namespace panal {
 
 void ImageReferences::add(const std::string& reference) {
   if (!seen_.insert(reference).second) return;
-  const auto ref = parse_tagged(reference);
+  const auto ref = parse_tagged_reference(reference);
   if (ref && !ref->digest.empty()) {
     digests_.insert(ref->digest);
     return;
@@ -24,7 +24,7 @@ void ImageReferences::add(const TaskSpec& spec) {
     if (mount.type == "image") add(mount.source);
 }
 
-bool ImageReferences::refer_to(const ImagePeers::Names& image) const {
+bool ImageReferences::matches(const ImagePeers::ImageNames& image) const {
   for (const auto& tag : image.tags)
     if (tags_.contains(tag)) return true;
   for (const auto& digest : image.digests) {
@@ -41,7 +41,7 @@ ImageReferences references_in_use(const Store& store) {
     if (service.previous) references.add(service.previous->task);
   }
   for (const auto& [id, task] : store.tasks)
-    if (!terminal(task.status.state)) references.add(task.spec);
+    if (!is_terminal(task.status.state)) references.add(task.spec);
   return references;
 }
 

@@ -14,7 +14,7 @@ class ImageReferences {
   void add(const std::string& reference);
   /// The task's own image and the images that it mounts.
   void add(const TaskSpec& spec);
-  bool refer_to(const ImagePeers::Names& image) const;
+  bool matches(const ImagePeers::ImageNames& image) const;
 
  private:
   std::set<std::string> seen_;

@@ -7,11 +7,11 @@ namespace panal {
 static std::string digest_of_digit(char digit) { return "sha256:" + std::string(64, digit); }
 
 TEST_CASE("image references: a tag, a digest and an ID prefix each refer to the image") {
-  const ImagePeers::Names image{{digest_of_digit('a'), digest_of_digit('b')}, {"app:latest"}};
+  const ImagePeers::ImageNames image{{digest_of_digit('a'), digest_of_digit('b')}, {"app:latest"}};
   const auto refers = [&](const std::string& text) {
     ImageReferences references;
     references.add(text);
-    return references.refer_to(image);
+    return references.matches(image);
   };
   CHECK(refers("app"));
   CHECK(refers("docker.io/library/app:latest"));
@@ -25,9 +25,9 @@ TEST_CASE("image references: a tag, a digest and an ID prefix each refer to the 
 
 TEST_CASE("image references: specs, previous specs, image mounts and live tasks are in use") {
   test::Cluster c;
-  c.node("a");
-  ServiceSpec spec = c.spec("web", 1);
-  const auto id = c.service(spec);
+  c.add_node("a");
+  ServiceSpec spec = c.make_spec("web", 1);
+  const auto id = c.add_service(spec);
   c.settle();
   for (const char* image : {"image:2", "image:3"}) {
     spec.task.container.image = image;
@@ -36,7 +36,7 @@ TEST_CASE("image references: specs, previous specs, image mounts and live tasks 
     spec.task.container.mounts[0].source = "assets:1";
     c.update(id, spec);
   }
-  const auto in_use = [&](const char* tag) { return references_in_use(c.store).refer_to({{}, {tag}}); };
+  const auto in_use = [&](const char* tag) { return references_in_use(c.store).matches({{}, {tag}}); };
   CHECK(in_use("image:1"));  // its task still runs
 
   c.settle();

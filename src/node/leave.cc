@@ -5,28 +5,28 @@
 
 namespace panal {
 
-static constexpr Duration kLastCall = 25s;  // longer than one question to another manager takes
+static constexpr Duration kAbortRoleChangeTimeout = 25s;  // longer than one question to another manager takes
 
 // A change of role goes on for ever where no leader grants it, as to a node that was removed.
-Task<void> SwarmNode::give_up_change() {
-  gives_up_ = true;
-  const MonoTime limit = parts_.loop.now() + kLastCall;
-  while (changing_role_ && parts_.loop.now() < limit) co_await parts_.loop.sleep(50ms);
-  gives_up_ = false;
+Task<void> SwarmNode::abort_role_change() {
+  aborting_ = true;
+  const MonoTime deadline = deps_.loop.now() + kAbortRoleChangeTimeout;
+  while (changing_role_ && deps_.loop.now() < deadline) co_await deps_.loop.sleep(50ms);
+  aborting_ = false;
 }
 
 Task<Result<>> SwarmNode::leave(bool force) {
-  if (joining_ || !joining_error_.empty()) {  // nothing has come of it yet
-    joining_.reset();
+  if (join_attempt_ || !joining_error_.empty()) {  // nothing has come of it yet
+    join_attempt_.reset();
     joining_error_.clear();
     co_return Result<>{};
   }
-  if (!active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
+  if (!is_active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
   if (lock_error() && !force)
     co_return fail(Code::kUnavailable,
                    "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this "
                    "message.");
-  if (force && !busy_) co_await give_up_change();
+  if (force && !busy_) co_await abort_role_change();
   if (busy_ || changing_role_)
     co_return fail(Code::kUnavailable,
                    "another swarm init, join, leave or restore is in progress on this node: try again when "
@@ -50,33 +50,33 @@ Task<Result<>> SwarmNode::leave(bool force) {
   busy_ = true;
   if (manager_ && manager_->replica().configuration().size() > 1) {
     // A manager that goes by its own will takes its vote along, so that those who stay keep their quorum.
-    const ManagerRequest gone{identity_.raft_id, "", true};
-    bool answered = false;
-    Scope asking;
-    auto ask = [&]() -> Task<void> {
-      auto done = co_await ask_leader("/panal.Join/Manager", to_text(gone));
-      answered = done.has_value();
+    const MemberRequest removal{identity_.raft_id, "", true};
+    bool notified = false;
+    Scope scope;
+    auto notify = [&]() -> Task<void> {
+      auto done = co_await call_leader("/panal.Join/Manager", encode_json(removal));
+      notified = done.has_value();
     };
     if (manager_->replica().leader_id() != 0) {
-      asking.spawn(ask());
-      co_await asking.join();
+      scope.spawn(notify());
+      co_await scope.join();
     }
-    if (!answered) log::warn("msg=\"left the swarm without notifying the other managers\"");
+    if (!notified) log::warn("msg=\"left the swarm without notifying the other managers\"");
   }
-  co_await parts_.executor.retire();
-  co_await stop_parts();
+  co_await deps_.executor.withdraw();
+  co_await stop_components();
   // As in Docker they are killed: nobody waits for their grace periods.
   Scope removals;
   const auto remove = [this](std::string container) -> Task<void> {
-    (void)co_await parts_.executor.remove(std::move(container));
+    (void)co_await deps_.executor.remove(std::move(container));
   };
-  for (const auto& [task, container] : parts_.executor.existing()) removals.spawn(remove(container));
+  for (const auto& [task, container] : deps_.executor.task_containers()) removals.spawn(remove(container));
   co_await removals.join();
-  co_await say_goodbye();
-  parts_.executor.ask_leader = nullptr;
-  co_await parts_.executor.leave();
-  forget_identity();
-  auto removed = forget_files();
+  co_await notify_leave();
+  deps_.executor.call_leader = nullptr;
+  co_await deps_.executor.leave();
+  clear_identity();
+  auto removed = remove_state_files();
   busy_ = false;
   co_return removed;
 }

@@ -10,21 +10,21 @@
 
 namespace panal {
 
-Result<> SwarmNode::choose_addresses(const SwarmInit& wish) {
-  TRY(const HostAddresses host, parts_.host_addresses());
-  TRY(const HostPort listen, listen_address(host, wish.listen));
-  TRY(const HostPort own, advertised_address(host, wish.advertise, listen.port, wish.bridges));
-  TRY(identity_.data_address, data_path_address(host, wish.data_path));
-  identity_.address = own.host;
-  identity_.port = own.port;
+Result<> SwarmNode::choose_addresses(const InitOptions& options) {
+  TRY(const HostAddresses host, deps_.host_addresses());
+  TRY(const HostPort listen, listen_address(host, options.listen));
+  TRY(const HostPort advertised, advertised_address(host, options.advertise, listen.port, options.bridges));
+  TRY(identity_.data_address, data_path_address(host, options.data_path));
+  identity_.address = advertised.host;
+  identity_.port = advertised.port;
   identity_.listen = listen.text();
-  identity_.data_port = wish.data_port;
+  identity_.data_port = options.data_port;
   return {};
 }
 
-Result<> SwarmNode::may_begin_anew() const {
+Result<> SwarmNode::check_can_force_new_cluster() const {
   if (const auto locked = lock_error()) return std::unexpected(*locked);
-  if (active() && identity_.raft_id != 0) return {};
+  if (is_active() && identity_.raft_id != 0) return {};
   return fail(Code::kInvalid, "--force-new-cluster can only be used on a node that is or was a manager");
 }
 
@@ -45,47 +45,47 @@ static Result<ClusterNetwork> make_ingress(const ClusterSettings& settings, cons
   return ingress;
 }
 
-Task<Result<std::string>> SwarmNode::init(SwarmInit wish) {
+Task<Result<std::string>> SwarmNode::init(InitOptions options) {
   if (busy_ || changing_role_)
     co_return fail(Code::kUnavailable,
                    "another swarm init, join, leave or restore is in progress on this node: try again when "
                    "it has finished");
-  if ((active() || joining_) && !wish.force_new_cluster)
+  if ((is_active() || join_attempt_) && !options.force_new_cluster)
     co_return fail(Code::kUnavailable,
                    "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and "
                    "join another one.");
   busy_ = true;
   joining_error_.clear();
-  auto work = [&]() -> Task<Result<>> {
-    if (wish.force_new_cluster) {
-      CO_TRYV(may_begin_anew());
-      co_await stop_parts();
-      CO_TRYV(start_manager(Manager::Start::kForceNew));
+  auto run_steps = [&]() -> Task<Result<>> {
+    if (options.force_new_cluster) {
+      CO_TRYV(check_can_force_new_cluster());
+      co_await stop_components();
+      CO_TRYV(start_manager(Manager::StartMode::kForceNew));
     } else {
-      CO_TRYV(choose_addresses(wish));
-      (void)forget_files();  // what a crash has left of an earlier part
+      CO_TRYV(choose_addresses(options));
+      (void)remove_state_files();  // what a crash has left of an earlier part
       identity_.role = NodeRole::kManager;
-      identity_.node_id = parts_.entropy.swarm_id(), identity_.cluster_id = parts_.entropy.swarm_id();
-      identity_.raft_id = parts_.entropy.number() >> 1 | 1;
-      CO_TRY(const KeyPair ca, parts_.crypto.make_ca(""));
-      CO_TRY(const KeyPair request, parts_.crypto.make_request(""));
-      wish.spec.ca_certificate = ca.certificate, wish.spec.ca_key = ca.key,
-      wish.spec.meta.id = identity_.cluster_id;
+      identity_.node_id = deps_.entropy.swarm_id(), identity_.cluster_id = deps_.entropy.swarm_id();
+      identity_.raft_id = deps_.entropy.number() >> 1 | 1;
+      CO_TRY(const KeyPair ca, deps_.crypto.create_ca(""));
+      CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+      options.spec.ca_certificate = ca.certificate, options.spec.ca_key = ca.key,
+      options.spec.meta.id = identity_.cluster_id;
       CO_TRY(const std::string certificate,
-             parts_.crypto.sign(request.certificate, ca, identity_.node_id, "manager", identity_.cluster_id,
-                                parts_.loop.wall_now(), Duration(wish.spec.cert_expiry_ns)));
-      CO_TRYV(use_certificate(certificate, request.key, ca.certificate));
+             deps_.crypto.sign(csr.certificate, ca, identity_.node_id, "manager", identity_.cluster_id,
+                               deps_.loop.wall_now(), Duration(options.spec.cert_expiry_ns)));
+      CO_TRYV(use_certificate(certificate, csr.key, ca.certificate));
       CO_TRYV(save_identity());
-      CO_TRYV(start_manager(Manager::Start::kBootstrap));
+      CO_TRYV(start_manager(Manager::StartMode::kBootstrap));
       CO_TRYV(start_listening());
     }
-    for (int tries = 0; !manager_->leads() && tries < 100; ++tries)
-      (void)co_await manager_->changed().wait(parts_.loop, 100ms);
-    if (!manager_->leads())
+    for (int attempt = 0; !manager_->is_leader() && attempt < 100; ++attempt)
+      (void)co_await manager_->changed().wait(deps_.loop, 100ms);
+    if (!manager_->is_leader())
       co_return fail(Code::kTimeout, "the new swarm failed to start: check the daemon log");
     Command command;
-    command.time = parts_.loop.wall_now();
-    if (wish.force_new_cluster) {
+    command.time = deps_.loop.wall_now();
+    if (options.force_new_cluster) {
       for (const auto& [id, n] :
            manager_->store().nodes) {  // the other managers are gone: they may join again as new nodes
         if (id == identity_.node_id || n.raft_id == 0) continue;
@@ -95,182 +95,188 @@ Task<Result<std::string>> SwarmNode::init(SwarmInit wish) {
       }
       CO_TRYV(start_listening());
     } else {
-      ClusterSettings settings = wish.spec;
-      CO_TRY(const AuthorityWish authority, co_await check_authority(wish.authority, settings));
-      CO_TRYV(change_authority(settings, authority));
-      settings.worker_secret = parts_.entropy.swarm_id(), settings.manager_secret = parts_.entropy.swarm_id();
-      if (!wish.default_pool.empty()) settings.default_pool = wish.default_pool;
-      settings.subnet_size = wish.subnet_size;
+      ClusterSettings settings = options.spec;
+      CO_TRY(const CaConfig ca_config, co_await validate_ca_config(options.ca_config, settings));
+      CO_TRYV(apply_ca_config(settings, ca_config));
+      settings.worker_secret = deps_.entropy.swarm_id(), settings.manager_secret = deps_.entropy.swarm_id();
+      if (!options.default_pool.empty()) settings.default_pool = options.default_pool;
+      settings.subnet_size = options.subnet_size;
       Node self;
       self.meta.id = identity_.node_id, self.spec.role = NodeRole::kManager,
-      self.spec.availability = wish.availability;
+      self.spec.availability = options.availability;
       self.description = describe(), self.address = identity_.address, self.raft_id = identity_.raft_id;
       self.manager_address = manager_address();
       CO_TRY(const ClusterNetwork ingress,
-             make_ingress(settings, self, parts_.entropy.swarm_id(), parts_.loop.wall_now()));
+             make_ingress(settings, self, deps_.entropy.swarm_id(), deps_.loop.wall_now()));
       command.put(Kind::kCluster, settings);
       command.put(Kind::kNode, self);
       command.put(Kind::kNetwork, ingress);
     }
     CO_TRYV(co_await manager_->propose(std::move(command)));
-    start_worker();
+    start_agent();
     co_return Result<>{};
   };
-  auto done = co_await work();
+  auto done = co_await run_steps();
   busy_ = false;
   if (!done) {
-    if (!wish.force_new_cluster) {
-      co_await stop_parts();
-      forget_identity();
-      (void)forget_files();
+    if (!options.force_new_cluster) {
+      co_await stop_components();
+      clear_identity();
+      (void)remove_state_files();
     }
     co_return std::unexpected(done.error());
   }
   co_return identity_.node_id;
 }
 
-void SwarmNode::serve_joins() {
-  parts_.transport.serve("/panal.Join/Certificate", {"", "worker", "manager"},
-                         [this](Peer p, std::string r) { return on_join(std::move(p), std::move(r)); });
+void SwarmNode::register_rpc_handlers() {
+  deps_.transport.serve("/panal.Join/Certificate", {"", "worker", "manager"},
+                        [this](Peer p, std::string r) { return on_join(std::move(p), std::move(r)); });
   // Also of workers: who was demoted gives up its place.
-  parts_.transport.serve("/panal.Join/Manager", {"worker", "manager"}, [this](Peer p, std::string r) {
+  deps_.transport.serve("/panal.Join/Manager", {"worker", "manager"}, [this](Peer p, std::string r) {
     return on_join_manager(std::move(p), std::move(r));
   });
-  parts_.transport.serve(kLeaveMethod, {"worker", "manager"},
-                         [this](Peer p, std::string) { return on_leave(std::move(p)); });
-  parts_.transport.serve(kNeedsImageMethod, {"worker", "manager"},
-                         [this](Peer, std::string r) { return on_needs_image(std::move(r)); });
-  parts_.transport.serve(kNextImageMethod, {"manager"},
-                         [this](Peer, std::string r) { return on_next_image(std::move(r)); });
-  parts_.transport.serve("/panal.Join/Renew", {"worker", "manager"},
-                         [this](Peer p, std::string r) { return on_renew(std::move(p), std::move(r)); });
+  deps_.transport.serve(kLeaveMethod, {"worker", "manager"},
+                        [this](Peer p, std::string) { return on_leave(std::move(p)); });
+  deps_.transport.serve(kNeedsImageMethod, {"worker", "manager"},
+                        [this](Peer, std::string r) { return on_needs_image(std::move(r)); });
+  deps_.transport.serve(kPrefetchMethod, {"manager"},
+                        [this](Peer, std::string r) { return on_prefetch_image(std::move(r)); });
+  deps_.transport.serve("/panal.Join/Renew", {"worker", "manager"},
+                        [this](Peer p, std::string r) { return on_renew(std::move(p), std::move(r)); });
 }
 
 Task<Result<std::string>> SwarmNode::on_join(Peer peer, std::string bytes) {
   const ManagerPtr manager = manager_;
-  if (!manager) co_return std::unexpected(not_manager());
-  CO_TRY(const auto wish, from_text<JoinRequest>(bytes));
-  if (!wish.certificate.empty()) co_return co_await on_return(manager, wish.certificate, wish.request);
+  if (!manager) co_return std::unexpected(not_manager_error());
+  CO_TRY(const auto request, decode_json<JoinRequest>(bytes));
+  if (!request.certificate.empty())
+    co_return co_await on_expired_renewal(manager, request.certificate, request.csr);
   const auto& cluster = manager->store().cluster;
   NodeRole role;
-  if (!wish.secret.empty() && wish.secret == cluster.manager_secret)
+  if (!request.secret.empty() && request.secret == cluster.manager_secret)
     role = NodeRole::kManager;
-  else if (!wish.secret.empty() && wish.secret == cluster.worker_secret)
+  else if (!request.secret.empty() && request.secret == cluster.worker_secret)
     role = NodeRole::kWorker;
   else
     co_return fail(
         Code::kInvalid,
         "rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster");
   if (role == NodeRole::kManager)
-    CO_TRYV(check_may_manage(manager->store(), "this node", wish.version.empty() ? "0.4.0" : wish.version));
+    CO_TRYV(check_manager_release(manager->store(), "this node",
+                                  request.version.empty() ? "0.4.0" : request.version));
   Node n;
-  n.meta.id = parts_.entropy.swarm_id(), n.spec.role = role;
-  if (!wish.availability.empty() && !from_name(wish.availability, n.spec.availability))
-    co_return fail(Code::kInvalid, "invalid availability " + wish.availability);
-  CO_TRY(const std::string certificate, co_await certify(cluster, wish.request, n.meta.id, role));
+  n.meta.id = deps_.entropy.swarm_id(), n.spec.role = role;
+  if (!request.availability.empty() && !from_name(request.availability, n.spec.availability))
+    co_return fail(Code::kInvalid, "invalid availability " + request.availability);
+  CO_TRY(const std::string certificate, co_await issue_certificate(cluster, request.csr, n.meta.id, role));
   Command command;
-  command.time = parts_.loop.wall_now();
+  command.time = deps_.loop.wall_now();
   command.put(Kind::kNode, n);
   const std::string id = n.meta.id;
   CO_TRYV(co_await manager->propose(std::move(command)));
-  JoinReply reply = reply_for(manager->store(), id, role, certificate);
-  reply.address = peer.address;
-  reply.data_port = identity_.data_port;
-  co_return to_text(reply);
+  JoinResponse response = make_join_response(manager->store(), id, role, certificate);
+  response.address = peer.address;
+  response.data_port = identity_.data_port;
+  co_return encode_json(response);
 }
 
 Task<Result<std::string>> SwarmNode::on_join_manager(Peer peer, std::string bytes) {
   const ManagerPtr manager = manager_;
-  if (!manager) co_return std::unexpected(not_manager());
-  if (!manager->leads()) co_return fail(Code::kUnavailable, "not the leader: " + manager->leader_address());
-  CO_TRY(const auto wish, from_text<ManagerRequest>(bytes));
-  CO_TRYV(
-      co_await manager->seat(peer.node_id, {wish.raft_id, wish.address, raft::Role::kStandby}, wish.remove));
+  if (!manager) co_return std::unexpected(not_manager_error());
+  if (!manager->is_leader())
+    co_return fail(Code::kUnavailable, "not the leader: " + manager->leader_address());
+  CO_TRY(const auto request, decode_json<MemberRequest>(bytes));
+  CO_TRYV(co_await manager->update_member(
+      peer.node_id, {request.raft_id, request.address, raft::Role::kStandby}, request.remove));
   co_return std::string("{}");
 }
 
 Task<Result<std::string>> SwarmNode::on_leave(Peer peer) {
   const ManagerPtr manager = manager_;
-  if (!manager) co_return std::unexpected(not_manager());
-  if (!manager->leads()) co_return fail(Code::kUnavailable, "not the leader: " + manager->leader_address());
-  manager->see_off(peer.node_id);
+  if (!manager) co_return std::unexpected(not_manager_error());
+  if (!manager->is_leader())
+    co_return fail(Code::kUnavailable, "not the leader: " + manager->leader_address());
+  manager->mark_node_left(peer.node_id);
   co_return std::string("{}");
 }
 
 // Only once nothing of the swarm's runs here: the leader starts it elsewhere. Without an answer it misses
 // this node later.
-Task<void> SwarmNode::say_goodbye() {
-  const MonoTime limit = parts_.loop.now() + 2s;
+Task<void> SwarmNode::notify_leave() {
+  const MonoTime deadline = deps_.loop.now() + 2s;
   for (const auto& address : manager_addresses()) {
-    if (parts_.loop.now() >= limit) break;
-    if (co_await parts_.transport.call(address, kLeaveMethod, "", 1s)) break;
+    if (deps_.loop.now() >= deadline) break;
+    if (co_await deps_.transport.call(address, kLeaveMethod, "", 1s)) break;
   }
 }
 
-Task<Result<std::string>> SwarmNode::ask_leader(std::string method, std::string request) {
-  Error last{Code::kUnavailable, "no manager responded"};
+Task<Result<std::string>> SwarmNode::call_leader(std::string method, std::string request) {
+  Error last_error{Code::kUnavailable, "no manager responded"};
   std::string hint;
-  for (int tries = 0; tries < 20 && !gives_up_; ++tries) {
+  for (int attempt = 0; attempt < 20 && !aborting_; ++attempt) {
     auto addresses = manager_addresses();
     if (!hint.empty()) addresses.insert(addresses.begin(), std::exchange(hint, {}));
     size_t refusals = 0;
     for (const auto& address : addresses) {
-      auto reply = co_await parts_.transport.call(address, method, request, 20s);
-      if (reply) co_return reply;
-      last = reply.error();
-      refusals += last.code == Code::kForbidden;
-      if (method == kAttachMethod && last.code != Code::kUnavailable && last.code != Code::kTimeout)
-        co_return std::unexpected(last);  // the leader's word
-      if (last.message.starts_with("not the leader: ")) {
-        hint = last.message.substr(16);
+      auto response = co_await deps_.transport.call(address, method, request, 20s);
+      if (response) co_return response;
+      last_error = response.error();
+      refusals += last_error.code == Code::kForbidden;
+      if (method == kAttachMethod && last_error.code != Code::kUnavailable &&
+          last_error.code != Code::kTimeout)
+        co_return std::unexpected(last_error);  // the leader's word
+      if (last_error.message.starts_with("not the leader: ")) {
+        hint = last_error.message.substr(16);
         if (!hint.empty()) break;
       }
     }
     if (refusals && refusals == addresses.size()) break;  // nobody knows this node any more
     // A new leader names itself for a moment before it can act: only the first hint is followed at once.
-    if (hint.empty() || tries > 0) co_await parts_.loop.sleep(300ms);
+    if (hint.empty() || attempt > 0) co_await deps_.loop.sleep(300ms);
   }
-  co_return std::unexpected(last);
+  co_return std::unexpected(last_error);
 }
 
-Task<Result<>> SwarmNode::take_part(SwarmJoin wish, HostPort address, std::string key, JoinReply joined) {
+Task<Result<>> SwarmNode::complete_join(JoinOptions options, HostPort address, std::string key,
+                                        JoinResponse joined) {
   busy_ = true;
-  (void)forget_files();  // what a crash has left of an earlier part
-  auto work = [&]() -> Task<Result<>> {
+  (void)remove_state_files();  // what a crash has left of an earlier part
+  auto run_steps = [&]() -> Task<Result<>> {
     identity_ = {joined.node_id,
                  joined.cluster_id,
                  address.host,
-                 wish.listen,
-                 joined.role == NodeRole::kManager ? parts_.entropy.number() >> 1 | 1 : 0,
+                 options.listen,
+                 joined.role == NodeRole::kManager ? deps_.entropy.number() >> 1 | 1 : 0,
                  joined.role,
                  joined.managers,
                  address.port,
-                 wish.data_path,
+                 options.data_path,
                  joined.data_port};
     CO_TRYV(use_certificate(joined.certificate, key, joined.ca));
     CO_TRYV(save_identity());
     if (joined.role == NodeRole::kManager) {
-      CO_TRYV(start_manager(Manager::Start::kJoin));
+      CO_TRYV(start_manager(Manager::StartMode::kJoin));
       CO_TRYV(start_listening());
-      ManagerRequest add{identity_.raft_id, manager_address(), false};
-      CO_TRYV(co_await ask_leader("/panal.Join/Manager", to_text(add)));
+      MemberRequest addition{identity_.raft_id, manager_address(), false};
+      CO_TRYV(co_await call_leader("/panal.Join/Manager", encode_json(addition)));
       // "Joined" means that this manager has the swarm's state and votes: the next command may stop the
       // manager that it replaces. What takes longer goes on by itself.
-      const MonoTime limit = parts_.loop.now() + 20s;
-      while (!manager_->votes() && parts_.loop.now() < limit)
-        (void)co_await manager_->changed().wait(parts_.loop, 100ms);
+      const MonoTime deadline = deps_.loop.now() + 20s;
+      while (!manager_->is_voter() && deps_.loop.now() < deadline)
+        (void)co_await manager_->changed().wait(deps_.loop, 100ms);
     } else {
       CO_TRYV(start_listening());
     }
-    start_worker();
+    start_agent();
     co_return Result<>{};
   };
-  auto done = co_await work();
+  auto done = co_await run_steps();
   busy_ = false;
   if (!done) {
-    co_await stop_parts();
-    forget_identity();
-    (void)forget_files();
+    co_await stop_components();
+    clear_identity();
+    (void)remove_state_files();
   }
   co_return done;
 }

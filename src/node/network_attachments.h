@@ -22,12 +22,12 @@ void fields(A& a, AttachRequest& r) {
   a.opt("IPv6Disabled", r.ipv6_disabled);
 }
 
-struct AttachReply {
+struct AttachResponse {
   ClusterNetwork network;
   std::string address;  // CIDR
 };
 template <class A>
-void fields(A& a, AttachReply& r) {
+void fields(A& a, AttachResponse& r) {
   a("Network", r.network), a("Address", r.address);
 }
 

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-struct SwarmInit {
+struct InitOptions {
   std::string listen = "0.0.0.0:2377", advertise, data_path;
   std::set<std::string> bridges;   // of this node's networks
   uint16_t data_port = kDataPort;  // of all nodes
@@ -14,11 +14,11 @@ struct SwarmInit {
   int subnet_size = 24;
   bool force_new_cluster = false;
   ClusterSettings spec;  // name, labels, history...
-  AuthorityWish authority;
+  CaConfig ca_config;
   Availability availability = Availability::kActive;
 };
 
-struct SwarmJoin {
+struct JoinOptions {
   std::string listen = "0.0.0.0:2377", advertise, data_path, token;
   std::set<std::string> bridges;  // of this node's networks
   std::vector<std::string> remotes;

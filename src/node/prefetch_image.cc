@@ -5,32 +5,32 @@
 
 namespace panal {
 
-struct SwarmNode::Ahead {
+struct SwarmNode::Prefetch {
   std::optional<Result<>> done;
   Event changed;
 };
 
-Task<void> SwarmNode::fetch_ahead(std::string image, std::string registry_auth,
-                                  std::shared_ptr<Ahead> ahead) {
-  const auto fetched =
-      co_await parts_.images->ensure(std::move(image), std::move(registry_auth), std::make_shared<Halt>());
-  ahead->done = fetched ? Result<>{} : Result<>(std::unexpected(fetched.error()));
-  ahead->changed.notify(parts_.loop);
+Task<void> SwarmNode::prefetch_image(std::string image, std::string registry_auth,
+                                     std::shared_ptr<Prefetch> prefetch) {
+  const auto fetched = co_await deps_.images->ensure(std::move(image), std::move(registry_auth),
+                                                     std::make_shared<CancelToken>());
+  prefetch->done = fetched ? Result<>{} : Result<>(std::unexpected(fetched.error()));
+  prefetch->changed.notify(deps_.loop);
 }
 
-Task<Result<std::string>> SwarmNode::on_next_image(std::string request) {
-  CO_TRY(const auto wish, from_text<NextImage>(request));
-  if (!parts_.images) co_return std::string("{}");
-  std::shared_ptr<Ahead>& known = ahead_[wish.image];
-  if (!known) {
-    known = std::make_shared<Ahead>();
-    scope_.spawn(fetch_ahead(wish.image, wish.registry_auth, known));
+Task<Result<std::string>> SwarmNode::on_prefetch_image(std::string bytes) {
+  CO_TRY(const auto wanted, decode_json<PrefetchRequest>(bytes));
+  if (!deps_.images) co_return std::string("{}");
+  std::shared_ptr<Prefetch>& entry = prefetches_[wanted.image];
+  if (!entry) {
+    entry = std::make_shared<Prefetch>();
+    scope_.spawn(prefetch_image(wanted.image, wanted.registry_auth, entry));
   }
-  const std::shared_ptr<Ahead> ahead = known;
-  if (!ahead->done) (void)co_await ahead->changed.wait(parts_.loop, 2s);
-  if (!ahead->done) co_return std::string(kStillFetching);
-  ahead_.erase(wish.image);
-  CO_TRYV(*ahead->done);
+  const std::shared_ptr<Prefetch> prefetch = entry;
+  if (!prefetch->done) (void)co_await prefetch->changed.wait(deps_.loop, 2s);
+  if (!prefetch->done) co_return std::string(kStillFetching);
+  prefetches_.erase(wanted.image);
+  CO_TRYV(*prefetch->done);
   co_return std::string("{}");
 }
 

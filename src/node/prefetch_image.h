@@ -4,17 +4,17 @@
 
 namespace panal {
 
-struct NextImage {
+struct PrefetchRequest {
   std::string image, registry_auth;
 };
 template <class A>
-void fields(A& a, NextImage& n) {
+void fields(A& a, PrefetchRequest& n) {
   a("Image", n.image);
   a.opt("RegistryAuth", n.registry_auth);
 }
 
 /// Answered when the image is there, or after a while with kStillFetching.
-constexpr const char* kNextImageMethod = "/panal.Node/NextImage";
+constexpr const char* kPrefetchMethod = "/panal.Node/NextImage";
 constexpr const char* kStillFetching = "still fetching";
 
 }  // namespace panal

@@ -5,30 +5,30 @@
 
 namespace panal {
 
-Task<Result<std::string>> SwarmNode::restore(SwarmInit wish, std::string tables) {
+Task<Result<std::string>> SwarmNode::restore(InitOptions options, std::string tables) {
   if (busy_ || changing_role_)
     co_return fail(Code::kUnavailable,
                    "another swarm init, join, leave or restore is in progress on this node: try again when "
                    "it has finished");
-  if (active() || joining_)
+  if (is_active() || join_attempt_)
     co_return fail(Code::kUnavailable,
                    "This node is already part of a swarm. Use \"docker swarm leave\" to leave it first.");
   Store saved;
-  if (auto read = saved.restore(tables); !read || saved.cluster.meta.id.empty() || saved.index == 0)
+  if (auto restored = saved.restore(tables); !restored || saved.cluster.meta.id.empty() || saved.index == 0)
     co_return fail(Code::kInvalid, "the swarm backup is incomplete or damaged");
   busy_ = true;
-  auto done = co_await begin_from(std::move(wish), std::move(saved), std::move(tables));
+  auto done = co_await restore_from(std::move(options), std::move(saved), std::move(tables));
   busy_ = false;
   if (done) co_return identity_.node_id;
-  co_await stop_parts();
-  forget_identity();
-  (void)forget_files();
+  co_await stop_components();
+  clear_identity();
+  (void)remove_state_files();
   co_return std::unexpected(done.error());
 }
 
 // As what a manager finds after a restart: a snapshot, and no log behind it.
-Result<> SwarmNode::write_state(uint64_t index, std::string tables) {
-  const auto disk = parts_.open_disk(parts_.dir + "/raft", *parts_.vault);
+Result<> SwarmNode::write_raft_snapshot(uint64_t index, std::string tables) {
+  const auto disk = deps_.open_disk(deps_.dir + "/raft", *deps_.vault);
   TRYV(disk->load());
   raft::Snapshot state;
   state.index = state.configuration_index = index;
@@ -39,28 +39,28 @@ Result<> SwarmNode::write_state(uint64_t index, std::string tables) {
   return {};
 }
 
-Task<Result<>> SwarmNode::begin_from(SwarmInit wish, Store saved, std::string tables) {
-  CO_TRYV(choose_addresses(wish));
-  (void)forget_files();  // what a crash has left of an earlier part
+Task<Result<>> SwarmNode::restore_from(InitOptions options, Store saved, std::string tables) {
+  CO_TRYV(choose_addresses(options));
+  (void)remove_state_files();  // what a crash has left of an earlier part
   identity_.role = NodeRole::kManager;
-  identity_.node_id = parts_.entropy.swarm_id();
+  identity_.node_id = deps_.entropy.swarm_id();
   identity_.cluster_id = saved.cluster.meta.id;
-  identity_.raft_id = parts_.entropy.number() >> 1 | 1;
-  CO_TRY(const KeyPair request, parts_.crypto.make_request(""));
+  identity_.raft_id = deps_.entropy.number() >> 1 | 1;
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   CO_TRY(const std::string certificate,
-         co_await certify(saved.cluster, request.certificate, identity_.node_id, NodeRole::kManager));
-  CO_TRYV(use_certificate(certificate, request.key, authorities(saved.cluster)));
+         co_await issue_certificate(saved.cluster, csr.certificate, identity_.node_id, NodeRole::kManager));
+  CO_TRYV(use_certificate(certificate, csr.key, ca_bundle(saved.cluster)));
   CO_TRYV(save_identity());
-  CO_TRYV(write_state(saved.index, std::move(tables)));
-  CO_TRYV(start_manager(Manager::Start::kForceNew));
+  CO_TRYV(write_raft_snapshot(saved.index, std::move(tables)));
+  CO_TRYV(start_manager(Manager::StartMode::kForceNew));
   CO_TRYV(start_listening());
-  for (int tries = 0; !manager_->leads() && tries < 100; ++tries)
-    (void)co_await manager_->changed().wait(parts_.loop, 100ms);
-  if (!manager_->leads())
+  for (int attempt = 0; !manager_->is_leader() && attempt < 100; ++attempt)
+    (void)co_await manager_->changed().wait(deps_.loop, 100ms);
+  if (!manager_->is_leader())
     co_return fail(Code::kTimeout, "the restored swarm failed to start: check the daemon log");
 
   Command command;
-  command.time = parts_.loop.wall_now();
+  command.time = deps_.loop.wall_now();
   for (const auto& [id, node] : manager_->store().nodes) {
     if (node.raft_id == 0 && node.spec.role == NodeRole::kWorker) continue;
     Node other = node;  // managers may join again
@@ -74,14 +74,14 @@ Task<Result<>> SwarmNode::begin_from(SwarmInit wish, Store saved, std::string ta
   Node self;
   self.meta.id = identity_.node_id;
   self.spec.role = NodeRole::kManager;
-  self.spec.availability = wish.availability;
+  self.spec.availability = options.availability;
   self.description = describe();
   self.address = identity_.address;
   self.raft_id = identity_.raft_id;
   self.manager_address = manager_address();
   command.put(Kind::kNode, std::move(self));
   CO_TRYV(co_await manager_->propose(std::move(command)));
-  start_worker();
+  start_agent();
   co_return Result<>{};
 }
 

@@ -11,127 +11,130 @@
 
 namespace panal {
 
-static constexpr Duration kPoll = 200ms, kStep = 500ms, kLongestPause = 30s;
+static constexpr Duration kRotationPollInterval = 200ms, kRotationBackoffStep = 500ms,
+                          kMaxRotationBackoff = 30s;
 
 NodeDescription SwarmNode::describe() const {
-  NodeDescription description = parts_.executor.describe();
+  NodeDescription description = deps_.executor.describe();
   std::vector<std::string> trusted;
-  for (const auto& authority : single_certificates(ca_))
-    if (auto print = parts_.crypto.fingerprint(authority)) trusted.push_back(*print);
-  description.trusts = panal::join(trusted, " ");
-  if (auto issuer = parts_.crypto.issuer(certificate_, ca_))
-    description.issuer = parts_.crypto.fingerprint(*issuer).value_or("");
+  for (const auto& root : split_certificates(ca_))
+    if (auto fingerprint = deps_.crypto.fingerprint(root)) trusted.push_back(*fingerprint);
+  description.trusted_fingerprints = panal::join(trusted, " ");
+  if (auto issuer = deps_.crypto.find_issuer(certificate_, ca_))
+    description.issuer_fingerprint = deps_.crypto.fingerprint(*issuer).value_or("");
   return description;
 }
 
-Task<Result<AuthorityWish>> SwarmNode::check_authority(AuthorityWish given, ClusterSettings settings) {
-  CO_TRY(AuthorityWish wish, check_wish(parts_.crypto, std::move(given), parts_.loop.wall_now()));
-  for (const KeyElsewhere& needed : must_answer(settings, wish)) {
-    Result<HttpAnswer> answer = fail(Code::kInvalid, "no external CA is configured for it");
-    for (const auto& url : urls_for(wish.external, needed.certificate, settings)) {
-      answer = co_await ask_outside({.method = "GET", .url = url, .authorities = needed.certificate});
-      if (answer) break;
+Task<Result<CaConfig>> SwarmNode::validate_ca_config(CaConfig requested, ClusterSettings settings) {
+  CO_TRY(CaConfig config, normalize_ca_config(deps_.crypto, std::move(requested), deps_.loop.wall_now()));
+  for (const ExternalRoot& root : required_external_roots(settings, config)) {
+    Result<HttpResponse> response = fail(Code::kInvalid, "no external CA is configured for it");
+    for (const auto& url : external_ca_urls(config.external, root.certificate, settings)) {
+      response = co_await call_external_ca({.method = "GET", .url = url, .ca_bundle = root.certificate});
+      if (response) break;
     }
-    if (!answer)
+    if (!response)
       co_return fail(Code::kInvalid,
                      "rpc error: code = InvalidArgument desc = there must be at least one valid, reachable "
                      "external CA corresponding to the " +
-                         needed.name + " CA certificate: " + answer.error().message);
+                         root.name + " CA certificate: " + response.error().message);
   }
-  co_return wish;
+  co_return config;
 }
 
-Result<> SwarmNode::change_authority(ClusterSettings& settings, const AuthorityWish& wish) const {
+Result<> SwarmNode::apply_ca_config(ClusterSettings& settings, const CaConfig& config) const {
   const Store& store = manager_->store();
-  if (!wish.external.empty()) TRYV(check_managers_know(store, "external CAs", kRelease5));
-  const bool own = !wish.own.certificate.empty();
-  if (own) TRYV(check_nodes_know(store, "custom root CAs", kRelease5));
+  if (!config.external.empty()) TRYV(check_managers_support(store, "external CAs", kRelease5));
+  const bool has_custom_root = !config.root.certificate.empty();
+  if (has_custom_root) TRYV(check_nodes_support(store, "custom root CAs", kRelease5));
   // Also of a newer node while an older one leads, which does not write down what it says.
-  if (own || wish.fresh)
+  if (has_custom_root || config.generate_root)
     for (const auto& [id, node] : store.nodes)
-      if (const auto& d = node.description; d.trusts.empty() && !d.engine_version.empty())
+      if (const auto& d = node.description; d.trusted_fingerprints.empty() && !d.engine_version.empty())
         return fail(
             Code::kUnsupported,
             "node " + d.hostname + " has not reported support for CA rotation: upgrade all nodes first");
-  return take_wish(parts_.crypto, wish, parts_.entropy.swarm_id(), settings);
+  return update_ca_settings(deps_.crypto, config, deps_.entropy.swarm_id(), settings);
 }
 
 // ---- every node
 
-void SwarmNode::follow_authorities(const std::string& told) {
-  told_authorities_ = told;
-  watch_authorities();
+void SwarmNode::set_desired_trust_bundle(const std::string& bundle) {
+  desired_trust_bundle_ = bundle;
+  schedule_ca_reconcile();
 }
 
-void SwarmNode::watch_authorities() {
-  const bool news = !told_authorities_.empty() && told_authorities_ != ca_;
-  if (stopping_ || authority_timer_ || (!news && single_certificates(ca_).size() < 2)) return;
-  authority_timer_ = parts_.loop.call_after((news ? 50ms : kPoll) + authority_pause_, [this] {
-    authority_timer_.reset();
-    scope_.spawn(tend_authorities());
+void SwarmNode::schedule_ca_reconcile() {
+  const bool bundle_changed = !desired_trust_bundle_.empty() && desired_trust_bundle_ != ca_;
+  if (stopping_ || ca_timer_ || (!bundle_changed && split_certificates(ca_).size() < 2)) return;
+  ca_timer_ = deps_.loop.call_after((bundle_changed ? 50ms : kRotationPollInterval) + ca_backoff_, [this] {
+    ca_timer_.reset();
+    scope_.spawn(reconcile_cas());
   });
 }
 
-Result<> SwarmNode::trust_authorities(const std::string& told) {
-  TRYV(parts_.crypto.issuer(certificate_, told));  // else it waits for a new certificate
-  TRYV(take_certificate(certificate_, key_, told));
-  if (worker_) worker_->greet_again();
+Result<> SwarmNode::update_trust_bundle(const std::string& bundle) {
+  TRYV(deps_.crypto.find_issuer(certificate_, bundle));  // else it waits for a new certificate
+  TRYV(store_certificate(certificate_, key_, bundle));
+  if (agent_) agent_->restart_session();
   return {};
 }
 
 // A full disk, or an external authority that does not answer, is not asked twice a second by every node.
-void SwarmNode::pace_authorities(bool done) {
-  authority_pause_ = done ? 0s : std::min<Duration>(authority_pause_ * 2 + kStep, kLongestPause);
+void SwarmNode::update_ca_backoff(bool succeeded) {
+  ca_backoff_ =
+      succeeded ? 0s : std::min<Duration>(ca_backoff_ * 2 + kRotationBackoffStep, kMaxRotationBackoff);
 }
 
-Task<void> SwarmNode::tend_authorities() {
-  const bool free = !busy_ && !changing_role_;
-  if (free && !told_authorities_.empty() && told_authorities_ != ca_) {
-    const auto taken = trust_authorities(told_authorities_);
-    if (!taken) log::warn("msg=\"failed to update trusted CAs\" error=\"{}\"", taken.error().message);
-    pace_authorities(taken.has_value());
+Task<void> SwarmNode::reconcile_cas() {
+  const bool is_idle = !busy_ && !changing_role_;
+  if (is_idle && !desired_trust_bundle_.empty() && desired_trust_bundle_ != ca_) {
+    const auto updated = update_trust_bundle(desired_trust_bundle_);
+    if (!updated) log::warn("msg=\"failed to update trusted CAs\" error=\"{}\"", updated.error().message);
+    update_ca_backoff(updated.has_value());
   }
-  if (const auto issuer = parts_.crypto.issuer(certificate_, ca_);
-      free && issuer && !ca_.starts_with(*issuer)) {
+  if (const auto issuer = deps_.crypto.find_issuer(certificate_, ca_);
+      is_idle && issuer && !ca_.starts_with(*issuer)) {
     changing_role_ = true;
     const std::string before = certificate_;
-    co_await renew_in_time();
-    pace_authorities(certificate_ != before);
-    if (worker_) worker_->greet_again();
+    co_await renew_current_certificate();
+    update_ca_backoff(certificate_ != before);
+    if (agent_) agent_->restart_session();
   }
-  if (const ManagerPtr manager = manager_; manager && manager->leads())
-    if (auto moved = co_await move_authority(manager); !moved)
-      log::warn("msg=\"failed to advance the root CA rotation\" error=\"{}\"", moved.error().message);
-  watch_authorities();
+  if (const ManagerPtr manager = manager_; manager && manager->is_leader())
+    if (auto advanced = co_await advance_root_rotation(manager); !advanced)
+      log::warn("msg=\"failed to advance the root CA rotation\" error=\"{}\"", advanced.error().message);
+  schedule_ca_reconcile();
 }
 
 // ---- the leader
 
-Task<Result<>> SwarmNode::move_authority(ManagerPtr manager) {
+Task<Result<>> SwarmNode::advance_root_rotation(ManagerPtr manager) {
   ClusterSettings next = manager->store().cluster;
-  const bool begins = !next.next_ca_certificate.empty();
-  if (!begins && next.last_ca_certificate.empty()) co_return Result<>{};
-  CO_TRY(const std::string wanted,
-         parts_.crypto.fingerprint(begins ? next.next_ca_certificate : next.ca_certificate));
+  const bool is_distributing = !next.next_ca_certificate.empty();
+  if (!is_distributing && next.previous_ca_certificate.empty()) co_return Result<>{};
+  CO_TRY(const std::string target,
+         deps_.crypto.fingerprint(is_distributing ? next.next_ca_certificate : next.ca_certificate));
   // A node names first whom it takes for the one that signs. What it said while another one signed does not
   // count: on the way back to that one it would pass for news, though the node may have renewed since.
-  CO_TRY(const std::string signs, parts_.crypto.fingerprint(next.ca_certificate));
-  const bool all = std::ranges::all_of(manager->store().nodes, [&](const auto& entry) {
+  CO_TRY(const std::string signer, deps_.crypto.fingerprint(next.ca_certificate));
+  const bool all_nodes_ready = std::ranges::all_of(manager->store().nodes, [&](const auto& entry) {
     const NodeDescription& d = entry.second.description;
-    return d.trusts.starts_with(signs) && (begins ? d.trusts.contains(wanted) : d.issuer == wanted);
+    return d.trusted_fingerprints.starts_with(signer) &&
+           (is_distributing ? d.trusted_fingerprints.contains(target) : d.issuer_fingerprint == target);
   });
-  if (!all) co_return Result<>{};
-  if (begins)
-    let_next_sign(next);
+  if (!all_nodes_ready) co_return Result<>{};
+  if (is_distributing)
+    promote_next_root(next);
   else
-    next.last_ca_certificate.clear();
+    next.previous_ca_certificate.clear();
   Command command;
-  command.time = parts_.loop.wall_now();
+  command.time = deps_.loop.wall_now();
   const uint64_t version = next.meta.version;
   command.put(Kind::kCluster, std::move(next), version);
   CO_TRYV(co_await manager->propose(std::move(command)));
-  log::info("msg=\"{}\"", begins ? "root CA rotation: the new CA now signs certificates"
-                                 : "root CA rotation complete: the old CA is no longer trusted");
+  log::info("msg=\"{}\"", is_distributing ? "root CA rotation: the new CA now signs certificates"
+                                          : "root CA rotation complete: the old CA is no longer trusted");
   co_return Result<>{};
 }
 

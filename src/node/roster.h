@@ -15,12 +15,12 @@ class SwarmRoster final : public Roster {
   /// `manager`: this node's, null while it is none.
   explicit SwarmRoster(std::function<ManagerPtr()> manager) : manager_(std::move(manager)) {}
   /// Whether anybody came, went or changed the role.
-  bool take(const Assignments& told);
-  void forget();
+  bool update(const Assignments& assignments);
+  void clear();
   std::string role_of(const Peer& peer, const std::string& method) const override;
   /// By a manager without a leader: nobody else's certificate can be renewed before there is one, and it may
   /// take this very node's vote.
-  bool forgives_ended() const override;
+  bool accepts_expired_certificates() const override;
 
  private:
   std::function<ManagerPtr()> manager_;

@@ -9,9 +9,9 @@ namespace panal {
 // A tick is the time between two heartbeats. Docker's lasts a second.
 const std::map<std::string, RaftSetting>& raft_settings() {
   static const std::map<std::string, RaftSetting> kSettings = {
-      {"SnapshotInterval", {raft::Retention{}.snapshot_every, &ClusterSettings::snapshot_every}},
+      {"SnapshotInterval", {raft::Retention{}.snapshot_every, &ClusterSettings::snapshot_interval}},
       {"KeepOldSnapshots", {0}},
-      {"LogEntriesForSlowFollowers", {raft::Retention{}.trailing, &ClusterSettings::trailing}},
+      {"LogEntriesForSlowFollowers", {raft::Retention{}.trailing, &ClusterSettings::trailing_entries}},
       {"ElectionTick", {kElectionMs / kHeartbeatMs}},
       {"HeartbeatTick", {1}}};
   return kSettings;
@@ -20,8 +20,8 @@ const std::map<std::string, RaftSetting>& raft_settings() {
 static Json raft_json(const ClusterSettings& cluster) {
   JsonObject out;
   for (const auto& [name, setting] : raft_settings()) {
-    const uint32_t wished = setting.wished ? cluster.*setting.wished : 0;
-    out[name] = wished ? int64_t{wished} : setting.value;
+    const uint32_t configured = setting.field ? cluster.*setting.field : 0;
+    out[name] = configured ? int64_t{configured} : setting.value;
   }
   for (const auto& [name, value] : cluster.raft_hints) out[name] = value;
   return out;
@@ -35,7 +35,7 @@ static Json task_defaults(const ClusterSettings& cluster) {
 
 std::string swarm_state(const SwarmNode* swarm) {
   if (!swarm) return "inactive";
-  if (!swarm->active()) return swarm->joining_state();
+  if (!swarm->is_active()) return swarm->joining_state();
   if (swarm->lock_error()) return "locked";
   return swarm->manager() ? "active/manager" : "active/worker";
 }
@@ -43,16 +43,16 @@ std::string swarm_state(const SwarmNode* swarm) {
 Json tls_info(const SwarmNode& swarm) {
   JsonObject out{{"TrustRoot", swarm.manager()->store().cluster.ca_certificate}};
   if (const auto issuer = swarm.issuer())
-    out["CertIssuerSubject"] = base64(issuer->subject),
-    out["CertIssuerPublicKey"] = base64(issuer->public_key);
+    out["CertIssuerSubject"] = base64_encode(issuer->subject),
+    out["CertIssuerPublicKey"] = base64_encode(issuer->public_key);
   return out;
 }
 
-static std::string error_of(const SwarmNode& swarm) {
+static std::string swarm_error(const SwarmNode& swarm) {
   if (const auto locked = swarm.lock_error()) return locked->message;
-  const std::string why = swarm.worker_error();
+  const std::string reason = swarm.agent_error();
   const ManagerPtr& m = swarm.manager();
-  return !why.empty() && m && m->leader_address().empty() ? m->no_quorum_reason() : why;
+  return !reason.empty() && m && m->leader_address().empty() ? m->no_quorum_reason() : reason;
 }
 
 static size_t count_managers(const Store& store) {
@@ -79,7 +79,7 @@ std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
 }
 
 Json swarm_info(const SwarmNode* swarm) {
-  if (!swarm || !swarm->active())
+  if (!swarm || !swarm->is_active())
     return JsonObject{{"NodeID", ""},
                       {"NodeAddr", ""},
                       {"LocalNodeState", swarm ? swarm->joining_state() : "inactive"},
@@ -94,7 +94,7 @@ Json swarm_info(const SwarmNode* swarm) {
                  {"NodeAddr", swarm->address()},
                  {"LocalNodeState", locked ? "locked" : "active"},
                  {"ControlAvailable", swarm->manager() != nullptr},
-                 {"Error", error_of(*swarm)},
+                 {"Error", swarm_error(*swarm)},
                  {"RemoteManagers", remotes}};
   if (const ManagerPtr& m = swarm->manager()) {
     const Store& s = m->store();
@@ -119,7 +119,7 @@ Json swarm_info(const SwarmNode* swarm) {
                     {"EncryptionConfig", JsonObject{{"AutoLockManagers", !s.cluster.unlock_key.empty()}}}}},
         {"TLSInfo", tls_info(*swarm)},
         {"RootRotationInProgress",
-         !s.cluster.next_ca_certificate.empty() || !s.cluster.last_ca_certificate.empty()},
+         !s.cluster.next_ca_certificate.empty() || !s.cluster.previous_ca_certificate.empty()},
         {"DefaultAddrPool", to_json(s.cluster.default_pool)},
         {"SubnetSize", s.cluster.subnet_size},
         {"DataPathPort", swarm->data_port()}};

@@ -26,7 +26,7 @@ struct ClusterSettings;
 struct RaftSetting {
   int64_t value = 0;  // the default
   // Where a user's value is stored; 0 there means the default. Null: the setting has no effect on Panal.
-  uint32_t ClusterSettings::* wished = nullptr;
+  uint32_t ClusterSettings::* field = nullptr;
 };
 const std::map<std::string, RaftSetting>& raft_settings();
 

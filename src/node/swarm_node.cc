@@ -15,70 +15,70 @@ static constexpr size_t kMaxTables = 256 << 20;
 
 std::string SwarmNode::join_token(NodeRole role) const {
   if (!manager_) return {};
-  const auto& c = manager_->store().cluster;
-  auto fingerprint = parts_.crypto.fingerprint(c.ca_certificate);
-  return fingerprint
-             ? make_join_token(*fingerprint, role == NodeRole::kManager ? c.manager_secret : c.worker_secret)
-             : "";
+  const auto& cluster = manager_->store().cluster;
+  auto fingerprint = deps_.crypto.fingerprint(cluster.ca_certificate);
+  return fingerprint ? make_join_token(*fingerprint, role == NodeRole::kManager ? cluster.manager_secret
+                                                                                : cluster.worker_secret)
+                     : "";
 }
 
 Result<> SwarmNode::start_listening() {
-  if (!serving_) {
-    serving_ = true;
-    parts_.transport.follow(roster_);
-    if (parts_.images) {
-      parts_.images->needed = [this](std::string node_id, ImagePeers::Names names) {
-        return needs_image(std::move(node_id), std::move(names));
+  if (!handlers_registered_) {
+    handlers_registered_ = true;
+    deps_.transport.set_roster(roster_);
+    if (deps_.images) {
+      deps_.images->authorize_worker = [this](std::string node_id, ImagePeers::ImageNames names) {
+        return check_node_needs_image(std::move(node_id), std::move(names));
       };
-      parts_.images->serve();
+      deps_.images->serve();
     }
-    serve_joins();
+    register_rpc_handlers();
   }
   if (listening_as_ == identity_.role) return {};
-  parts_.transport.stop_listening();
+  deps_.transport.stop_listening();
   listening_as_.reset();
-  const auto given = parse_host_port(identity_.listen, kManagementPort);
-  HostPort listen = given.value_or(HostPort{"0.0.0.0", kManagementPort});
-  const bool six = identity_.address.find(':') != std::string::npos;
-  if (six && is_any_ip(listen.host)) listen.host = "::";  // both families
-  TRYV(parts_.transport.listen(listen.host, kPeerPort));
-  if (identity_.role == NodeRole::kManager) TRYV(parts_.transport.listen(listen.host, listen.port));
+  const auto configured = parse_host_port(identity_.listen, kManagementPort);
+  HostPort listen = configured.value_or(HostPort{"0.0.0.0", kManagementPort});
+  const bool is_ipv6 = identity_.address.find(':') != std::string::npos;
+  if (is_ipv6 && is_unspecified_ip(listen.host)) listen.host = "::";  // both families
+  TRYV(deps_.transport.listen(listen.host, kPeerPort));
+  if (identity_.role == NodeRole::kManager) TRYV(deps_.transport.listen(listen.host, listen.port));
   listening_as_ = identity_.role;
   return {};
 }
 
-Result<> SwarmNode::start_manager(Manager::Start how) {
+Result<> SwarmNode::start_manager(Manager::StartMode mode) {
   raft::Settings settings;
   settings.id = identity_.raft_id, settings.address = manager_address();
-  settings.seed = static_cast<uint32_t>(parts_.entropy.number());
+  settings.seed = static_cast<uint32_t>(deps_.entropy.number());
   settings.election_ms = kElectionMs;
   settings.heartbeat_ms = kHeartbeatMs;
-  const auto make = parts_.make_core;
-  Manager::Parts parts{parts_.loop,
-                       parts_.entropy,
-                       parts_.transport,
-                       parts_.open_disk(parts_.dir + "/raft", *parts_.vault),
-                       [make, settings] { return make(settings); },
-                       identity_.raft_id,
-                       identity_.node_id,
-                       settings.address,
-                       parts_.retention,
-                       parts_.few_nodes};
+  const auto make_core = deps_.make_core;
+  Manager::Deps parts{deps_.loop,
+                      deps_.entropy,
+                      deps_.transport,
+                      deps_.open_disk(deps_.dir + "/raft", *deps_.vault),
+                      [make_core, settings] { return make_core(settings); },
+                      identity_.raft_id,
+                      identity_.node_id,
+                      settings.address,
+                      deps_.retention,
+                      deps_.heartbeat_scale_nodes};
   parts.address_of = [this](const Peer& peer) {
     for (const auto& [id, address] : identity_.managers)
       if (id == peer.node_id) return address;
     return HostPort{peer.address, kManagementPort}.text();
   };
-  parts.digest_of = digest_of;
+  parts.resolve_digest = resolve_digest;
   manager_ = std::make_shared<Manager>(std::move(parts));
   manager_->on_applied = [this](const Store& store) {
-    keep_lock(store.cluster);
+    reconcile_autolock(store.cluster);
     if (on_applied) on_applied(store);
   };
   manager_->on_command = [this](const Store& store, const Command* command) {
     if (on_command) on_command(store, command);
   };
-  auto started = manager_->start(how);
+  auto started = manager_->start(mode);
   if (!started) manager_.reset();
   return started;
 }
@@ -95,70 +95,71 @@ std::vector<std::string> SwarmNode::manager_addresses() const {
   return out;
 }
 
-void SwarmNode::start_worker() {
-  parts_.executor.set_node(identity_.node_id,
-                           identity_.data_address.empty() ? identity_.address : identity_.data_address,
-                           identity_.data_port);
-  parts_.executor.ask_leader = [this](std::string method, std::string request) {
-    return ask_leader(std::move(method), std::move(request));
+void SwarmNode::start_agent() {
+  deps_.executor.set_node(identity_.node_id,
+                          identity_.data_address.empty() ? identity_.address : identity_.data_address,
+                          identity_.data_port);
+  deps_.executor.call_leader = [this](std::string method, std::string request) {
+    return call_leader(std::move(method), std::move(request));
   };
-  Worker::Parts parts{parts_.loop,
-                      parts_.transport,
-                      parts_.executor,
-                      identity_.node_id,
-                      identity_.address,
-                      [this] { return manager_addresses(); },
-                      [this](const Assignments& a) { on_assignments(a); },
-                      [this] {
-                        return manager_ ? std::pair{manager_address(), identity_.raft_id}
-                                        : std::pair{std::string(), uint64_t{0}};
-                      }};
+  Agent::Deps parts{deps_.loop,
+                    deps_.transport,
+                    deps_.executor,
+                    identity_.node_id,
+                    identity_.address,
+                    [this] { return manager_addresses(); },
+                    [this](const Assignments& a) { on_assignments(a); },
+                    [this] {
+                      return manager_ ? std::pair{manager_address(), identity_.raft_id}
+                                      : std::pair{std::string(), uint64_t{0}};
+                    }};
   parts.data_address = identity_.data_address;
   parts.describe = [this] { return describe(); };
-  watch_authorities();
-  parts.on_programmed = [this](const Assignments& a) { keep_tables(a); };
-  if (auto text = parts_.files->read(tables_file(), kMaxTables)) {
-    if (auto last = decode_assignments(*text)) {
-      know_nodes(*last);
-      parts.last = std::move(*last);
+  schedule_ca_reconcile();
+  parts.on_tables_applied = [this](const Assignments& a) { save_network_tables(a); };
+  if (auto text = deps_.files->read(tables_file(), kMaxTables)) {
+    if (auto saved = decode_assignments(*text)) {
+      update_roster(*saved);
+      parts.saved_assignments = std::move(*saved);
     } else {
-      log::warn("msg=\"failed to load the saved network assignments\" error=\"{}\"", last.error().message);
+      log::warn("msg=\"failed to load the saved network assignments\" error=\"{}\"", saved.error().message);
     }
   }
-  worker_ = std::make_unique<Worker>(std::move(parts));
-  worker_->start();
+  agent_ = std::make_unique<Agent>(std::move(parts));
+  agent_->start();
 }
 
 Task<Result<>> SwarmNode::resume() {
-  CO_TRYV(read_identity());
-  if (!active()) co_return Result<>{};
-  if (!lock_error()) co_return take_up_part();
+  CO_TRYV(load_identity());
+  if (!is_active()) co_return Result<>{};
+  if (!lock_error()) co_return resume_membership();
   log::warn("msg=\"the swarm is locked; run docker swarm unlock to start this manager\"");
-  start_worker();  // the last tables serve what runs
+  start_agent();  // the last tables serve what runs
   co_return Result<>{};
 }
 
-Result<> SwarmNode::take_up_part() {
-  TRYV(read_own_certificate());
-  if (identity_.role == NodeRole::kWorker && parts_.vault->locks()) TRYV(parts_.vault->lock_with("", 0));
+Result<> SwarmNode::resume_membership() {
+  TRYV(load_certificate());
+  if (identity_.role == NodeRole::kWorker && deps_.vault->requires_unlock_key())
+    TRYV(deps_.vault->set_unlock_key("", 0));
   // A full disk, mostly: the engine comes up, so that room can be made.
   if (identity_.role == NodeRole::kManager)
-    if (auto started = start_manager(Manager::Start::kRestart); !started) {
+    if (auto started = start_manager(Manager::StartMode::kRestart); !started) {
       manager_error_ = started.error().message;
       log::error("msg=\"failed to start the swarm manager; retrying\" error=\"{}\"", manager_error_);
-      scope_.spawn(start_manager_later());
+      scope_.spawn(retry_start_manager());
     }
   TRYV(start_listening());
-  start_worker();
-  parts_.vault->retire();
+  start_agent();
+  deps_.vault->remove_unused_keys();
   return {};
 }
 
-Task<void> SwarmNode::start_manager_later() {
+Task<void> SwarmNode::retry_start_manager() {
   while (!manager_error_.empty() && !stopping_) {
-    co_await parts_.loop.sleep(2s);
+    co_await deps_.loop.sleep(2s);
     if (manager_error_.empty() || busy_ || stopping_) continue;
-    if (auto started = start_manager(Manager::Start::kRestart); !started) {
+    if (auto started = start_manager(Manager::StartMode::kRestart); !started) {
       manager_error_ = started.error().message;
       continue;
     }
@@ -167,12 +168,12 @@ Task<void> SwarmNode::start_manager_later() {
   }
 }
 
-Error SwarmNode::not_manager() const {
+Error SwarmNode::not_manager_error() const {
   if (const auto locked = lock_error()) return *locked;
   if (!manager_error_.empty())
     return {Code::kUnavailable,
             "The swarm manager on this node failed to start and is retrying: " + manager_error_};
-  if (!active())
+  if (!is_active())
     return {Code::kUnavailable,
             "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
             "this node to swarm and try again."};
@@ -181,13 +182,13 @@ Error SwarmNode::not_manager() const {
           "Please run this command on a manager node or promote the current node to a manager."};
 }
 
-Task<void> SwarmNode::stop_parts() {
-  if (worker_) {
-    worker_->shutdown();
-    co_await worker_->join();
-    worker_.reset();
-    tables_.reset();
-    while (writing_tables_) co_await parts_.loop.sleep(10ms);  // its folder may go next
+Task<void> SwarmNode::stop_components() {
+  if (agent_) {
+    agent_->shutdown();
+    co_await agent_->join();
+    agent_.reset();
+    unsaved_tables_.reset();
+    while (writing_tables_) co_await deps_.loop.sleep(10ms);  // its folder may go next
   }
   co_await stop_manager();
 }
@@ -204,18 +205,18 @@ Task<void> SwarmNode::stop_manager() {
 void SwarmNode::shutdown() {
   stopping_ = true;
   manager_error_.clear();
-  joining_.reset();
-  for (auto* timer : {&renewal_timer_, &authority_timer_, &next_look_})
-    if (*timer) parts_.loop.cancel(*std::exchange(*timer, std::nullopt));
+  join_attempt_.reset();
+  for (auto* timer : {&renewal_timer_, &ca_timer_, &reauthorize_timer_})
+    if (*timer) deps_.loop.cancel(*std::exchange(*timer, std::nullopt));
   // The manager ends with the process: if it leads, it still writes down what its node says last.
-  if (worker_) worker_->shutdown(true);
+  if (agent_) agent_->shutdown(true);
 }
 
-Task<void> SwarmNode::ended() {
+Task<void> SwarmNode::wait_stopped() {
   co_await scope_.join();
   // What was under way may have started another one.
-  if (worker_) worker_->shutdown(true);
-  if (worker_) co_await worker_->join();
+  if (agent_) agent_->shutdown(true);
+  if (agent_) co_await agent_->join();
   if (manager_) manager_->shutdown();
   if (manager_) co_await manager_->join();
 }

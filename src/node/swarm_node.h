@@ -17,11 +17,11 @@
 
 namespace panal {
 
-struct JoinReply;
+struct JoinResponse;
 
 class SwarmNode {
  public:
-  struct Parts {
+  struct Deps {
     Loop& loop;
     Entropy& entropy;
     Transport& transport;
@@ -36,21 +36,21 @@ class SwarmNode {
     std::string dir;
     std::unique_ptr<Vault> vault;  // of `dir`
     raft::Retention retention{};
-    size_t few_nodes = 60;  // up to so many, signs of life come at their usual pace
+    size_t heartbeat_scale_nodes = 60;  // up to so many, signs of life come at their usual pace
   };
-  explicit SwarmNode(Parts parts) : parts_(std::move(parts)) {}
+  explicit SwarmNode(Deps parts) : deps_(std::move(parts)) {}
 
   /// At daemon start: takes up the part this node had.
   Task<Result<>> resume();
-  Task<Result<std::string>> init(SwarmInit wish);
+  Task<Result<std::string>> init(InitOptions options);
   /// `tables`: Store::snapshot() of the swarm that was. The id of this node.
-  Task<Result<std::string>> restore(SwarmInit wish, std::string tables);
+  Task<Result<std::string>> restore(InitOptions options, std::string tables);
   /// Where no manager answers in time it fails, and goes on trying.
-  Task<Result<>> join(SwarmJoin wish);
+  Task<Result<>> join(JoinOptions options);
   /// While there is no part yet: "inactive", "pending" while it tries to join, "error" when that has failed
   /// since.
   std::string joining_state() const {
-    return joining_ ? "pending" : joining_error_.empty() ? "inactive" : "error";
+    return join_attempt_ ? "pending" : joining_error_.empty() ? "inactive" : "error";
   }
   const std::string& joining_error() const { return joining_error_; }
   Task<Result<>> leave(bool force);
@@ -60,41 +60,41 @@ class SwarmNode {
   /// What everybody is told while this node's files are locked.
   std::optional<Error> lock_error() const;
   /// After shutdown(): returns when nothing runs any more. Who ends with the process need not wait.
-  Task<void> ended();
+  Task<void> wait_stopped();
 
-  bool active() const { return !identity_.node_id.empty(); }
+  bool is_active() const { return !identity_.node_id.empty(); }
   const std::string& node_id() const { return identity_.node_id; }
   const std::string& address() const { return identity_.address; }
   uint64_t raft_id() const { return identity_.raft_id; }
   NodeRole role() const { return identity_.role; }
   /// Null on a worker and outside a swarm.
   const ManagerPtr& manager() const { return manager_; }
-  std::string worker_error() const { return worker_ ? worker_->last_error() : ""; }
+  std::string agent_error() const { return agent_ ? agent_->last_error() : ""; }
   /// A manager tells it what to do.
-  bool connected() const { return worker_ && worker_->connected(); }
+  bool is_connected() const { return agent_ && agent_->is_connected(); }
   std::vector<std::pair<std::string, std::string>> remote_managers() const { return identity_.managers; }
   std::string cluster_id() const { return identity_.cluster_id; }
   uint16_t data_port() const { return identity_.data_port; }
   std::string join_token(NodeRole role) const;
-  Result<Crypto::Names> issuer() const {
-    return parts_.crypto.names(manager_->store().cluster.ca_certificate);
+  Result<Crypto::IssuerInfo> issuer() const {
+    return deps_.crypto.issuer_info(manager_->store().cluster.ca_certificate);
   }
   const std::string& ca() const { return ca_; }
   /// Checks what users want of the certificate authority, and asks external ones that it needs whether they
   /// are there. `settings`: as they are.
-  Task<Result<AuthorityWish>> check_authority(AuthorityWish wish, ClusterSettings settings);
+  Task<Result<CaConfig>> validate_ca_config(CaConfig options, ClusterSettings settings);
   /// Lets the swarm have it, once `settings` are written. The wish was checked.
-  Result<> change_authority(ClusterSettings& settings, const AuthorityWish& wish) const;
-  Error not_manager() const;
-  ImagePeers& images() { return *parts_.images; }
-  Executor& executor() { return parts_.executor; }
-  Transport& transport() { return parts_.transport; }
+  Result<> apply_ca_config(ClusterSettings& settings, const CaConfig& config) const;
+  Error not_manager_error() const;
+  ImagePeers& images() { return *deps_.images; }
+  Executor& executor() { return deps_.executor; }
+  Transport& transport() { return deps_.transport; }
   /// Where an image's tag leads, for services that follow it.
-  DigestOf digest_of;
+  DigestResolver resolve_digest;
   /// Called for every change of the replicated state, on managers.
   std::function<void(const Store&)> on_applied;
   std::function<void(const Store&, const Command*)> on_command;  // see Manager
-  std::function<void()> on_part = [] {};                         // this node has joined a swarm, or left it
+  std::function<void()> on_membership_changed = [] {};           // this node has joined a swarm, or left it
 
   struct Identity {
     std::string node_id, cluster_id, address, listen = "0.0.0.0:2377";
@@ -107,98 +107,100 @@ class SwarmNode {
   };
 
  private:
-  Result<> choose_addresses(const SwarmInit& wish);
-  Task<Result<>> begin_from(SwarmInit wish, Store saved, std::string tables);
-  Result<> write_state(uint64_t index, std::string tables);
-  struct Joining;
-  Task<void> keep_joining(std::shared_ptr<Joining> attempt);
-  Task<Result<JoinReply>> ask_to_join(std::shared_ptr<Joining> attempt);
-  Task<Result<>> take_part(SwarmJoin wish, HostPort address, std::string key, JoinReply joined);
-  Result<HostPort> own_address(const SwarmJoin& wish, const std::string& seen) const;
+  Result<> choose_addresses(const InitOptions& options);
+  Task<Result<>> restore_from(InitOptions options, Store saved, std::string tables);
+  Result<> write_raft_snapshot(uint64_t index, std::string tables);
+  struct JoinAttempt;
+  Task<void> run_join_attempt(std::shared_ptr<JoinAttempt> attempt);
+  Task<Result<JoinResponse>> request_join(std::shared_ptr<JoinAttempt> attempt);
+  Task<Result<>> complete_join(JoinOptions options, HostPort address, std::string key, JoinResponse joined);
+  Result<HostPort> choose_advertise_address(const JoinOptions& options, const std::string& observed) const;
   Result<> save_identity();
-  Result<> read_identity();
-  Result<> read_own_certificate();
-  Result<> forget_files();
+  Result<> load_identity();
+  Result<> load_certificate();
+  Result<> remove_state_files();
   Result<> use_certificate(const std::string& certificate, const std::string& key, const std::string& ca);
-  Result<> take_certificate(std::string certificate, std::string key, std::string ca);
+  Result<> store_certificate(std::string certificate, std::string key, std::string ca);
   Result<> start_listening();
-  Result<> start_manager(Manager::Start how);
-  Task<void> start_manager_later();
-  Result<> take_up_part();
-  Result<> may_begin_anew() const;
-  Result<> follow_lock(const ClusterSettings& wanted);
-  void keep_lock(const ClusterSettings& wanted);
-  Task<void> lock_later();
-  void start_worker();
-  void serve_joins();
+  Result<> start_manager(Manager::StartMode mode);
+  Task<void> retry_start_manager();
+  Result<> resume_membership();
+  Result<> check_can_force_new_cluster() const;
+  Result<> apply_unlock_key(const ClusterSettings& settings);
+  void reconcile_autolock(const ClusterSettings& settings);
+  Task<void> retry_autolock();
+  void start_agent();
+  void register_rpc_handlers();
   void on_assignments(const Assignments& a);
-  void keep_tables(const Assignments& a);
-  Task<void> write_tables();
-  Task<void> follow_role(NodeRole role);
-  void forget_identity();
-  void watch_certificate(Duration pause);
-  Task<void> renew_in_time();
+  void save_network_tables(const Assignments& a);
+  Task<void> flush_network_tables();
+  Task<void> change_role(NodeRole role);
+  void clear_identity();
+  void schedule_renewal_check(Duration delay);
+  Task<void> renew_current_certificate();
   Task<Result<>> renew_certificate(NodeRole role);
-  Task<Result<JoinReply>> come_back();
-  Task<Result<std::string>> certify(ClusterSettings cluster, std::string request, std::string node_id,
-                                    NodeRole role);
-  Task<Result<std::string>> certify_outside(ClusterSettings cluster, std::vector<std::string> urls,
-                                            std::string request, Crypto::Subject subject);
-  Task<Result<HttpAnswer>> ask_outside(HttpCall call);
-  Result<std::string> check_outside(const HttpAnswer& answer, const Crypto::Subject& wanted,
-                                    const std::string& authority) const;
-  Task<Result<JoinReply>> ask_to_renew(std::string request, NodeRole role);
-  Task<Result<std::string>> give_certificate(ManagerPtr manager, std::string node_id, std::string request);
-  Task<Result<std::string>> on_return(ManagerPtr manager, std::string certificate, std::string request);
-  void follow_wanted_role();
+  Task<Result<JoinResponse>> renew_expired_certificate();
+  Task<Result<std::string>> issue_certificate(ClusterSettings cluster, std::string csr, std::string node_id,
+                                              NodeRole role);
+  Task<Result<std::string>> issue_with_external_ca(ClusterSettings cluster, std::vector<std::string> urls,
+                                                   std::string csr, Crypto::Subject subject);
+  Task<Result<HttpResponse>> call_external_ca(HttpClientRequest call);
+  Result<std::string> verify_external_certificate(const HttpResponse& response,
+                                                  const Crypto::Subject& expected,
+                                                  const std::string& root) const;
+  Task<Result<JoinResponse>> request_renewal(std::string csr, NodeRole role);
+  Task<Result<std::string>> reissue_certificate(ManagerPtr manager, std::string node_id, std::string csr);
+  Task<Result<std::string>> on_expired_renewal(ManagerPtr manager, std::string certificate, std::string csr);
+  void reconcile_role();
   Task<Result<std::string>> on_join(Peer peer, std::string request);
   Task<Result<std::string>> on_join_manager(Peer peer, std::string request);
   Task<Result<std::string>> on_leave(Peer peer);
-  Task<void> say_goodbye();
+  Task<void> notify_leave();
   Task<Result<std::string>> on_renew(Peer peer, std::string request);
-  Task<Result<std::string>> ask_leader(std::string method, std::string request);
-  Task<void> give_up_change();
-  void know_nodes(const Assignments& a);
-  void follow_authorities(const std::string& told);
-  void watch_authorities();
-  Result<> trust_authorities(const std::string& told);
-  void pace_authorities(bool done);
-  Task<void> tend_authorities();
-  Task<Result<>> move_authority(ManagerPtr manager);
+  Task<Result<std::string>> call_leader(std::string method, std::string request);
+  Task<void> abort_role_change();
+  void update_roster(const Assignments& a);
+  void set_desired_trust_bundle(const std::string& bundle);
+  void schedule_ca_reconcile();
+  Result<> update_trust_bundle(const std::string& bundle);
+  void update_ca_backoff(bool succeeded);
+  Task<void> reconcile_cas();
+  Task<Result<>> advance_root_rotation(ManagerPtr manager);
   NodeDescription describe() const;
-  void look_again(int times);
+  void schedule_reauthorization(int count);
   Task<Result<std::string>> on_needs_image(std::string request);
-  Task<Result<>> needs_image(std::string node_id, ImagePeers::Names names);
-  struct Ahead;
-  Task<Result<std::string>> on_next_image(std::string request);
-  Task<void> fetch_ahead(std::string image, std::string registry_auth, std::shared_ptr<Ahead> ahead);
-  Task<void> stop_parts();
+  Task<Result<>> check_node_needs_image(std::string node_id, ImagePeers::ImageNames names);
+  struct Prefetch;
+  Task<Result<std::string>> on_prefetch_image(std::string bytes);
+  Task<void> prefetch_image(std::string image, std::string registry_auth, std::shared_ptr<Prefetch> prefetch);
+  Task<void> stop_components();
   Task<void> stop_manager();
   std::vector<std::string> manager_addresses() const;
 
   std::string manager_address() const { return HostPort{identity_.address, identity_.port}.text(); }
-  std::string tables_file() const { return parts_.dir + "/tables.json"; }
+  std::string tables_file() const { return deps_.dir + "/tables.json"; }
 
-  Parts parts_;
+  Deps deps_;
   Identity identity_;
-  std::string certificate_, key_, ca_, told_authorities_;
+  std::string certificate_, key_, ca_, desired_trust_bundle_;
   std::string certified_role_;  // another than identity_'s where a change of role was cut short
   WallTime renew_at_;
-  std::optional<TimerId> renewal_timer_, authority_timer_;
-  Duration authority_pause_{};
-  size_t outside_turn_ = 0;  // of the external authorities: who answered last is asked first
-  std::optional<NodeRole> listening_as_, wanted_role_;  // what the managers say
+  std::optional<TimerId> renewal_timer_, ca_timer_;
+  Duration ca_backoff_{};
+  size_t external_ca_index_ = 0;  // of the external authorities: who answered last is asked first
+  std::optional<NodeRole> listening_as_, desired_role_;  // what the managers say
   ManagerPtr manager_;
   std::string manager_error_;  // why a manager does not start; tried again
-  std::unique_ptr<Worker> worker_;
-  std::optional<Assignments> tables_;  // to be written
-  bool busy_ = false, changing_role_ = false, serving_ = false, writing_tables_ = false, stopping_ = false;
-  bool gives_up_ = false;  // on what the leader does not grant: the user wants this node out
-  bool locking_later_ = false;
+  std::unique_ptr<Agent> agent_;
+  std::optional<Assignments> unsaved_tables_;  // to be written
+  bool busy_ = false, changing_role_ = false, handlers_registered_ = false, writing_tables_ = false,
+       stopping_ = false;
+  bool aborting_ = false;  // on what the leader does not grant: the user wants this node out
+  bool retrying_autolock_ = false;
   const std::shared_ptr<SwarmRoster> roster_ = std::make_shared<SwarmRoster>([this] { return manager_; });
-  std::optional<TimerId> next_look_;
-  std::map<std::string, std::shared_ptr<Ahead>> ahead_;  // images that are fetched for a task to come
-  std::shared_ptr<Joining> joining_;                     // until there is a certificate
+  std::optional<TimerId> reauthorize_timer_;
+  std::map<std::string, std::shared_ptr<Prefetch>> prefetches_;  // images that are fetched for a task to come
+  std::shared_ptr<JoinAttempt> join_attempt_;                    // until there is a certificate
   std::string joining_error_;
   Scope scope_;
 };

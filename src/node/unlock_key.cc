@@ -6,27 +6,29 @@
 
 namespace panal {
 
-static constexpr std::string_view kPrefix = "SWMKEY-1-";
-static constexpr size_t kBytes = 32, kDigits = 43;
+static constexpr std::string_view kUnlockKeyPrefix = "SWMKEY-1-";
+static constexpr size_t kUnlockKeyBytes = 32, kUnlockKeyDigits = 43;
 
-static std::string write_key(std::string_view bytes) {
-  return std::string(kPrefix) + base64(bytes).substr(0, kDigits);  // without the "=" at its end
+static std::string format_unlock_key(std::string_view bytes) {
+  return std::string(kUnlockKeyPrefix) +
+         base64_encode(bytes).substr(0, kUnlockKeyDigits);  // without the "=" at its end
 }
 
-std::string make_unlock_key(Entropy& entropy) { return write_key(entropy.bytes(kBytes)); }
+std::string make_unlock_key(Entropy& entropy) { return format_unlock_key(entropy.bytes(kUnlockKeyBytes)); }
 
-Result<std::string> read_unlock_key(const std::string& given) {
+Result<std::string> parse_unlock_key(const std::string& input) {
   const auto invalid = [] { return fail(Code::kInvalid, "invalid key string"); };
   std::string text;
-  for (const char c : given)
+  for (const char c : input)
     if (c > ' ' && c < 127) text += c;
-  if (text.size() < kPrefix.size() || lower(text.substr(0, kPrefix.size())) != lower(kPrefix))
+  if (text.size() < kUnlockKeyPrefix.size() ||
+      lower(text.substr(0, kUnlockKeyPrefix.size())) != lower(kUnlockKeyPrefix))
     return invalid();
-  text.erase(0, kPrefix.size());
+  text.erase(0, kUnlockKeyPrefix.size());
   while (text.ends_with('=')) text.pop_back();
-  const auto bytes = unbase64(text);
-  if (text.size() != kDigits || !bytes || bytes->size() != kBytes) return invalid();
-  return write_key(*bytes);
+  const auto bytes = base64_decode(text);
+  if (text.size() != kUnlockKeyDigits || !bytes || bytes->size() != kUnlockKeyBytes) return invalid();
+  return format_unlock_key(*bytes);
 }
 
 }  // namespace panal

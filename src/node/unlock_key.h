@@ -10,6 +10,6 @@ namespace panal {
 std::string make_unlock_key(Entropy& entropy);
 /// As make_unlock_key() has written it, from what users paste or read from a file: with blanks, line ends, a
 /// byte order mark. kInvalid for what can be no key.
-Result<std::string> read_unlock_key(const std::string& given);
+Result<std::string> parse_unlock_key(const std::string& input);
 
 }  // namespace panal

@@ -14,20 +14,20 @@ TEST_CASE("an unlock key is read as it comes out of files, mails and terminals")
   CHECK(key.size() == 52);
   CHECK(make_unlock_key(entropy) != key);
   const std::string wrapped = key.substr(0, 30) + "\r\n  " + key.substr(30);
-  for (const std::string& given : {key, "  " + key + "\t\r\n", "\xEF\xBB\xBF" + key + "\r\n", wrapped,
+  for (const std::string& input : {key, "  " + key + "\t\r\n", "\xEF\xBB\xBF" + key + "\r\n", wrapped,
                                    "swmkey-1-" + key.substr(9), key + "="}) {
-    CAPTURE(given);
-    CHECK(read_unlock_key(given).value_or("") == key);
+    CAPTURE(input);
+    CHECK(parse_unlock_key(input).value_or("") == key);
   }
 }
 
 TEST_CASE("what can be no unlock key is refused") {
   test::SeededEntropy entropy(1);
   const std::string key = make_unlock_key(entropy);
-  for (const std::string& given : {std::string(), std::string("SWMKEY-1-"), key.substr(9), key.substr(0, 51),
+  for (const std::string& input : {std::string(), std::string("SWMKEY-1-"), key.substr(9), key.substr(0, 51),
                                    key + "A", "SWMKEY-2-" + key.substr(9), "SWMTKN-1-" + key.substr(9)}) {
-    CAPTURE(given);
-    CHECK(!read_unlock_key(given).has_value());
+    CAPTURE(input);
+    CHECK(!parse_unlock_key(input).has_value());
   }
 }
 

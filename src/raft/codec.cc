@@ -4,22 +4,24 @@
 
 namespace panal::raft {
 
-static void put(const Entry& in, RaftEntry& out) {
+static void to_proto(const Entry& in, RaftEntry& out) {
   out.set_term(in.term), out.set_type(static_cast<uint32_t>(in.type)), out.set_data(in.data);
 }
-static Entry get(const RaftEntry& in) { return {in.term(), static_cast<EntryType>(in.type()), in.data()}; }
-static bool valid(const RaftEntry& in) { return in.type() >= 1 && in.type() <= 3; }
+static Entry from_proto(const RaftEntry& in) {
+  return {in.term(), static_cast<EntryType>(in.type()), in.data()};
+}
+static bool is_valid_entry(const RaftEntry& in) { return in.type() >= 1 && in.type() <= 3; }
 
-static void put(const Snapshot& in, RaftSnapshot& out) {
+static void to_proto(const Snapshot& in, RaftSnapshot& out) {
   out.set_index(in.index), out.set_term(in.term), out.set_configuration_index(in.configuration_index),
       out.set_data(in.data);
-  out.set_apart(in.apart);
+  out.set_apart(in.is_chunked);
   for (const auto& s : in.configuration) {
     auto* server = out.add_configuration();
     server->set_id(s.id), server->set_address(s.address), server->set_role(static_cast<uint32_t>(s.role));
   }
 }
-static Snapshot get(const RaftSnapshot& in) {
+static Snapshot from_proto(const RaftSnapshot& in) {
   Snapshot out{in.index(), in.term(), {}, in.configuration_index(), in.data(), nullptr, in.apart()};
   for (const auto& s : in.configuration())
     out.configuration.push_back({s.id(), s.address(), s.role() == 1 ? Role::kVoter : Role::kStandby});
@@ -36,9 +38,9 @@ std::string encode_batch(const std::vector<Message>& messages) {
         out->set_rejected(m.rejected);
     out->set_last_index(m.last_index), out->set_granted(m.granted), out->set_pre_vote(m.pre_vote),
         out->set_disrupt(m.disrupt);
-    for (const auto& e : m.entries) put(e, *out->add_entries());
-    if (m.type == MessageType::kInstall) put(m.snapshot, *out->mutable_snapshot());
-    out->set_fetches(m.fetches);
+    for (const auto& e : m.entries) to_proto(e, *out->add_entries());
+    if (m.type == MessageType::kInstall) to_proto(m.snapshot, *out->mutable_snapshot());
+    out->set_fetches(m.supports_chunks);
   }
   return batch.SerializeAsString();
 }
@@ -55,11 +57,11 @@ Result<std::vector<Message>> decode_batch(const std::string& bytes) {
     m.rejected = in.rejected(), m.last_index = in.last_index();
     m.granted = in.granted(), m.pre_vote = in.pre_vote(), m.disrupt = in.disrupt();
     for (const auto& e : in.entries()) {
-      if (!valid(e)) return fail(Code::kInvalid, "raft: unknown entry type");
-      m.entries.push_back(get(e));
+      if (!is_valid_entry(e)) return fail(Code::kInvalid, "raft: unknown entry type");
+      m.entries.push_back(from_proto(e));
     }
-    if (in.has_snapshot()) m.snapshot = get(in.snapshot());
-    m.fetches = in.fetches();
+    if (in.has_snapshot()) m.snapshot = from_proto(in.snapshot());
+    m.supports_chunks = in.fetches();
     out.push_back(std::move(m));
   }
   return out;
@@ -69,7 +71,7 @@ std::string encode_write(Index from, const std::vector<Entry>& entries) {
   RaftLogWrite write;
   auto& append = *write.add_appends();
   append.set_from(from);
-  for (const auto& e : entries) put(e, *append.add_entries());
+  for (const auto& e : entries) to_proto(e, *append.add_entries());
   return write.SerializeAsString();
 }
 Result<std::vector<Append>> decode_write(const std::string& bytes) {
@@ -79,33 +81,33 @@ Result<std::vector<Append>> decode_write(const std::string& bytes) {
   for (const auto& append : write.appends()) {
     out.emplace_back(append.from(), std::vector<Entry>{});
     for (const auto& e : append.entries()) {
-      if (!valid(e)) return fail(Code::kInvalid, "raft: unknown entry type");
-      out.back().second.push_back(get(e));
+      if (!is_valid_entry(e)) return fail(Code::kInvalid, "raft: unknown entry type");
+      out.back().second.push_back(from_proto(e));
     }
   }
   return out;
 }
-std::string encode_previous(uint64_t bytes) {
+std::string encode_previous_size(uint64_t bytes) {
   RaftLogWrite write;
   write.set_previous_bytes(bytes);
   return write.SerializeAsString();
 }
-std::optional<uint64_t> previous_of(const std::string& bytes) {
+std::optional<uint64_t> decode_previous_size(const std::string& bytes) {
   RaftLogWrite write;
   if (!write.ParseFromString(bytes) || !write.has_previous_bytes()) return std::nullopt;
   return write.previous_bytes();
 }
 std::string encode_snapshot(const Snapshot& snapshot) {
   RaftSnapshot out;
-  put(snapshot, out);
+  to_proto(snapshot, out);
   return out.SerializeAsString();
 }
 Result<Snapshot> decode_snapshot(const std::string& bytes) {
   RaftSnapshot in;
   if (!in.ParseFromString(bytes)) return fail(Code::kInvalid, "raft: malformed snapshot");
-  return get(in);
+  return from_proto(in);
 }
-std::string encode_piece(uint64_t number, const std::optional<std::string>& data) {
+std::string encode_chunk(uint64_t number, const std::optional<std::string>& data) {
   RaftPiece out;
   out.set_number(number);
   if (data)
@@ -114,7 +116,7 @@ std::string encode_piece(uint64_t number, const std::optional<std::string>& data
     out.set_last(true);
   return out.SerializeAsString();
 }
-Result<std::optional<std::string>> decode_piece(uint64_t number, const std::string& bytes) {
+Result<std::optional<std::string>> decode_chunk(uint64_t number, const std::string& bytes) {
   RaftPiece in;
   if (!in.ParseFromString(bytes) || in.number() != number)
     return fail(Code::kInvalid, "raft: malformed snapshot chunk");

@@ -37,13 +37,13 @@ using Configuration = std::vector<Server>;
 
 /// A snapshot's state as it lies on this server's disk, in pieces. Whoever holds it can read it, also when a
 /// newer one has taken its place.
-class StoredState {
+class SnapshotFile {
  public:
-  virtual ~StoredState() = default;
-  virtual size_t pieces() const = 0;
+  virtual ~SnapshotFile() = default;
+  virtual size_t chunk_count() const = 0;
   virtual uint64_t bytes() const = 0;
   /// Blocks.
-  virtual Result<std::string> read(size_t piece) const = 0;
+  virtual Result<std::string> read(size_t chunk) const = 0;
 };
 
 struct Snapshot {
@@ -52,8 +52,8 @@ struct Snapshot {
   Configuration configuration;
   Index configuration_index = 0;
   std::string data;                          // the whole state, where it is small or comes from a message
-  std::shared_ptr<const StoredState> state;  // else
-  bool apart = false;                        // in a message: the state is to be fetched
+  std::shared_ptr<const SnapshotFile> file;  // else
+  bool is_chunked = false;                   // in a message: the state is to be fetched
 };
 
 enum class MessageType : uint8_t { kAppend = 1, kAppendResult, kVote, kVoteResult, kInstall, kTimeoutNow };
@@ -71,8 +71,8 @@ struct Message {
   std::vector<Entry> entries;
   Index rejected = 0, last_index = 0;  // kAppendResult
   bool granted = false, pre_vote = false, disrupt = false;
-  Snapshot snapshot;    // kInstall
-  bool fetches = true;  // the sender can fetch a snapshot's state; up to 0.3.0 none said so
+  Snapshot snapshot;            // kInstall
+  bool supports_chunks = true;  // the sender can fetch a snapshot's state; up to 0.3.0 none said so
 };
 
 struct Effects {

@@ -21,29 +21,29 @@ class StateMachine {
   virtual Result<> apply(Index index, const std::string& command) = 0;
 
   /// The state as it was at one moment, read piece by piece while it goes on changing.
-  class Frozen {
+  class SnapshotSource {
    public:
-    virtual ~Frozen() = default;
+    virtual ~SnapshotSource() = default;
     /// What makes the next piece, on another thread; null after the last one.
-    virtual std::function<std::string()> next() = 0;
+    virtual std::function<std::string()> next_chunk() = 0;
   };
   /// One at a time.
-  virtual std::unique_ptr<Frozen> freeze() = 0;
+  virtual std::unique_ptr<SnapshotSource> begin_snapshot() = 0;
 
   /// A state that is put together from pieces, on another thread.
-  class Built {
+  class SnapshotBuilder {
    public:
-    virtual ~Built() = default;
-    virtual Result<> add(const std::string& piece) = 0;
+    virtual ~SnapshotBuilder() = default;
+    virtual Result<> add_chunk(const std::string& chunk) = 0;
     /// All in one piece, as it went to managers up to 0.3.0.
-    virtual std::string whole() const = 0;
+    virtual std::string serialize() const = 0;
   };
-  virtual std::shared_ptr<Built> build() = 0;
+  virtual std::shared_ptr<SnapshotBuilder> make_snapshot_builder() = 0;
   /// The machine's state from now on; what it was is in `built` then.
-  virtual void exchange(Built& built) = 0;
+  virtual void install_snapshot(SnapshotBuilder& builder) = 0;
 
   /// What the state itself asks for instead of the usual numbers.
-  virtual Retention wished(Retention usual) const { return usual; }
+  virtual Retention effective_retention(Retention defaults) const { return defaults; }
 };
 
 }  // namespace panal::raft

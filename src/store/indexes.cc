@@ -25,59 +25,59 @@ std::string Indexes::published_key(const PortConfig& p) {
   return p.protocol + "/" + std::to_string(p.published);
 }
 
-void Indexes::each_key(Kind, const Node& n, const Visit& visit) {
-  if (n.raft_id != 0) visit(raft_nodes, std::to_string(n.raft_id));
+void Indexes::for_each_key(Kind, const Node& n, const Visit& visit) {
+  if (n.raft_id != 0) visit(nodes_by_raft_id, std::to_string(n.raft_id));
 }
 
-void Indexes::each_key(Kind, const Service& s, const Visit& visit) {
-  visit(named_services, s.spec.name);
+void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
+  visit(services_by_name, s.spec.name);
   for (const auto* ports : {&s.ports, &s.spec.ports})
     for (const auto& p : *ports)
-      if (p.published) visit(publishing, published_key(p));
-  for (const auto& n : s.spec.task.networks) visit(attached, n.target);
-  for (const auto& r : s.spec.task.container.secrets) visit(using_secret, r.id);
-  for (const auto& r : s.spec.task.container.configs) visit(using_config, r.id);
-  constexpr std::string_view kOurs = "panal.";
-  for (auto label = s.spec.labels.lower_bound(std::string(kOurs));
-       label != s.spec.labels.end() && label->first.starts_with(kOurs); ++label)
-    visit(asking, label->first);
-  const bool spreads = s.spreading && s.spreading->completed == WallTime{};
-  if (spreads) visit(asking, "panal.rebalance");  // a user asks for it once, label or not
+      if (p.published) visit(services_by_port, published_key(p));
+  for (const auto& n : s.spec.task.networks) visit(services_by_network, n.target);
+  for (const auto& r : s.spec.task.container.secrets) visit(services_by_secret, r.id);
+  for (const auto& r : s.spec.task.container.configs) visit(services_by_config, r.id);
+  constexpr std::string_view kExtensionPrefix = "panal.";
+  for (auto label = s.spec.labels.lower_bound(std::string(kExtensionPrefix));
+       label != s.spec.labels.end() && label->first.starts_with(kExtensionPrefix); ++label)
+    visit(services_by_label, label->first);
+  const bool is_rebalancing = s.rebalance && s.rebalance->completed == WallTime{};
+  if (is_rebalancing) visit(services_by_label, "panal.rebalance");  // a user asks for it once, label or not
 }
 
-void Indexes::each_key(Kind, const ClusterTask& t, const Visit& visit) {
-  visit(tasks_of, t.service_id);
-  if (!t.node_id.empty()) visit(tasks_on, t.node_id);
-  if (!t.serving && t.desired <= TaskState::kRunning) visit(draining, t.service_id);
-  if (!t.relieves.empty() && t.desired <= TaskState::kRunning && !terminal(t.status.state))
-    visit(relieving, "");
+void Indexes::for_each_key(Kind, const ClusterTask& t, const Visit& visit) {
+  visit(tasks_by_service, t.service_id);
+  if (!t.node_id.empty()) visit(tasks_by_node, t.node_id);
+  if (!t.serving && t.desired_state <= TaskState::kRunning) visit(draining_tasks, t.service_id);
+  if (!t.replaces.empty() && t.desired_state <= TaskState::kRunning && !is_terminal(t.status.state))
+    visit(replacement_tasks, "");
 }
 
-void Indexes::each_key(Kind, const ClusterNetwork& n, const Visit& visit) {
-  visit(named_networks, n.network.name);
-  if (n.network.ingress) visit(ingress, "");
+void Indexes::for_each_key(Kind, const ClusterNetwork& n, const Visit& visit) {
+  visit(networks_by_name, n.network.name);
+  if (n.network.ingress) visit(ingress_networks, "");
 }
 
-void Indexes::each_key(Kind kind, const SecretObject& o, const Visit& visit) {
-  visit(kind == Kind::kSecret ? named_secrets : named_configs, o.name);
+void Indexes::for_each_key(Kind kind, const SecretObject& o, const Visit& visit) {
+  visit(kind == Kind::kSecret ? secrets_by_name : configs_by_name, o.name);
 }
 
 void Indexes::merge(Indexes& other) {
-  tasks_of.merge(other.tasks_of);
-  tasks_on.merge(other.tasks_on);
-  draining.merge(other.draining);
-  named_services.merge(other.named_services);
-  named_networks.merge(other.named_networks);
-  named_secrets.merge(other.named_secrets);
-  named_configs.merge(other.named_configs);
-  publishing.merge(other.publishing);
-  attached.merge(other.attached);
-  using_secret.merge(other.using_secret);
-  using_config.merge(other.using_config);
-  raft_nodes.merge(other.raft_nodes);
-  ingress.merge(other.ingress);
-  asking.merge(other.asking);
-  relieving.merge(other.relieving);
+  tasks_by_service.merge(other.tasks_by_service);
+  tasks_by_node.merge(other.tasks_by_node);
+  draining_tasks.merge(other.draining_tasks);
+  services_by_name.merge(other.services_by_name);
+  networks_by_name.merge(other.networks_by_name);
+  secrets_by_name.merge(other.secrets_by_name);
+  configs_by_name.merge(other.configs_by_name);
+  services_by_port.merge(other.services_by_port);
+  services_by_network.merge(other.services_by_network);
+  services_by_secret.merge(other.services_by_secret);
+  services_by_config.merge(other.services_by_config);
+  nodes_by_raft_id.merge(other.nodes_by_raft_id);
+  ingress_networks.merge(other.ingress_networks);
+  services_by_label.merge(other.services_by_label);
+  replacement_tasks.merge(other.replacement_tasks);
 }
 
 }  // namespace panal

@@ -8,19 +8,19 @@ namespace panal {
 
 /// What a command does to secrets, configs and networks, by their ids.
 struct References {
-  std::set<std::string> named;  // by services that did not name them before
+  std::set<std::string> added;  // by services that did not name them before
   std::set<std::string> removed;
 
-  bool empty() const { return named.empty() && removed.empty(); }
+  bool empty() const { return added.empty() && removed.empty(); }
   /// Whether one removes what the other names: then the second is checked once the first is applied.
-  bool cross(const References& other) const;
+  bool conflicts_with(const References& other) const;
 };
 References references_of(const Store& store, const Command& command);
 
 /// Whether a service needs it to go back to its previous spec.
-bool is_way_back(const Store& store, const std::string& id);
+bool is_needed_for_rollback(const Store& store, const std::string& id);
 /// Whether something that only its previous spec names has been removed.
-bool has_lost_way_back(const Store& store, const Service& service);
+bool is_rollback_broken(const Store& store, const Service& service);
 
 /// Fails with out_of_sequence() where the command would leave a service without what it names. Who makes it
 /// anew finds the reason.

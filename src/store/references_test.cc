@@ -6,8 +6,8 @@ namespace panal {
 namespace {
 
 /// The secret "key", the config "motd" and the network "net", which no service names yet.
-struct Named {
-  Named() {
+struct ReferenceFixture {
+  ReferenceFixture() {
     SecretObject file;
     Command command;
     file.meta.id = file.name = "key";
@@ -24,7 +24,7 @@ struct Named {
     web.spec.task.networks = {{"net"}};
   }
   void write(const Command& command) { REQUIRE(store.apply(store.index + 1, command).has_value()); }
-  bool admits(const Command& command) const { return check_references(store, command).has_value(); }
+  bool is_admitted(const Command& command) const { return check_references(store, command).has_value(); }
   Command service() const {
     Command command;
     command.put(Kind::kService, web);
@@ -43,41 +43,43 @@ struct Named {
 }  // namespace
 
 TEST_CASE("a service is made while what it names is removed: whichever comes second is refused") {
-  for (const Command& removal : {Named::removal(Kind::kSecret, "key"), Named::removal(Kind::kConfig, "motd"),
-                                 Named::removal(Kind::kNetwork, "net")}) {
-    Named service_first;
+  for (const Command& removal :
+       {ReferenceFixture::removal(Kind::kSecret, "key"), ReferenceFixture::removal(Kind::kConfig, "motd"),
+        ReferenceFixture::removal(Kind::kNetwork, "net")}) {
+    ReferenceFixture service_first;
     const Command service = service_first.service();
-    CHECK(service_first.admits(service));
-    CHECK(service_first.admits(removal));
-    CHECK(references_of(service_first.store, service).cross(references_of(service_first.store, removal)));
+    CHECK(service_first.is_admitted(service));
+    CHECK(service_first.is_admitted(removal));
+    CHECK(references_of(service_first.store, service)
+              .conflicts_with(references_of(service_first.store, removal)));
     service_first.write(service);
-    CHECK(!service_first.admits(removal));
+    CHECK(!service_first.is_admitted(removal));
 
-    Named removal_first;
+    ReferenceFixture removal_first;
     removal_first.write(removal);
-    CHECK(!removal_first.admits(service));
+    CHECK(!removal_first.is_admitted(service));
   }
 }
 
 TEST_CASE("a service that has lost its secret under an earlier release can still be changed") {
-  Named n;
+  ReferenceFixture n;
   n.write(n.service());
-  n.write(Named::removal(Kind::kSecret, "key"));
+  n.write(ReferenceFixture::removal(Kind::kSecret, "key"));
   n.web.spec.replicas = 3;
   CHECK(references_of(n.store, n.service()).empty());
-  CHECK(n.admits(n.service()));
+  CHECK(n.is_admitted(n.service()));
 }
 
 TEST_CASE("what only a rollback would need may be removed by a user, but not as an old version") {
-  Named n;
+  ReferenceFixture n;
   n.web.previous = std::exchange(n.web.spec, {});
   n.write(n.service());
-  Command command = Named::removal(Kind::kSecret, "key");
-  CHECK(n.admits(command));
+  Command command = ReferenceFixture::removal(Kind::kSecret, "key");
+  CHECK(n.is_admitted(command));
   SecretObject next;
   next.meta.id = "key2";
   command.put(Kind::kSecret, next);
-  CHECK(!n.admits(command));
+  CHECK(!n.is_admitted(command));
 }
 
 }  // namespace panal

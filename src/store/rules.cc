@@ -10,72 +10,72 @@ std::unexpected<Error> out_of_sequence() {
 
 Result<> check_ports(const Store& store, const std::string& service_id,
                      const std::vector<PortConfig>& ports) {
-  const auto clash = [&](const std::vector<PortConfig>& theirs) -> const PortConfig* {
-    for (const auto& t : theirs)
+  const auto find_conflict = [&](const std::vector<PortConfig>& existing) -> const PortConfig* {
+    for (const auto& t : existing)
       for (const auto& p : ports)
         if (p.published && t.published == p.published && t.protocol == p.protocol &&
             (t.mode == "ingress" || p.mode == "ingress"))
           return &t;
     return nullptr;
   };
-  std::set<std::string> holders;
+  std::set<std::string> publishers;
   for (const auto& p : ports)
     if (p.published)
-      for (const auto& id : store.by.publishing(Indexes::published_key(p))) holders.insert(id);
-  for (const auto& id : holders) {
+      for (const auto& id : store.indexes.services_by_port(Indexes::published_key(p))) publishers.insert(id);
+  for (const auto& id : publishers) {
     if (id == service_id) continue;
     const Service& other = store.services.at(id);
-    const PortConfig* taken = clash(other.ports);
-    if (!taken) taken = clash(other.spec.ports);  // asked for, not yet given
-    if (taken)
+    const PortConfig* conflict = find_conflict(other.ports);
+    if (!conflict) conflict = find_conflict(other.spec.ports);  // asked for, not yet given
+    if (conflict)
       return fail(Code::kInvalid,
-                  "rpc error: code = InvalidArgument desc = port '" + std::to_string(taken->published) +
+                  "rpc error: code = InvalidArgument desc = port '" + std::to_string(conflict->published) +
                       "' is already in use by service '" + other.spec.name + "' (" + id + ") as " +
-                      (taken->mode == "ingress" ? "an ingress" : "a host-published") + " port");
+                      (conflict->mode == "ingress" ? "an ingress" : "a host-published") + " port");
   }
   return {};
 }
 
-static Result<> name_is_free(const Index& named, const std::string& name, const std::string& id,
-                             const std::string& text) {
-  for (const auto& other : named(name))
+static Result<> check_name_is_free(const Index& by_name, const std::string& name, const std::string& id,
+                                   const std::string& text) {
+  for (const auto& other : by_name(name))
     if (other != id) return fail(Code::kConflict, text);
   return {};
 }
 
-Result<> admits(const Store& store, const Change& c) {
-  if (!c.object) return {};
+Result<> check_change(const Store& store, const Change& change) {
+  if (!change.object) return {};
   const std::string exists = "rpc error: code = AlreadyExists desc = ";
-  switch (c.kind) {
+  switch (change.kind) {
     case Kind::kNode: {
-      const auto now = store.nodes.find(c.id);
-      if (now == store.nodes.end() || now->second.spec.role != NodeRole::kManager ||
-          std::get<Node>(*c.object).spec.role == NodeRole::kManager)
+      const auto current = store.nodes.find(change.id);
+      if (current == store.nodes.end() || current->second.spec.role != NodeRole::kManager ||
+          std::get<Node>(*change.object).spec.role == NodeRole::kManager)
         return {};
       for (const auto& [id, other] : store.nodes)
-        if (id != c.id && other.spec.role == NodeRole::kManager) return {};
+        if (id != change.id && other.spec.role == NodeRole::kManager) return {};
       return fail(
           Code::kInvalid,
           "rpc error: code = FailedPrecondition desc = attempting to demote the last manager of the swarm");
     }
     case Kind::kService: {
-      const auto& s = std::get<Service>(*c.object);
-      TRYV(name_is_free(
-          store.by.named_services, s.spec.name, c.id,
+      const auto& s = std::get<Service>(*change.object);
+      TRYV(check_name_is_free(
+          store.indexes.services_by_name, s.spec.name, change.id,
           exists + "name conflicts with an existing object: service " + s.spec.name + " already exists"));
-      return check_ports(store, c.id, s.spec.ports);
+      return check_ports(store, change.id, s.spec.ports);
     }
     case Kind::kNetwork: {
-      const std::string& name = std::get<ClusterNetwork>(*c.object).network.name;
-      return name_is_free(store.by.named_networks, name, c.id,
-                          "network with name " + name + " already exists");
+      const std::string& name = std::get<ClusterNetwork>(*change.object).network.name;
+      return check_name_is_free(store.indexes.networks_by_name, name, change.id,
+                                "network with name " + name + " already exists");
     }
     case Kind::kSecret:
     case Kind::kConfig: {
-      const std::string& name = std::get<SecretObject>(*c.object).name;
-      return name_is_free(c.kind == Kind::kSecret ? store.by.named_secrets : store.by.named_configs, name,
-                          c.id,
-                          exists + std::string(panal::name_of(c.kind)) + " " + name + " already exists");
+      const std::string& name = std::get<SecretObject>(*change.object).name;
+      return check_name_is_free(
+          change.kind == Kind::kSecret ? store.indexes.secrets_by_name : store.indexes.configs_by_name, name,
+          change.id, exists + std::string(panal::name_of(change.kind)) + " " + name + " already exists");
     }
     default:
       return {};
@@ -84,29 +84,29 @@ Result<> admits(const Store& store, const Change& c) {
 
 const ClusterNetwork* find_network(const Store& store, const std::string& name) {
   if (const auto* n = store.network(name)) return n;
-  const auto& named = store.by.named_networks(name);
-  return named.empty() ? nullptr : store.network(*named.begin());
+  const auto& by_name = store.indexes.networks_by_name(name);
+  return by_name.empty() ? nullptr : store.network(*by_name.begin());
 }
 
-const ClusterNetwork* ingress_of(const Store& store) {
-  const auto& ids = store.by.ingress("");
+const ClusterNetwork* find_ingress(const Store& store) {
+  const auto& ids = store.indexes.ingress_networks("");
   return ids.empty() ? nullptr : store.network(*ids.begin());
 }
 
-const ClusterTask* task_holding(const Store& store, const ClusterNetwork& network) {
-  const auto is_on = [&](const TaskNetwork& n) { return n.network_id == network.meta.id; };
+const ClusterTask* find_task_using(const Store& store, const ClusterNetwork& network) {
+  const auto is_attached = [&](const TaskNetwork& n) { return n.network_id == network.meta.id; };
   for (const auto& [id, t] : store.tasks) {
-    if (terminal(t.status.state) || t.desired > TaskState::kRunning) continue;
-    if ((is_attachment(t) || store.service(t.service_id)) && std::ranges::any_of(t.networks, is_on))
+    if (is_terminal(t.status.state) || t.desired_state > TaskState::kRunning) continue;
+    if ((is_attachment(t) || store.service(t.service_id)) && std::ranges::any_of(t.networks, is_attached))
       return &t;
   }
   return nullptr;
 }
 
-const Service* service_holding(const Store& store, const ClusterNetwork& network) {
+const Service* find_service_using(const Store& store, const ClusterNetwork& network) {
   const std::string* first = nullptr;
   for (const auto* target : {&network.meta.id, &network.network.name}) {
-    const auto& ids = store.by.attached(*target);
+    const auto& ids = store.indexes.services_by_network(*target);
     if (ids.empty() || find_network(store, *target) != &network) continue;
     if (!first || *ids.begin() < *first) first = &*ids.begin();
   }

@@ -7,7 +7,7 @@
 namespace panal {
 
 /// Is the change a user asks for in keeping with what is stored?
-Result<> admits(const Store& store, const Change& change);
+Result<> check_change(const Store& store, const Change& change);
 /// Ports that another service has published already, in SwarmKit's words.
 Result<> check_ports(const Store& store, const std::string& service_id, const std::vector<PortConfig>& ports);
 /// The object changed since it was read.
@@ -16,11 +16,11 @@ std::unexpected<Error> out_of_sequence();
 /// By id or name; null when there is none.
 const ClusterNetwork* find_network(const Store& store, const std::string& name);
 /// The one that published ports need; null when it has been removed.
-const ClusterNetwork* ingress_of(const Store& store);
+const ClusterNetwork* find_ingress(const Store& store);
 /// A task that keeps the network from being removed. One on its way out does not, nor one whose service is
 /// gone: the network goes on for them on their nodes.
-const ClusterTask* task_holding(const Store& store, const ClusterNetwork& network);
+const ClusterTask* find_task_using(const Store& store, const ClusterNetwork& network);
 /// The same of a service, whose spec names it.
-const Service* service_holding(const Store& store, const ClusterNetwork& network);
+const Service* find_service_using(const Store& store, const ClusterNetwork& network);
 
 }  // namespace panal

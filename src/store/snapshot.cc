@@ -5,91 +5,94 @@
 namespace panal {
 
 // Copying so much takes about a millisecond.
-static constexpr size_t kPieceBytes = 1 << 20;
+static constexpr size_t kChunkBytes = 1 << 20;
 
 template <class T>
-static size_t size_of(const T& object) {
+static size_t estimate_size(const T& object) {
   if constexpr (std::is_same_v<T, SecretObject>)
     return 500 + object.data.size();
   else
     return 2000;
 }
 
-FrozenTables::FrozenTables(Store& store) : store_(store), index_(store.index) {
-  CHECK(!store.frozen.reader);
-  store.frozen.reader = this;
+StoreSnapshotSource::StoreSnapshotSource(Store& store) : store_(store), index_(store.index) {
+  CHECK(!store.snapshot_source.target);
+  store.snapshot_source.target = this;
 }
-FrozenTables::~FrozenTables() { store_.frozen.reader = nullptr; }
+StoreSnapshotSource::~StoreSnapshotSource() { store_.snapshot_source.target = nullptr; }
 
-std::optional<Object> FrozenTables::object(Kind kind, const std::string& id) const {
-  const auto in = [&](const auto& table) -> std::optional<Object> {
+std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::string& id) const {
+  const auto find_in = [&](const auto& table) -> std::optional<Object> {
     const auto it = table.find(id);
     return it == table.end() ? std::nullopt : std::optional<Object>(it->second);
   };
   switch (kind) {
     case Kind::kNode:
-      return in(store_.nodes);
+      return find_in(store_.nodes);
     case Kind::kService:
-      return in(store_.services);
+      return find_in(store_.services);
     case Kind::kTask:
-      return in(store_.tasks);
+      return find_in(store_.tasks);
     case Kind::kNetwork:
-      return in(store_.networks);
+      return find_in(store_.networks);
     case Kind::kSecret:
-      return in(store_.secrets);
+      return find_in(store_.secrets);
     case Kind::kConfig:
-      return in(store_.configs);
+      return find_in(store_.configs);
     case Kind::kCluster:
       return store_.cluster;
   }
   return std::nullopt;
 }
 
-void FrozenTables::before(Kind kind, const std::string& object_id) {
+void StoreSnapshotSource::before_write(Kind kind, const std::string& object_id) {
   const std::string id = kind == Kind::kCluster ? "" : object_id;  // there is one
-  const bool read = done_ || kind < at_ || (kind == at_ && last_ && id <= *last_);
-  if (read || kept_[kind].contains(id)) return;
-  kept_[kind][id] = object(kind, id);
+  const bool is_copied =
+      done_ || kind < current_kind_ || (kind == current_kind_ && last_id_ && id <= *last_id_);
+  if (is_copied || preserved_[kind].contains(id)) return;
+  preserved_[kind][id] = find_object(kind, id);
 }
 
 // Goes on in one table; false at its end.
 template <class T>
-bool FrozenTables::take(const std::map<std::string, T>& now, std::map<std::string, T>& out) {
-  const auto& kept = kept_[at_];
-  auto a = last_ ? now.upper_bound(*last_) : now.begin();
-  auto b = last_ ? kept.upper_bound(*last_) : kept.begin();
-  while (bytes_ < kPieceBytes) {
-    if (a == now.end() && b == kept.end()) return false;
-    const bool as_kept = b != kept.end() && (a == now.end() || b->first <= a->first);
-    last_ = as_kept ? b->first : a->first;
-    const T* object = as_kept ? (b->second ? &std::get<T>(*b->second) : nullptr) : &a->second;
-    if (object) {
-      out.emplace_hint(out.end(), *last_, *object);
-      bytes_ += size_of(*object);
+bool StoreSnapshotSource::copy_table(const std::map<std::string, T>& current, std::map<std::string, T>& out) {
+  const auto& preserved = preserved_[current_kind_];
+  auto live = last_id_ ? current.upper_bound(*last_id_) : current.begin();
+  auto saved = last_id_ ? preserved.upper_bound(*last_id_) : preserved.begin();
+  while (bytes_ < kChunkBytes) {
+    if (live == current.end() && saved == preserved.end()) return false;
+    const bool use_saved = saved != preserved.end() && (live == current.end() || saved->first <= live->first);
+    last_id_ = use_saved ? saved->first : live->first;
+    const T* find_object =
+        use_saved ? (saved->second ? &std::get<T>(*saved->second) : nullptr) : &live->second;
+    if (find_object) {
+      out.emplace_hint(out.end(), *last_id_, *find_object);
+      bytes_ += estimate_size(*find_object);
     }
-    if (a != now.end() && a->first == *last_) ++a;
-    if (as_kept) ++b;
+    if (live != current.end() && live->first == *last_id_) ++live;
+    if (use_saved) ++saved;
   }
   return true;
 }
 
-bool FrozenTables::take_some(Store& out) {
-  switch (at_) {
+bool StoreSnapshotSource::copy_current_table(Store& out) {
+  switch (current_kind_) {
     case Kind::kNode:
-      return take(store_.nodes, out.nodes);
+      return copy_table(store_.nodes, out.nodes);
     case Kind::kService:
-      return take(store_.services, out.services);
+      return copy_table(store_.services, out.services);
     case Kind::kTask:
-      return take(store_.tasks, out.tasks);
+      return copy_table(store_.tasks, out.tasks);
     case Kind::kNetwork:
-      return take(store_.networks, out.networks);
+      return copy_table(store_.networks, out.networks);
     case Kind::kSecret:
-      return take(store_.secrets, out.secrets);
+      return copy_table(store_.secrets, out.secrets);
     case Kind::kConfig:
-      return take(store_.configs, out.configs);
+      return copy_table(store_.configs, out.configs);
     case Kind::kCluster: {
-      const auto& kept = kept_[at_];
-      out.cluster = kept.empty() ? store_.cluster : std::get<ClusterSettings>(*kept.begin()->second);
+      const auto& preserved = preserved_[current_kind_];
+      out.cluster =
+          preserved.empty() ? store_.cluster : std::get<ClusterSettings>(*preserved.begin()->second);
       done_ = true;
       return true;
     }
@@ -97,35 +100,35 @@ bool FrozenTables::take_some(Store& out) {
   return true;
 }
 
-std::function<std::string()> FrozenTables::next() {
+std::function<std::string()> StoreSnapshotSource::next_chunk() {
   if (done_) return nullptr;
-  const auto piece = std::make_shared<Store>();
-  piece->index = index_;
+  const auto chunk = std::make_shared<Store>();
+  chunk->index = index_;
   bytes_ = 0;
-  while (!take_some(*piece)) {
-    kept_.erase(at_);
-    at_ = static_cast<Kind>(static_cast<int>(at_) + 1);
-    last_.reset();
+  while (!copy_current_table(*chunk)) {
+    preserved_.erase(current_kind_);
+    current_kind_ = static_cast<Kind>(static_cast<int>(current_kind_) + 1);
+    last_id_.reset();
   }
-  return [piece] { return piece->snapshot(); };
+  return [chunk] { return chunk->snapshot(); };
 }
 
-Result<> BuiltTables::add(const std::string& piece) {
-  Store part;
-  TRYV(part.restore(piece));
-  store_.index = part.index;
-  store_.by.merge(part.by);
-  store_.nodes.merge(part.nodes);
-  store_.services.merge(part.services);
-  store_.tasks.merge(part.tasks);
-  store_.networks.merge(part.networks);
-  store_.secrets.merge(part.secrets);
-  store_.configs.merge(part.configs);
-  if (!part.cluster.meta.id.empty()) store_.cluster = std::move(part.cluster);
+Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
+  Store decoded;
+  TRYV(decoded.restore(chunk));
+  store_.index = decoded.index;
+  store_.indexes.merge(decoded.indexes);
+  store_.nodes.merge(decoded.nodes);
+  store_.services.merge(decoded.services);
+  store_.tasks.merge(decoded.tasks);
+  store_.networks.merge(decoded.networks);
+  store_.secrets.merge(decoded.secrets);
+  store_.configs.merge(decoded.configs);
+  if (!decoded.cluster.meta.id.empty()) store_.cluster = std::move(decoded.cluster);
   return {};
 }
 
-void BuiltTables::exchange(Store& store) {
+void StoreSnapshotBuilder::swap_into(Store& store) {
   std::swap(store, store_);
   if (store_.index != 0) store.replaced = differences(store_, store);
   store.touch_all();

@@ -9,35 +9,35 @@ namespace panal {
 /// The tables as they were when this was made, while the store goes on changing: what a write replaces before
 /// it was read is kept here. Lives on the store's thread, and no longer than the store; one at a time. Only
 /// the functions that next() returns run elsewhere.
-class FrozenTables final : public raft::StateMachine::Frozen {
+class StoreSnapshotSource final : public raft::StateMachine::SnapshotSource {
  public:
-  explicit FrozenTables(Store& store);
-  ~FrozenTables() override;
-  std::function<std::string()> next() override;
+  explicit StoreSnapshotSource(Store& store);
+  ~StoreSnapshotSource() override;
+  std::function<std::string()> next_chunk() override;
   /// The store is about to write or remove this object.
-  void before(Kind kind, const std::string& id);
+  void before_write(Kind kind, const std::string& id);
 
  private:
   template <class T>
-  bool take(const std::map<std::string, T>& now, std::map<std::string, T>& out);
-  bool take_some(Store& out);
-  std::optional<Object> object(Kind kind, const std::string& id) const;
+  bool copy_table(const std::map<std::string, T>& current, std::map<std::string, T>& out);
+  bool copy_current_table(Store& out);
+  std::optional<Object> find_object(Kind kind, const std::string& id) const;
 
   Store& store_;
   const uint64_t index_;
-  Kind at_ = Kind::kNode;            // the table that is being read
-  std::optional<std::string> last_;  // the last id that was read in it
+  Kind current_kind_ = Kind::kNode;     // the table that is being read
+  std::optional<std::string> last_id_;  // the last id that was read in it
   bool done_ = false;
   size_t bytes_ = 0;  // of this piece, about
-  std::map<Kind, std::map<std::string, std::optional<Object>>> kept_;
+  std::map<Kind, std::map<std::string, std::optional<Object>>> preserved_;
 };
 
 /// Tables that are put together from pieces.
-class BuiltTables final : public raft::StateMachine::Built {
+class StoreSnapshotBuilder final : public raft::StateMachine::SnapshotBuilder {
  public:
-  Result<> add(const std::string& piece) override;
-  std::string whole() const override { return store_.snapshot(); }
-  void exchange(Store& store);
+  Result<> add_chunk(const std::string& chunk) override;
+  std::string serialize() const override { return store_.snapshot(); }
+  void swap_into(Store& store);
 
  private:
   Store store_;

@@ -9,15 +9,15 @@ namespace panal {
 namespace {
 
 // Writes and removals of anything, among few ids, so that they hit what was read and what was not.
-class Writer {
+class RandomWriter {
  public:
-  explicit Writer(uint64_t seed) : dice_(seed) {}
+  explicit RandomWriter(uint64_t seed) : rng_(seed) {}
   void write(Store& store, int count) {
     for (; count > 0; --count) {
-      const Kind kind = static_cast<Kind>(dice_() % 7);
-      const std::string id = std::to_string(dice_() % 40);
+      const Kind kind = static_cast<Kind>(rng_() % 7);
+      const std::string id = std::to_string(rng_() % 40);
       Command c;
-      if (kind != Kind::kCluster && dice_() % 3 == 0)
+      if (kind != Kind::kCluster && rng_() % 3 == 0)
         c.remove(kind, id);
       else
         c.put(kind, object(kind, id));
@@ -27,39 +27,41 @@ class Writer {
 
  private:
   Object object(Kind kind, const std::string& id) {
-    const auto make = [&](auto o) -> Object {
+    const auto with_id = [&](auto o) -> Object {
       o.meta.id = id;
       return o;
     };
     switch (kind) {
       case Kind::kNode:
-        return make(Node());
+        return with_id(Node());
       case Kind::kService:
-        return make(Service());
+        return with_id(Service());
       case Kind::kTask:
-        return make(ClusterTask());
+        return with_id(ClusterTask());
       case Kind::kNetwork:
-        return make(ClusterNetwork());
+        return with_id(ClusterNetwork());
       case Kind::kCluster: {
         ClusterSettings settings;
         settings.name = id;
-        return make(settings);
+        return with_id(settings);
       }
       default: {
         SecretObject secret;
-        secret.data = std::string(dice_() % 200'000, 'x');
-        return make(secret);
+        secret.data = std::string(rng_() % 200'000, 'x');
+        return with_id(secret);
       }
     }
   }
-  std::mt19937_64 dice_;
+  std::mt19937_64 rng_;
 };
 
-std::vector<std::map<std::string, Index::Ids>> lists(const Indexes& by) {
-  return {by.tasks_of.all(),       by.tasks_on.all(),      by.draining.all(),      by.named_services.all(),
-          by.named_networks.all(), by.named_secrets.all(), by.named_configs.all(), by.publishing.all(),
-          by.attached.all(),       by.using_secret.all(),  by.using_config.all(),  by.raft_nodes.all(),
-          by.ingress.all()};
+std::vector<std::map<std::string, Index::Ids>> index_contents(const Indexes& indexes) {
+  return {
+      indexes.tasks_by_service.all(),   indexes.tasks_by_node.all(),      indexes.draining_tasks.all(),
+      indexes.services_by_name.all(),   indexes.networks_by_name.all(),   indexes.secrets_by_name.all(),
+      indexes.configs_by_name.all(),    indexes.services_by_port.all(),   indexes.services_by_network.all(),
+      indexes.services_by_secret.all(), indexes.services_by_config.all(), indexes.nodes_by_raft_id.all(),
+      indexes.ingress_networks.all()};
 }
 
 }  // namespace
@@ -89,55 +91,55 @@ TEST_CASE("what names what is the same after writes, from a snapshot and from pi
     if (i % 13 == 0) c.remove(Kind::kService, "service" + std::to_string(i % 6));
     REQUIRE(store.apply(store.index + 1, c).has_value());
   }
-  CHECK(store.by.tasks_of("service5").size() == 2);
+  CHECK(store.indexes.tasks_by_service("service5").size() == 2);
   Store restored;
   REQUIRE(restored.restore(store.snapshot()).has_value());
-  CHECK((lists(restored.by) == lists(store.by)));
-  BuiltTables built;
-  FrozenTables frozen(store);
-  while (const auto make = frozen.next()) REQUIRE(built.add(make()).has_value());
+  CHECK((index_contents(restored.indexes) == index_contents(store.indexes)));
+  StoreSnapshotBuilder builder;
+  StoreSnapshotSource source(store);
+  while (const auto make_chunk = source.next_chunk()) REQUIRE(builder.add_chunk(make_chunk()).has_value());
   Store other;
-  built.exchange(other);
-  CHECK((lists(other.by) == lists(store.by)));
+  builder.swap_into(other);
+  CHECK((index_contents(other.indexes) == index_contents(store.indexes)));
 }
 
 TEST_CASE("pieces hold the tables as they were when the first was asked for, whatever is written meanwhile") {
-  size_t most = 0;
+  size_t max_chunks = 0;
   for (const uint64_t seed : {1, 14, 39}) {
     CAPTURE(seed);
     Store store;
-    Writer writer(seed);
+    RandomWriter writer(seed);
     writer.write(store, 300);
-    const std::string then = store.snapshot();
-    std::vector<std::string> pieces;
+    const std::string original = store.snapshot();
+    std::vector<std::string> chunks;
     {
-      FrozenTables frozen(store);
-      while (const auto make = frozen.next()) {
+      StoreSnapshotSource source(store);
+      while (const auto make_chunk = source.next_chunk()) {
         writer.write(store, static_cast<int>(seed % 40));
-        pieces.push_back(make());
+        chunks.push_back(make_chunk());
       }
     }
-    most = std::max(most, pieces.size());
-    BuiltTables built;
-    for (const auto& piece : pieces) REQUIRE(built.add(piece).has_value());
-    CHECK((built.whole() == then));
-    const std::string now = store.snapshot();
+    max_chunks = std::max(max_chunks, chunks.size());
+    StoreSnapshotBuilder builder;
+    for (const auto& chunk : chunks) REQUIRE(builder.add_chunk(chunk).has_value());
+    CHECK((builder.serialize() == original));
+    const std::string current = store.snapshot();
     Store other;
-    built.exchange(other);
-    CHECK((other.snapshot() == then));
-    CHECK((store.snapshot() == now));
+    builder.swap_into(other);
+    CHECK((other.snapshot() == original));
+    CHECK((store.snapshot() == current));
     CHECK(other.touched.size() == 7);
   }
-  CHECK(most > 3);
+  CHECK(max_chunks > 3);
 }
 
 TEST_CASE("a snapshot of earlier releases, in one text, is a piece") {
   Store store;
-  Writer(1).write(store, 100);
-  BuiltTables built;
-  REQUIRE(built.add(store.snapshot()).has_value());
-  CHECK((built.whole() == store.snapshot()));
-  CHECK(!built.add("{").has_value());
+  RandomWriter(1).write(store, 100);
+  StoreSnapshotBuilder builder;
+  REQUIRE(builder.add_chunk(store.snapshot()).has_value());
+  CHECK((builder.serialize() == store.snapshot()));
+  CHECK(!builder.add_chunk("{").has_value());
 }
 
 }  // namespace panal

@@ -101,7 +101,7 @@ void fields(A& a, CommandFields& c) {
 }
 
 Result<Command> decode_command(const std::string& bytes) {
-  TRY(auto raw, from_text<CommandFields>(bytes));
+  TRY(auto raw, decode_json<CommandFields>(bytes));
   Command out;
   out.time = WallTime(Duration(raw.time)), out.base_index = raw.base;
   for (auto& c : raw.changes) {
@@ -114,24 +114,24 @@ Result<Command> decode_command(const std::string& bytes) {
   return out;
 }
 
-Meta* Store::meta_of(Kind kind, const std::string& id) {
-  const auto in = [&](auto& table) -> Meta* {
+Meta* Store::find_meta(Kind kind, const std::string& id) {
+  const auto find_in = [&](auto& table) -> Meta* {
     auto it = table.find(id);
     return it == table.end() ? nullptr : &it->second.meta;
   };
   switch (kind) {
     case Kind::kNode:
-      return in(nodes);
+      return find_in(nodes);
     case Kind::kService:
-      return in(services);
+      return find_in(services);
     case Kind::kTask:
-      return in(tasks);
+      return find_in(tasks);
     case Kind::kNetwork:
-      return in(networks);
+      return find_in(networks);
     case Kind::kSecret:
-      return in(secrets);
+      return find_in(secrets);
     case Kind::kConfig:
-      return in(configs);
+      return find_in(configs);
     case Kind::kCluster:
       return cluster.meta.id == id ? &cluster.meta : nullptr;
   }
@@ -139,7 +139,7 @@ Meta* Store::meta_of(Kind kind, const std::string& id) {
 }
 
 template <class T>
-void Store::note_replaced(const std::map<std::string, T>& table, const Change& c, WallTime time) {
+void Store::record_replaced(const std::map<std::string, T>& table, const Change& c, WallTime time) {
   const auto it = table.find(c.id);
   if (it != table.end())
     replaced.push_back({c.kind, c.id, it->second, time});
@@ -147,37 +147,38 @@ void Store::note_replaced(const std::map<std::string, T>& table, const Change& c
     replaced.push_back({c.kind, c.id, std::nullopt, time});
 }
 
-Result<> Store::apply(uint64_t at, const Command& command) {
-  const uint64_t before = std::exchange(index, at);
+Result<> Store::apply(uint64_t new_index, const Command& command) {
+  const uint64_t before = std::exchange(index, new_index);
   replaced.clear();
   if (command.base_index && *command.base_index != before)
     return fail(Code::kConflict, "the change conflicts with a concurrent update");
   for (const auto& c : command.changes) {
     if (!c.base_version) continue;
-    const Meta* now = meta_of(c.kind, c.id);
-    const uint64_t version = now ? now->version : 0;
+    const Meta* current = find_meta(c.kind, c.id);
+    const uint64_t version = current ? current->version : 0;
     if (version != *c.base_version) return out_of_sequence();
-    TRYV(admits(*this, c));
+    TRYV(check_change(*this, c));
   }
   for (const auto& c : command.changes) {
     touched[c.kind].insert(c.id);
-    if (frozen.reader) frozen.reader->before(c.kind, c.id);
-    if (follower.reader) follower.reader->before(c.kind, c.id);
+    if (snapshot_source.target) snapshot_source.target->before_write(c.kind, c.id);
+    if (observer.target) observer.target->before_write(c.kind, c.id);
     const auto write = [&](auto& table) {
       using T = std::remove_reference_t<decltype(table)>::mapped_type;
-      if (c.kind != Kind::kTask) note_replaced(table, c, command.time);
+      if (c.kind != Kind::kTask) record_replaced(table, c, command.time);
       const auto stored = table.find(c.id);
-      if (stored != table.end()) by.remove(c.kind, c.id, stored->second);
+      if (stored != table.end()) indexes.remove(c.kind, c.id, stored->second);
       if (!c.object) {
         table.erase(c.id);
         return;
       }
       T object = std::get<T>(*c.object);
-      const Meta* old = meta_of(c.kind, c.id);
-      object.meta.created = old ? old->created : command.time, object.meta.born = old ? old->born : at;
-      object.meta.updated = command.time, object.meta.version = at;
-      object.meta.asked = c.base_version ? at : old ? old->asked : 0;
-      by.add(c.kind, c.id, object);
+      const Meta* old = find_meta(c.kind, c.id);
+      object.meta.created = old ? old->created : command.time,
+      object.meta.create_index = old ? old->create_index : new_index;
+      object.meta.updated = command.time, object.meta.version = new_index;
+      object.meta.user_version = c.base_version ? new_index : old ? old->user_version : 0;
+      indexes.add(c.kind, c.id, object);
       table[c.id] = std::move(object);
     };
     switch (c.kind) {
@@ -204,7 +205,7 @@ Result<> Store::apply(uint64_t at, const Command& command) {
           const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
           cluster = std::get<ClusterSettings>(*c.object);
           cluster.meta.created = created, cluster.meta.updated = command.time,
-          cluster.meta.version = cluster.meta.asked = at;
+          cluster.meta.version = cluster.meta.user_version = new_index;
         }
         break;
     }
@@ -212,11 +213,11 @@ Result<> Store::apply(uint64_t at, const Command& command) {
   return {};
 }
 
-struct Tables {
+struct StoreFields {
   Store& s;
 };
 template <class A>
-void fields(A& a, Tables& t) {
+void fields(A& a, StoreFields& t) {
   a("index", t.s.index), a("nodes", t.s.nodes), a("services", t.s.services), a("tasks", t.s.tasks),
       a("networks", t.s.networks);
   a("secrets", t.s.secrets), a("configs", t.s.configs), a("cluster", t.s.cluster);
@@ -225,17 +226,17 @@ void fields(A& a, Tables& t) {
 std::string Store::snapshot() const {
   JsonObject out;
   JsonWriter writer(out);
-  Tables tables{const_cast<Store&>(*this)};
+  StoreFields tables{const_cast<Store&>(*this)};
   fields(writer, tables);
   return dump(out);
 }
 
 template <class T>
-static void compare(Kind kind, const std::map<std::string, T>& before, const std::map<std::string, T>& now,
+static void compare(Kind kind, const std::map<std::string, T>& before, const std::map<std::string, T>& after,
                     std::vector<Replaced>& out) {
   for (const auto& [id, object] : before)
-    if (!now.contains(id)) out.push_back({kind, id, object, WallTime{}});
-  for (const auto& [id, object] : now) {
+    if (!after.contains(id)) out.push_back({kind, id, object, WallTime{}});
+  for (const auto& [id, object] : after) {
     const auto it = before.find(id);
     if (it == before.end())
       out.push_back({kind, id, std::nullopt, object.meta.created});
@@ -244,40 +245,40 @@ static void compare(Kind kind, const std::map<std::string, T>& before, const std
   }
 }
 
-std::vector<Replaced> differences(const Store& before, const Store& now) {
+std::vector<Replaced> differences(const Store& before, const Store& after) {
   std::vector<Replaced> out;
-  compare(Kind::kNode, before.nodes, now.nodes, out);
-  compare(Kind::kNetwork, before.networks, now.networks, out);
-  compare(Kind::kSecret, before.secrets, now.secrets, out);
-  compare(Kind::kConfig, before.configs, now.configs, out);
-  compare(Kind::kService, before.services, now.services, out);
+  compare(Kind::kNode, before.nodes, after.nodes, out);
+  compare(Kind::kNetwork, before.networks, after.networks, out);
+  compare(Kind::kSecret, before.secrets, after.secrets, out);
+  compare(Kind::kConfig, before.configs, after.configs, out);
+  compare(Kind::kService, before.services, after.services, out);
   return out;
 }
 
 static void index_all(Store& s) {
-  const auto all = [&s](Kind kind, const auto& table) {
-    for (const auto& [id, object] : table) s.by.add(kind, id, object);
+  const auto index_table = [&s](Kind kind, const auto& table) {
+    for (const auto& [id, object] : table) s.indexes.add(kind, id, object);
   };
-  all(Kind::kNode, s.nodes);
-  all(Kind::kService, s.services);
-  all(Kind::kTask, s.tasks);
-  all(Kind::kNetwork, s.networks);
-  all(Kind::kSecret, s.secrets);
-  all(Kind::kConfig, s.configs);
+  index_table(Kind::kNode, s.nodes);
+  index_table(Kind::kService, s.services);
+  index_table(Kind::kTask, s.tasks);
+  index_table(Kind::kNetwork, s.networks);
+  index_table(Kind::kSecret, s.secrets);
+  index_table(Kind::kConfig, s.configs);
 }
 
 Result<> Store::restore(const std::string& data) {
   TRY(const Json json, parse_json(data));
   if (!json.is_object()) return fail(Code::kInternal, "the Raft snapshot is damaged");
-  Store fresh;
+  Store restored;
   std::optional<Error> error;
-  JsonReader reader(json.get_object(), "", error);
-  Tables tables{fresh};
-  fields(reader, tables);
+  JsonReader target(json.get_object(), "", error);
+  StoreFields tables{restored};
+  fields(target, tables);
   if (error) return fail(wrap("snapshot", *error));
-  index_all(fresh);
-  if (index != 0) fresh.replaced = differences(*this, fresh);
-  *this = std::move(fresh);
+  index_all(restored);
+  if (index != 0) restored.replaced = differences(*this, restored);
+  *this = std::move(restored);
   touch_all();
   return {};
 }
@@ -286,7 +287,7 @@ void Store::touch_all() {
   for (const Kind kind : {Kind::kNode, Kind::kService, Kind::kTask, Kind::kNetwork, Kind::kSecret,
                           Kind::kConfig, Kind::kCluster})
     touched[kind].insert("*");
-  if (follower.reader) follower.reader->exchanged();
+  if (observer.target) observer.target->on_replaced();
 }
 
 uint64_t Store::hash() const {

@@ -48,22 +48,22 @@ struct Replaced {
   WallTime time;                 // of the write; 0: nobody knows it any more
 };
 
-class FrozenTables;
+class StoreSnapshotSource;
 /// Hears of each write before it is made, and that all the tables were exchanged.
-class StoreFollower {
+class StoreObserver {
  public:
-  virtual ~StoreFollower() = default;
-  virtual void before(Kind kind, const std::string& id) = 0;
-  virtual void exchanged() = 0;
+  virtual ~StoreObserver() = default;
+  virtual void before_write(Kind kind, const std::string& id) = 0;
+  virtual void on_replaced() = 0;
 };
 /// Who reads a store's tables as they were (state.h), or follows them. A copy of the store has nobody.
 template <class T>
-struct Companion {
-  T* reader = nullptr;
-  Companion() = default;
-  Companion(const Companion&) {}
+struct NonCopiedPointer {
+  T* target = nullptr;
+  NonCopiedPointer() = default;
+  NonCopiedPointer(const NonCopiedPointer&) {}
   // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): it takes nothing over
-  Companion& operator=(const Companion&) { return *this; }
+  NonCopiedPointer& operator=(const NonCopiedPointer&) { return *this; }
 };
 
 class Store {
@@ -87,10 +87,10 @@ class Store {
   uint64_t hash() const;
 
   /// What names what in the tables. Only apply() and restore() keep it.
-  Indexes by;
+  Indexes indexes;
 
-  Companion<FrozenTables> frozen;
-  Companion<StoreFollower> follower;
+  NonCopiedPointer<StoreSnapshotSource> snapshot_source;
+  NonCopiedPointer<StoreObserver> observer;
 
   /// Ids of what the last apply touched, by kind; cleared by the reader.
   std::map<Kind, std::set<std::string>> touched;
@@ -109,12 +109,12 @@ class Store {
     auto it = table.find(id);
     return it == table.end() ? nullptr : &it->second;
   }
-  Meta* meta_of(Kind kind, const std::string& id);
+  Meta* find_meta(Kind kind, const std::string& id);
   template <class T>
-  void note_replaced(const std::map<std::string, T>& table, const Change& change, WallTime time);
+  void record_replaced(const std::map<std::string, T>& table, const Change& change, WallTime time);
 };
 
 /// What of `before` is another in `now`, and what is new there.
-std::vector<Replaced> differences(const Store& before, const Store& now);
+std::vector<Replaced> differences(const Store& before, const Store& after);
 
 }  // namespace panal

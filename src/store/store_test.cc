@@ -61,11 +61,12 @@ ClusterTask full_task() {
   t.meta = {"task1", 11, kTime, kTime}, t.service_id = "service1", t.service_name = "web",
   t.node_id = "node1", t.slot = 3, t.spec = full_spec().task, t.spec_version = 4;
   t.status = {TaskState::kFailed, kTime, "m", "e\n\"\\\x01", "cid", 77, 0, true};
-  t.desired = TaskState::kShutdown, t.networks = {{"net", "10.0.1.3/24", {"alias"}}},
-  t.ports = full_spec().ports, t.not_before = kTime, t.serving = false, t.came_up = kTime, t.turn = kTime;
+  t.desired_state = TaskState::kShutdown, t.networks = {{"net", "10.0.1.3/24", {"alias"}}},
+  t.ports = full_spec().ports, t.not_before = kTime, t.serving = false, t.started_at = kTime,
+  t.first_started_at = kTime;
   t.verdict = Verdict::kFailed;
   t.restarts = {1, 2};
-  t.job = true;
+  t.belongs_to_job = true;
   return t;
 }
 ClusterNetwork full_network() {
@@ -90,7 +91,7 @@ ClusterSettings full_cluster() {
   c.default_pool = {"10.1.0.0/16", "10.2.0.0/16"}, c.subnet_size = 26;
   return c;
 }
-const std::vector<std::pair<Kind, Object>>& everything() {
+const std::vector<std::pair<Kind, Object>>& all_objects() {
   static const std::vector<std::pair<Kind, Object>> all = {
       {Kind::kNode, full_node()},       {Kind::kService, full_service()}, {Kind::kTask, full_task()},
       {Kind::kNetwork, full_network()}, {Kind::kSecret, full_secret()},   {Kind::kConfig, full_secret()},
@@ -100,7 +101,7 @@ const std::vector<std::pair<Kind, Object>>& everything() {
 Command put_all() {
   Command c;
   c.time = kTime;
-  for (const auto& [kind, object] : everything()) c.put(kind, object);
+  for (const auto& [kind, object] : all_objects()) c.put(kind, object);
   return c;
 }
 /// Empty when both are the same, else where they part.
@@ -111,31 +112,31 @@ std::string difference(const std::string& a, const std::string& b) {
   return a.substr(from, 80) + " <> " + b.substr(from, 80);
 }
 template <class T>
-std::string lost(const T& value) {
-  const auto back = from_text<T>(to_text(value));
-  return back ? difference(to_text(value), to_text(*back)) : back.error().message;
+std::string round_trip_diff(const T& value) {
+  const auto decoded = decode_json<T>(encode_json(value));
+  return decoded ? difference(encode_json(value), encode_json(*decoded)) : decoded.error().message;
 }
 
 }  // namespace
 
 TEST_CASE("every kind of object comes back from its JSON as it was") {
-  CHECK(lost(full_node()) == "");
-  CHECK(lost(full_service()) == "");
-  CHECK(lost(full_task()) == "");
-  CHECK(lost(full_network()) == "");
-  CHECK(lost(full_secret()) == "");
-  CHECK(lost(full_cluster()) == "");
+  CHECK(round_trip_diff(full_node()) == "");
+  CHECK(round_trip_diff(full_service()) == "");
+  CHECK(round_trip_diff(full_task()) == "");
+  CHECK(round_trip_diff(full_network()) == "");
+  CHECK(round_trip_diff(full_secret()) == "");
+  CHECK(round_trip_diff(full_cluster()) == "");
   // Empty objects, and what an empty text would hide.
-  CHECK(lost(Service{}) == "");
-  CHECK(lost(ClusterTask{}) == "");
-  const auto t = from_text<ClusterTask>(to_text(full_task()));
+  CHECK(round_trip_diff(Service{}) == "");
+  CHECK(round_trip_diff(ClusterTask{}) == "");
+  const auto t = decode_json<ClusterTask>(encode_json(full_task()));
   REQUIRE(t.has_value());
   CHECK(t->spec.container == full_task().spec.container);
   CHECK(t->status == full_task().status);
   CHECK(t->spec.placement == full_task().spec.placement);
   CHECK(t->spec.restart == full_task().spec.restart);
   CHECK(t->ports == full_task().ports);
-  CHECK(from_text<SecretObject>(to_text(full_secret()))->data == full_secret().data);
+  CHECK(decode_json<SecretObject>(encode_json(full_secret()))->data == full_secret().data);
 }
 
 TEST_CASE("zero where the default is another number survives") {
@@ -143,29 +144,29 @@ TEST_CASE("zero where the default is another number survives") {
   s.replicas = 0, s.update = UpdateConfig{.parallelism = 0, .monitor = 0}, s.task.restart.delay = 0;
   s.task.container.secrets = {{.file_name = "f", .mode = 0}}, s.task.container.stop_grace_period = 0,
   s.task.container.init = false;
-  const auto back = from_text<ServiceSpec>(to_text(s));
-  REQUIRE(back.has_value());
-  CHECK(back->replicas == 0);
-  REQUIRE(back->update.has_value());
-  CHECK(back->update->parallelism == 0);
-  CHECK(back->update->monitor == 0);
-  CHECK(back->task.restart.delay == 0);
-  CHECK(back->task.container.secrets.at(0).mode == 0);
-  CHECK(back->task.container.stop_grace_period == std::optional<int64_t>(0));
-  CHECK(back->task.container.init == std::optional<bool>(false));
+  const auto decoded = decode_json<ServiceSpec>(encode_json(s));
+  REQUIRE(decoded.has_value());
+  CHECK(decoded->replicas == 0);
+  REQUIRE(decoded->update.has_value());
+  CHECK(decoded->update->parallelism == 0);
+  CHECK(decoded->update->monitor == 0);
+  CHECK(decoded->task.restart.delay == 0);
+  CHECK(decoded->task.container.secrets.at(0).mode == 0);
+  CHECK(decoded->task.container.stop_grace_period == std::optional<int64_t>(0));
+  CHECK(decoded->task.container.init == std::optional<bool>(false));
 }
 
 TEST_CASE("a global service stays global") {
   ServiceSpec s;
   s.mode = ServiceMode::kGlobal;
-  CHECK(lost(s) == "");
-  const auto asked = from_text<ServiceSpec>("{\"Name\":\"agent\",\"Mode\":{\"Global\":{}}}");
-  REQUIRE(asked.has_value());
-  CHECK((asked->mode == ServiceMode::kGlobal));
+  CHECK(round_trip_diff(s) == "");
+  const auto parsed = decode_json<ServiceSpec>("{\"Name\":\"agent\",\"Mode\":{\"Global\":{}}}");
+  REQUIRE(parsed.has_value());
+  CHECK((parsed->mode == ServiceMode::kGlobal));
 }
 
 TEST_CASE("jobs, also with an empty object, keep their mode and numbers") {
-  for (const auto& [json, mode, at_once, total] :
+  for (const auto& [json, mode, max_concurrent, total] :
        std::vector<std::tuple<std::string, ServiceMode, uint64_t, uint64_t>>{
            {R"({"GlobalJob":{}})", ServiceMode::kGlobalJob, 1, 1},
            {R"({"ReplicatedJob":{}})", ServiceMode::kReplicatedJob, 1, 1},
@@ -174,48 +175,48 @@ TEST_CASE("jobs, also with an empty object, keep their mode and numbers") {
            {R"({"ReplicatedJob":{"MaxConcurrent":0,"TotalCompletions":0}})", ServiceMode::kReplicatedJob, 0,
             0}}) {
     CAPTURE(json);
-    const auto asked = from_text<ServiceSpec>(R"({"Name":"job","Mode":)" + json + "}");
-    REQUIRE(asked.has_value());
-    CHECK(lost(*asked) == "");
-    const auto back = from_text<ServiceSpec>(to_text(*asked));
-    REQUIRE(back.has_value());
-    for (const auto& s : {*asked, *back}) {
+    const auto parsed = decode_json<ServiceSpec>(R"({"Name":"job","Mode":)" + json + "}");
+    REQUIRE(parsed.has_value());
+    CHECK(round_trip_diff(*parsed) == "");
+    const auto decoded = decode_json<ServiceSpec>(encode_json(*parsed));
+    REQUIRE(decoded.has_value());
+    for (const auto& s : {*parsed, *decoded}) {
       CHECK((s.mode == mode));
-      CHECK(s.max_concurrent == at_once);
+      CHECK(s.max_concurrent == max_concurrent);
       CHECK(s.total_completions == total);
     }
   }
   for (const char* two : {R"({"Replicated":{},"GlobalJob":{}})", R"({"ReplicatedJob":{},"GlobalJob":{}})"})
-    CHECK(!from_text<ServiceSpec>(std::string(R"({"Name":"job","Mode":)") + two + "}").has_value());
+    CHECK(!decode_json<ServiceSpec>(std::string(R"({"Name":"job","Mode":)") + two + "}").has_value());
 }
 
 TEST_CASE("an all-default update config is still one") {
   ServiceSpec s;
   s.update = UpdateConfig{
       .parallelism = 0, .delay = 0, .monitor = 0, .failure_action = "", .order = "", .max_failure_ratio = 0};
-  const auto back = from_text<ServiceSpec>(to_text(s));
-  REQUIRE(back.has_value());
-  CHECK(back->update.has_value());
+  const auto decoded = decode_json<ServiceSpec>(encode_json(s));
+  REQUIRE(decoded.has_value());
+  CHECK(decoded->update.has_value());
 }
 
 TEST_CASE("the largest numbers of a spec survive") {
   ServiceSpec s;
   s.replicas = ~0ull, s.task.force_update = ~0ull, s.task.restart.max_attempts = 1ull << 63;
-  const auto back = from_text<ServiceSpec>(to_text(s));
-  REQUIRE_MESSAGE(back.has_value(), back.error().message);
-  CHECK(back->replicas == ~0ull);
-  CHECK(back->task.force_update == ~0ull);
+  const auto decoded = decode_json<ServiceSpec>(encode_json(s));
+  REQUIRE_MESSAGE(decoded.has_value(), decoded.error().message);
+  CHECK(decoded->replicas == ~0ull);
+  CHECK(decoded->task.force_update == ~0ull);
 }
 
 TEST_CASE("commands come back from their bytes") {
   Command c = put_all();
   c.changes[1].base_version = 0;
   c.remove(Kind::kTask, "gone");
-  const auto back = decode_command(encode(c));
-  REQUIRE(back.has_value());
-  CHECK(difference(encode(c), encode(*back)) == "");
-  CHECK(back->changes[1].base_version == std::optional<uint64_t>(0));
-  CHECK(!back->changes.back().object.has_value());
+  const auto decoded = decode_command(encode(c));
+  REQUIRE(decoded.has_value());
+  CHECK(difference(encode(c), encode(*decoded)) == "");
+  CHECK(decoded->changes[1].base_version == std::optional<uint64_t>(0));
+  CHECK(!decoded->changes.back().object.has_value());
   CHECK(!decode_command("").has_value());
   CHECK(!decode_command("{\"changes\":[{\"kind\":\"cow\",\"id\":\"x\"}]}").has_value());
   CHECK(!decode_command("{\"changes\":[{\"kind\":\"node\",\"id\":\"x\",\"object\":7}]}").has_value());
@@ -226,8 +227,8 @@ TEST_CASE("a command with text that is not UTF-8 can be read back") {
   ClusterTask t = full_task();
   t.status.error = "exec: \xff\xfe: not found, cut in the middle of \xe2\x82";
   c.put(Kind::kTask, t);
-  const auto back = decode_command(encode(c));
-  CHECK_MESSAGE(back.has_value(), back.error().message);
+  const auto decoded = decode_command(encode(c));
+  CHECK_MESSAGE(decoded.has_value(), decoded.error().message);
 }
 
 TEST_CASE("apply stamps versions and times, and keeps the time of creation") {

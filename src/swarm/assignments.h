@@ -8,7 +8,7 @@
 namespace panal {
 
 /// A leader that asks for more is not followed further: nodes would hardly notice any more that it hangs.
-constexpr uint32_t kMostCalm = 200;
+constexpr uint32_t kMaxHeartbeatFactor = 200;
 
 struct EndpointRow {
   std::string task_id, service_id, service_name, address, node_id, node_address;  // address without prefix
@@ -58,7 +58,7 @@ struct Assignments {
   std::vector<Service> mesh_services;                         // id, ports and ingress VIP only
   std::vector<std::pair<std::string, std::string>> managers;  // node id, address
   NodeRole role = NodeRole::kWorker;
-  std::string authorities;  // PEM; what the node trusts
+  std::string ca_bundle;  // PEM; what the node trusts
 };
 
 std::string encode(const Assignments& assignments);
@@ -69,18 +69,18 @@ class AssignmentView {
  public:
   explicit AssignmentView(std::string node_id) : node_id_(std::move(node_id)) {}
   /// After an error the view is of no use: only a new session, which begins with everything, helps.
-  Result<> take(const std::string& news);
-  const Assignments& now() const { return now_; }
+  Result<> apply(const std::string& update);
+  const Assignments& current() const { return current_; }
   /// How many times more seldom than usual both sides give signs of life.
-  uint32_t calm() const { return calm_; }
+  uint32_t heartbeat_factor() const { return heartbeat_factor_; }
 
  private:
-  void drop(const std::string& scope);
-  Result<> put(const std::string& scope, const std::string& key, const std::string& json);
+  void drop_scope(const std::string& scope);
+  Result<> apply_row(const std::string& scope, const std::string& key, const std::string& json);
 
   std::string node_id_;
-  Assignments now_;
-  uint32_t calm_ = 1;
+  Assignments current_;
+  uint32_t heartbeat_factor_ = 1;
 };
 
 }  // namespace panal

@@ -7,7 +7,7 @@ namespace panal {
 
 /// Where a node is in the mesh: what others are told of it, in as many words as there are nodes. It reads as
 /// a Node, which is what earlier releases take it for.
-struct NodePlace {
+struct MeshNodeInfo {
   struct Identity {
     std::string id;
   };
@@ -15,8 +15,8 @@ struct NodePlace {
   std::string address, mesh_address, data_address;
   uint32_t mesh_index = 0;
 
-  NodePlace() = default;
-  explicit NodePlace(const Node& n)
+  MeshNodeInfo() = default;
+  explicit MeshNodeInfo(const Node& n)
       : meta{n.meta.id},
         address(n.address),
         mesh_address(n.mesh_address),
@@ -33,11 +33,11 @@ struct NodePlace {
   }
 };
 template <class A>
-void fields(A& a, NodePlace::Identity& i) {
+void fields(A& a, MeshNodeInfo::Identity& i) {
   a("ID", i.id);
 }
 template <class A>
-void fields(A& a, NodePlace& n) {
+void fields(A& a, MeshNodeInfo& n) {
   a("Meta", n.meta);
   a.opt("Address", n.address);
   a.opt("MeshIndex", n.mesh_index);
@@ -45,8 +45,8 @@ void fields(A& a, NodePlace& n) {
   a.opt("DataAddress", n.data_address);
 }
 template <class A>
-void places(A& a, std::string_view key, std::vector<Node>& nodes) {
-  std::vector<NodePlace> rows(nodes.begin(), nodes.end());
+void mesh_nodes_field(A& a, std::string_view key, std::vector<Node>& nodes) {
+  std::vector<MeshNodeInfo> rows(nodes.begin(), nodes.end());
   a(key, rows);
   if constexpr (A::kReading) {
     nodes.clear();
@@ -78,7 +78,7 @@ void fields(A& a, VipRow& r) {
   a("Service", r.service), a("Address", r.address);
 }
 template <class R, class A>
-void pairs(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
+void pairs_field(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
   std::vector<R> rows;
   for (auto& [x, y] : list) rows.push_back({x, y});
   a(key, rows);
@@ -87,7 +87,7 @@ void pairs(A& a, std::string_view key, std::vector<std::pair<std::string, std::s
 }
 template <class A>
 void fields(A& a, NetworkTable& t) {
-  a("Network", t.network), a("Rows", t.rows), pairs<VipRow>(a, "Vips", t.vips);
+  a("Network", t.network), a("Rows", t.rows), pairs_field<VipRow>(a, "Vips", t.vips);
   a.opt("StackServices", t.stack_services);
 }
 template <class A>
@@ -100,9 +100,9 @@ template <class A>
 void fields(A& a, Assignments& s) {
   a("Index", s.index), a("Tasks", s.tasks), a("Secrets", s.secrets), a("Configs", s.configs),
       a("Networks", s.networks), a("MeshSubnet", s.mesh_subnet);
-  places(a, "MeshNodes", s.mesh_nodes), a("MeshRows", s.mesh_rows), a("MeshServices", s.mesh_services),
-      pairs<VipRow>(a, "Managers", s.managers), a("Role", s.role);
-  a.opt("Authorities", s.authorities);
+  mesh_nodes_field(a, "MeshNodes", s.mesh_nodes), a("MeshRows", s.mesh_rows),
+      a("MeshServices", s.mesh_services), pairs_field<VipRow>(a, "Managers", s.managers), a("Role", s.role);
+  a.opt("Authorities", s.ca_bundle);
 }
 
 }  // namespace panal

@@ -8,33 +8,33 @@ namespace panal {
 using test::Cluster;
 
 static Assignments assignments_for(const Store& store, const std::string& node_id) {
-  Board board;
-  board.rebuild(store);
-  Board::Reader reader{node_id};
+  AssignmentCache cache;
+  cache.rebuild(store);
+  AssignmentCache::Cursor reader{node_id};
   AssignmentView view(node_id);
-  REQUIRE(view.take(*board.news(reader, store.index)).has_value());
-  return view.now();
+  REQUIRE(view.apply(*cache.next_update(reader, store.index)).has_value());
+  return view.current();
 }
 
-static Cluster web(uint64_t replicas = 2) {
+static Cluster make_web_cluster(uint64_t replicas = 2) {
   Cluster c;
-  c.node("a"), c.node("b");
-  c.network("ingress", "10.0.0.0/24", true), c.network("front", "10.0.1.0/24");
+  c.add_node("a"), c.add_node("b");
+  c.add_network("ingress", "10.0.0.0/24", true), c.add_network("front", "10.0.1.0/24");
   SecretObject secret;
   secret.meta.id = "s1", secret.name = "password", secret.data = "x";
   c.put(Kind::kSecret, secret);
   secret.meta.id = "s2";
   c.put(Kind::kSecret, secret);
-  ServiceSpec s = c.spec("web", replicas);
+  ServiceSpec s = c.make_spec("web", replicas);
   s.task.networks = {{"front", {"alias"}}}, s.ports = {{.target = 80, .published = 8080}},
   s.task.container.secrets = {{.file_name = "p", .id = "s1", .name = "password"}};
-  c.service(s);
+  c.add_service(s);
   c.settle();
   return c;
 }
 
 TEST_CASE("who is demoted counts as a manager until its place among them is given up") {
-  Cluster c = web();
+  Cluster c = make_web_cluster();
   Node last = c.store.nodes.at("a");
   last.spec.role = NodeRole::kWorker;
   last.manager_address = "192.0.2.9:2377";
@@ -49,7 +49,7 @@ TEST_CASE("who is demoted counts as a manager until its place among them is give
 }
 
 TEST_CASE("a node gets its own tasks, their secrets and the whole table of their networks") {
-  const Cluster c = web();
+  const Cluster c = make_web_cluster();
   const Assignments a = assignments_for(c.store, "a");
   REQUIRE(a.tasks.size() == 1);
   CHECK(a.tasks[0].node_id == "a");
@@ -74,8 +74,8 @@ TEST_CASE("a node gets its own tasks, their secrets and the whole table of their
 }
 
 TEST_CASE("a node without tasks still gets the mesh and no secrets") {
-  Cluster c = web(1);
-  c.node("c");
+  Cluster c = make_web_cluster(1);
+  c.add_node("c");
   c.settle();
   const Assignments a = assignments_for(c.store, "c");
   CHECK(a.tasks.empty());
@@ -85,14 +85,14 @@ TEST_CASE("a node without tasks still gets the mesh and no secrets") {
 }
 
 TEST_CASE("who does not serve is in the table and says so") {
-  Cluster c = web();
-  c.state("b", NodeState::kDown);
+  Cluster c = make_web_cluster();
+  c.set_state("b", NodeState::kDown);
   const Assignments a = assignments_for(c.store, "a");
   for (const auto& r : a.mesh_rows) CHECK(r.serving == (r.node_id == "a"));
 }
 
 TEST_CASE("a status that comes in changes no assignment of a steady cluster") {
-  Cluster c = web();
+  Cluster c = make_web_cluster();
   const auto encoded = [&] {
     Assignments a = assignments_for(c.store, "a");
     a.index = 0;
@@ -106,68 +106,68 @@ TEST_CASE("a status that comes in changes no assignment of a steady cluster") {
 }
 
 TEST_CASE("assignments come back from their bytes") {
-  const Cluster c = web();
+  const Cluster c = make_web_cluster();
   const Assignments a = assignments_for(c.store, "b");
-  const auto back = decode_assignments(encode(a));
-  REQUIRE(back.has_value());
-  CHECK((encode(*back) == encode(a)));
+  const auto decoded = decode_assignments(encode(a));
+  REQUIRE(decoded.has_value());
+  CHECK((encode(*decoded) == encode(a)));
   CHECK(!decode_assignments("").has_value());
 }
 
 // ---- differences
 
 TEST_CASE("a node is told only what has changed, and nothing when that is nothing") {
-  Cluster c = web(4);
-  Board board;
-  board.rebuild(c.store);
-  Board::Reader reader{"a"};
+  Cluster c = make_web_cluster(4);
+  AssignmentCache cache;
+  cache.rebuild(c.store);
+  AssignmentCache::Cursor reader{"a"};
   AssignmentView view("a");
-  const auto everything = board.news(reader, c.store.index);
-  REQUIRE(everything.has_value());
-  REQUIRE(view.take(*everything).has_value());
-  CHECK(!board.news(reader, c.store.index).has_value());
+  const auto snapshot = cache.next_update(reader, c.store.index);
+  REQUIRE(snapshot.has_value());
+  REQUIRE(view.apply(*snapshot).has_value());
+  CHECK(!cache.next_update(reader, c.store.index).has_value());
   c.store.touched.clear();
   ClusterTask t = c.running("service-web")[0];
   t.status.message = "still here";
   c.put(Kind::kTask, t);
-  board.update(c.store, std::exchange(c.store.touched, {}));
-  CHECK(!board.news(reader, c.store.index).has_value());
+  cache.update(c.store, std::exchange(c.store.touched, {}));
+  CHECK(!cache.next_update(reader, c.store.index).has_value());
   t.serving = false;
   c.put(Kind::kTask, t);
-  board.update(c.store, std::exchange(c.store.touched, {}));
-  const auto little = board.news(reader, c.store.index);
-  REQUIRE(little.has_value());
-  CHECK(little->size() * 4 < everything->size());
-  REQUIRE(view.take(*little).has_value());
-  CHECK(view.now().index == c.store.index);
-  for (const auto& r : view.now().mesh_rows) CHECK(r.serving == (r.task_id != t.meta.id));
+  cache.update(c.store, std::exchange(c.store.touched, {}));
+  const auto delta = cache.next_update(reader, c.store.index);
+  REQUIRE(delta.has_value());
+  CHECK(delta->size() * 4 < snapshot->size());
+  REQUIRE(view.apply(*delta).has_value());
+  CHECK(view.current().index == c.store.index);
+  for (const auto& r : view.current().mesh_rows) CHECK(r.serving == (r.task_id != t.meta.id));
 }
 
 TEST_CASE("differences that do not follow on what is here are refused") {
-  Cluster c = web();
-  Board board;
-  board.rebuild(c.store);
-  Board::Reader reader{"a"};
-  const auto first = board.news(reader, c.store.index);
+  Cluster c = make_web_cluster();
+  AssignmentCache cache;
+  cache.rebuild(c.store);
+  AssignmentCache::Cursor reader{"a"};
+  const auto first = cache.next_update(reader, c.store.index);
   c.store.touched.clear();
-  c.state("b", NodeState::kDown);
-  board.update(c.store, std::exchange(c.store.touched, {}));
-  const auto second = board.news(reader, c.store.index);
+  c.set_state("b", NodeState::kDown);
+  cache.update(c.store, std::exchange(c.store.touched, {}));
+  const auto second = cache.next_update(reader, c.store.index);
   REQUIRE(second.has_value());
   AssignmentView view("a");
-  CHECK(!view.take(*second).has_value());
-  CHECK(!view.take("").has_value());
-  CHECK(!view.take("\xff").has_value());
-  REQUIRE(view.take(*first).has_value());
-  REQUIRE(view.take(*second).has_value());
-  CHECK(!view.take(*second).has_value());
+  CHECK(!view.apply(*second).has_value());
+  CHECK(!view.apply("").has_value());
+  CHECK(!view.apply("\xff").has_value());
+  REQUIRE(view.apply(*first).has_value());
+  REQUIRE(view.apply(*second).has_value());
+  CHECK(!view.apply(*second).has_value());
 }
 
 TEST_CASE("a node hears of hundreds of published tasks that go at once") {
   Cluster c;
-  c.node("a");
-  c.network("ingress", "10.0.0.0/16", true);
-  Command come, go;
+  c.add_node("a");
+  c.add_network("ingress", "10.0.0.0/16", true);
+  Command creation, removal;
   for (int i = 0; i < 300; ++i) {
     ClusterTask t;
     t.meta.id = "t" + std::to_string(i);
@@ -175,124 +175,129 @@ TEST_CASE("a node hears of hundreds of published tasks that go at once") {
     t.node_id = "a";
     t.status.state = TaskState::kRunning;
     t.networks = {{c.store.networks.begin()->first, "10.0.1." + std::to_string(i % 250) + "/16", {}}};
-    go.remove(Kind::kTask, t.meta.id);
-    come.put(Kind::kTask, std::move(t));
+    removal.remove(Kind::kTask, t.meta.id);
+    creation.put(Kind::kTask, std::move(t));
   }
-  REQUIRE(c.store.apply(c.store.index + 1, come).has_value());
-  Board board;
-  board.rebuild(c.store);
-  Board::Reader reader{"a"};
+  REQUIRE(c.store.apply(c.store.index + 1, creation).has_value());
+  AssignmentCache cache;
+  cache.rebuild(c.store);
+  AssignmentCache::Cursor reader{"a"};
   AssignmentView view("a");
-  REQUIRE(view.take(*board.news(reader, c.store.index)).has_value());
-  REQUIRE(view.now().mesh_rows.size() == 300);
+  REQUIRE(view.apply(*cache.next_update(reader, c.store.index)).has_value());
+  REQUIRE(view.current().mesh_rows.size() == 300);
   c.store.touched.clear();
-  REQUIRE(c.store.apply(c.store.index + 1, go).has_value());
-  board.update(c.store, std::exchange(c.store.touched, {}));
-  REQUIRE(view.take(*board.news(reader, c.store.index)).has_value());
-  CHECK(view.now().mesh_rows.empty());
-  CHECK(view.now().mesh_nodes.size() == 1);
+  REQUIRE(c.store.apply(c.store.index + 1, removal).has_value());
+  cache.update(c.store, std::exchange(c.store.touched, {}));
+  REQUIRE(view.apply(*cache.next_update(reader, c.store.index)).has_value());
+  CHECK(view.current().mesh_rows.empty());
+  CHECK(view.current().mesh_nodes.size() == 1);
 }
 
 namespace {
 
 /// A cluster to which anything may happen, and its nodes, which listen now and then: if a write concerns
 /// them.
-struct Storm {
-  explicit Storm(uint64_t seed) : cluster(seed), dice(seed * 31), crowd(seed % 10 == 0 ? 150 : 6) {
-    board.rebuild(cluster.store);
-    cluster.check = [this](const Store&) {
-      board.update(cluster.store, std::exchange(cluster.store.touched, {}));
+struct RandomScenario {
+  explicit RandomScenario(uint64_t seed)
+      : cluster(seed), rng(seed * 31), max_replicas(seed % 10 == 0 ? 150 : 6) {
+    cache.rebuild(cluster.store);
+    cluster.on_write = [this](const Store&) {
+      cache.update(cluster.store, std::exchange(cluster.store.touched, {}));
       for (const auto& [id, n] : cluster.store.nodes)
-        if (dice.chance(50)) hear(id);
+        if (rng.chance(50)) sync_node(id);
     };
-    cluster.network("ingress", "10.0.0.0/24", true), cluster.network("front", ""),
-        cluster.network("back", "");
+    cluster.add_network("ingress", "10.0.0.0/24", true), cluster.add_network("front", ""),
+        cluster.add_network("back", "");
   }
 
-  void hear(const std::string& id) {
-    const auto [everyone, in_time, nodes] = board.take_concerned();
-    for (auto& [name, listener] : listeners)
-      listener.concerned |= everyone || in_time || nodes.contains(name);
-    auto& l = listeners.try_emplace(id, Listener{{id}, AssignmentView(id)}).first->second;
-    if (std::exchange(l.concerned, false))
-      if (const auto news = board.news(l.reader, cluster.store.index))
-        if (auto taken = l.view.take(*news); !taken) wrong = taken.error().message;
-    Assignments is = l.view.now(), should = assignments_for(cluster.store, id);
-    is.index = should.index = 0;
-    if (encode(is) != encode(should)) wrong = id + ": " + encode(is) + " should be " + encode(should);
+  void sync_node(const std::string& id) {
+    const auto [everyone, everyone_eventually, nodes] = cache.take_affected();
+    for (auto& [name, listener] : agents)
+      listener.has_update |= everyone || everyone_eventually || nodes.contains(name);
+    auto& listener = agents.try_emplace(id, Agent{{id}, AssignmentView(id)}).first->second;
+    if (std::exchange(listener.has_update, false))
+      if (const auto update = cache.next_update(listener.reader, cluster.store.index))
+        if (auto applied = listener.view.apply(*update); !applied) failure = applied.error().message;
+    Assignments actual = listener.view.current(), expected = assignments_for(cluster.store, id);
+    actual.index = expected.index = 0;
+    if (encode(actual) != encode(expected))
+      failure = id + ": " + encode(actual) + " should be " + encode(expected);
   }
 
   void new_service() {
     SecretObject secret;
-    secret.meta.id = "s" + std::to_string(++names), secret.name = secret.meta.id, secret.data = "x";
-    cluster.put(dice.chance(50) ? Kind::kSecret : Kind::kConfig, secret);
-    ServiceSpec s = cluster.spec("web" + std::to_string(names), dice.below(crowd));
-    if (dice.chance(50)) s.task.networks = {{dice.chance(50) ? "front" : "back", {"alias"}}};
-    if (dice.chance(50)) s.ports = {{.target = 80, .published = static_cast<uint32_t>(8000 + names)}};
+    secret.meta.id = "s" + std::to_string(++next_name), secret.name = secret.meta.id, secret.data = "x";
+    cluster.put(rng.chance(50) ? Kind::kSecret : Kind::kConfig, secret);
+    ServiceSpec s = cluster.make_spec("web" + std::to_string(next_name), rng.below(max_replicas));
+    if (rng.chance(50)) s.task.networks = {{rng.chance(50) ? "front" : "back", {"alias"}}};
+    if (rng.chance(50)) s.ports = {{.target = 80, .published = static_cast<uint32_t>(8000 + next_name)}};
     s.task.container.secrets = {{.file_name = "p", .id = secret.meta.id, .name = secret.meta.id}},
     s.task.container.configs = s.task.container.secrets;
-    cluster.service(s);
+    cluster.add_service(s);
   }
 
   template <class T>
-  std::string any_of(const std::map<std::string, T>& table) {
-    return table.empty() ? "" : std::next(table.begin(), static_cast<long>(dice.below(table.size())))->first;
+  std::string random_id(const std::map<std::string, T>& table) {
+    return table.empty() ? "" : std::next(table.begin(), static_cast<long>(rng.below(table.size())))->first;
   }
 
-  void happen() {
-    const std::string service = any_of(cluster.store.services), node = any_of(cluster.store.nodes);
-    const uint64_t what = dice.below(10);
-    if (cluster.store.nodes.size() < 2 || what == 0) return void(cluster.node("n" + std::to_string(++names)));
-    if (service.empty() || what == 1) return new_service();
-    if (what == 2) cluster.scale(service, dice.below(6));
-    if (what == 3) {
+  void apply_random_event() {
+    const std::string service = random_id(cluster.store.services), node = random_id(cluster.store.nodes);
+    const uint64_t event = rng.below(10);
+    if (cluster.store.nodes.size() < 2 || event == 0)
+      return void(cluster.add_node("n" + std::to_string(++next_name)));
+    if (service.empty() || event == 1) return new_service();
+    if (event == 2) cluster.scale(service, rng.below(6));
+    if (event == 3) {
       ServiceSpec next = cluster.store.services.at(service).spec;
       next.task.container.image += "x";
-      if (dice.chance(50)) next.task.networks = {{"back", {}}};
+      if (rng.chance(50)) next.task.networks = {{"back", {}}};
       cluster.update(service, next);
     }
-    if (what == 4) cluster.remove(Kind::kService, service);
-    if (what == 5) cluster.available(node, dice.chance(50) ? Availability::kDrain : Availability::kActive);
-    if (what == 6) cluster.state(node, dice.chance(50) ? NodeState::kDown : NodeState::kReady);
-    if (what == 7) {
+    if (event == 4) cluster.remove(Kind::kService, service);
+    if (event == 5)
+      cluster.set_availability(node, rng.chance(50) ? Availability::kDrain : Availability::kActive);
+    if (event == 6) cluster.set_state(node, rng.chance(50) ? NodeState::kDown : NodeState::kReady);
+    if (event == 7) {
       Node n = cluster.store.nodes.at(node);
-      n.spec.role = dice.chance(50) ? NodeRole::kManager : NodeRole::kWorker,
-      n.manager_address = dice.chance(50) ? "192.0.2.9:2377" : "",
-      n.address = "198.51.100." + std::to_string(dice.below(9));
+      n.spec.role = rng.chance(50) ? NodeRole::kManager : NodeRole::kWorker,
+      n.manager_address = rng.chance(50) ? "192.0.2.9:2377" : "",
+      n.address = "198.51.100." + std::to_string(rng.below(9));
       cluster.put(Kind::kNode, n);
     }
-    if (what == 8) cluster.remove(Kind::kNode, node);
-    if (what == 9 && dice.chance(20)) board.rebuild(cluster.store);  // another leader, or a snapshot from one
+    if (event == 8) cluster.remove(Kind::kNode, node);
+    if (event == 9 && rng.chance(20)) cache.rebuild(cluster.store);  // another leader, or a snapshot from one
   }
 
-  struct Listener {
-    Board::Reader reader;
+  struct Agent {
+    AssignmentCache::Cursor reader;
     AssignmentView view;
-    bool concerned = true;
+    bool has_update = true;
   };
   Cluster cluster;
-  test::SeededEntropy dice;
-  Board board;
-  std::map<std::string, Listener> listeners;
-  std::string wrong;
-  const uint64_t crowd;
-  int names = 0;
+  test::SeededEntropy rng;
+  AssignmentCache cache;
+  std::map<std::string, Agent> agents;
+  std::string failure;
+  const uint64_t max_replicas;
+  int next_name = 0;
 };
 
 }  // namespace
 
 TEST_CASE("whatever happens, differences lead to what a new session would be told") {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
-    Storm storm(seed);
-    for (int i = 0; i < 25 && storm.wrong.empty(); ++i) {
-      storm.happen();
-      for (uint64_t k = storm.dice.below(8); k > 0; --k)
-        storm.dice.chance(60) ? void(storm.cluster.decide())
-                              : void(storm.cluster.act(static_cast<int>(1 + storm.dice.below(8))));
-      if (storm.dice.chance(30)) storm.cluster.now += Duration(storm.dice.below(8'000'000'000));
+    RandomScenario scenario(seed);
+    for (int i = 0; i < 25 && scenario.failure.empty(); ++i) {
+      scenario.apply_random_event();
+      for (uint64_t k = scenario.rng.below(8); k > 0; --k)
+        scenario.rng.chance(60)
+            ? void(scenario.cluster.reconcile_once())
+            : void(scenario.cluster.step_agents(static_cast<int>(1 + scenario.rng.below(8))));
+      if (scenario.rng.chance(30)) scenario.cluster.now += Duration(scenario.rng.below(8'000'000'000));
     }
-    for (const auto& [id, n] : storm.cluster.store.nodes) storm.hear(id);
-    CHECK_MESSAGE(storm.wrong.empty(), "seed " << seed << ": " << storm.wrong);
+    for (const auto& [id, n] : scenario.cluster.store.nodes) scenario.sync_node(id);
+    CHECK_MESSAGE(scenario.failure.empty(), "seed " << seed << ": " << scenario.failure);
   }
 }
 

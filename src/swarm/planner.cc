@@ -12,193 +12,198 @@ namespace panal {
 
 Planner::Planner(const Store& store) : store_(store) {}
 Planner::~Planner() {
-  if (followed_) followed_->follower.reader = nullptr;
+  if (watched_store_) watched_store_->observer.target = nullptr;
 }
-void Planner::follow(Store& store) {
-  followed_ = &store;
-  store.follower.reader = this;
+void Planner::watch(Store& store) {
+  watched_store_ = &store;
+  store.observer.target = this;
 }
 
 // ---- what was written
 
 // As far as decisions read it.
-static bool same_for_tasks(const Node& a, const Node& b) {
+static bool is_same_for_scheduling(const Node& a, const Node& b) {
   return a.state == b.state && a.address == b.address && a.description == b.description &&
          a.spec.name == b.spec.name && a.spec.labels == b.spec.labels && a.spec.role == b.spec.role &&
-         a.spec.availability == b.spec.availability && a.keeps_until == b.keeps_until;
+         a.spec.availability == b.spec.availability && a.restart_grace_until == b.restart_grace_until;
 }
 
-void Planner::before(Kind kind, const std::string& id) {
-  if (kind == Kind::kCluster) all_ = true;
-  if (stale_ || !written_.insert({kind, id}).second) return;
+void Planner::before_write(Kind kind, const std::string& id) {
+  if (kind == Kind::kCluster) needs_full_pass_ = true;
+  if (needs_rebuild_ || !written_.insert({kind, id}).second) return;
   if (const auto* n = kind == Kind::kNode ? store_.node(id) : nullptr) {
     inventory_.release(*n);
     nodes_before_.emplace(id, *n);
   }
-  if (const auto* s = kind == Kind::kService ? store_.service(id) : nullptr) {
-    inventory_.release(*s);
-    global_.erase(id);
+  if (const auto* service = kind == Kind::kService ? store_.service(id) : nullptr) {
+    inventory_.release(*service);
+    global_services_.erase(id);
   }
-  if (const auto* t = kind == Kind::kTask ? store_.task(id) : nullptr) {
-    inventory_.release(*t);
-    subjects_.insert(subject_of(*t));
+  if (const auto* task = kind == Kind::kTask ? store_.task(id) : nullptr) {
+    inventory_.release(*task);
+    queue_.insert(subject_of(*task));
   }
   if (const auto* n = kind == Kind::kNetwork ? store_.network(id) : nullptr) {
     inventory_.release(*n);
-    note_network(*n);
+    on_network_changed(*n);
   }
 }
 
-void Planner::note_service(const Service& s) {
-  subjects_.insert(s.meta.id);
-  if (s.spec.mode == ServiceMode::kGlobal || s.spec.mode == ServiceMode::kGlobalJob)
-    global_.insert(s.meta.id);
+void Planner::on_service_changed(const Service& service) {
+  queue_.insert(service.meta.id);
+  if (service.spec.mode == ServiceMode::kGlobal || service.spec.mode == ServiceMode::kGlobalJob)
+    global_services_.insert(service.meta.id);
 }
 
-void Planner::note_network(const ClusterNetwork& n) {
-  if (n.network.ingress) stale_ = true;  // every node has another place
-  for (const auto* target : {&n.meta.id, &n.network.name})
-    for (const auto& id : store_.by.attached(*target)) subjects_.insert(id);
-  for (const auto& [id, outlook] : outlooks_)
-    if (outlook.lacks_room) subjects_.insert(id);
+void Planner::on_network_changed(const ClusterNetwork& network) {
+  if (network.network.ingress) needs_rebuild_ = true;  // every node has another place
+  for (const auto* target : {&network.meta.id, &network.network.name})
+    for (const auto& id : store_.indexes.services_by_network(*target)) queue_.insert(id);
+  for (const auto& [id, condition] : wait_conditions_)
+    if (condition.needs_allocation) queue_.insert(id);
 }
 
-void Planner::note_node(const std::string& id) {
-  nodes_.insert(id);
-  const Node* now = store_.node(id);
+void Planner::on_node_changed(const std::string& id) {
+  unallocated_nodes_.insert(id);
+  const Node* current = store_.node(id);
   const auto before = nodes_before_.find(id);
-  if (now && before != nodes_before_.end() && same_for_tasks(before->second, *now)) return;
-  for (const auto& task_id : store_.by.tasks_on(id)) subjects_.insert(subject_of(*store_.task(task_id)));
-  subjects_.insert(global_.begin(), global_.end());
-  for (const auto& [subject, outlook] : outlooks_)
-    if (outlook.lacks_node) subjects_.insert(subject);
+  if (current && before != nodes_before_.end() && is_same_for_scheduling(before->second, *current)) return;
+  for (const auto& task_id : store_.indexes.tasks_by_node(id))
+    queue_.insert(subject_of(*store_.task(task_id)));
+  queue_.insert(global_services_.begin(), global_services_.end());
+  for (const auto& [subject, condition] : wait_conditions_)
+    if (condition.needs_node) queue_.insert(subject);
 }
 
-void Planner::catch_up() {
+void Planner::process_writes() {
   for (const auto& [kind, id] : written_) {
-    if (stale_) break;
-    if (kind == Kind::kNode) note_node(id);
+    if (needs_rebuild_) break;
+    if (kind == Kind::kNode) on_node_changed(id);
     if (const auto* n = kind == Kind::kNode ? store_.node(id) : nullptr) inventory_.hold(*n);
-    if (const auto* s = kind == Kind::kService ? store_.service(id) : nullptr) {
-      inventory_.hold(*s);
-      note_service(*s);
+    if (const auto* service = kind == Kind::kService ? store_.service(id) : nullptr) {
+      inventory_.hold(*service);
+      on_service_changed(*service);
     }
-    if (const auto* t = kind == Kind::kTask ? store_.task(id) : nullptr) {
-      inventory_.hold(*t);
-      subjects_.insert(subject_of(*t));
+    if (const auto* task = kind == Kind::kTask ? store_.task(id) : nullptr) {
+      inventory_.hold(*task);
+      queue_.insert(subject_of(*task));
     }
     if (const auto* n = kind == Kind::kNetwork ? store_.network(id) : nullptr) {
       inventory_.hold(*n);
-      note_network(*n);
+      on_network_changed(*n);
     }
-    if (kind == Kind::kService) subjects_.insert(id);
+    if (kind == Kind::kService) queue_.insert(id);
   }
   written_.clear();
   nodes_before_.clear();
-  if (stale_) begin_anew();
+  if (needs_rebuild_) rebuild();
 }
 
-void Planner::begin_anew() {
-  stale_ = false;
-  all_ = true;
+void Planner::rebuild() {
+  needs_rebuild_ = false;
+  needs_full_pass_ = true;
   inventory_ = Inventory(store_);
-  outlooks_.clear();
-  subjects_.clear();
-  global_.clear();
-  nodes_.clear();
-  for (const auto& [id, n] : store_.nodes) nodes_.insert(id);
-  for (const auto& [id, s] : store_.services) note_service(s);
+  wait_conditions_.clear();
+  queue_.clear();
+  global_services_.clear();
+  unallocated_nodes_.clear();
+  for (const auto& [id, n] : store_.nodes) unallocated_nodes_.insert(id);
+  for (const auto& [id, service] : store_.services) on_service_changed(service);
 }
 
 // ---- what to look at
 
-void Planner::look_at_all() {
-  for (const auto& [id, s] : store_.services) subjects_.insert(id);
-  for (const auto& [id, tasks] : store_.by.tasks_of.all())
+void Planner::enqueue_all() {
+  for (const auto& [id, s] : store_.services) queue_.insert(id);
+  for (const auto& [id, tasks] : store_.indexes.tasks_by_service.all())
     if (id.empty())
-      subjects_.insert(tasks.begin(), tasks.end());
+      queue_.insert(tasks.begin(), tasks.end());
     else
-      subjects_.insert(id);
+      queue_.insert(id);
 }
 
-void Planner::look_at_due(WallTime now, const Situation& situation) {
-  const auto left = [&](const std::string& id) {
-    const auto* t = store_.task(id);
-    return !t || situation.out_of_tables(*t);
+void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
+  const auto is_drained = [&](const std::string& id) {
+    const auto* task = store_.task(id);
+    return !task || agents.is_endpoint_withdrawn(*task);
   };
-  const auto may_stop = [&](const std::string& id) {
-    const auto* t = store_.task(id);
-    return !t || situation.next_has_image(*t);
+  const auto is_prefetched = [&](const std::string& id) {
+    const auto* task = store_.task(id);
+    return !task || agents.is_image_prefetched(*task);
   };
-  for (const auto& [id, outlook] : outlooks_)
-    if ((outlook.due && *outlook.due <= now) || std::ranges::any_of(outlook.leaving, left) ||
-        std::ranges::any_of(outlook.staying, may_stop))
-      subjects_.insert(id);
+  for (const auto& [id, condition] : wait_conditions_)
+    if ((condition.deadline && *condition.deadline <= now) ||
+        std::ranges::any_of(condition.draining, is_drained) ||
+        std::ranges::any_of(condition.prefetching, is_prefetched))
+      queue_.insert(id);
 }
 
-Plan Planner::plan(WallTime now, Entropy& entropy, const Situation& situation) {
-  catch_up();
-  if (std::exchange(all_, false) || now < last_) look_at_all();
-  last_ = now;
-  look_at_due(now, situation);
+Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) {
+  process_writes();
+  if (std::exchange(needs_full_pass_, false) || now < last_pass_time_) enqueue_all();
+  last_pass_time_ = now;
+  enqueue_due(now, agents);
   Plan plan;
-  bool full = false;
+  bool is_full = false;
   {
-    Draft draft(store_, inventory_, outlooks_, now, entropy);
-    for (const auto& id : subjects_) draft.look_at(id);
-    orchestrate(draft, situation);
-    remove_orphans(draft, situation);
-    allocate(draft, nodes_);
+    Draft draft(store_, inventory_, wait_conditions_, now, entropy);
+    for (const auto& id : queue_) draft.add_subject(id);
+    orchestrate(draft, agents);
+    remove_orphans(draft, agents);
+    allocate(draft, unallocated_nodes_);
     schedule(draft);
     plan.command = draft.command();
-    plan.looked_at = draft.looked_at().size();
-    full = draft.is_full();
-    const auto tended = std::exchange(subjects_, {});
-    remember(draft, tended);
+    plan.subject_count = draft.subjects().size();
+    is_full = draft.is_full();
+    const auto reconciled = std::exchange(queue_, {});
+    record_pass(draft, reconciled);
   }
-  inventory_.rest();
-  if (full) {
-    plan.due = now;
+  inventory_.checkpoint();
+  if (is_full) {
+    plan.deadline = now;
     return plan;
   }
-  for (const auto& [id, outlook] : outlooks_)
-    if (outlook.due && (!plan.due || *outlook.due < *plan.due)) plan.due = outlook.due;
+  for (const auto& [id, condition] : wait_conditions_)
+    if (condition.deadline && (!plan.deadline || *condition.deadline < *plan.deadline))
+      plan.deadline = condition.deadline;
   return plan;
 }
 
-Plan Planner::further(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide) {
+Plan Planner::plan_policies(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide) {
   Plan plan;
   {
-    Draft draft(store_, inventory_, outlooks_, now, entropy);
+    Draft draft(store_, inventory_, wait_conditions_, now, entropy);
     decide(draft);
     plan.command = draft.command();
-    for (const auto& [id, outlook] : draft.outlooks())
-      if (outlook.due && (!plan.due || *outlook.due < *plan.due)) plan.due = outlook.due;
+    for (const auto& [id, condition] : draft.wait_conditions())
+      if (condition.deadline && (!plan.deadline || *condition.deadline < *plan.deadline))
+        plan.deadline = condition.deadline;
   }
-  inventory_.rest();
+  inventory_.checkpoint();
   return plan;
 }
 
 // The plan may come to nothing. So what it changes is looked at again, and what found nothing free in it.
-void Planner::remember(const Draft& draft, const std::set<std::string>& tended) {
-  const bool at_rest = draft.empty();
-  subjects_ = draft.changed();
-  subjects_.insert(draft.put_off().begin(), draft.put_off().end());
-  for (const auto& id : tended) outlooks_.erase(id);
-  for (const auto& [id, found] : draft.outlooks()) {
-    Outlook& outlook = outlooks_[id];
-    if (!outlook.due || (found.due && *found.due < *outlook.due)) outlook.due = found.due;
-    outlook.leaving.insert(found.leaving.begin(), found.leaving.end());
-    outlook.staying.insert(found.staying.begin(), found.staying.end());
-    outlook.lacks_room |= found.lacks_room;
-    outlook.lacks_node |= found.lacks_node;
-    outlook.lacks_resources |= found.lacks_resources;
-    if (!at_rest && (found.lacks_room || found.lacks_node)) subjects_.insert(id);
+void Planner::record_pass(const Draft& draft, const std::set<std::string>& reconciled) {
+  const bool is_converged = draft.empty();
+  queue_ = draft.changed();
+  queue_.insert(draft.deferred().begin(), draft.deferred().end());
+  for (const auto& id : reconciled) wait_conditions_.erase(id);
+  for (const auto& [id, latest] : draft.wait_conditions()) {
+    WaitCondition& condition = wait_conditions_[id];
+    if (!condition.deadline || (latest.deadline && *latest.deadline < *condition.deadline))
+      condition.deadline = latest.deadline;
+    condition.draining.insert(latest.draining.begin(), latest.draining.end());
+    condition.prefetching.insert(latest.prefetching.begin(), latest.prefetching.end());
+    condition.needs_allocation |= latest.needs_allocation;
+    condition.needs_node |= latest.needs_node;
+    condition.needs_resources |= latest.needs_resources;
+    if (!is_converged && (latest.needs_allocation || latest.needs_node)) queue_.insert(id);
   }
 }
 
-Plan reconcile(const Store& store, WallTime now, Entropy& entropy, const Situation& situation) {
-  return Planner(store).plan(now, entropy, situation);
+Plan reconcile(const Store& store, WallTime now, Entropy& entropy, const AgentProgress& agents) {
+  return Planner(store).plan(now, entropy, agents);
 }
 
 }  // namespace panal

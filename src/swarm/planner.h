@@ -11,11 +11,11 @@ namespace panal {
 
 struct Plan {
   Command command;
-  std::optional<WallTime> due;  // when time alone changes what there is to do
-  size_t looked_at = 0;         // what the pass costs, whatever the machine: services and attachments
+  std::optional<WallTime> deadline;  // when time alone changes what there is to do
+  size_t subject_count = 0;          // what the pass costs, whatever the machine: services and attachments
 };
 
-class Planner final : public StoreFollower {
+class Planner final : public StoreObserver {
  public:
   explicit Planner(const Store& store);
   ~Planner() override;
@@ -23,38 +23,38 @@ class Planner final : public StoreFollower {
   Planner& operator=(const Planner&) = delete;
 
   /// The same store, which lives longer: from now on it is heard of every write.
-  void follow(Store& store);
-  Plan plan(WallTime now, Entropy& entropy, const Situation& situation);
+  void watch(Store& store);
+  Plan plan(WallTime now, Entropy& entropy, const AgentProgress& agents);
   /// What others decide on the tables, right after a plan that was empty.
-  Plan further(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide);
+  Plan plan_policies(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide);
 
-  void before(Kind kind, const std::string& id) override;
-  void exchanged() override { stale_ = true; }
+  void before_write(Kind kind, const std::string& id) override;
+  void on_replaced() override { needs_rebuild_ = true; }
 
  private:
-  void catch_up();
-  void begin_anew();
-  void note_node(const std::string& id);
-  void note_service(const Service& service);
-  void note_network(const ClusterNetwork& network);
-  void look_at_all();
-  void look_at_due(WallTime now, const Situation& situation);
-  void remember(const Draft& draft, const std::set<std::string>& tended);
+  void process_writes();
+  void rebuild();
+  void on_node_changed(const std::string& id);
+  void on_service_changed(const Service& service);
+  void on_network_changed(const ClusterNetwork& network);
+  void enqueue_all();
+  void enqueue_due(WallTime now, const AgentProgress& agents);
+  void record_pass(const Draft& draft, const std::set<std::string>& reconciled);
 
   const Store& store_;
-  Store* followed_ = nullptr;
+  Store* watched_store_ = nullptr;
   Inventory inventory_;  // but for what is in written_
   std::set<std::pair<Kind, std::string>> written_;
   std::map<std::string, Node> nodes_before_;
-  bool stale_ = true, all_ = true;
-  WallTime last_;
-  Outlooks outlooks_;
-  std::set<std::string> subjects_;  // to look at
-  std::set<std::string> nodes_;     // that may have no place in the mesh yet
-  std::set<std::string> global_;    // services with a task on each node
+  bool needs_rebuild_ = true, needs_full_pass_ = true;
+  WallTime last_pass_time_;
+  WaitConditions wait_conditions_;
+  std::set<std::string> queue_;              // to look at
+  std::set<std::string> unallocated_nodes_;  // that may have no place in the mesh yet
+  std::set<std::string> global_services_;    // services with a task on each node
 };
 
 /// One plan, looking at everything.
-Plan reconcile(const Store& store, WallTime now, Entropy& entropy, const Situation& situation);
+Plan reconcile(const Store& store, WallTime now, Entropy& entropy, const AgentProgress& agents);
 
 }  // namespace panal

@@ -5,17 +5,17 @@
 namespace panal {
 using test::Cluster;
 
-static ServiceSpec published(Cluster& c, const std::string& name, std::vector<PortConfig> ports) {
-  ServiceSpec s = c.spec(name, 1);
+static ServiceSpec spec_with_ports(Cluster& c, const std::string& name, std::vector<PortConfig> ports) {
+  ServiceSpec s = c.make_spec(name, 1);
   s.ports = std::move(ports);
   return s;
 }
-static Result<> ask(Cluster& c, Kind kind, Object object, uint64_t base) {
+static Result<> apply_user_write(Cluster& c, Kind kind, Object object, uint64_t base) {
   Command command;
   command.put(kind, std::move(object), base);
   return c.store.apply(c.store.index + 1, command);
 }
-static Service fresh(const std::string& id, ServiceSpec spec) {
+static Service make_service(const std::string& id, ServiceSpec spec) {
   Service s;
   s.meta.id = id, s.spec = std::move(spec);
   return s;
@@ -23,8 +23,8 @@ static Service fresh(const std::string& id, ServiceSpec spec) {
 
 TEST_CASE("a port in use is refused with the service that holds it") {
   Cluster c;
-  const auto id = c.service(published(c, "web", {{.target = 80, .published = 8080}}));
-  c.decide();
+  const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80, .published = 8080}}));
+  c.reconcile_once();
   CHECK(check_ports(c.store, id, {{.target = 80, .published = 8080}}).has_value());
   CHECK(check_ports(c.store, "new", {{.protocol = "udp", .target = 80, .published = 8080}}).has_value());
   const auto r = check_ports(c.store, "new", {{.target = 1, .published = 8080}});
@@ -36,17 +36,22 @@ TEST_CASE("a port in use is refused with the service that holds it") {
 
 TEST_CASE("two users who ask at once for a name or a port: the second is refused where it is written") {
   Cluster c;
-  CHECK(ask(c, Kind::kService, fresh("one", published(c, "web", {{.target = 80, .published = 8080}})), 0)
+  CHECK(apply_user_write(c, Kind::kService,
+                         make_service("one", spec_with_ports(c, "web", {{.target = 80, .published = 8080}})),
+                         0)
             .has_value());
-  CHECK(ask(c, Kind::kService, fresh("two", c.spec("web", 1)), 0).error().message ==
+  CHECK(apply_user_write(c, Kind::kService, make_service("two", c.make_spec("web", 1)), 0).error().message ==
         "rpc error: code = AlreadyExists desc = name conflicts with an existing object: service web already "
         "exists");
-  CHECK(ask(c, Kind::kService, fresh("two", published(c, "other", {{.target = 81, .published = 8080}})), 0)
+  CHECK(apply_user_write(
+            c, Kind::kService,
+            make_service("two", spec_with_ports(c, "other", {{.target = 81, .published = 8080}})), 0)
             .error()
             .code == Code::kInvalid);
   CHECK(c.store.services.size() == 1);
-  CHECK(ask(c, Kind::kService, fresh("one", published(c, "web", {{.target = 81, .published = 8080}})),
-            c.store.service("one")->meta.version)
+  CHECK(apply_user_write(c, Kind::kService,
+                         make_service("one", spec_with_ports(c, "web", {{.target = 81, .published = 8080}})),
+                         c.store.service("one")->meta.version)
             .has_value());
 }
 
@@ -56,39 +61,40 @@ TEST_CASE("two managers that are demoted at once: the second demotion is refused
   for (const char* id : {"one", "two"}) {
     Node n;
     n.meta.id = id, n.spec.role = NodeRole::kManager;
-    REQUIRE(ask(c, Kind::kNode, n, 0).has_value());
+    REQUIRE(apply_user_write(c, Kind::kNode, n, 0).has_value());
     managers.push_back(c.store.nodes.at(id));
   }
   for (auto& n : managers) n.spec.role = NodeRole::kWorker;
-  CHECK(ask(c, Kind::kNode, managers[0], managers[0].meta.version).has_value());
-  CHECK(ask(c, Kind::kNode, managers[1], managers[1].meta.version).error().message ==
+  CHECK(apply_user_write(c, Kind::kNode, managers[0], managers[0].meta.version).has_value());
+  CHECK(apply_user_write(c, Kind::kNode, managers[1], managers[1].meta.version).error().message ==
         "rpc error: code = FailedPrecondition desc = attempting to demote the last manager of the swarm");
   managers[1].spec.role = NodeRole::kManager, managers[1].spec.availability = Availability::kDrain;
-  CHECK(ask(c, Kind::kNode, managers[1], managers[1].meta.version).has_value());
+  CHECK(apply_user_write(c, Kind::kNode, managers[1], managers[1].meta.version).has_value());
 }
 
 TEST_CASE("a user's write is told from the system's: only the first makes what another user read old") {
   Cluster c;
-  REQUIRE(ask(c, Kind::kService, fresh("one", c.spec("web", 1)), 0).has_value());
+  REQUIRE(apply_user_write(c, Kind::kService, make_service("one", c.make_spec("web", 1)), 0).has_value());
   const Meta before = c.store.service("one")->meta;
   Service s = *c.store.service("one");
   s.vips.push_back({"net", "10.0.0.2/24"});
   c.put(Kind::kService, s);
   CHECK(c.store.service("one")->meta.version > before.version);
-  CHECK(c.store.service("one")->meta.asked == before.asked);
-  REQUIRE(ask(c, Kind::kService, *c.store.service("one"), c.store.service("one")->meta.version).has_value());
-  CHECK(c.store.service("one")->meta.asked > before.version);
+  CHECK(c.store.service("one")->meta.user_version == before.user_version);
+  REQUIRE(apply_user_write(c, Kind::kService, *c.store.service("one"), c.store.service("one")->meta.version)
+              .has_value());
+  CHECK(c.store.service("one")->meta.user_version > before.version);
 }
 
 // An update to an image that breaks, of `replicas` slots.
-static std::string broken_update(Cluster& c, uint64_t replicas, const UpdateConfig& config,
-                                 const TaskRestartPolicy& restart) {
-  c.node("a");
-  ServiceSpec s = c.spec("web", replicas);
+static std::string start_failing_update(Cluster& c, uint64_t replicas, const UpdateConfig& config,
+                                        const TaskRestartPolicy& restart) {
+  c.add_node("a");
+  ServiceSpec s = c.make_spec("web", replicas);
   s.update = config, s.task.restart = restart;
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
-  c.breaks = [](const ClusterTask& t) { return t.spec.container.image == "image:1+"; };
+  c.should_fail = [](const ClusterTask& t) { return t.spec.container.image == "image:1+"; };
   s.task.container.image = "image:1+";
   c.update(id, s);
   return id;
@@ -102,12 +108,12 @@ TEST_CASE("failure action continue goes on past slots that fail, again and again
         CAPTURE(condition);
         CAPTURE(history);
         Cluster c;
-        c.keep_history(history);
-        broken_update(c, 6, {.parallelism = 1, .failure_action = "continue", .order = order},
-                      {.condition = condition, .delay = 1});
+        c.set_history_limit(history);
+        start_failing_update(c, 6, {.parallelism = 1, .failure_action = "continue", .order = order},
+                             {.condition = condition, .delay = 1});
         std::set<uint64_t> tried;
         for (int i = 0; i < 400 && tried.size() < 6; ++i) {
-          (void)c.decide(), (void)c.act();
+          (void)c.reconcile_once(), (void)c.step_agents();
           for (const auto& [id, task] : c.store.tasks)
             if (task.spec.container.image == "image:1+") tried.insert(task.slot);
         }
@@ -123,32 +129,32 @@ TEST_CASE("a failure is seen before its task is forgotten") {
         CAPTURE(action);
         CAPTURE(ratio);
         Cluster c;
-        c.keep_history(1);
-        const auto id = broken_update(
+        c.set_history_limit(1);
+        const auto id = start_failing_update(
             c, 4, {.parallelism = 1, .failure_action = action, .order = order, .max_failure_ratio = ratio},
             {.condition = "any", .delay = 1});
         for (int i = 0; i < 100 && c.store.service(id)->update->state == "updating"; ++i)
-          (void)c.decide(), (void)c.act();
+          (void)c.reconcile_once(), (void)c.step_agents();
         CHECK(c.store.service(id)->update->state == (action == "pause" ? "paused" : "rollback_started"));
       }
 }
 
 TEST_CASE("a network is held by services and by tasks that are wanted, not by those on their way out") {
   Cluster c;
-  c.node("n1");
-  const std::string id = c.network("front", "");
-  ServiceSpec spec = c.spec("web", 1);
+  c.add_node("n1");
+  const std::string id = c.add_network("front", "");
+  ServiceSpec spec = c.make_spec("web", 1);
   spec.task.networks = {{"front", {}}};
-  const std::string service = c.service(spec);
+  const std::string service = c.add_service(spec);
   c.settle_now();
   const auto network = [&]() -> const ClusterNetwork& { return c.store.networks.at(id); };
-  REQUIRE(service_holding(c.store, network()));
-  CHECK(service_holding(c.store, network())->meta.id == service);
-  REQUIRE(task_holding(c.store, network()));
+  REQUIRE(find_service_using(c.store, network()));
+  CHECK(find_service_using(c.store, network())->meta.id == service);
+  REQUIRE(find_task_using(c.store, network()));
   c.remove(Kind::kService, service);
-  CHECK(!service_holding(c.store, network()));
-  CHECK(!task_holding(c.store, network()));  // before the leader has told it to stop
-  CHECK(c.on("n1") == 1);
+  CHECK(!find_service_using(c.store, network()));
+  CHECK(!find_task_using(c.store, network()));  // before the leader has told it to stop
+  CHECK(c.count_on("n1") == 1);
 
   ClusterTask container;
   container.meta.id = "attached";
@@ -156,7 +162,7 @@ TEST_CASE("a network is held by services and by tasks that are wanted, not by th
   container.spec.runtime = kAttachmentRuntime;
   container.networks = {{id, "", {}}};
   c.put(Kind::kTask, container);
-  CHECK(task_holding(c.store, network())->meta.id == "attached");
+  CHECK(find_task_using(c.store, network())->meta.id == "attached");
 }
 
 }  // namespace panal

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-std::string Digest::text() {
+std::string Sha256Digest::finish() {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> out;
   ::SHA256_Final(out.data(), &context_);
   return "sha256:" + hex({reinterpret_cast<const char*>(out.data()), out.size()});

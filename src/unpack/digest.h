@@ -9,12 +9,12 @@ namespace panal {
 
 /// OpenSSL's SHA-256 itself, not by EVP: it needs no providers, so nothing else of OpenSSL is linked and
 /// loaded.
-class Digest {
+class Sha256Digest {
  public:
-  Digest() { ::SHA256_Init(&context_); }
+  Sha256Digest() { ::SHA256_Init(&context_); }
   void add(std::string_view data) { ::SHA256_Update(&context_, data.data(), data.size()); }
   /// "sha256:<hex>", once.
-  std::string text();
+  std::string finish();
 
  private:
   SHA256_CTX context_;

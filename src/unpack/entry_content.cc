@@ -12,22 +12,24 @@
 
 namespace panal {
 
-static constexpr int64_t kUsual = 100;      // files that people use do not expand more
-static constexpr int64_t kLeftOfFree = 10;  // a tenth of what was free stays so
-static constexpr int kPackedOnce = 2;       // libarchive counts the file itself, too
+static constexpr int64_t kTypicalMaxExpansion = 100;  // files that people use do not expand more
+static constexpr int64_t kFreeSpaceDivisor = 10;      // a tenth of what was free stays so
+static constexpr int kSingleCompressionFilters = 2;   // libarchive counts the file itself, too
 
-Result<> check_expansion(archive* reader, int fd, int64_t plain, int64_t packed) {
-  if (plain <= kFreeExpansion || plain / kUsual <= packed) return {};
-  if (archive_filter_count(reader) > kPackedOnce && plain / kMaxExpansion > packed)
+Result<> check_expansion(archive* reader, int fd, int64_t plain_bytes, int64_t compressed_bytes) {
+  if (plain_bytes <= kUncheckedExpansionBytes || plain_bytes / kTypicalMaxExpansion <= compressed_bytes)
+    return {};
+  if (archive_filter_count(reader) > kSingleCompressionFilters &&
+      plain_bytes / kMaxExpansion > compressed_bytes)
     return fail(Code::kInvalid, "the archive expands to more than " + std::to_string(kMaxExpansion) +
                                     " times its compressed size");
   struct statvfs disk;
   if (::fstatvfs(fd, &disk) != 0) return fail(sys_error(errno, "statvfs"));
-  const auto free = static_cast<int64_t>(disk.f_bavail * disk.f_frsize);
-  const bool has_end = disk.f_blocks > 0;  // a file system in memory may have none
-  if (has_end && plain / (kLeftOfFree - 1) > free)
+  const auto free_bytes = static_cast<int64_t>(disk.f_bavail * disk.f_frsize);
+  const bool has_size_limit = disk.f_blocks > 0;  // a file system in memory may have none
+  if (has_size_limit && plain_bytes / (kFreeSpaceDivisor - 1) > free_bytes)
     return fail(Code::kInvalid,
-                "the archive expands to more than " + std::to_string(kUsual) +
+                "the archive expands to more than " + std::to_string(kTypicalMaxExpansion) +
                     " times its compressed size and would fill the disk: no space left on device");
   return {};
 }
@@ -42,12 +44,12 @@ Result<> write_content(archive* reader, archive_entry* entry, int fd, const std:
     const int code = archive_read_data_block(reader, &data, &length, &offset);
     if (code == ARCHIVE_EOF) break;
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
-      return fail(Code::kInvalid, path + ": " + error_of(reader));
-    const char* at = static_cast<const char*>(data);
+      return fail(Code::kInvalid, path + ": " + archive_error_text(reader));
+    const char* next = static_cast<const char*>(data);
     while (length > 0) {
-      const ssize_t n = ::pwrite(fd, at, length, offset);
+      const ssize_t n = ::pwrite(fd, next, length, offset);
       if (n < 0) return fail(sys_error(errno, "write", path));
-      at += n, offset += n, length -= static_cast<size_t>(n), bytes += n;
+      next += n, offset += n, length -= static_cast<size_t>(n), bytes += n;
     }
     end = offset;
     if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "the content exceeds the size limit");

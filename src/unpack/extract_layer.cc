@@ -1,7 +1,8 @@
 // One layer into one folder. The blob is read through a digest, decompressed, read through a second digest
 // (the diff id; of a plain tar the first one is it) and taken apart; entries are created relative to the root
-// made by lock_in, so no name and no link can lead out. A blob that comes as a stream is kept on the way.
-// Whiteouts: OCI image specification, layer.md; overlayfs' form: Documentation/filesystems/overlayfs.rst.
+// made by enter_sandbox, so no name and no link can lead out. A blob that comes as a stream is kept on the
+// way. Whiteouts: OCI image specification, layer.md; overlayfs' form:
+// Documentation/filesystems/overlayfs.rst.
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -37,69 +38,69 @@ namespace {
 
 // Two readers in a row: the first only decompresses ("raw" format), the second sees the plain tar through
 // these callbacks.
-struct Pump {
+struct BlobReader {
   Fd blob, root;
-  Fd keep;  // where the blob is written to, if anywhere
-  Digest packed, plain;
-  Reader decompress = unpacking_reader();
-  int64_t packed_bytes = 0, plain_bytes = 0;
-  std::string in = std::string(1 << 18, '\0');
+  Fd blob_copy;  // where the blob is written to, if anywhere
+  Sha256Digest compressed, plain;
+  ArchiveHandle decompress = make_decompressing_reader();
+  int64_t compressed_bytes = 0, plain_bytes = 0;
+  std::string buffer = std::string(1 << 18, '\0');
   bool raw_end = false, is_plain = false;
-  std::optional<Error> keep_error;
-  std::chrono::steady_clock::time_point told = std::chrono::steady_clock::now();
+  std::optional<Error> copy_error;
+  std::chrono::steady_clock::time_point last_report = std::chrono::steady_clock::now();
 
-  void tell() {
+  void report_progress() {
     const auto now = std::chrono::steady_clock::now();
-    if (now - told < std::chrono::milliseconds(100)) return;
-    told = now;
-    std::printf("{\"at\":%lld}\n", static_cast<long long>(packed_bytes));
+    if (now - last_report < std::chrono::milliseconds(100)) return;
+    last_report = now;
+    std::printf("{\"at\":%lld}\n", static_cast<long long>(compressed_bytes));
     (void)std::fflush(stdout);  // a lost progress line is harmless
   }
 };
 
 la_ssize_t read_blob(archive* a, void* data, const void** buffer) {
-  auto* pump = static_cast<Pump*>(data);
+  auto* source = static_cast<BlobReader*>(data);
   ssize_t n = -1;
-  do n = ::read(pump->blob.get(), pump->in.data(), pump->in.size());
+  do n = ::read(source->blob.get(), source->buffer.data(), source->buffer.size());
   while (n < 0 && errno == EINTR);
   if (n < 0) {
     archive_set_error(a, errno, "read: %s", std::strerror(errno));
     return -1;
   }
-  const std::string_view piece(pump->in.data(), static_cast<size_t>(n));
-  pump->packed.add(piece);
-  if (pump->keep)
-    if (auto kept = write_all(pump->keep.get(), piece); !kept) {
-      pump->keep_error = kept.error();
-      archive_set_error(a, EIO, "%s", kept.error().message.c_str());
+  const std::string_view chunk(source->buffer.data(), static_cast<size_t>(n));
+  source->compressed.add(chunk);
+  if (source->blob_copy)
+    if (auto written = write_all(source->blob_copy.get(), chunk); !written) {
+      source->copy_error = written.error();
+      archive_set_error(a, EIO, "%s", written.error().message.c_str());
       return -1;
     }
-  pump->packed_bytes += n;
-  pump->tell();
-  *buffer = pump->in.data();
+  source->compressed_bytes += n;
+  source->report_progress();
+  *buffer = source->buffer.data();
   return n;
 }
 
 la_ssize_t read_plain(archive* a, void* data, const void** buffer) {
-  auto* pump = static_cast<Pump*>(data);
-  if (pump->raw_end) return 0;
+  auto* source = static_cast<BlobReader*>(data);
+  if (source->raw_end) return 0;
   size_t n = 0;
   la_int64_t offset;
-  const int code = archive_read_data_block(pump->decompress.get(), buffer, &n, &offset);
+  const int code = archive_read_data_block(source->decompress.get(), buffer, &n, &offset);
   if (code == ARCHIVE_EOF) {
-    pump->raw_end = true;
+    source->raw_end = true;
     return 0;
   }
   if (code != ARCHIVE_OK && code != ARCHIVE_WARN) {
-    archive_set_error(a, EINVAL, "%s", error_of(pump->decompress.get()));
+    archive_set_error(a, EINVAL, "%s", archive_error_text(source->decompress.get()));
     return -1;
   }
-  if (!pump->is_plain) pump->plain.add({static_cast<const char*>(*buffer), n});
-  pump->plain_bytes += static_cast<int64_t>(n);
-  if (const auto good =
-          check_expansion(pump->decompress.get(), pump->root.get(), pump->plain_bytes, pump->packed_bytes);
-      !good) {
-    archive_set_error(a, EINVAL, "%s", good.error().message.c_str());
+  if (!source->is_plain) source->plain.add({static_cast<const char*>(*buffer), n});
+  source->plain_bytes += static_cast<int64_t>(n);
+  if (const auto checked = check_expansion(source->decompress.get(), source->root.get(), source->plain_bytes,
+                                           source->compressed_bytes);
+      !checked) {
+    archive_set_error(a, EINVAL, "%s", checked.error().message.c_str());
     return -1;
   }
   return static_cast<la_ssize_t>(n);
@@ -110,19 +111,19 @@ struct DirTime {
   timespec times[2];
 };
 
-class Extractor {
+class LayerExtractor {
  public:
-  Result<> entry(archive* reader, archive_entry* entry);
+  Result<> extract_entry(archive* reader, archive_entry* entry);
   Result<> finish();
   int64_t bytes = 0;
 
  private:
   Result<std::string> ensure_directory(const std::string& directory);
-  Result<> clear_way(const std::string& path, bool wants_dir);
-  Result<> file(archive* reader, archive_entry* entry, const std::string& path);
-  Result<> node(archive_entry* entry, const std::string& path);
-  Result<> whiteout(const std::string& dir, const std::string& name);
-  Result<> hard_link(const std::string& target, const std::string& path);
+  Result<> remove_existing(const std::string& path, bool is_dir);
+  Result<> extract_file(archive* reader, archive_entry* entry, const std::string& path);
+  Result<> extract_special(archive_entry* entry, const std::string& path);
+  Result<> extract_whiteout(const std::string& dir, const std::string& name);
+  Result<> extract_hard_link(const std::string& target, const std::string& path);
   std::vector<DirTime> dirs_;
   std::set<std::string> skipped_devices_;
   // The parent of the previous entry, which is nearly always the parent of the next one.
@@ -133,14 +134,14 @@ class Extractor {
 
 // Returns the directory's path without symlinks and creates what is missing. As in Docker, the symlinks of
 // this layer are followed, with the layer as the root.
-Result<std::string> Extractor::ensure_directory(const std::string& directory) {
+Result<std::string> LayerExtractor::ensure_directory(const std::string& directory) {
   if (directory == parent_.name) return parent_.resolved;
   const auto resolved =
-      follow_links(directory, [](const std::string& at) { return link_target(AT_FDCWD, at); });
+      follow_links(directory, [](const std::string& pos) { return read_link_target(AT_FDCWD, pos); });
   if (!resolved) return fail(Code::kInvalid, "layer: " + resolved.error().message);
   const std::string path = resolved->empty() ? "" : *resolved + "/";
-  for (size_t at = path.find('/'); at != std::string::npos; at = path.find('/', at + 1)) {
-    const std::string parent = path.substr(0, at);
+  for (size_t pos = path.find('/'); pos != std::string::npos; pos = path.find('/', pos + 1)) {
+    const std::string parent = path.substr(0, pos);
     struct stat info;
     if (::lstat(parent.c_str(), &info) == 0) {
       if (S_ISDIR(info.st_mode)) continue;
@@ -152,9 +153,9 @@ Result<std::string> Extractor::ensure_directory(const std::string& directory) {
   return *resolved;
 }
 
-Result<> Extractor::clear_way(const std::string& path, bool wants_dir) {
+Result<> LayerExtractor::remove_existing(const std::string& path, bool is_dir) {
   struct stat info;
-  if (::lstat(path.c_str(), &info) != 0 || (wants_dir && S_ISDIR(info.st_mode))) return {};
+  if (::lstat(path.c_str(), &info) != 0 || (is_dir && S_ISDIR(info.st_mode))) return {};
   if (path == ".") return fail(Code::kInvalid, "layer: the root must be a directory");
   parent_ = {};
   if (S_ISDIR(info.st_mode)) return remove_tree(path);
@@ -162,11 +163,11 @@ Result<> Extractor::clear_way(const std::string& path, bool wants_dir) {
   return {};
 }
 
-Result<> Extractor::whiteout(const std::string& dir, const std::string& name) {
-  const std::string where = dir.empty() ? "." : dir;
+Result<> LayerExtractor::extract_whiteout(const std::string& dir, const std::string& name) {
+  const std::string dir_path = dir.empty() ? "." : dir;
   if (name == ".wh..wh..opq") {
-    if (::lsetxattr(where.c_str(), overlay_attribute("opaque").c_str(), "y", 1, 0) != 0)
-      return fail(sys_error(errno, "setxattr", where));
+    if (::lsetxattr(dir_path.c_str(), overlay_attribute("opaque").c_str(), "y", 1, 0) != 0)
+      return fail(sys_error(errno, "setxattr", dir_path));
     return {};
   }
   if (name.starts_with(".wh..wh.")) return {};  // AUFS' own notes
@@ -174,12 +175,12 @@ Result<> Extractor::whiteout(const std::string& dir, const std::string& name) {
   if (hidden.empty() || hidden == "." || hidden == "..")
     return fail(Code::kInvalid, "layer: invalid whiteout " + name);
   const std::string path = dir.empty() ? hidden : dir + "/" + hidden;
-  TRYV(clear_way(path, false));
+  TRYV(remove_existing(path, false));
   if (::mknod(path.c_str(), S_IFCHR, makedev(0, 0)) != 0) return fail(sys_error(errno, "mknod", path));
   return {};
 }
 
-timespec time_of(archive_entry* entry) {
+timespec modification_time(archive_entry* entry) {
   return {archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
 }
 
@@ -209,13 +210,13 @@ Error chown_error(int error, archive_entry* entry, const std::string& path) {
 }
 
 // Most of a layer: as few system calls as it can be done with.
-Result<> Extractor::file(archive* reader, archive_entry* entry, const std::string& path) {
+Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, const std::string& path) {
   const auto create = [&path] {
     return Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   };
   Fd fd = create();
   if (!fd && errno == EEXIST) {
-    TRYV(clear_way(path, false));
+    TRYV(remove_existing(path, false));
     fd = create();
   }
   if (!fd) return fail(sys_error(errno, "open", path));
@@ -228,27 +229,27 @@ Result<> Extractor::file(archive* reader, archive_entry* entry, const std::strin
   TRYV(set_attributes(entry, path, [&fd](const char* key, const void* value, size_t size) {
     return ::fsetxattr(fd.get(), key, value, size, 0);
   }));
-  const timespec times[] = {time_of(entry), time_of(entry)};
+  const timespec times[] = {modification_time(entry), modification_time(entry)};
   if (::futimens(fd.get(), times) != 0) return fail(sys_error(errno, "utimes", path));
   return {};
 }
 
-Result<> Extractor::node(archive_entry* entry, const std::string& path) {
+Result<> LayerExtractor::extract_special(archive_entry* entry, const std::string& path) {
   const mode_t mode = archive_entry_perm(entry);
   switch (archive_entry_filetype(entry)) {
     case AE_IFDIR:
-      TRYV(clear_way(path, true));
+      TRYV(remove_existing(path, true));
       if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", path));
       return {};
     case AE_IFLNK:
-      TRYV(clear_way(path, false));
+      TRYV(remove_existing(path, false));
       if (::symlink(archive_entry_symlink(entry), path.c_str()) != 0)
         return fail(sys_error(errno, "symlink", path));
       return {};
     case AE_IFCHR:
     case AE_IFBLK:
     case AE_IFIFO:
-      TRYV(clear_way(path, false));
+      TRYV(remove_existing(path, false));
       if (::mknod(path.c_str(), archive_entry_filetype(entry) | mode, archive_entry_rdev(entry)) != 0)
         return fail(sys_error(errno, "mknod", path));
       return {};
@@ -257,104 +258,107 @@ Result<> Extractor::node(archive_entry* entry, const std::string& path) {
   }
 }
 
-Result<> Extractor::hard_link(const std::string& target, const std::string& path) {
+Result<> LayerExtractor::extract_hard_link(const std::string& target, const std::string& path) {
   if (skipped_devices_.contains(target)) return {};
-  TRYV(clear_way(path, false));
+  TRYV(remove_existing(path, false));
   if (::linkat(AT_FDCWD, target.c_str(), AT_FDCWD, path.c_str(), 0) != 0)
     return fail(Code::kInvalid, sys_error(errno, "link", path).message);
   return {};
 }
 
 // As in Docker, a name is cleaned as text, and ".." at the root stays at the root.
-Result<> Extractor::entry(archive* reader, archive_entry* entry) {
+Result<> LayerExtractor::extract_entry(archive* reader, archive_entry* entry) {
   const char* name = archive_entry_pathname(entry);
   if (!name) return fail(Code::kInvalid, "layer: an entry has no name");
   const std::string path = clean_path(name);
-  std::string at = ".";
+  std::string target_path = ".";
   if (!path.empty()) {
     const std::string base = base_name(path);
-    TRY(const std::string parent, ensure_directory(folder_of(path)));
-    if (base.starts_with(".wh.")) return whiteout(parent, base);
-    at = below(parent, base);
+    TRY(const std::string parent, ensure_directory(parent_dir(path)));
+    if (base.starts_with(".wh.")) return extract_whiteout(parent, base);
+    target_path = join_relative(parent, base);
   }
-  if (const char* target = archive_entry_hardlink(entry)) return hard_link(clean_path(target), at);
+  if (const char* target = archive_entry_hardlink(entry))
+    return extract_hard_link(clean_path(target), target_path);
 
   const auto type = archive_entry_filetype(entry);
-  if (type == AE_IFREG) return file(reader, entry, at);
+  if (type == AE_IFREG) return extract_file(reader, entry, target_path);
   // A user namespace cannot create devices. The device 0:0 is a whiteout, which it can create.
   const bool is_device = type == AE_IFBLK || (type == AE_IFCHR && archive_entry_rdev(entry) != 0);
   if (is_device && in_user_namespace()) {
     skipped_devices_.insert(path);
     return {};
   }
-  TRYV(node(entry, at));
-  if (::lchown(at.c_str(), static_cast<uid_t>(archive_entry_uid(entry)),
+  TRYV(extract_special(entry, target_path));
+  if (::lchown(target_path.c_str(), static_cast<uid_t>(archive_entry_uid(entry)),
                static_cast<gid_t>(archive_entry_gid(entry))) != 0)
-    return fail(chown_error(errno, entry, at));
-  if (archive_entry_filetype(entry) != AE_IFLNK && ::chmod(at.c_str(), archive_entry_perm(entry)) != 0)
-    return fail(sys_error(errno, "chmod", at));
-  TRYV(set_attributes(entry, at, [&at](const char* key, const void* value, size_t size) {
-    return ::lsetxattr(at.c_str(), key, value, size, 0);
+    return fail(chown_error(errno, entry, target_path));
+  if (archive_entry_filetype(entry) != AE_IFLNK &&
+      ::chmod(target_path.c_str(), archive_entry_perm(entry)) != 0)
+    return fail(sys_error(errno, "chmod", target_path));
+  TRYV(set_attributes(entry, target_path, [&target_path](const char* key, const void* value, size_t size) {
+    return ::lsetxattr(target_path.c_str(), key, value, size, 0);
   }));
-  DirTime time{at, {time_of(entry), time_of(entry)}};
+  DirTime time{target_path, {modification_time(entry), modification_time(entry)}};
   if (archive_entry_filetype(entry) == AE_IFDIR)
     dirs_.push_back(time);
   else
-    ::utimensat(AT_FDCWD, at.c_str(), time.times, AT_SYMLINK_NOFOLLOW);
+    ::utimensat(AT_FDCWD, target_path.c_str(), time.times, AT_SYMLINK_NOFOLLOW);
   return {};
 }
 
-Result<> Extractor::finish() {
+Result<> LayerExtractor::finish() {
   for (auto it = dirs_.rbegin(); it != dirs_.rend(); ++it)
     ::utimensat(AT_FDCWD, it->path.c_str(), it->times, AT_SYMLINK_NOFOLLOW);
   return {};
 }
 
-Result<> take_apart(Pump& pump, Extractor& extractor) {
-  pump.root = Fd(::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
-  archive_read_support_format_raw(pump.decompress.get());
-  archive_read_support_format_empty(pump.decompress.get());
+Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
+  source.root = Fd(::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  archive_read_support_format_raw(source.decompress.get());
+  archive_read_support_format_empty(source.decompress.get());
   archive_entry* entry = nullptr;
-  if (archive_read_open(pump.decompress.get(), &pump, nullptr, read_blob, nullptr) != ARCHIVE_OK)
-    return fail(Code::kInvalid, std::string("layer: ") + error_of(pump.decompress.get()));
-  const int opened = archive_read_next_header(pump.decompress.get(), &entry);
-  pump.is_plain = archive_filter_count(pump.decompress.get()) <= 1;
+  if (archive_read_open(source.decompress.get(), &source, nullptr, read_blob, nullptr) != ARCHIVE_OK)
+    return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(source.decompress.get()));
+  const int opened = archive_read_next_header(source.decompress.get(), &entry);
+  source.is_plain = archive_filter_count(source.decompress.get()) <= 1;
   if (opened != ARCHIVE_EOF) {
     if (opened != ARCHIVE_OK && opened != ARCHIVE_WARN)
-      return fail(Code::kInvalid, std::string("layer: ") + error_of(pump.decompress.get()));
-    Reader reader(archive_read_new(), archive_read_free);
+      return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(source.decompress.get()));
+    ArchiveHandle reader(archive_read_new(), archive_read_free);
     archive_read_support_format_tar(reader.get());
     archive_read_support_format_empty(reader.get());
-    if (archive_read_open(reader.get(), &pump, nullptr, read_plain, nullptr) != ARCHIVE_OK)
-      return fail(Code::kInvalid, std::string("layer: ") + error_of(reader.get()));
+    if (archive_read_open(reader.get(), &source, nullptr, read_plain, nullptr) != ARCHIVE_OK)
+      return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader.get()));
     TarHeaders headers;
     for (int64_t n = 0;; ++n) {
       const int code = headers.next(reader.get(), &entry);
       if (code == ARCHIVE_EOF) break;
       if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
-        return fail(Code::kInvalid, std::string("layer: ") + error_of(reader.get()));
+        return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader.get()));
       if (n >= kMaxEntries) return fail(Code::kInvalid, "layer: too many entries");
-      TRYV(extractor.entry(reader.get(), entry));
+      TRYV(extractor.extract_entry(reader.get(), entry));
     }
     const void* ignored;
-    while (!pump.raw_end)  // padding after the end of the tar belongs to the diff id
-      if (read_plain(reader.get(), &pump, &ignored) < 0)
-        return fail(Code::kInvalid, std::string("layer: ") + error_of(reader.get()));
+    while (!source.raw_end)  // padding after the end of the tar belongs to the diff id
+      if (read_plain(reader.get(), &source, &ignored) < 0)
+        return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader.get()));
   }
   const void* ignored;
   la_ssize_t rest = 0;
-  while ((rest = read_blob(pump.decompress.get(), &pump, &ignored)) > 0) {
+  while ((rest = read_blob(source.decompress.get(), &source, &ignored)) > 0) {
   }
-  return rest == 0 ? extractor.finish()
-                   : fail(Code::kInternal, std::string("layer: ") + error_of(pump.decompress.get()));
+  return rest == 0
+             ? extractor.finish()
+             : fail(Code::kInternal, std::string("layer: ") + archive_error_text(source.decompress.get()));
 }
 
-Result<> print(Pump& pump, const std::string& packed, int64_t bytes) {
+Result<> print_layer_result(BlobReader& source, const std::string& compressed, int64_t bytes) {
   JsonObject line;
-  line["digest"] = pump.is_plain ? packed : pump.plain.text();
+  line["digest"] = source.is_plain ? compressed : source.plain.finish();
   line["size"] = bytes;
-  line["blob"] = packed;
-  line["blob_size"] = pump.packed_bytes;
+  line["blob"] = compressed;
+  line["blob_size"] = source.compressed_bytes;
   std::puts(dump(line).c_str());
   return {};
 }
@@ -362,29 +366,29 @@ Result<> print(Pump& pump, const std::string& packed, int64_t bytes) {
 }  // namespace
 
 Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir) {
-  Pump pump;
-  pump.blob = Fd(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!pump.blob) return fail(sys_error(errno, "open", blob));
-  TRYV(lock_in({.root = dir}, Attributes::kTrusted));
-  Extractor extractor;
-  TRYV(take_apart(pump, extractor));
-  const std::string packed = pump.packed.text();
-  if (!digest.empty() && packed != digest)
-    return fail(Code::kInvalid, "layer: digest mismatch: want " + digest + ", got " + packed);
-  return print(pump, packed, extractor.bytes);
+  BlobReader source;
+  source.blob = Fd(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!source.blob) return fail(sys_error(errno, "open", blob));
+  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
+  LayerExtractor extractor;
+  TRYV(extract_blob(source, extractor));
+  const std::string compressed = source.compressed.finish();
+  if (!digest.empty() && compressed != digest)
+    return fail(Code::kInvalid, "layer: digest mismatch: want " + digest + ", got " + compressed);
+  return print_layer_result(source, compressed, extractor.bytes);
 }
 
 Result<> store_layer(const std::string& blob, const std::string& dir) {
-  Pump pump;
-  pump.blob = Fd(::fcntl(0, F_DUPFD_CLOEXEC, 3));
-  pump.keep = Fd(::open(blob.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!pump.blob || !pump.keep) return fail(sys_error(errno, "open", blob));
-  TRYV(lock_in({.root = dir}, Attributes::kTrusted));
-  Extractor extractor;
-  auto done = take_apart(pump, extractor);
-  if (pump.keep_error) return fail(*pump.keep_error);
-  TRYV(done);
-  return print(pump, pump.packed.text(), extractor.bytes);
+  BlobReader source;
+  source.blob = Fd(::fcntl(0, F_DUPFD_CLOEXEC, 3));
+  source.blob_copy = Fd(::open(blob.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!source.blob || !source.blob_copy) return fail(sys_error(errno, "open", blob));
+  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
+  LayerExtractor extractor;
+  auto result = extract_blob(source, extractor);
+  if (source.copy_error) return fail(*source.copy_error);
+  TRYV(result);
+  return print_layer_result(source, source.compressed.finish(), extractor.bytes);
 }
 
 }  // namespace panal

@@ -21,8 +21,8 @@
 
 namespace panal {
 
-static void print_line(const std::string& path, const std::string& link, const std::string& file,
-                       const std::string& digest, int64_t size) {
+static void print_file_record(const std::string& path, const std::string& link, const std::string& file,
+                              const std::string& digest, int64_t size) {
   JsonObject line;
   line["path"] = to_utf8(path);  // a JSON manifest cannot refer to any other name
   line["link"] = to_utf8(link);
@@ -37,7 +37,7 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
                                                           const std::string& file, int64_t& holes) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", file));
-  Digest digest;
+  Sha256Digest digest;
   int64_t size = 0;
   while (size < entry_size) {  // see TarHeaders::next()
     const void* data;
@@ -45,40 +45,42 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
     la_int64_t offset;
     const int code = archive_read_data_block(reader, &data, &length, &offset);
     if (code == ARCHIVE_EOF) break;
-    if (code != ARCHIVE_OK) return fail(Code::kInvalid, std::string("archive: ") + error_of(reader));
+    if (code != ARCHIVE_OK)
+      return fail(Code::kInvalid, std::string("archive: ") + archive_error_text(reader));
     // Before anything is written: a hole costs its archive nothing.
     if (offset > kMaxLayerBytes - static_cast<int64_t>(length))
       return fail(Code::kInvalid, "archive: a file is larger than the limit");
     holes += std::max<int64_t>(0, offset - size);
-    if (holes > kFreeExpansion && holes / kMaxExpansion > archive_filter_bytes(reader, -1))
+    if (holes > kUncheckedExpansionBytes && holes / kMaxExpansion > archive_filter_bytes(reader, -1))
       return fail(Code::kInvalid, "archive: a file expands to more than " + std::to_string(kMaxExpansion) +
                                       " times its compressed size");
     static constexpr std::array<char, 4096> kZeros{};
     while (size < offset) {  // a sparse member: its holes count
-      const auto part =
+      const auto count =
           static_cast<size_t>(std::min<int64_t>(offset - size, static_cast<int64_t>(kZeros.size())));
-      TRYV(write_all(out.get(), {kZeros.data(), part}));
-      digest.add({kZeros.data(), part});
-      size += static_cast<int64_t>(part);
+      TRYV(write_all(out.get(), {kZeros.data(), count}));
+      digest.add({kZeros.data(), count});
+      size += static_cast<int64_t>(count);
     }
-    const std::string_view piece(static_cast<const char*>(data), length);
-    TRYV(write_all(out.get(), piece));
-    digest.add(piece);
+    const std::string_view chunk(static_cast<const char*>(data), length);
+    TRYV(write_all(out.get(), chunk));
+    digest.add(chunk);
     size += static_cast<int64_t>(length);
-    if (const auto good = check_expansion(reader, out.get(), archive_filter_bytes(reader, 0) + holes,
-                                          archive_filter_bytes(reader, -1));
-        !good)
-      return fail(wrap("archive", good.error()));
+    if (const auto checked = check_expansion(reader, out.get(), archive_filter_bytes(reader, 0) + holes,
+                                             archive_filter_bytes(reader, -1));
+        !checked)
+      return fail(wrap("archive", checked.error()));
   }
-  return std::pair{digest.text(), size};
+  return std::pair{digest.finish(), size};
 }
 
-Result<> unpack_archive(const std::string& dir) {
-  TRYV(lock_in({.root = dir}));
-  Reader reader = tar_reader();
+Result<> extract_image_archive(const std::string& dir) {
+  TRYV(enter_sandbox({.root = dir}));
+  ArchiveHandle reader = make_tar_reader();
   archive_read_support_format_empty(reader.get());
   if (archive_read_open_fd(reader.get(), 0, 1 << 18) != ARCHIVE_OK)
-    return fail(Code::kInvalid, std::string("archive/tar: invalid tar header: ") + error_of(reader.get()));
+    return fail(Code::kInvalid,
+                std::string("archive/tar: invalid tar header: ") + archive_error_text(reader.get()));
   int64_t holes = 0;
   TarHeaders headers;
   for (int64_t n = 0;; ++n) {
@@ -86,24 +88,25 @@ Result<> unpack_archive(const std::string& dir) {
     const int code = headers.next(reader.get(), &entry);
     if (code == ARCHIVE_EOF) return {};
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
-      return fail(Code::kInvalid, std::string("archive/tar: invalid tar header: ") + error_of(reader.get()));
+      return fail(Code::kInvalid,
+                  std::string("archive/tar: invalid tar header: ") + archive_error_text(reader.get()));
     if (n >= kMaxArchiveFiles) return fail(Code::kInvalid, "archive: too many files for an image");
     const char* name = archive_entry_pathname(entry);
     if (!name) return fail(Code::kInvalid, "archive: an entry has no name");
     const std::string path = clean_path(name);
     if (const char* link = archive_entry_symlink(entry)) {
       const size_t slash = path.rfind('/');
-      print_line(path,
-                 link[0] == '/'
-                     ? clean_path(link)
-                     : clean_path((slash == std::string::npos ? "" : path.substr(0, slash) + "/") + link),
-                 "", "", 0);
-    } else if (const char* hard = archive_entry_hardlink(entry)) {
-      print_line(path, clean_path(hard), "", "", 0);
+      print_file_record(
+          path,
+          link[0] == '/' ? clean_path(link)
+                         : clean_path((slash == std::string::npos ? "" : path.substr(0, slash) + "/") + link),
+          "", "", 0);
+    } else if (const char* hard_link_target = archive_entry_hardlink(entry)) {
+      print_file_record(path, clean_path(hard_link_target), "", "", 0);
     } else if (archive_entry_filetype(entry) == AE_IFREG) {
       const std::string file = std::to_string(n);
       TRY(const auto saved, save_entry(reader.get(), archive_entry_size(entry), file, holes));
-      print_line(path, "", dir + "/" + file, saved.first, saved.second);
+      print_file_record(path, "", dir + "/" + file, saved.first, saved.second);
     }
   }
 }
@@ -113,8 +116,8 @@ Result<> save_blob(const std::string& file) {
   if (!out) return fail(sys_error(errno, "open", file));
   const size_t slash = file.rfind('/');
   if (slash == std::string::npos) return fail(Code::kInvalid, file + " is not an absolute path");
-  TRYV(lock_in({.root = file.substr(0, slash)}));
-  Digest digest;
+  TRYV(enter_sandbox({.root = file.substr(0, slash)}));
+  Sha256Digest digest;
   int64_t size = 0;
   std::string chunk(1 << 18, '\0');
   for (;;) {
@@ -122,21 +125,21 @@ Result<> save_blob(const std::string& file) {
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return fail(sys_error(errno, "read"));
     if (n == 0) break;
-    const std::string_view piece(chunk.data(), static_cast<size_t>(n));
-    digest.add(piece);
-    TRYV(write_all(out.get(), piece));
+    const std::string_view data(chunk.data(), static_cast<size_t>(n));
+    digest.add(data);
+    TRYV(write_all(out.get(), data));
     size += n;
   }
-  print_line("", "", file, digest.text(), size);
+  print_file_record("", "", file, digest.finish(), size);
   return {};
 }
 
-Result<> pack_archive(const std::string& dir) {
-  TRYV(lock_in({.root = dir, .read_only = true}));
+Result<> write_image_archive(const std::string& dir) {
+  TRYV(enter_sandbox({.root = dir, .read_only = true}));
   std::unique_ptr<archive, decltype(&archive_write_free)> writer(archive_write_new(), archive_write_free);
   archive_write_set_format_pax_restricted(writer.get());
   if (archive_write_open_fd(writer.get(), 1) != ARCHIVE_OK)
-    return fail(Code::kInternal, error_of(writer.get()));
+    return fail(Code::kInternal, archive_error_text(writer.get()));
   std::string line, chunk(1 << 18, '\0');
   while (std::getline(std::cin, line)) {
     TRY(const Json json, parse_json(line));
@@ -153,16 +156,17 @@ Result<> pack_archive(const std::string& dir) {
     archive_entry_set_perm(entry.get(), 0644);
     archive_entry_set_size(entry.get(), info.st_size);
     if (archive_write_header(writer.get(), entry.get()) != ARCHIVE_OK)
-      return fail(Code::kInternal, error_of(writer.get()));
+      return fail(Code::kInternal, archive_error_text(writer.get()));
     for (;;) {
       const ssize_t n = ::read(in.get(), chunk.data(), chunk.size());
       if (n < 0) return fail(sys_error(errno, "read", file));
       if (n == 0) break;
       if (archive_write_data(writer.get(), chunk.data(), static_cast<size_t>(n)) < 0)
-        return fail(Code::kInternal, error_of(writer.get()));
+        return fail(Code::kInternal, archive_error_text(writer.get()));
     }
   }
-  if (archive_write_close(writer.get()) != ARCHIVE_OK) return fail(Code::kInternal, error_of(writer.get()));
+  if (archive_write_close(writer.get()) != ARCHIVE_OK)
+    return fail(Code::kInternal, archive_error_text(writer.get()));
   return {};
 }
 

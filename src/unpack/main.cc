@@ -45,35 +45,35 @@
 namespace panal {
 namespace {
 
-Result<> run(const std::vector<std::string>& words) {
-  const std::string verb = words.empty() ? "" : words[0];
-  const size_t given = words.size();
-  if (verb == "archive" && given == 2) return unpack_archive(words[1]);
-  if (verb == "blob" && given == 2) return save_blob(words[1]);
-  if (verb == "layer" && given == 4) return unpack_layer(words[1], words[2], words[3]);
-  if (verb == "store" && given == 3) return store_layer(words[1], words[2]);
-  if (verb == "pack" && given == 2) return pack_archive(words[1]);
-  if (verb == "populate" && given == 4) return populate_volume(words[1], words[2], words[3]);
-  if (verb == "fetch" && given == 1) return fetch();
-  const bool on_path = (verb == "stat" || verb == "get" || verb == "put") && given == 3;
-  if (!on_path &&
-      !((verb == "export" || verb == "upper" || verb == "changes" || verb == "digest" || verb == "copy") &&
-        given == 2))
+Result<> run(const std::vector<std::string>& args) {
+  const std::string command = args.empty() ? "" : args[0];
+  const size_t arg_count = args.size();
+  if (command == "archive" && arg_count == 2) return extract_image_archive(args[1]);
+  if (command == "blob" && arg_count == 2) return save_blob(args[1]);
+  if (command == "layer" && arg_count == 4) return unpack_layer(args[1], args[2], args[3]);
+  if (command == "store" && arg_count == 3) return store_layer(args[1], args[2]);
+  if (command == "pack" && arg_count == 2) return write_image_archive(args[1]);
+  if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
+  if (command == "fetch" && arg_count == 1) return fetch();
+  const bool takes_path = (command == "stat" || command == "get" || command == "put") && arg_count == 3;
+  if (!takes_path && !((command == "export" || command == "upper" || command == "changes" ||
+                        command == "digest" || command == "copy") &&
+                       arg_count == 2))
     return fail(Code::kInternal,
                 "usage: panal-unpack archive DIR | blob FILE | layer BLOB DIGEST DIR | store BLOB DIR | "
                 "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
                 "export|upper|changes|digest|copy TREE | fetch");
-  TRY(const auto job, from_text<TreeJob>(words[1]));
-  if (verb == "stat") return stat_path(job, words[2]);
-  if (verb == "get") return get_path(job, words[2]);
-  if (verb == "put") return put_path(job, words[2]);
-  if (verb == "upper") return pack_upper(job);
-  if (verb == "digest") return digest_sources(job);
-  if (verb == "copy") return copy_sources(job);
-  return verb == "export" ? export_root(job) : print_changes(job);
+  TRY(const auto job, decode_json<TreeJob>(args[1]));
+  if (command == "stat") return stat_path(job, args[2]);
+  if (command == "get") return get_path(job, args[2]);
+  if (command == "put") return put_path(job, args[2]);
+  if (command == "upper") return archive_upper_dir(job);
+  if (command == "digest") return digest_sources(job);
+  if (command == "copy") return copy_sources(job);
+  return command == "export" ? export_root(job) : print_changes(job);
 }
 
-int status_of(Code code) {
+int exit_status(Code code) {
   switch (code) {
     case Code::kInvalid:
       return 2;
@@ -96,5 +96,5 @@ int main(int argc, char** argv) {
   const Result<> result = run({argv + 1, argv + argc});
   if (result) return std::fflush(stdout) == 0 ? 0 : 1;
   std::fprintf(stderr, "%s\n", result.error().message.c_str());
-  return status_of(result.error().code);
+  return exit_status(result.error().code);
 }

@@ -10,14 +10,14 @@
 
 namespace panal {
 
-static std::string without_slashes(std::string path) {
+static std::string strip_trailing_slashes(std::string path) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   return path;
 }
 
 std::string base_name(const std::string& path) {
-  const std::string bare = without_slashes(path);
-  return bare.size() == 1 ? bare : bare.substr(bare.rfind('/') + 1);
+  const std::string stripped = strip_trailing_slashes(path);
+  return stripped.size() == 1 ? stripped : stripped.substr(stripped.rfind('/') + 1);
 }
 
 std::string absolute_path(const std::string& path) {
@@ -27,7 +27,7 @@ std::string absolute_path(const std::string& path) {
   return out;
 }
 
-std::optional<std::string> inside_path(const std::string& name) {
+std::optional<std::string> confined_path(const std::string& name) {
   std::vector<std::string> parts;
   for (auto& part : split(name, '/')) {
     if (part.empty() || part == ".") continue;
@@ -42,38 +42,38 @@ std::optional<std::string> inside_path(const std::string& name) {
 }
 
 Result<std::string> follow_links(
-    const std::string& path, const std::function<std::optional<std::string>(const std::string&)>& link_at) {
-  std::vector<std::string> left = split(path, '/'), done;
-  std::ranges::reverse(left);
-  for (int links = 0; !left.empty();) {
-    std::string part = std::move(left.back());
-    left.pop_back();
+    const std::string& path, const std::function<std::optional<std::string>(const std::string&)>& read_link) {
+  std::vector<std::string> pending = split(path, '/'), resolved;
+  std::ranges::reverse(pending);
+  for (int links = 0; !pending.empty();) {
+    std::string part = std::move(pending.back());
+    pending.pop_back();
     if (part.empty() || part == ".") continue;
     if (part == "..") {
-      if (!done.empty()) done.pop_back();
+      if (!resolved.empty()) resolved.pop_back();
       continue;
     }
-    done.push_back(std::move(part));
-    const auto target = link_at(join(done, "/"));
+    resolved.push_back(std::move(part));
+    const auto target = read_link(join(resolved, "/"));
     if (!target) continue;
     if (++links > 255) return fail(Code::kInvalid, "too many links in " + path);
     if (target->starts_with('/'))
-      done.clear();
+      resolved.clear();
     else
-      done.pop_back();
+      resolved.pop_back();
     const auto parts = split(*target, '/');
-    left.insert(left.end(), parts.rbegin(), parts.rend());
+    pending.insert(pending.end(), parts.rbegin(), parts.rend());
   }
-  return join(done, "/");
+  return join(resolved, "/");
 }
 
-std::string folder_of(const std::string& path) {
+std::string parent_dir(const std::string& path) {
   const size_t slash = path.rfind('/');
   return slash == std::string::npos ? "" : path.substr(0, slash);
 }
 
-std::string below(const std::string& folder, const std::string& name) {
-  return folder.empty() || name.empty() ? folder + name : folder + "/" + name;
+std::string join_relative(const std::string& dir, const std::string& name) {
+  return dir.empty() || name.empty() ? dir + name : dir + "/" + name;
 }
 
 }  // namespace panal

@@ -27,14 +27,14 @@ TEST_CASE("the last word of a path") {
 }
 
 TEST_CASE("entries stay below their folder") {
-  CHECK(inside_path("./a/b") == "a/b");
-  CHECK(inside_path("/a//b/") == "a/b");
-  CHECK(inside_path("a/../b") == "b");
-  CHECK(inside_path("./") == "");
-  CHECK(inside_path("a/..") == "");
-  CHECK(!inside_path(".."));
-  CHECK(!inside_path("a/../../b"));
-  CHECK(!inside_path("/../etc"));
+  CHECK(confined_path("./a/b") == "a/b");
+  CHECK(confined_path("/a//b/") == "a/b");
+  CHECK(confined_path("a/../b") == "b");
+  CHECK(confined_path("./") == "");
+  CHECK(confined_path("a/..") == "");
+  CHECK(!confined_path(".."));
+  CHECK(!confined_path("a/../../b"));
+  CHECK(!confined_path("/../etc"));
 }
 
 TEST_CASE("modes as Go writes them") {

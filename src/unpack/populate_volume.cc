@@ -35,7 +35,7 @@ Result<> copy_attributes(int from, int to, const std::string& path) {
   names.resize(static_cast<size_t>(length));
   for (const auto& name : split(names, '\0')) {
     if (name.empty()) continue;
-    const std::string value = attribute(from, name.c_str());
+    const std::string value = read_attribute(from, name.c_str());
     if (::fsetxattr(to, name.c_str(), value.data(), value.size(), 0) == 0) continue;
     // The volume's file system may not support the attribute, as with NFS.
     if (errno != ENOTSUP && errno != EPERM && errno != EACCES && errno != EINVAL)
@@ -54,9 +54,9 @@ Result<> copy_metadata(int from, int to, const struct stat& info, const std::str
   return {};
 }
 
-class VolumeFiller {
+class VolumeCopier {
  public:
-  explicit VolumeFiller(int volume) : volume_(volume) {}
+  explicit VolumeCopier(int volume) : volume_(volume) {}
   /// `path` is relative to the volume.
   Result<> copy_directory(int from, int to, const std::string& path, int depth);
 
@@ -71,7 +71,7 @@ class VolumeFiller {
   std::map<std::pair<dev_t, ino_t>, std::string> first_links_;
 };
 
-Result<> VolumeFiller::copy_content(int from, int to, off_t size, const std::string& path) {
+Result<> VolumeCopier::copy_content(int from, int to, off_t size, const std::string& path) {
   off_t offset = 0;
   while (offset < size) {
     const off_t data = ::lseek(from, offset, SEEK_DATA);
@@ -91,10 +91,10 @@ Result<> VolumeFiller::copy_content(int from, int to, off_t size, const std::str
   return {};
 }
 
-Result<> VolumeFiller::copy_special(int from, int to, const std::string& name, const struct stat& info,
+Result<> VolumeCopier::copy_special(int from, int to, const std::string& name, const struct stat& info,
                                     const std::string& path) {
   if (S_ISLNK(info.st_mode)) {
-    const auto target = link_target(from, name);
+    const auto target = read_link_target(from, name);
     if (!target || ::symlinkat(target->c_str(), to, name.c_str()) != 0)
       return fail(copy_error(errno, "symlink", path));
   } else if (::mknodat(to, name.c_str(), info.st_mode, info.st_rdev) != 0) {
@@ -108,7 +108,7 @@ Result<> VolumeFiller::copy_special(int from, int to, const std::string& name, c
   return {};
 }
 
-Result<> VolumeFiller::copy_entry(int from, int to, const std::string& name, const std::string& path,
+Result<> VolumeCopier::copy_entry(int from, int to, const std::string& name, const std::string& path,
                                   int depth) {
   struct stat info;
   if (::fstatat(from, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
@@ -134,24 +134,24 @@ Result<> VolumeFiller::copy_entry(int from, int to, const std::string& name, con
   return copy_metadata(source.get(), target.get(), info, path);
 }
 
-Result<> VolumeFiller::copy_directory(int from, int to, const std::string& path, int depth) {
+Result<> VolumeCopier::copy_directory(int from, int to, const std::string& path, int depth) {
   if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply");
-  TRY(const auto names, names_in(from));
-  for (const auto& name : names) TRYV(copy_entry(from, to, name, below(path, name), depth));
+  TRY(const auto names, list_names(from));
+  for (const auto& name : names) TRYV(copy_entry(from, to, name, join_relative(path, name), depth));
   return {};
 }
 
 }  // namespace
 
 Result<> populate_volume(const std::string& root, const std::string& path, const std::string& volume) {
-  TRYV(lock_in({.binds = {{root, kImageMount, true}, {volume, kVolumeMount, false}}}));
+  TRYV(enter_sandbox({.binds = {{root, kImageMount, true}, {volume, kVolumeMount, false}}}));
   TRY(const Fd image, open_root(kImageMount));
   TRY(const Fd source, open_in_root(image.get(), path, O_RDONLY | O_DIRECTORY));
   struct stat info;
   if (::fstat(source.get(), &info) != 0) return fail(copy_error(errno, "stat", path));
   const Fd target(::open(kVolumeMount, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!target) return fail(copy_error(errno, "open", volume));
-  TRYV(VolumeFiller(target.get()).copy_directory(source.get(), target.get(), "", 0));
+  TRYV(VolumeCopier(target.get()).copy_directory(source.get(), target.get(), "", 0));
   return copy_metadata(source.get(), target.get(), info, volume);
 }
 

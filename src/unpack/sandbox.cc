@@ -27,80 +27,82 @@ namespace panal {
 namespace {
 
 // What went wrong on the way in is nobody's "no such file": the request is not at fault.
-std::unexpected<Error> broken(std::string_view context, Error error) {
+std::unexpected<Error> sandbox_error(std::string_view context, Error error) {
   error.code = Code::kInternal;
   return fail(wrap(context, std::move(error)));
 }
 
-enum class Whole { kNo, kYes };  // with the mounts below
+enum class Recursive { kNo, kYes };  // with the mounts below
 
-Result<> restrict(int tree, bool read_only, Whole whole) {
+Result<> restrict_mount(int tree, bool read_only, Recursive recursive) {
   mount_attr attributes{.attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC |
                                     (read_only ? MOUNT_ATTR_RDONLY : 0ull),
                         .propagation = MS_PRIVATE};
-  const unsigned flags = AT_EMPTY_PATH | (whole == Whole::kYes ? AT_RECURSIVE : 0);
+  const unsigned flags = AT_EMPTY_PATH | (recursive == Recursive::kYes ? AT_RECURSIVE : 0);
   if (::mount_setattr(tree, "", flags, &attributes, sizeof attributes) != 0)
     return fail(sys_error(errno, "mount_setattr"));
   return {};
 }
 
 /// A copy of the mount that `from` stands on, put over `over`.
-Result<Fd> bind(int from, int over, bool read_only) {
+Result<Fd> bind_mount_tree(int from, int target, bool read_only) {
   Fd tree(::open_tree(from, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE));
   if (!tree) return fail(sys_error(errno, "open_tree"));
-  TRYV(restrict(tree.get(), read_only, Whole::kYes));
-  if (::move_mount(tree.get(), "", over, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0)
+  TRYV(restrict_mount(tree.get(), read_only, Recursive::kYes));
+  if (::move_mount(tree.get(), "", target, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0)
     return fail(sys_error(errno, "move_mount"));
   return tree;
 }
 
-Result<Fd> mount_point(int root, const std::string& target, bool is_dir) {
+Result<Fd> ensure_mount_point(int root, const std::string& target, bool is_dir) {
   if (is_dir) return make_dirs_in_root(root, target);
-  if (auto there = open_in_root(root, target, O_PATH); there || there.error().code != Code::kNotFound)
-    return there;
+  if (auto existing = open_in_root(root, target, O_PATH);
+      existing || existing.error().code != Code::kNotFound)
+    return existing;
   const size_t slash = target.rfind('/');
   TRY(const Fd parent, make_dirs_in_root(root, target.substr(0, slash)));
-  const Fd made(::openat(parent.get(), target.substr(slash + 1).c_str(),
+  const Fd file(::openat(parent.get(), target.substr(slash + 1).c_str(),
                          O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0755));
-  if (!made && errno != EEXIST) return fail(sys_error(errno, "open", target));
+  if (!file && errno != EEXIST) return fail(sys_error(errno, "open", target));
   return open_in_root(root, target, O_PATH);
 }
 
-Result<> put_binds(int root, std::vector<TreeBind> binds) {
-  std::ranges::stable_sort(binds, {}, [](const TreeBind& b) { return std::ranges::count(b.target, '/'); });
-  for (const auto& b : binds) {
-    const std::string context = "mount " + b.source + " at " + b.target;
-    const Fd source(::open(b.source.c_str(), O_PATH | O_CLOEXEC));
+Result<> mount_binds(int root, std::vector<TreeBind> binds) {
+  std::ranges::stable_sort(binds, {},
+                           [](const TreeBind& bind) { return std::ranges::count(bind.target, '/'); });
+  for (const auto& bind : binds) {
+    const std::string context = "mount " + bind.source + " at " + bind.target;
+    const Fd source(::open(bind.source.c_str(), O_PATH | O_CLOEXEC));
     struct stat info;
     if (!source || ::fstat(source.get(), &info) != 0)
-      return broken(context, sys_error(errno, "open", b.source));
-    auto over = mount_point(root, b.target, S_ISDIR(info.st_mode));
-    if (!over) return broken(context, over.error());
-    if (auto bound = bind(source.get(), over->get(), b.read_only); !bound)
-      return broken(context, bound.error());
+      return sandbox_error(context, sys_error(errno, "open", bind.source));
+    auto target = ensure_mount_point(root, bind.target, S_ISDIR(info.st_mode));
+    if (!target) return sandbox_error(context, target.error());
+    if (auto bound = bind_mount_tree(source.get(), target->get(), bind.read_only); !bound)
+      return sandbox_error(context, bound.error());
   }
   return {};
 }
 
-enum class Network { kNone, kHosts };
+enum class NetworkAccess { kNone, kHost };
 
-Result<> change_root(const TreeJob& tree, Network network) {
-  if (::unshare(CLONE_NEWNS | (network == Network::kNone ? CLONE_NEWNET : 0)) != 0)
+Result<> change_root(const TreeJob& tree, NetworkAccess network) {
+  if (::unshare(CLONE_NEWNS | (network == NetworkAccess::kNone ? CLONE_NEWNET : 0)) != 0)
     return fail(sys_error(errno, "unshare"));
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/"));
   // A file system of its own lies, in this mount namespace, over a folder that nothing is bound from.
-  const std::string where = tree.root.empty() ? "/proc" : tree.root;
-  if (tree.root.empty() && ::mount("panal-unpack", where.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC,
-                                   "size=1m,mode=755") != 0)
-    return fail(sys_error(errno, "mount", where));
-  TRY(const Fd place, open_root(where));
-  TRY(const Fd root, bind(place.get(), place.get(), false));
+  const std::string mount_path = tree.root.empty() ? "/proc" : tree.root;
+  if (tree.root.empty() && ::mount("panal-unpack", mount_path.c_str(), "tmpfs",
+                                   MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=1m,mode=755") != 0)
+    return fail(sys_error(errno, "mount", mount_path));
+  TRY(const Fd mount_dir, open_root(mount_path));
+  TRY(const Fd root, bind_mount_tree(mount_dir.get(), mount_dir.get(), false));
   {
-    const AsUser maker(tree.root_uid, tree.root_gid);
-    TRYV(put_binds(root.get(), tree.binds));
+    const ScopedFsUser as_root_user(tree.root_uid, tree.root_gid);
+    TRYV(mount_binds(root.get(), tree.binds));
   }
-  TRYV(restrict(root.get(), tree.read_only, Whole::kNo));
+  TRYV(restrict_mount(root.get(), tree.read_only, Recursive::kNo));
   if (::fchdir(root.get()) != 0) return fail(sys_error(errno, "chdir", tree.root));
   if (::syscall(SYS_pivot_root, ".", ".") != 0) return fail(sys_error(errno, "pivot_root", tree.root));
   if (::umount2(".", MNT_DETACH) != 0)
@@ -117,8 +119,8 @@ Result<> enter_user_namespace(const Fd& ns) {
   return {};
 }
 
-uint64_t capabilities_for(Attributes attributes) {
-  uint64_t keep = attributes == Attributes::kTrusted ? 1ull << CAP_SYS_ADMIN : 0;
+uint64_t capabilities_for(XattrAccess attributes) {
+  uint64_t keep = attributes == XattrAccess::kTrusted ? 1ull << CAP_SYS_ADMIN : 0;
   for (const int c : {CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_MKNOD, CAP_SETFCAP})
     keep |= 1ull << c;
   return keep;
@@ -155,8 +157,8 @@ Result<> set_limits() {
 }
 
 // libseccomp returns a negative number for a call that this architecture does not have.
-Result<> deny_call(scmp_filter_ctx filter, const char* name, int error = EPERM,
-                   std::optional<scmp_arg_cmp> condition = std::nullopt) {
+Result<> deny_syscall(scmp_filter_ctx filter, const char* name, int error = EPERM,
+                      std::optional<scmp_arg_cmp> condition = std::nullopt) {
   const int call = seccomp_syscall_resolve_name(name);
   if (call == __NR_SCMP_ERROR)
     return fail(Code::kInternal, std::string("seccomp: unknown system call ") + name);
@@ -166,19 +168,19 @@ Result<> deny_call(scmp_filter_ctx filter, const char* name, int error = EPERM,
   return {};
 }
 
-Result<> filter_calls(Network network) {
+Result<> install_seccomp_filter(NetworkAccess network) {
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return fail(sys_error(errno, "prctl"));
   const std::unique_ptr<void, decltype(&seccomp_release)> owned(seccomp_init(SCMP_ACT_ALLOW),
                                                                 seccomp_release);
   scmp_filter_ctx filter = owned.get();
   if (!filter) return fail(Code::kInternal, "failed to create a seccomp filter");
-  if (network == Network::kNone) {
+  if (network == NetworkAccess::kNone) {
     for (const char* name : {"socket", "connect", "bind", "sendto", "sendmsg", "clone", "clone3"})
-      TRYV(deny_call(filter, name));
+      TRYV(deny_syscall(filter, name));
   } else {
     // libcurl resolves names in a thread. Without clone3, glibc starts it with clone.
-    TRYV(deny_call(filter, "clone3", ENOSYS));
-    TRYV(deny_call(filter, "clone", EPERM, SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)));
+    TRYV(deny_syscall(filter, "clone3", ENOSYS));
+    TRYV(deny_syscall(filter, "clone", EPERM, SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)));
   }
   for (const char* name : {"listen",
                            "accept",
@@ -238,7 +240,7 @@ Result<> filter_calls(Network network) {
                            "iopl",
                            "ioperm",
                            "kexec_file_load"})
-    TRYV(deny_call(filter, name));
+    TRYV(deny_syscall(filter, name));
   const int loaded = seccomp_load(filter);
   if (loaded != 0) return fail(sys_error(-loaded, "seccomp"));
   return {};
@@ -246,29 +248,31 @@ Result<> filter_calls(Network network) {
 
 }  // namespace
 
-Result<> lock_in(const TreeJob& tree, Attributes attributes) {
+Result<> enter_sandbox(const TreeJob& tree, XattrAccess attributes) {
   (void)in_user_namespace();  // the result is cached, because the sandbox has no /proc
-  const Fd users(tree.user_ns.empty() ? -1 : ::open(tree.user_ns.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!users && !tree.user_ns.empty()) return broken("panal-unpack", sys_error(errno, "open", tree.user_ns));
-  if (auto changed = change_root(tree, Network::kNone); !changed)
-    return broken("panal-unpack", changed.error());
-  if (users)
-    if (auto entered = enter_user_namespace(users); !entered) return broken("panal-unpack", entered.error());
+  const Fd user_ns(tree.user_ns.empty() ? -1 : ::open(tree.user_ns.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!user_ns && !tree.user_ns.empty())
+    return sandbox_error("panal-unpack", sys_error(errno, "open", tree.user_ns));
+  if (auto changed = change_root(tree, NetworkAccess::kNone); !changed)
+    return sandbox_error("panal-unpack", changed.error());
+  if (user_ns)
+    if (auto entered = enter_user_namespace(user_ns); !entered)
+      return sandbox_error("panal-unpack", entered.error());
   TRYV(set_limits());
   TRYV(keep_capabilities(capabilities_for(attributes)));
-  return filter_calls(Network::kNone);
+  return install_seccomp_filter(NetworkAccess::kNone);
 }
 
-Result<> lock_in_online(const std::string& dir) {
+Result<> enter_network_sandbox(const std::string& dir) {
   TreeJob tree{.root = dir, .read_only = true};
   for (const char* path :
        {"/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf", "/etc/host.conf", "/etc/gai.conf"})
     if (exists(path)) tree.binds.push_back({path, path, true});
-  if (auto changed = change_root(tree, Network::kHosts); !changed)
-    return broken("panal-unpack", changed.error());
+  if (auto changed = change_root(tree, NetworkAccess::kHost); !changed)
+    return sandbox_error("panal-unpack", changed.error());
   TRYV(set_limits());
   TRYV(keep_capabilities(0));
-  return filter_calls(Network::kHosts);
+  return install_seccomp_filter(NetworkAccess::kHost);
 }
 
 }  // namespace panal

@@ -14,7 +14,7 @@
 
 namespace panal {
 
-Result<std::vector<std::string>> names_in(int dir) {
+Result<std::vector<std::string>> list_names(int dir) {
   std::unique_ptr<DIR, int (*)(DIR*)> list(
       ::fdopendir(::openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)), ::closedir);
   if (!list) return fail(sys_error(errno, "opendir"));
@@ -45,7 +45,7 @@ Result<Fd> open_entry(int dir, const std::string& name, struct stat& info) {
   return fd;
 }
 
-std::string attribute(int fd, const char* name) {
+std::string read_attribute(int fd, const char* name) {
   std::string value(256, '\0');
   ssize_t size = ::fgetxattr(fd, name, value.data(), value.size());
   if (size < 0 && errno == ERANGE) {
@@ -56,26 +56,26 @@ std::string attribute(int fd, const char* name) {
   return value;
 }
 
-bool is_kept_attribute(const std::string& name) {
+bool is_preserved_attribute(const std::string& name) {
   return name == "security.capability" || (name.starts_with("user.") && !is_overlay_attribute(name));
 }
 
-std::vector<std::pair<std::string, std::string>> kept_attributes(int fd) {
+std::vector<std::pair<std::string, std::string>> read_preserved_attributes(int fd) {
   std::vector<std::pair<std::string, std::string>> out;
   const ssize_t size = ::flistxattr(fd, nullptr, 0);
   if (size <= 0) return out;
   std::string names(static_cast<size_t>(size), '\0');
-  const ssize_t now = ::flistxattr(fd, names.data(), names.size());
-  names.resize(now < 0 ? 0 : static_cast<size_t>(now));
+  const ssize_t length = ::flistxattr(fd, names.data(), names.size());
+  names.resize(length < 0 ? 0 : static_cast<size_t>(length));
   for (auto& name : split(names, '\0'))
-    if (is_kept_attribute(name))
-      if (std::string value = attribute(fd, name.c_str()); !value.empty())
+    if (is_preserved_attribute(name))
+      if (std::string value = read_attribute(fd, name.c_str()); !value.empty())
         out.emplace_back(std::move(name), std::move(value));
   std::ranges::sort(out);
   return out;
 }
 
-std::optional<std::string> link_target(int dir, const std::string& name) {
+std::optional<std::string> read_link_target(int dir, const std::string& name) {
   std::string target(4096, '\0');
   const ssize_t size = ::readlinkat(dir, name.c_str(), target.data(), target.size());
   if (size < 0) return std::nullopt;

@@ -18,7 +18,7 @@
 namespace panal {
 
 // In place of src/unpack/lock.cc: the thread is locked in, not the process.
-Result<> lock_in(const TreeJob& tree, Attributes) {
+Result<> enter_sandbox(const TreeJob& tree, XattrAccess) {
   MUST(::unshare(CLONE_FS) == 0 && ::chroot(tree.root.c_str()) == 0 && ::chdir("/") == 0);
   return {};
 }
@@ -31,17 +31,17 @@ namespace {
 
 std::string root;
 
-void run(uint8_t verb, const std::string& blob) {
+void run(uint8_t operation, const std::string& blob) {
   TreeJob job;
   job.root = root;
-  job.keep_kinds = verb & 8, job.set_owner = verb & 16;
+  job.no_overwrite_dir_non_dir = operation & 8, job.set_owner = operation & 16;
   Result<> result;
-  switch (verb % 4) {
+  switch (operation % 4) {
     case 0:
       result = unpack_layer(blob, "", root);
       break;
     case 1:
-      result = unpack_archive(root);
+      result = extract_image_archive(root);
       break;
     case 2:
       result = put_path(job, "/");
@@ -56,8 +56,8 @@ void run(uint8_t verb, const std::string& blob) {
 
 extern "C" int LLVMFuzzerInitialize(int*, char***) {
   if (::geteuid() != 0) return 0;
-  for (const char* where : {"/tmp", "/dev/shm"}) {
-    std::string name = std::string(where) + "/panal-fuzz-XXXXXX";
+  for (const char* parent : {"/tmp", "/dev/shm"}) {
+    std::string name = std::string(parent) + "/panal-fuzz-XXXXXX";
     if (::mkdtemp(name.data())) (void)remove_tree(std::exchange(root, name));
   }
   MUST(!root.empty());

@@ -11,10 +11,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const size_t length = std::min<size_t>(data[at] << 8 | data[at + 1], size - at - 2);
     const std::string message(as_text(data + at + 2, length));
     at += 2 + length;
-    if (!view.take(message)) break;
-    const auto back = decode_assignments(encode(view.now()));
-    MUST(back.has_value());
-    MUST(encode(*back) == encode(view.now()));
+    if (!view.apply(message)) break;
+    const auto decoded = decode_assignments(encode(view.current()));
+    MUST(decoded.has_value());
+    MUST(encode(*decoded) == encode(view.current()));
   }
   return 0;
 }

@@ -9,16 +9,16 @@ using namespace panal;
 namespace {
 
 template <class T>
-void stable(std::string_view text) {
-  const auto value = from_text<T>(text);
+void check_round_trip(std::string_view text) {
+  const auto value = decode_json<T>(text);
   if (!value) {
     MUST(!value.error().message.empty());
     return;
   }
-  const std::string once = to_text(*value);
-  const auto again = from_text<T>(once);
-  MUST(again.has_value());
-  MUST(to_text(*again) == once);
+  const std::string encoded = encode_json(*value);
+  const auto reparsed = decode_json<T>(encoded);
+  MUST(reparsed.has_value());
+  MUST(encode_json(*reparsed) == encoded);
 }
 
 }  // namespace
@@ -28,41 +28,41 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto text = as_text(data + 1, size - 1);
   switch (data[0] % 8) {
     case 0:
-      stable<ContainerConfig>(text);
+      check_round_trip<ContainerConfig>(text);
       break;
     case 1:
-      stable<HostConfig>(text);
+      check_round_trip<HostConfig>(text);
       break;
     case 2:
-      stable<ServiceSpec>(text);
+      check_round_trip<ServiceSpec>(text);
       break;
     case 3:
-      stable<NodeSpec>(text);
+      check_round_trip<NodeSpec>(text);
       break;
     case 4:
-      stable<Endpoint>(text);
+      check_round_trip<Endpoint>(text);
       break;
     case 5:
-      stable<ClusterTask>(text);
+      check_round_trip<ClusterTask>(text);
       break;
     case 6:
-      if (const auto c = decode_command(std::string(text))) {
-        const auto back = decode_command(encode(*c));
-        MUST(back.has_value());
-        MUST(encode(*back) == encode(*c));
-        Store s;
-        (void)s.apply(1, *c);
-        Store t;
-        MUST(t.restore(s.snapshot()).has_value());
-        MUST(t.hash() == s.hash());
+      if (const auto command = decode_command(std::string(text))) {
+        const auto decoded = decode_command(encode(*command));
+        MUST(decoded.has_value());
+        MUST(encode(*decoded) == encode(*command));
+        Store store;
+        (void)store.apply(1, *command);
+        Store restored;
+        MUST(restored.restore(store.snapshot()).has_value());
+        MUST(restored.hash() == store.hash());
       }
       break;
     default: {
-      Store s;
-      if (s.restore(std::string(text))) {
-        Store t;
-        MUST(t.restore(s.snapshot()).has_value());
-        MUST(t.hash() == s.hash());
+      Store store;
+      if (store.restore(std::string(text))) {
+        Store restored;
+        MUST(restored.restore(store.snapshot()).has_value());
+        MUST(restored.hash() == store.hash());
       }
     }
   }

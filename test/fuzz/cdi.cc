@@ -10,7 +10,7 @@ using namespace panal;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
   if (const auto json = parse_yaml(text)) MUST(parse_json(dump(*json)));
-  if (parse_json(text)) MUST(json_complaint(text).empty());
+  if (parse_json(text)) MUST(json_syntax_error(text).empty());
   const auto spec = parse_cdi(text);
   if (!spec) {
     MUST(!spec.error().message.empty());

@@ -9,10 +9,10 @@
 using namespace panal;
 using namespace panal::compose;
 
-static Result<Project> project_of(const std::string& text, const std::string& variables) {
-  Wish wish;
-  wish.here = "/p";
-  return load_project(wish, [&](const std::string& path) -> Result<std::string> {
+static Result<Project> load_as_project(const std::string& text, const std::string& variables) {
+  LoadOptions options;
+  options.working_dir = "/p";
+  return load_project(options, [&](const std::string& path) -> Result<std::string> {
     if (path == "/p/compose.yaml") return text;
     if (path == "/p/.env") return variables;
     return fail(Code::kNotFound, "none");
@@ -21,10 +21,10 @@ static Result<Project> project_of(const std::string& text, const std::string& va
 
 // The file is merged with itself, and the .env file is also available as the env_file "e".
 static void load_as_stack(const std::string& text, const std::string& variables) {
-  Wish wish;
-  wish.here = "/p";
-  wish.files = {"compose.yaml", "compose.yaml"};
-  const auto stack = load_stack(wish, [&](const std::string& path) -> Result<std::string> {
+  LoadOptions options;
+  options.working_dir = "/p";
+  options.files = {"compose.yaml", "compose.yaml"};
+  const auto stack = load_stack(options, [&](const std::string& path) -> Result<std::string> {
     if (path == "/p/compose.yaml") return text;
     if (path == "/p/.env" || path == "/p/e") return variables;
     return fail(Code::kNotFound, "none");
@@ -33,20 +33,20 @@ static void load_as_stack(const std::string& text, const std::string& variables)
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const std::string all(as_text(data, size));
-  const size_t end = all.find("\n%%\n");
-  const std::string variables = end == std::string::npos ? "" : all.substr(end + 4);
-  load_as_stack(all.substr(0, end), variables);
-  const auto project = project_of(all.substr(0, end), variables);
+  const std::string input(as_text(data, size));
+  const size_t end = input.find("\n%%\n");
+  const std::string variables = end == std::string::npos ? "" : input.substr(end + 4);
+  load_as_stack(input.substr(0, end), variables);
+  const auto project = load_as_project(input.substr(0, end), variables);
   if (!project) {
     MUST(!project.error().message.empty());
     return 0;
   }
   for (const YamlEntry& service : project->section("services").entries)
-    MUST(hashed_service(service.value).starts_with("{"));
-  const std::string shown = as_yaml(shown_model(project->model, ShownAs::kYaml));
-  const auto again = project_of(shown, "");
-  MUST(again);
-  MUST(as_yaml(shown_model(again->model, ShownAs::kYaml)) == shown);
+    MUST(service_hash_input(service.value).starts_with("{"));
+  const std::string rendered = to_yaml(printable_model(project->model, OutputFormat::kYaml));
+  const auto reparsed = load_as_project(rendered, "");
+  MUST(reparsed);
+  MUST(to_yaml(printable_model(reparsed->model, OutputFormat::kYaml)) == rendered);
   return 0;
 }

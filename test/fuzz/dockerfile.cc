@@ -18,19 +18,19 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     return name.size() % 2 ? std::optional(name) : std::nullopt;
   };
   (void)plan_build(*file, "", variables, "Dockerfile");
-  LintFacts facts;
+  LintContext facts;
   facts.ignore = {"*.md", "a"};
   for (const auto& stage : file->stages)
     facts.images[stage.base] = {.env = {"A=b"}, .on_build = {"ARG C"}, .platform = "linux/arm"};
-  for (const auto& w : lint_dockerfile(*file, text, {.experimental = {"all"}}, facts))
-    MUST(w.line > 0 && !w.rule.empty() && !w.text.empty() && !w.description.empty());
+  for (const auto& warning : lint_dockerfile(*file, text, {.experimental = {"all"}}, facts))
+    MUST(warning.line > 0 && !warning.rule.empty() && !warning.text.empty() && !warning.description.empty());
   for (const auto& stage : file->stages) {
     ImageDraft draft;
-    for (const auto& in : stage.steps) {
-      MUST(in.text.starts_with(word_name(in.word)) && in.line > 0);
-      (void)apply_instruction(draft, in, file->escape, variables);
-      (void)expand_words(in.rest, file->escape, variables);
-      for (const auto& doc : in.heredocs) (void)expand_text(doc.content, variables);
+    for (const auto& instruction : stage.steps) {
+      MUST(instruction.text.starts_with(keyword_name(instruction.keyword)) && instruction.line > 0);
+      (void)apply_instruction(draft, instruction, file->escape, variables);
+      (void)expand_words(instruction.rest, file->escape, variables);
+      for (const auto& doc : instruction.heredocs) (void)expand_text(doc.content, variables);
     }
   }
   return 0;

@@ -8,11 +8,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   kit::ContextList list;
   if (!list.ParseFromArray(data, static_cast<int>(size))) return 0;
   const std::vector<kit::Stat> entries(list.entries().begin(), list.entries().end());
-  for (const auto& e : entries) MUST((unix_mode(go_mode(unix_mode(e.mode()))) == unix_mode(e.mode())));
-  if (!check_entries(entries)) return 0;
-  for (const auto& e : entries) {
-    MUST(!e.path().empty() && !e.path().starts_with('/'));
-    for (const char* part : {"/../", "/./", "//"}) MUST(!("/" + e.path() + "/").contains(part));
+  for (const auto& entry : entries)
+    MUST((unix_mode(go_mode(unix_mode(entry.mode()))) == unix_mode(entry.mode())));
+  if (!validate_file_list(entries)) return 0;
+  for (const auto& entry : entries) {
+    MUST(!entry.path().empty() && !entry.path().starts_with('/'));
+    for (const char* part : {"/../", "/./", "//"}) MUST(!("/" + entry.path() + "/").contains(part));
   }
   return 0;
 }

@@ -9,14 +9,14 @@ namespace panal {
 
 class FuzzStream final : public Stream {
  public:
-  FuzzStream(Loop& loop, std::string input, size_t piece)
-      : loop_(loop), input_(std::move(input)), piece_(piece) {}
-  Task<Result<size_t>> read(std::span<char> into) override {
+  FuzzStream(Loop& loop, std::string input, size_t chunk_size)
+      : loop_(loop), input_(std::move(input)), chunk_size_(chunk_size) {}
+  Task<Result<size_t>> read(std::span<char> buffer) override {
     co_await loop_.yield();
     if (closed_) co_return fail(Code::kCancelled, "closed");
-    const size_t n = std::min({into.size(), piece_, input_.size() - at_});
-    std::copy_n(input_.data() + at_, n, into.data());
-    at_ += n;
+    const size_t n = std::min({buffer.size(), chunk_size_, input_.size() - position_});
+    std::copy_n(input_.data() + position_, n, buffer.data());
+    position_ += n;
     co_return n;
   }
   Task<Result<>> write(std::string_view data) override {
@@ -26,26 +26,26 @@ class FuzzStream final : public Stream {
     co_return Result<>{};
   }
   void close_write() override {}
-  Task<void> hung_up() override {
-    while (!closed_) (void)co_await gone_.wait(loop_);
+  Task<void> wait_for_hangup() override {
+    while (!closed_) (void)co_await closed_event_.wait(loop_);
   }
   void close() override {
     closed_ = true;
-    gone_.notify(loop_);
+    closed_event_.notify(loop_);
   }
   size_t written() const { return written_; }
 
  private:
   Loop& loop_;
   std::string input_;
-  size_t piece_, at_ = 0, written_ = 0;
+  size_t chunk_size_, position_ = 0, written_ = 0;
   bool closed_ = false;
-  Event gone_;
+  Event closed_event_;
 };
 
 /// Runs `body(loop)` on a loop of its own until it has ended.
 template <class F>
-void on_loop(F body) {
+void run_on_loop(F body) {
   AsioLoop loop;
   Scope scope;
   loop.post([&] {

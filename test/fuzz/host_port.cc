@@ -6,11 +6,11 @@ using namespace panal;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
-  const auto read = parse_host_port(text, 2377);
-  if (!read) return 0;
-  MUST(read->port != 0);
-  if (!is_ip(read->host)) return 0;
-  const auto again = parse_host_port(read->text(), 1);
-  MUST(again && again->host == read->host && again->port == read->port);
+  const auto parsed = parse_host_port(text, 2377);
+  if (!parsed) return 0;
+  MUST(parsed->port != 0);
+  if (!is_ip(parsed->host)) return 0;
+  const auto reparsed = parse_host_port(parsed->text(), 1);
+  MUST(reparsed && reparsed->host == parsed->host && reparsed->port == parsed->port);
   return 0;
 }

@@ -12,8 +12,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string path = text.substr(0, end);
   auto patterns = PathPatterns::parse(end == std::string::npos ? "" : text.substr(end + 1));
   if (!patterns) return 0;
-  (void)patterns->match(path);
+  (void)patterns->matches(path);
   if (path.find_first_of("*?[\\!# \t\r\v\f") != std::string::npos || clean_path(path).empty()) return 0;
-  if (patterns->add(path)) MUST(patterns->match(path));
+  if (patterns->add(path)) MUST(patterns->matches(path));
   return 0;
 }

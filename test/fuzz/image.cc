@@ -8,15 +8,15 @@ using namespace panal;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
-  if (const auto m = parse_manifest(text)) {
-    MUST(m->layer_digests.size() == m->layer_sizes.size());
-    for (const auto& d : m->layer_digests) MUST(valid_digest(d));
-    MUST(valid_digest(m->config_digest));
-    std::vector<PackedLayer> packed;
-    for (const auto& d : m->layer_digests)
-      packed.push_back({"sha256:" + std::string(64, d.back()), 1, "+gzip"});
-    const auto again = repacked_manifest(text, packed);
-    if (again) MUST(parse_manifest(*again)->config_digest == m->config_digest);
+  if (const auto manifest = parse_manifest(text)) {
+    MUST(manifest->layer_digests.size() == manifest->layer_sizes.size());
+    for (const auto& digest : manifest->layer_digests) MUST(is_valid_digest(digest));
+    MUST(is_valid_digest(manifest->config_digest));
+    std::vector<LayerBlob> compressed;
+    for (const auto& digest : manifest->layer_digests)
+      compressed.push_back({"sha256:" + std::string(64, digest.back()), 1, "+gzip"});
+    const auto rewritten = manifest_with_layers(text, compressed);
+    if (rewritten) MUST(parse_manifest(*rewritten)->config_digest == manifest->config_digest);
   }
   return 0;
 }

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   args.insert(args.begin(), "--config-file=/dev/null");
   const auto options = parse_options(args);
   if (!options || options->help || options->version) return 0;
-  const auto again = reread_options(*options);
-  MUST(again && again->hosts == options->hosts && again->labels == options->labels);
+  const auto reparsed = reread_options(*options);
+  MUST(reparsed && reparsed->hosts == options->hosts && reparsed->labels == options->labels);
   return 0;
 }

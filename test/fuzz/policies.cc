@@ -13,10 +13,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     for (const char* label : {"panal.rebalance", "panal.autoscale", "panal.schedule", "panal.follow-tag"}) {
       spec.mode = mode;
       spec.labels = {{label, text}};
-      const auto read = policies_of(spec);
-      if (!read || !read->timetable) continue;
+      const auto parsed = parse_policies(spec);
+      if (!parsed || !parsed->schedule) continue;
       const WallTime now(std::chrono::hours(500'000));
-      const auto next = read->timetable->cron.next(now);
+      const auto next = parsed->schedule->cron.next(now);
       MUST(next && *next > now);
     }
   return 0;

@@ -12,14 +12,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (auto filters = Filters::parse(request, {"label", "id", "status"})) {
     for (const char* key : {"label", "id", "status"}) {
       MUST(filters->has(key) == !filters->get(key).empty());
-      if (!filters->has(key)) MUST(filters->exact(key, ""));
-      for (const auto& value : filters->get(key)) MUST(filters->exact(key, value));
+      if (!filters->has(key)) MUST(filters->matches_exactly(key, ""));
+      for (const auto& value : filters->get(key)) MUST(filters->matches_exactly(key, value));
     }
-    (void)filters->labels("label", {{"a", "b"}});
+    (void)filters->matches_labels("label", {{"a", "b"}});
   }
   const WallTime now{1'800'000'000s};
   if (auto logs = parse_log_query(request, now)) MUST(logs->out || logs->err);
   std::string error;
-  (void)detach_sequence(request.param("detachKeys"), error);
+  (void)parse_detach_keys(request.param("detachKeys"), error);
   return 0;
 }

@@ -23,8 +23,8 @@ static void check_redirect(const std::string& location) {
 
 static void check_proxy_settings(const std::string& text) {
   if (const auto proxy = parse_proxy(text)) {
-    const auto again = parse_proxy(proxy->url());
-    MUST(again && again->url() == proxy->url());
+    const auto reparsed = parse_proxy(proxy->url());
+    MUST(reparsed && reparsed->url() == proxy->url());
   }
   MUST(bypasses_proxy(text + ",*", {"host.test", 443}));
   (void)bypasses_proxy(text, {"192.0.2.1", 443});
@@ -36,14 +36,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
   for (const auto& c : parse_challenges(text)) {
     MUST(!c.scheme.empty() || c.parameters.empty());
-    if (const auto t = token_request(c, {"repository:a:pull"}, {.username = "u", .password = "p"}, true))
+    if (const auto t = make_token_request(c, {"repository:a:pull"}, {.username = "u", .password = "p"}, true))
       MUST(t->url.starts_with("http://") || t->url.starts_with("https://"));
   }
   if (const auto t = parse_token(text)) MUST(!t->access.empty() && t->access.find('\n') == std::string::npos);
   if (const auto index = parse_index(text); index && *index) {
-    for (const auto& e : **index) MUST(valid_digest(e.digest));
+    for (const auto& e : **index) MUST(is_valid_digest(e.digest));
     if (const auto* best = choose_platform(**index, host_platform()))
-      MUST(platform_fits(best->platform, host_platform()));
+      MUST(is_platform_compatible(best->platform, host_platform()));
   }
   (void)manifest_media_type(text);
   MUST(!registry_error(500, text, "Get").message.empty());

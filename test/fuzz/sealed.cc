@@ -12,11 +12,11 @@ using namespace panal;
 
 static Vault& vault() {
   static const std::unique_ptr<Vault> kVault = [] {
-    char folder[] = "/tmp/panal-fuzz-XXXXXX";
-    MUST(::mkdtemp(folder));
-    auto made = open_vault(folder);
-    MUST(made->open().has_value());
-    return made;
+    char dir[] = "/tmp/panal-fuzz-XXXXXX";
+    MUST(::mkdtemp(dir));
+    auto opened = open_vault(dir);
+    MUST(opened->open().has_value());
+    return opened;
   }();
   return *kVault;
 }
@@ -24,20 +24,21 @@ static Vault& vault() {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
   size_t at = 0;
-  if (const auto seal = find_seal(&vault(), text, at); seal && *seal) (void)(*seal)->open(0, text.substr(at));
+  if (const auto seal = find_seal(&vault(), text, at); seal && *seal)
+    (void)(*seal)->decrypt(0, text.substr(at));
 
-  const SealPtr fresh = vault().make_seal().value();
-  MUST(!fresh->open(0, text).has_value());
+  const SealPtr fresh = vault().create_seal().value();
+  MUST(!fresh->decrypt(0, text).has_value());
   const std::string file = seal_record(fresh.get(), 0, text);
   at = 0;
   const SealPtr found = find_seal(&vault(), file, at).value();
-  MUST(found->open(0, unframe(file, at).value()).value() == text);
+  MUST(found->decrypt(0, decode_record(file, at).value()).value() == text);
 
-  if (const auto pair = read_certificate(vault(), text)) {
-    const auto again = read_certificate(vault(), write_certificate(vault(), *pair).value());
-    MUST(again.has_value());
-    MUST(again->key == pair->key);
+  if (const auto pair = decode_certificate_file(vault(), text)) {
+    const auto reparsed = decode_certificate_file(vault(), encode_certificate_file(vault(), *pair).value());
+    MUST(reparsed.has_value());
+    MUST(reparsed->key == pair->key);
   }
-  if (const auto key = read_unlock_key(text)) MUST(read_unlock_key(*key).value() == *key);
+  if (const auto key = parse_unlock_key(text)) MUST(parse_unlock_key(*key).value() == *key);
   return 0;
 }

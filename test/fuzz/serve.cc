@@ -7,9 +7,9 @@ using namespace panal;
 
 namespace {
 
-Task<void> handle(HttpExchange& http, uint8_t how) {
+Task<void> handle(HttpExchange& http, uint8_t mode) {
   MUST(!http.request().method.empty());
-  switch (how % 5) {
+  switch (mode % 5) {
     case 0: {
       auto body = co_await http.body(1000);
       MUST(!body || body->size() <= 1000);
@@ -18,13 +18,13 @@ Task<void> handle(HttpExchange& http, uint8_t how) {
     }
     case 1: {
       http.add_header("X-A", "b");
-      (void)co_await http.begin(200, "application/json");
+      (void)co_await http.begin_chunked(200, "application/json");
       for (;;) {
-        auto piece = co_await http.read_body();
-        if (!piece || piece->empty()) break;
-        (void)co_await http.write(*piece);
+        auto chunk = co_await http.read_body();
+        if (!chunk || chunk->empty()) break;
+        (void)co_await http.write(*chunk);
       }
-      (void)co_await http.end();
+      (void)co_await http.end_chunked();
       break;
     }
     case 2: {
@@ -51,11 +51,11 @@ Task<void> handle(HttpExchange& http, uint8_t how) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 1) return 0;
-  const uint8_t how = data[0];
-  on_loop([&](AsioLoop& loop) -> Task<void> {
-    FuzzStream stream(loop, std::string(as_text(data + 1, size - 1)), how & 128 ? 5 : 16384);
+  const uint8_t mode = data[0];
+  run_on_loop([&](AsioLoop& loop) -> Task<void> {
+    FuzzStream stream(loop, std::string(as_text(data + 1, size - 1)), mode & 128 ? 5 : 16384);
     const std::function<Task<void>(HttpExchange&)> handler = [&](HttpExchange& http) {
-      return handle(http, how & 127);
+      return handle(http, mode & 127);
     };
     co_await serve_http(stream, "fuzz", handler);
   });

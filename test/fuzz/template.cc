@@ -6,17 +6,17 @@
 using namespace panal;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const auto made = Template::parse("fuzz", as_text(data, size));
-  if (!made) {
-    MUST(made.error().message.starts_with("template: fuzz:"));
+  const auto parsed = Template::parse("fuzz", as_text(data, size));
+  if (!parsed) {
+    MUST(parsed.error().message.starts_with("template: fuzz:"));
     return 0;
   }
   static const Json kData =
       parse_json(R"({"A": {"B": "text", "x.y": "z"}, "L": [1, "two", 3.5, null], "N": 7, "T": true})")
           .value();
-  const auto once = made->run(kData);
-  const auto again = made->run(kData);
-  MUST(once.has_value() == again.has_value());
-  if (once) MUST(*once == *again);
+  const auto first = parsed->run(kData);
+  const auto second = parsed->run(kData);
+  MUST(first.has_value() == second.has_value());
+  if (first) MUST(*first == *second);
   return 0;
 }

@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto c = parse_cidr(text)) MUST(c->contains(c->first()) && c->contains(c->last()));
   if (const auto s = parse_signal(text)) MUST(*s >= 1 && *s <= 64);
   MUST(url_decode(url_encode(text)) == text);
-  MUST(unbase64(base64(text)) == text);
+  MUST(base64_decode(base64_encode(text)) == text);
   MUST(to_utf8(to_utf8(text)) == to_utf8(text));
   const size_t cut = text.find('\n');
   (void)glob_match(text.substr(0, std::min<size_t>(cut, 64)),

@@ -4,7 +4,7 @@
 
 using namespace panal;
 
-static std::string all_of(WebSocketParser& parser, std::string& out) {
+static std::string drain_messages(WebSocketParser& parser, std::string& out) {
   for (;;) {
     auto message = parser.next();
     if (!message) return message.error().message;
@@ -15,15 +15,15 @@ static std::string all_of(WebSocketParser& parser, std::string& out) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto text = as_text(data, size);
-  WebSocketParser whole, pieces;
-  std::string from_whole, from_pieces, error;
-  whole.feed(text);
-  const std::string expected = all_of(whole, from_whole);
+  WebSocketParser at_once, bytewise;
+  std::string at_once_output, bytewise_output, error;
+  at_once.feed(text);
+  const std::string expected = drain_messages(at_once, at_once_output);
   for (size_t i = 0; i < size && error.empty(); ++i) {
-    pieces.feed(text.substr(i, 1));
-    error = all_of(pieces, from_pieces);
+    bytewise.feed(text.substr(i, 1));
+    error = drain_messages(bytewise, bytewise_output);
   }
   MUST(error == expected);
-  MUST(from_pieces == from_whole);
+  MUST(bytewise_output == at_once_output);
   return 0;
 }

@@ -6,17 +6,19 @@
 
 namespace panal::sim {
 
-static constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----\n",
-                                  kEnd = "-----END CERTIFICATE-----\n",
-                                  kKey = "-----BEGIN PRIVATE KEY-----\n",
+static constexpr std::string_view kCertificateBegin = "-----BEGIN CERTIFICATE-----\n",
+                                  kCertificateEnd = "-----END CERTIFICATE-----\n",
+                                  kKeyBegin = "-----BEGIN PRIVATE KEY-----\n",
                                   kKeyEnd = "-----END PRIVATE KEY-----\n";
-static constexpr Duration kLifeOfCa = 20 * 365 * 24h;
+static constexpr Duration kRootValidity = 20 * 365 * 24h;
 
 static std::string key_text(const std::string& key) {
-  return std::string(kKey) + key + "\n" + std::string(kKeyEnd);
+  return std::string(kKeyBegin) + key + "\n" + std::string(kKeyEnd);
 }
 static std::string key_of(const std::string& text) {
-  return text.starts_with(kKey) ? text.substr(kKey.size(), text.find('\n', kKey.size()) - kKey.size()) : "";
+  return text.starts_with(kKeyBegin)
+             ? text.substr(kKeyBegin.size(), text.find('\n', kKeyBegin.size()) - kKeyBegin.size())
+             : "";
 }
 
 static int64_t number(WallTime t) { return t.time_since_epoch().count(); }
@@ -25,53 +27,55 @@ static WallTime time(const std::string& text) {
 }
 
 std::string SimCertificate::text() const {
-  std::string out(kBegin);
+  std::string out(kCertificateBegin);
   for (const auto* part : {&key, &issuer, &node_id, &role, &cluster}) out += *part + " ";
   return out + std::to_string(number(issued)) + " " + std::to_string(number(expires)) + "\n" +
-         std::string(kEnd);
+         std::string(kCertificateEnd);
 }
 
 std::optional<SimCertificate> SimCertificate::read(const std::string& pem) {
-  const size_t begin = pem.find(kBegin);
+  const size_t begin = pem.find(kCertificateBegin);
   if (begin == std::string::npos) return std::nullopt;
-  const size_t from = begin + kBegin.size();
-  const auto words = split(pem.substr(from, pem.find('\n', from) - from), ' ');
-  if (words.size() != 7) return std::nullopt;
-  return SimCertificate{words[0], words[1], words[2], words[3], words[4], time(words[5]), time(words[6])};
+  const size_t from = begin + kCertificateBegin.size();
+  const auto columns = split(pem.substr(from, pem.find('\n', from) - from), ' ');
+  if (columns.size() != 7) return std::nullopt;
+  return SimCertificate{columns[0], columns[1],       columns[2],      columns[3],
+                        columns[4], time(columns[5]), time(columns[6])};
 }
 
 std::vector<SimCertificate> SimCertificate::read_all(const std::string& pem) {
   std::vector<SimCertificate> out;
-  for (size_t at = 0; (at = pem.find(kBegin, at)) != std::string::npos; at += kBegin.size())
-    if (auto one = read(pem.substr(at, pem.find(kEnd, at) - at))) out.push_back(std::move(*one));
+  for (size_t at = 0; (at = pem.find(kCertificateBegin, at)) != std::string::npos;
+       at += kCertificateBegin.size())
+    if (auto one = read(pem.substr(at, pem.find(kCertificateEnd, at) - at))) out.push_back(std::move(*one));
   return out;
 }
 
 static std::unexpected<Error> unreadable() { return fail(Code::kInvalid, "certificate: not readable"); }
 
-Result<KeyPair> SimCrypto::make_ca(const std::string&) {
+Result<KeyPair> SimCrypto::create_ca(const std::string&) {
   const std::string key = hex(entropy_.bytes(8));
-  const SimCertificate ca{key, key, "swarm-ca", "ca", "-", {}, WallTime(kLifeOfCa * 10)};
+  const SimCertificate ca{key, key, "swarm-ca", "ca", "-", {}, WallTime(kRootValidity * 10)};
   return KeyPair{ca.text(), key_text(key)};
 }
 
-Result<KeyPair> SimCrypto::make_request(const std::string& given) {
-  const std::string key = given.empty() ? hex(entropy_.bytes(8)) : key_of(given);
+Result<KeyPair> SimCrypto::create_csr(const std::string& existing_key) {
+  const std::string key = existing_key.empty() ? hex(entropy_.bytes(8)) : key_of(existing_key);
   return KeyPair{"request " + key, key_text(key)};
 }
 
-bool SimCrypto::proves(const std::string& request, const std::string& certificate) {
+bool SimCrypto::csr_matches_certificate(const std::string& csr, const std::string& certificate) {
   const auto c = SimCertificate::read(certificate);
-  return c && request == "request " + c->key;
+  return c && csr == "request " + c->key;
 }
 
-Result<std::string> SimCrypto::sign(const std::string& request, const KeyPair& ca, const std::string& node_id,
+Result<std::string> SimCrypto::sign(const std::string& csr, const KeyPair& ca, const std::string& node_id,
                                     const std::string& role, const std::string& cluster, WallTime now,
                                     Duration validity) {
   const auto issuer = SimCertificate::read(ca.certificate);
   if (!issuer || issuer->key != key_of(ca.key)) return fail(Code::kInvalid, "sign certificate: no such key");
-  if (!request.starts_with("request ")) return fail(Code::kInvalid, "certificate request: not readable");
-  return SimCertificate{request.substr(8), issuer->key, node_id, role, cluster, now, now + validity}.text();
+  if (!csr.starts_with("request ")) return fail(Code::kInvalid, "certificate request: not readable");
+  return SimCertificate{csr.substr(8), issuer->key, node_id, role, cluster, now, now + validity}.text();
 }
 
 Result<std::string> SimCrypto::fingerprint(const std::string& certificate) {
@@ -86,32 +90,32 @@ Result<Crypto::Subject> SimCrypto::subject(const std::string& certificate) {
   return Subject{c->node_id, c->role, c->cluster, c->issued, c->expires};
 }
 
-Result<std::string> SimCrypto::issuer(const std::string& certificate, const std::string& authorities) {
+Result<std::string> SimCrypto::find_issuer(const std::string& certificate, const std::string& trusted_cas) {
   const auto c = SimCertificate::read(certificate);
-  for (const auto& authority : SimCertificate::read_all(authorities))
-    if (c && authority.key == c->issuer) return authority.text();
+  for (const auto& root : SimCertificate::read_all(trusted_cas))
+    if (c && root.key == c->issuer) return root.text();
   return fail(Code::kInvalid, "the node's certificate is from none of the swarm's authorities");
 }
 
-Result<Crypto::Names> SimCrypto::names(const std::string& certificate) {
+Result<Crypto::IssuerInfo> SimCrypto::issuer_info(const std::string& certificate) {
   const auto c = SimCertificate::read(certificate);
   if (!c) return unreadable();
-  return Names{c->node_id, c->key};
+  return IssuerInfo{c->node_id, c->key};
 }
 
-Result<KeyPair> SimCrypto::read_ca(const std::string& certificate, const std::string& key) {
+Result<KeyPair> SimCrypto::parse_ca(const std::string& certificate, const std::string& key) {
   const auto c = SimCertificate::read(certificate);
   if (!c) return unreadable();
   if (!key.empty() && key_of(key) != c->key) return fail(Code::kInvalid, "certificate key mismatch");
   return KeyPair{certificate, key};
 }
 
-Result<> check_certificate(const SimCertificate& shown, const SimCertificate& own,
-                           const std::vector<SimCertificate>& authorities, WallTime now,
-                           bool forgives_ended) {
-  if (std::ranges::none_of(authorities, [&](const auto& a) { return a.key == shown.issuer; }))
+Result<> check_certificate(const SimCertificate& presented, const SimCertificate& own,
+                           const std::vector<SimCertificate>& trusted_cas, WallTime now,
+                           bool accept_expired) {
+  if (std::ranges::none_of(trusted_cas, [&](const auto& a) { return a.key == presented.issuer; }))
     return fail(Code::kUnavailable, "tls handshake: certificate signed by unknown authority");
-  if (now >= shown.expires && now < own.expires && !forgives_ended)
+  if (now >= presented.expires && now < own.expires && !accept_expired)
     return fail(Code::kUnavailable, "tls handshake: certificate has expired");
   return {};
 }

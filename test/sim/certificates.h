@@ -20,17 +20,17 @@ class SimCrypto final : public Crypto {
  public:
   explicit SimCrypto(Entropy& entropy) : entropy_(entropy) {}
 
-  Result<KeyPair> make_ca(const std::string& number) override;
-  Result<KeyPair> make_request(const std::string& key) override;
-  bool proves(const std::string& request, const std::string& certificate) override;
-  Result<std::string> sign(const std::string& request, const KeyPair& ca, const std::string& node_id,
+  Result<KeyPair> create_ca(const std::string& serial) override;
+  Result<KeyPair> create_csr(const std::string& key) override;
+  bool csr_matches_certificate(const std::string& csr, const std::string& certificate) override;
+  Result<std::string> sign(const std::string& csr, const KeyPair& ca, const std::string& node_id,
                            const std::string& role, const std::string& cluster, WallTime now,
                            Duration validity) override;
   Result<std::string> fingerprint(const std::string& certificate) override;
   Result<Subject> subject(const std::string& certificate) override;
-  Result<std::string> issuer(const std::string& certificate, const std::string& authorities) override;
-  Result<Names> names(const std::string& certificate) override;
-  Result<KeyPair> read_ca(const std::string& certificate, const std::string& key) override;
+  Result<std::string> find_issuer(const std::string& certificate, const std::string& trusted_cas) override;
+  Result<IssuerInfo> issuer_info(const std::string& certificate) override;
+  Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) override;
 
  private:
   Entropy& entropy_;
@@ -38,7 +38,7 @@ class SimCrypto final : public Crypto {
 
 /// As a TLS handshake decides: the other side's certificate is of an authority that is trusted, and of now;
 /// whose own one has ended, or who forgives it, does not look at that.
-Result<> check_certificate(const SimCertificate& shown, const SimCertificate& own,
-                           const std::vector<SimCertificate>& authorities, WallTime now, bool forgives_ended);
+Result<> check_certificate(const SimCertificate& presented, const SimCertificate& own,
+                           const std::vector<SimCertificate>& trusted_cas, WallTime now, bool accept_expired);
 
 }  // namespace panal::sim

@@ -10,31 +10,31 @@ namespace panal::sim {
 
 static std::string name(const SimNode& n) { return "n" + std::to_string(n.index + 1); }
 
-std::string SettledChecker::managers_differ() {
+std::string ConvergenceChecker::check_managers() {
   const MonoTime now = world_.timeline.now;
-  was_.emplace_back(now, raft_.tables().store().index);
-  while (was_.size() > 1 && now - was_[1].first >= 1s) was_.pop_front();
+  recent_indexes_.emplace_back(now, raft_.store_checker().store().index);
+  while (recent_indexes_.size() > 1 && now - recent_indexes_[1].first >= 1s) recent_indexes_.pop_front();
   if (!world_.leader()) return "no leader";
   for (const auto& n : world_.nodes) {
     const auto m = n->manager();
     if (!m) {
-      if (n->member() && n->role() == NodeRole::kManager) return name(*n) + " is down";
+      if (n->is_member() && n->role() == NodeRole::kManager) return name(*n) + " is down";
       continue;
     }
-    if (m->replica().failed()) return name(*n) + "'s log has stopped: " + m->replica().failure();
-    if (m->store().index < was_.front().second)
+    if (m->replica().has_failed()) return name(*n) + "'s log has stopped: " + m->replica().failure();
+    if (m->store().index < recent_indexes_.front().second)
       return name(*n) + " has applied " + std::to_string(m->store().index) +
-             ", a second ago the history ended at " + std::to_string(was_.front().second);
+             ", a second ago the history ended at " + std::to_string(recent_indexes_.front().second);
   }
   return {};
 }
 
 // Who manages is what the tables say, on every node and in the Raft group, and everyone votes.
-std::string SettledChecker::members_differ() {
-  const Store& store = raft_.tables().store();
+std::string ConvergenceChecker::check_members() {
+  const Store& store = raft_.store_checker().store();
   std::set<raft::Id> managers;
   for (const auto& n : world_.nodes) {
-    if (!n->member()) continue;
+    if (!n->is_member()) continue;
     const Node* object = store.node(n->node_id());
     if (!object || object->state != NodeState::kReady)
       return name(*n) + " is not ready: " + (object ? object->message : "no such node");
@@ -54,21 +54,21 @@ std::string SettledChecker::members_differ() {
 }
 
 // All nodes have a certificate that lasts, of the one authority that is left.
-std::string SettledChecker::authority_lacks() {
-  const ClusterSettings& cluster = raft_.tables().store().cluster;
-  if (!cluster.next_ca_certificate.empty() || !cluster.last_ca_certificate.empty()) {
+std::string ConvergenceChecker::check_certificates() {
+  const ClusterSettings& cluster = raft_.store_checker().store().cluster;
+  if (!cluster.next_ca_certificate.empty() || !cluster.previous_ca_certificate.empty()) {
     std::string nodes;
-    for (const auto& [id, n] : raft_.tables().store().nodes)
-      nodes += "; " + n.description.hostname + " trusts " + n.description.trusts + ", has one of " +
-               n.description.issuer;
+    for (const auto& [id, n] : raft_.store_checker().store().nodes)
+      nodes += "; " + n.description.hostname + " trusts " + n.description.trusted_fingerprints +
+               ", has one of " + n.description.issuer_fingerprint;
     return "the swarm is still changing its authority" + nodes;
   }
-  const auto authority = SimCertificate::read(cluster.ca_certificate);
+  const auto root = SimCertificate::read(cluster.ca_certificate);
   for (const auto& n : world_.nodes) {
-    if (!n->member()) continue;
+    if (!n->is_member()) continue;
     if (!n->process) return name(*n) + " is down";
     const auto& identity = n->process->transport.identity();
-    if (!identity || identity->own.issuer != authority->key || identity->authorities.size() != 1)
+    if (!identity || identity->own.issuer != root->key || identity->trusted_cas.size() != 1)
       return name(*n) + " holds to another authority";
     if (identity->own.expires <= n->process->loop.wall_now()) return name(*n) + "'s certificate has ended";
     if (identity->own.role != name_of(n->role())) return name(*n) + " has a certificate for another role";
@@ -77,71 +77,74 @@ std::string SettledChecker::authority_lacks() {
 }
 
 // A job whose program ends well comes to its end, wherever its tasks were in the meantime.
-static std::string job_lacks(const Store& store, const Service& job) {
+static std::string check_job(const Store& store, const Service& job) {
   const ServiceSpec& spec = job.spec;
   if (!spec.task.container.image.starts_with("batch") || spec.task.restart.condition == "none" ||
       spec.task.restart.max_attempts > 0)
     return {};
-  if (has_timetable(spec)) return {};  // the next run may have begun
-  uint64_t want = spec.total_completions;
-  const auto takes = [&](const auto& n) {
-    return n.second.spec.availability == Availability::kActive && constraints_hold(spec.task, n.second);
+  if (has_schedule(spec)) return {};  // the next run may have begun
+  uint64_t expected = spec.total_completions;
+  const auto is_eligible = [&](const auto& n) {
+    return n.second.spec.availability == Availability::kActive && satisfies_constraints(spec.task, n.second);
   };
-  const auto nodes = static_cast<uint64_t>(std::ranges::count_if(store.nodes, takes));
-  if (spec.mode == ServiceMode::kGlobalJob) want = nodes;
-  const uint64_t done = progress_of(store, job).completed;
-  return nodes == 0 || done >= want ? ""
-                                    : "job " + spec.name + " has ended " + std::to_string(done) +
-                                          " times of " + std::to_string(want);
+  const auto nodes = static_cast<uint64_t>(std::ranges::count_if(store.nodes, is_eligible));
+  if (spec.mode == ServiceMode::kGlobalJob) expected = nodes;
+  const uint64_t done = job_progress(store, job).completed;
+  return nodes == 0 || done >= expected ? ""
+                                        : "job " + spec.name + " has ended " + std::to_string(done) +
+                                              " times of " + std::to_string(expected);
 }
 
-static std::string service_lacks(const Store& store, const Service& s) {
-  if (is_job(s.spec.mode)) return job_lacks(store, s);
+static std::string check_service(const Store& store, const Service& s) {
+  if (is_job(s.spec.mode)) return check_job(store, s);
   const bool updating = s.update && (s.update->state == "updating" || s.update->state == "rollback_started");
-  const auto takes = [&](const auto& n) {
-    return n.second.spec.availability == Availability::kActive && constraints_hold(s.spec.task, n.second);
+  const auto is_eligible = [&](const auto& n) {
+    return n.second.spec.availability == Availability::kActive &&
+           satisfies_constraints(s.spec.task, n.second);
   };
-  const bool nowhere = s.spec.mode == ServiceMode::kReplicated && std::ranges::none_of(store.nodes, takes);
-  if (updating && !nowhere) return "service " + s.spec.name + " is still " + s.update->state;
-  if (!lasts(s.spec)) return {};
-  if (nowhere) {  // all nodes of the role it asks for have another one now
+  const bool unschedulable =
+      s.spec.mode == ServiceMode::kReplicated && std::ranges::none_of(store.nodes, is_eligible);
+  if (updating && !unschedulable) return "service " + s.spec.name + " is still " + s.update->state;
+  if (!runs_indefinitely(s.spec)) return {};
+  if (unschedulable) {  // all nodes of the role it asks for have another one now
     for (const auto& [id, t] : store.tasks)
-      if (t.service_id == s.meta.id && t.desired <= TaskState::kRunning && t.spec_version == s.spec_version &&
+      if (t.service_id == s.meta.id && t.desired_state <= TaskState::kRunning &&
+          t.spec_version == s.spec_version &&
           (t.status.state > TaskState::kPending || t.status.error.empty()))
         return "task " + id + " of " + s.spec.name + " is " + std::string(name_of(t.status.state)) +
                " where no node may run it";
     return {};
   }
-  const bool held = s.update && (s.update->state == "paused" || s.update->state == "rollback_paused");
+  const bool is_paused = s.update && (s.update->state == "paused" || s.update->state == "rollback_paused");
   std::map<std::string, int> running;
   for (const auto& [id, t] : store.tasks)
-    if (t.service_id == s.meta.id && t.desired <= TaskState::kRunning) {
-      if (t.status.state != TaskState::kRunning && !held)
+    if (t.service_id == s.meta.id && t.desired_state <= TaskState::kRunning) {
+      if (t.status.state != TaskState::kRunning && !is_paused)
         return "task " + id + " of " + s.spec.name + "." + std::to_string(t.slot) + " is " +
                std::string(name_of(t.status.state)) + ": " + t.status.error;
       if (t.status.state == TaskState::kRunning && !t.status.healthy)
         return "task " + id + " of " + s.spec.name + " is not healthy";
-      if (t.spec_version != s.spec_version && !held)
+      if (t.spec_version != s.spec_version && !is_paused)
         return "task " + id + " of " + s.spec.name + " has an old version";
       ++running[t.slot ? std::to_string(t.slot) : t.node_id];
     }
-  if (held) return {};
-  size_t want = replicas_of(s);
+  if (is_paused) return {};
+  size_t expected = desired_replicas(s);
   if (s.spec.mode == ServiceMode::kGlobal) {
-    want = 0;
+    expected = 0;
     for (const auto& [id, n] : store.nodes)
-      want += n.spec.availability == Availability::kActive && constraints_hold(s.spec.task, n);
+      expected += n.spec.availability == Availability::kActive && satisfies_constraints(s.spec.task, n);
   }
-  if (running.size() != want)
+  if (running.size() != expected)
     return "service " + s.spec.name + " runs in " + std::to_string(running.size()) + " slots of " +
-           std::to_string(want);
+           std::to_string(expected);
   for (const auto& [slot, count] : running)
     if (count != 1) return "slot " + slot + " of " + s.spec.name + " has " + std::to_string(count) + " tasks";
   return {};
 }
 
 // What runs is what the tables say, on every machine.
-static std::string containers_differ(SimWorld& world, const Store& store) {
+static std::string check_containers(SimWorld& world, const Store& store) {
   std::map<std::pair<std::string, std::string>, std::string> holder;
   for (const auto& n : world.nodes)
     for (const auto& [id, c] : n->machine->containers) {
@@ -151,19 +154,19 @@ static std::string containers_differ(SimWorld& world, const Store& store) {
                (c.running ? ", and runs" : "");
       if (t->node_id != n->node_id()) return "container " + id + " is on the wrong node";
       const Service* s = store.service(t->service_id);
-      if (!c.running || (s && !lasts(s->spec))) continue;
-      if (t->desired > TaskState::kRunning)
+      if (!c.running || (s && !runs_indefinitely(s->spec))) continue;
+      if (t->desired_state > TaskState::kRunning)
         return "container " + id + " on " + name(*n) + " still runs, its task should be " +
-               std::string(name_of(t->desired));
+               std::string(name_of(t->desired_state));
       const std::string slot = t->slot ? std::to_string(t->slot) : t->node_id;
-      const auto [it, fresh] = holder.try_emplace({t->service_id, slot}, id);
-      if (!fresh)
+      const auto [it, inserted] = holder.try_emplace({t->service_id, slot}, id);
+      if (!inserted)
         return "two containers run for slot " + slot + " of " + t->service_name + ": " + it->second +
                " and " + id;
     }
   for (const auto& [id, t] : store.tasks) {
     const Service* s = store.service(t.service_id);
-    if (t.status.state != TaskState::kRunning || !s || !lasts(s->spec)) continue;
+    if (t.status.state != TaskState::kRunning || !s || !runs_indefinitely(s->spec)) continue;
     bool found = false;
     for (const auto& n : world.nodes)
       if (n->node_id() == t.node_id)
@@ -175,28 +178,28 @@ static std::string containers_differ(SimWorld& world, const Store& store) {
   return {};
 }
 
-std::string SettledChecker::lacks() {
-  if (auto why = managers_differ(); !why.empty()) return why;
+std::string ConvergenceChecker::find_problem() {
+  if (auto reason = check_managers(); !reason.empty()) return reason;
   SimWorld& world = world_;
-  const Store& store = raft_.tables().store();
-  if (auto why = members_differ(); !why.empty()) return why;
-  if (auto why = authority_lacks(); !why.empty()) return why;
+  const Store& store = raft_.store_checker().store();
+  if (auto reason = check_members(); !reason.empty()) return reason;
+  if (auto reason = check_certificates(); !reason.empty()) return reason;
   for (const auto& [id, s] : store.services)
-    if (auto why = service_lacks(store, s); !why.empty()) return why;
+    if (auto reason = check_service(store, s); !reason.empty()) return reason;
   for (const auto& [id, t] : store.tasks)
     if (!store.service(t.service_id))
       return "task " + id + " is left of service " + t.service_name + ", which is gone";
-  if (auto why = containers_differ(world, store); !why.empty()) return why;
-  bool restless = false;
-  for (const auto& [id, s] : store.services) restless |= !lasts(s.spec);
-  if (restless) return {};
+  if (auto reason = check_containers(world, store); !reason.empty()) return reason;
+  bool has_unstable_service = false;
+  for (const auto& [id, s] : store.services) has_unstable_service |= !runs_indefinitely(s.spec);
+  if (has_unstable_service) return {};
   SimEntropy entropy(Random(world.seed));
-  const Command more = reconcile(store, world.leader()->process->loop.wall_now(), entropy,
-                                 {[](const ClusterTask&) { return true; }})
-                           .command;
-  if (!more.empty())
-    return "reconcile still wants " + std::to_string(more.changes.size()) +
-           " changes: " + encode(more).substr(0, 400);
+  const Command pending = reconcile(store, world.leader()->process->loop.wall_now(), entropy,
+                                    {[](const ClusterTask&) { return true; }})
+                              .command;
+  if (!pending.empty())
+    return "reconcile still wants " + std::to_string(pending.changes.size()) +
+           " changes: " + encode(pending).substr(0, 400);
   return {};
 }
 
@@ -211,7 +214,7 @@ std::string describe(SimWorld& world, const Store& store) {
     out += "service " + s.spec.name + " " + id + ": image " + s.spec.task.container.image + ", replicas " +
            std::to_string(s.spec.replicas) + (s.spec.mode == ServiceMode::kGlobal ? ", global" : "") +
            ", version " + std::to_string(s.spec_version);
-    const UpdateConfig u = update_config(s);
+    const UpdateConfig u = effective_update_config(s);
     if (s.update)
       out += ", " + s.update->state + " since " + time(s.update->started) + " (" + s.update->message + ")";
     out += ", width " + std::to_string(u.parallelism) + " delay " + std::to_string(u.delay / 1'000'000'000) +
@@ -219,13 +222,13 @@ std::string describe(SimWorld& world, const Store& store) {
            u.failure_action + "; restart " + s.spec.task.restart.condition + "\n";
     for (const auto& [task_id, t] : store.tasks) {
       if (t.service_id != id) continue;
-      const Node* on = store.node(t.node_id);
+      const Node* node = store.node(t.node_id);
       out += "  task " + task_id + " slot " + std::to_string(t.slot) + " on " +
-             (on                  ? on->description.hostname
+             (node                ? node->description.hostname
               : t.node_id.empty() ? "-"
                                   : t.node_id) +
              ": " + std::string(name_of(t.status.state)) + (t.status.healthy ? "" : ", not healthy") +
-             ", wanted " + std::string(name_of(t.desired)) + (t.serving ? "" : ", not serving") +
+             ", wanted " + std::string(name_of(t.desired_state)) + (t.serving ? "" : ", not serving") +
              ", version " + std::to_string(t.spec_version) + ", created " + time(t.meta.created) +
              ", status " + time(t.status.time) + ", not before " + time(t.not_before) + ", written " +
              std::to_string(t.meta.version) + " " + t.status.error + "\n";

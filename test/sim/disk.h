@@ -1,4 +1,4 @@
-// A machine's disk: ports/disk/durable_files.h with the page cache that a kernel keeps. A process that dies
+// A machine's disk: io/durable_files.h with the page cache that a kernel keeps. A process that dies
 // leaves the cache; a machine that loses power keeps what was synced, of the rest any prefix of what was done
 // to folders, and torn files: cut at any byte, holes of zeros in what was not synced. Writes are short now
 // and then; space runs out; a sync may fail, and what it should have written is then lost for good. The disk
@@ -29,45 +29,45 @@ class SimFiles final : public DurableFiles {
   Result<> remove_tree(const std::string& dir) override;
 
   /// How the work of the machine's pool goes: how long a write and its sync take.
-  Duration slowest = 3ms;
-  Duration work_takes() {
+  Duration max_latency = 3ms;
+  Duration draw_latency() {
     return random_.chance(0.01) ? random_.between(Duration(20ms), Duration(200ms))
-                                : random_.between(Duration(50us), slowest);
+                                : random_.between(Duration(50us), max_latency);
   }
   bool short_writes = false;
-  std::optional<size_t> room;  // bytes left
-  int failing_syncs = 0;       // of the next ones
-  int errors = 0;              // that this disk has answered with
+  std::optional<size_t> free_bytes;  // bytes left
+  int failing_syncs = 0;             // of the next ones
+  int errors = 0;                    // that this disk has answered with
 
   /// All works again from here on.
-  void heal() { slowest = 3ms, room.reset(), failing_syncs = 0, calls_left_.reset(); }
+  void heal() { max_latency = 3ms, free_bytes.reset(), failing_syncs = 0, calls_left_.reset(); }
   /// The process ends here: from now on nothing it asks for happens.
   void freeze() { frozen_ = true; }
   void freeze_after(uint64_t calls) { calls_left_ = calls; }
-  bool frozen() const { return frozen_; }
+  bool is_frozen() const { return frozen_; }
   /// For the next process; without `power_lost` all is as the last one left it.
-  void thaw(bool power_lost);
+  void reboot(bool power_lost);
   /// A new machine.
   void wipe();
-  bool has(const std::string& path) const { return now_.contains(path); }
+  bool exists(const std::string& path) const { return entries_.contains(path); }
   /// Whether a file has this text in it.
-  bool holds(std::string_view text) const;
+  bool contains_text(std::string_view text) const;
 
  private:
   struct Inode {
     std::string cache, disk;
-    size_t clean = 0;  // so much of the cache is on the disk, or will never be
+    size_t clean_bytes = 0;  // so much of the cache is on the disk, or will never be
   };
-  using Folder = std::map<std::string, std::shared_ptr<Inode>>;
+  using Directory = std::map<std::string, std::shared_ptr<Inode>>;
   class Handle;
-  class Eye;
-  Result<> call(const char* name, const std::string& path);
-  void change(std::function<void(Folder&)> what);
-  void tear(Inode& file);
+  class FileReader;
+  Result<> begin_call(const char* name, const std::string& path);
+  void change_directory(std::function<void(Directory&)> operation);
+  void tear_file(Inode& file);
 
   Random random_;
-  Folder now_, synced_;
-  std::vector<std::function<void(Folder&)>> unsynced_;  // what was done to the folders since
+  Directory entries_, synced_;
+  std::vector<std::function<void(Directory&)>> unsynced_;  // what was done to the folders since
   std::optional<uint64_t> calls_left_;
   bool frozen_ = false;
 };

@@ -6,18 +6,18 @@ namespace panal::sim {
 
 static std::string at(const Json& json, const char* key) { return str(json.as_object().at(key)); }
 
-Task<Result<HttpAnswer>> OutsideClient::exchange(HttpCall call) {
+Task<Result<HttpResponse>> SimExternalCaClient::round_trip(HttpClientRequest call) {
   do co_await loop_.sleep(20ms);
-  while (!authority_.answers && !call.halt->halted());
-  if (call.halt->halted()) co_return fail(Code::kCancelled, "context canceled");
-  if (call.method != "POST") co_return HttpAnswer{.status = 405};
-  const Json wish = *parse_json(call.body), &subject = wish.as_object().at("subject");
-  const Json& part = subject.as_object().at("names").as_array().at(0);
-  auto certificate = crypto_.sign(at(wish, "certificate_request"), authority_.ca, at(subject, "CN"),
-                                  at(part, "OU").substr(6), at(part, "O"), loop_.wall_now(), 90 * 24h);
-  if (!certificate) co_return HttpAnswer{.status = 400, .body = certificate.error().message};
-  const JsonObject answer{{"success", true}, {"result", JsonObject{{"certificate", *certificate}}}};
-  co_return HttpAnswer{.status = 200, .body = dump(answer)};
+  while (!server_.is_reachable && !call.cancel->is_cancelled());
+  if (call.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
+  if (call.method != "POST") co_return HttpResponse{.status = 405};
+  const Json request = *parse_json(call.body), &subject = request.as_object().at("subject");
+  const Json& names = subject.as_object().at("names").as_array().at(0);
+  auto certificate = crypto_.sign(at(request, "certificate_request"), server_.ca, at(subject, "CN"),
+                                  at(names, "OU").substr(6), at(names, "O"), loop_.wall_now(), 90 * 24h);
+  if (!certificate) co_return HttpResponse{.status = 400, .body = certificate.error().message};
+  const JsonObject response{{"success", true}, {"result", JsonObject{{"certificate", *certificate}}}};
+  co_return HttpResponse{.status = 200, .body = dump(response)};
 }
 
 }  // namespace panal::sim

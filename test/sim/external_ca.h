@@ -7,23 +7,23 @@
 
 namespace panal::sim {
 
-struct OutsideAuthority {
+struct SimExternalCa {
   KeyPair ca;
-  bool answers = true;
+  bool is_reachable = true;
   static constexpr const char* kUrl = "https://outside.example/api/v1/cfssl/sign";
 };
 
-class OutsideClient final : public HttpClient {
+class SimExternalCaClient final : public HttpClient {
  public:
-  OutsideClient(SimLoop& loop, SimCrypto& crypto, const OutsideAuthority& authority)
-      : loop_(loop), crypto_(crypto), authority_(authority) {}
-  Task<Result<HttpAnswer>> exchange(HttpCall call) override;
+  SimExternalCaClient(SimLoop& loop, SimCrypto& crypto, const SimExternalCa& server)
+      : loop_(loop), crypto_(crypto), server_(server) {}
+  Task<Result<HttpResponse>> round_trip(HttpClientRequest call) override;
   Task<std::vector<std::string>> resolve(std::string) override { co_return std::vector<std::string>(); }
 
  private:
   SimLoop& loop_;
   SimCrypto& crypto_;
-  const OutsideAuthority& authority_;
+  const SimExternalCa& server_;
 };
 
 }  // namespace panal::sim

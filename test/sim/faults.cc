@@ -3,17 +3,19 @@
 namespace panal::sim {
 
 FaultPlan FaultPlan::draw(Random& random) {
-  FaultPlan p;
-  p.crashes = random.chance(0.6), p.partitions = random.chance(0.5), p.loss = random.chance(0.5),
-  p.clocks = random.chance(0.3), p.skew = random.chance(0.4);
-  p.stalls = random.chance(0.3), p.disks = random.chance(0.3), p.errors = random.chance(0.25),
-  p.trouble = random.chance(0.4), p.membership = random.chance(0.4);
-  p.authority = random.chance(0.3);
-  p.lock = random.chance(0.3);
-  p.behind = p.membership && random.chance(0.5);
-  p.pause = random.between(Duration(1s), Duration(10s));
-  p.losses = random.chance(0.1);
-  return p;
+  FaultPlan plan;
+  plan.crashes = random.chance(0.6), plan.partitions = random.chance(0.5),
+  plan.packet_loss = random.chance(0.5), plan.clock_steps = random.chance(0.3),
+  plan.clock_skew = random.chance(0.4);
+  plan.stalls = random.chance(0.3), plan.slow_disks = random.chance(0.3),
+  plan.disk_errors = random.chance(0.25), plan.task_failures = random.chance(0.4),
+  plan.membership = random.chance(0.4);
+  plan.ca_rotation = random.chance(0.3);
+  plan.autolock = random.chance(0.3);
+  plan.stop_during_join = plan.membership && random.chance(0.5);
+  plan.mean_interval = random.between(Duration(1s), Duration(10s));
+  plan.manager_loss = random.chance(0.1);
+  return plan;
 }
 
 std::string FaultPlan::text() const {
@@ -21,13 +23,13 @@ std::string FaultPlan::text() const {
   const auto add = [&](bool on, const char* name) {
     out += on ? std::string(out.empty() ? "" : " ") + name : "";
   };
-  add(crashes, "crashes"), add(partitions, "partitions"), add(loss, "loss"), add(clocks, "clocks"),
-      add(skew, "skew"), add(stalls, "stalls"), add(disks, "disks"), add(errors, "errors"),
-      add(membership, "membership"), add(trouble, "trouble");
-  add(authority, "authority");
-  add(lock, "lock");
-  add(behind, "behind");
-  add(losses, "losses");
+  add(crashes, "crashes"), add(partitions, "partitions"), add(packet_loss, "loss"),
+      add(clock_steps, "clocks"), add(clock_skew, "skew"), add(stalls, "stalls"), add(slow_disks, "disks"),
+      add(disk_errors, "errors"), add(membership, "membership"), add(task_failures, "trouble");
+  add(ca_rotation, "authority");
+  add(autolock, "lock");
+  add(stop_during_join, "behind");
+  add(manager_loss, "losses");
   return out.empty() ? "none" : out;
 }
 
@@ -35,57 +37,59 @@ Faults::Faults(SimWorld& world, FaultPlan plan)
     : world_(world), plan_(plan), random_(world.random.fork(12)) {}
 
 void Faults::begin() {
-  on_ = true;
-  lagged_ = world_.shape.managers < 3;
-  if (plan_.loss)
-    world_.network.weather = {100us, Duration(random_.between(Duration(2ms), Duration(60ms))), 0.02, 0.001};
+  running_ = true;
+  snapshot_forced_ = world_.shape.managers < 3;
+  if (plan_.packet_loss)
+    world_.network.conditions = {100us, Duration(random_.between(Duration(2ms), Duration(60ms))), 0.02,
+                                 0.001};
   for (auto& n : world_.nodes) n->files->short_writes = true;
-  if (plan_.disks)
-    for (auto& n : world_.nodes) n->files->slowest = random_.between(Duration(3ms), Duration(60ms));
-  if (plan_.trouble)
-    for (auto& n : world_.nodes) n->machine->trouble = random_.chance(0.5) ? 0.05 : 0.2;
-  if (plan_.skew)  // workers whose clocks are wrong all the time
+  if (plan_.slow_disks)
+    for (auto& n : world_.nodes) n->files->max_latency = random_.between(Duration(3ms), Duration(60ms));
+  if (plan_.task_failures)
+    for (auto& n : world_.nodes) n->machine->failure_rate = random_.chance(0.5) ? 0.05 : 0.2;
+  if (plan_.clock_skew)  // workers whose clocks are wrong all the time
     for (auto& n : world_.nodes)
-      if (n->role() == NodeRole::kWorker && random_.chance(0.6)) step_clock(*n, hours_off());
-  world_.registry.trouble = 0.2;
-  if (plan_.behind) world_.on_join = [this](const SimNode& manager) { stop_behind(manager); };
-  next();
-  world_.loop.call_after(random_.between(Duration(1s), Duration(8s)), [this] { lag(); });
-  if (plan_.losses) world_.loop.call_after(random_.between(Duration(5s), Duration(15s)), [this] { lose(); });
+      if (n->role() == NodeRole::kWorker && random_.chance(0.6)) step_clock(*n, draw_large_offset());
+  world_.registry.failure_rate = 0.2;
+  if (plan_.stop_during_join) world_.on_join = [this](const SimNode& manager) { stop_during_join(manager); };
+  schedule_next();
+  world_.loop.call_after(random_.between(Duration(1s), Duration(8s)), [this] { force_snapshot_install(); });
+  if (plan_.manager_loss)
+    world_.loop.call_after(random_.between(Duration(5s), Duration(15s)), [this] { lose_manager(); });
 }
 
-void Faults::next() {
-  world_.loop.call_after(random_.between(Duration(100ms), plan_.pause * 2), [this] {
-    if (!on_ || !world_.violation().empty()) return;
-    if (!ebbs_) strike();
-    next();
+void Faults::schedule_next() {
+  world_.loop.call_after(random_.between(Duration(100ms), plan_.mean_interval * 2), [this] {
+    if (!running_ || !world_.violation().empty()) return;
+    if (!paused_) inject_one();
+    schedule_next();
   });
 }
 
-void Faults::strike() {
-  std::vector<void (Faults::*)()> can;
-  if (plan_.crashes) can.push_back(&Faults::crash);
-  if (plan_.crashes) can.push_back(&Faults::upgrade);
-  if (plan_.partitions) can.push_back(&Faults::partition);
-  if (plan_.clocks) can.push_back(&Faults::step_any_clock);
-  if (plan_.stalls) can.push_back(&Faults::stall);
-  if (plan_.errors) can.push_back(&Faults::disk_error);
-  if (plan_.authority) can.push_back(&Faults::silence_authority);
-  if (!can.empty()) (this->*random_.pick(can))();
+void Faults::inject_one() {
+  std::vector<void (Faults::*)()> enabled;
+  if (plan_.crashes) enabled.push_back(&Faults::crash);
+  if (plan_.crashes) enabled.push_back(&Faults::upgrade);
+  if (plan_.partitions) enabled.push_back(&Faults::partition);
+  if (plan_.clock_steps) enabled.push_back(&Faults::step_any_clock);
+  if (plan_.stalls) enabled.push_back(&Faults::stall);
+  if (plan_.disk_errors) enabled.push_back(&Faults::disk_error);
+  if (plan_.ca_rotation) enabled.push_back(&Faults::block_external_ca);
+  if (!enabled.empty()) (this->*random_.pick(enabled))();
 }
 
-void Faults::silence_authority() {
-  if (!world_.outside.answers) return;
+void Faults::block_external_ca() {
+  if (!world_.external_ca.is_reachable) return;
   world_.note("the authority outside does not answer");
-  world_.outside.answers = false;
+  world_.external_ca.is_reachable = false;
   world_.loop.call_after(random_.between(Duration(1s), Duration(15s)),
-                         [this] { world_.outside.answers = true; });
+                         [this] { world_.external_ca.is_reachable = true; });
 }
 
 // Now and then for longer than a certificate lasts, where they do not last long.
-Duration Faults::time_off() {
-  const Duration life = world_.shape.certificates_last;
-  if (life < 1h && random_.chance(0.2)) return random_.between(life, life * 2);
+Duration Faults::draw_downtime() {
+  const Duration lifetime = world_.shape.certificate_validity;
+  if (lifetime < 1h && random_.chance(0.2)) return random_.between(lifetime, lifetime * 2);
   return random_.chance(0.5) ? random_.between(Duration(10ms), Duration(2s))
                              : random_.between(Duration(2s), Duration(30s));
 }
@@ -99,35 +103,35 @@ void Faults::stall() {
 
 void Faults::step_any_clock() {
   const auto roll = random_.below(10);
-  const Duration by = roll < 5   ? random_.between(Duration(-2s), Duration(2s))
-                      : roll < 7 ? random_.between(Duration(-30s), Duration(30s))
-                                 : hours_off();
-  step_clock(*random_.pick(world_.nodes), by);
+  const Duration offset = roll < 5   ? random_.between(Duration(-2s), Duration(2s))
+                          : roll < 7 ? random_.between(Duration(-30s), Duration(30s))
+                                     : draw_large_offset();
+  step_clock(*random_.pick(world_.nodes), offset);
 }
 
 // systemd ends the daemon and starts another one, now and then much later.
-void Faults::upgrade() { stop_for_a_while(random_.pick(world_.nodes)->index); }
+void Faults::upgrade() { stop_temporarily(random_.pick(world_.nodes)->index); }
 
-void Faults::stop_for_a_while(int v) {
-  if (!world_.up(v)) return;
-  world_.stop(v);
-  world_.loop.call_after(400ms + time_off(), [this, v] {
-    if (on_) world_.restart(v);
+void Faults::stop_temporarily(int victim) {
+  if (!world_.is_up(victim)) return;
+  world_.stop(victim);
+  world_.loop.call_after(400ms + draw_downtime(), [this, victim] {
+    if (running_) world_.restart(victim);
   });
 }
 
 // Who is about to join finds its manager gone in the middle of it, or the one that leads.
-void Faults::stop_behind(const SimNode& manager) {
+void Faults::stop_during_join(const SimNode& manager) {
   const Duration when = random_.between(Duration(0s), Duration(random_.chance(0.5) ? 100ms : 3s));
-  const bool its_own = random_.chance(0.5);
-  world_.loop.call_after(when, [this, its_own, asked = manager.index] {
+  const bool stop_contacted = random_.chance(0.5);
+  world_.loop.call_after(when, [this, stop_contacted, contacted = manager.index] {
     const SimNode* leader = world_.leader();
-    if (on_) stop_for_a_while(its_own || !leader ? asked : leader->index);
+    if (running_) stop_temporarily(stop_contacted || !leader ? contacted : leader->index);
   });
 }
 
 void Faults::crash() {
-  const auto how = random_.chance(0.5) ? SimWorld::Crash::kMachine : SimWorld::Crash::kProcess;
+  const auto kind = random_.chance(0.5) ? SimWorld::Crash::kMachine : SimWorld::Crash::kProcess;
   std::vector<int> victims;
   SimNode* leader = world_.leader();
   if (leader && random_.chance(0.3))
@@ -138,61 +142,62 @@ void Faults::crash() {
     victims.clear();
     for (auto& n : world_.nodes) victims.push_back(n->index);
   }
-  for (const int v : victims) {
-    if (!world_.up(v)) continue;
-    const bool in_the_middle = random_.chance(0.5);
-    if (in_the_middle) {
-      world_.crash_after(v, how, random_.below(12));
-      world_.loop.call_after(1s, [this, v, how, boot = world_.node(v).boots] {
-        if (on_ && world_.node(v).boots == boot) world_.crash(v, how);
+  for (const int victim : victims) {
+    if (!world_.is_up(victim)) continue;
+    const bool during_io = random_.chance(0.5);
+    if (during_io) {
+      world_.crash_after(victim, kind, random_.below(12));
+      world_.loop.call_after(1s, [this, victim, kind, boot = world_.node(victim).boots] {
+        if (running_ && world_.node(victim).boots == boot) world_.crash(victim, kind);
       });
     } else {
-      world_.crash(v, how);
+      world_.crash(victim, kind);
     }
-    world_.loop.call_after(Duration(in_the_middle ? 1s : 0s) + time_off(), [this, v] {
-      if (on_) world_.restart(v);
+    world_.loop.call_after(Duration(during_io ? 1s : 0s) + draw_downtime(), [this, victim] {
+      if (running_) world_.restart(victim);
     });
   }
 }
 
 // In every run one manager is away for so long that the others have nothing left for it but their snapshot.
-void Faults::lag() {
-  if (!on_) return;
+void Faults::force_snapshot_install() {
+  if (!running_) return;
   SimNode* leader = world_.leader();
   std::vector<int> followers;
   for (auto& n : world_.nodes)
     if (n->manager() && n.get() != leader) followers.push_back(n->index);
   if (!leader || followers.size() < 2) {
-    world_.loop.call_after(1s, [this] { lag(); });
+    world_.loop.call_after(1s, [this] { force_snapshot_install(); });
     return;
   }
   const int victim = random_.pick(followers);
-  const raft::Index had = world_.node(victim).manager()->replica().last_index();
+  const raft::Index last_index = world_.node(victim).manager()->replica().last_index();
   world_.crash(victim, random_.chance(0.5) ? SimWorld::Crash::kMachine : SimWorld::Crash::kProcess);
-  await_compaction(victim, had);
+  await_compaction(victim, last_index);
 }
 
-void Faults::await_compaction(int victim, raft::Index had) {
-  world_.loop.call_after(500ms, [this, victim, had] {
-    if (!on_) return;
-    if (world_.up(victim)) return lag();  // another fault's end brought it back too early
+void Faults::await_compaction(int victim, raft::Index last_index) {
+  world_.loop.call_after(500ms, [this, victim, last_index] {
+    if (!running_) return;
+    if (world_.is_up(victim))
+      return force_snapshot_install();  // another fault's end brought it back too early
     SimNode* leader = world_.leader();
-    if (leader && leader->manager()->replica().applied() > had &&
-        !leader->manager()->replica().entry(had + 1))
-      lagged_ = true, world_.restart(victim);
+    if (leader && leader->manager()->replica().applied() > last_index &&
+        !leader->manager()->replica().entry(last_index + 1))
+      snapshot_forced_ = true, world_.restart(victim);
     else
-      await_compaction(victim, had);
+      await_compaction(victim, last_index);
   });
 }
 
 // For good, as far as the others know: it is back only when faults stop.
-void Faults::lose() {
+void Faults::lose_manager() {
   std::vector<int> managers;
   for (auto& n : world_.nodes)
     if (n->manager()) managers.push_back(n->index);
-  if (!on_) return;
-  if (managers.size() < 3 || !lagged_) {  // the others are to keep their majority
-    world_.loop.call_after(1s, [this] { lose(); });
+  if (!running_) return;
+  if (managers.size() < 3 || !snapshot_forced_) {  // the others are to keep their majority
+    world_.loop.call_after(1s, [this] { lose_manager(); });
     return;
   }
   lost_ = random_.pick(managers);
@@ -201,7 +206,7 @@ void Faults::lose() {
 }
 
 bool Faults::is_replaced() const {
-  if (!lost_ || world_.up(*lost_)) return true;
+  if (!lost_ || world_.is_up(*lost_)) return true;
   const SimNode* leader = world_.leader();
   const Node* n = leader ? leader->manager()->store().node(world_.node(*lost_).node_id()) : nullptr;
   return leader && (!n || n->spec.role == NodeRole::kWorker);
@@ -214,48 +219,49 @@ void Faults::disk_error() {
   if (random_.chance(0.5))
     n->files->failing_syncs = 1;
   else
-    n->files->room = random_.below(4000);
-  world_.note(
-      "disk of n" + std::to_string(n->index + 1) +
-      (n->files->room ? " has " + std::to_string(*n->files->room) + " bytes left" : " fails its next sync"));
+    n->files->free_bytes = random_.below(4000);
+  world_.note("disk of n" + std::to_string(n->index + 1) +
+              (n->files->free_bytes ? " has " + std::to_string(*n->files->free_bytes) + " bytes left"
+                                    : " fails its next sync"));
   world_.loop.call_after(random_.between(Duration(2s), Duration(15s)), [this, node = n.get()] {
-    if (!on_) return;
-    node->files->room.reset(), node->files->failing_syncs = 0;
+    if (!running_) return;
+    node->files->free_bytes.reset(), node->files->failing_syncs = 0;
   });
 }
 
 void Faults::partition() {
   const int count = static_cast<int>(world_.nodes.size());
-  std::set<int> away;
+  std::set<int> isolated;
   const int size = random_.between(1, std::max(1, count / 2));
-  while (static_cast<int>(away.size()) < size)
-    away.insert(static_cast<int>(random_.below(static_cast<uint64_t>(count))));
+  while (static_cast<int>(isolated.size()) < size)
+    isolated.insert(static_cast<int>(random_.below(static_cast<uint64_t>(count))));
   const bool one_way = random_.chance(0.2);
   std::string text;
-  for (const int n : away) text += " n" + std::to_string(n + 1);
+  for (const int n : isolated) text += " n" + std::to_string(n + 1);
   world_.note(std::string("cut off") + (one_way ? " one way:" : ":") + text);
   for (int a = 0; a < count; ++a)
     for (int b = 0; b < count; ++b)
-      if (away.contains(a) != away.contains(b) && (!one_way || away.contains(a)))
+      if (isolated.contains(a) != isolated.contains(b) && (!one_way || isolated.contains(a)))
         world_.network.cut(a, b, true);
   world_.loop.call_after(random_.between(Duration(200ms), Duration(random_.chance(0.5) ? 4s : 25s)), [this] {
-    if (!on_) return;
+    if (!running_) return;
     world_.note("links healed");
     world_.network.heal();
   });
 }
 
 // An hour to ten days, either way.
-Duration Faults::hours_off() {
-  const Duration by = random_.chance(0.5) ? random_.between(Duration(1h), Duration(23h))
-                                          : random_.between(Duration(24h), Duration(240h));
-  return random_.chance(0.5) ? by : -by;
+Duration Faults::draw_large_offset() {
+  const Duration offset = random_.chance(0.5) ? random_.between(Duration(1h), Duration(23h))
+                                              : random_.between(Duration(24h), Duration(240h));
+  return random_.chance(0.5) ? offset : -offset;
 }
 
-void Faults::step_clock(SimNode& n, Duration by) {
-  n.wall_offset += by;
-  if (n.role() == NodeRole::kManager || n.manager()) world_.manager_clocks_true = false;
-  world_.note("clock of n" + std::to_string(n.index + 1) + " steps by " + std::to_string(by / 1ms) + " ms");
+void Faults::step_clock(SimNode& n, Duration offset) {
+  n.wall_offset += offset;
+  if (n.role() == NodeRole::kManager || n.manager()) world_.manager_clocks_accurate = false;
+  world_.note("clock of n" + std::to_string(n.index + 1) + " steps by " + std::to_string(offset / 1ms) +
+              " ms");
 }
 
 // Also those whose daemon was about to end.
@@ -265,21 +271,21 @@ void Faults::restart_all() {
 }
 
 void Faults::heal() {
-  on_ = false;
+  running_ = false;
   world_.on_join = nullptr;
   world_.note("---- faults stop");
   world_.network.heal();
-  world_.network.weather = {};
-  world_.outside.answers = true;
-  world_.registry.trouble = 0;
+  world_.network.conditions = {};
+  world_.external_ca.is_reachable = true;
+  world_.registry.failure_rate = 0;
   std::vector<int> with_snapshot;
   for (auto& n : world_.nodes)
-    if (n->process && n->files->has("/swarm/raft/snapshot")) with_snapshot.push_back(n->index);
+    if (n->process && n->files->exists("/swarm/raft/snapshot")) with_snapshot.push_back(n->index);
   if (!with_snapshot.empty()) world_.crash(random_.pick(with_snapshot), SimWorld::Crash::kProcess);
   for (auto& n : world_.nodes) {
-    n->machine->trouble = 0;
+    n->machine->failure_rate = 0;
     n->files->heal();
-    if (const auto m = n->manager(); m && m->replica().failed())
+    if (const auto m = n->manager(); m && m->replica().has_failed())
       world_.violate("the log of n" + std::to_string(n->index + 1) +
                      " has stopped: " + m->replica().failure());
     if (n->process) n->process->loop.stall({});

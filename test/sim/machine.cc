@@ -4,46 +4,46 @@
 
 namespace panal::sim {
 
-static constexpr Duration kExcuse = 10s;
+static constexpr Duration kRouteCheckPause = 10s;
 
-static std::unexpected<Error> gone() { return fail(Code::kCancelled, "the process is gone"); }
+static std::unexpected<Error> process_gone_error() { return fail(Code::kCancelled, "the process is gone"); }
 
-bool starts(const std::string& image) {
+bool can_start(const std::string& image) {
   return !image.starts_with("broken") && !image.contains("@sha256:bad");
 }
 
-void Machine::changed() {
+void Machine::notify_changed() {
   if (executor_ && !executor_->dead_) executor_->changed_.notify(executor_->loop_);
 }
 
-void Machine::end(const std::string& id, uint64_t life, int code) {
+void Machine::exit_container(const std::string& id, uint64_t run_id, int code) {
   auto it = containers.find(id);
-  if (it == containers.end() || it->second.life != life || !it->second.running) return;
+  if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
   it->second.running = it->second.healthy = false, it->second.exit_code = code;
-  changed();
+  notify_changed();
 }
 
-void Machine::end_later(const Container& c, Duration after, int code) {
-  world_.call_after(after, [this, id = c.id, life = c.life, code] { end(id, life, code); });
+void Machine::schedule_exit(const Container& c, Duration after, int code) {
+  world_.call_after(after, [this, id = c.id, run_id = c.run_id, code] { exit_container(id, run_id, code); });
 }
 
 void Machine::start(Container& c) {
-  if (c.life != 0) violate("the container of task " + c.task_id + " runs a second time");
-  c.running = true, c.life = ++lives_, c.exit_code = 0;
+  if (c.run_id != 0) violate("the container of task " + c.task_id + " runs a second time");
+  c.running = true, c.run_id = ++last_run_id_, c.exit_code = 0;
   c.healthy = !c.image.starts_with("slow");
   if (!c.healthy)
-    world_.call_after(random_.between(Duration(500ms), Duration(4s)), [this, id = c.id, life = c.life] {
+    world_.call_after(random_.between(Duration(500ms), Duration(4s)), [this, id = c.id, run_id = c.run_id] {
       auto it = containers.find(id);
-      if (it == containers.end() || it->second.life != life || !it->second.running) return;
+      if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
       it->second.healthy = true;
-      changed();
+      notify_changed();
     });
   if (c.image.starts_with("flaky"))
-    end_later(c, random_.between(Duration(100ms), Duration(20s)), 1);
+    schedule_exit(c, random_.between(Duration(100ms), Duration(20s)), 1);
   else if (c.image.starts_with("batch"))
-    end_later(c, random_.between(Duration(100ms), Duration(10s)), 0);
-  else if (random_.chance(trouble))
-    end_later(c, random_.between(Duration(10ms), Duration(30s)), random_.chance(0.3) ? 0 : 139);
+    schedule_exit(c, random_.between(Duration(100ms), Duration(10s)), 0);
+  else if (random_.chance(failure_rate))
+    schedule_exit(c, random_.between(Duration(10ms), Duration(30s)), random_.chance(0.3) ? 0 : 139);
 }
 
 void Machine::lose_power() {
@@ -61,17 +61,17 @@ void Machine::lose_power() {
 // ---- executor
 
 Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   for (const auto& [id, c] : machine_.containers)
     if (c.task_id == t.meta.id) co_return id;
   auto& random = machine_.random_;
   const bool pulls = random.chance(0.1);
   co_await loop_.sleep(pulls ? random.between(Duration(200ms), Duration(4s))
                              : random.between(Duration(2ms), Duration(100ms)));
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   if (t.spec.container.image.starts_with("missing"))
     co_return fail(Code::kNotFound, "No such image: " + t.spec.container.image);
-  if (random.chance(machine_.trouble)) co_return fail(Code::kInternal, "no space left on device");
+  if (random.chance(machine_.failure_rate)) co_return fail(Code::kInternal, "no space left on device");
   Container c;
   c.id = "c-" + t.meta.id, c.task_id = t.meta.id, c.service_id = t.service_id,
   c.image = t.spec.container.image;
@@ -81,14 +81,14 @@ Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
 }
 
 Task<Result<>> FakeExecutor::start(std::string id) {
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   auto& random = machine_.random_;
   co_await loop_.sleep(random.between(Duration(5ms), Duration(random.chance(0.05) ? 2s : 50ms)));
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
   if (it->second.running) co_return fail(Code::kNotModified, "already started");
-  if (!starts(it->second.image) || random.chance(machine_.trouble))
+  if (!can_start(it->second.image) || random.chance(machine_.failure_rate))
     co_return fail(Code::kInternal, "exec format error");
   machine_.start(it->second);
   co_return Result<>{};
@@ -96,7 +96,7 @@ Task<Result<>> FakeExecutor::start(std::string id) {
 
 Task<Result<Executor::Exit>> FakeExecutor::wait(std::string id, std::function<void(bool, int)> on_health) {
   for (;;) {
-    if (dead_ || interrupted_) co_return gone();
+    if (dead_ || interrupted_) co_return process_gone_error();
     auto it = machine_.containers.find(id);
     if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
     if (!it->second.running) co_return Exit{it->second.exit_code, ""};
@@ -108,7 +108,9 @@ Task<Result<Executor::Exit>> FakeExecutor::wait(std::string id, std::function<vo
 // A worker waits a few seconds for its tables, so it may give up only if programming them failed or was slow,
 // or if its process hung.
 void FakeExecutor::check_unrouted(const Container& c) {
-  if (!machine_.tables || loop_.now() < std::max(excused_until_, loop_.stalled_until() + kExcuse)) return;
+  if (!machine_.tables ||
+      loop_.now() < std::max(route_check_paused_until_, loop_.stalled_until() + kRouteCheckPause))
+    return;
   const auto routes = [&](const auto& row) { return row.serving && row.task_id == c.task_id; };
   const auto has_route = [&](const NetworkTable& table) { return std::ranges::any_of(table.rows, routes); };
   if (std::ranges::any_of(machine_.tables->mesh_rows, routes) ||
@@ -117,35 +119,35 @@ void FakeExecutor::check_unrouted(const Container& c) {
 }
 
 Task<Result<>> FakeExecutor::stop(std::string id) {
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   auto& random = machine_.random_;
   auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
   if (!it->second.running) co_return fail(Code::kNotModified, "already stopped");
   check_unrouted(it->second);
-  machine_.end_later(it->second,
-                     random.chance(0.1) ? Duration(10s) : random.between(Duration(1ms), Duration(1s)),
-                     random.chance(0.5) ? 0 : 143);
-  const uint64_t life = it->second.life;
+  machine_.schedule_exit(it->second,
+                         random.chance(0.1) ? Duration(10s) : random.between(Duration(1ms), Duration(1s)),
+                         random.chance(0.5) ? 0 : 143);
+  const uint64_t run_id = it->second.run_id;
   for (;;) {
     it = machine_.containers.find(id);
-    if (it == machine_.containers.end() || !it->second.running || it->second.life != life)
+    if (it == machine_.containers.end() || !it->second.running || it->second.run_id != run_id)
       co_return Result<>{};
     (void)co_await changed_.wait(loop_);
-    if (dead_) co_return gone();
+    if (dead_) co_return process_gone_error();
   }
 }
 
 Task<Result<>> FakeExecutor::remove(std::string id) {
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   co_await loop_.sleep(machine_.random_.between(Duration(2ms), Duration(50ms)));
-  if (dead_) co_return gone();
+  if (dead_) co_return process_gone_error();
   if (machine_.containers.erase(id) == 0) co_return fail(Code::kNotFound, "No such container: " + id);
-  machine_.changed();
+  machine_.notify_changed();
   co_return Result<>{};
 }
 
-std::map<std::string, std::string> FakeExecutor::existing() {
+std::map<std::string, std::string> FakeExecutor::task_containers() {
   std::map<std::string, std::string> out;
   if (!dead_)
     for (const auto& [id, c] : machine_.containers) out[c.task_id] = id;
@@ -154,34 +156,34 @@ std::map<std::string, std::string> FakeExecutor::existing() {
 
 Executor::Stage FakeExecutor::stage(const std::string& id) {
   auto it = machine_.containers.find(id);
-  if (dead_ || it == machine_.containers.end() || it->second.life == 0) return Stage::kNotStarted;
-  return it->second.running ? Stage::kRunning : Stage::kEnded;
+  if (dead_ || it == machine_.containers.end() || it->second.run_id == 0) return Stage::kNotStarted;
+  return it->second.running ? Stage::kRunning : Stage::kExited;
 }
 
 std::optional<TaskUsage> FakeExecutor::usage(const std::string& id) {
   const auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) return std::nullopt;
   Container& c = it->second;
-  const Duration passed = c.measured == MonoTime{} ? Duration(0) : loop_.now() - c.measured;
-  c.cpu_ns += machine_.busy(c.service_id) * static_cast<double>(passed.count());
+  const Duration elapsed = c.measured == MonoTime{} ? Duration(0) : loop_.now() - c.measured;
+  c.cpu_ns += machine_.cpu_share(c.service_id) * static_cast<double>(elapsed.count());
   c.measured = loop_.now();
   return TaskUsage{.cpu_ns = static_cast<uint64_t>(c.cpu_ns)};
 }
 
-Task<Result<>> FakeExecutor::program(const Assignments& a) {
-  if (dead_) co_return gone();
+Task<Result<>> FakeExecutor::apply_tables(const Assignments& a) {
+  if (dead_) co_return process_gone_error();
   auto& random = machine_.random_;
-  const Assignments wanted = a;
+  const Assignments copy = a;
   const bool slow = random.chance(0.02);
-  if (slow) excused_until_ = loop_.now() + kExcuse;
+  if (slow) route_check_paused_until_ = loop_.now() + kRouteCheckPause;
   co_await loop_.sleep(slow ? random.between(Duration(100ms), Duration(3s))
                             : random.between(Duration(1ms), Duration(30ms)));
-  if (dead_) co_return gone();
-  if (random.chance(machine_.trouble)) {
-    excused_until_ = loop_.now() + kExcuse;
+  if (dead_) co_return process_gone_error();
+  if (random.chance(machine_.failure_rate)) {
+    route_check_paused_until_ = loop_.now() + kRouteCheckPause;
     co_return fail(Code::kInternal, "netlink: device or resource busy");
   }
-  machine_.tables = wanted;
+  machine_.tables = copy;
   co_return Result<>{};
 }
 

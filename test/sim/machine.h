@@ -11,7 +11,7 @@ namespace panal::sim {
 
 struct Container {
   std::string id, task_id, service_id, image;
-  uint64_t slot = 0, spec_version = 0, life = 0;
+  uint64_t slot = 0, spec_version = 0, run_id = 0;
   bool running = false, healthy = false;
   int exit_code = 0;
   double cpu_ns = 0;  // used until `measured`
@@ -19,7 +19,7 @@ struct Container {
 };
 
 /// Does a container of this image come up, when nothing else is in the way?
-bool starts(const std::string& image);
+bool can_start(const std::string& image);
 
 class FakeExecutor;
 
@@ -32,23 +32,23 @@ class Machine {
   /// What the kernel was last told; stands while no process runs.
   std::optional<Assignments> tables;
   /// Failures that are nobody's wish: of preparing, starting, programming, and of running containers.
-  double trouble = 0;
+  double failure_rate = 0;
   std::function<void(const std::string& what)> violate;
   /// How much of a processor each task of this service uses.
-  std::function<double(const std::string& service_id)> busy;
+  std::function<double(const std::string& service_id)> cpu_share;
   void lose_power();
 
  private:
   friend class FakeExecutor;
   void start(Container& c);
-  void end(const std::string& id, uint64_t life, int code);
-  void end_later(const Container& c, Duration after, int code);
-  void changed();
+  void exit_container(const std::string& id, uint64_t run_id, int code);
+  void schedule_exit(const Container& c, Duration after, int code);
+  void notify_changed();
 
   SimLoop& world_;
   Random random_;
   std::string hostname_;
-  uint64_t lives_ = 0;
+  uint64_t last_run_id_ = 0;
   FakeExecutor* executor_ = nullptr;
 };
 
@@ -75,9 +75,9 @@ class FakeExecutor final : public Executor {
                           std::function<void(bool healthy, int pid)> on_health) override;
   Task<Result<>> stop(std::string container_id) override;
   Task<Result<>> remove(std::string container_id) override;
-  std::map<std::string, std::string> existing() override;
+  std::map<std::string, std::string> task_containers() override;
   Stage stage(const std::string& container_id) override;
-  Task<Result<>> program(const Assignments& assignments) override;
+  Task<Result<>> apply_tables(const Assignments& assignments) override;
   NodeDescription describe() override;
   std::optional<TaskUsage> usage(const std::string& container_id) override;
 
@@ -94,7 +94,7 @@ class FakeExecutor final : public Executor {
   Machine& machine_;
   SimLoop& loop_;
   Event changed_;
-  MonoTime excused_until_;  // from check_unrouted()
+  MonoTime route_check_paused_until_;  // from check_unrouted()
   bool dead_ = false, interrupted_ = false;
 };
 

@@ -16,17 +16,17 @@ using namespace panal::sim;
 
 namespace {
 
-constexpr Duration kSettleLimit = 120s;
-constexpr Duration kAtRest = Registry::kEvery + 2s;  // each decider had its turn
-constexpr Duration kRestLimit = 400s;  // a node is no place to move to for 5 minutes after a failure
-constexpr Duration kHangs = 70s;       // the longest that nodes need to notice it
+constexpr Duration kConvergeTimeout = 120s;
+constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // each decider had its turn
+constexpr Duration kQuiesceTimeout = 400s;     // a node is no place to move to for 5 minutes after a failure
+constexpr Duration kLeaderHangDuration = 70s;  // the longest that nodes need to notice it
 const SimWorld* g_world = nullptr;
 int g_passed = 0, g_failed = 0;
 
 struct Outcome {
   std::string violation;
   uint64_t hash = 0, events = 0;
-  double settle_seconds = 0;
+  double converge_seconds = 0;
   int acknowledged = 0, refused = 0;
   uint64_t entries = 0, leaders = 0;
   int installs = 0, snapshot_starts = 0;
@@ -45,8 +45,8 @@ void on_crash(int signal) {
   _exit(1);
 }
 
-Shape draw_shape(Random random) {
-  Shape shape;
+ClusterShape draw_shape(Random random) {
+  ClusterShape shape;
   shape.managers = random.chance(0.6) ? 3 : random.chance(0.8) ? 5 : 1;
   shape.workers = random.between(2, 4);
   shape.spares = random.between(0, 2);
@@ -54,157 +54,158 @@ Shape draw_shape(Random random) {
   shape.retention.snapshot_every =
       static_cast<uint32_t>(short_log ? random.between(20, 60) : random.between(60, 200));
   shape.retention.trailing = static_cast<uint32_t>(random.between(10, 40));
-  if (random.chance(0.25)) shape.certificates_last = random.between(Duration(30s), Duration(90s));
-  if (random.chance(0.3)) shape.few_nodes = 1;
+  if (random.chance(0.25)) shape.certificate_validity = random.between(Duration(30s), Duration(90s));
+  if (random.chance(0.3)) shape.heartbeat_scale_nodes = 1;
   return shape;
 }
 
 /// What is done to the cluster in one run, and who looks on.
-struct Story {
-  Story(SimWorld& world, const FaultPlan& plan)
+struct Scenario {
+  Scenario(SimWorld& world, const FaultPlan& plan)
       : world(world),
         plan(plan),
         raft(world),
-        settled(world, raft),
-        locks(world, raft.tables()),
+        convergence(world, raft),
+        locks(world, raft.store_checker()),
         workload(world, raft, plan),
         faults(world, plan),
-        key_holders(world, locks) {
+        unlocker(world, locks) {
     world.on_event = [this](SimNode& n) {
-      raft.look(n);
-      locks.look(n);
+      raft.check_node(n);
+      locks.check_node(n);
     };
-    world.on_resumed = [this](SimNode& n) { locks.started(n); };
+    world.on_resumed = [this](SimNode& n) { locks.check_start(n); };
   }
 
-  void trouble(int rounds);
+  void inject_faults(int rounds);
   /// Why the cluster does not settle once faults have stopped; empty when it does.
-  std::string settle();
+  std::string converge();
   /// Then, when nobody asks for anything any more: why the swarm does not come to rest.
-  std::string rest();
+  std::string quiesce();
   /// Then, when the leader's daemon hangs while its machine answers: whom the next leader gives up for it.
-  std::string hang();
+  std::string hang_leader();
 
   SimWorld& world;
   const FaultPlan plan;
   RaftChecker raft;
-  SettledChecker settled;
-  LockChecker locks;
+  ConvergenceChecker convergence;
+  AutolockChecker locks;
   Workload workload;
   Faults faults;
-  KeyHolders key_holders;
+  Unlocker unlocker;
 };
 
-void Story::trouble(int rounds) {
+void Scenario::inject_faults(int rounds) {
   workload.begin();
   faults.begin();
-  key_holders.begin();
+  unlocker.begin();
   for (int i = 0; i < rounds && world.violation().empty(); ++i) {
     world.run_for(2s);
     raft.compare_logs();
-    if (i % 5 == 0) raft.compare_tables();
+    if (i % 5 == 0) raft.compare_stores();
   }
-  faults.ebb();
-  world.run_until([this] { return faults.done(); }, plan.losses ? 120s : 60s);
+  faults.stop_new_faults();
+  world.run_until([this] { return faults.is_done(); }, plan.manager_loss ? 120s : 60s);
   workload.stop();
   faults.heal();
-  key_holders.hurry();
+  unlocker.stop_delaying();
 }
 
-std::string Story::settle() {
-  std::string why;
-  const auto is_settled = [&] {
-    why = "no leader";
+std::string Scenario::converge() {
+  std::string reason;
+  const auto has_converged = [&] {
+    reason = "no leader";
     if (!workload.repair()) return false;
-    why = settled.lacks();
-    if (why.empty()) why = locks.lacks();
-    return why.empty();
+    reason = convergence.find_problem();
+    if (reason.empty()) reason = locks.find_problem();
+    return reason.empty();
   };
   const auto backs_off = [](const auto& entry) {
     return restart_backoff(entry.second.spec.restart, entry.second.failures) > 0s;
   };
-  bool done = world.run_until(is_settled, kSettleLimit);
-  if (!done && std::ranges::any_of(raft.tables().store().tasks, backs_off))
-    done = world.run_until(is_settled, kMaxBackoff);
+  bool done = world.run_until(has_converged, kConvergeTimeout);
+  if (!done && std::ranges::any_of(raft.store_checker().store().tasks, backs_off))
+    done = world.run_until(has_converged, kMaxBackoff);
   raft.compare_logs();
-  raft.compare_tables();
-  return done ? "" : "not settled: " + why;
+  raft.compare_stores();
+  return done ? "" : "not settled: " + reason;
 }
 
-std::string Story::rest() {
-  const TableChecker& tables = raft.tables();
-  std::string why;
-  const auto rests = [&] {
-    why = "services are not removed";
-    if (!workload.retire()) return false;
-    why = "it writes on and on:" + tables.rest().last_writes();
-    if (tables.rest().lasts() < kAtRest) return false;
-    why = settled.lacks();
-    if (why.empty()) why = asking_lacks(world, tables.store());
-    return why.empty();
+std::string Scenario::quiesce() {
+  const StoreChecker& checker = raft.store_checker();
+  std::string reason;
+  const auto is_quiet = [&] {
+    reason = "services are not removed";
+    if (!workload.remove_unstable_services()) return false;
+    reason = "it writes on and on:" + checker.quiescence().last_writes();
+    if (checker.quiescence().idle_time() < kQuietPeriod) return false;
+    reason = convergence.find_problem();
+    if (reason.empty()) reason = explain_unmet_policies(world, checker.store());
+    return reason.empty();
   };
-  return world.run_until(rests, kRestLimit) ? "" : "not at rest: " + why;
+  return world.run_until(is_quiet, kQuiesceTimeout) ? "" : "not at rest: " + reason;
 }
 
-std::string Story::hang() {
+std::string Scenario::hang_leader() {
   SimNode* leader = world.leader();
   if (!leader || world.shape.managers < 3) return "";
-  const Store& store = raft.tables().store();
-  std::set<std::string> here;
+  const Store& store = raft.store_checker().store();
+  std::set<std::string> ready_nodes;
   for (const auto& [id, n] : store.nodes)
-    if (n.state == NodeState::kReady && id != leader->node_id()) here.insert(id);
+    if (n.state == NodeState::kReady && id != leader->node_id()) ready_nodes.insert(id);
   world.note("the leader hangs");
-  leader->process->loop.stall(world.timeline.now + kHangs);
-  std::string why;
-  const auto given_up = [&] {
-    for (const auto& id : here)
-      if (const Node* n = store.node(id); n && n->state != NodeState::kReady) why = id;
-    return !why.empty();
+  leader->process->loop.stall(world.timeline.now + kLeaderHangDuration);
+  std::string reason;
+  const auto any_marked_down = [&] {
+    for (const auto& id : ready_nodes)
+      if (const Node* n = store.node(id); n && n->state != NodeState::kReady) reason = id;
+    return !reason.empty();
   };
-  world.run_until(given_up, kHangs + 5s);
-  return why.empty() ? "" : "the last leader hung, and node " + why + " was given up";
+  world.run_until(any_marked_down, kLeaderHangDuration + 5s);
+  return reason.empty() ? "" : "the last leader hung, and node " + reason + " was given up";
 }
 
 Outcome run(uint64_t seed, bool verbose) {
-  const Shape shape = draw_shape(Random(seed));
+  const ClusterShape shape = draw_shape(Random(seed));
   SimWorld world(seed, shape, verbose);
   g_world = &world;
   Random plans = world.random.fork(10);
   FaultPlan plan = plans.chance(0.1) ? FaultPlan{} : FaultPlan::draw(plans);
-  const bool brief = shape.certificates_last < 1h;
-  if (brief) {  // none is valid by a clock that is hours off
-    plan.clocks = false;
-    plan.skew = false;
+  const bool short_certificates = shape.certificate_validity < 1h;
+  if (short_certificates) {  // none is valid by a clock that is hours off
+    plan.clock_steps = false;
+    plan.clock_skew = false;
   }
   world.note("seed " + std::to_string(seed) + ": " + std::to_string(shape.managers) + " managers, " +
              std::to_string(shape.workers) + " workers; faults: " + plan.text() +
-             (brief ? "; brief certificates" : ""));
-  Story story(world, plan);
-  std::string why = "the cluster does not come up";
+             (short_certificates ? "; brief certificates" : ""));
+  Scenario scenario(world, plan);
+  std::string reason = "the cluster does not come up";
   Outcome out;
   if (world.bootstrap()) {
-    story.trouble(plans.between(10, 40));
+    scenario.inject_faults(plans.between(10, 40));
     const MonoTime healed = world.timeline.now;
-    why = story.settle();
-    if (why.empty()) why = story.rest();
+    reason = scenario.converge();
+    if (reason.empty()) reason = scenario.quiesce();
     // A certificate lasts an hour at least. A brief one would end while its renewal waits for the leader.
-    if (why.empty() && shape.few_nodes == 1 && !brief) why = story.hang();
-    out.settle_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
+    if (reason.empty() && shape.heartbeat_scale_nodes == 1 && !short_certificates)
+      reason = scenario.hang_leader();
+    out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
   }
-  if (!why.empty()) world.violate(why);
+  if (!reason.empty()) world.violate(reason);
   out.violation = world.violation();
   out.hash = world.trace_hash();
   out.events = world.timeline.events;
-  out.acknowledged = story.workload.acknowledged;
-  out.refused = story.workload.refused;
-  out.entries = story.raft.last();
-  out.leaders = story.raft.leaders();
+  out.acknowledged = scenario.workload.acknowledged;
+  out.refused = scenario.workload.rejected;
+  out.entries = scenario.raft.last_index();
+  out.leaders = scenario.raft.leader_count();
   out.snapshot_starts = world.snapshot_starts;
   out.installs = world.installs;
   if (!out.violation.empty()) {
     if (!verbose) print_trace(world);
     std::fprintf(stderr, "%s%s", world.describe().c_str(),
-                 describe(world, story.raft.tables().store()).c_str());
+                 describe(world, scenario.raft.store_checker().store()).c_str());
   }
   return out;
 }
@@ -216,7 +217,7 @@ uint64_t number(const char* text) { return std::strtoull(text, nullptr, 10); }
 int main(int argc, char** argv) {
   uint64_t first = 1, count = 1;
   double minutes = 0;
-  bool verbose = false, chatty = false;
+  bool verbose = false, print_stats = false;
   for (int i = 1; i < argc; ++i) {
     const std::string arg = argv[i];
     const bool more = i + 1 < argc;
@@ -229,7 +230,7 @@ int main(int argc, char** argv) {
     else if (arg == "--verbose")
       verbose = true;
     else if (arg == "--stats")
-      chatty = true;
+      print_stats = true;
     else {
       std::fprintf(stderr, "usage: sim [--seed N] [--seeds COUNT] [--minutes M] [--verbose] [--stats]\n");
       return 2;
@@ -237,30 +238,31 @@ int main(int argc, char** argv) {
   }
   std::signal(SIGABRT, on_crash);
   std::signal(SIGSEGV, on_crash);
-  const uint64_t twice_every = count < 100 ? 10 : 100;
-  const auto began = std::chrono::steady_clock::now();
+  const uint64_t repeat_every = count < 100 ? 10 : 100;
+  const auto start_time = std::chrono::steady_clock::now();
   for (uint64_t i = 0; i < count; ++i) {
-    if (minutes > 0 && std::chrono::steady_clock::now() - began > std::chrono::duration<double>(minutes * 60))
+    if (minutes > 0 &&
+        std::chrono::steady_clock::now() - start_time > std::chrono::duration<double>(minutes * 60))
       break;
     const uint64_t seed = first + i;
-    Outcome o = run(seed, verbose);
-    if (o.violation.empty() && seed % twice_every == 0 && run(seed, false).hash != o.hash)
-      o.violation = "two runs of this seed differ";
+    Outcome outcome = run(seed, verbose);
+    if (outcome.violation.empty() && seed % repeat_every == 0 && run(seed, false).hash != outcome.hash)
+      outcome.violation = "two runs of this seed differ";
     g_world = nullptr;
-    if (chatty)
+    if (print_stats)
       std::printf(
           "seed %llu: %s, %llu events, %llu entries, %llu leaders, %d installs, %d starts from a snapshot, "
           "%d acknowledged, %d refused, settled in %.1f s\n",
-          static_cast<unsigned long long>(seed), o.violation.empty() ? "passed" : "FAILED",
-          static_cast<unsigned long long>(o.events), static_cast<unsigned long long>(o.entries),
-          static_cast<unsigned long long>(o.leaders), o.installs, o.snapshot_starts, o.acknowledged,
-          o.refused, o.settle_seconds);
-    if (o.violation.empty()) {
+          static_cast<unsigned long long>(seed), outcome.violation.empty() ? "passed" : "FAILED",
+          static_cast<unsigned long long>(outcome.events), static_cast<unsigned long long>(outcome.entries),
+          static_cast<unsigned long long>(outcome.leaders), outcome.installs, outcome.snapshot_starts,
+          outcome.acknowledged, outcome.refused, outcome.converge_seconds);
+    if (outcome.violation.empty()) {
       ++g_passed;
       continue;
     }
     ++g_failed;
-    std::printf("seed %llu FAILED: %s\n", static_cast<unsigned long long>(seed), o.violation.c_str());
+    std::printf("seed %llu FAILED: %s\n", static_cast<unsigned long long>(seed), outcome.violation.c_str());
     std::fflush(stdout);
   }
   std::printf("%d passed, %d failed\n", g_passed, g_failed);

@@ -4,8 +4,8 @@
 
 namespace panal::sim {
 
-static constexpr Duration kPatience = 11s, kDialTimeout = 5s;  // as sys/rpc tunes its sockets
-static constexpr Duration kLastWords = 5s, kLinger = 30s;
+static constexpr Duration kTcpUserTimeout = 11s, kDialTimeout = 5s;  // as sys/rpc tunes its sockets
+static constexpr Duration kRevocationDelay = 5s, kLinger = 30s;
 static constexpr size_t kMaxQueued = 256 << 10;
 
 enum Side { kClient = 0, kServer = 1 };
@@ -15,7 +15,7 @@ struct SimStream {
   struct End {
     std::deque<std::string> inbox;
     bool closed = false, remote_done = false, local_done = false;
-    bool unheard = false;            // nobody reads it any more
+    bool read_closed = false;        // nobody reads it any more
     std::optional<Result<>> status;  // client: how the server ended
     size_t queued = 0;               // written here, not yet read there
     Event event;
@@ -49,7 +49,7 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
 
   void send(int side, size_t size, std::function<void()> deliver) {
     if (closed[side]) return;
-    if (network.random_.chance(network.weather.reset)) {
+    if (network.random_.chance(network.conditions.reset_rate)) {
       close(side);
       close_later(other(side), network.latency());
       return;
@@ -71,7 +71,7 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
     const MonoTime now = network.timeline_.now;
     while (!queue[side].empty() && !closed[other(side)]) {
       if (queue[side].front().due > now) return pump_at(side, queue[side].front().due);
-      if (network.is_cut(node[side], node[other(side)]) || !network.powered(node[other(side)]))
+      if (network.is_cut(node[side], node[other(side)]) || !network.is_powered(node[other(side)]))
         return pump_at(side, now + network.random_.between(Duration(150ms), Duration(400ms)));
       auto deliver = std::move(queue[side].front().deliver);
       queue[side].pop_front();
@@ -101,7 +101,7 @@ namespace {
 Task<Result<std::optional<std::string>>> read_from(std::shared_ptr<SimStream> s, int side) {
   auto& end = s->ends[side];
   for (;;) {
-    if (end.unheard) co_return fail(Code::kCancelled, "no more is read");
+    if (end.read_closed) co_return fail(Code::kCancelled, "no more is read");
     if (!end.inbox.empty()) {
       std::string message = std::move(end.inbox.front());
       end.inbox.pop_front();
@@ -126,9 +126,9 @@ Task<Result<>> write_to(std::shared_ptr<SimStream> s, int side, std::string mess
   end.queued += message.size();
   const size_t size = message.size();
   s->connection->send(side, size, [s, side, message = std::move(message)] {
-    auto& there = s->ends[other(side)];
-    if (there.closed) return;
-    there.inbox.push_back(message);
+    auto& peer_end = s->ends[other(side)];
+    if (peer_end.closed) return;
+    peer_end.inbox.push_back(message);
     s->connection->wake(*s, other(side));
   });
   co_return Result<>{};
@@ -148,9 +148,9 @@ void cancel_stream(const std::shared_ptr<SimStream>& s, int side) {
   end.closed = true;
   s->connection->wake(*s, side);
   s->connection->send(side, 0, [s, side] {
-    auto& there = s->ends[other(side)];
-    if (there.status) return;
-    there.closed = true;
+    auto& peer_end = s->ends[other(side)];
+    if (peer_end.status) return;
+    peer_end.closed = true;
     s->connection->wake(*s, other(side));
   });
 }
@@ -166,7 +166,7 @@ void reply_stream(const std::shared_ptr<SimStream>& s, Result<> result) {
 
 Task<void> ended_at(std::shared_ptr<SimStream> s, int side) {
   auto& end = s->ends[side];
-  while (!end.closed && !end.unheard && !end.status)
+  while (!end.closed && !end.read_closed && !end.status)
     (void)co_await end.event.wait(s->connection->transport[side]->loop());
 }
 
@@ -183,10 +183,10 @@ class StreamEnd final : public RpcStream {
   }
   void cancel() override { cancel_stream(stream_, side_); }
   void stop_reading() override {
-    stream_->ends[side_].unheard = true;
+    stream_->ends[side_].read_closed = true;
     stream_->connection->wake(*stream_, side_);
   }
-  Task<void> ended() override { return ended_at(stream_, side_); }
+  Task<void> wait_closed() override { return ended_at(stream_, side_); }
 
  private:
   std::shared_ptr<SimStream> stream_;
@@ -203,8 +203,10 @@ int SimNetwork::node_of(const std::string& address) {
 }
 
 Duration SimNetwork::latency() {
-  const Duration base = random_.between(weather.fastest, weather.slowest);
-  return random_.chance(weather.slow) ? base + random_.between(Duration(200ms), Duration(1500ms)) : base;
+  const Duration base = random_.between(conditions.min_latency, conditions.max_latency);
+  return random_.chance(conditions.retransmit_rate)
+             ? base + random_.between(Duration(200ms), Duration(1500ms))
+             : base;
 }
 
 void SimNetwork::cut(int from, int to, bool on) {
@@ -216,7 +218,7 @@ void SimNetwork::cut(int from, int to, bool on) {
   }
   if (!cuts_.insert(link).second) return;
   cut_since_[link] = timeline_.now;
-  world_.call_after(kPatience, [this, link, since = timeline_.now] {
+  world_.call_after(kTcpUserTimeout, [this, link, since = timeline_.now] {
     auto it = cut_since_.find(link);
     if (it != cut_since_.end() && it->second == since) expire(link.first, link.second);
   });
@@ -238,7 +240,7 @@ void SimNetwork::expire(int a, int b) {
   }
 }
 
-void SimNetwork::power(int node, bool on) {
+void SimNetwork::set_power(int node, bool on) {
   if (on)
     off_.erase(node);
   else
@@ -296,13 +298,13 @@ void SimTransport::clear_identity() {
   }
 }
 
-void SimTransport::look_again() {
-  methods_.look_again();
+void SimTransport::recheck_peers() {
+  methods_.recheck_peers();
   for (auto& weak : std::vector(network_.connections_)) {
     const auto c = weak.lock();
     if (!c || c->transport[kServer] != this || c->closed[kServer] || c->client.role.empty()) continue;
     if (!roster_->role_of(c->client, "").empty()) continue;
-    network_.world_.call_after(kLastWords, [c, &network = network_] {
+    network_.world_.call_after(kRevocationDelay, [c, &network = network_] {
       const SimTransport* server = c->transport[kServer];
       if (!server || server->dead_ || !server->roster_->role_of(c->client, "").empty()) return;
       c->close(kServer);
@@ -311,7 +313,7 @@ void SimTransport::look_again() {
   }
 }
 
-void SimTransport::die(Death how) {
+void SimTransport::die(CrashKind kind) {
   dead_ = true;
   stop_listening();
   std::erase_if(network_.connections_, [](const auto& weak) { return weak.expired(); });
@@ -322,8 +324,8 @@ void SimTransport::die(Death how) {
       if (c->transport[side] != this) continue;
       c->close(side);
       c->queue[side].clear();
-      const bool heard = how == Death::kProcess && !network_.is_cut(node_, c->node[other(side)]);
-      c->close_later(other(side), heard ? network_.latency() : kPatience);
+      const bool is_noticed = kind == CrashKind::kProcess && !network_.is_cut(node_, c->node[other(side)]);
+      c->close_later(other(side), is_noticed ? network_.latency() : kTcpUserTimeout);
     }
   }
 }
@@ -332,39 +334,44 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connection_to(std::st
   auto& slot = connecting_[address];
   if (!slot) slot = std::make_shared<AsyncMutex>();
   auto mutex = slot;
-  auto held = co_await mutex->lock(loop_);
+  auto lock = co_await mutex->lock(loop_);
   if (auto it = connected_.find(address); it != connected_.end() && !it->second->closed[kClient])
     co_return it->second;
   if (!identity_) co_return fail(Code::kUnavailable, "this node has no identity yet");
   const std::string name = identity_->own.text();
-  auto made = co_await connect(address, "");
-  if (made && (!identity_ || identity_->own.text() != name)) {
-    (*made)->close(kClient);
-    (*made)->close_later(kServer, network_.latency());
-    made = fail(Code::kUnavailable, "this node has become another");
+  auto connection = co_await connect(address, "");
+  if (connection && (!identity_ || identity_->own.text() != name)) {
+    (*connection)->close(kClient);
+    (*connection)->close_later(kServer, network_.latency());
+    connection = fail(Code::kUnavailable, "this node has become another");
   }
-  if (made) connected_[address] = *made;
-  co_return made;
+  if (connection) connected_[address] = *connection;
+  co_return connection;
 }
 
 // Both sides look at what the other one shows, by their own clocks. Who pins shows nothing, and looks only
 // who has signed for the server.
-Result<> SimTransport::shake_hands(SimConnection& c, const std::string& pin) const {
+Result<> SimTransport::handshake(SimConnection& c, const std::string& pin) const {
   const SimTransport& server = *c.transport[kServer];
   if (!server.identity_) return fail(Code::kUnavailable, "tls handshake: connection closed");
-  const SimCertificate& shown = server.identity_->own;
-  c.server_role = shown.role;
+  const SimCertificate& server_certificate = server.identity_->own;
+  c.server_role = server_certificate.role;
   c.client.address = SimNetwork::ip(node_);
   if (!pin.empty()) {
-    if (!pin.ends_with(shown.issuer)) return fail(Code::kForbidden, "remote CA does not match fingerprint");
-    return shown.role == "manager" ? Result<>{} : fail(Code::kForbidden, "not a manager of the swarm");
+    if (!pin.ends_with(server_certificate.issuer))
+      return fail(Code::kForbidden, "remote CA does not match fingerprint");
+    return server_certificate.role == "manager" ? Result<>{}
+                                                : fail(Code::kForbidden, "not a manager of the swarm");
   }
   if (!identity_) return fail(Code::kUnavailable, "this node has no identity any more");
   const SimCertificate& own = identity_->own;
-  const auto forgives = [](const SimTransport& t) { return t.roster_ && t.roster_->forgives_ended(); };
-  TRYV(check_certificate(shown, own, identity_->authorities, loop_.wall_now(), forgives(*this)));
-  TRYV(check_certificate(own, shown, server.identity_->authorities, server.loop_.wall_now(),
-                         forgives(server)));
+  const auto accepts_expired = [](const SimTransport& t) {
+    return t.roster_ && t.roster_->accepts_expired_certificates();
+  };
+  TRYV(check_certificate(server_certificate, own, identity_->trusted_cas, loop_.wall_now(),
+                         accepts_expired(*this)));
+  TRYV(check_certificate(own, server_certificate, server.identity_->trusted_cas, server.loop_.wall_now(),
+                         accepts_expired(server)));
   c.client = {own.node_id, own.role, own.cluster, c.client.address};
   return {};
 }
@@ -374,7 +381,7 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connect(std::string a
   const int target = SimNetwork::node_of(address);
   const MonoTime deadline = loop_.now() + kDialTimeout;
   const auto reachable = [&] {
-    return network_.powered(target) && !network_.is_cut(node_, target) && !network_.is_cut(target, node_);
+    return network_.is_powered(target) && !network_.is_cut(node_, target) && !network_.is_cut(target, node_);
   };
   while (!reachable()) {
     if (loop_.now() >= deadline) co_return fail(Code::kTimeout, "dial tcp " + address + ": i/o timeout");
@@ -387,7 +394,7 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connect(std::string a
   if (it == network_.listeners_.end())
     co_return fail(Code::kUnavailable, "dial tcp " + address + ": connection refused");
   auto c = std::make_shared<SimConnection>(network_, this, it->second);
-  CO_TRYV(shake_hands(*c, pin));
+  CO_TRYV(handshake(*c, pin));
   network_.connections_.push_back(c);
   co_return c;
 }
@@ -404,23 +411,23 @@ static Result<std::shared_ptr<SimStream>> open_on(const std::shared_ptr<SimConne
 
 Task<Result<std::unique_ptr<RpcStream>>> SimTransport::open(std::string address, std::string method) {
   CO_TRY(auto connection, co_await connection_to(address));
-  if (is_for_managers(method) && connection->server_role != "manager")
+  if (is_manager_method(method) && connection->server_role != "manager")
     co_return fail(Code::kUnavailable, address + " has no manager's certificate");
-  co_return begin_on(connection, method);
+  co_return open_stream(connection, method);
 }
 
-Result<std::unique_ptr<RpcStream>> SimTransport::begin_on(const std::shared_ptr<SimConnection>& connection,
-                                                          const std::string& method) {
+Result<std::unique_ptr<RpcStream>> SimTransport::open_stream(const std::shared_ptr<SimConnection>& connection,
+                                                             const std::string& method) {
   TRY(auto s, open_on(connection, method));
   connection->send(kClient, method.size(), [s] {
     auto* server = s->connection->transport[kServer];
     if (server && !s->ends[kServer].closed)
-      server->loop_.post([server, s] { server->scope_.spawn(server->serve_one(s, s->connection->client)); });
+      server->loop_.post([server, s] { server->scope_.spawn(server->serve_call(s, s->connection->client)); });
   });
   return std::unique_ptr<RpcStream>(new StreamEnd(s, kClient));
 }
 
-Task<void> SimTransport::serve_one(std::shared_ptr<SimStream> stream, Peer peer) {
+Task<void> SimTransport::serve_call(std::shared_ptr<SimStream> stream, Peer peer) {
   if (dead_) co_return;
   StreamEnd rpc(stream, kServer);
   const Result<> result = co_await methods_.run(loop_, stream->method, std::move(peer), rpc);
@@ -436,32 +443,32 @@ Task<Result<std::string>> SimTransport::call(std::string address, std::string me
 Task<Result<std::string>> SimTransport::call_pinned(std::string address, std::string method,
                                                     std::string request, std::string pin, Duration timeout) {
   CO_TRY(auto connection, co_await connect(address, pin));
-  CO_TRY(auto stream, begin_on(connection, method));
-  auto reply = co_await call_on(std::move(stream), method + " at " + address, std::move(request), timeout);
+  CO_TRY(auto stream, open_stream(connection, method));
+  auto response = co_await call_on(std::move(stream), method + " at " + address, std::move(request), timeout);
   connection->close(kClient);
   connection->close_later(kServer, network_.latency());
-  co_return reply;
+  co_return response;
 }
 
-Task<Result<std::string>> SimTransport::call_on(std::unique_ptr<RpcStream> stream, std::string what,
+Task<Result<std::string>> SimTransport::call_on(std::unique_ptr<RpcStream> stream, std::string description,
                                                 std::string request, Duration timeout) {
-  bool late = false;
-  const TimerId timer = loop_.call_after(timeout, [&late, s = stream.get()] {
-    late = true;
+  bool timed_out = false;
+  const TimerId timer = loop_.call_after(timeout, [&timed_out, s = stream.get()] {
+    timed_out = true;
     s->cancel();
   });
   auto sent = co_await stream->write(std::move(request));
   stream->finish();
-  Result<std::optional<std::string>> reply = std::optional<std::string>();
-  if (sent) reply = co_await stream->read();
-  if (sent && reply && *reply)
-    if (auto end = co_await stream->read(); !end) reply = std::unexpected(end.error());
-  if (!late) loop_.cancel(timer);
-  if (late) co_return fail(Code::kTimeout, what + ": deadline exceeded");
+  Result<std::optional<std::string>> response = std::optional<std::string>();
+  if (sent) response = co_await stream->read();
+  if (sent && response && *response)
+    if (auto end = co_await stream->read(); !end) response = std::unexpected(end.error());
+  if (!timed_out) loop_.cancel(timer);
+  if (timed_out) co_return fail(Code::kTimeout, description + ": deadline exceeded");
   if (!sent) co_return std::unexpected(sent.error());
-  if (!reply) co_return std::unexpected(reply.error());
-  if (!*reply) co_return fail(Code::kInternal, what + ": an empty reply");
-  co_return std::move(**reply);
+  if (!response) co_return std::unexpected(response.error());
+  if (!*response) co_return fail(Code::kInternal, description + ": an empty reply");
+  co_return std::move(**response);
 }
 
 }  // namespace panal::sim

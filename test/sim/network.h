@@ -17,9 +17,9 @@ namespace panal::sim {
 class SimTransport;
 struct SimConnection;
 
-struct Weather {
-  Duration fastest = 100us, slowest = 2ms;
-  double slow = 0, reset = 0;  // per packet: a retransmission; the connection's end
+struct LinkConditions {
+  Duration min_latency = 100us, max_latency = 2ms;
+  double retransmit_rate = 0, reset_rate = 0;  // per packet: a retransmission; the connection's end
 };
 
 class SimNetwork {
@@ -27,12 +27,12 @@ class SimNetwork {
   SimNetwork(Timeline& timeline, SimLoop& world, Random random)
       : timeline_(timeline), world_(world), random_(random) {}
 
-  Weather weather;
+  LinkConditions conditions;
   void cut(int from, int to, bool on);
   bool is_cut(int from, int to) const { return cuts_.contains({from, to}); }
   void heal();
-  void power(int node, bool on);
-  bool powered(int node) const { return !off_.contains(node); }
+  void set_power(int node, bool on);
+  bool is_powered(int node) const { return !off_.contains(node); }
 
   static std::string ip(int node) { return "10.1.0." + std::to_string(node + 1); }
   static int node_of(const std::string& address);
@@ -64,7 +64,9 @@ class SimTransport final : public Transport {
   void serve_stream(std::string method, std::vector<std::string> roles, StreamHandler handler) override {
     methods_.serve_stream(std::move(method), std::move(roles), std::move(handler));
   }
-  Task<void> unserve(std::string method) override { return methods_.unserve(loop_, std::move(method)); }
+  Task<void> stop_serving(std::string method) override {
+    return methods_.stop_serving(loop_, std::move(method));
+  }
   Task<Result<std::string>> call(std::string address, std::string method, std::string request,
                                  Duration timeout) override;
   Task<Result<std::unique_ptr<RpcStream>>> open(std::string address, std::string method) override;
@@ -73,23 +75,23 @@ class SimTransport final : public Transport {
   Result<> set_identity(const std::string& certificate, const std::string& key,
                         const std::string& ca) override;
   void clear_identity() override;
-  void follow(std::shared_ptr<const Roster> roster) override {
+  void set_roster(std::shared_ptr<const Roster> roster) override {
     roster_ = roster;
-    methods_.follow(std::move(roster));
+    methods_.set_roster(std::move(roster));
   }
-  void look_again() override;
+  void recheck_peers() override;
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
 
   /// What this node shows others, and whom it trusts.
   struct Identity {
     SimCertificate own;
-    std::vector<SimCertificate> authorities;
+    std::vector<SimCertificate> trusted_cas;
   };
   const std::optional<Identity>& identity() const { return identity_; }
   /// The process is gone: everything fails from here on. `polite`: its kernel still resets its connections.
-  enum class Death { kProcess, kMachine };
-  void die(Death how);
+  enum class CrashKind { kProcess, kMachine };
+  void die(CrashKind kind);
   Task<void> join() { co_await scope_.join(); }
   SimLoop& loop() { return loop_; }
   int node() const { return node_; }
@@ -98,12 +100,12 @@ class SimTransport final : public Transport {
   friend struct SimConnection;
   Task<Result<std::shared_ptr<SimConnection>>> connection_to(std::string address);
   Task<Result<std::shared_ptr<SimConnection>>> connect(std::string address, std::string pin);
-  Result<> shake_hands(SimConnection& connection, const std::string& pin) const;
-  Result<std::unique_ptr<RpcStream>> begin_on(const std::shared_ptr<SimConnection>& connection,
-                                              const std::string& method);
-  Task<Result<std::string>> call_on(std::unique_ptr<RpcStream> stream, std::string what, std::string request,
-                                    Duration timeout);
-  Task<void> serve_one(std::shared_ptr<struct SimStream> stream, Peer peer);
+  Result<> handshake(SimConnection& connection, const std::string& pin) const;
+  Result<std::unique_ptr<RpcStream>> open_stream(const std::shared_ptr<SimConnection>& connection,
+                                                 const std::string& method);
+  Task<Result<std::string>> call_on(std::unique_ptr<RpcStream> stream, std::string description,
+                                    std::string request, Duration timeout);
+  Task<void> serve_call(std::shared_ptr<struct SimStream> stream, Peer peer);
 
   SimNetwork& network_;
   SimLoop& loop_;

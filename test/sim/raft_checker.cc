@@ -7,15 +7,15 @@ static uint64_t hash_of(const raft::Entry& e) {
 }
 
 /// A write as whoever asked for it knows it: the leader sets its time.
-static uint64_t wish_of(Command command) {
+static uint64_t request_hash(Command command) {
   command.time = {};
   return std::hash<std::string>{}(encode(command));
 }
 
-static std::string name(const SimNode& n) { return "n" + std::to_string(n.index + 1); }
+static std::string node_label(const SimNode& n) { return "n" + std::to_string(n.index + 1); }
 
-void RaftChecker::look(SimNode& node) {
-  if (const auto m = node.manager()) follow(node, m->replica());
+void RaftChecker::check_node(SimNode& node) {
+  if (const auto m = node.manager()) check_replica(node, m->replica());
   for (const auto& ack : std::exchange(acks_, {})) {
     auto it = accepted_.find(ack.hash);
     if (it == accepted_.end())
@@ -27,11 +27,12 @@ void RaftChecker::look(SimNode& node) {
   }
 }
 
-void RaftChecker::follow(SimNode& node, const raft::Replica& r) {
-  if (r.leader()) {
-    const auto [it, fresh] = leaders_.try_emplace(r.term(), node.raft_id());
+void RaftChecker::check_replica(SimNode& node, const raft::Replica& replica) {
+  if (replica.is_leader()) {
+    const auto [it, fresh] = leaders_.try_emplace(replica.term(), node.raft_id());
     if (it->second != node.raft_id())
-      world_.violate("two leaders in term " + std::to_string(r.term()) + ", one is " + name(node));
+      world_.violate("two leaders in term " + std::to_string(replica.term()) + ", one is " +
+                     node_label(node));
   }
   const auto recorded = node.process->log.lock();
   const RecordedLog& log = *recorded;
@@ -40,25 +41,25 @@ void RaftChecker::follow(SimNode& node, const raft::Replica& r) {
     boot = node.boots, id = node.raft_id(), upto = base = log.base();
   if (log.base() > base) ++world_.installs, base = log.base();
   upto = std::max(upto, base);
-  while (upto < r.applied()) {
+  while (upto < replica.applied()) {
     const auto* e = log.entry(++upto);
     if (!e)
-      return world_.violate(name(node) + " applied index " + std::to_string(upto) +
+      return world_.violate(node_label(node) + " applied index " + std::to_string(upto) +
                             " and never had it in its log");
-    observe(node, upto, *e);
+    check_entry(node, upto, *e);
   }
 }
 
-void RaftChecker::observe(SimNode& node, raft::Index index, const raft::Entry& entry) {
+void RaftChecker::check_entry(SimNode& node, raft::Index index, const raft::Entry& entry) {
   const uint64_t hash = hash_of(entry);
   if (index <= history_.size()) {
     const auto& known = history_[index - 1];
     if (known.term != entry.term || known.hash != hash)
-      world_.violate(name(node) + " committed another entry at index " + std::to_string(index));
+      world_.violate(node_label(node) + " committed another entry at index " + std::to_string(index));
     return;
   }
   if (index != history_.size() + 1)
-    return world_.violate(name(node) + " applied index " + std::to_string(index) +
+    return world_.violate(node_label(node) + " applied index " + std::to_string(index) +
                           " before anyone knew the one before");
   history_.push_back({entry.term, hash, entry.type});
   if (entry.type != raft::EntryType::kCommand) return;
@@ -66,41 +67,42 @@ void RaftChecker::observe(SimNode& node, raft::Index index, const raft::Entry& e
   if (!command) return world_.violate("a command in the log is not understood: " + command.error().message);
   const bool is_plan = command->base_index.has_value();  // the leader's own, which nobody acknowledges
   // Who asks for the same again may be answered by the first.
-  if (tables_.apply(index, *command) && !is_plan) accepted_.try_emplace(wish_of(*command), index);
+  if (store_checker_.apply(index, *command) && !is_plan) accepted_.try_emplace(request_hash(*command), index);
 }
 
-void RaftChecker::acknowledged(SimNode& node, const Command& command, raft::Index applied) {
-  acks_.push_back({node.index, wish_of(command), applied, encode(command).substr(0, 300)});
+void RaftChecker::record_ack(SimNode& node, const Command& command, raft::Index applied) {
+  acks_.push_back({node.index, request_hash(command), applied, encode(command).substr(0, 300)});
 }
 
 void RaftChecker::compare_logs() {
   for (auto& n : world_.nodes) {
     const auto m = n->manager();
     if (!m) continue;
-    const raft::Replica& r = m->replica();
-    for (raft::Index i = r.last_index(); i > 0 && i + 200 > r.last_index(); --i) {
-      const auto* e = r.entry(i);
+    const raft::Replica& replica = m->replica();
+    for (raft::Index i = replica.last_index(); i > 0 && i + 200 > replica.last_index(); --i) {
+      const auto* e = replica.entry(i);
       if (!e) break;
       const uint64_t hash = hash_of(*e);
       const auto [it, fresh] = entries_.try_emplace({i, e->term}, hash);
       if (it->second != hash)
         return world_.violate("logs differ at index " + std::to_string(i) + ", term " +
-                              std::to_string(e->term) + " (" + name(*n) + ")");
+                              std::to_string(e->term) + " (" + node_label(*n) + ")");
     }
   }
 }
 
-void RaftChecker::compare_tables() {
+void RaftChecker::compare_stores() {
   std::map<uint64_t, std::pair<uint64_t, std::string>> at;
-  if (tables_.store().index > 0) at[tables_.store().index] = {tables_.store().hash(), "the history"};
+  if (store_checker_.store().index > 0)
+    at[store_checker_.store().index] = {store_checker_.store().hash(), "the history"};
   for (auto& n : world_.nodes) {
     const auto m = n->manager();
     if (!m) continue;
     const uint64_t hash = m->store().hash();
-    const auto [it, fresh] = at.try_emplace(m->store().index, hash, name(*n));
+    const auto [it, fresh] = at.try_emplace(m->store().index, hash, node_label(*n));
     if (it->second.first != hash)
-      return world_.violate(name(*n) + " and " + it->second.second + " have different tables at index " +
-                            std::to_string(m->store().index));
+      return world_.violate(node_label(*n) + " and " + it->second.second +
+                            " have different tables at index " + std::to_string(m->store().index));
   }
 }
 

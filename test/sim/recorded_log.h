@@ -9,7 +9,7 @@ namespace panal::sim {
 
 class RecordedLog final : public raft::Disk {
  public:
-  explicit RecordedLog(std::unique_ptr<raft::Disk> below) : below_(std::move(below)) {}
+  explicit RecordedLog(std::unique_ptr<raft::Disk> inner) : inner_(std::move(inner)) {}
 
   /// What the log follows: cut off before this process began, or in the snapshot that a leader sent.
   raft::Index base() const { return base_; }
@@ -18,35 +18,36 @@ class RecordedLog final : public raft::Disk {
     return index > base_ && index - base_ <= entries_.size() ? &entries_[index - base_ - 1] : nullptr;
   }
 
-  Result<raft::Persistent> load() override {
-    auto p = below_->load();
-    if (p) base_ = p->log_start - 1, entries_.assign(p->entries.begin(), p->entries.end());
-    return p;
+  Result<raft::PersistentState> load() override {
+    auto stored = inner_->load();
+    if (stored)
+      base_ = stored->log_start - 1, entries_.assign(stored->entries.begin(), stored->entries.end());
+    return stored;
   }
-  Result<> save_vote(raft::Term term, raft::Id vote) override { return below_->save_vote(term, vote); }
-  void append(raft::Index from, std::vector<raft::Entry> entries, When when,
+  Result<> save_vote(raft::Term term, raft::Id vote) override { return inner_->save_vote(term, vote); }
+  void append(raft::Index from, std::vector<raft::Entry> entries, WriteMode when,
               std::function<void(Result<>)> done) override {
     CHECK(from > base_ && from - base_ <= entries_.size() + 1);
     entries_.resize(from - base_ - 1);
     entries_.insert(entries_.end(), entries.begin(), entries.end());
-    below_->append(from, std::move(entries), when, std::move(done));
+    inner_->append(from, std::move(entries), when, std::move(done));
   }
-  std::string trouble() const override { return below_->trouble(); }
-  void aside(std::function<void()> work, std::function<void()> done) override {
-    below_->aside(std::move(work), std::move(done));
+  std::string write_error() const override { return inner_->write_error(); }
+  void run_in_background(std::function<void()> work, std::function<void()> done) override {
+    inner_->run_in_background(std::move(work), std::move(done));
   }
-  std::shared_ptr<raft::StateWriter> write_state(const raft::Snapshot& about) override {
-    return below_->write_state(about);
+  std::shared_ptr<raft::SnapshotWriter> write_state(const raft::Snapshot& metadata) override {
+    return inner_->write_state(metadata);
   }
-  Result<std::shared_ptr<const raft::StoredState>> save_snapshot(const raft::Snapshot& snapshot,
-                                                                 bool reset) override {
+  Result<std::shared_ptr<const raft::SnapshotFile>> save_snapshot(const raft::Snapshot& snapshot,
+                                                                  bool reset) override {
     if (reset) base_ = snapshot.index, entries_.clear();
-    return below_->save_snapshot(snapshot, reset);
+    return inner_->save_snapshot(snapshot, reset);
   }
-  void drop_prefix(raft::Index index) override { below_->drop_prefix(index); }
+  void drop_prefix(raft::Index index) override { inner_->drop_prefix(index); }
 
  private:
-  std::unique_ptr<raft::Disk> below_;
+  std::unique_ptr<raft::Disk> inner_;
   raft::Index base_ = 0;
   std::deque<raft::Entry> entries_;
 };

@@ -5,73 +5,74 @@
 
 namespace panal::sim {
 
-static constexpr Duration kDrainLimit = 5s;
+static constexpr Duration kDrainTimeout = 5s;
 
-static bool wanted(const ClusterTask& t) { return t.desired <= TaskState::kRunning; }
+static bool should_run(const ClusterTask& t) { return t.desired_state <= TaskState::kRunning; }
 
-bool TableChecker::apply(raft::Index index, const Command& command) {
+bool StoreChecker::apply(raft::Index index, const Command& command) {
   if (command.base_index && *command.base_index != store_.index)
     return store_.apply(index, command).has_value();  // overtaken: nothing of it happens
   const Store& old = store_;
   for (const auto& c : command.changes) {
     const auto* object = c.object ? std::get_if<ClusterTask>(&*c.object) : nullptr;
     if (const auto* n = c.object ? std::get_if<Node>(&*c.object) : nullptr)
-      if (const auto* was = old.node(c.id);
-          was && (was->spec.availability != n->spec.availability || was->state != n->state))
-        fit_since_[c.id] = index;
+      if (const auto* previous = old.node(c.id);
+          previous && (previous->spec.availability != n->spec.availability || previous->state != n->state))
+        available_since_[c.id] = index;
     if (c.kind != Kind::kTask) continue;
     if (!object) {
-      buried_.insert(c.id);
+      removed_.insert(c.id);
       continue;
     }
-    if (buried_.contains(c.id)) world_.violate("task " + c.id + " was removed and came back");
-    if (const auto* was = old.task(c.id)) {
-      task_step(*was, *object, command.time);
-      placed(*was, *object, command);
+    if (removed_.contains(c.id)) world_.violate("task " + c.id + " was removed and came back");
+    if (const auto* previous = old.task(c.id)) {
+      check_task_update(*previous, *object, command.time);
+      check_placement(*previous, *object, command);
     }
   }
   rollouts_.before(store_, command);
-  asking_.before(store_, command);
+  policies_.before(store_, command);
   world_.registry.check_no_downgrade(store_, command);
   const std::string unlock_key = store_.cluster.unlock_key;
   if (!store_.apply(index, command)) return false;
   store_.touched.clear();
   if (store_.cluster.unlock_key != unlock_key) unlock_keys_[index] = store_.cluster.unlock_key;
   rollouts_.after(store_, command);
-  asking_.after(store_);
-  after(command);
+  policies_.after(store_);
+  check_after_write(command);
   return true;
 }
 
-void TableChecker::task_step(const ClusterTask& old, const ClusterTask& next, WallTime written) {
-  const std::string who =
+void StoreChecker::check_task_update(const ClusterTask& old, const ClusterTask& next, WallTime written) {
+  const std::string prefix =
       "task " + next.meta.id + " of " + next.service_name + "." + std::to_string(next.slot) + ": ";
   if (next.status.state < old.status.state)
-    world_.violate(who + "state moved back from " + std::string(name_of(old.status.state)) + " to " +
+    world_.violate(prefix + "state moved back from " + std::string(name_of(old.status.state)) + " to " +
                    std::string(name_of(next.status.state)));
-  if (terminal(old.status.state) && next.status.state != old.status.state)
-    world_.violate(who + "was over as " + std::string(name_of(old.status.state)) + " and is now " +
+  if (is_terminal(old.status.state) && next.status.state != old.status.state)
+    world_.violate(prefix + "was over as " + std::string(name_of(old.status.state)) + " and is now " +
                    std::string(name_of(next.status.state)));
-  if (!old.node_id.empty() && old.node_id != next.node_id) world_.violate(who + "moved to another node");
-  if (old.desired > TaskState::kRunning && next.desired < old.desired)
-    world_.violate(who + "wanted again after it was told to stop");
+  if (!old.node_id.empty() && old.node_id != next.node_id) world_.violate(prefix + "moved to another node");
+  if (old.desired_state > TaskState::kRunning && next.desired_state < old.desired_state)
+    world_.violate(prefix + "wanted again after it was told to stop");
   if (old.slot != next.slot || old.service_id != next.service_id || next.spec_version < old.spec_version)
-    world_.violate(who + "changed its slot or service, or its version went back");
-  drained(old, next);
-  paced(old, next, written);
+    world_.violate(prefix + "changed its slot or service, or its version went back");
+  check_drain(old, next);
+  check_timing(old, next, written);
 }
 
 // The only replica of a stop-first service gets a node when all others are over, or lost with theirs.
-void TableChecker::placed(const ClusterTask& old, const ClusterTask& next, const Command& command) {
+void StoreChecker::check_placement(const ClusterTask& old, const ClusterTask& next, const Command& command) {
   if (old.status.state >= TaskState::kAssigned || next.status.state != TaskState::kAssigned) return;
   const Service* s = store_.service(next.service_id);
   for (const auto& c : command.changes)  // a rollback, with its own order, may end in the same write
     if (c.id == next.service_id && c.object) s = std::get_if<Service>(&*c.object);
-  if (!s || !one_copy(*s)) return;
+  if (!s || !is_singleton(*s)) return;
   for (const auto& [id, t] : store_.tasks) {
     const Node* n = store_.node(t.node_id);
     if (id != next.meta.id && t.service_id == next.service_id && t.status.state >= TaskState::kAssigned &&
-        !terminal(t.status.state) && n && (n->state != NodeState::kDown || keeps_singles(*n, command.time)))
+        !is_terminal(t.status.state) && n &&
+        (n->state != NodeState::kDown || is_in_restart_grace(*n, command.time)))
       world_.violate("task " + next.meta.id + " of " + next.service_name + " got a node while " + id +
                      " is still alive");
   }
@@ -88,24 +89,25 @@ static bool routes_to(const Assignments& tables, const std::string& task) {
 
 // A running task is told to stop when no ready node's kernel sends to it any more, or five seconds after it
 // left the tables.
-void TableChecker::drained(const ClusterTask& old, const ClusterTask& next) {
+void StoreChecker::check_drain(const ClusterTask& old, const ClusterTask& next) {
   const std::string& id = next.meta.id;
   const MonoTime now = world_.timeline.now;
   if (next.serving)
-    left_.erase(id);
+    unrouted_at_.erase(id);
   else
-    left_.try_emplace(id, now);
-  if (!wanted(old) || wanted(next) || old.status.state != TaskState::kRunning) return;
-  const Node* home = store_.node(old.node_id);
-  if (!home || home->state != NodeState::kReady || now - left_.at(id) >= kDrainLimit) return;
+    unrouted_at_.try_emplace(id, now);
+  if (!should_run(old) || should_run(next) || old.status.state != TaskState::kRunning) return;
+  const Node* node = store_.node(old.node_id);
+  if (!node || node->state != NodeState::kReady || now - unrouted_at_.at(id) >= kDrainTimeout) return;
   for (const auto& n : world_.nodes) {
     const Node* object = store_.node(n->node_id());
     if (!n->machine->tables) continue;
     // Who has just come up goes by the tables that it kept, and not by those that it had said to have. They
     // have no index.
-    const bool keeps_old = n->process && (!n->process->swarm.connected() || n->machine->tables->index == 0);
-    const bool is_back = keeps_old && now - n->booted < kDrainLimit;
-    if (object && object->state == NodeState::kReady && !is_back && routes_to(*n->machine->tables, id))
+    const bool uses_saved_tables =
+        n->process && (!n->process->swarm.is_connected() || n->machine->tables->index == 0);
+    const bool just_restarted = uses_saved_tables && now - n->booted < kDrainTimeout;
+    if (object && object->state == NodeState::kReady && !just_restarted && routes_to(*n->machine->tables, id))
       world_.violate("task " + id + " of " + next.service_name + " was told to stop while n" +
                      std::to_string(n->index + 1) + " still sends to it");
   }
@@ -114,12 +116,12 @@ void TableChecker::drained(const ClusterTask& old, const ClusterTask& next) {
 // A status carries the time of the leader that wrote it, however much later a majority came to have it; and a
 // task that follows one that ended by itself waits for the restart delay, as long as the managers' own clocks
 // are right.
-void TableChecker::paced(const ClusterTask& old, const ClusterTask& next, WallTime written) {
+void StoreChecker::check_timing(const ClusterTask& old, const ClusterTask& next, WallTime written) {
   const bool stamped = !(next.status.time == old.status.time);
   if (stamped && !(next.status.time == written))
     world_.violate("a status of task " + next.meta.id + " carries " + rfc3339(next.status.time) +
                    ", its leader wrote it at " + rfc3339(written));
-  if (!world_.manager_clocks_true) return;
+  if (!world_.manager_clocks_accurate) return;
   const WallTime now = world_.true_time();
   if (stamped && written > now)
     world_.violate("a status of task " + next.meta.id + " carries " + rfc3339(written) + " at " +
@@ -130,77 +132,77 @@ void TableChecker::paced(const ClusterTask& old, const ClusterTask& next, WallTi
   const ClusterTask* last = nullptr;
   for (const auto& [id, t] : store_.tasks)
     if (t.service_id == next.service_id && t.slot == next.slot && (t.slot || t.node_id == next.node_id) &&
-        t.status.state != TaskState::kShutdown && t.meta.born < next.meta.born &&
-        (!last || t.meta.born > last->meta.born))
+        t.status.state != TaskState::kShutdown && t.meta.create_index < next.meta.create_index &&
+        (!last || t.meta.create_index > last->meta.create_index))
       last = &t;
-  if (last && terminal(last->status.state) && last->attempt + 1 == next.attempt &&
+  if (last && is_terminal(last->status.state) && last->attempt + 1 == next.attempt &&
       now - last->status.time < Duration(next.spec.restart.delay))
     world_.violate("task " + next.meta.id + " of " + next.service_name + "." + std::to_string(next.slot) +
                    " began " + std::to_string((now - last->status.time) / 1ms) +
                    " ms after the end of the one before it");
 }
 
-void TableChecker::after(const Command& command) {
-  bool tables = false;
+void StoreChecker::check_after_write(const Command& command) {
+  bool may_change_addresses = false;
   for (const auto& c : command.changes) {
     if (c.kind == Kind::kTask && c.object)
-      if (const auto* t = store_.task(c.id); t && known_.insert(c.id).second) fresh_task(*t);
-    tables |= c.kind == Kind::kTask || c.kind == Kind::kService || c.kind == Kind::kNode ||
-              c.kind == Kind::kNetwork;
+      if (const auto* t = store_.task(c.id); t && created_.insert(c.id).second) check_new_task(*t);
+    may_change_addresses |= c.kind == Kind::kTask || c.kind == Kind::kService || c.kind == Kind::kNode ||
+                            c.kind == Kind::kNetwork;
   }
-  if (tables) addresses();
+  if (may_change_addresses) check_addresses();
 }
 
 // A second task in a slot is made only for one that is on its way out, dead, of another version, or on a node
 // that should be empty.
-void TableChecker::fresh_task(const ClusterTask& task) {
-  if (!task.relieves.empty()) return;  // it has a better node
+void StoreChecker::check_new_task(const ClusterTask& task) {
+  if (!task.replaces.empty()) return;  // it has a better node
   for (const auto& [id, t] : store_.tasks) {
     if (id == task.meta.id || t.service_id != task.service_id || t.slot != task.slot ||
         (t.slot == 0 && t.node_id != task.node_id))
       continue;
-    if (!wanted(t) || terminal(t.status.state) || t.spec_version != task.spec_version) continue;
+    if (!should_run(t) || is_terminal(t.status.state) || t.spec_version != task.spec_version) continue;
     const Node* n = store_.node(t.node_id);
     const Service* s = store_.service(t.service_id);
     const bool fits = n && s && n->state != NodeState::kDown &&
-                      n->spec.availability != Availability::kDrain && constraints_hold(t.spec, *n);
+                      n->spec.availability != Availability::kDrain && satisfies_constraints(t.spec, *n);
     // The plan may have been made before a write that another proposer brought in first.
-    const auto since = fit_since_.find(t.node_id);
-    if (since != fit_since_.end() && since->second + 20 > store_.index) continue;
+    const auto since = available_since_.find(t.node_id);
+    if (since != available_since_.end() && since->second + 20 > store_.index) continue;
     if (t.node_id.empty() || fits)
       world_.violate("task " + task.meta.id + " was made for slot " + std::to_string(task.slot) + " of " +
                      task.service_name + " where " + id + " stands well");
   }
 }
 
-void TableChecker::addresses() {
-  std::set<std::pair<std::string, std::string>> given;
-  const auto take = [&](const std::string& network, std::string address, const std::string& who) {
+void StoreChecker::check_addresses() {
+  std::set<std::pair<std::string, std::string>> allocated;
+  const auto claim = [&](const std::string& network, std::string address, const std::string& prefix) {
     address = address.substr(0, address.find('/'));
-    if (!address.empty() && !given.emplace(network, address).second)
-      world_.violate("address " + address + " was given twice, now to " + who);
+    if (!address.empty() && !allocated.emplace(network, address).second)
+      world_.violate("address " + address + " was given twice, now to " + prefix);
   };
   std::string ingress;
   for (const auto& [id, n] : store_.networks) {
     if (n.network.ingress) ingress = id;
-    take(id, n.network.pools.at(0).gateway, "the gateway of " + n.network.name);
+    claim(id, n.network.pools.at(0).gateway, "the gateway of " + n.network.name);
   }
   std::set<uint32_t> indices;
   for (const auto& [id, n] : store_.nodes) {
-    take(ingress, n.mesh_address, "node " + id);
+    claim(ingress, n.mesh_address, "node " + id);
     if (n.mesh_index && !indices.insert(n.mesh_index).second)
       world_.violate("mesh index " + std::to_string(n.mesh_index) + " was given twice");
   }
   std::set<std::pair<std::string, uint32_t>> ports;
   for (const auto& [id, s] : store_.services) {
-    for (const auto& v : s.vips) take(v.network_id, v.address, "service " + s.spec.name);
+    for (const auto& v : s.vips) claim(v.network_id, v.address, "service " + s.spec.name);
     for (const auto& p : s.ports)
       if (p.mode == "ingress" && p.published && !ports.emplace(p.protocol, p.published).second)
         world_.violate("port " + std::to_string(p.published) + " was given twice");
   }
   for (const auto& [id, t] : store_.tasks)
-    if (!terminal(t.status.state))
-      for (const auto& n : t.networks) take(n.network_id, n.address, "task " + id);
+    if (!is_terminal(t.status.state))
+      for (const auto& n : t.networks) claim(n.network_id, n.address, "task " + id);
 }
 
 }  // namespace panal::sim

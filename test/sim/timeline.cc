@@ -12,7 +12,7 @@ SimLoop::SimLoop(Timeline& timeline, int id, const Duration* wall_offset)
 }
 SimLoop::~SimLoop() { std::erase(timeline_.loops_, this); }
 
-MonoTime SimLoop::now() const { return own_now_ ? *own_now_ : timeline_.now; }
+MonoTime SimLoop::now() const { return isolated_now_ ? *isolated_now_ : timeline_.now; }
 WallTime SimLoop::wall_now() const { return WallTime(kWallBase + now().time_since_epoch() + *wall_offset_); }
 
 void SimLoop::post(std::function<void()> fn) {
@@ -34,7 +34,7 @@ void SimLoop::cancel(TimerId timer) {
 }
 
 void SimLoop::offload(std::function<void()> work, std::function<void()> done, Lane) {
-  call_after(work_takes(), [work = std::move(work), done = std::move(done)] {
+  call_after(work_duration(), [work = std::move(work), done = std::move(done)] {
     work();
     done();
   });
@@ -52,13 +52,13 @@ void SimLoop::run_next() {
   node.mapped()();
 }
 
-bool SimLoop::drain_alone(const std::function<bool()>& done, Duration limit) {
-  own_now_ = timeline_.now;
+bool SimLoop::drain_isolated(const std::function<bool()>& done, Duration limit) {
+  isolated_now_ = timeline_.now;
   std::erase(timeline_.loops_, this);
   const MonoTime end = timeline_.now + limit;
   while (!done()) {
     if (queue_.empty() || queue_.begin()->first.first > end) return false;
-    own_now_ = std::max(*own_now_, queue_.begin()->first.first);
+    isolated_now_ = std::max(*isolated_now_, queue_.begin()->first.first);
     run_next();
   }
   return true;

@@ -32,10 +32,10 @@ class SimLoop final : public Loop {
   void stall(MonoTime until) { stalled_until_ = until; }
   MonoTime stalled_until() const { return stalled_until_; }
   /// How long work on the pool takes.
-  std::function<Duration()> work_takes = [] { return Duration(100us); };
+  std::function<Duration()> work_duration = [] { return Duration(100us); };
   /// Cuts the loop off from the world and runs it by itself until `done`; false when it is not done within
   /// `limit`.
-  bool drain_alone(const std::function<bool()>& done, Duration limit);
+  bool drain_isolated(const std::function<bool()>& done, Duration limit);
 
  private:
   friend class Timeline;
@@ -49,7 +49,7 @@ class SimLoop final : public Loop {
   std::map<Key, std::function<void()>> queue_;
   std::unordered_map<TimerId, MonoTime> timers_;
   MonoTime stalled_until_{};
-  std::optional<MonoTime> own_now_;  // set once cut off
+  std::optional<MonoTime> isolated_now_;  // set once cut off
 };
 
 class Timeline {

@@ -5,28 +5,28 @@
 
 namespace panal::sim {
 
-class KeyHolders {
+class Unlocker {
  public:
-  KeyHolders(SimWorld& world, LockChecker& checker)
+  Unlocker(SimWorld& world, AutolockChecker& checker)
       : world_(world), checker_(checker), random_(world.random.fork(13)) {}
-  void begin() { look(); }
+  void begin() { poll(); }
   /// Faults have stopped: nobody waits long from here on.
-  void hurry() { hurried_ = true; }
+  void stop_delaying() { immediate_ = true; }
 
  private:
-  struct Visit {
+  struct Attempt {
     int boot = 0;
     MonoTime when;
   };
-  void look();
-  std::string wrong_key(const std::set<std::string>& right);
-  Task<void> open(SimNode* node);
+  void poll();
+  std::string wrong_key(const std::set<std::string>& valid_keys);
+  Task<void> unlock_node(SimNode* node);
 
   SimWorld& world_;
-  LockChecker& checker_;
+  AutolockChecker& checker_;
   Random random_;
-  bool hurried_ = false;
-  std::map<int, Visit> visits_;  // by node
+  bool immediate_ = false;
+  std::map<int, Attempt> attempts_;  // by node
 };
 
 }  // namespace panal::sim

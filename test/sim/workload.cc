@@ -20,25 +20,26 @@ Workload::Workload(SimWorld& world, RaftChecker& raft, const FaultPlan& plan)
     : world_(world), raft_(raft), plan_(plan), random_(world.random.fork(11)) {}
 
 void Workload::begin() {
-  on_ = true;
-  next();
+  running_ = true;
+  schedule_next();
 }
 
-void Workload::next() {
+void Workload::schedule_next() {
   world_.loop.call_after(random_.between(Duration(50ms), Duration(3s)), [this] {
-    if (!on_) return;
+    if (!running_) return;
     std::vector<SimNode*> managers;
     for (auto& n : world_.nodes)
       if (n->manager()) managers.push_back(n.get());
-    if (!managers.empty()) act(*random_.pick(managers));
-    next();
+    if (!managers.empty()) send_random_request(*random_.pick(managers));
+    schedule_next();
   });
 }
 
-std::optional<Command> Workload::create(SimNode& at) {
+std::optional<Command> Workload::create_service(SimNode& manager_node) {
   Service s;
-  s.meta.id = at.process->entropy.swarm_id();
-  take_first_spec(s, random_spec(random_, at.manager()->store()), at.process->loop.wall_now());
+  s.meta.id = manager_node.process->entropy.swarm_id();
+  set_initial_spec(s, random_spec(random_, manager_node.manager()->store()),
+                   manager_node.process->loop.wall_now());
   world_.registry.pin(s.spec);
   s.spec.name = "s" + std::to_string(++names_);
   Command c;
@@ -46,8 +47,8 @@ std::optional<Command> Workload::create(SimNode& at) {
   return c;
 }
 
-std::optional<Command> Workload::change(SimNode& at) {
-  const Store& store = at.manager()->store();
+std::optional<Command> Workload::change_service(SimNode& manager_node) {
+  const Store& store = manager_node.manager()->store();
   if (store.services.empty()) return std::nullopt;
   auto it = store.services.begin();
   std::advance(it, static_cast<long>(random_.below(store.services.size())));
@@ -59,7 +60,7 @@ std::optional<Command> Workload::change(SimNode& at) {
     c.remove(Kind::kService, s.meta.id);
     return c;
   }
-  const WallTime now = at.process->loop.wall_now();
+  const WallTime now = manager_node.process->loop.wall_now();
   ServiceSpec next = s.spec;
   if (roll < 5 && s.spec.mode == ServiceMode::kReplicated) {
     next.replicas = random_.below(8);
@@ -79,35 +80,35 @@ std::optional<Command> Workload::change(SimNode& at) {
   return c;
 }
 
-std::optional<Command> Workload::change_node(SimNode& at) {
-  const Store& store = at.manager()->store();
+std::optional<Command> Workload::change_node(SimNode& manager_node) {
+  const Store& store = manager_node.manager()->store();
   if (store.nodes.empty()) return std::nullopt;
   auto it = store.nodes.begin();
   std::advance(it, static_cast<long>(random_.below(store.nodes.size())));
   Node n = it->second;
-  const Availability wish[] = {Availability::kActive, Availability::kActive, Availability::kPause,
-                               Availability::kDrain};
-  n.spec.availability = wish[random_.below(4)];
+  const Availability choices[] = {Availability::kActive, Availability::kActive, Availability::kPause,
+                                  Availability::kDrain};
+  n.spec.availability = choices[random_.below(4)];
   Command c;
   c.put(Kind::kNode, n, it->second.meta.version);
   return c;
 }
 
 // A node that left is demoted, and removed once it is known to be down: as the API allows it.
-std::optional<Change> Workload::bury(const Node& given) {
+std::optional<Change> Workload::remove_departed(const Node& node) {
   Command c;
-  if (given.spec.role == NodeRole::kManager) {
-    Node n = given;
+  if (node.spec.role == NodeRole::kManager) {
+    Node n = node;
     n.spec.role = NodeRole::kWorker;
-    c.put(Kind::kNode, n, given.meta.version);
-  } else if (given.state == NodeState::kDown) {
-    c.remove(Kind::kNode, given.meta.id);
+    c.put(Kind::kNode, n, node.meta.version);
+  } else if (node.state == NodeState::kDown) {
+    c.remove(Kind::kNode, node.meta.id);
   }
   return c.empty() ? std::nullopt : std::optional(c.changes.front());
 }
 
 // A majority of the managers' group stays, whether or not it hears in time that this one has gone.
-bool Workload::can_spare(const SimNode& leaver) const {
+bool Workload::can_remove(const SimNode& leaver) const {
   const auto stays = [&](raft::Id id) {
     return std::ranges::any_of(world_.nodes, [&](const auto& n) {
       return n.get() != &leaver && n->manager() && n->raft_id() == id && !forced_out_.contains(n->index);
@@ -115,13 +116,13 @@ bool Workload::can_spare(const SimNode& leaver) const {
   };
   return std::ranges::all_of(world_.nodes, [&](const auto& n) {
     if (!n->manager()) return true;
-    size_t voters = 0, left = 0;
+    size_t voters = 0, remaining = 0;
     for (const auto& s : n->manager()->replica().configuration())
       if (s.role == raft::Role::kVoter) {
         ++voters;
-        left += stays(s.id);
+        remaining += stays(s.id);
       }
-    return left > voters / 2;
+    return remaining > voters / 2;
   });
 }
 
@@ -129,23 +130,23 @@ bool Workload::can_spare(const SimNode& leaver) const {
 void Workload::leave(SimNode& n, size_t managers) {
   if (!n.process) return;
   if (n.role() == NodeRole::kWorker && !n.manager()) return world_.leave(n, false);
-  if (!plan_.calm() || managers <= 3 || !can_spare(n)) return;
+  if (!plan_.keeps_managers_available() || managers <= 3 || !can_remove(n)) return;
   forced_out_.insert(n.index);
   world_.leave(n, true);
 }
 
-std::optional<Command> Workload::change_members(SimNode& at) {
-  const Store& store = at.manager()->store();
-  std::vector<SimNode*> members, outside;
+std::optional<Command> Workload::change_members(SimNode& manager_node) {
+  const Store& store = manager_node.manager()->store();
+  std::vector<SimNode*> members, non_members;
   for (auto& n : world_.nodes)
-    if (n->member() || n->joining())
+    if (n->is_member() || n->is_joining())
       members.push_back(n.get());
     else if (n->process)
-      outside.push_back(n.get());
+      non_members.push_back(n.get());
   size_t managers = 0;
   for (const auto& [id, n] : store.nodes) managers += n.spec.role == NodeRole::kManager;
-  if (!outside.empty() && random_.chance(plan_.behind ? 0.5 : 0.2)) {
-    world_.join(at, *random_.pick(outside),
+  if (!non_members.empty() && random_.chance(plan_.stop_during_join ? 0.5 : 0.2)) {
+    world_.join(manager_node, *random_.pick(non_members),
                 random_.chance(0.5) && managers < 5 ? NodeRole::kManager : NodeRole::kWorker);
     return std::nullopt;
   }
@@ -160,10 +161,11 @@ std::optional<Command> Workload::change_members(SimNode& at) {
   Command c;
   Node n = it->second;
   if (std::ranges::none_of(members, [&](const SimNode* m) { return m->node_id() == n.meta.id; })) {
-    if (auto gone = bury(n)) c.changes.push_back(std::move(*gone));
+    if (auto change = remove_departed(n)) c.changes.push_back(std::move(*change));
   } else if (roll == 2 && n.spec.role == NodeRole::kWorker && n.raft_id == 0 && members.size() > 3) {
     c.remove(Kind::kNode, n.meta.id);  // docker node rm --force
-  } else if (n.spec.role == NodeRole::kWorker ? managers < 5 : at.manager()->may_demote(n).has_value()) {
+  } else if (n.spec.role == NodeRole::kWorker ? managers < 5
+                                              : manager_node.manager()->check_can_demote(n).has_value()) {
     n.spec.role = n.spec.role == NodeRole::kWorker ? NodeRole::kManager : NodeRole::kWorker;
     c.put(Kind::kNode, n, it->second.meta.version);
   }
@@ -171,15 +173,15 @@ std::optional<Command> Workload::change_members(SimNode& at) {
 }
 
 // docker swarm ca --rotate: to one of the swarm's own, or to the one outside.
-std::optional<Command> Workload::change_authority(SimNode& at) {
-  ClusterSettings next = at.manager()->store().cluster;
+std::optional<Command> Workload::rotate_ca(SimNode& manager_node) {
+  ClusterSettings next = manager_node.manager()->store().cluster;
   if (next.meta.version == 0) return std::nullopt;  // it has not caught up, which the API waits for
-  AuthorityWish wish{{}, next.external_cas, true};
+  CaConfig config{{}, next.external_cas, true};
   if (random_.chance(0.4)) {
-    const std::string& outside = world_.outside.ca.certificate;
-    wish = {{outside, ""}, {{"cfssl", OutsideAuthority::kUrl, outside, {}}}, false};
+    const std::string& external_root = world_.external_ca.ca.certificate;
+    config = {{external_root, ""}, {{"cfssl", SimExternalCa::kUrl, external_root, {}}}, false};
   }
-  if (!at.process->swarm.change_authority(next, wish)) return std::nullopt;
+  if (!manager_node.process->swarm.apply_ca_config(next, config)) return std::nullopt;
   Command c;
   const uint64_t version = next.meta.version;
   c.put(Kind::kCluster, std::move(next), version);
@@ -187,22 +189,22 @@ std::optional<Command> Workload::change_authority(SimNode& at) {
 }
 
 // docker swarm update --autolock, and docker swarm unlock-key --rotate.
-std::optional<Command> Workload::change_lock(SimNode& at) {
-  ClusterSettings next = at.manager()->store().cluster;
+std::optional<Command> Workload::change_autolock(SimNode& manager_node) {
+  ClusterSettings next = manager_node.manager()->store().cluster;
   if (next.meta.version == 0) return std::nullopt;  // as above
-  const bool locks = next.unlock_key.empty() || random_.chance(0.6);
-  next.unlock_key = locks ? make_unlock_key(at.process->entropy) : "";
+  const bool enable = next.unlock_key.empty() || random_.chance(0.6);
+  next.unlock_key = enable ? make_unlock_key(manager_node.process->entropy) : "";
   Command c;
   const uint64_t version = next.meta.version;
   c.put(Kind::kCluster, std::move(next), version);
   return c;
 }
 
-std::optional<Command> Workload::create_network(SimNode& at) {
-  const Store& store = at.manager()->store();
+std::optional<Command> Workload::create_network(SimNode& manager_node) {
+  const Store& store = manager_node.manager()->store();
   if (store.networks.size() > 3) return std::nullopt;
   ClusterNetwork n;
-  n.meta.id = at.process->entropy.swarm_id();
+  n.meta.id = manager_node.process->entropy.swarm_id();
   n.network.name = "net" + std::to_string(++names_), n.network.driver = "overlay", n.network.scope = "swarm";
   if (!choose_overlay_subnet(store, n)) return std::nullopt;
   Command c;
@@ -211,72 +213,75 @@ std::optional<Command> Workload::create_network(SimNode& at) {
 }
 
 // What Swarm does not have (sim/asking/).
-std::optional<Command> Workload::ask_for_more(SimNode& at) {
-  if (plan_.losses && !at.manager()->store().cluster.labels.contains(kManagersLabel))
-    return let_all_manage(at.manager()->store());
+std::optional<Command> Workload::use_extensions(SimNode& manager_node) {
+  if (plan_.manager_loss && !manager_node.manager()->store().cluster.labels.contains(kManagersLabel))
+    return make_all_nodes_candidates(manager_node.manager()->store());
   const auto roll = random_.below(12);
   if (roll == 0) world_.demand.shift(random_);
-  if (roll == 1 || roll > 9) world_.registry.push(Registry::any_image(random_));
+  if (roll == 1 || roll > 9) world_.registry.push(Registry::random_image(random_));
   if (roll < 2 || roll > 9) return std::nullopt;
-  if (roll < 4) return ask_to_spread(at, random_);
-  if (roll < 6 && plan_.membership && !plan_.losses) return ask_for_managers(at, random_);
-  return ask_for_file(at, random_);
+  if (roll < 4) return random_rebalance_request(manager_node, random_);
+  if (roll < 6 && plan_.membership && !plan_.manager_loss)
+    return random_manager_policy_write(manager_node, random_);
+  return random_secret_write(manager_node, random_);
 }
 
-void Workload::act(SimNode& at) {
-  const Store& store = at.manager()->store();
+void Workload::send_random_request(SimNode& manager_node) {
+  const Store& store = manager_node.manager()->store();
   const auto roll = random_.below(10);
   std::optional<Command> command;
   SimNode* const leader = random_.chance(0.3) ? world_.leader() : nullptr;
   if (leader)
-    command = ask_for_more(*leader);
+    command = use_extensions(*leader);
   else if (plan_.membership && random_.chance(0.1))
-    command = change_members(at);
-  else if (plan_.authority && random_.chance(0.05))
-    command = change_authority(at);
-  else if (plan_.lock && random_.chance(0.08))
-    command = change_lock(at);
+    command = change_members(manager_node);
+  else if (plan_.ca_rotation && random_.chance(0.05))
+    command = rotate_ca(manager_node);
+  else if (plan_.autolock && random_.chance(0.08))
+    command = change_autolock(manager_node);
   else if (roll == 0)
-    command = change_node(at);
+    command = change_node(manager_node);
   else if (roll == 1)
-    command = random_.chance(0.3) ? remove_unused(at, random_) : create_network(at);
+    command = random_.chance(0.3) ? random_removal(manager_node, random_) : create_network(manager_node);
   else if (store.services.size() < kMaxServices && (roll < 5 || store.services.empty()))
-    command = create(at);
+    command = create_service(manager_node);
   else
-    command = change(at);
-  if (command) submit(leader ? *leader : at, std::move(*command), "request");
+    command = change_service(manager_node);
+  if (command) submit(leader ? *leader : manager_node, std::move(*command), "request");
 }
 
-void Workload::submit(SimNode& at, Command command, std::string what) {
-  ++asked;
-  command.time = at.process->loop.wall_now() + Duration(asked);  // no two requests are the same bytes
-  at.process->scope.spawn(carry(&at, std::move(command), std::move(what)));
+void Workload::submit(SimNode& manager_node, Command command, std::string label) {
+  ++submitted;
+  command.time =
+      manager_node.process->loop.wall_now() + Duration(submitted);  // no two requests are the same bytes
+  manager_node.process->scope.spawn(run_request(&manager_node, std::move(command), std::move(label)));
 }
 
-Task<void> Workload::carry(SimNode* at, Command command, std::string what) {
-  const int number = asked;
-  log::info("{} {}: {}", what, number, encode(command).substr(0, 160));
+Task<void> Workload::run_request(SimNode* manager_node, Command command, std::string label) {
+  const int number = submitted;
+  log::info("{} {}: {}", label, number, encode(command).substr(0, 160));
   CHECK(encode(*decode_command(encode(command))) == encode(command));
-  const ManagerPtr m = at->manager();
-  const MonoTime asked_at = at->process->loop.now();
+  const ManagerPtr m = manager_node->manager();
+  const MonoTime submitted_at = manager_node->process->loop.now();
   auto done = co_await m->propose(command);
-  if (what == "repair") repairing_ = false;
-  if (at->process->dying) co_return;  // nobody is there to hear the answer
-  log::info("{} {} {}", what, number, done ? "acknowledged" : "refused: " + done.error().message);
+  if (label == "repair") repairing_ = false;
+  if (manager_node->process->dying) co_return;  // nobody is there to hear the answer
+  log::info("{} {} {}", label, number, done ? "acknowledged" : "refused: " + done.error().message);
   if (!done) {
-    ++refused;
+    ++rejected;
     co_return;
   }
   ++acknowledged;
   // After its deadline a manager may confirm what the leader has done without having it here yet.
-  raft_.acknowledged(*at, command,
-                     at->process->loop.now() - asked_at < 15s ? m->replica().applied() : UINT64_MAX);
+  raft_.record_ack(
+      *manager_node, command,
+      manager_node->process->loop.now() - submitted_at < 15s ? m->replica().applied() : UINT64_MAX);
 }
 
 // It was removed; or all managers it knew have gone or are workers now, and nobody tells it of others, as in
 // Swarm. Its user takes it out.
 bool Workload::is_stranded(const SimNode& n, const SimNode& leader) const {
-  if (!n.process || !n.member() || n.joining() || n.process->swarm.connected()) return false;
+  if (!n.process || !n.is_member() || n.is_joining() || n.process->swarm.is_connected()) return false;
   if (!leader.manager()->store().node(n.node_id())) return true;
   const auto known = n.process->swarm.remote_managers();
   return std::ranges::none_of(leader.manager()->replica().configuration(), [&](const auto& s) {
@@ -293,9 +298,9 @@ bool Workload::repair() {
   for (auto& n : world_.nodes)
     if (is_stranded(*n, *leader)) {
       clean = false;
-      MonoTime& told = told_to_leave_[n->index];
-      if (world_.timeline.now - told < 5s) continue;
-      told = world_.timeline.now;
+      MonoTime& requested_at = leave_requested_at_[n->index];
+      if (world_.timeline.now - requested_at < 5s) continue;
+      requested_at = world_.timeline.now;
       world_.leave(*n, true);
     }
   // All were demoted at once, each while the others still managed: the one that could not go is promoted
@@ -311,14 +316,14 @@ bool Workload::repair() {
     submit(*leader, std::move(c), "repair");
     return false;
   }
-  for (const auto& [id, given] : nodes) {
+  for (const auto& [id, node] : nodes) {
     if (std::ranges::none_of(world_.nodes, [&](const auto& n) { return n->node_id() == id; })) {
       clean = false;
-      if (auto gone = bury(given)) c.changes.push_back(std::move(*gone));
-    } else if (given.spec.availability != Availability::kActive) {
-      Node n = given;
+      if (auto change = remove_departed(node)) c.changes.push_back(std::move(*change));
+    } else if (node.spec.availability != Availability::kActive) {
+      Node n = node;
       n.spec.availability = Availability::kActive;
-      c.put(Kind::kNode, n, given.meta.version);
+      c.put(Kind::kNode, n, node.meta.version);
     }
   }
   if (c.empty()) return clean;
@@ -327,12 +332,12 @@ bool Workload::repair() {
   return false;
 }
 
-bool Workload::retire() {
+bool Workload::remove_unstable_services() {
   SimNode* leader = world_.leader();
   if (!leader || repairing_) return false;
   Command c;
   for (const auto& [id, s] : leader->manager()->store().services)
-    if (!lasts(s.spec) && !has_timetable(s.spec)) c.remove(Kind::kService, id);
+    if (!runs_indefinitely(s.spec) && !has_schedule(s.spec)) c.remove(Kind::kService, id);
   if (c.empty()) return true;
   repairing_ = true;
   submit(*leader, std::move(c), "repair");

@@ -6,18 +6,21 @@
 namespace panal::sim {
 
 struct FaultPlan {
-  bool crashes = false, partitions = false, loss = false, clocks = false, skew = false, stalls = false,
-       disks = false, errors = false, trouble = false;
+  bool crashes = false, partitions = false, packet_loss = false, clock_steps = false, clock_skew = false,
+       stalls = false, slow_disks = false, disk_errors = false, task_failures = false;
   bool membership = false;  // nodes join, leave, are promoted, demoted and removed
-  bool authority =
-      false;            // the swarm's certificate authority changes, and the one outside is silent at times
-  bool lock = false;    // managers ask for the swarm's unlock key when they start, which changes
-  bool behind = false;  // managers stop while others join
-  bool losses = false;  // a manager stays away until another one has its place
-  Duration pause = 4s;  // between faults, on average
+  bool ca_rotation =
+      false;              // the swarm's certificate authority changes, and the one outside is silent at times
+  bool autolock = false;  // managers ask for the swarm's unlock key when they start, which changes
+  bool stop_during_join = false;  // managers stop while others join
+  bool manager_loss = false;      // a manager stays away until another one has its place
+  Duration mean_interval = 4s;    // between faults, on average
   static FaultPlan draw(Random& random);
   /// Nothing that keeps a manager from answering.
-  bool calm() const { return !crashes && !partitions && !stalls && !errors && !disks && !lock && !behind; }
+  bool keeps_managers_available() const {
+    return !crashes && !partitions && !stalls && !disk_errors && !slow_disks && !autolock &&
+           !stop_during_join;
+  }
   std::string text() const;
 };
 
@@ -26,39 +29,39 @@ class Workload {
  public:
   Workload(SimWorld& world, RaftChecker& raft, const FaultPlan& plan);
   void begin();
-  void stop() { on_ = false; }
+  void stop() { running_ = false; }
   /// Once faults have stopped: makes every node active again. True when nothing is left to ask for.
   bool repair();
   /// Then: takes away the services whose tasks end by themselves, but for a timetable's. True when none is
   /// left.
-  bool retire();
-  int asked = 0, acknowledged = 0, refused = 0;
+  bool remove_unstable_services();
+  int submitted = 0, acknowledged = 0, rejected = 0;
 
  private:
-  void next();
-  void act(SimNode& at);
-  std::optional<Command> create(SimNode& at);
-  std::optional<Command> change(SimNode& at);
-  std::optional<Command> change_node(SimNode& at);
-  std::optional<Command> create_network(SimNode& at);
-  std::optional<Command> change_members(SimNode& at);
-  std::optional<Command> change_authority(SimNode& at);
-  std::optional<Command> change_lock(SimNode& at);
-  std::optional<Command> ask_for_more(SimNode& at);
-  bool can_spare(const SimNode& leaver) const;
+  void schedule_next();
+  void send_random_request(SimNode& manager_node);
+  std::optional<Command> create_service(SimNode& manager_node);
+  std::optional<Command> change_service(SimNode& manager_node);
+  std::optional<Command> change_node(SimNode& manager_node);
+  std::optional<Command> create_network(SimNode& manager_node);
+  std::optional<Command> change_members(SimNode& manager_node);
+  std::optional<Command> rotate_ca(SimNode& manager_node);
+  std::optional<Command> change_autolock(SimNode& manager_node);
+  std::optional<Command> use_extensions(SimNode& manager_node);
+  bool can_remove(const SimNode& leaver) const;
   void leave(SimNode& node, size_t managers);
   bool is_stranded(const SimNode& node, const SimNode& leader) const;
-  std::optional<Change> bury(const Node& node);
-  void submit(SimNode& at, Command command, std::string what);
-  Task<void> carry(SimNode* at, Command command, std::string what);
+  std::optional<Change> remove_departed(const Node& node);
+  void submit(SimNode& manager_node, Command command, std::string label);
+  Task<void> run_request(SimNode* manager_node, Command command, std::string label);
 
   SimWorld& world_;
   RaftChecker& raft_;
   const FaultPlan plan_;
   Random random_;
-  bool on_ = false, repairing_ = false;
+  bool running_ = false, repairing_ = false;
   int names_ = 0;
-  std::map<int, MonoTime> told_to_leave_;  // by node
+  std::map<int, MonoTime> leave_requested_at_;  // by node
   std::set<int> forced_out_;
 };
 
@@ -67,38 +70,38 @@ class Faults {
   Faults(SimWorld& world, FaultPlan plan);
   void begin();
   /// Whoever is lost stays lost, and no other fault begins: the swarm has its time to replace it.
-  void ebb() { ebbs_ = plan_.losses; }
+  void stop_new_faults() { paused_ = plan_.manager_loss; }
   /// The manager that was kept away is back, and a lost one is replaced. Asked before heal(), so that every
   /// run installs a snapshot.
-  bool done() const { return lagged_ && is_replaced(); }
+  bool is_done() const { return snapshot_forced_ && is_replaced(); }
   /// Everything works again from here on; one manager starts anew from its snapshot.
   void heal();
 
  private:
-  void next();
-  void strike();
+  void schedule_next();
+  void inject_one();
   void restart_all();
   void crash();
   void upgrade();
-  void stop_for_a_while(int victim);
-  void stop_behind(const SimNode& manager);
-  void lag();
-  void lose();
+  void stop_temporarily(int victim);
+  void stop_during_join(const SimNode& manager);
+  void force_snapshot_install();
+  void lose_manager();
   bool is_replaced() const;
   void disk_error();
-  void await_compaction(int victim, raft::Index had);
+  void await_compaction(int victim, raft::Index last_index);
   void partition();
-  Duration hours_off();
-  void step_clock(SimNode& node, Duration by);
+  Duration draw_large_offset();
+  void step_clock(SimNode& node, Duration offset);
   void step_any_clock();
   void stall();
-  void silence_authority();
-  Duration time_off();
+  void block_external_ca();
+  Duration draw_downtime();
 
   SimWorld& world_;
   const FaultPlan plan_;
   Random random_;
-  bool on_ = false, ebbs_ = false, lagged_ = false;
+  bool running_ = false, paused_ = false, snapshot_forced_ = false;
   std::optional<int> lost_;  // a manager
 };
 

@@ -13,30 +13,30 @@ static constexpr int kWorldLoop = 1000;
 static constexpr size_t kTraceLines = 600;
 static constexpr const char* kDir = "/swarm";
 
-static SwarmNode::Parts parts_of(SimWorld& world, SimNode& node, Process& p) {
-  SwarmNode::Parts parts{.loop = p.loop,
-                         .entropy = p.entropy,
-                         .transport = p.transport,
-                         .crypto = p.crypto,
-                         .http = p.http,
-                         .executor = p.executor,
-                         .images = nullptr,
-                         .files = node.files};
-  parts.host_addresses = [&node] { return HostAddresses{{"eth0", node.address}}; };
-  parts.vault = open_vault(node.files, kDir);
-  p.vault = parts.vault.get();
-  parts.open_disk = [&](const std::string& dir, Vault& vault) {
-    world.snapshot_starts += node.files->has(dir + "/snapshot");
-    world.manager_clocks_true &= node.wall_offset == Duration(0);
+static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
+  SwarmNode::Deps deps{.loop = p.loop,
+                       .entropy = p.entropy,
+                       .transport = p.transport,
+                       .crypto = p.crypto,
+                       .http = p.http,
+                       .executor = p.executor,
+                       .images = nullptr,
+                       .files = node.files};
+  deps.host_addresses = [&node] { return HostAddresses{{"eth0", node.address}}; };
+  deps.vault = open_vault(node.files, kDir);
+  p.vault = deps.vault.get();
+  deps.open_disk = [&](const std::string& dir, Vault& vault) {
+    world.snapshot_starts += node.files->exists(dir + "/snapshot");
+    world.manager_clocks_accurate &= node.wall_offset == Duration(0);
     const auto log = std::make_shared<RecordedLog>(open_raft_files(p.loop, node.files, dir, &vault));
     p.log = log;
     return log;
   };
-  parts.make_core = [](const raft::Settings& settings) { return raft::make_libraft_core(settings); };
-  parts.dir = kDir;
-  parts.retention = world.shape.retention;
-  parts.few_nodes = world.shape.few_nodes;
-  return parts;
+  deps.make_core = [](const raft::Settings& settings) { return raft::make_libraft_core(settings); };
+  deps.dir = kDir;
+  deps.retention = world.shape.retention;
+  deps.heartbeat_scale_nodes = world.shape.heartbeat_scale_nodes;
+  return deps;
 }
 
 Process::Process(SimWorld& world, SimNode& node)
@@ -45,17 +45,18 @@ Process::Process(SimWorld& world, SimNode& node)
       crypto(entropy),
       transport(world.network, loop, node.index),
       executor(*node.machine, loop),
-      http(loop, crypto, world.outside),
-      swarm(parts_of(world, node, *this)) {
-  loop.work_takes = [files = node.files] { return files->work_takes(); };
-  swarm.digest_of = [&world, &node](std::string image, std::string, std::shared_ptr<Halt> halt) {
-    return world.registry.look_up(&node, std::move(image), std::move(halt));
+      http(loop, crypto, world.external_ca),
+      swarm(make_deps(world, node, *this)) {
+  loop.work_duration = [files = node.files] { return files->draw_latency(); };
+  swarm.resolve_digest = [&world, &node](std::string image, std::string,
+                                         std::shared_ptr<CancelToken> cancel) {
+    return world.registry.look_up(&node, std::move(image), std::move(cancel));
   };
 }
 
-SimWorld::SimWorld(uint64_t s, Shape how, bool verbose)
+SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
     : seed(s),
-      shape(how),
+      shape(cluster_shape),
       loop(timeline, kWorldLoop, &world_offset),
       random(s * 0x9e3779b97f4a7c15ull + 1),
       network(timeline, loop, random.fork(3)),
@@ -64,30 +65,30 @@ SimWorld::SimWorld(uint64_t s, Shape how, bool verbose)
       verbose_(verbose) {
   timeline.now = MonoTime(1000s);
   SimEntropy entropy(random.fork(4));
-  outside.ca = *SimCrypto(entropy).make_ca("");
+  external_ca.ca = *SimCrypto(entropy).create_ca("");
   for (int i = 0; i < shape.managers + shape.workers + shape.spares; ++i) {
     auto n = std::make_unique<SimNode>();
     n->index = i, n->address = SimNetwork::ip(i);
     n->files = std::make_shared<SimFiles>(random.fork(2));
     n->machine = std::make_unique<Machine>(loop, random.fork(5), "node" + std::to_string(i + 1));
     n->machine->violate = [this](const std::string& what) { violate(what); };
-    n->machine->busy = [this](const std::string& service_id) { return demand.share(service_id); };
+    n->machine->cpu_share = [this](const std::string& service_id) { return demand.cpu_per_task(service_id); };
     nodes.push_back(std::move(n));
   }
   log::set_level(log::Level::kInfo);
   log::set_sink([this](log::Level, std::string_view text) { note(std::string(text)); });
-  timeline.on_event = [this](int who, uint64_t key) {
+  timeline.on_event = [this](int loop_id, uint64_t key) {
     mix(static_cast<uint64_t>(timeline.now.time_since_epoch().count())), mix(key),
-        mix(static_cast<uint64_t>(who));
-    if (on_event && who != kWorldLoop && up(who)) on_event(node(who));
-    bury_stopped();
+        mix(static_cast<uint64_t>(loop_id));
+    if (on_event && loop_id != kWorldLoop && is_up(loop_id)) on_event(node(loop_id));
+    crash_frozen_nodes();
   };
 }
 
 SimWorld::~SimWorld() {
   on_event = nullptr;
   for (auto& n : nodes)
-    if (n->process) bury(*n, SimTransport::Death::kMachine);
+    if (n->process) destroy_process(*n, SimTransport::CrashKind::kMachine);
   log::set_sink([](log::Level, std::string_view) {});
 }
 
@@ -96,9 +97,9 @@ void SimWorld::mix(uint64_t value) { hash_ = (hash_ ^ value) * 1099511628211ull;
 void SimWorld::note(const std::string& text) {
   for (const char c : text) mix(static_cast<uint8_t>(c));
   char head[48];
-  const int who = timeline.current;
+  const int loop_id = timeline.current;
   std::snprintf(head, sizeof head, "%10.6f %-5s ", seconds() - 1000,
-                who < 0 || who == kWorldLoop ? "world" : ("n" + std::to_string(who + 1)).c_str());
+                loop_id < 0 || loop_id == kWorldLoop ? "world" : ("n" + std::to_string(loop_id + 1)).c_str());
   trace_.push_back(head + text);
   if (trace_.size() > kTraceLines) trace_.pop_front();
   if (verbose_) std::fprintf(stderr, "%s\n", trace_.back().c_str());
@@ -115,17 +116,17 @@ std::string SimWorld::describe() const {
     }
     if (const auto m = n->manager()) {
       const auto& r = m->replica();
-      out += std::string(kStates[static_cast<size_t>(r.state())]) + (r.ready() ? ", ready" : "") + ", term " +
-             std::to_string(r.term()) + ", leader " + m->leader_address() + ", log to " +
+      out += std::string(kStates[static_cast<size_t>(r.state())]) + (r.is_ready() ? ", ready" : "") +
+             ", term " + std::to_string(r.term()) + ", leader " + m->leader_address() + ", log to " +
              std::to_string(r.last_index()) + ", committed " + std::to_string(r.commit_index()) +
              ", applied " + std::to_string(r.applied()) + ", voters";
       for (const auto& s : r.configuration())
         if (s.role == raft::Role::kVoter) out += " " + s.address;
-      if (r.failed()) out += ", FAILED " + r.failure();
+      if (r.has_failed()) out += ", FAILED " + r.failure();
       out += "; ";
     }
     const SwarmNode& swarm = n->process->swarm;
-    out += swarm.connected() ? "worker connected" : "worker not connected: " + swarm.worker_error();
+    out += swarm.is_connected() ? "worker connected" : "worker not connected: " + swarm.agent_error();
     out += "\n";
   }
   return out;
@@ -143,7 +144,7 @@ void SimWorld::start_process(SimNode& n) {
   CHECK(!n.process);
   ++n.boots;
   n.booted = timeline.now;
-  network.power(n.index, true);
+  network.set_power(n.index, true);
   n.process = std::make_unique<Process>(*this, n);
   n.process->scope.spawn(resume(&n));
   if (on_event) on_event(n);  // the start of a lone manager applies its log
@@ -155,23 +156,23 @@ Task<void> SimWorld::resume(SimNode* n) {
   SwarmNode& swarm = n->process->swarm;
   const auto resumed = co_await swarm.resume();
   const bool idle = resumed && swarm.role() == NodeRole::kManager && !swarm.manager() && !swarm.lock_error();
-  if (idle && n->files->errors == errors) violate(swarm.not_manager().message);
-  if (resumed && n->member() && on_resumed) on_resumed(*n);
+  if (idle && n->files->errors == errors) violate(swarm.not_manager_error().message);
+  if (resumed && n->is_member() && on_resumed) on_resumed(*n);
   if (resumed) co_return;
   note("n" + std::to_string(n->index + 1) + " does not start: " + resumed.error().message);
-  if (!n->files->frozen() && n->files->errors == errors)
+  if (!n->files->is_frozen() && n->files->errors == errors)
     co_return violate("a node does not take up its part: " + resumed.error().message);
   loop.call_after(2s, [this, index = n->index] { restart(index); });
   n->files->freeze();
 }
 
 // The process's own code runs to its end in a world where nothing answers; then it can be destroyed.
-void SimWorld::bury(SimNode& n, SimTransport::Death how) {
+void SimWorld::destroy_process(SimNode& n, SimTransport::CrashKind kind) {
   Process& p = *n.process;
   n.last = {n.node_id(), n.raft_id(), n.role()};
   p.dying = true;
   n.files->freeze();
-  p.transport.die(how);
+  p.transport.die(kind);
   p.executor.die();
   p.swarm.shutdown();
   if (const auto manager = n.manager()) manager->shutdown();
@@ -180,28 +181,29 @@ void SimWorld::bury(SimNode& n, SimTransport::Death how) {
   auto wait = [](Process* dying, bool* done) -> Task<void> {
     co_await dying->scope.join();
     co_await dying->transport.join();
-    co_await dying->swarm.ended();
+    co_await dying->swarm.wait_stopped();
     *done = true;
   };
   waiting.spawn(wait(&p, &ended));
-  if (!p.loop.drain_alone([&] { return ended; }, 300s)) {
+  if (!p.loop.drain_isolated([&] { return ended; }, 300s)) {
     std::fprintf(stderr, "seed %llu: n%d: a coroutine does not end after shutdown\n",
                  static_cast<unsigned long long>(seed), n.index + 1);
     std::abort();
   }
   n.process.reset();
-  n.files->thaw(how == SimTransport::Death::kMachine);
+  n.files->reboot(kind == SimTransport::CrashKind::kMachine);
 }
 
-void SimWorld::crash(int index, Crash how) {
+void SimWorld::crash(int index, Crash kind) {
   SimNode& n = node(index);
   if (!n.process) return;
-  note(std::string("crash of ") + (how == Crash::kMachine ? "machine" : "process") + " n" +
+  note(std::string("crash of ") + (kind == Crash::kMachine ? "machine" : "process") + " n" +
        std::to_string(index + 1));
-  bury(n, how == Crash::kMachine ? SimTransport::Death::kMachine : SimTransport::Death::kProcess);
-  if (how == Crash::kMachine) {
+  destroy_process(
+      n, kind == Crash::kMachine ? SimTransport::CrashKind::kMachine : SimTransport::CrashKind::kProcess);
+  if (kind == Crash::kMachine) {
     n.machine->lose_power();
-    network.power(index, false);
+    network.set_power(index, false);
   }
 }
 
@@ -210,18 +212,19 @@ void SimWorld::stop(int index) {
   note("n" + std::to_string(index + 1) + "'s daemon ends in order");
   n.process->swarm.shutdown();
   loop.call_after(300ms, [this, index, boot = n.boots] {
-    if (up(index) && node(index).boots == boot) crash(index, Crash::kProcess);
+    if (is_up(index) && node(index).boots == boot) crash(index, Crash::kProcess);
   });
 }
 
-void SimWorld::crash_after(int index, Crash how, uint64_t disk_calls) {
-  node(index).loses_power = how == Crash::kMachine;
+void SimWorld::crash_after(int index, Crash kind, uint64_t disk_calls) {
+  node(index).loses_power = kind == Crash::kMachine;
   node(index).files->freeze_after(disk_calls);
 }
 
-void SimWorld::bury_stopped() {
+void SimWorld::crash_frozen_nodes() {
   for (auto& n : nodes)
-    if (n->process && n->files->frozen()) crash(n->index, n->loses_power ? Crash::kMachine : Crash::kProcess);
+    if (n->process && n->files->is_frozen())
+      crash(n->index, n->loses_power ? Crash::kMachine : Crash::kProcess);
 }
 
 void SimWorld::restart(int index) {
@@ -235,7 +238,7 @@ SimNode* SimWorld::leader() {
   SimNode* best = nullptr;
   for (auto& n : nodes)
     if (const auto m = n->manager();
-        m && m->leads() && (!best || m->replica().term() > best->manager()->replica().term()))
+        m && m->is_leader() && (!best || m->replica().term() > best->manager()->replica().term()))
       best = n.get();
   return best;
 }
@@ -260,47 +263,47 @@ bool SimWorld::run_until(const std::function<bool()>& done, Duration limit) {
 
 // ---- users begin a swarm, join and leave
 
-Task<void> SimWorld::found(SimNode* n) {
-  SwarmInit wish;
-  wish.spec.cert_expiry_ns = shape.certificates_last.count();
-  auto done = co_await n->process->swarm.init(std::move(wish));
+Task<void> SimWorld::init_swarm(SimNode* n) {
+  InitOptions options;
+  options.spec.cert_expiry_ns = shape.certificate_validity.count();
+  auto done = co_await n->process->swarm.init(std::move(options));
   if (!done) co_return violate("no swarm begins: " + done.error().message);
-  founded_ = true;
+  initialized_ = true;
 }
 
-void SimWorld::join(SimNode& at, SimNode& n, NodeRole role, bool must) {
+void SimWorld::join(SimNode& manager_node, SimNode& n, NodeRole role, bool must_succeed) {
   note("n" + std::to_string(n.index + 1) + " joins as a " + std::string(name_of(role)));
-  if (on_join) on_join(at);
-  SwarmJoin wish;
-  wish.token = at.process->swarm.join_token(role);
-  wish.remotes = {at.address + ":2377"};
-  n.process->scope.spawn(carry_join(&n, std::move(wish), must));
+  if (on_join) on_join(manager_node);
+  JoinOptions options;
+  options.token = manager_node.process->swarm.join_token(role);
+  options.remotes = {manager_node.address + ":2377"};
+  n.process->scope.spawn(run_join(&n, std::move(options), must_succeed));
 }
 
-Task<void> SimWorld::carry_join(SimNode* n, SwarmJoin wish, bool must) {
-  auto joined = co_await n->process->swarm.join(std::move(wish));
+Task<void> SimWorld::run_join(SimNode* n, JoinOptions options, bool must_succeed) {
+  auto joined = co_await n->process->swarm.join(std::move(options));
   if (n->process->dying) co_return;
   joined_ += joined.has_value();
   if (!joined) log::info("not joined: {}", joined.error().message);
-  if (!joined && must) violate("a node does not join: " + joined.error().message);
+  if (!joined && must_succeed) violate("a node does not join: " + joined.error().message);
 }
 
 void SimWorld::leave(SimNode& n, bool force) {
   note("n" + std::to_string(n.index + 1) + " leaves" + (force ? " by force" : ""));
-  n.process->scope.spawn(carry_leave(&n, force));
+  n.process->scope.spawn(run_leave(&n, force));
 }
 
-Task<void> SimWorld::carry_leave(SimNode* n, bool force) {
+Task<void> SimWorld::run_leave(SimNode* n, bool force) {
   if (auto left = co_await n->process->swarm.leave(force); !left)
     log::info("stays: {}", left.error().message);
 }
 
-bool SimWorld::all_take_part() {
+bool SimWorld::have_all_joined() {
   SimNode* l = leader();
   if (!l || joined_ + 1 < shape.managers + shape.workers) return false;
   size_t managers = 0;
   for (const auto& n : nodes) {
-    if (!n->member()) continue;
+    if (!n->is_member()) continue;
     const Node* object = l->manager()->store().node(n->node_id());
     if (!object || object->state != NodeState::kReady) return false;
     managers += n->role() == NodeRole::kManager;
@@ -313,13 +316,13 @@ bool SimWorld::all_take_part() {
 bool SimWorld::bootstrap() {
   for (auto& n : nodes) start_process(*n);
   SimNode& first = *nodes[0];
-  first.process->scope.spawn(found(&first));
-  if (!run_until([&] { return founded_; }, 10s)) return false;
+  first.process->scope.spawn(init_swarm(&first));
+  if (!run_until([&] { return initialized_; }, 10s)) return false;
   for (int i = 1; i < shape.managers + shape.workers; ++i) {
     join(first, node(i), i < shape.managers ? NodeRole::kManager : NodeRole::kWorker, true);
     if (random.chance(0.5)) run_for(random.between(Duration(0s), Duration(2s)));
   }
-  return run_until([&] { return all_take_part(); }, 60s);
+  return run_until([&] { return have_all_joined(); }, 60s);
 }
 
 }  // namespace panal::sim

@@ -25,7 +25,7 @@ struct Process {
   SimCrypto crypto;
   SimTransport transport;
   FakeExecutor executor;
-  OutsideClient http;
+  SimExternalCaClient http;
   std::weak_ptr<RecordedLog> log;  // of the manager, as long as there is one
   const Vault* vault = nullptr;    // the node's
   SwarmNode swarm;
@@ -44,7 +44,7 @@ struct SimNode {
   int boots = 0;
   MonoTime booted{};
   /// Its part in the swarm; while it is down, as the last process knew it.
-  struct Part {
+  struct Membership {
     std::string node_id;
     uint64_t raft_id = 0;
     NodeRole role = NodeRole::kWorker;
@@ -53,31 +53,31 @@ struct SimNode {
   const std::string& node_id() const { return process ? process->swarm.node_id() : last.node_id; }
   uint64_t raft_id() const { return process ? process->swarm.raft_id() : last.raft_id; }
   NodeRole role() const { return process ? process->swarm.role() : last.role; }
-  bool member() const { return !node_id().empty(); }
-  bool joining() const { return process && process->swarm.joining_state() == "pending"; }
+  bool is_member() const { return !node_id().empty(); }
+  bool is_joining() const { return process && process->swarm.joining_state() == "pending"; }
   ManagerPtr manager() const { return process ? process->swarm.manager() : nullptr; }
 };
 
-struct Shape {
+struct ClusterShape {
   int managers = 3, workers = 2, spares = 0;  // spares: machines that may join later
   raft::Retention retention{};
-  size_t few_nodes = 200;                   // up to so many, signs of life come at their usual pace
-  Duration certificates_last = 3650 * 24h;  // clocks step by weeks, all in all
+  size_t heartbeat_scale_nodes = 200;          // up to so many, signs of life come at their usual pace
+  Duration certificate_validity = 3650 * 24h;  // clocks step by weeks, all in all
 };
 
 class SimWorld {
  public:
-  SimWorld(uint64_t seed, Shape shape, bool verbose);
+  SimWorld(uint64_t seed, ClusterShape shape, bool verbose);
   ~SimWorld();
 
   const uint64_t seed;
-  const Shape shape;
+  const ClusterShape shape;
   Timeline timeline;
   Duration world_offset{};
   SimLoop loop;  // the world's own events: packets, faults, ends of containers
   Random random;
   SimNetwork network;
-  OutsideAuthority outside;
+  SimExternalCa external_ca;
   Registry registry;
   Demand demand;
   std::vector<std::unique_ptr<SimNode>> nodes;
@@ -89,20 +89,20 @@ class SimWorld {
   bool run_until(const std::function<bool()>& done, Duration limit);
 
   enum class Crash { kProcess, kMachine };
-  int installs = 0;                 // of snapshots, by managers that had fallen behind
-  bool manager_clocks_true = true;  // so far
+  int installs = 0;                     // of snapshots, by managers that had fallen behind
+  bool manager_clocks_accurate = true;  // so far
   WallTime true_time() const { return loop.wall_now(); }
   int snapshot_starts = 0;  // managers that began from a snapshot of their own
-  void crash(int node, Crash how);
+  void crash(int node, Crash kind);
   /// The daemon ends as it does on SIGTERM.
   void stop(int node);
   /// In the middle of what its disk does then.
-  void crash_after(int node, Crash how, uint64_t disk_calls);
+  void crash_after(int node, Crash kind, uint64_t disk_calls);
   void restart(int node);
   /// `docker swarm join` on a machine that is no member, by way of a manager; `docker swarm leave`.
-  void join(SimNode& at, SimNode& node, NodeRole role, bool must = false);
+  void join(SimNode& manager_node, SimNode& node, NodeRole role, bool must_succeed = false);
   void leave(SimNode& node, bool force);
-  bool up(int node) const { return nodes[static_cast<size_t>(node)]->process != nullptr; }
+  bool is_up(int node) const { return nodes[static_cast<size_t>(node)]->process != nullptr; }
   /// The node that leads, if there is one now.
   SimNode* leader();
   SimNode& node(int index) { return *nodes[static_cast<size_t>(index)]; }
@@ -127,18 +127,18 @@ class SimWorld {
  private:
   friend struct Process;
   void start_process(SimNode& node);
-  void bury(SimNode& node, SimTransport::Death how);
+  void destroy_process(SimNode& node, SimTransport::CrashKind kind);
   Task<void> resume(SimNode* node);
-  Task<void> found(SimNode* node);
-  Task<void> carry_join(SimNode* node, SwarmJoin wish, bool must);
-  Task<void> carry_leave(SimNode* node, bool force);
-  bool all_take_part();
+  Task<void> init_swarm(SimNode* node);
+  Task<void> run_join(SimNode* node, JoinOptions options, bool must_succeed);
+  Task<void> run_leave(SimNode* node, bool force);
+  bool have_all_joined();
   void mix(uint64_t value);
-  void bury_stopped();
+  void crash_frozen_nodes();
 
   bool verbose_;
   int joined_ = 0;
-  bool founded_ = false;
+  bool initialized_ = false;
   uint64_t hash_ = 1469598103934665603ull;
   std::deque<std::string> trace_;
   std::string violation_;

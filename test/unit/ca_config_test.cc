@@ -10,18 +10,19 @@ namespace panal {
 static const std::unique_ptr<Crypto> kCrypto = make_openssl_crypto();
 static constexpr WallTime kNow{1'800'000'000s};
 
-static KeyPair authority() { return *kCrypto->make_ca("users'"); }
+static KeyPair make_root() { return *kCrypto->create_ca("users'"); }
 
-static ClusterSettings settings() {
-  const KeyPair ca = *kCrypto->make_ca("");
+static ClusterSettings make_settings() {
+  const KeyPair ca = *kCrypto->create_ca("");
   ClusterSettings c;
   c.ca_certificate = ca.certificate;
   c.ca_key = ca.key;
   return c;
 }
 
-static std::string refusal(const KeyPair& own, WallTime now = kNow) {
-  const auto checked = kCrypto ? check_wish(*kCrypto, {own, {}, false}, now) : std::unexpected(Error{});
+static std::string rejection(const KeyPair& custom, WallTime now = kNow) {
+  const auto checked =
+      kCrypto ? normalize_ca_config(*kCrypto, {custom, {}, false}, now) : std::unexpected(Error{});
   return checked ? "" : checked.error().message.substr(checked.error().message.find("desc = ") + 7);
 }
 
@@ -38,111 +39,114 @@ static std::string utf16(const std::string& text) {
 }
 
 TEST_CASE("a CA's files count by what they hold, whatever an editor made of them") {
-  const KeyPair clean = authority();
+  const KeyPair clean = make_root();
   const auto windows = [](const std::string& text) { return "\xef\xbb\xbf" + replaced(text, "\n", "\r\n"); };
   const auto commented = [](const std::string& text) { return "# our CA\n\n" + text + "\n\n"; };
-  const auto same = [&](const KeyPair& given) {
-    const auto checked = check_wish(*kCrypto, {given, {}, false}, kNow);
-    return checked && checked->own.certificate == clean.certificate && checked->own.key == clean.key;
+  const auto normalizes = [&](const KeyPair& input) {
+    const auto checked = normalize_ca_config(*kCrypto, {input, {}, false}, kNow);
+    return checked && checked->root.certificate == clean.certificate && checked->root.key == clean.key;
   };
-  CHECK(same(clean));
-  CHECK(same({windows(clean.certificate), windows(clean.key)}));
-  CHECK(same({commented(clean.certificate), commented(clean.key)}));
-  CHECK(same({utf16(clean.certificate), utf16(clean.key)}));
-  CHECK(same({replaced(clean.certificate, "\n", "\r"), clean.key}));
+  CHECK(normalizes(clean));
+  CHECK(normalizes({windows(clean.certificate), windows(clean.key)}));
+  CHECK(normalizes({commented(clean.certificate), commented(clean.key)}));
+  CHECK(normalizes({utf16(clean.certificate), utf16(clean.key)}));
+  CHECK(normalizes({replaced(clean.certificate, "\n", "\r"), clean.key}));
 }
 
 TEST_CASE("a CA that cannot sign for the swarm is refused, and why") {
-  const KeyPair ca = authority();
-  CHECK(refusal({ca.certificate, authority().key}).starts_with("certificate key mismatch"));
-  CHECK(refusal({"rubbish", ca.key}).starts_with("the CA certificate cannot be read"));
-  CHECK(refusal({ca.certificate, "rubbish"}).starts_with("the CA key cannot be read"));
-  CHECK(refusal({"", ca.key}) ==
+  const KeyPair ca = make_root();
+  CHECK(rejection({ca.certificate, make_root().key}).starts_with("certificate key mismatch"));
+  CHECK(rejection({"rubbish", ca.key}).starts_with("the CA certificate cannot be read"));
+  CHECK(rejection({ca.certificate, "rubbish"}).starts_with("the CA key cannot be read"));
+  CHECK(rejection({"", ca.key}) ==
         "if a signing CA key is provided, the signing CA cert must also be provided");
-  CHECK(refusal({ca.certificate + authority().certificate, ca.key}) ==
+  CHECK(rejection({ca.certificate + make_root().certificate, ca.key}) ==
         "the desired CA certificate cannot contain multiple certificates");
   const WallTime end = kCrypto->subject(ca.certificate)->expires;
-  CHECK(refusal(ca, end + 24h).starts_with("the CA certificate expired on "));
-  CHECK(refusal(ca, end - 300 * 24h) == "CA certificate expires too soon");
-  CHECK(refusal(ca, end - 400 * 24h).empty());
-  const KeyPair request = *kCrypto->make_request("");
-  const std::string leaf = *kCrypto->sign(request.certificate, ca, "n", "worker", "c", kNow, 10'000 * 24h);
-  CHECK(refusal({leaf, request.key}).starts_with("the certificate is not a CA certificate"));
+  CHECK(rejection(ca, end + 24h).starts_with("the CA certificate expired on "));
+  CHECK(rejection(ca, end - 300 * 24h) == "CA certificate expires too soon");
+  CHECK(rejection(ca, end - 400 * 24h).empty());
+  const KeyPair csr = *kCrypto->create_csr("");
+  const std::string leaf = *kCrypto->sign(csr.certificate, ca, "n", "worker", "c", kNow, 10'000 * 24h);
+  CHECK(rejection({leaf, csr.key}).starts_with("the certificate is not a CA certificate"));
 }
 
 TEST_CASE("an external CA is named by protocol and URL") {
-  const auto refused = [](const ExternalCa& external) {
-    const auto checked = check_wish(*kCrypto, {{}, {external}, false}, kNow);
+  const auto external_rejection = [](const ExternalCa& external) {
+    const auto checked = normalize_ca_config(*kCrypto, {{}, {external}, false}, kNow);
     return checked ? "" : checked.error().message;
   };
-  CHECK(refused({"CFSSL", "https://ca.example/sign", "", {}}).empty());
-  CHECK(refused({"acme", "https://ca.example/sign", "", {}}) == "invalid protocol: \"acme\"");
-  CHECK(refused({"cfssl", "http://ca.example/sign", "", {}}).ends_with("must begin with https://"));
-  CHECK(refused({"cfssl", "https://ca.example/sign", "rubbish", {}}).empty());  // as in Docker
+  CHECK(external_rejection({"CFSSL", "https://ca.example/sign", "", {}}).empty());
+  CHECK(external_rejection({"acme", "https://ca.example/sign", "", {}}) == "invalid protocol: \"acme\"");
+  CHECK(
+      external_rejection({"cfssl", "http://ca.example/sign", "", {}}).ends_with("must begin with https://"));
+  CHECK(external_rejection({"cfssl", "https://ca.example/sign", "rubbish", {}}).empty());  // as in Docker
 }
 
 TEST_CASE("another authority signs once all trust it, and the old one is trusted until nobody needs it") {
-  ClusterSettings c = settings();
+  ClusterSettings c = make_settings();
   const std::string first = c.ca_certificate;
-  const KeyPair own = authority();
-  REQUIRE(take_wish(*kCrypto, {own, {}, false}, "2", c).has_value());
-  CHECK((c.ca_certificate == first && c.next_ca_certificate == own.certificate));
-  let_next_sign(c);
-  CHECK((c.ca_certificate == own.certificate && c.ca_key == own.key && c.last_ca_certificate == first));
+  const KeyPair custom = make_root();
+  REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", c).has_value());
+  CHECK((c.ca_certificate == first && c.next_ca_certificate == custom.certificate));
+  promote_next_root(c);
+  CHECK((c.ca_certificate == custom.certificate && c.ca_key == custom.key &&
+         c.previous_ca_certificate == first));
   CHECK(c.next_ca_certificate.empty());
 }
 
 TEST_CASE("a CA rotation can start during another one") {
-  ClusterSettings c = settings();
+  ClusterSettings c = make_settings();
   const std::string first = c.ca_certificate;
-  const KeyPair abandoned = authority();
-  REQUIRE(take_wish(*kCrypto, {abandoned, {}, false}, "2", c).has_value());
-  REQUIRE(take_wish(*kCrypto, {{}, {}, true}, "3", c).has_value());  // before the next CA signs
-  CHECK(!authorities(c).contains(abandoned.certificate));
-  let_next_sign(c);
+  const KeyPair abandoned = make_root();
+  REQUIRE(update_ca_settings(*kCrypto, {abandoned, {}, false}, "2", c).has_value());
+  REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "3", c).has_value());  // before the next CA signs
+  CHECK(!ca_bundle(c).contains(abandoned.certificate));
+  promote_next_root(c);
   const std::string second = c.ca_certificate;
-  REQUIRE(take_wish(*kCrypto, {{}, {}, true}, "4", c).has_value());  // and after
-  let_next_sign(c);
-  CHECK(c.last_ca_certificate == second + first);
+  REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "4", c).has_value());  // and after
+  promote_next_root(c);
+  CHECK(c.previous_ca_certificate == second + first);
 }
 
 TEST_CASE("a change of authority can be taken back") {
-  ClusterSettings c = settings();
-  const KeyPair first{c.ca_certificate, c.ca_key}, own = authority();
-  REQUIRE(take_wish(*kCrypto, {own, {}, false}, "2", c).has_value());
-  REQUIRE(take_wish(*kCrypto, {first, {}, false}, "2", c).has_value());  // before it signs
+  ClusterSettings c = make_settings();
+  const KeyPair first{c.ca_certificate, c.ca_key}, custom = make_root();
+  REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", c).has_value());
+  REQUIRE(update_ca_settings(*kCrypto, {first, {}, false}, "2", c).has_value());  // before it signs
   CHECK((c.next_ca_certificate.empty() && c.ca_certificate == first.certificate));
-  REQUIRE(take_wish(*kCrypto, {own, {}, false}, "2", c).has_value());
-  let_next_sign(c);
-  REQUIRE(take_wish(*kCrypto, {first, {}, false}, "2", c).has_value());  // and after
-  let_next_sign(c);
-  CHECK((c.ca_certificate == first.certificate && c.last_ca_certificate == own.certificate));
+  REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", c).has_value());
+  promote_next_root(c);
+  REQUIRE(update_ca_settings(*kCrypto, {first, {}, false}, "2", c).has_value());  // and after
+  promote_next_root(c);
+  CHECK((c.ca_certificate == first.certificate && c.previous_ca_certificate == custom.certificate));
 }
 
 TEST_CASE("an external CA must answer for a certificate whose key the swarm does not have") {
-  ClusterSettings c = settings();
-  const KeyPair own = authority();
-  const ExternalCa external{"cfssl", "https://ca.example/sign", own.certificate, {}};
-  const AuthorityWish wish{{own.certificate, ""}, {external}, false};
-  REQUIRE(must_answer(c, wish).size() == 1);
-  CHECK(must_answer(c, wish)[0].name == "desired");
-  REQUIRE(take_wish(*kCrypto, wish, "2", c).has_value());
-  CHECK(urls_for(c.external_cas, c.ca_certificate, c).empty());
-  let_next_sign(c);
-  CHECK(urls_for(c.external_cas, c.ca_certificate, c) == std::vector<std::string>{"https://ca.example/sign"});
-  CHECK(must_answer(c, {{}, {external}, false}).empty());  // other settings of the swarm
-  REQUIRE(must_answer(c, {{}, {}, false}).size() == 1);
-  CHECK(must_answer(c, {{}, {}, false})[0].name == "current");
+  ClusterSettings c = make_settings();
+  const KeyPair custom = make_root();
+  const ExternalCa external{"cfssl", "https://ca.example/sign", custom.certificate, {}};
+  const CaConfig config{{custom.certificate, ""}, {external}, false};
+  REQUIRE(required_external_roots(c, config).size() == 1);
+  CHECK(required_external_roots(c, config)[0].name == "desired");
+  REQUIRE(update_ca_settings(*kCrypto, config, "2", c).has_value());
+  CHECK(external_ca_urls(c.external_cas, c.ca_certificate, c).empty());
+  promote_next_root(c);
+  CHECK(external_ca_urls(c.external_cas, c.ca_certificate, c) ==
+        std::vector<std::string>{"https://ca.example/sign"});
+  CHECK(required_external_roots(c, {{}, {external}, false}).empty());  // other settings of the swarm
+  REQUIRE(required_external_roots(c, {{}, {}, false}).size() == 1);
+  CHECK(required_external_roots(c, {{}, {}, false})[0].name == "current");
   // It may be gone for good: then the swarm gets another one all the same.
-  CHECK(must_answer(c, {{}, {external}, true}).empty());
-  CHECK(take_wish(*kCrypto, {{}, {external}, true}, "3", c).has_value());
+  CHECK(required_external_roots(c, {{}, {external}, true}).empty());
+  CHECK(update_ca_settings(*kCrypto, {{}, {external}, true}, "3", c).has_value());
 }
 
 TEST_CASE("a request proves who has the key of a certificate") {
-  const KeyPair own = authority();
-  CHECK(kCrypto->proves(kCrypto->make_request(own.key)->certificate, own.certificate));
-  CHECK(!kCrypto->proves(kCrypto->make_request("")->certificate, own.certificate));
-  CHECK(!kCrypto->proves("rubbish", own.certificate));
+  const KeyPair custom = make_root();
+  CHECK(kCrypto->csr_matches_certificate(kCrypto->create_csr(custom.key)->certificate, custom.certificate));
+  CHECK(!kCrypto->csr_matches_certificate(kCrypto->create_csr("")->certificate, custom.certificate));
+  CHECK(!kCrypto->csr_matches_certificate("rubbish", custom.certificate));
 }
 
 }  // namespace panal

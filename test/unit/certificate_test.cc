@@ -8,17 +8,16 @@
 
 namespace panal {
 
-static Result<Crypto::Subject> made(Duration validity, WallTime now = WallTime(1'800'000'000s)) {
+static Result<Crypto::Subject> issue_subject(Duration validity, WallTime now = WallTime(1'800'000'000s)) {
   const auto crypto = make_openssl_crypto();
-  TRY(const auto ca, crypto->make_ca(""));
-  TRY(const auto request, crypto->make_request(""));
-  TRY(const auto certificate,
-      crypto->sign(request.certificate, ca, "node", "worker", "cluster", now, validity));
+  TRY(const auto ca, crypto->create_ca(""));
+  TRY(const auto csr, crypto->create_csr(""));
+  TRY(const auto certificate, crypto->sign(csr.certificate, ca, "node", "worker", "cluster", now, validity));
   return crypto->subject(certificate);
 }
 
 TEST_CASE("a certificate says whose it is, since when and until when") {
-  const auto s = made(90 * 24h);
+  const auto s = issue_subject(90 * 24h);
   REQUIRE(s.has_value());
   CHECK(s->node_id == "node");
   CHECK(s->role == "worker");
@@ -28,7 +27,7 @@ TEST_CASE("a certificate says whose it is, since when and until when") {
 }
 
 TEST_CASE("the longest life that can be asked for ends after it began") {
-  const auto s = made(Duration::max());
+  const auto s = issue_subject(Duration::max());
   REQUIRE(s.has_value());
   CHECK((s->expires > s->issued));
   const WallTime due = renewal_time(s->issued, s->expires, 999);

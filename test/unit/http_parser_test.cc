@@ -6,15 +6,15 @@
 
 namespace panal {
 
-static std::string read(HttpParser& parser, std::string_view text, size_t piece) {
+static std::string read(HttpParser& parser, std::string_view text, size_t chunk) {
   std::string body, buffer;
   for (size_t at = 0; at < text.size() && !parser.done();) {
-    buffer += text.substr(at, piece), at += piece;
+    buffer += text.substr(at, chunk), at += chunk;
     for (;;) {
-      const auto taken = parser.feed(buffer, [&](std::string_view b) { body += b; });
-      REQUIRE(taken.has_value());
-      buffer.erase(0, *taken);
-      if (*taken == 0 || buffer.empty()) break;
+      const auto consumed = parser.feed(buffer, [&](std::string_view b) { body += b; });
+      REQUIRE(consumed.has_value());
+      buffer.erase(0, *consumed);
+      if (*consumed == 0 || buffer.empty()) break;
     }
   }
   return body;
@@ -24,9 +24,9 @@ TEST_CASE("a chunked request in pieces of any size") {
   const std::string text =
       "POST /a?b=c HTTP/1.1\r\nHost: x\r\nX-Thing:  v \r\nTransfer-Encoding: "
       "chunked\r\n\r\n5\r\nhello\r\n6\r\n world\r\n0\r\n\r\n";
-  for (size_t piece = 1; piece <= text.size(); ++piece) {
+  for (size_t chunk = 1; chunk <= text.size(); ++chunk) {
     HttpParser p(HttpParser::Kind::kRequest);
-    CHECK(read(p, text, piece) == "hello world");
+    CHECK(read(p, text, chunk) == "hello world");
     CHECK(p.done());
     CHECK(p.head().method == "POST");
     CHECK(p.head().target == "/a?b=c");
@@ -39,9 +39,9 @@ TEST_CASE("a chunked request in pieces of any size") {
 TEST_CASE("an empty chunked body, and one with trailers, in pieces of any size") {
   for (const std::string end : {"0\r\n\r\n", "0\r\nA: b\r\n\r\n", "00;x=y\r\n\r\n"}) {
     const std::string text = "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n" + end;
-    for (size_t piece = 1; piece <= text.size(); ++piece) {
+    for (size_t chunk = 1; chunk <= text.size(); ++chunk) {
       HttpParser p(HttpParser::Kind::kRequest);
-      CHECK(read(p, text, piece).empty());
+      CHECK(read(p, text, chunk).empty());
       CHECK(p.done());
     }
   }
@@ -54,11 +54,11 @@ TEST_CASE("lengths, upgrades and bodies that end with the stream") {
   HttpParser up(HttpParser::Kind::kRequest);
   read(up, "POST /attach HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n", 7);
   CHECK(up.head().upgrade);
-  HttpParser reply(HttpParser::Kind::kResponse);
-  CHECK(read(reply, "HTTP/1.0 200 OK\r\n\r\nuntil the end", 4) == "until the end");
-  CHECK(!reply.done());
-  CHECK(reply.finish().has_value());
-  CHECK(reply.head().status == 200);
+  HttpParser response(HttpParser::Kind::kResponse);
+  CHECK(read(response, "HTTP/1.0 200 OK\r\n\r\nuntil the end", 4) == "until the end");
+  CHECK(!response.done());
+  CHECK(response.finish().has_value());
+  CHECK(response.head().status == 200);
 }
 
 TEST_CASE("a stream that ends too early is an error, also before its first byte") {
@@ -68,8 +68,8 @@ TEST_CASE("a stream that ends too early is an error, also before its first byte"
     read(p, text, 1000);
     CHECK_MESSAGE(!p.finish().has_value(), std::string(text));
   }
-  HttpParser reply(HttpParser::Kind::kResponse);
-  CHECK(!reply.finish().has_value());
+  HttpParser response(HttpParser::Kind::kResponse);
+  CHECK(!response.finish().has_value());
 }
 
 TEST_CASE("what is no HTTP, and headers without end, are refused") {

@@ -37,28 +37,29 @@ class Trial {
   /// Empty, or what went wrong.
   std::string run() {
     open();
-    for (int i = 0; i < 80 && wrong_.empty(); ++i) {
+    for (int i = 0; i < 80 && failure_.empty(); ++i) {
       if (random_.chance(0.1)) files_->freeze_after(random_.below(15));
       if (random_.chance(0.03)) files_->failing_syncs = 1;
-      if (random_.chance(0.03)) files_->room = random_.below(300);
-      act();
-      if (random_.chance(0.1)) files_->room.reset();
-      if (files_->frozen() || broken_ || random_.chance(0.03)) crash();
+      if (random_.chance(0.03)) files_->free_bytes = random_.below(300);
+      run_random_operation();
+      if (random_.chance(0.1)) files_->free_bytes.reset();
+      if (files_->is_frozen() || broken_ || random_.chance(0.03)) crash();
     }
     // Once the disk takes things again, all is written that was not.
     files_->heal();
     for (int i = 0; i < 100 && !loop_.work.empty(); ++i) loop_.run_one();
-    if (!files_->frozen() && acknowledged_ + 1 != logs_.size()) say("a write is still not acknowledged");
-    return wrong_;
+    if (!files_->is_frozen() && acknowledged_ + 1 != logs_.size())
+      report("a write is still not acknowledged");
+    return failure_;
   }
 
  private:
-  void say(const std::string& what) {
-    if (wrong_.empty()) wrong_ = what;
+  void report(const std::string& what) {
+    if (failure_.empty()) failure_ = what;
   }
   const Log& log() const { return logs_.back(); }
 
-  void act() {
+  void run_random_operation() {
     if (vault_ && random_.chance(0.05)) return lock();
     const auto roll = random_.below(10);
     if (roll < 5)
@@ -79,8 +80,8 @@ class Trial {
     // Mostly behind the end, sometimes over what was not acknowledged or even was (another leader's log is
     // not this test's matter).
     Index from = next.end();
-    const Index least = std::max(next.start, std::max(snapshot_, dropped_) + 1);
-    if (from > least && random_.chance(0.2)) from = least + random_.below(from - least);
+    const Index min_index = std::max(next.start, std::max(snapshot_, dropped_) + 1);
+    if (from > min_index && random_.chance(0.2)) from = min_index + random_.below(from - min_index);
     next.entries.resize(from - next.start);
     std::vector<Entry> entries;
     for (uint64_t n = random_.chance(0.1) ? 0 : 1 + random_.below(4); n > 0; --n)
@@ -89,7 +90,7 @@ class Trial {
            std::string(random_.below(random_.chance(0.1) ? 3000 : 60), static_cast<char>('a' + term_ % 26))});
     next.entries.insert(next.entries.end(), entries.begin(), entries.end());
     logs_.push_back(std::move(next));
-    disk_->append(from, std::move(entries), raft::Disk::When::kLater,
+    disk_->append(from, std::move(entries), raft::Disk::WriteMode::kAsync,
                   [this, number = logs_.size() - 1](Result<> done) {
                     if (!done)
                       broken_ = true;
@@ -99,7 +100,7 @@ class Trial {
   }
   void lock() {
     const std::string key = random_.chance(0.3) ? "" : "key " + std::to_string(++unlock_version_);
-    if (vault_->lock_with(key, unlock_version_))
+    if (vault_->set_unlock_key(key, unlock_version_))
       unlock_keys_ = {key};
     else
       unlock_keys_.push_back(key);
@@ -112,7 +113,7 @@ class Trial {
     if (vault_->locked() && std::ranges::none_of(unlock_keys_, [&](const std::string& key) {
           return vault_->unlock(key).has_value();
         }))
-      say("no unlock key opens the vault");
+      report("no unlock key opens the vault");
   }
   void vote() {
     const uint64_t next = votes_.back() + 1;
@@ -124,20 +125,21 @@ class Trial {
   void snapshot() {
     const bool reset = random_.chance(0.3);
     if (!reset && acknowledged_ + 1 != logs_.size()) return;  // only what is durable is taken
-    const Index least = std::max(snapshot_ + 1, log().start);
-    if (!reset && least >= log().end()) return;
-    const Index index = reset ? log().end() + random_.below(20) : least + random_.below(log().end() - least);
+    const Index min_index = std::max(snapshot_ + 1, log().start);
+    if (!reset && min_index >= log().end()) return;
+    const Index index =
+        reset ? log().end() + random_.below(20) : min_index + random_.below(log().end() - min_index);
     const raft::Term term = reset ? ++term_ : log().entries[index - log().start].term;
     const auto saved = disk_->save_snapshot({index, term, {}, 0, std::to_string(index)}, reset);
     if (!saved) {
-      broken_ = true, trying_ = index;
+      broken_ = true, attempted_snapshot_ = index;
       return;
     }
     if (reset)
-      earlier_.clear();
+      older_snapshots_.clear();
     else
-      earlier_.insert(snapshot_);
-    snapshot_ = index, taken_term_ = term;
+      older_snapshots_.insert(snapshot_);
+    snapshot_ = index, snapshot_term_ = term;
     if (reset) logs_ = {{index + 1, {}}}, acknowledged_ = 0, dropped_ = index;
   }
 
@@ -145,67 +147,70 @@ class Trial {
     disk_.reset();
     loop_.work.clear();
     files_->freeze();
-    files_->thaw(random_.chance(0.6));
+    files_->reboot(random_.chance(0.6));
     open();
   }
   void open() {
-    for (int tries = 0; wrong_.empty(); ++tries) {
-      files_->room.reset();
+    for (int tries = 0; failure_.empty(); ++tries) {
+      files_->free_bytes.reset();
       broken_ = false;
       if (tries < 3 && random_.chance(0.3)) files_->freeze_after(random_.below(6));
       open_keys();
       disk_ = open_raft_files(loop_, files_, "/swarm/raft", vault_.get());
       const int errors = files_->errors;
       const auto p = disk_->load();
-      if (p && !files_->frozen()) {
-        if (vault_ && random_.chance(0.5)) vault_->retire();
+      if (p && !files_->is_frozen()) {
+        if (vault_ && random_.chance(0.5)) vault_->remove_unused_keys();
         if (compare(*p)) return;
-      } else if (!p && !files_->frozen() && files_->errors == errors) {
-        return say("does not start: " + p.error().message);
+      } else if (!p && !files_->is_frozen() && files_->errors == errors) {
+        return report("does not start: " + p.error().message);
       }
       files_->freeze();
-      files_->thaw(random_.chance(0.5));
+      files_->reboot(random_.chance(0.5));
     }
   }
 
   // False when the start itself broke off.
-  bool compare(const raft::Persistent& p) {
+  bool compare(const raft::PersistentState& p) {
     if (p.term != votes_.front() && std::ranges::find(votes_, p.term) == votes_.end())
-      say("vote " + std::to_string(p.term) + " was never cast, or an older one");
-    if (p.vote != p.term * 2) say("term and vote do not belong together");
+      report("vote " + std::to_string(p.term) + " was never cast, or an older one");
+    if (p.vote != p.term * 2) report("term and vote do not belong together");
     votes_ = {p.term};
-    const Index had = p.snapshot ? p.snapshot->index : 0;
-    if (had != snapshot_ && had != trying_ && !earlier_.contains(had))
-      say("snapshot " + std::to_string(had) + " instead of " + std::to_string(snapshot_));
-    if (had != snapshot_ && had != trying_ && p.log_start > had + 1)
-      say("the log does not follow on the earlier snapshot " + std::to_string(had));
-    earlier_.clear();
-    if (had && p.snapshot->state->read(0).value_or("") != std::to_string(had))
-      say("a snapshot holds something else");
-    snapshot_ = had, trying_ = 0, taken_term_ = had ? p.snapshot->term : 0;
-    const bool inside = had >= p.log_start && had < p.log_start + p.entries.size();
-    if (had && p.log_start != had + 1 &&
-        !(inside && p.entries[had - p.log_start].term ==
-                        taken_term_)) {  // in the middle of an install: as Replica::start does
+    const Index snapshot_index = p.snapshot ? p.snapshot->index : 0;
+    if (snapshot_index != snapshot_ && snapshot_index != attempted_snapshot_ &&
+        !older_snapshots_.contains(snapshot_index))
+      report("snapshot " + std::to_string(snapshot_index) + " instead of " + std::to_string(snapshot_));
+    if (snapshot_index != snapshot_ && snapshot_index != attempted_snapshot_ &&
+        p.log_start > snapshot_index + 1)
+      report("the log does not follow on the earlier snapshot " + std::to_string(snapshot_index));
+    older_snapshots_.clear();
+    if (snapshot_index && p.snapshot->file->read(0).value_or("") != std::to_string(snapshot_index))
+      report("a snapshot holds something else");
+    snapshot_ = snapshot_index, attempted_snapshot_ = 0,
+    snapshot_term_ = snapshot_index ? p.snapshot->term : 0;
+    const bool inside = snapshot_index >= p.log_start && snapshot_index < p.log_start + p.entries.size();
+    if (snapshot_index && p.log_start != snapshot_index + 1 &&
+        !(inside && p.entries[snapshot_index - p.log_start].term ==
+                        snapshot_term_)) {  // in the middle of an install: as Replica::start does
       if (auto saved = disk_->save_snapshot(*p.snapshot, true); !saved) {
-        trying_ = had;
+        attempted_snapshot_ = snapshot_index;
         return false;
       }
-      logs_ = {{had + 1, {}}}, acknowledged_ = 0, dropped_ = had;
+      logs_ = {{snapshot_index + 1, {}}}, acknowledged_ = 0, dropped_ = snapshot_index;
       return true;
     }
-    const bool installed = p.log_start == had + 1 && p.entries.empty();
+    const bool installed = p.log_start == snapshot_index + 1 && p.entries.empty();
     for (size_t k = logs_.size(); k-- > acknowledged_;)
       if (installed || same(p, logs_[k])) {
         logs_ = {{p.log_start, p.entries}}, acknowledged_ = 0;
         return true;
       }
-    say("log " + std::to_string(p.log_start) + " to " + std::to_string(p.log_start + p.entries.size()) +
-        " is none of those from " + std::to_string(logs_[acknowledged_].start) + " to " +
-        std::to_string(logs_[acknowledged_].end()) + " or later, dropped " + std::to_string(dropped_));
+    report("log " + std::to_string(p.log_start) + " to " + std::to_string(p.log_start + p.entries.size()) +
+           " is none of those from " + std::to_string(logs_[acknowledged_].start) + " to " +
+           std::to_string(logs_[acknowledged_].end()) + " or later, dropped " + std::to_string(dropped_));
     return true;
   }
-  bool same(const raft::Persistent& p, const Log& log) const {
+  bool same(const raft::PersistentState& p, const Log& log) const {
     if (p.log_start + p.entries.size() != log.end()) return false;
     if (p.log_start > std::max(dropped_ + 1, log.start) && p.log_start != log.end()) return false;
     for (Index i = std::max({p.log_start, log.start, dropped_ + 1}); i < log.end(); ++i)
@@ -223,22 +228,22 @@ class Trial {
   std::vector<Log> logs_{Log{}};  // after each call since the last start; [acknowledged_] is durable
   size_t acknowledged_ = 0;
   std::vector<uint64_t> votes_{0};  // the durable one, and those tried since
-  Index snapshot_ = 0, trying_ = 0, dropped_ = 0;
-  std::set<Index> earlier_;  // snapshots that a crash may leave instead
-  raft::Term term_ = 0, taken_term_ = 0;
+  Index snapshot_ = 0, attempted_snapshot_ = 0, dropped_ = 0;
+  std::set<Index> older_snapshots_;  // snapshots that a crash may leave instead
+  raft::Term term_ = 0, snapshot_term_ = 0;
   bool broken_ = false;
-  std::string wrong_;
+  std::string failure_;
 };
 
 }  // namespace
 
 TEST_CASE("whatever happens to the disk, the raft log starts again with all that was acknowledged") {
-  const char* asked = std::getenv("PANAL_SEEDS");
-  const uint64_t seeds = asked && *asked ? std::strtoull(asked, nullptr, 10) : 2000;
+  const char* configured = std::getenv("PANAL_SEEDS");
+  const uint64_t seeds = configured && *configured ? std::strtoull(configured, nullptr, 10) : 2000;
   log::set_level(log::Level::kError);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    const std::string wrong = Trial(seed).run();
-    CHECK_MESSAGE(wrong.empty(), "seed " << seed << ": " << wrong);
+    const std::string failure = Trial(seed).run();
+    CHECK_MESSAGE(failure.empty(), "seed " << seed << ": " << failure);
   }
   log::set_level(log::Level::kInfo);
 }

@@ -21,13 +21,13 @@ using raft::Entry;
 using raft::EntryType;
 using raft::Index;
 
-struct Folder {
+struct TempDirectory {
   std::string path;
-  Folder() {
+  TempDirectory() {
     char name[] = "/tmp/panal-raft-XXXXXX";
     path = ::mkdtemp(name);
   }
-  ~Folder() { std::filesystem::remove_all(path); }
+  ~TempDirectory() { std::filesystem::remove_all(path); }
   std::vector<std::string> segments() const {
     std::vector<std::string> out;
     for (const auto& e : std::filesystem::directory_iterator(path))
@@ -39,35 +39,35 @@ struct Folder {
 
 using test::ManualLoop;
 struct Store {
-  Folder& folder;
+  TempDirectory& dir;
   ManualLoop loop;
   std::unique_ptr<raft::Disk> disk;
-  explicit Store(Folder& f) : folder(f), disk(open_raft_files(loop, f.path)) {}
-  raft::Persistent load() {
+  explicit Store(TempDirectory& f) : dir(f), disk(open_raft_files(loop, f.path)) {}
+  raft::PersistentState load() {
     auto p = disk->load();
     REQUIRE_MESSAGE(p.has_value(), p.error().message);
     return *p;
   }
   size_t acknowledged = 0;
-  void append(Index from, std::vector<std::string> words, raft::Term term = 1) {
+  void append(Index from, std::vector<std::string> commands, raft::Term term = 1) {
     std::vector<Entry> entries;
-    for (auto& w : words) entries.push_back({term, EntryType::kCommand, w});
-    disk->append(from, entries, raft::Disk::When::kLater,
+    for (auto& w : commands) entries.push_back({term, EntryType::kCommand, w});
+    disk->append(from, entries, raft::Disk::WriteMode::kAsync,
                  [this](Result<> r) { acknowledged += r.has_value(); });
   }
-  void write(Index from, std::vector<std::string> words, raft::Term term = 1) {
-    append(from, std::move(words), term), loop.run();
+  void write(Index from, std::vector<std::string> commands, raft::Term term = 1) {
+    append(from, std::move(commands), term), loop.run();
   }
 };
 
-std::string text(const raft::Persistent& p) {
+std::string text(const raft::PersistentState& p) {
   std::string out = std::to_string(p.log_start) + ":";
   for (const auto& e : p.entries) out += " " + e.data;
   return out;
 }
 std::string state_of(const raft::Snapshot& snapshot) {
   std::string out;
-  for (size_t i = 0; i < snapshot.state->pieces(); ++i) out += snapshot.state->read(i).value_or("damaged");
+  for (size_t i = 0; i < snapshot.file->chunk_count(); ++i) out += snapshot.file->read(i).value_or("damaged");
   return out;
 }
 raft::Snapshot snapshot_at(Index index) { return {index, 1, {{1, "a", raft::Role::kVoter}}, 1, "state"}; }
@@ -75,7 +75,7 @@ raft::Snapshot snapshot_at(Index index) { return {index, 1, {{1, "a", raft::Role
 }  // namespace
 
 TEST_CASE("an empty folder is an empty log") {
-  Folder f;
+  TempDirectory f;
   Store s(f);
   const auto p = s.load();
   CHECK(p.term == 0);
@@ -85,7 +85,7 @@ TEST_CASE("an empty folder is an empty log") {
 }
 
 TEST_CASE("what was acknowledged is there after reopening, and appending goes on") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -107,14 +107,14 @@ TEST_CASE("what was acknowledged is there after reopening, and appending goes on
 }
 
 TEST_CASE("entries of any bytes and kinds come back") {
-  Folder f;
+  TempDirectory f;
   std::string bytes(1000, '\0');
   for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * 7);
   {
     Store s(f);
     s.load();
-    s.disk->append(1, {{1, EntryType::kChange, bytes}, {2, EntryType::kBarrier, ""}}, raft::Disk::When::kNow,
-                   [](Result<> r) { CHECK(r.has_value()); });
+    s.disk->append(1, {{1, EntryType::kChange, bytes}, {2, EntryType::kBarrier, ""}},
+                   raft::Disk::WriteMode::kSync, [](Result<> r) { CHECK(r.has_value()); });
   }
   Store s(f);
   const auto p = s.load();
@@ -124,7 +124,7 @@ TEST_CASE("entries of any bytes and kinds come back") {
 }
 
 TEST_CASE("a lower index cuts the log there, also across reopening") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -140,7 +140,7 @@ TEST_CASE("a lower index cuts the log there, also across reopening") {
 }
 
 TEST_CASE("a write on its way when its log is closed tells nobody") {
-  Folder f;
+  TempDirectory f;
   Store s(f);
   s.load();
   s.append(1, {"a"});
@@ -150,7 +150,7 @@ TEST_CASE("a write on its way when its log is closed tells nobody") {
 }
 
 TEST_CASE("an append without entries is acknowledged after what came before it") {
-  Folder f;
+  TempDirectory f;
   Store s(f);
   s.load();
   s.append(1, {"a"});
@@ -164,18 +164,18 @@ TEST_CASE("an append without entries is acknowledged after what came before it")
 }
 
 TEST_CASE("a torn tail is cut off at any byte, and the log goes on after it") {
-  Folder whole;
+  TempDirectory intact;
   size_t first = 0;
   {
-    Store s(whole);
+    Store s(intact);
     s.load();
     s.write(1, {"first"});
-    first = read_file(whole.segments()[0])->size();
+    first = read_file(intact.segments()[0])->size();
     s.write(2, {"second"});
   }
-  const std::string data = *read_file(whole.segments()[0]);
+  const std::string data = *read_file(intact.segments()[0]);
   for (size_t cut = 0; cut < data.size(); ++cut) {
-    Folder f;
+    TempDirectory f;
     REQUIRE(write_file(f.path + "/log-0000000000000001", data.substr(0, cut)).has_value());
     {
       Store s(f);
@@ -191,7 +191,7 @@ TEST_CASE("a torn tail is cut off at any byte, and the log goes on after it") {
 }
 
 TEST_CASE("a flipped byte in the tail of the last segment is a torn tail") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -205,7 +205,7 @@ TEST_CASE("a flipped byte in the tail of the last segment is a torn tail") {
 }
 
 TEST_CASE("damage in the middle of the log is an error, never silence") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -222,7 +222,7 @@ TEST_CASE("damage in the middle of the log is an error, never silence") {
 }
 
 TEST_CASE("a damaged byte before sound records of the last segment is not taken for a torn tail") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -236,7 +236,7 @@ TEST_CASE("a damaged byte before sound records of the last segment is not taken 
 }
 
 TEST_CASE("a new segment with each snapshot; dropping the prefix deletes whole segments only") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -261,7 +261,7 @@ TEST_CASE("a new segment with each snapshot; dropping the prefix deletes whole s
 }
 
 TEST_CASE("truncation into an older segment survives reopening and dropping") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -287,7 +287,7 @@ TEST_CASE("truncation into an older segment survives reopening and dropping") {
 }
 
 TEST_CASE("an install empties the log, also with a write under way") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -306,7 +306,7 @@ TEST_CASE("an install empties the log, also with a write under way") {
 }
 
 TEST_CASE("an install without anything after it leaves a log that starts behind the snapshot") {
-  Folder f;
+  TempDirectory f;
   {
     Store s(f);
     s.load();
@@ -318,12 +318,12 @@ TEST_CASE("an install without anything after it leaves a log that starts behind 
 }
 
 TEST_CASE("appends are acknowledged in order and none before it is written") {
-  Folder f;
+  TempDirectory f;
   Store s(f);
   s.load();
   std::vector<int> order;
   for (int i = 0; i < 5; ++i)
-    s.disk->append(static_cast<Index>(i + 1), {{1, EntryType::kCommand, "x"}}, raft::Disk::When::kLater,
+    s.disk->append(static_cast<Index>(i + 1), {{1, EntryType::kCommand, "x"}}, raft::Disk::WriteMode::kAsync,
                    [&order, i](Result<>) { order.push_back(i); });
   CHECK(order.empty());
   s.loop.run();
@@ -332,18 +332,18 @@ TEST_CASE("appends are acknowledged in order and none before it is written") {
 
 TEST_CASE("a damaged vote or snapshot is an error") {
   {
-    Folder f;
+    TempDirectory f;
     REQUIRE(write_file(f.path + "/vote", "garbage").has_value());
     CHECK(!Store(f).disk->load().has_value());
   }
-  Folder f;
+  TempDirectory f;
   REQUIRE(write_file(f.path + "/snapshot", "garbage").has_value());
   CHECK(!Store(f).disk->load().has_value());
 }
 
 TEST_CASE("a snapshot up to 0.3.0, in one record, is read, and a newer one takes its place") {
-  Folder f;
-  REQUIRE(write_file(f.path + "/snapshot", frame(raft::encode_snapshot(snapshot_at(7)))).has_value());
+  TempDirectory f;
+  REQUIRE(write_file(f.path + "/snapshot", encode_record(raft::encode_snapshot(snapshot_at(7)))).has_value());
   {
     Store s(f);
     const auto p = s.load();
@@ -360,24 +360,24 @@ TEST_CASE("a snapshot up to 0.3.0, in one record, is read, and a newer one takes
 }
 
 TEST_CASE("a snapshot written in pieces is there as a whole or not at all") {
-  Folder f;
+  TempDirectory f;
   Store s(f);
   s.load();
-  auto about = snapshot_at(5);
+  auto metadata = snapshot_at(5);
   {
-    const auto given_up = s.disk->write_state(about);
-    REQUIRE(given_up->add("half").has_value());
+    const auto abandoned = s.disk->write_state(metadata);
+    REQUIRE(abandoned->add_chunk("half").has_value());
   }
-  const auto file = s.disk->write_state(about);
-  for (const char* piece : {"a", "", "b"}) REQUIRE(file->add(piece).has_value());
-  about.state = *file->finish();
+  const auto file = s.disk->write_state(metadata);
+  for (const char* chunk : {"a", "", "b"}) REQUIRE(file->add_chunk(chunk).has_value());
+  metadata.file = *file->finish();
   CHECK(!std::filesystem::exists(f.path + "/snapshot"));
-  REQUIRE(s.disk->save_snapshot(about, false).has_value());
+  REQUIRE(s.disk->save_snapshot(metadata, false).has_value());
   CHECK(std::distance(std::filesystem::directory_iterator(f.path), {}) == 1);
   Store again(f);
   const auto p = again.load();
   REQUIRE(p.snapshot.has_value());
-  CHECK(p.snapshot->state->pieces() == 3);
+  CHECK(p.snapshot->file->chunk_count() == 3);
   CHECK(state_of(*p.snapshot) == "ab");
   std::string data = *read_file(f.path + "/snapshot");
   REQUIRE(write_file(f.path + "/snapshot", data.substr(0, data.size() - 14)).has_value());
@@ -385,7 +385,7 @@ TEST_CASE("a snapshot written in pieces is there as a whole or not at all") {
 }
 
 TEST_CASE("only the owner may read the folder") {
-  Folder f;
+  TempDirectory f;
   f.path += "/deeper";
   Store s(f);
   s.load();
@@ -401,7 +401,7 @@ TEST_CASE("only the owner may read the folder") {
 }
 
 TEST_CASE("under unbroken load a segment ends, too, and nothing of the log is lost") {
-  Folder f;
+  TempDirectory f;
   std::string last;
   Index next = 1;
   {

@@ -15,30 +15,30 @@
 namespace panal::raft::test {
 
 /// How many seeds a storm runs; PANAL_SEEDS=2000 for the long run.
-inline uint64_t storm_seeds() {
-  const char* asked = std::getenv("PANAL_SEEDS");
-  return asked && *asked ? std::strtoull(asked, nullptr, 10) : 25;
+inline uint64_t fuzz_seed_count() {
+  const char* configured = std::getenv("PANAL_SEEDS");
+  return configured && *configured ? std::strtoull(configured, nullptr, 10) : 25;
 }
 
 inline std::string address(Id id) { return "192.0.2." + std::to_string(id) + ":2377"; }
 
 struct Member {
   MemoryDisk disk;
-  Words machine;
+  ListStateMachine machine;
   std::unique_ptr<Replica> replica;  // null: crashed
-  std::shared_ptr<Incoming> fetching;
+  std::shared_ptr<SnapshotDownload> download;
 };
 
 struct Group {
   std::map<Id, Member> servers;
-  std::deque<Message> wire;
-  std::set<Id> cut;      // nobody hears them, they hear nobody
-  std::set<Id> stalled;  // their disks take their time
-  std::function<bool(const Message&)> lose = [](const Message&) { return false; };
+  std::deque<Message> in_flight;
+  std::set<Id> isolated;  // nobody hears them, they hear nobody
+  std::set<Id> stalled;   // their disks take their time
+  std::function<bool(const Message&)> should_drop = [](const Message&) { return false; };
   std::set<std::pair<Term, Id>> leaders;
   Retention retention;
-  std::set<Id> old;   // as up to 0.3.0: they cannot fetch
-  size_t pieces = 0;  // that were fetched
+  std::set<Id> legacy;           // as up to 0.3.0: they cannot fetch
+  size_t chunks_downloaded = 0;  // that were fetched
   uint64_t now = 1000;
 
   Member& at(Id id) { return servers[id]; }
@@ -49,30 +49,32 @@ struct Group {
   }
   void build(Id id) {
     auto& s = at(id);
-    s.machine.words.clear();
+    s.machine.commands.clear();
     s.replica = std::make_unique<Replica>(
         make_libraft_core({id, address(id), static_cast<uint32_t>(id * 77), 1000, 100}), id, s.disk,
         s.machine,
         [this, id](Message m) {
           if (m.from == 0) m.from = id;
-          wire.push_back(std::move(m));
+          in_flight.push_back(std::move(m));
         },
         retention);
-    s.replica->on_offer = [&s](std::shared_ptr<Incoming> offered) { s.fetching = std::move(offered); };
+    s.replica->on_snapshot_offer = [&s](std::shared_ptr<SnapshotDownload> offered) {
+      s.download = std::move(offered);
+    };
   }
   void crash(Id id) {
     at(id).replica.reset();
-    at(id).disk.late.clear();
+    at(id).disk.pending.clear();
   }
-  void form(Id count) {
+  void bootstrap(Id count) {
     boot(1, {{1, address(1), Role::kVoter}});
-    wait([&] { return (*this)[1].ready(); });
+    wait([&] { return (*this)[1].is_ready(); });
     for (Id id = 2; id <= count; ++id) add(id, Role::kStandby), add(id, Role::kVoter);
   }
   void add(Id id, Role role) {
     if (!at(id).replica) boot(id);
     std::optional<Result<Index>> done;
-    wait([&] { return leader() && (*this)[leader()].ready(); });
+    wait([&] { return leader() && (*this)[leader()].is_ready(); });
     (*this)[leader()].change(now, {id, address(id), role}, false, [&](Result<Index> r) { done = r; });
     wait([&] { return done.has_value(); });
     REQUIRE_MESSAGE(done->has_value(), done->error().message);
@@ -80,43 +82,43 @@ struct Group {
   }
 
   bool deliver() {
-    if (wire.empty()) return false;
-    Message m = std::move(wire.front());
-    wire.pop_front();
+    if (in_flight.empty()) return false;
+    Message m = std::move(in_flight.front());
+    in_flight.pop_front();
     // As it would travel: through bytes.
-    auto back = decode_batch(encode_batch({m}));
-    REQUIRE(back.has_value());
-    Message in = back->at(0);
-    if (old.contains(in.from)) in.fetches = false;
-    if (old.contains(in.to)) CHECK(!in.snapshot.apart);
+    auto decoded = decode_batch(encode_batch({m}));
+    REQUIRE(decoded.has_value());
+    Message in = decoded->at(0);
+    if (legacy.contains(in.from)) in.supports_chunks = false;
+    if (legacy.contains(in.to)) CHECK(!in.snapshot.is_chunked);
     in.address = address(in.from);
-    if (cut.contains(m.from) || cut.contains(m.to) || lose(m)) return true;
+    if (isolated.contains(m.from) || isolated.contains(m.to) || should_drop(m)) return true;
     auto it = servers.find(m.to);
     if (it == servers.end() || !it->second.replica) return true;
     it->second.replica->receive(now, in);
     return true;
   }
   // One piece at a time, as long as there is a way.
-  void fetch(Id id, Member& s) {
-    if (!s.replica || !s.fetching || s.replica->incoming() != s.fetching || s.fetching->complete) return;
-    const auto& from = at(s.fetching->from).replica;
-    if (!from || cut.contains(id) || cut.contains(s.fetching->from)) return;
-    const auto state = from->state_at(s.fetching->snapshot.index);
-    if (!state) return s.replica->drop_incoming();
-    if (s.fetching->next < state->pieces()) {
-      CHECK(s.fetching->add(*state->read(s.fetching->next)).has_value());
-      ++pieces;
+  void download_chunk(Id id, Member& s) {
+    if (!s.replica || !s.download || s.replica->download() != s.download || s.download->complete) return;
+    const auto& from = at(s.download->from).replica;
+    if (!from || isolated.contains(id) || isolated.contains(s.download->from)) return;
+    const auto state = from->snapshot_file_at(s.download->snapshot.index);
+    if (!state) return s.replica->cancel_download();
+    if (s.download->next_chunk < state->chunk_count()) {
+      CHECK(s.download->add_chunk(*state->read(s.download->next_chunk)).has_value());
+      ++chunks_downloaded;
     } else {
-      CHECK(s.fetching->finish().has_value());
-      s.fetching->complete = true;
+      CHECK(s.download->finish().has_value());
+      s.download->complete = true;
     }
   }
   void step() {
-    for (auto& [id, s] : servers) fetch(id, s);
+    for (auto& [id, s] : servers) download_chunk(id, s);
     for (auto& [id, s] : servers) {
-      while (s.replica && !s.disk.late.empty() && !stalled.contains(id)) {
-        auto write = std::move(s.disk.late.front());
-        s.disk.late.pop_front();
+      while (s.replica && !s.disk.pending.empty() && !stalled.contains(id)) {
+        auto write = std::move(s.disk.pending.front());
+        s.disk.pending.pop_front();
         write();
       }
     }
@@ -124,8 +126,8 @@ struct Group {
     }
     for (auto& [id, s] : servers) {
       if (!s.replica) continue;
-      REQUIRE_MESSAGE(!s.replica->failed(), s.replica->failure());
-      if (s.replica->leader()) leaders.insert({s.replica->term(), id});
+      REQUIRE_MESSAGE(!s.replica->has_failed(), s.replica->failure());
+      if (s.replica->is_leader()) leaders.insert({s.replica->term(), id});
     }
     std::set<Term> terms;
     for (const auto& [term, id] : leaders)
@@ -149,31 +151,31 @@ struct Group {
     Id found = 0;
     Term best = 0;
     for (auto& [id, s] : servers)
-      if (s.replica && !cut.contains(id) && s.replica->leader() && s.replica->term() > best)
+      if (s.replica && !isolated.contains(id) && s.replica->is_leader() && s.replica->term() > best)
         found = id, best = s.replica->term();
     return found;
   }
-  void settle() {
-    wait([&] { return leader() && (*this)[leader()].ready(); });
+  void wait_for_leader() {
+    wait([&] { return leader() && (*this)[leader()].is_ready(); });
   }
-  Result<Index> write(const std::string& word) {
+  Result<Index> write(const std::string& command) {
     for (int i = 0; i < 20; ++i) {
-      settle();
+      wait_for_leader();
       std::optional<Result<Index>> done;
-      (*this)[leader()].propose(now, word, [&](Result<Index> r) { done = r; });
+      (*this)[leader()].propose(now, command, [&](Result<Index> r) { done = r; });
       wait([&] { return done.has_value(); });
-      if (*done || word == "no") return *done;
+      if (*done || command == "no") return *done;
     }
     return fail(Code::kTimeout, "no leader took the write");
   }
-  void agree(const std::set<Id>& ids) {
-    settle();
+  void wait_for_agreement(const std::set<Id>& ids) {
+    wait_for_leader();
     wait([&] {
       return leader() && std::ranges::all_of(ids, [&](Id id) {
                return (*this)[id].applied() == (*this)[leader()].last_index();
              });
     });
-    for (const Id id : ids) CHECK(at(id).machine.words == at(*ids.begin()).machine.words);
+    for (const Id id : ids) CHECK(at(id).machine.commands == at(*ids.begin()).machine.commands);
   }
 };
 

@@ -9,35 +9,35 @@
 
 namespace panal::raft::test {
 
-struct MemoryState final : StoredState {
-  std::vector<std::string> all;
-  size_t pieces() const override { return all.size(); }
+struct MemorySnapshotFile final : SnapshotFile {
+  std::vector<std::string> chunks;
+  size_t chunk_count() const override { return chunks.size(); }
   uint64_t bytes() const override { return 1; }
-  Result<std::string> read(size_t piece) const override { return all.at(piece); }
+  Result<std::string> read(size_t chunk) const override { return chunks.at(chunk); }
 };
-struct MemoryWriter final : StateWriter {
-  std::shared_ptr<MemoryState> state = std::make_shared<MemoryState>();
-  Result<> add(const std::string& piece) override {
-    state->all.push_back(piece);
+struct MemoryWriter final : SnapshotWriter {
+  std::shared_ptr<MemorySnapshotFile> state = std::make_shared<MemorySnapshotFile>();
+  Result<> add_chunk(const std::string& chunk) override {
+    state->chunks.push_back(chunk);
     return {};
   }
-  Result<std::shared_ptr<const StoredState>> finish() override { return state; }
+  Result<std::shared_ptr<const SnapshotFile>> finish() override { return state; }
 };
 
 struct MemoryDisk final : Disk {
-  Persistent stable;
-  std::deque<std::function<void()>> late;  // appends that are not durable yet, and work aside
+  PersistentState stable;
+  std::deque<std::function<void()>> pending;  // appends that are not durable yet, and work aside
   size_t snapshots = 0;
   bool full = false;  // takes no vote and no snapshot
 
-  Result<Persistent> load() override {
-    if (stable.snapshot && !stable.snapshot->state) keep(*stable.snapshot);
+  Result<PersistentState> load() override {
+    if (stable.snapshot && !stable.snapshot->file) attach_file(*stable.snapshot);
     return stable;
   }
-  static void keep(Snapshot& whole) {
+  static void attach_file(Snapshot& snapshot) {
     MemoryWriter file;
-    (void)file.add(whole.data);
-    whole.state = file.state;
+    (void)file.add_chunk(snapshot.data);
+    snapshot.file = file.state;
   }
   Result<> save_vote(Term term, Id vote) override {
     if (full) return fail(Code::kInternal, "no space left on device");
@@ -53,37 +53,37 @@ struct MemoryDisk final : Disk {
     stable.entries.resize(from - stable.log_start);
     stable.entries.insert(stable.entries.end(), entries.begin(), entries.end());
   }
-  void append(Index from, std::vector<Entry> entries, When when,
+  void append(Index from, std::vector<Entry> entries, WriteMode when,
               std::function<void(Result<>)> done) override {
-    if (when == When::kNow) {
+    if (when == WriteMode::kSync) {
       write(from, entries);
       return done({});
     }
-    late.push_back([this, from, entries = std::move(entries), done = std::move(done)] {
+    pending.push_back([this, from, entries = std::move(entries), done = std::move(done)] {
       write(from, entries);
       done({});
     });
   }
-  void aside(std::function<void()> work, std::function<void()> done) override {
-    late.push_back([work = std::move(work), done = std::move(done)] {
+  void run_in_background(std::function<void()> work, std::function<void()> done) override {
+    pending.push_back([work = std::move(work), done = std::move(done)] {
       work();
       done();
     });
   }
-  std::shared_ptr<StateWriter> write_state(const Snapshot&) override {
+  std::shared_ptr<SnapshotWriter> write_state(const Snapshot&) override {
     return std::make_shared<MemoryWriter>();
   }
-  Result<std::shared_ptr<const StoredState>> save_snapshot(const Snapshot& s, bool reset) override {
+  Result<std::shared_ptr<const SnapshotFile>> save_snapshot(const Snapshot& s, bool reset) override {
     if (full) return fail(Code::kInternal, "no space left on device");
     ++snapshots;
     stable.snapshot = s;
-    if (!s.state) keep(*stable.snapshot);
+    if (!s.file) attach_file(*stable.snapshot);
     if (reset) {
       stable.entries.clear();
       stable.log_start = s.index + 1;
-      late.clear();
+      pending.clear();
     }
-    return stable.snapshot->state;
+    return stable.snapshot->file;
   }
   void drop_prefix(Index index) override {
     const auto n = static_cast<long>(std::min<size_t>(stable.entries.size(), index + 1 - stable.log_start));
@@ -92,44 +92,46 @@ struct MemoryDisk final : Disk {
   }
 };
 
-struct Words final : StateMachine {
-  std::vector<std::string> words;
+struct ListStateMachine final : StateMachine {
+  std::vector<std::string> commands;
   Result<> apply(Index, const std::string& command) override {
     if (command == "no") return fail(Code::kInvalid, "refused");
-    words.push_back(command);
+    commands.push_back(command);
     return {};
   }
-  struct Copy final : Frozen {  // a piece for each hundred words
-    std::vector<std::string> words;
+  struct Source final : SnapshotSource {  // a piece for each hundred words
+    std::vector<std::string> commands;
     size_t at = 0;
-    std::function<std::string()> next() override {
-      if (at > 0 && at >= words.size()) return nullptr;
-      std::string piece;
+    std::function<std::string()> next_chunk() override {
+      if (at > 0 && at >= commands.size()) return nullptr;
+      std::string chunk;
       for (const size_t end = at + 100; at < end; ++at)
-        if (at < words.size()) piece += words[at] + "\n";
-      return [piece] { return piece; };
+        if (at < commands.size()) chunk += commands[at] + "\n";
+      return [chunk] { return chunk; };
     }
   };
-  std::unique_ptr<Frozen> freeze() override {
-    auto copy = std::make_unique<Copy>();
-    copy->words = words;
+  std::unique_ptr<SnapshotSource> begin_snapshot() override {
+    auto copy = std::make_unique<Source>();
+    copy->commands = commands;
     return copy;
   }
-  struct List final : Built {
-    std::vector<std::string> words;
-    Result<> add(const std::string& data) override {
+  struct Builder final : SnapshotBuilder {
+    std::vector<std::string> commands;
+    Result<> add_chunk(const std::string& data) override {
       for (size_t at = 0, end; (end = data.find('\n', at)) != std::string::npos; at = end + 1)
-        words.push_back(data.substr(at, end - at));
+        commands.push_back(data.substr(at, end - at));
       return {};
     }
-    std::string whole() const override {
+    std::string serialize() const override {
       std::string out;
-      for (const auto& w : words) out += w + "\n";
+      for (const auto& w : commands) out += w + "\n";
       return out;
     }
   };
-  std::shared_ptr<Built> build() override { return std::make_shared<List>(); }
-  void exchange(Built& built) override { std::swap(words, static_cast<List&>(built).words); }
+  std::shared_ptr<SnapshotBuilder> make_snapshot_builder() override { return std::make_shared<Builder>(); }
+  void install_snapshot(SnapshotBuilder& builder) override {
+    std::swap(commands, static_cast<Builder&>(builder).commands);
+  }
 };
 
 }  // namespace panal::raft::test

@@ -8,71 +8,71 @@ using namespace test;
 
 TEST_CASE("one manager alone: leads at once, acknowledges what is durable") {
   Group g;
-  g.form(1);
+  g.bootstrap(1);
   CHECK(g.write("a").has_value());
-  CHECK(g.at(1).machine.words == std::vector<std::string>{"a"});
-  const auto refused = g.write("no");
-  REQUIRE(!refused.has_value());
-  CHECK(refused.error().message == "refused");
+  CHECK(g.at(1).machine.commands == std::vector<std::string>{"a"});
+  const auto rejected = g.write("no");
+  REQUIRE(!rejected.has_value());
+  CHECK(rejected.error().message == "refused");
   const Term term = g[1].term();
   g.crash(1);
   g.boot(1);
-  g.settle();
+  g.wait_for_leader();
   CHECK(g[1].term() > term);
-  CHECK(g.at(1).machine.words == std::vector<std::string>{"a"});
+  CHECK(g.at(1).machine.commands == std::vector<std::string>{"a"});
 }
 
 TEST_CASE("three managers elect, write, and lose no acknowledged write with their leader") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   for (int i = 0; i < 20; ++i) CHECK(g.write("w" + std::to_string(i)).has_value());
   const Id first = g.leader();
-  const size_t written = g.at(first).machine.words.size();
+  const size_t written = g.at(first).machine.commands.size();
   g.crash(first);
   CHECK(g.write("after").has_value());
   CHECK(g.leader() != first);
   g.boot(first);
-  g.agree({1, 2, 3});
-  CHECK(g.at(first).machine.words.size() == written + 1);
+  g.wait_for_agreement({1, 2, 3});
+  CHECK(g.at(first).machine.commands.size() == written + 1);
 }
 
 TEST_CASE("a minority writes nothing and forgets what it tried") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   (void)g.write("a");
   const Id old = g.leader();
-  g.cut.insert(old);
+  g.isolated.insert(old);
   std::optional<Result<Index>> done;
   g[old].propose(g.now, "lost", [&](Result<Index> r) { done = r; });
   CHECK(g.write("b").has_value());
   g.wait([&] { return done.has_value(); });
   CHECK(!done->has_value());
-  g.cut.clear();
-  g.agree({1, 2, 3});
-  CHECK(g.at(old).machine.words == std::vector<std::string>{"a", "b"});
+  g.isolated.clear();
+  g.wait_for_agreement({1, 2, 3});
+  CHECK(g.at(old).machine.commands == std::vector<std::string>{"a", "b"});
 }
 
 TEST_CASE("a configuration that is none, from a peer or the disk, is not taken and breaks nothing") {
-  const std::string word(7, '\0');
-  const std::string one = std::string("\x01\x01") + word + std::string("\x07\0\0\0\0\0\0\0", 8);
+  const std::string text(7, '\0');
+  const std::string one = std::string("\x01\x01") + text + std::string("\x07\0\0\0\0\0\0\0", 8);
   std::vector<std::string> bad = {"",
                                   "x",
                                   "\x01",
-                                  std::string("\x01\xff") + word,
+                                  std::string("\x01\xff") + text,
                                   one,
                                   one + "address",
                                   one + std::string("address\0", 8),
                                   one + std::string("address\0\x09", 9)};
-  std::string twice = std::string("\x01\x02") + word;
+  std::string twice = std::string("\x01\x02") + text;
   for (const char* address : {"a", "b"})
     twice += std::string("\x07\0\0\0\0\0\0\0", 8) + address + std::string("\0\x01", 2);
   bad.push_back(twice);
   for (const auto& data : bad) {
     Group g;
-    g.form(3);
+    g.bootstrap(3);
     (void)g.write("a");
     const Id leader = g.leader(), follower = leader == 1 ? 2 : 1;
-    g.agree({1, 2, 3});
+    g.wait_for_agreement({1, 2, 3});
     const Index last = g[follower].last_index();
     Message m{.type = MessageType::kAppend,
               .from = leader,
@@ -86,7 +86,7 @@ TEST_CASE("a configuration that is none, from a peer or the disk, is not taken a
     g[follower].receive(g.now, m);
     CHECK(g[follower].last_index() == last);
     (void)g.write("b");
-    g.agree({1, 2, 3});
+    g.wait_for_agreement({1, 2, 3});
     g.crash(follower);
     auto& stable = g.at(follower).disk.stable;
     stable.entries.push_back({stable.term, EntryType::kChange, data});
@@ -97,9 +97,9 @@ TEST_CASE("a configuration that is none, from a peer or the disk, is not taken a
 
 TEST_CASE("a snapshot whose configuration names a server twice is not taken") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   (void)g.write("a");
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   const Id leader = g.leader(), follower = leader == 1 ? 2 : 1;
   Message m{.type = MessageType::kInstall,
             .from = leader,
@@ -112,38 +112,38 @@ TEST_CASE("a snapshot whose configuration names a server twice is not taken") {
                 1,
                 "x\n"};
   g[follower].receive(g.now, m);
-  CHECK(!g[follower].failed());
-  CHECK(g.at(follower).machine.words == std::vector<std::string>{"a"});
+  CHECK(!g[follower].has_failed());
+  CHECK(g.at(follower).machine.commands == std::vector<std::string>{"a"});
   (void)g.write("b");
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
 }
 
 TEST_CASE("a replica that stops tells whoever waits, and takes part no more") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id first = g.leader();
   std::optional<Result<Index>> waiting, late, change;
-  g.lose = [](const Message&) { return true; };
+  g.should_drop = [](const Message&) { return true; };
   g[first].propose(g.now, "a", [&](Result<Index> r) { waiting = r; });
   CHECK(!waiting.has_value());
   g[first].stop();
   REQUIRE(waiting.has_value());
   CHECK(!waiting->has_value());
-  CHECK(!g[first].leader());
+  CHECK(!g[first].is_leader());
   g[first].propose(g.now, "b", [&](Result<Index> r) { late = r; });
   g[first].change(g.now, {9, address(9), Role::kStandby}, false, [&](Result<Index> r) { change = r; });
   REQUIRE(late.has_value());
   CHECK(!late->has_value());
   REQUIRE(change.has_value());
   CHECK(!change->has_value());
-  g.lose = [](const Message&) { return false; };
+  g.should_drop = [](const Message&) { return false; };
   g.crash(first);
   CHECK(g.write("c").has_value());
 }
 
 TEST_CASE("a write to a follower is refused, not lost") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id follower = g.leader() == 1 ? 2 : 1;
   std::optional<Result<Index>> done;
   g[follower].propose(g.now, "x", [&](Result<Index> r) { done = r; });
@@ -155,48 +155,48 @@ TEST_CASE("a write to a follower is refused, not lost") {
 TEST_CASE("a manager that missed entries catches up though answers to the leader get lost") {
   for (const int kind : {0, 1, 2}) {
     Group g;
-    g.form(3);
+    g.bootstrap(3);
     (void)g.write("a");
     const Id behind = g.leader() == 3 ? 2 : 3;
-    g.cut.insert(behind);
+    g.isolated.insert(behind);
     for (int i = 0; i < 30; ++i) (void)g.write("b");
-    g.cut.clear();
+    g.isolated.clear();
     // The first answers of the one that lags never arrive, or the first appends to it.
-    int left = 12;
-    g.lose = [&](const Message& m) {
+    int drops_left = 12;
+    g.should_drop = [&](const Message& m) {
       const bool hit = kind == 0   ? m.from == behind && m.type == MessageType::kAppendResult
                        : kind == 1 ? m.to == behind && m.type == MessageType::kAppend
                                    : m.from == behind || m.to == behind;
-      return hit && left-- > 0;
+      return hit && drops_left-- > 0;
     };
     (void)g.write("c"), (void)g.write("d");
-    g.agree({1, 2, 3});
+    g.wait_for_agreement({1, 2, 3});
   }
 }
 
 TEST_CASE("a new leader that keeps writing brings a lagging manager along") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id first = g.leader();
   const Id behind = first == 3 ? 2 : 3;
-  g.cut.insert(behind);
+  g.isolated.insert(behind);
   for (int i = 0; i < 10; ++i) (void)g.write("a");
   g.crash(first);
-  g.cut.clear();
+  g.isolated.clear();
   g.boot(first);
   // The one that lags answers the new leader's first appends into the void.
-  std::set<Term> heard;
-  int left = 6;
-  g.lose = [&](const Message& m) {
-    return m.from == behind && m.type == MessageType::kAppendResult && m.rejected != 0 && left-- > 0;
+  std::set<Term> seen_terms;
+  int drops_left = 6;
+  g.should_drop = [&](const Message& m) {
+    return m.from == behind && m.type == MessageType::kAppendResult && m.rejected != 0 && drops_left-- > 0;
   };
   for (int i = 0; i < 5; ++i) (void)g.write("b");
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
 }
 
 TEST_CASE("a follower that lags too far gets the snapshot, and a restart finds it") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id behind = g.leader() == 3 ? 2 : 3;
   g.crash(behind);
   for (size_t i = 0; i < Retention{}.snapshot_every + 200; ++i) {
@@ -208,31 +208,31 @@ TEST_CASE("a follower that lags too far gets the snapshot, and a restart finds i
   CHECK(g.at(g.leader()).disk.snapshots > 0);
   CHECK(g[g.leader()].entry(1) == nullptr);
   g.boot(behind);
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   CHECK(g.at(behind).disk.stable.snapshot.has_value());
-  CHECK(g.at(behind).machine.words.size() == Retention{}.snapshot_every + 201);
+  CHECK(g.at(behind).machine.commands.size() == Retention{}.snapshot_every + 201);
   for (const Id id : {1, 2, 3}) g.crash(id);
   for (const Id id : {1, 2, 3}) g.boot(id);
   (void)g.write("again");
-  g.agree({1, 2, 3});
-  CHECK(g.at(behind).machine.words.back() == "again");
-  CHECK(g.at(behind).machine.words.size() == Retention{}.snapshot_every + 202);
+  g.wait_for_agreement({1, 2, 3});
+  CHECK(g.at(behind).machine.commands.back() == "again");
+  CHECK(g.at(behind).machine.commands.size() == Retention{}.snapshot_every + 202);
 }
 
 TEST_CASE("entries from the log's beginning that come late change nothing behind a snapshot") {
   Group g;
   std::vector<Message> early;  // with entries, from the very first on
-  g.lose = [&](const Message& m) {
+  g.should_drop = [&](const Message& m) {
     if (m.type == MessageType::kAppend && m.prev_index == 0 && !m.entries.empty()) early.push_back(m);
     return false;
   };
-  g.form(3);
+  g.bootstrap(3);
   for (size_t i = 0; i < Retention{}.snapshot_every + 300; ++i) {
     g[g.leader()].propose(g.now, "w" + std::to_string(i), [](Result<Index>) {});
     if (i % 100 == 99) g.tick();
   }
   (void)g.write("last");
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   REQUIRE(!early.empty());
   for (auto m : early) {
     REQUIRE(g[m.to].entry(1) == nullptr);  // its snapshot has cut it off
@@ -243,13 +243,13 @@ TEST_CASE("entries from the log's beginning that come late change nothing behind
     CHECK(g[m.to].last_index() == last);
   }
   (void)g.write("after");
-  g.agree({1, 2, 3});
-  for (const Id id : {1, 2, 3}) CHECK(g.at(id).machine.words.size() == Retention{}.snapshot_every + 302);
+  g.wait_for_agreement({1, 2, 3});
+  for (const Id id : {1, 2, 3}) CHECK(g.at(id).machine.commands.size() == Retention{}.snapshot_every + 302);
 }
 
 TEST_CASE("a crash between a received snapshot and the emptied log is repaired at start") {
   Group g;
-  g.form(1);
+  g.bootstrap(1);
   for (int i = 0; i < 5; ++i) (void)g.write("a");
   g.crash(1);
   auto& p = g.at(1).disk.stable;
@@ -257,21 +257,21 @@ TEST_CASE("a crash between a received snapshot and the emptied log is repaired a
   p.snapshot = Snapshot{100, 3, {{1, address(1), Role::kVoter}}, 1, "x\ny\n"};
   p.term = std::max<Term>(p.term, 3);
   g.boot(1);
-  g.settle();
-  CHECK(g.at(1).machine.words == std::vector<std::string>{"x", "y"});
+  g.wait_for_leader();
+  CHECK(g.at(1).machine.commands == std::vector<std::string>{"x", "y"});
   CHECK(g.write("z").value() > 100);
 }
 
-static void leave_traces_on_the_stack() {
-  volatile char traces[4096];
-  for (size_t i = 0; i < sizeof traces; ++i) traces[i] = 7;
+static void dirty_the_stack() {
+  volatile char junk[4096];
+  for (size_t i = 0; i < sizeof junk; ++i) junk[i] = 7;
 }
 
 TEST_CASE("who refuses a leader of an earlier term claims nothing that its log does not hold") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   (void)g.write("a");
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   const Id leader = g.leader(), follower = leader == 1 ? 2 : 1;
   const Term term = g[follower].term();
   Message append{.type = MessageType::kAppend,
@@ -286,18 +286,18 @@ TEST_CASE("who refuses a leader of an earlier term claims nothing that its log d
   from_the_start.prev_index = from_the_start.prev_term = 0;
   install.type = MessageType::kInstall, install.snapshot = {2, 1, g[leader].configuration(), 1, "a\n"};
   for (const auto& m : {append, from_the_start, install}) {
-    g.wire.clear();
-    leave_traces_on_the_stack();
+    g.in_flight.clear();
+    dirty_the_stack();
     g[follower].receive(g.now, m);
-    REQUIRE(g.wire.size() == 1);
-    CHECK(g.wire[0].term == term);
-    CHECK(g.wire[0].last_index == (g.wire[0].rejected ? g[follower].last_index() : 0));
+    REQUIRE(g.in_flight.size() == 1);
+    CHECK(g.in_flight[0].term == term);
+    CHECK(g.in_flight[0].last_index == (g.in_flight[0].rejected ? g[follower].last_index() : 0));
   }
 }
 
 TEST_CASE("members come as standbys, vote when promoted, and leave") {
   Group g;
-  g.form(1);
+  g.bootstrap(1);
   (void)g.write("a");
   g.add(2, Role::kStandby);
   CHECK(g[1].configuration().size() == 2);
@@ -305,7 +305,7 @@ TEST_CASE("members come as standbys, vote when promoted, and leave") {
   CHECK(g.write("b").has_value());  // a standby is not needed for a majority
   g.boot(2);
   g.add(2, Role::kVoter), g.add(3, Role::kStandby), g.add(3, Role::kVoter);
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   const Id l = g.leader();
   const Id leaves = l == 2 ? 3 : 2;
   std::optional<Result<Index>> done;
@@ -323,7 +323,7 @@ TEST_CASE("members come as standbys, vote when promoted, and leave") {
 
 TEST_CASE("adding a manager that votes already takes no vote away") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id l = g.leader();
   const Configuration before = g[l].configuration();
   std::optional<Result<Index>> done;
@@ -336,7 +336,7 @@ TEST_CASE("adding a manager that votes already takes no vote away") {
 
 TEST_CASE("a leader that removes itself hands over") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   (void)g.write("a");
   const Id l = g.leader();
   std::optional<Result<Index>> done;
@@ -349,7 +349,7 @@ TEST_CASE("a leader that removes itself hands over") {
 
 TEST_CASE("two changes of membership at once: the second is told to wait") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   g.boot(4), g.boot(5);
   const Id l = g.leader();
   std::optional<Result<Index>> one, two;
@@ -364,10 +364,10 @@ TEST_CASE("two changes of membership at once: the second is told to wait") {
 
 TEST_CASE("a change of membership in the middle of a batch lands under its own index") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id l = g.leader();
   const Id behind = l == 3 ? 2 : 3;
-  g.cut.insert(behind);
+  g.isolated.insert(behind);
   g.boot(4);
   for (int i = 0; i < 5; ++i) (void)g.write("a");
   std::optional<Result<Index>> done;
@@ -375,8 +375,8 @@ TEST_CASE("a change of membership in the middle of a batch lands under its own i
   g.wait([&] { return done.has_value(); });
   REQUIRE(done->has_value());
   for (int i = 0; i < 5; ++i) (void)g.write("b");
-  g.cut.clear();
-  g.agree({1, 2, 3, 4});
+  g.isolated.clear();
+  g.wait_for_agreement({1, 2, 3, 4});
   CHECK(g[behind].configuration() == g[l].configuration());
   // The one that got it in a batch can lead and change the group again.
   const Id other = 6 - l - behind;
@@ -384,7 +384,7 @@ TEST_CASE("a change of membership in the middle of a batch lands under its own i
   g.boot(behind);
   g.wait([&] { return g[behind].applied() == g[g.leader()].last_index(); });
   g[g.leader()].transfer(g.now, behind);
-  g.wait([&] { return g.leader() == behind && g[behind].ready(); }, 500);
+  g.wait([&] { return g.leader() == behind && g[behind].is_ready(); }, 500);
   done.reset();
   g[behind].change(g.now, {4, address(4), Role::kVoter}, false, [&](Result<Index> r) { done = r; });
   g.wait([&] { return done.has_value(); });
@@ -395,55 +395,55 @@ TEST_CASE("a change of membership in the middle of a batch lands under its own i
 
 TEST_CASE("force-new-cluster keeps what the log holds and leads alone") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   for (int i = 0; i < 5; ++i) (void)g.write("a" + std::to_string(i));
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   const Id survivor = g.leader() == 1 ? 2 : 1;
   for (const Id id : {1, 2, 3}) g.crash(id);
   g.build(survivor);
   REQUIRE(g[survivor].start_alone(g.now, "192.0.2.77:2377").has_value());
-  g.wait([&] { return g[survivor].ready(); });
-  CHECK(g.at(survivor).machine.words.size() == 5);
+  g.wait([&] { return g[survivor].is_ready(); });
+  CHECK(g.at(survivor).machine.commands.size() == 5);
   CHECK(g[survivor].configuration() == Configuration{{survivor, "192.0.2.77:2377", Role::kVoter}});
   CHECK(g.write("b").has_value());
   g.add(9, Role::kStandby), g.add(9, Role::kVoter);
-  g.agree({survivor, 9});
+  g.wait_for_agreement({survivor, 9});
   MemoryDisk empty;
-  Words machine;
-  Replica fresh(make_libraft_core({1, address(1), 1, 1000, 100}), 1, empty, machine, [](Message) {});
-  CHECK(!fresh.start_alone(0, address(1)).has_value());
+  ListStateMachine machine;
+  Replica inserted(make_libraft_core({1, address(1), 1, 1000, 100}), 1, empty, machine, [](Message) {});
+  CHECK(!inserted.start_alone(0, address(1)).has_value());
 }
 
 TEST_CASE("large writes travel in several messages") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id behind = g.leader() == 3 ? 2 : 3;
-  g.cut.insert(behind);
+  g.isolated.insert(behind);
   for (int i = 0; i < 12; ++i) (void)g.write(std::string(300'000, static_cast<char>('a' + i)));
-  g.cut.clear();
+  g.isolated.clear();
   size_t largest = 0;
-  g.lose = [&](const Message& m) {
+  g.should_drop = [&](const Message& m) {
     size_t bytes = 0;
     for (const auto& e : m.entries) bytes += e.data.size();
     largest = std::max(largest, bytes);
     return false;
   };
-  g.agree({1, 2, 3});
+  g.wait_for_agreement({1, 2, 3});
   CHECK(largest > 0);
   CHECK(largest <= Replica::kMaxMessageBytes);
 }
 
 TEST_CASE("storms of crashes, cuts and losses: acknowledged writes stand, all agree in the end") {
-  for (uint64_t seed = 1; seed <= storm_seeds(); ++seed) {
+  for (uint64_t seed = 1; seed <= fuzz_seed_count(); ++seed) {
     CAPTURE(seed);
-    std::mt19937_64 dice(seed);
+    std::mt19937_64 rng(seed);
     Group g;
-    g.form(3);
+    g.bootstrap(3);
     std::vector<std::string> acknowledged;
-    g.lose = [&](const Message&) { return dice() % 10 == 0; };
+    g.should_drop = [&](const Message&) { return rng() % 10 == 0; };
     for (int round = 0; round < 120; ++round) {
-      const Id id = 1 + dice() % 3;
-      switch (dice() % 8) {
+      const Id id = 1 + rng() % 3;
+      switch (rng() % 8) {
         case 0:
           if (g.at(id).replica) g.crash(id);
           break;
@@ -452,33 +452,33 @@ TEST_CASE("storms of crashes, cuts and losses: acknowledged writes stand, all ag
           if (!g.at(id).replica) g.boot(id);
           break;
         case 3:
-          g.cut.insert(id);
+          g.isolated.insert(id);
           break;
         case 4:
-          g.cut.clear();
+          g.isolated.clear();
           break;
         default:
           break;
       }
-      const std::string word = std::to_string(round);
-      for (auto& [who, s] : g.servers)
-        if (s.replica && s.replica->leader())
-          s.replica->propose(g.now, word + "@" + std::to_string(who),
-                             [&acknowledged, word, who](Result<Index> r) {
-                               if (r) acknowledged.push_back(word + "@" + std::to_string(who));
+      const std::string text = std::to_string(round);
+      for (auto& [server_id, s] : g.servers)
+        if (s.replica && s.replica->is_leader())
+          s.replica->propose(g.now, text + "@" + std::to_string(server_id),
+                             [&acknowledged, text, server_id](Result<Index> r) {
+                               if (r) acknowledged.push_back(text + "@" + std::to_string(server_id));
                              });
-      for (uint64_t i = dice() % 40; i > 0; --i) g.tick();
+      for (uint64_t i = rng() % 40; i > 0; --i) g.tick();
     }
-    g.lose = [](const Message&) { return false; };
-    g.cut.clear();
+    g.should_drop = [](const Message&) { return false; };
+    g.isolated.clear();
     for (const Id id : {1, 2, 3})
       if (!g.at(id).replica) g.boot(id);
     (void)g.write("end");
-    g.agree({1, 2, 3});
-    const auto& words = g.at(1).machine.words;
-    const std::set<std::string> have(words.begin(), words.end());
-    CHECK(have.size() == words.size());
-    for (const auto& w : acknowledged) CHECK_MESSAGE(have.contains(w), w);
+    g.wait_for_agreement({1, 2, 3});
+    const auto& commands = g.at(1).machine.commands;
+    const std::set<std::string> applied(commands.begin(), commands.end());
+    CHECK(applied.size() == commands.size());
+    for (const auto& w : acknowledged) CHECK_MESSAGE(applied.contains(w), w);
     for (auto& [id, s] : g.servers) s.replica.reset();
   }
 }

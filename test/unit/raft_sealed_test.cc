@@ -32,12 +32,12 @@ struct Machine {
     REQUIRE_MESSAGE(p.has_value(), p.error().message);
     std::string out;
     for (const auto& e : p->entries) out += e.data + " ";
-    for (size_t i = 0; p->snapshot && i < p->snapshot->state->pieces(); ++i)
-      out += p->snapshot->state->read(i).value_or("damaged");
+    for (size_t i = 0; p->snapshot && i < p->snapshot->file->chunk_count(); ++i)
+      out += p->snapshot->file->read(i).value_or("damaged");
     return out;
   }
-  void write(Index from, const std::string& word) {
-    disk->append(from, {{1, EntryType::kCommand, word}}, raft::Disk::When::kLater,
+  void write(Index from, const std::string& text) {
+    disk->append(from, {{1, EntryType::kCommand, text}}, raft::Disk::WriteMode::kAsync,
                  [](Result<> r) { CHECK(r.has_value()); });
     loop.run();
   }
@@ -50,7 +50,9 @@ struct Machine {
       out += files->read("/swarm/raft/" + name, 1 << 20).value();
     return out;
   }
-  bool tells(const std::string& word) const { return all_files().find(word) != std::string::npos; }
+  bool contains_plaintext(const std::string& text) const {
+    return all_files().find(text) != std::string::npos;
+  }
 };
 
 }  // namespace
@@ -61,11 +63,11 @@ TEST_CASE("no word of the sealed log and its snapshot can be read, and all is th
   m.write(1, "secret-one");
   m.take_snapshot(1, "secret-state");
   m.write(2, "secret-two");
-  CHECK(!m.tells("secret"));
+  CHECK(!m.contains_plaintext("secret"));
   CHECK(m.start(true) == "secret-one secret-two secret-state");
   m.write(3, "secret-three");
   CHECK(m.start(true) == "secret-one secret-two secret-three secret-state");
-  CHECK(!m.tells("secret"));
+  CHECK(!m.contains_plaintext("secret"));
 }
 
 TEST_CASE("the first start takes over what releases up to 0.4.0 have written, and leaves nothing plain") {
@@ -74,18 +76,18 @@ TEST_CASE("the first start takes over what releases up to 0.4.0 have written, an
   m.write(1, "secret-one");
   m.take_snapshot(1, "secret-state");
   m.write(2, "secret-two");
-  CHECK(m.tells("secret"));
+  CHECK(m.contains_plaintext("secret"));
   CHECK(m.start(true) == "secret-one secret-two secret-state");
-  CHECK(!m.tells("secret"));
+  CHECK(!m.contains_plaintext("secret"));
   CHECK(m.start(true) == "secret-one secret-two secret-state");
 }
 
 TEST_CASE("a snapshot up to 0.3.0, in one record, is sealed as well") {
   Machine m;
-  const std::string old = frame(raft::encode_snapshot({7, 1, {}, 0, "secret-state"}));
+  const std::string old = encode_record(raft::encode_snapshot({7, 1, {}, 0, "secret-state"}));
   REQUIRE((*m.files->create("/swarm/raft/snapshot"))->write(old));
   CHECK(m.start(true) == "secret-state");
-  CHECK(!m.tells("secret"));
+  CHECK(!m.contains_plaintext("secret"));
   CHECK(m.start(true) == "secret-state");
 }
 
@@ -95,12 +97,12 @@ TEST_CASE("a full disk does not keep a released log from being read") {
   m.write(1, "one");
   m.take_snapshot(1, std::string(5000, 's'));
   m.write(2, "two");
-  m.files->room = 1000;
+  m.files->free_bytes = 1000;
   CHECK(m.start(true) == "one two " + std::string(5000, 's'));
-  CHECK(m.tells("sss"));
-  m.files->room.reset();
+  CHECK(m.contains_plaintext("sss"));
+  m.files->free_bytes.reset();
   m.start(true);
-  CHECK(!m.tells("sss"));
+  CHECK(!m.contains_plaintext("sss"));
 }
 
 TEST_CASE("another key seals all that lies there, and the one before is gone") {
@@ -109,8 +111,8 @@ TEST_CASE("another key seals all that lies there, and the one before is gone") {
   m.write(1, "one");
   m.take_snapshot(1, "state");
   m.write(2, "two");
-  const std::string before = m.vault->make_seal().value()->name();
-  REQUIRE(m.vault->lock_with("unlock key", 1));
+  const std::string before = m.vault->create_seal().value()->name();
+  REQUIRE(m.vault->set_unlock_key("unlock key", 1));
   CHECK(m.vault->find_seal(before));
   m.loop.run();
   CHECK(!m.vault->find_seal(before));
@@ -138,10 +140,10 @@ TEST_CASE("a changed bit in a sealed log is an error, also where its checksum wa
   const std::string path = "/swarm/raft/" + m.files->list("/swarm/raft").value().at(0);
   std::string file = m.files->read(path, 1 << 20).value();
   size_t at = 0;
-  const std::string name = unframe(file, at).value();
-  std::string body = unframe(file, at).value();
+  const std::string name = decode_record(file, at).value();
+  std::string body = decode_record(file, at).value();
   body.back() = static_cast<char>(body.back() ^ 1);
-  REQUIRE((*m.files->create(path))->write(frame(name) + frame(body)));
+  REQUIRE((*m.files->create(path))->write(encode_record(name) + encode_record(body)));
   CHECK(!open_raft_files(m.loop, m.files, "/swarm/raft", m.vault.get())->load().has_value());
 }
 

@@ -7,14 +7,14 @@ using namespace test;
 namespace {
 
 // Three managers that take snapshots often. One is down; its log ends where nobody's begins any more.
-struct Lagging : Group {
+struct LaggingGroup : Group {
   Id behind = 0;
   size_t written = 0;
 
-  explicit Lagging(std::set<Id> old_ones = {}) {
-    old = std::move(old_ones);
+  explicit LaggingGroup(std::set<Id> legacy_ids = {}) {
+    legacy = std::move(legacy_ids);
     retention = {200, 20};
-    form(3);
+    bootstrap(3);
     behind = leader() == 3 ? 2 : 3;
     crash(behind);
     write_some(3000);
@@ -28,64 +28,64 @@ struct Lagging : Group {
     CHECK(write("then").has_value());
     ++written;
   }
-  void all_have_it() {
-    agree({1, 2, 3});
-    CHECK(at(behind).machine.words.size() == written);
+  void check_all_caught_up() {
+    wait_for_agreement({1, 2, 3});
+    CHECK(at(behind).machine.commands.size() == written);
   }
 };
 
 }  // namespace
 
 TEST_CASE("a manager that lags too far fetches the state in pieces, while more is written") {
-  Lagging g;
+  LaggingGroup g;
   g.boot(g.behind);
-  g.wait([&] { return g.pieces > 3; });
+  g.wait([&] { return g.chunks_downloaded > 3; });
   g.write_some(1000);  // the leader takes new snapshots meanwhile
-  g.all_have_it();
-  CHECK(g.pieces >= 10);
-  CHECK(g.pieces < 45);  // once, not for each new snapshot
+  g.check_all_caught_up();
+  CHECK(g.chunks_downloaded >= 10);
+  CHECK(g.chunks_downloaded < 45);  // once, not for each new snapshot
 }
 
 TEST_CASE("a connection that breaks costs no piece that was fetched") {
-  Lagging g;
+  LaggingGroup g;
   g.boot(g.behind);
-  g.wait([&] { return g.pieces == 10; });
-  g.cut.insert(g.behind);
+  g.wait([&] { return g.chunks_downloaded == 10; });
+  g.isolated.insert(g.behind);
   g.write_some(1000);
-  g.cut.clear();
-  g.all_have_it();
-  CHECK(g.pieces < 45);
+  g.isolated.clear();
+  g.check_all_caught_up();
+  CHECK(g.chunks_downloaded < 45);
 }
 
 TEST_CASE("a new leader offers its own snapshot to who was fetching the old one's") {
-  Lagging g;
+  LaggingGroup g;
   g.boot(g.behind);
-  g.wait([&] { return g.pieces > 3; });
+  g.wait([&] { return g.chunks_downloaded > 3; });
   const Id first = g.leader();
   g[first].transfer(g.now, 6 - first - g.behind);
   g.wait([&] { return g.leader() != 0 && g.leader() != first; });
   g.crash(first);
   g.wait([&] { return g[g.behind].applied() > 3000; });
   g.boot(first);
-  g.all_have_it();
+  g.check_all_caught_up();
 }
 
 TEST_CASE("a manager up to 0.3.0 gets the state whole, and gives it whole") {
-  Lagging g({1, 2, 3});
+  LaggingGroup g({1, 2, 3});
   g.boot(g.behind);
-  g.all_have_it();
-  CHECK(g.pieces == 0);
+  g.check_all_caught_up();
+  CHECK(g.chunks_downloaded == 0);
 }
 
 TEST_CASE("a full disk puts off a snapshot, also one that was fetched, and nothing stops for good") {
-  Lagging g;
+  LaggingGroup g;
   for (const Id id : {1, 2, 3}) g.at(id).disk.full = true;
   g.boot(g.behind);
   g.write_some(500);
-  g.wait([&] { return !g[g.behind].trouble().empty(); });
-  CHECK(g.at(g.behind).machine.words.empty());
+  g.wait([&] { return !g[g.behind].write_error().empty(); });
+  CHECK(g.at(g.behind).machine.commands.empty());
   for (const Id id : {1, 2, 3}) g.at(id).disk.full = false;
-  g.all_have_it();
+  g.check_all_caught_up();
   const size_t before = g.at(g.leader()).disk.snapshots;
   g.write_some(500);
   CHECK(g.at(g.leader()).disk.snapshots > before);
@@ -93,25 +93,25 @@ TEST_CASE("a full disk puts off a snapshot, also one that was fetched, and nothi
 
 TEST_CASE("a vote that the disk does not take is told to nobody until it does") {
   Group g;
-  g.form(3);
+  g.bootstrap(3);
   const Id first = g.leader(), follower = first == 1 ? 2 : 1;
   g.at(follower).disk.full = true;
   g.crash(first);
   for (int i = 0; i < 500; ++i) g.tick();
   CHECK(g.leader() == 0);
-  CHECK(!g[follower].trouble().empty());
+  CHECK(!g[follower].write_error().empty());
   g.at(follower).disk.full = false;
   CHECK(g.write("a").has_value());
-  CHECK(g[follower].trouble().empty());
+  CHECK(g[follower].write_error().empty());
 }
 
 TEST_CASE("a restart finds a snapshot that was written in pieces") {
-  Lagging g;
+  LaggingGroup g;
   g.boot(g.behind);
-  g.all_have_it();
+  g.check_all_caught_up();
   for (const Id id : {1, 2, 3}) g.crash(id);
   for (const Id id : {1, 2, 3}) g.boot(id);
-  g.all_have_it();
+  g.check_all_caught_up();
 }
 
 }  // namespace panal::raft

@@ -16,32 +16,32 @@ struct Size {
   size_t services = 0, tasks = 0, nodes = 0;
 };
 
-std::string numbered(const char* word, size_t number) { return fmt::format("{}-{:06}", word, number); }
+std::string numbered(const char* prefix, size_t number) { return fmt::format("{}-{:06}", prefix, number); }
 std::string address(size_t number) {
   return fmt::format("{}.{}.{}.{}", number >> 24, (number >> 16) & 255, (number >> 8) & 255, number & 255);
 }
 
 /// A swarm at rest. Its first service has 20 tasks, the others share the rest.
-class Resting {
+class IdleSwarm {
  public:
-  explicit Resting(Size size) : size_(size) {
+  explicit IdleSwarm(Size size) : size_(size) {
     add_nodes();
     add_service(20);
     while (services_ < size.services) add_service((size.tasks - 20) / (size.services - 1));
-    planner_.follow(store_);
+    planner_.watch(store_);
   }
 
   /// Runs until there is nothing more to do. How many services that looks at; `times`: of each pass and
   /// write.
-  size_t decide(std::vector<double>& times) {
-    for (size_t looked_at = 0;;) {
+  size_t plan_until_idle(std::vector<double>& times) {
+    for (size_t visited = 0;;) {
       const std::clock_t start = std::clock();
       Plan plan = planner_.plan(now_, entropy_, situation_);
       const bool done = plan.command.empty();
-      looked_at += plan.looked_at;
+      visited += plan.subject_count;
       if (!done) write(std::move(plan.command));
       times.push_back(1000.0 * static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC);
-      if (done) return looked_at;
+      if (done) return visited;
     }
   }
 
@@ -112,7 +112,7 @@ class Resting {
       t.spec_version = 1;
       t.status.state = TaskState::kRunning;
       t.status.healthy = true;
-      t.came_up = t.status.time = now_;
+      t.started_at = t.status.time = now_;
       t.verdict = Verdict::kPassed;
       t.networks = {{n.meta.id, address(subnet + 3 + i) + mask, {}}};
       c.put(Kind::kTask, t);
@@ -124,7 +124,7 @@ class Resting {
   Store store_;
   Planner planner_{store_};
   test::SeededEntropy entropy_{1};
-  const Situation situation_{[](const ClusterTask&) { return true; }};
+  const AgentProgress situation_{[](const ClusterTask&) { return true; }};
   WallTime now_{1'800'000'000s};
   size_t services_ = 0, tasks_ = 0;
 };
@@ -132,35 +132,36 @@ class Resting {
 }  // namespace
 
 TEST_CASE("one change costs the leader the same in a small swarm and in a large one") {
-  const bool whole = std::getenv("PANAL_COST") != nullptr;
-  const std::vector<Size> sizes = whole ? std::vector<Size>{{10, 100'000, 10'000}, {5'000, 100'000, 10'000}}
-                                        : std::vector<Size>{{3, 300, 30}, {60, 1'200, 30}};
-  std::vector<size_t> looked_at;
+  const bool full_size = std::getenv("PANAL_COST") != nullptr;
+  const std::vector<Size> sizes = full_size
+                                      ? std::vector<Size>{{10, 100'000, 10'000}, {5'000, 100'000, 10'000}}
+                                      : std::vector<Size>{{3, 300, 30}, {60, 1'200, 30}};
+  std::vector<size_t> visited;
   for (const Size& size : sizes) {
-    Resting swarm(size);
+    IdleSwarm swarm(size);
     const auto sum = [](const std::vector<double>& all) {
       return std::accumulate(all.begin(), all.end(), 0.0);
     };
     std::vector<double> first, changes;
-    CHECK(swarm.decide(first) == size.services);
-    size_t looked = 0;
+    CHECK(swarm.plan_until_idle(first) == size.services);
+    size_t total_visited = 0;
     for (uint64_t i = 0; i < 20; ++i) {
       std::vector<double> times;
       swarm.scale_first(i % 2 == 0 ? 21 : 20);
-      looked += swarm.decide(times);
+      total_visited += swarm.plan_until_idle(times);
       changes.push_back(sum(times));
     }
-    looked_at.push_back(looked);
-    if (!whole) continue;
-    std::vector<double> rest;
-    for (int i = 0; i < 20; ++i) (void)swarm.decide(rest);
+    visited.push_back(total_visited);
+    if (!full_size) continue;
+    std::vector<double> idle_times;
+    for (int i = 0; i < 20; ++i) (void)swarm.plan_until_idle(idle_times);
     std::ranges::sort(changes);
     fmt::print(
         "{} services, {} tasks, {} nodes: a new leader's first pass {:.0f} ms, one change {:.3f} ms, "
         "a pass at rest {:.4f} ms\n",
-        size.services, size.tasks, size.nodes, first[0], changes[10], sum(rest) / 20);
+        size.services, size.tasks, size.nodes, first[0], changes[10], sum(idle_times) / 20);
   }
-  CHECK(looked_at[0] == looked_at[1]);
+  CHECK(visited[0] == visited[1]);
 }
 
 }  // namespace panal

@@ -18,8 +18,8 @@ struct Node {
   }
   std::string keys() const { return files->read("/swarm/keys.json", 1 << 20).value(); }
   /// A file that was sealed with the newest key: its seal's name.
-  std::string keep(const std::string& name) {
-    const std::string head = vault->make_seal().value()->name();
+  std::string write_sealed_file(const std::string& name) {
+    const std::string head = vault->create_seal().value()->name();
     REQUIRE((*files->create("/swarm/" + name))->write(head).value() == head.size());
     return head;
   }
@@ -29,50 +29,50 @@ struct Node {
 
 TEST_CASE("what a seal has closed opens in its place only, and not when a bit of it has changed") {
   Node node;
-  const SealPtr seal = node.vault->make_seal().value();
-  const std::string sealed = seal->close(7, "secret");
+  const SealPtr seal = node.vault->create_seal().value();
+  const std::string sealed = seal->encrypt(7, "secret");
   CHECK(sealed.find("secret") == std::string::npos);
-  CHECK(sealed.size() == 6 + kSealBytes);
-  CHECK(seal->open(7, sealed).value_or("") == "secret");
-  CHECK(!seal->open(8, sealed));
-  CHECK(!node.vault->make_seal().value()->open(7, sealed));
+  CHECK(sealed.size() == 6 + kSealOverheadBytes);
+  CHECK(seal->decrypt(7, sealed).value_or("") == "secret");
+  CHECK(!seal->decrypt(8, sealed));
+  CHECK(!node.vault->create_seal().value()->decrypt(7, sealed));
   for (size_t i = 0; i < sealed.size(); ++i) {
     std::string changed = sealed;
     changed[i] = static_cast<char>(changed[i] ^ 1);
-    CHECK(!seal->open(7, changed));
-    CHECK(!seal->open(7, std::string_view(sealed).substr(0, i)));
+    CHECK(!seal->decrypt(7, changed));
+    CHECK(!seal->decrypt(7, std::string_view(sealed).substr(0, i)));
   }
-  CHECK(seal->open(0, seal->close(0, "")).value_or("x").empty());
+  CHECK(seal->decrypt(0, seal->encrypt(0, "")).value_or("x").empty());
 }
 
 TEST_CASE("after a restart a file's name finds its seal again") {
   Node node;
-  const SealPtr seal = node.vault->make_seal().value();
-  const std::string sealed = seal->close(0, "text");
+  const SealPtr seal = node.vault->create_seal().value();
+  const std::string sealed = seal->encrypt(0, "text");
   node.start();
-  CHECK(node.vault->find_seal(seal->name()).value()->open(0, sealed).value_or("") == "text");
+  CHECK(node.vault->find_seal(seal->name()).value()->decrypt(0, sealed).value_or("") == "text");
   CHECK(!node.vault->find_seal("another text"));
   CHECK(!node.vault->find_seal(""));
 }
 
 TEST_CASE("a locked vault opens with the last unlock key only") {
   Node node;
-  const SealPtr seal = node.vault->make_seal().value();
+  const SealPtr seal = node.vault->create_seal().value();
   const std::string plain = node.keys();
-  REQUIRE(node.vault->lock_with("first", 5));
-  CHECK(node.vault->make_seal());  // goes on
+  REQUIRE(node.vault->set_unlock_key("first", 5));
+  CHECK(node.vault->create_seal());  // goes on
   node.start();
   CHECK(node.vault->locked());
-  CHECK(!node.vault->make_seal());
-  CHECK(!node.vault->lock_with("mine", 6));
+  CHECK(!node.vault->create_seal());
+  CHECK(!node.vault->set_unlock_key("mine", 6));
   CHECK(node.vault->unlock("second").error().code == Code::kForbidden);
   REQUIRE(node.vault->unlock("first"));
   CHECK(node.vault->find_seal(seal->name()));
-  REQUIRE(node.vault->lock_with("second", 9));
+  REQUIRE(node.vault->set_unlock_key("second", 9));
   node.start();
   CHECK(!node.vault->unlock("first"));
   REQUIRE(node.vault->unlock("second"));
-  REQUIRE(node.vault->lock_with("", 12));
+  REQUIRE(node.vault->set_unlock_key("", 12));
   node.start();
   CHECK(!node.vault->locked());
   CHECK(node.vault->find_seal(seal->name()));
@@ -80,40 +80,41 @@ TEST_CASE("a locked vault opens with the last unlock key only") {
 
 TEST_CASE("what the log repeats of earlier unlock keys does not count") {
   Node node;
-  REQUIRE(node.vault->lock_with("new", 9));
+  REQUIRE(node.vault->set_unlock_key("new", 9));
   node.start();
   REQUIRE(node.vault->unlock("new"));
-  CHECK(!node.vault->is_news("old", 4));
-  CHECK(!node.vault->is_news("", 8));
-  CHECK(!node.vault->is_news("new", 10));
-  CHECK(node.vault->is_news("newer", 10));
-  CHECK(node.vault->is_news("", 10));
+  CHECK(!node.vault->is_newer_unlock_key("old", 4));
+  CHECK(!node.vault->is_newer_unlock_key("", 8));
+  CHECK(!node.vault->is_newer_unlock_key("new", 10));
+  CHECK(node.vault->is_newer_unlock_key("newer", 10));
+  CHECK(node.vault->is_newer_unlock_key("", 10));
 }
 
 TEST_CASE("a key goes when no file names it any more") {
   Node node;
-  const std::string first = node.keep("certificate.pem"), log = node.keep("raft/log-1");
-  REQUIRE(node.vault->lock_with("key", 1));
-  node.vault->retire();
+  const std::string first = node.write_sealed_file("certificate.pem"),
+                    log = node.write_sealed_file("raft/log-1");
+  REQUIRE(node.vault->set_unlock_key("key", 1));
+  node.vault->remove_unused_keys();
   CHECK(node.vault->find_seal(first));
-  (void)node.keep("certificate.pem");
-  node.vault->retire();
+  (void)node.write_sealed_file("certificate.pem");
+  node.vault->remove_unused_keys();
   CHECK(node.vault->find_seal(log));
-  (void)node.keep("raft/log-1");
-  node.vault->retire();
+  (void)node.write_sealed_file("raft/log-1");
+  node.vault->remove_unused_keys();
   CHECK(!node.vault->find_seal(first));
   node.start();
   REQUIRE(node.vault->unlock("key"));
   CHECK(!node.vault->find_seal(first));
-  CHECK(node.vault->make_seal());
+  CHECK(node.vault->create_seal());
 }
 
 TEST_CASE("a lock that the disk does not take changes nothing") {
   Node node;
-  REQUIRE(node.vault->lock_with("first", 1));
-  node.files->room = 10;
-  CHECK(!node.vault->lock_with("second", 2));
-  CHECK(node.vault->is_news("second", 2));
+  REQUIRE(node.vault->set_unlock_key("first", 1));
+  node.files->free_bytes = 10;
+  CHECK(!node.vault->set_unlock_key("second", 2));
+  CHECK(node.vault->is_newer_unlock_key("second", 2));
   node.files->heal();
   node.start();
   CHECK(node.vault->unlock("first"));
@@ -125,7 +126,7 @@ TEST_CASE("a damaged file of keys is an error, never a new key") {
     REQUIRE((*node.files->create("/swarm/keys.json"))->write(text));
     const auto vault = open_vault(node.files, "/swarm");
     CHECK(!vault->open());
-    CHECK(!vault->make_seal());
+    CHECK(!vault->create_seal());
   }
   Node node;
   REQUIRE((*node.files->create("/swarm/keys.json"))->write(R"({"Sealed":"AAAA","Seal":"AAAA"})"));

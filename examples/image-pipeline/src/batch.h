@@ -20,7 +20,7 @@ struct Picture {
   std::vector<std::string> filters;
 };
 
-struct Ended {
+struct TaskOutcome {
   size_t picture = 0;  // its number
   std::string filter;
   std::string worker;  // "NAME@NODE"
@@ -33,28 +33,28 @@ class Batch {
 
   /// Sends, and tells of each task that ended, once. Returns how many are missing: 0, unless nothing at all
   /// has come for three minutes or a signal has come.
-  size_t run(const std::function<void(const Ended&)>& tell);
-  std::string take_result(const Ended& ended);
+  size_t run(const std::function<void(const TaskOutcome&)>& on_outcome);
+  std::string take_result(const TaskOutcome& outcome);
   std::chrono::duration<double> seconds() const { return end_ - begin_; }
 
  private:
-  struct Open {
+  struct PendingTask {
     size_t picture;
     Task task;
   };
-  void send_more();
-  void upload(const Open& open);
-  void send_again_what_is_lost();
-  Task task_of(size_t picture, const std::string& filter) const;
+  void enqueue_more();
+  void upload(const PendingTask& pending);
+  void requeue_lost_tasks();
+  Task make_task(size_t picture, const std::string& filter) const;
 
   Queue& queue_;
   const std::vector<Picture>& pictures_;
   std::string name_;
-  size_t next_ = 0;
-  std::map<std::string, Open> open_;   // by the task's id
-  std::map<size_t, size_t> tasks_of_;  // of pictures in Redis, how many are open
-  std::map<size_t, size_t> bytes_of_;
-  size_t bytes_ = 0;
+  size_t next_picture_ = 0;
+  std::map<std::string, PendingTask> pending_;    // by the task's id
+  std::map<size_t, size_t> pending_per_picture_;  // of pictures in Redis, how many are open
+  std::map<size_t, size_t> bytes_per_picture_;
+  size_t uploaded_bytes_ = 0;
   std::chrono::steady_clock::time_point begin_;
   std::chrono::steady_clock::time_point end_;
 };

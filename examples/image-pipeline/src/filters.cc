@@ -9,10 +9,10 @@
 namespace pipeline {
 namespace {
 
-constexpr int kThumbnail = 128;
+constexpr int kThumbnailSize = 128;
 constexpr int kQuality = 85;
-constexpr int kDrawnWidth = 1200;
-constexpr int kDrawnHeight = 800;
+constexpr int kGeneratedWidth = 1200;
+constexpr int kGeneratedHeight = 800;
 
 struct Image {
   VipsImage* image = nullptr;
@@ -25,7 +25,7 @@ struct Image {
 };
 
 // Each row is decoded when it is needed, and half a file is no picture.
-bool open(const std::string& picture, Image& out) {
+bool open_image(const std::string& picture, Image& out) {
   out.image = vips_image_new_from_buffer(picture.data(), picture.size(), "", "access", VIPS_ACCESS_SEQUENTIAL,
                                          "fail_on", VIPS_FAIL_ON_TRUNCATED, nullptr);
   return out.image != nullptr;
@@ -43,14 +43,14 @@ int load_half(const std::string& picture, Image& out) {
 }
 
 int make_thumbnail(const std::string& picture, Image& out) {
-  return vips_thumbnail_buffer(const_cast<char*>(picture.data()), picture.size(), &out.image, kThumbnail,
-                               "height", kThumbnail, "no_rotate", TRUE, nullptr);
+  return vips_thumbnail_buffer(const_cast<char*>(picture.data()), picture.size(), &out.image, kThumbnailSize,
+                               "height", kThumbnailSize, "no_rotate", TRUE, nullptr);
 }
 
 int run_filter(const std::string& filter, const std::string& picture, Image& out) {
   if (filter == "thumbnail") return make_thumbnail(picture, out);
   Image in;
-  if (!open(picture, in)) return -1;
+  if (!open_image(picture, in)) return -1;
   if (filter == "resize" && is_jpeg(in.image)) return load_half(picture, out);
   if (filter == "resize") return vips_resize(in.image, &out.image, 0.5, nullptr);
   if (filter == "blur") return vips_gaussblur(in.image, &out.image, 4.0, nullptr);
@@ -89,11 +89,11 @@ bool start_vips(const char* program) {
 }
 
 const std::vector<std::string>& filters() {
-  static const std::vector<std::string> kAll = {"blur", "brightness", "grayscale", "resize", "thumbnail"};
-  return kAll;
+  static const std::vector<std::string> kFilters = {"blur", "brightness", "grayscale", "resize", "thumbnail"};
+  return kFilters;
 }
 
-Filtered apply_filter(const std::string& filter, const std::string& picture) {
+FilterResult apply_filter(const std::string& filter, const std::string& picture) {
   Image out;
   if (run_filter(filter, picture, out)) return {"", take_error()};
   std::string jpeg = save(out.image);
@@ -101,9 +101,9 @@ Filtered apply_filter(const std::string& filter, const std::string& picture) {
   return {std::move(jpeg), ""};
 }
 
-Size size_of(const std::string& picture) {
+Size read_size(const std::string& picture) {
   Image image;
-  if (!open(picture, image)) {
+  if (!open_image(picture, image)) {
     vips_error_clear();
     return {};
   }
@@ -111,22 +111,22 @@ Size size_of(const std::string& picture) {
           vips_image_get_bands(image.image), is_jpeg(image.image)};
 }
 
-std::string fault_of(const std::string& filter, const Size& before, const Size& after) {
+std::string verify_result(const std::string& filter, const Size& before, const Size& after) {
   if (!after.is_jpeg) return "not a JPEG";
   const auto is_near = [](int a, int b) { return std::abs(a - b) <= 1; };
-  if (filter == "thumbnail") return std::max(after.width, after.height) == kThumbnail ? "" : "wrong size";
-  const int parts = filter == "resize" ? 2 : 1;
-  if (!is_near(after.width, before.width / parts) || !is_near(after.height, before.height / parts))
+  if (filter == "thumbnail") return std::max(after.width, after.height) == kThumbnailSize ? "" : "wrong size";
+  const int divisor = filter == "resize" ? 2 : 1;
+  if (!is_near(after.width, before.width / divisor) || !is_near(after.height, before.height / divisor))
     return "wrong size";
   if (filter == "grayscale" && after.bands != 1) return "not grayscale";
   return "";
 }
 
-std::string drawn_picture() {
+std::string generate_picture() {
   Image bands[3];
   for (int i = 0; i < 3; ++i) {
-    if (vips_perlin(&bands[i].image, kDrawnWidth, kDrawnHeight, "cell_size", 200 - 50 * i, "uchar", TRUE,
-                    "seed", i + 1, nullptr))
+    if (vips_perlin(&bands[i].image, kGeneratedWidth, kGeneratedHeight, "cell_size", 200 - 50 * i, "uchar",
+                    TRUE, "seed", i + 1, nullptr))
       return "";
   }
   Image out;

@@ -10,11 +10,11 @@ bool start_vips(const char* program);
 /// blur, brightness, grayscale, resize, thumbnail
 const std::vector<std::string>& filters();
 
-struct Filtered {
+struct FilterResult {
   std::string jpeg;
   std::string error;  // empty: it worked
 };
-Filtered apply_filter(const std::string& filter, const std::string& picture);
+FilterResult apply_filter(const std::string& filter, const std::string& picture);
 
 struct Size {
   int width = 0;
@@ -23,11 +23,11 @@ struct Size {
   bool is_jpeg = false;
 };
 /// From the head of the file.
-Size size_of(const std::string& picture);
+Size read_size(const std::string& picture);
 /// What is wrong with a result; empty: nothing.
-std::string fault_of(const std::string& filter, const Size& before, const Size& after);
+std::string verify_result(const std::string& filter, const Size& before, const Size& after);
 
 /// Hills in a fog, for who has no photographs at hand.
-std::string drawn_picture();
+std::string generate_picture();
 
 }  // namespace pipeline

@@ -25,22 +25,22 @@ static int usage() {
 }
 
 int main(int argc, char** argv) {
-  std::vector<std::string> words(argv + 1, argv + argc);
-  if (words.empty()) return usage();
-  const std::string role = words[0];
-  const auto word = [&](size_t i, const char* fallback) { return i < words.size() ? words[i] : fallback; };
-  catch_stop();
-  if (role == "health") return check_health();
-  if (role == "monitor") return monitor(word(1, "") == "--once");
+  std::vector<std::string> args(argv + 1, argv + argc);
+  if (args.empty()) return usage();
+  const std::string command = args[0];
+  const auto arg = [&](size_t i, const char* fallback) { return i < args.size() ? args[i] : fallback; };
+  install_stop_handler();
+  if (command == "health") return check_health();
+  if (command == "monitor") return run_monitor(arg(1, "") == "--once");
   if (!start_vips(argv[0])) {
     std::fputs("failed to initialize libvips\n", stderr);
     return 1;
   }
-  if (role == "worker") return work();
-  if (role == "test") return test_all(word(1, "images"), word(2, "output"));
-  if (role != "send") return usage();
-  if (words.size() < 3) return send_some(word(1, "images"));
-  const bool is_counted = words.size() == 5 && words[3] == "--count";
-  if (words.size() != 3 && !is_counted) return usage();
-  return send_all(words[1], words[2], is_counted ? std::atoi(words[4].c_str()) : 0);
+  if (command == "worker") return run_worker();
+  if (command == "test") return run_benchmark(arg(1, "images"), arg(2, "output"));
+  if (command != "send") return usage();
+  if (args.size() < 3) return send_samples(arg(1, "images"));
+  const bool has_count = args.size() == 5 && args[3] == "--count";
+  if (args.size() != 3 && !has_count) return usage();
+  return process_directory(args[1], args[2], has_count ? std::atoi(args[4].c_str()) : 0);
 }

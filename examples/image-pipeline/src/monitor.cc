@@ -7,19 +7,20 @@
 
 namespace pipeline {
 
-int monitor(bool once) {
+int run_monitor(bool once) {
   Queue queue;
-  while (!stop_is_asked()) {
-    const QueueState now = queue.state();
+  while (!is_stop_requested()) {
+    const QueueState state = queue.state();
     std::printf("%squeued %lld  running %lld  done %lld  failed %lld  requeued %lld\n",
-                once ? "" : "\033[H\033[2J", now.waiting, now.doing, now.done, now.failed, now.rescued);
-    for (const WorkerState& worker : now.workers) {
-      const bool is_silent = worker.seconds_silent > kSilentSeconds;
+                once ? "" : "\033[H\033[2J", state.queued, state.running, state.done, state.failed,
+                state.requeued);
+    for (const WorkerState& worker : state.workers) {
+      const bool is_down = worker.seconds_since_heartbeat > kHeartbeatTimeoutSeconds;
       std::printf("  %-14s %-8s %-5s running %lld  done %lld  last heartbeat %lld s ago\n",
-                  worker.name.c_str(), worker.node.c_str(), is_silent ? "down" : "up", worker.doing,
-                  worker.done, worker.seconds_silent);
+                  worker.name.c_str(), worker.node.c_str(), is_down ? "down" : "up", worker.running,
+                  worker.done, worker.seconds_since_heartbeat);
     }
-    for (const std::string& failure : now.failures) std::printf("  failed: %s\n", failure.c_str());
+    for (const std::string& failure : state.failures) std::printf("  failed: %s\n", failure.c_str());
     std::fflush(stdout);
     if (once) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(500));

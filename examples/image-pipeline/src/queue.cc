@@ -7,14 +7,14 @@
 namespace pipeline {
 namespace {
 
-const std::string kSignSeconds = std::to_string(kSilentSeconds);
-const std::string kKeptSeconds = "3600";  // what nobody fetches
-const std::string kTries = "3";
+const std::string kHeartbeatTtlSeconds = std::to_string(kHeartbeatTimeoutSeconds);
+const std::string kExpirySeconds = "3600";  // what nobody fetches
+const std::string kMaxAttempts = "3";
 
 // A task that was sent twice, since its sender heard nothing, counts once; its end is told again.
 // ARGV: worker, task, batch, id, worker@node, "good", "bad" or "gone", result or reason, tries, seconds it is
 // kept
-const std::string kEnd = R"(
+const std::string kCompleteScript = R"(
   if redis.call('LREM', 'doing:' .. ARGV[1], 1, ARGV[2]) == 0 then return 0 end
   if ARGV[6] == 'gone' then return redis.call('RPUSH', 'done:' .. ARGV[3], ARGV[4] .. ' ' .. ARGV[5] .. ' ' .. ARGV[7]) end
   if ARGV[6] == 'bad' and redis.call('HINCRBY', 'tries:' .. ARGV[3], ARGV[4], 1) < tonumber(ARGV[8]) then
@@ -43,7 +43,7 @@ const std::string kEnd = R"(
 )";
 
 // ARGV: worker, tries. A picture that kills whoever touches it must not go round for ever.
-const std::string kRescue = R"(
+const std::string kRequeueScript = R"(
   if redis.call('EXISTS', 'alive:' .. ARGV[1]) == 1 then return 0 end
   local count = 0
   while true do
@@ -65,14 +65,14 @@ const std::string kRescue = R"(
   return count
 )";
 
-std::string text_of(const Task& task) {
+std::string encode_task(const Task& task) {
   return task.batch + " " + task.id + " " + task.filter + " " + task.picture;
 }
 
-std::optional<Task> task_of(const std::string& text) {
-  std::istringstream words(text);
+std::optional<Task> decode_task(const std::string& text) {
+  std::istringstream fields(text);
   Task out;
-  if (words >> out.batch >> out.id >> out.filter >> out.picture) return out;
+  if (fields >> out.batch >> out.id >> out.filter >> out.picture) return out;
   return std::nullopt;
 }
 
@@ -81,21 +81,21 @@ std::string picture_key(const Task& task) { return "picture:" + task.batch + ":"
 }  // namespace
 
 void Queue::add_picture(const Task& task, const std::string& bytes) {
-  redis_.command({"SET", picture_key(task), bytes, "EX", kKeptSeconds});
+  redis_.command({"SET", picture_key(task), bytes, "EX", kExpirySeconds});
 }
 bool Queue::has_picture(const Task& task) { return redis_.number({"EXISTS", picture_key(task)}) == 1; }
 void Queue::remove_picture(const Task& task) { redis_.command({"DEL", picture_key(task)}); }
 std::string Queue::picture(const Task& task) { return redis_.text({"GET", picture_key(task)}); }
 
-void Queue::add(const Task& task) { redis_.command({"LPUSH", prefix_ + "tasks", text_of(task)}); }
+void Queue::add(const Task& task) { redis_.command({"LPUSH", prefix_ + "tasks", encode_task(task)}); }
 
-std::optional<Done> Queue::next_done(const std::string& batch) {
+std::optional<Completion> Queue::next_completion(const std::string& batch) {
   const std::vector<std::string> found = redis_.list({"BLPOP", "done:" + batch, "1"});
   if (found.size() != 2) return std::nullopt;
-  std::istringstream words(found[1]);
-  Done out;
-  words >> out.id >> out.worker >> std::ws;
-  std::getline(words, out.error, '\0');
+  std::istringstream fields(found[1]);
+  Completion out;
+  fields >> out.id >> out.worker >> std::ws;
+  std::getline(fields, out.error, '\0');
   return out;
 }
 
@@ -106,61 +106,62 @@ std::string Queue::take_result(const std::string& batch, const std::string& id) 
   return out;
 }
 
-std::optional<Task> Queue::take(const std::string& worker) {
+std::optional<Task> Queue::claim_task(const std::string& worker) {
   // What an answer that was lost, or an earlier life of this worker, has left there comes first.
   std::string text = redis_.text({"LINDEX", "doing:" + worker, "-1"});
   if (text.empty()) text = redis_.text({"BLMOVE", "tasks", "doing:" + worker, "RIGHT", "LEFT", "1"});
   if (text.empty()) return std::nullopt;
-  const std::optional<Task> task = task_of(text);
+  const std::optional<Task> task = decode_task(text);
   if (!task) redis_.command({"LREM", "doing:" + worker, "1", text});
   return task;
 }
 
-void Queue::end(const std::string& worker, const std::string& node, const Task& task, const std::string& how,
-                const std::string& text) {
-  redis_.command({"EVAL", kEnd, "0", worker, text_of(task), task.batch, task.id, worker + "@" + node, how,
-                  text, kTries, kKeptSeconds});
+void Queue::complete(const std::string& worker, const std::string& node, const Task& task,
+                     const std::string& outcome, const std::string& text) {
+  redis_.command({"EVAL", kCompleteScript, "0", worker, encode_task(task), task.batch, task.id,
+                  worker + "@" + node, outcome, text, kMaxAttempts, kExpirySeconds});
 }
 void Queue::finish(const std::string& worker, const std::string& node, const Task& task,
                    const std::string& result) {
-  end(worker, node, task, "good", result);
+  complete(worker, node, task, "good", result);
 }
 void Queue::fail(const std::string& worker, const std::string& node, const Task& task,
                  const std::string& reason) {
-  end(worker, node, task, reason == kPictureIsGone ? "gone" : "bad", reason);
+  complete(worker, node, task, reason == kPictureMissing ? "gone" : "bad", reason);
 }
 
-void Queue::give_sign(const std::string& worker, const std::string& node) {
-  redis_.command({"SET", "alive:" + worker, "", "EX", kSignSeconds});
+void Queue::send_heartbeat(const std::string& worker, const std::string& node) {
+  redis_.command({"SET", "alive:" + worker, "", "EX", kHeartbeatTtlSeconds});
   redis_.command({"HSET", "workers", worker, std::to_string(std::time(nullptr)) + " " + node});
 }
-void Queue::say_goodbye(const std::string& worker) {
+void Queue::deregister(const std::string& worker) {
   redis_.command({"DEL", "alive:" + worker});
-  redis_.command({"EVAL", kRescue, "0", worker, kTries});
+  redis_.command({"EVAL", kRequeueScript, "0", worker, kMaxAttempts});
 }
 bool Queue::is_alive(const std::string& worker) { return redis_.number({"EXISTS", "alive:" + worker}) == 1; }
 
-void Queue::rescue() {
+void Queue::requeue_from_dead_workers() {
   for (const std::string& worker : redis_.list({"HKEYS", "workers"}))
-    redis_.command({"EVAL", kRescue, "0", worker, kTries});
+    redis_.command({"EVAL", kRequeueScript, "0", worker, kMaxAttempts});
 }
 
 QueueState Queue::state() {
   QueueState out;
-  out.waiting = redis_.number({"LLEN", prefix_ + "tasks"});
+  out.queued = redis_.number({"LLEN", prefix_ + "tasks"});
   out.done = redis_.number({"GET", "done"});
   out.failed = redis_.number({"GET", "failures"});
-  out.rescued = redis_.number({"GET", "rescued"});
+  out.requeued = redis_.number({"GET", "rescued"});
   out.failures = redis_.list({"LRANGE", "failed", "0", "4"});
   for (const std::string& name : redis_.list({"HKEYS", "workers"})) {
     WorkerState worker;
     worker.name = name;
-    long long seen = 0;
-    std::istringstream(redis_.text({"HGET", "workers", name})) >> seen >> worker.node;
-    worker.seconds_silent = std::max(0LL, static_cast<long long>(std::time(nullptr)) - seen);
-    worker.doing = redis_.number({"LLEN", "doing:" + name});
+    long long last_heartbeat = 0;
+    std::istringstream(redis_.text({"HGET", "workers", name})) >> last_heartbeat >> worker.node;
+    worker.seconds_since_heartbeat =
+        std::max(0LL, static_cast<long long>(std::time(nullptr)) - last_heartbeat);
+    worker.running = redis_.number({"LLEN", "doing:" + name});
     worker.done = redis_.number({"HGET", "count", name});
-    out.doing += worker.doing;
+    out.running += worker.running;
     out.workers.push_back(worker);
   }
   std::ranges::sort(out.workers, {}, &WorkerState::name);

@@ -21,31 +21,31 @@ struct Task {
   std::string picture;
 };
 
-struct Done {
+struct Completion {
   std::string id;
   std::string worker;  // "NAME@NODE"
   std::string error;   // empty: there is a result
 };
 /// An error after which the sender sends the picture again: Redis has lost it.
-inline const std::string kPictureIsGone = "the picture is missing from Redis";
+inline const std::string kPictureMissing = "the picture is missing from Redis";
 
 /// A worker gives a sign each second; after so many without one it counts as dead.
-inline constexpr int kSilentSeconds = 6;
+inline constexpr int kHeartbeatTimeoutSeconds = 6;
 
 struct WorkerState {
   std::string name;
   std::string node;
-  long long seconds_silent = 0;
-  long long doing = 0;
+  long long seconds_since_heartbeat = 0;
+  long long running = 0;
   long long done = 0;
 };
 
 struct QueueState {
-  long long waiting = 0;
-  long long doing = 0;
+  long long queued = 0;
+  long long running = 0;
   long long done = 0;
   long long failed = 0;
-  long long rescued = 0;  // taken over from workers that died
+  long long requeued = 0;  // taken over from workers that died
   std::vector<WorkerState> workers;
   std::vector<std::string> failures;  // the last ones first, each with its reason
 };
@@ -61,28 +61,28 @@ class Queue {
   void remove_picture(const Task& task);
   void add(const Task& task);
   /// Waits a second at most.
-  std::optional<Done> next_done(const std::string& batch);
+  std::optional<Completion> next_completion(const std::string& batch);
   /// It is gone from Redis afterwards.
   std::string take_result(const std::string& batch, const std::string& id);
 
   // Who works.
   std::string picture(const Task& task);
   /// Waits a second at most.
-  std::optional<Task> take(const std::string& worker);
+  std::optional<Task> claim_task(const std::string& worker);
   void finish(const std::string& worker, const std::string& node, const Task& task,
               const std::string& result);
   void fail(const std::string& worker, const std::string& node, const Task& task, const std::string& reason);
-  void give_sign(const std::string& worker, const std::string& node);
-  void say_goodbye(const std::string& worker);
+  void send_heartbeat(const std::string& worker, const std::string& node);
+  void deregister(const std::string& worker);
   bool is_alive(const std::string& worker);
   /// What dead workers had is everybody's again.
-  void rescue();
+  void requeue_from_dead_workers();
 
   QueueState state();
 
  private:
-  void end(const std::string& worker, const std::string& node, const Task& task, const std::string& how,
-           const std::string& text);
+  void complete(const std::string& worker, const std::string& node, const Task& task,
+                const std::string& outcome, const std::string& text);
 
   std::string prefix_;
   Redis redis_;

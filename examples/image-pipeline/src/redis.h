@@ -9,12 +9,12 @@
 
 namespace pipeline {
 
-using Words = std::vector<std::string>;
+using Arguments = std::vector<std::string>;
 using Reply = std::unique_ptr<redisReply, decltype(&freeReplyObject)>;
 
 /// Set by SIGTERM and SIGINT: no new work, and no more waiting.
-bool stop_is_asked();
-void catch_stop();
+bool is_stop_requested();
+void install_stop_handler();
 
 class Redis {
  public:
@@ -25,11 +25,11 @@ class Redis {
   Redis& operator=(const Redis&) = delete;
 
   /// Tries for a minute; then the program ends, and whoever started it starts it again.
-  Reply command(const Words& words);
+  Reply command(const Arguments& args);
   /// Empty where there is no text.
-  std::string text(const Words& words);
-  long long number(const Words& words);
-  std::vector<std::string> list(const Words& words);
+  std::string text(const Arguments& args);
+  long long number(const Arguments& args);
+  std::vector<std::string> list(const Arguments& args);
 
  private:
   bool connect();

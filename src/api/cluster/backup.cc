@@ -10,78 +10,78 @@
 
 namespace panal {
 
-static constexpr size_t kMostBytes = 1 << 30;
+static constexpr size_t kMaxBackupBytes = 1 << 30;
 
-struct BackupHead {
+struct BackupHeader {
   int format = 1;
   std::string version, time, cluster_id;
   uint16_t data_port = kDataPort;
   uint64_t bytes = 0;  // of the tables behind it
 };
 template <class A>
-void fields(A& a, BackupHead& h) {
-  a("Format", h.format);
-  a("Version", h.version);
-  a("Time", h.time);
-  a("ClusterID", h.cluster_id);
-  a("DataPathPort", h.data_port);
-  a("Bytes", h.bytes);
+void fields(A& a, BackupHeader& header) {
+  a("Format", header.format);
+  a("Version", header.version);
+  a("Time", header.time);
+  a("ClusterID", header.cluster_id);
+  a("DataPathPort", header.data_port);
+  a("Bytes", header.bytes);
 }
 
 // Where the managers have lost their quorum, this one's tables are the best there is.
-static Task<Result<>> backup(Api& api, Call& call) {
-  SwarmNode* node = api.parts().swarm;
-  const ManagerPtr m = node->manager();
-  if (!m) co_return std::unexpected(node->not_manager());
-  (void)co_await m->catch_up();
-  const std::string tables = m->store().snapshot();
-  BackupHead head{.version = kVersion,
-                  .time = rfc3339(api.parts().loop.wall_now()),
-                  .cluster_id = node->cluster_id(),
-                  .data_port = node->data_port(),
-                  .bytes = tables.size()};
-  co_await call.http.reply(200, to_text(head) + "\n" + tables, "application/octet-stream");
+static Task<Result<>> handle_backup(Api& api, Call& call) {
+  SwarmNode* node = api.deps().swarm;
+  const ManagerPtr manager = node->manager();
+  if (!manager) co_return std::unexpected(node->not_manager_error());
+  (void)co_await manager->catch_up();
+  const std::string snapshot = manager->store().snapshot();
+  BackupHeader header{.version = kVersion,
+                      .time = rfc3339(api.deps().loop.wall_now()),
+                      .cluster_id = node->cluster_id(),
+                      .data_port = node->data_port(),
+                      .bytes = snapshot.size()};
+  co_await call.http.reply(200, encode_json(header) + "\n" + snapshot, "application/octet-stream");
   co_return Result<>{};
 }
 
-static Result<BackupHead> read_head(const std::string& text, size_t line) {
-  if (line == std::string::npos)
+static Result<BackupHeader> read_header(const std::string& text, size_t header_end) {
+  if (header_end == std::string::npos)
     return fail(Code::kInvalid,
                 "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
-  const auto head = from_text<BackupHead>(text.substr(0, line));
-  if (!head || head->cluster_id.empty())
+  const auto header = decode_json<BackupHeader>(text.substr(0, header_end));
+  if (!header || header->cluster_id.empty())
     return fail(Code::kInvalid,
                 "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
-  if (head->format != 1 || is_newer(head->version))
-    return fail(Code::kUnsupported, "this backup was created by a newer release (Panal " + head->version +
+  if (header->format != 1 || is_newer_release(header->version))
+    return fail(Code::kUnsupported, "this backup was created by a newer release (Panal " + header->version +
                                         "): upgrade this node first");
-  const uint64_t bytes = text.size() - line - 1;
-  if (bytes != head->bytes)
+  const uint64_t bytes = text.size() - header_end - 1;
+  if (bytes != header->bytes)
     return fail(Code::kInvalid, "the backup is damaged: it has " + std::to_string(bytes) +
-                                    " bytes, expected " + std::to_string(head->bytes));
-  return *head;
+                                    " bytes, expected " + std::to_string(header->bytes));
+  return *header;
 }
 
-static Task<Result<>> restore(Api& api, Call& call) {
+static Task<Result<>> handle_restore(Api& api, Call& call) {
   const HttpRequest& request = call.request();
-  SwarmInit wish;
-  wish.listen = request.param("listen", wish.listen);
-  wish.advertise = request.param("advertise");
-  wish.data_path = request.param("datapath");
-  wish.bridges = own_bridges(api.parts().networks);
-  CO_TRY(std::string text, co_await call.http.body(kMostBytes));
-  const size_t line = text.find('\n');
-  CO_TRY(const BackupHead head, read_head(text, line));
-  wish.data_port = head.data_port;
-  text.erase(0, line + 1);
-  CO_TRY(const std::string id, co_await api.parts().swarm->restore(std::move(wish), std::move(text)));
+  InitOptions options;
+  options.listen = request.param("listen", options.listen);
+  options.advertise = request.param("advertise");
+  options.data_path = request.param("datapath");
+  options.bridges = managed_bridges(api.deps().networks);
+  CO_TRY(std::string text, co_await call.http.body(kMaxBackupBytes));
+  const size_t header_end = text.find('\n');
+  CO_TRY(const BackupHeader header, read_header(text, header_end));
+  options.data_port = header.data_port;
+  text.erase(0, header_end + 1);
+  CO_TRY(const std::string id, co_await api.deps().swarm->restore(std::move(options), std::move(text)));
   co_await call.http.reply(200, dump(Json(id)));
   co_return Result<>{};
 }
 
 void add_backup_routes(Api& api) {
-  api.route("GET", "/swarm/backup", [&api](Call& c) { return backup(api, c); });
-  api.route("POST", "/swarm/restore", [&api](Call& c) { return restore(api, c); });
+  api.route("GET", "/swarm/backup", [&api](Call& c) { return handle_backup(api, c); });
+  api.route("POST", "/swarm/restore", [&api](Call& c) { return handle_restore(api, c); });
 }
 
 }  // namespace panal

@@ -21,13 +21,14 @@ std::string mode_name(ServiceMode mode) {
   return {};
 }
 
-uint64_t iteration_of(uint64_t spec_version) { return spec_version ? spec_version - 1 : 0; }
+uint64_t job_iteration(uint64_t spec_version) { return spec_version ? spec_version - 1 : 0; }
 
-std::string_view wish_of(const ClusterTask& t) {
+std::string_view displayed_desired_state(const ClusterTask& task) {
   // Docker shows "remove" only while a surplus replica stops. Tools count any other state as busy.
-  if (t.desired == TaskState::kRemove && (terminal(t.status.state) || t.slot == 0))
+  if (task.desired_state == TaskState::kRemove && (is_terminal(task.status.state) || task.slot == 0))
     return name_of(TaskState::kShutdown);
-  return name_of(t.job && t.desired == TaskState::kRunning ? TaskState::kComplete : t.desired);
+  return name_of(task.belongs_to_job && task.desired_state == TaskState::kRunning ? TaskState::kComplete
+                                                                                  : task.desired_state);
 }
 
 Result<> check_job(const Store& store, const ServiceSpec& spec) {
@@ -35,25 +36,27 @@ Result<> check_job(const Store& store, const ServiceSpec& spec) {
   if (spec.update)
     return fail(Code::kInvalid,
                 "rpc error: code = InvalidArgument desc = Jobs may not have an update config");
-  return check_managers_know(store, "jobs");
+  return check_managers_support(store, "jobs");
 }
 
 // A client waits for a job until its current run is complete, unless the service reports a completed update.
 // A write does not start a scheduled job, so there is no run to wait for, except after --force.
 static bool waits_for_schedule(const Service& job) {
   const bool forced = job.previous && job.previous->task.force_update < job.spec.task.force_update;
-  return has_timetable(job.spec) && !forced;
+  return has_schedule(job.spec) && !forced;
 }
 
-void show_job(const Store& store, const Service& job, JsonObject& answer) {
+void add_job_status(const Store& store, const Service& job, JsonObject& response) {
   if (waits_for_schedule(job))
-    answer["UpdateStatus"] = JsonObject{{"State", "completed"}, {"Message", "the job runs on its schedule"}};
-  answer["JobStatus"] = JsonObject{{"JobIteration", JsonObject{{"Index", iteration_of(job.spec_version)}}},
-                                   {"LastExecution", rfc3339(job.last_run)}};
-  if (!answer.contains("ServiceStatus")) return;
-  const JobProgress now = progress_of(store, job);
-  answer["ServiceStatus"] = JsonObject{
-      {"RunningTasks", now.running}, {"DesiredTasks", now.desired}, {"CompletedTasks", now.completed}};
+    response["UpdateStatus"] =
+        JsonObject{{"State", "completed"}, {"Message", "the job runs on its schedule"}};
+  response["JobStatus"] = JsonObject{{"JobIteration", JsonObject{{"Index", job_iteration(job.spec_version)}}},
+                                     {"LastExecution", rfc3339(job.last_run)}};
+  if (!response.contains("ServiceStatus")) return;
+  const JobProgress progress = job_progress(store, job);
+  response["ServiceStatus"] = JsonObject{{"RunningTasks", progress.running},
+                                         {"DesiredTasks", progress.desired},
+                                         {"CompletedTasks", progress.completed}};
 }
 
 }  // namespace panal

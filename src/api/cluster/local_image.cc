@@ -9,68 +9,69 @@
 
 namespace panal {
 
-using Found = ImagePeers::Found;
-using Ask = ImagePeers::Ask;
+using Found = ImagePeers::Location;
+using PeerScope = ImagePeers::PeerScope;
 
 // A new digest replaces every task, so it must not come with an update that would have kept some.
 static bool replaces_all_tasks(const Service& service, const ServiceSpec& next) {
   const ServiceSpec& before = service.spec;
-  if (is_job(next.mode) && !has_timetable(next)) return true;
-  if (next.mode == ServiceMode::kReplicated && replicas_of(service) == 0 && next.replicas > 0) return true;
+  if (is_job(next.mode) && !has_schedule(next)) return true;
+  if (next.mode == ServiceMode::kReplicated && desired_replicas(service) == 0 && next.replicas > 0)
+    return true;
   TaskSpec task = next.task;
   task.placement = before.task.placement;
-  return !same_tasks(before.task, before.ports, task, next.ports);
+  return !produce_same_tasks(before.task, before.ports, task, next.ports);
 }
 
 // When the image got its tag, as far as this node knows.
-static WallTime tag_time(ApiParts& parts, const Found& found) {
-  const std::string id = parts.layers.sha256(found.config);
-  const auto image = image_from_config(found.config, id, parts.layers);
+static WallTime tag_time(ApiDeps& deps, const Found& found) {
+  const std::string id = deps.layers.sha256(found.config);
+  const auto image = image_from_config(found.config, id, deps.layers);
   const WallTime built = image ? parse_rfc3339(image->created).value_or(WallTime{}) : WallTime{};
-  const auto here = parts.images.find(id);
-  return here && found.address.empty() ? std::max(built, (*here)->tagged_at) : built;
+  const auto local = deps.images.find(id);
+  return local && found.address.empty() ? std::max(built, (*local)->tagged_at) : built;
 }
 
 // If the pinned image was built on another node, this node's tag may be left over from an earlier build.
-static bool is_outdated(ApiParts& parts, const Found& tagged, const Found& pinned) {
-  const auto here = parts.images.find(parts.layers.sha256(pinned.config));
-  if (here && !(*here)->from_peer) return false;
-  return tag_time(parts, tagged) < tag_time(parts, pinned);
+static bool is_outdated(ApiDeps& deps, const Found& tagged, const Found& pinned) {
+  const auto local = deps.images.find(deps.layers.sha256(pinned.config));
+  if (local && !(*local)->from_peer) return false;
+  return tag_time(deps, tagged) < tag_time(deps, pinned);
 }
 
-static Task<bool> is_in_registry(ApiParts& parts, ImageRef ref, std::string auth_header) {
+static Task<bool> is_in_registry(ApiDeps& deps, ImageRef ref, std::string auth_header) {
   const auto auth = parse_registry_auth(auth_header);
-  const auto described = co_await parts.image_pull.describe(std::move(ref), auth.value_or(RegistryAuth{}),
-                                                            std::make_shared<Halt>());
+  const auto described = co_await deps.image_pull.describe(std::move(ref), auth.value_or(RegistryAuth{}),
+                                                           std::make_shared<CancelToken>());
   co_return described.has_value();
 }
 
 // The tag is never looked up in a registry, where the same name may belong to a stranger.
-Task<std::string> current_local_image(ApiParts& parts, Service service, ServiceSpec next) {
+Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next) {
   const std::string requested = next.task.container.image;
-  const auto ref = parse_tagged(requested);
+  const auto ref = parse_tagged_reference(requested);
   if (!ref || ref->tag.empty() || ref->digest.empty()) co_return requested;
   if (requested != service.spec.task.container.image) co_return requested;
   if (!replaces_all_tasks(service, next)) co_return requested;
 
-  ImagePeers& nodes = parts.swarm->images();
-  const auto pinned = co_await nodes.find(requested, Ask::kAll);
+  ImagePeers& peers = deps.swarm->images();
+  const auto pinned = co_await peers.find(requested, PeerScope::kAll);
   if (pinned && pinned->from_registry) co_return requested;
 
   ImageRef moved = *ref;
   moved.digest.clear();
-  auto tagged = co_await nodes.find(moved.familiar(), Ask::kManagers);
-  if (!tagged && pinned) tagged = co_await nodes.find(moved.familiar(), Ask::kWorkers);
+  auto tagged = co_await peers.find(moved.familiar(), PeerScope::kManagers);
+  if (!tagged && pinned) tagged = co_await peers.find(moved.familiar(), PeerScope::kWorkers);
   if (!tagged) co_return requested;
 
   if (pinned) {
-    if (pinned->config == tagged->config || is_outdated(parts, *tagged, *pinned)) co_return requested;
+    if (pinned->config == tagged->config || is_outdated(deps, *tagged, *pinned)) co_return requested;
   } else {
     // Either the earlier build was pruned, or the image is in a registry and no node has pulled it yet.
     if (tagged->from_registry) co_return requested;
-    if (co_await is_in_registry(parts, *ref, service.registry_auth)) co_return requested;
+    if (co_await is_in_registry(deps, *ref, service.registry_auth)) co_return requested;
   }
-  moved.digest = parts.layers.sha256(tagged->top());
+  moved.digest = deps.layers.sha256(tagged->top_manifest());
   co_return moved.familiar();
 }
 

@@ -8,45 +8,47 @@
 
 namespace panal {
 
-std::optional<Network> predefined_for_services(const ApiParts& p, const std::string& name) {
-  if (!p.swarm || !p.swarm->manager()) return std::nullopt;
-  const auto local = p.networks.find(name);
+std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::string& name) {
+  if (!deps.swarm || !deps.swarm->manager()) return std::nullopt;
+  const auto local = deps.networks.find(name);
   if (!local || !is_predefined_network((*local)->name)) return std::nullopt;
-  Network shown = **local;
-  shown.id = shown.name;  // that of a node says nothing to the others
-  shown.scope = "swarm";
-  shown.pools.clear();
-  shown.options.clear();
-  return shown;
+  Network view = **local;
+  view.id = view.name;  // that of a node says nothing to the others
+  view.scope = "swarm";
+  view.pools.clear();
+  view.options.clear();
+  return view;
 }
 
 // What only a node can tell, as whether it has the parent interface, its tasks say.
-static Result<> check_settings(const Network& n) {
-  if (!n.config_from.empty()) return {};
-  TRYV(read_parent_options(n.driver, n.options));
-  for (const auto& pool : n.pools)
-    if (!pool.subnet.empty()) TRYV(check_pool(pool));
+static Result<> check_settings(const Network& network) {
+  if (!network.config_from.empty()) return {};
+  TRYV(parse_parent_options(network.driver, network.options));
+  for (const auto& pool : network.pools)
+    if (!pool.subnet.empty()) TRYV(validate_pool(pool));
   return {};
 }
 
-Task<Result<std::string>> create_node_network(ApiParts& p, ManagerPtr m, NetworkWish wish) {
-  ClusterNetwork n;
-  n.network = std::move(wish.network);
-  if (n.network.driver.empty() || n.network.driver == "default") n.network.driver = "bridge";
-  if (n.network.driver != "bridge" && !shares_parent(n.network.driver))
+Task<Result<std::string>> create_node_local_network(ApiDeps& deps, ManagerPtr manager,
+                                                    NetworkCreateOptions options) {
+  ClusterNetwork network;
+  network.network = std::move(options.network);
+  if (network.network.driver.empty() || network.network.driver == "default")
+    network.network.driver = "bridge";
+  if (network.network.driver != "bridge" && !uses_parent_interface(network.network.driver))
     co_return fail(Code::kUnsupported,
-                   "--config-from for " + n.network.driver + " networks is not supported yet");
-  CO_TRYV(check_new_name(p, n.network.name));
-  CO_TRYV(check_settings(n.network));
-  CO_TRYV(check_managers_know(m->store(), "swarm-scoped " + n.network.driver + " networks"));
-  n.meta.id = p.entropy.swarm_id();
-  n.network.scope = "swarm";
-  n.network.created = p.loop.wall_now();
-  const std::string id = n.meta.id;
+                   "--config-from for " + network.network.driver + " networks is not supported yet");
+  CO_TRYV(check_network_name(deps, network.network.name));
+  CO_TRYV(check_settings(network.network));
+  CO_TRYV(check_managers_support(manager->store(), "swarm-scoped " + network.network.driver + " networks"));
+  network.meta.id = deps.entropy.swarm_id();
+  network.network.scope = "swarm";
+  network.network.created = deps.loop.wall_now();
+  const std::string id = network.meta.id;
   Command command;
-  command.time = p.loop.wall_now();
-  command.put(Kind::kNetwork, std::move(n), 0);
-  CO_TRYV(co_await m->propose(std::move(command)));
+  command.time = deps.loop.wall_now();
+  command.put(Kind::kNetwork, std::move(network), 0);
+  CO_TRYV(co_await manager->propose(std::move(command)));
   co_return id;
 }
 

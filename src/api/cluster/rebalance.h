@@ -6,8 +6,8 @@
 
 namespace panal {
 
-void add_spread_route(Api& api);
+void add_rebalance_route(Api& api);
 /// Beside Docker's fields of a service.
-Json spreading_json(const Spreading& spreading);
+Json rebalance_status_json(const RebalanceStatus& status);
 
 }  // namespace panal

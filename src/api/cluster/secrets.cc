@@ -14,10 +14,10 @@ namespace panal {
 
 struct SecretKind {
   Kind kind;
-  const char* word;
+  const char* noun;
   size_t limit_bytes;
-  const std::map<std::string, SecretObject>& table(const Store& s) const {
-    return kind == Kind::kSecret ? s.secrets : s.configs;
+  const std::map<std::string, SecretObject>& table(const Store& store) const {
+    return kind == Kind::kSecret ? store.secrets : store.configs;
   }
 };
 static constexpr SecretKind kSecrets{Kind::kSecret, "secret", 500 * 1024},
@@ -46,182 +46,188 @@ void fields(A& a, SecretSpec& s) {
   a.refuse("Driver");
 }
 
-static Json secret_json(const SecretKind& k, const SecretObject& s) {
-  Json out = meta_json(s.meta);
-  JsonObject spec{{"Name", s.name}, {"Labels", to_json(s.labels)}};
-  if (k.kind == Kind::kConfig) spec["Data"] = base64(s.data);
-  if (!s.templating.empty()) spec["Templating"] = to_json(Templating{s.templating, {}});
+static Json secret_json(const SecretKind& kind, const SecretObject& secret) {
+  Json out = meta_json(secret.meta);
+  JsonObject spec{{"Name", secret.name}, {"Labels", to_json(secret.labels)}};
+  if (kind.kind == Kind::kConfig) spec["Data"] = base64_encode(secret.data);
+  if (!secret.templating.empty()) spec["Templating"] = to_json(Templating{secret.templating, {}});
   out.get_object()["Spec"] = spec;
   return out;
 }
 
-static Result<const SecretObject*> find(const SecretKind& k, const Store& store, const std::string& name) {
-  if (const auto by_id = k.table(store).find(name); by_id != k.table(store).end()) return &by_id->second;
+static Result<const SecretObject*> find_secret(const SecretKind& kind, const Store& store,
+                                               const std::string& name) {
+  if (const auto by_id = kind.table(store).find(name); by_id != kind.table(store).end())
+    return &by_id->second;
   const SecretObject* prefix = nullptr;
   int matches = 0;
-  for (const auto& [id, s] : k.table(store)) {
-    if (s.name == name) return &s;
+  for (const auto& [id, secret] : kind.table(store)) {
+    if (secret.name == name) return &secret;
     if (name.empty() || !id.starts_with(name)) continue;
-    prefix = &s;
+    prefix = &secret;
     ++matches;
   }
   if (matches == 1) return prefix;
   if (matches > 1)
-    return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + k.word + " " +
+    return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + kind.noun + " " +
                                     name + " is ambiguous (" + std::to_string(matches) + " matches found)");
-  return fail(Code::kNotFound, std::string(k.word) + " " + name + " not found");
+  return fail(Code::kNotFound, std::string(kind.noun) + " " + name + " not found");
 }
 
-static Task<Result<>> list_secrets(Api& api, Call& call, const SecretKind& k) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const Filters f, Filters::parse(call.request(), {"id", "label", "name", "names"}));
+static Task<Result<>> list_secrets(Api& api, Call& call, const SecretKind& kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const Filters filters, Filters::parse(call.request(), {"id", "label", "name", "names"}));
   JsonArray out;
-  for (const auto& [id, s] : k.table(m->store())) {
-    const bool fits = f.any("id", [&, &key = id](const std::string& v) { return key.starts_with(v); }) &&
-                      f.any("name", [&](const std::string& v) { return s.name.starts_with(v); }) &&
-                      f.exact("names", s.name) && f.labels("label", s.labels);
-    if (fits) out.push_back(secret_json(k, s));
+  for (const auto& [id, secret] : kind.table(manager->store())) {
+    const bool is_match =
+        filters.matches_any("id", [&, &key = id](const std::string& v) { return key.starts_with(v); }) &&
+        filters.matches_any("name", [&](const std::string& v) { return secret.name.starts_with(v); }) &&
+        filters.matches_exactly("names", secret.name) && filters.matches_labels("label", secret.labels);
+    if (is_match) out.push_back(secret_json(kind, secret));
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Result<> check_size(const SecretKind& k, const std::string& data) {
-  if (!data.empty() && data.size() < k.limit_bytes) return {};
-  return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + k.word +
+static Result<> check_size(const SecretKind& kind, const std::string& data) {
+  if (!data.empty() && data.size() < kind.limit_bytes) return {};
+  return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + kind.noun +
                                   " data must be larger than 0 and less than " +
-                                  std::to_string(k.limit_bytes) + " bytes");
+                                  std::to_string(kind.limit_bytes) + " bytes");
 }
 
-static Task<Result<>> create_secret(Api& api, Call& call, const SecretKind& k) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const Json json, co_await read_json(call));
+static Task<Result<>> create_secret(Api& api, Call& call, const SecretKind& kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto spec, from_json<SecretSpec>(json));
-  const auto data = unbase64(spec.data);
+  const auto data = base64_decode(spec.data);
   if (!data) co_return fail(Code::kInvalid, "invalid JSON: Data must be base64");
-  if (!valid_name(spec.name + "0") || spec.name.size() > 64)
+  if (!is_valid_name(spec.name + "0") || spec.name.size() > 64)
     co_return fail(Code::kInvalid,
                    "rpc error: code = InvalidArgument desc = invalid name, only 64 [a-zA-Z0-9-_.] characters "
                    "allowed, and the start and end character must be [a-zA-Z0-9]");
-  CO_TRYV(check_size(k, *data));
-  CO_TRYV(check_templating(m->store(), spec.templating.name, *data));
-  CO_TRYV(kept_versions(spec.labels));
-  CO_TRYV(check_places(spec.labels, {}, LabelOf::kFile));
-  SecretObject s;
-  s.meta.id = api.parts().entropy.swarm_id();
-  s.name = spec.name;
-  s.data = *data;
-  s.labels = spec.labels;
-  s.templating = spec.templating.name;
-  const std::string id = s.meta.id;
+  CO_TRYV(check_size(kind, *data));
+  CO_TRYV(check_templating(manager->store(), spec.templating.name, *data));
+  CO_TRYV(parse_version_limit(spec.labels));
+  CO_TRYV(check_label_scope(spec.labels, {}, LabelScope::kSecret));
+  SecretObject secret;
+  secret.meta.id = api.deps().entropy.swarm_id();
+  secret.name = spec.name;
+  secret.data = *data;
+  secret.labels = spec.labels;
+  secret.templating = spec.templating.name;
+  const std::string id = secret.meta.id;
   Command command;
-  command.time = api.parts().loop.wall_now();
-  command.put(k.kind, std::move(s), 0);
-  detach_versions(m->store(), k.kind, spec.name, command);
-  CO_TRYV(co_await m->propose(std::move(command)));
+  command.time = api.deps().loop.wall_now();
+  command.put(kind.kind, std::move(secret), 0);
+  detach_versions(manager->store(), kind.kind, spec.name, command);
+  CO_TRYV(co_await manager->propose(std::move(command)));
   co_await call.http.reply(201, dump(JsonObject{{"ID", id}}));
   co_return Result<>{};
 }
 
-static Task<Result<>> inspect_secret(Api& api, Call& call, const SecretKind& k) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const SecretObject* s, find(k, m->store(), call.arg()));
-  co_await call.http.reply(200, dump(secret_json(k, *s)));
+static Task<Result<>> inspect_secret(Api& api, Call& call, const SecretKind& kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const SecretObject* secret, find_secret(kind, manager->store(), call.arg()));
+  co_await call.http.reply(200, dump(secret_json(kind, *secret)));
   co_return Result<>{};
 }
 
-static Task<Result<>> remove_secret(Api& api, Call& call, const SecretKind& k, RemovedVersions& removed) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  const MonoTime now = api.parts().loop.now();
-  if (!find(k, m->store(), call.arg()) && removed.take(call.arg(), now)) co_return Result<>{};
+static Task<Result<>> remove_secret(Api& api, Call& call, const SecretKind& kind, RemovedVersions& removed) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const MonoTime now = api.deps().loop.now();
+  if (!find_secret(kind, manager->store(), call.arg()) && removed.take(call.arg(), now)) co_return Result<>{};
   std::vector<SecretObject> versions;
   const auto removal = [&]() -> Result<Command> {
-    TRY(const SecretObject* s, find(k, m->store(), call.arg()));
+    TRY(const SecretObject* secret, find_secret(kind, manager->store(), call.arg()));
     std::vector<std::string> users;
-    const Indexes& by = m->store().by;
-    for (const auto& service_id : (k.kind == Kind::kSecret ? by.using_secret : by.using_config)(s->meta.id))
-      users.push_back(m->store().service(service_id)->spec.name);
+    const Indexes& by = manager->store().indexes;
+    for (const auto& service_id :
+         (kind.kind == Kind::kSecret ? by.services_by_secret : by.services_by_config)(secret->meta.id))
+      users.push_back(manager->store().service(service_id)->spec.name);
     if (!users.empty())
-      return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + k.word + " '" +
-                                      s->name + "' is in use by the following service" +
+      return fail(Code::kInvalid, std::string("rpc error: code = InvalidArgument desc = ") + kind.noun +
+                                      " '" + secret->name + "' is in use by the following service" +
                                       (users.size() > 1 ? "s" : "") + ": " + panal::join(users, ", "));
     Command command;
-    command.time = api.parts().loop.wall_now();
-    command.remove(k.kind, s->meta.id);
-    versions = remove_versions(m->store(), k.kind, s->name, command);
+    command.time = api.deps().loop.wall_now();
+    command.remove(kind.kind, secret->meta.id);
+    versions = remove_versions(manager->store(), kind.kind, secret->name, command);
     return command;
   };
-  CO_TRYV(co_await user_command(*m, removal));
-  removed.add(versions, api.parts().loop.now());
+  CO_TRYV(co_await propose_with_retry(*manager, removal));
+  removed.add(versions, api.deps().loop.now());
   co_return Result<>{};
 }
 
 // ?rollback=previous, as for services: what it was before its last change.
-static Result<SecretObject> wanted_object(const SecretKind& k, const Store& store, const SecretObject& now,
-                                          const SecretSpec& spec, bool back) {
-  SecretObject next = now;
-  if (back) {
-    const SecretObject* before = version_before(store, k.kind, now);
+static Result<SecretObject> updated_object(const SecretKind& kind, const Store& store,
+                                           const SecretObject& current, const SecretSpec& spec,
+                                           bool is_rollback) {
+  SecretObject next = current;
+  if (is_rollback) {
+    const SecretObject* before = previous_version(store, kind.kind, current);
     if (!before)
-      return fail(Code::kInvalid, std::string("rpc error: code = FailedPrecondition desc = ") + k.word + " " +
-                                      now.name + " does not have a previous version");
+      return fail(Code::kInvalid, std::string("rpc error: code = FailedPrecondition desc = ") + kind.noun +
+                                      " " + current.name + " does not have a previous version");
     next.data = before->data;
     return next;
   }
-  const auto data = unbase64(spec.data);
-  if (spec.name != now.name || !data)
+  const auto data = base64_decode(spec.data);
+  if (spec.name != current.name || !data)
     return fail(Code::kInvalid,
                 "rpc error: code = InvalidArgument desc = only updates to Labels are allowed");
-  TRYV(kept_versions(spec.labels));
-  TRYV(check_places(spec.labels, now.labels, LabelOf::kFile));
+  TRYV(parse_version_limit(spec.labels));
+  TRYV(check_label_scope(spec.labels, current.labels, LabelScope::kSecret));
   next.labels = spec.labels;
   if (data->empty()) return next;
-  TRYV(check_size(k, *data));
+  TRYV(check_size(kind, *data));
   next.data = *data;
   TRYV(check_templating(store, next.templating, next.data));
   return next;
 }
 
-static Task<Result<>> update_secret(Api& api, Call& call, const SecretKind& k) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const uint64_t version, version_of(call.request(), k.word));
-  CO_TRY(const Json json, co_await read_json(call));
+static Task<Result<>> update_secret(Api& api, Call& call, const SecretKind& kind) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const uint64_t version, parse_version_param(call.request(), kind.noun));
+  CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto spec, from_json<SecretSpec>(json));
-  CO_TRY(const bool rollback, wants_rollback(call.request()));
+  CO_TRY(const bool rollback, parse_rollback_param(call.request()));
   const auto next = [&]() -> Result<Command> {
-    TRY(const SecretObject* now, find(k, m->store(), call.arg()));
-    if (version < now->meta.asked || version > now->meta.version) return out_of_sequence();
-    TRY(SecretObject wanted, wanted_object(k, m->store(), *now, spec, rollback));
-    const WallTime time = api.parts().loop.wall_now();
-    if (wanted.data != now->data)
-      return change_content(m->store(), k.kind, *now, std::move(wanted), api.parts().entropy, time);
+    TRY(const SecretObject* current, find_secret(kind, manager->store(), call.arg()));
+    if (version < current->meta.user_version || version > current->meta.version) return out_of_sequence();
+    TRY(SecretObject updated, updated_object(kind, manager->store(), *current, spec, rollback));
+    const WallTime time = api.deps().loop.wall_now();
+    if (updated.data != current->data)
+      return change_content(manager->store(), kind.kind, *current, std::move(updated), api.deps().entropy,
+                            time);
     Command command;
     command.time = time;
-    command.put(k.kind, std::move(wanted), now->meta.version);
+    command.put(kind.kind, std::move(updated), current->meta.version);
     return command;
   };
-  CO_TRYV(co_await user_command(*m, next));
+  CO_TRYV(co_await propose_with_retry(*manager, next));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
 void add_secret_routes(Api& api) {
-  for (const SecretKind& k : {kSecrets, kConfigs}) {
-    const std::string base = std::string("/") + k.word + "s";
-    api.route("GET", base, [&api, k](Call& c) {
-      return list_secrets(api, c, k.kind == Kind::kSecret ? kSecrets : kConfigs);
+  for (const SecretKind& kind : {kSecrets, kConfigs}) {
+    const std::string base = std::string("/") + kind.noun + "s";
+    api.route("GET", base, [&api, kind](Call& c) {
+      return list_secrets(api, c, kind.kind == Kind::kSecret ? kSecrets : kConfigs);
     });
-    api.route("POST", base + "/create", [&api, k](Call& c) {
-      return create_secret(api, c, k.kind == Kind::kSecret ? kSecrets : kConfigs);
+    api.route("POST", base + "/create", [&api, kind](Call& c) {
+      return create_secret(api, c, kind.kind == Kind::kSecret ? kSecrets : kConfigs);
     });
-    api.route("GET", base + "/{}", [&api, k](Call& c) {
-      return inspect_secret(api, c, k.kind == Kind::kSecret ? kSecrets : kConfigs);
+    api.route("GET", base + "/{}", [&api, kind](Call& c) {
+      return inspect_secret(api, c, kind.kind == Kind::kSecret ? kSecrets : kConfigs);
     });
-    api.route("DELETE", base + "/{}", [&api, k, removed = std::make_shared<RemovedVersions>()](Call& c) {
-      return remove_secret(api, c, k.kind == Kind::kSecret ? kSecrets : kConfigs, *removed);
+    api.route("DELETE", base + "/{}", [&api, kind, removed = std::make_shared<RemovedVersions>()](Call& c) {
+      return remove_secret(api, c, kind.kind == Kind::kSecret ? kSecrets : kConfigs, *removed);
     });
-    api.route("POST", base + "/{}/update", [&api, k](Call& c) {
-      return update_secret(api, c, k.kind == Kind::kSecret ? kSecrets : kConfigs);
+    api.route("POST", base + "/{}/update", [&api, kind](Call& c) {
+      return update_secret(api, c, kind.kind == Kind::kSecret ? kSecrets : kConfigs);
     });
   }
 }

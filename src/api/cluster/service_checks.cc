@@ -13,31 +13,32 @@
 
 namespace panal {
 
-static std::unexpected<Error> invalid(const std::string& why) {
-  return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + why);
+static std::unexpected<Error> invalid(const std::string& reason) {
+  return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + reason);
 }
 
 // ---- networks
 
-ServiceSpec with_network_ids(const Store& store, ServiceSpec s) {
-  for (auto& n : s.task.networks)
-    if (const auto* known = find_network(store, n.target)) n.target = known->meta.id;
-  return s;
+ServiceSpec with_network_ids(const Store& store, ServiceSpec spec) {
+  for (auto& attachment : spec.task.networks)
+    if (const auto* found = find_network(store, attachment.target)) attachment.target = found->meta.id;
+  return spec;
 }
 
-void name_predefined_networks(const ApiParts& parts, ServiceSpec& s) {
-  for (auto& n : s.task.networks)
-    if (const auto local = parts.networks.find(n.target); local && is_predefined_network((*local)->name))
-      n.target = (*local)->name;
+void normalize_predefined_networks(const ApiDeps& deps, ServiceSpec& spec) {
+  for (auto& attachment : spec.task.networks)
+    if (const auto local = deps.networks.find(attachment.target);
+        local && is_predefined_network((*local)->name))
+      attachment.target = (*local)->name;
 }
 
-static Result<> check_network(const ApiParts& parts, const Manager& m, const std::string& name) {
-  const ClusterNetwork* known = find_network(m.store(), name);
-  if (known && known->network.ingress)
-    return invalid("Service cannot be explicitly attached to the ingress network \"" + known->network.name +
+static Result<> check_network(const ApiDeps& deps, const Manager& manager, const std::string& name) {
+  const ClusterNetwork* found = find_network(manager.store(), name);
+  if (found && found->network.ingress)
+    return invalid("Service cannot be explicitly attached to the ingress network \"" + found->network.name +
                    "\"");
-  if (known || is_predefined_network(name)) return {};
-  const auto local = parts.networks.find(name);
+  if (found || is_predefined_network(name)) return {};
+  const auto local = deps.networks.find(name);
   if (!local || (*local)->scope == "swarm") return fail(Code::kNotFound, "network " + name + " not found");
   return fail(Code::kForbidden, "The network " + (*local)->name +
                                     " cannot be used with services. Only networks scoped to the swarm can be "
@@ -45,13 +46,13 @@ static Result<> check_network(const ApiParts& parts, const Manager& m, const std
 }
 
 // Who has the node's own network, or none, has no place for another one and no port that leads to it.
-static Result<> check_alone(const ServiceSpec& s, const std::string& network) {
-  if (s.task.networks.size() > 1)
+static Result<> check_exclusive_network(const ServiceSpec& spec, const std::string& network) {
+  if (spec.task.networks.size() > 1)
     return invalid(network == "host" ? "container sharing network namespace with another container or host "
                                        "cannot be connected to any other network"
                                      : "container cannot be connected to multiple networks with one of the "
                                        "networks in private (none) mode");
-  for (const auto& p : s.ports) {
+  for (const auto& p : spec.ports) {
     const std::string port = std::to_string(p.target);
     if (network == "none")
       return invalid("cannot publish port " + port + ": the service uses the \"none\" network");
@@ -64,15 +65,15 @@ static Result<> check_alone(const ServiceSpec& s, const std::string& network) {
   return {};
 }
 
-Result<> check_networks(const ApiParts& parts, const Manager& m, const ServiceSpec& s) {
-  for (const auto& n : s.task.networks) {
-    TRYV(check_network(parts, m, n.target));
-    TRYV(read_endpoint_options(n.driver_opts));
-    if (!is_predefined_network(n.target)) continue;
-    if (n.target == "bridge") continue;
-    if (!n.driver_opts.empty())
-      return invalid("the \"" + n.target + "\" network does not accept driver options");
-    TRYV(check_alone(s, n.target));
+Result<> check_networks(const ApiDeps& deps, const Manager& manager, const ServiceSpec& spec) {
+  for (const auto& attachment : spec.task.networks) {
+    TRYV(check_network(deps, manager, attachment.target));
+    TRYV(parse_endpoint_options(attachment.driver_opts));
+    if (!is_predefined_network(attachment.target)) continue;
+    if (attachment.target == "bridge") continue;
+    if (!attachment.driver_opts.empty())
+      return invalid("the \"" + attachment.target + "\" network does not accept driver options");
+    TRYV(check_exclusive_network(spec, attachment.target));
   }
   return {};
 }
@@ -84,108 +85,110 @@ Result<> check_templating(const Store& store, const std::string& driver, const s
   if (driver != "golang")
     return fail(Code::kUnsupported,
                 "template driver \"" + driver + "\" is not supported yet: use \"golang\"");
-  TRYV(check_managers_know(store, "templated secrets and configs"));
-  if (const auto known = check_file_template(data); !known) return invalid(known.error().message);
+  TRYV(check_managers_support(store, "templated secrets and configs"));
+  if (const auto found = check_file_template(data); !found) return invalid(found.error().message);
   return {};
 }
 
-Result<> check_files(const Store& store, const ServiceSpec& s) {
-  const ContainerSpec& c = s.task.container;
+Result<> check_templated_files(const Store& store, const ServiceSpec& spec) {
+  const ContainerSpec& container = spec.task.container;
   const auto reader = [](const std::string& kind, const std::vector<NamedReference>& refs) {
     return [&refs, kind](const std::string& file) -> Result<std::string> {
       if (std::ranges::find(refs, file, &NamedReference::file_name) != refs.end()) return "";
       return fail(Code::kNotFound, kind + " target " + file + " not found");
     };
   };
-  const ClusterTask task = sample_task(s);
+  const ClusterTask task = make_sample_task(spec);
   NodeDescription node;
   node.hostname = "node";
-  const TemplateFiles files{c.env, reader("secret", c.secrets), reader("config", c.configs)};
+  const TemplateFiles files{container.env, reader("secret", container.secrets),
+                            reader("config", container.configs)};
   const auto check = [&](const std::vector<NamedReference>& refs, const auto& objects) -> Result<> {
-    for (const auto& r : refs) {
-      const auto object = objects.find(r.id);
+    for (const auto& reference : refs) {
+      const auto object = objects.find(reference.id);
       if (object == objects.end() || object->second.templating.empty()) continue;
-      const auto filled = fill_file(object->second.data, {task, task.meta.id, node}, files);
-      if (!filled) return invalid(r.name + ": " + filled.error().message);
+      const auto expanded = expand_file_template(object->second.data, {task, task.meta.id, node}, files);
+      if (!expanded) return invalid(reference.name + ": " + expanded.error().message);
     }
     return {};
   };
-  TRYV(check(c.secrets, store.secrets));
-  return check(c.configs, store.configs);
+  TRYV(check(container.secrets, store.secrets));
+  return check(container.configs, store.configs);
 }
 
 // ---- the task
 
-static Result<> check_privileges(const Privileges& p) {
-  const std::string& seccomp = p.seccomp.mode;
+static Result<> check_privileges(const Privileges& privileges) {
+  const std::string& seccomp = privileges.seccomp.mode;
   if (!seccomp.empty() && seccomp != "default" && seccomp != "unconfined" && seccomp != "custom")
     return invalid("unknown seccomp mode \"" + seccomp + "\": use default, unconfined or custom");
-  if ((seccomp == "custom") == p.seccomp.profile.empty())
+  if ((seccomp == "custom") == privileges.seccomp.profile.empty())
     return invalid(seccomp == "custom" ? "seccomp mode \"custom\" requires a profile"
                                        : "a seccomp profile requires seccomp mode \"custom\"");
-  const std::string& apparmor = p.apparmor.mode;
+  const std::string& apparmor = privileges.apparmor.mode;
   if (!apparmor.empty() && apparmor != "default" && apparmor != "disabled")
     return invalid("unknown AppArmor mode \"" + apparmor + "\": use default or disabled");
   return {};
 }
 
-static Result<> check_reserved(const std::vector<GenericResource>& wanted) {
-  for (const auto& r : wanted) {
+static Result<> check_generic_reservations(const std::vector<GenericResource>& requested) {
+  for (const auto& resource : requested) {
     const auto overlaps = [&](const GenericResource& other) {
-      return other.kind == r.kind && (other.name == r.name || other.name.empty() || r.name.empty());
+      return other.kind == resource.kind &&
+             (other.name == resource.name || other.name.empty() || resource.name.empty());
     };
-    if (r.kind.empty() || r.count < 0 || std::ranges::count_if(wanted, overlaps) > 1)
-      return invalid("invalid argument for resource " + r.kind +
+    if (resource.kind.empty() || resource.count < 0 || std::ranges::count_if(requested, overlaps) > 1)
+      return invalid("invalid argument for resource " + resource.kind +
                      ": reserve either a single count or a list of distinct names");
   }
   return {};
 }
 
-Result<> check_task_options(const TaskSpec& t) {
-  TRYV(check_privileges(t.container.privileges));
-  TRYV(check_reserved(t.reservations.generic));
-  if (t.container.oom_score_adj < -1000 || t.container.oom_score_adj > 1000)
-    return invalid("Invalid value " + std::to_string(t.container.oom_score_adj) +
+Result<> check_task_options(const TaskSpec& task) {
+  TRYV(check_privileges(task.container.privileges));
+  TRYV(check_generic_reservations(task.reservations.generic));
+  if (task.container.oom_score_adj < -1000 || task.container.oom_score_adj > 1000)
+    return invalid("Invalid value " + std::to_string(task.container.oom_score_adj) +
                    ", range for oom score adj is [-1000, 1000].");
-  if (t.swap_bytes && (*t.swap_bytes < -1 || t.limits.memory_bytes == 0))
-    return invalid(t.limits.memory_bytes == 0 ? "SwapBytes requires a memory limit"
-                                              : "invalid SwapBytes: it must be -1 (unlimited) or greater");
+  if (task.swap_bytes && (*task.swap_bytes < -1 || task.limits.memory_bytes == 0))
+    return invalid(task.limits.memory_bytes == 0 ? "SwapBytes requires a memory limit"
+                                                 : "invalid SwapBytes: it must be -1 (unlimited) or greater");
   return {};
 }
 
 static Result<> check_targets(const std::string& kind, const std::vector<NamedReference>& references) {
   std::map<std::string, std::string> names;  // by target
-  for (const auto& r : references) {
-    if (r.file_name.empty()) return invalid("malformed " + kind + " reference, no target provided");
-    if (const auto [first, is_new] = names.emplace(r.file_name, r.name); !is_new)
+  for (const auto& reference : references) {
+    if (reference.file_name.empty()) return invalid("malformed " + kind + " reference, no target provided");
+    if (const auto [first, is_new] = names.emplace(reference.file_name, reference.name); !is_new)
       return invalid(fmt::format("{} references '{}' and '{}' have a conflicting target: '{}'", kind,
-                                 first->second, r.name, r.file_name));
+                                 first->second, reference.name, reference.file_name));
   }
   return {};
 }
 
-Result<> check_tasks_start(const ServiceSpec& s) {
-  if (s.task.restart.delay < 0) return invalid("TaskSpec: restart-delay cannot be negative");
-  if (s.task.restart.window < 0) return invalid("TaskSpec: restart-window cannot be negative");
-  TRYV(check_targets("secret", s.task.container.secrets));
-  TRYV(check_targets("config", s.task.container.configs));
-  return check_runnable(s);
+Result<> check_tasks_can_start(const ServiceSpec& spec) {
+  if (spec.task.restart.delay < 0) return invalid("TaskSpec: restart-delay cannot be negative");
+  if (spec.task.restart.window < 0) return invalid("TaskSpec: restart-window cannot be negative");
+  TRYV(check_targets("secret", spec.task.container.secrets));
+  TRYV(check_targets("config", spec.task.container.configs));
+  return check_runnable(spec);
 }
 
-std::vector<std::string> ignored_options(const ServiceSpec& s) {
+std::vector<std::string> ignored_options(const ServiceSpec& spec) {
   std::vector<std::string> warnings;
-  for (const auto& key : s.task.placement.spread)
+  for (const auto& key : spec.task.placement.spread)
     if (!parse_constraints({key + "==x"}))
       warnings.push_back("the placement preference spread=" + key +
                          " has no effect: use node.labels.NAME or engine.labels.NAME");
-  for (const auto& n : s.task.networks) {
-    if (is_predefined_network(n.target) && !n.aliases.empty())
-      warnings.push_back("aliases have no effect on the \"" + n.target + "\" network");
-    for (const auto& p : s.ports)
-      if (n.target == "host" && p.published != 0 && p.published != p.target)
+  for (const auto& attachment : spec.task.networks) {
+    if (is_predefined_network(attachment.target) && !attachment.aliases.empty())
+      warnings.push_back("aliases have no effect on the \"" + attachment.target + "\" network");
+    for (const auto& port : spec.ports)
+      if (attachment.target == "host" && port.published != 0 && port.published != port.target)
         warnings.push_back(fmt::format(
             "published port {} has no effect on the \"host\" network: clients must connect to port {}",
-            p.published, p.target));
+            port.published, port.target));
   }
   return warnings;
 }

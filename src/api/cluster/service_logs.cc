@@ -15,13 +15,13 @@ namespace panal {
 
 struct LogRequest {
   std::string task;
-  bool out = true, err = true, follow = false, details = false;
+  bool stdout_enabled = true, stderr_enabled = true, follow = false, details = false;
   int64_t tail = -1, since = 0, until = 0;
 };
 template <class A>
 void fields(A& a, LogRequest& r) {
-  a("Task", r.task), a("Out", r.out), a("Err", r.err), a("Follow", r.follow), a("Tail", r.tail),
-      a("Since", r.since), a("Until", r.until);
+  a("Task", r.task), a("Out", r.stdout_enabled), a("Err", r.stderr_enabled), a("Follow", r.follow),
+      a("Tail", r.tail), a("Since", r.since), a("Until", r.until);
   a.opt("Details", r.details);
 }
 struct LogRecord {
@@ -37,32 +37,32 @@ void fields(A& a, LogRecord& r) {
 }
 
 // On the node that ran the task.
-static Task<Result<>> serve_log(Api& api, RpcStream& stream) {
-  ApiParts& p = api.parts();
+static Task<Result<>> serve_task_log(Api& api, RpcStream& stream) {
+  ApiDeps& deps = api.deps();
   CO_TRY(auto first, co_await stream.read());
   if (!first) co_return fail(Code::kInvalid, "invalid log request: the message is missing");
-  CO_TRY(const auto request, from_text<LogRequest>(*first));
+  CO_TRY(const auto request, decode_json<LogRequest>(*first));
   LivePtr live;
-  for (const auto& [id, candidate] : p.containers.all())
-    if (auto label = candidate->c.config.labels.find("com.docker.swarm.task.id");
-        label != candidate->c.config.labels.end() && label->second == request.task)
+  for (const auto& [id, candidate] : deps.containers.all())
+    if (auto label = candidate->record.config.labels.find("com.docker.swarm.task.id");
+        label != candidate->record.config.labels.end() && label->second == request.task)
       live = candidate;
   if (!live) co_return fail(Code::kNotFound, "task " + request.task + " has no container on this node");
-  CO_TRYV(readable_log(live->c));
-  LogQuery q;
-  q.out = request.out, q.err = request.err, q.follow = request.follow;
-  if (request.tail >= 0) q.tail = static_cast<size_t>(request.tail);
-  if (request.since) q.since = WallTime(Duration(request.since));
-  if (request.until) q.until = WallTime(Duration(request.until));
-  const std::string details = request.details ? details_text(log_attributes(live->c)) : "";
-  bool gone = false;
+  CO_TRYV(check_log_readable(live->record));
+  LogQuery query;
+  query.out = request.stdout_enabled, query.err = request.stderr_enabled, query.follow = request.follow;
+  if (request.tail >= 0) query.tail = static_cast<size_t>(request.tail);
+  if (request.since) query.since = WallTime(Duration(request.since));
+  if (request.until) query.until = WallTime(Duration(request.until));
+  const std::string details = request.details ? format_log_details(log_attributes(live->record)) : "";
+  bool is_closed = false;
   const auto write = [&](const LogLine& line, const std::string& text) -> Task<Result<>> {
-    LogRecord record{line.time.time_since_epoch().count(), line.stream, base64(text), details};
-    auto sent = co_await stream.write(to_text(record));
-    if (!sent) gone = true;
+    LogRecord record{line.time.time_since_epoch().count(), line.stream, base64_encode(text), details};
+    auto sent = co_await stream.write(encode_json(record));
+    if (!sent) is_closed = true;
     co_return sent;
   };
-  co_return co_await follow_log(p, live, q, [&gone] { return gone; }, write);
+  co_return co_await follow_log(deps, live, query, [&is_closed] { return is_closed; }, write);
 }
 
 namespace {
@@ -74,30 +74,30 @@ struct TaskSource {
 
 /// A program writes a line in pieces, and the log keeps them so. Clients are told whole lines, or as much of
 /// a long one as Docker's have at once.
-class WholeLines {
+class LineAssembler {
  public:
   /// The line that the piece ends, with the time of its beginning.
-  std::optional<LogRecord> add(LogRecord piece) {
-    last_ = piece.time;
-    auto& line = open_[piece.stream];
+  std::optional<LogRecord> add(LogRecord chunk) {
+    last_chunk_time_ = chunk.time;
+    auto& line = partial_lines_[chunk.stream];
     if (line)
-      line->text += piece.text;
+      line->text += chunk.text;
     else
-      line = std::move(piece);
-    if (!line->text.ends_with('\n') && line->text.size() < kLongest) return std::nullopt;
+      line = std::move(chunk);
+    if (!line->text.ends_with('\n') && line->text.size() < kMaxLineBytes) return std::nullopt;
     return std::exchange(line, std::nullopt);
   }
   /// From when on to read again, where the log broke off; 0: all.
-  int64_t begin_again() {
-    int64_t from = last_ ? last_ + 1 : 0;
-    for (auto& [stream, line] : open_)
+  int64_t rewind() {
+    int64_t from = last_chunk_time_ ? last_chunk_time_ + 1 : 0;
+    for (auto& [stream, line] : partial_lines_)
       if (line) from = std::min(from, line->time);
-    open_.clear();
+    partial_lines_.clear();
     return from;
   }
   /// What the program has left unfinished; other tasks' lines follow.
-  std::optional<LogRecord> rest() {
-    for (auto& [stream, line] : open_) {
+  std::optional<LogRecord> flush() {
+    for (auto& [stream, line] : partial_lines_) {
       if (!line) continue;
       line->text += '\n';
       return std::exchange(line, std::nullopt);
@@ -106,51 +106,51 @@ class WholeLines {
   }
 
  private:
-  static constexpr size_t kLongest = 16 << 10;
-  std::map<int, std::optional<LogRecord>> open_;
-  int64_t last_ = 0;  // time of the last piece
+  static constexpr size_t kMaxLineBytes = 16 << 10;
+  std::map<int, std::optional<LogRecord>> partial_lines_;
+  int64_t last_chunk_time_ = 0;  // time of the last piece
 };
 
 /// The log of one task, read from its node line by line, as fast as the client takes them.
-class TaskLog {
+class TaskLogReader {
  public:
-  explicit TaskLog(TaskSource from) : from_(std::move(from)) {}
-  const ClusterTask& task() const { return from_.task; }
+  explicit TaskLogReader(TaskSource source) : source_(std::move(source)) {}
+  const ClusterTask& task() const { return source_.task; }
   const std::optional<LogRecord>& line() const { return line_; }  // none: the end
   /// Why there was an end before that of the log. A container that was removed has none.
   const std::optional<Error>& failure() const { return failure_; }
 
-  Task<void> begin(Transport& transport, LogRequest request) {
-    request.task = from_.task.meta.id;
+  Task<void> open(Transport& transport, LogRequest request) {
+    request.task = source_.task.meta.id;
     ended_ = false;
     failure_.reset();
-    auto opened = co_await transport.open(HostPort{from_.address, kPeerPort}.text(), "/panal.Node/Logs");
-    if (!opened) failure_ = Error{Code::kUnavailable, "node " + from_.task.node_id + " is not available"};
+    auto opened = co_await transport.open(HostPort{source_.address, kPeerPort}.text(), "/panal.Node/Logs");
+    if (!opened) failure_ = Error{Code::kUnavailable, "node " + source_.task.node_id + " is not available"};
     if (!opened || cancelled_) co_return;
     stream_ = std::move(*opened);
-    if (auto asked = co_await stream_->write(to_text(request)); !asked) co_return fail_with(asked.error());
+    if (auto sent = co_await stream_->write(encode_json(request)); !sent) co_return fail_with(sent.error());
     stream_->finish();
     co_await next();
   }
   /// Goes on where it broke off.
   Task<void> resume(Transport& transport, LogRequest request) {
-    if (const int64_t from = lines_.begin_again()) request.since = from;
-    co_await begin(transport, std::move(request));
+    if (const int64_t from = lines_.rewind()) request.since = from;
+    co_await open(transport, std::move(request));
   }
   Task<void> next() {
     line_.reset();
     while (!line_ && !ended_) {
       auto message = co_await stream_->read();
       if (!message) co_return fail_with(message.error());
-      auto piece = *message ? from_text<LogRecord>(**message) : fail(Code::kNotFound, "");
-      if (piece) {
-        piece->text = unbase64(piece->text).value_or("");
-        line_ = lines_.add(std::move(*piece));
+      auto chunk = *message ? decode_json<LogRecord>(**message) : fail(Code::kNotFound, "");
+      if (chunk) {
+        chunk->text = base64_decode(chunk->text).value_or("");
+        line_ = lines_.add(std::move(*chunk));
       } else {
         ended_ = true;
       }
     }
-    if (!line_) line_ = lines_.rest();
+    if (!line_) line_ = lines_.flush();
   }
   void cancel() {
     cancelled_ = true;
@@ -163,9 +163,9 @@ class TaskLog {
     if (error.code != Code::kNotFound) failure_ = error;
   }
 
-  TaskSource from_;
+  TaskSource source_;
   std::unique_ptr<RpcStream> stream_;
-  WholeLines lines_;
+  LineAssembler lines_;
   std::optional<LogRecord> line_;
   std::optional<Error> failure_;
   bool ended_ = false, cancelled_ = false;
@@ -175,77 +175,77 @@ class TaskLog {
 // store changed.
 struct Sources {
   std::vector<TaskSource> tasks;
-  bool more = true;
+  bool may_grow = true;
   std::set<std::string> missing;  // why some cannot be read
 };
 using FindSources = std::function<Sources(const Manager&)>;
 
-std::string line_text(const LogQuery& q, const LogRecord& r, const ClusterTask& task) {
+std::string format_line(const LogQuery& query, const LogRecord& record, const ClusterTask& task) {
   std::string out;
-  if (q.timestamps) out += rfc3339_nano(WallTime(Duration(r.time))) + " ";
-  if (q.details)
-    out += (r.details.empty() ? "" : r.details + ",") + "com.docker.swarm.node.id=" + task.node_id +
+  if (query.timestamps) out += rfc3339_nano(WallTime(Duration(record.time))) + " ";
+  if (query.details)
+    out += (record.details.empty() ? "" : record.details + ",") + "com.docker.swarm.node.id=" + task.node_id +
            ",com.docker.swarm.service.id=" + task.service_id + ",com.docker.swarm.task.id=" + task.meta.id +
            " ";
-  return out + r.text;
+  return out + record.text;
 }
 
 /// One client's wish to see the logs of tasks.
 class LogStream {
  public:
-  LogStream(ApiParts& parts, Call& call, LogQuery query, bool tty)
-      : p_(parts), call_(call), q_(std::move(query)), tty_(tty) {}
+  LogStream(ApiDeps& deps, Call& call, LogQuery query, bool tty)
+      : deps_(deps), call_(call), query_(std::move(query)), tty_(tty) {}
 
   Task<Result<>> run(const FindSources& find) {
     call_.http.on_close([this] {
       for (auto& log : logs_) log.cancel();
-      if (const ManagerPtr m = p_.swarm->manager()) m->changed().notify(p_.loop);
+      if (const ManagerPtr manager = deps_.swarm->manager()) manager->changed().notify(deps_.loop);
     });
-    CO_TRYV(co_await call_.http.begin(
+    CO_TRYV(co_await call_.http.begin_chunked(
         200, tty_ ? "application/vnd.docker.raw-stream" : "application/vnd.docker.multiplexed-stream"));
-    if (q_.follow)
+    if (query_.follow)
       co_await follow(find);
-    else if (const ManagerPtr m = p_.swarm->manager())
-      CO_TRYV(co_await merge(find(*m)));
-    co_return co_await call_.http.end();
+    else if (const ManagerPtr manager = deps_.swarm->manager())
+      CO_TRYV(co_await merge(find(*manager)));
+    co_return co_await call_.http.end_chunked();
   }
 
  private:
-  LogRequest request(std::optional<size_t> tail) const {
-    LogRequest r;
-    r.out = q_.out;
-    r.err = q_.err;
-    r.follow = q_.follow;
-    r.details = q_.details;
-    if (tail) r.tail = static_cast<int64_t>(*tail);
-    if (q_.since) r.since = q_.since->time_since_epoch().count();
-    if (q_.until) r.until = q_.until->time_since_epoch().count();
-    return r;
+  LogRequest make_request(std::optional<size_t> tail) const {
+    LogRequest request;
+    request.stdout_enabled = query_.out;
+    request.stderr_enabled = query_.err;
+    request.follow = query_.follow;
+    request.details = query_.details;
+    if (tail) request.tail = static_cast<int64_t>(*tail);
+    if (query_.since) request.since = query_.since->time_since_epoch().count();
+    if (query_.until) request.until = query_.until->time_since_epoch().count();
+    return request;
   }
-  Task<Result<>> send(const TaskLog& log) {
-    const std::string text = line_text(q_, *log.line(), log.task());
+  Task<Result<>> send(const TaskLogReader& log) {
+    const std::string text = format_line(query_, *log.line(), log.task());
     co_return tty_ ? co_await call_.http.write(text)
                    : co_await call_.http.write(stream_frame(log.line()->stream, text));
   }
 
   // All there is, by time: the oldest of the lines that come next goes first.
   Task<Result<>> merge(const Sources& sources) {
-    Scope begin;
-    for (const auto& s : sources.tasks)
-      begin.spawn(logs_.emplace_back(s).begin(p_.swarm->transport(), request(q_.tail)));
-    co_await begin.join();
+    Scope openers;
+    for (const auto& source : sources.tasks)
+      openers.spawn(logs_.emplace_back(source).open(deps_.swarm->transport(), make_request(query_.tail)));
+    co_await openers.join();
     for (;;) {
-      TaskLog* first = nullptr;
+      TaskLogReader* oldest = nullptr;
       for (auto& log : logs_)
-        if (log.line() && (!first || log.line()->time < first->line()->time)) first = &log;
-      if (call_.http.closed()) co_return Result<>{};
-      if (!first) co_return co_await tell_missing(sources.missing);
-      CO_TRYV(co_await send(*first));
-      co_await first->next();
+        if (log.line() && (!oldest || log.line()->time < oldest->line()->time)) oldest = &log;
+      if (call_.http.is_closed()) co_return Result<>{};
+      if (!oldest) co_return co_await report_missing(sources.missing);
+      CO_TRYV(co_await send(*oldest));
+      co_await oldest->next();
     }
   }
   // In Docker's words; the stock client ends with them and fails.
-  Task<Result<>> tell_missing(std::set<std::string> reasons) {
+  Task<Result<>> report_missing(std::set<std::string> reasons) {
     constexpr int kSystemError = 3;
     for (const auto& log : logs_)
       if (log.failure()) reasons.insert(log.failure()->message);
@@ -260,92 +260,94 @@ class LogStream {
   // As it comes, also of tasks that begin meanwhile.
   Task<void> follow(const FindSources& find) {
     Scope readers;
-    for (auto tail = q_.tail; !call_.http.closed(); tail.reset()) {
-      const ManagerPtr m = p_.swarm->manager();
-      if (!m) break;
-      const Sources now = find(*m);
-      for (const auto& s : now.tasks) {
-        const auto known =
-            std::ranges::find_if(logs_, [&](const TaskLog& l) { return l.task().meta.id == s.task.meta.id; });
-        if (known == logs_.end())
-          readers.spawn(tell(logs_.emplace_back(s), tail));
-        else if (known->failure() && known->failure()->code == Code::kUnavailable)  // the node was away
-          readers.spawn(tell_on(*known));
+    for (auto tail = query_.tail; !call_.http.is_closed(); tail.reset()) {
+      const ManagerPtr manager = deps_.swarm->manager();
+      if (!manager) break;
+      const Sources sources = find(*manager);
+      for (const auto& source : sources.tasks) {
+        const auto reader = std::ranges::find_if(
+            logs_, [&](const TaskLogReader& reader) { return reader.task().meta.id == source.task.meta.id; });
+        if (reader == logs_.end())
+          readers.spawn(stream_task(logs_.emplace_back(source), tail));
+        else if (reader->failure() && reader->failure()->code == Code::kUnavailable)  // the node was away
+          readers.spawn(resume_task(*reader));
       }
-      if (!now.more) break;
-      (void)co_await m->changed().wait(p_.loop, 5s);
+      if (!sources.may_grow) break;
+      (void)co_await manager->changed().wait(deps_.loop, 5s);
     }
     co_await readers.join();
   }
-  Task<void> tell(TaskLog& log, std::optional<size_t> tail) {
-    co_await log.begin(p_.swarm->transport(), request(tail));
-    co_await tell_lines(log);
+  Task<void> stream_task(TaskLogReader& log, std::optional<size_t> tail) {
+    co_await log.open(deps_.swarm->transport(), make_request(tail));
+    co_await stream_lines(log);
   }
-  Task<void> tell_on(TaskLog& log) {
-    co_await log.resume(p_.swarm->transport(), request({}));
-    co_await tell_lines(log);
+  Task<void> resume_task(TaskLogReader& log) {
+    co_await log.resume(deps_.swarm->transport(), make_request({}));
+    co_await stream_lines(log);
   }
-  Task<void> tell_lines(TaskLog& log) {
-    while (log.line() && !call_.http.closed()) {
+  Task<void> stream_lines(TaskLogReader& log) {
+    while (log.line() && !call_.http.is_closed()) {
       if (!co_await send(log)) co_return log.cancel();
       co_await log.next();
     }
   }
 
-  ApiParts& p_;
+  ApiDeps& deps_;
   Call& call_;
-  const LogQuery q_;
+  const LogQuery query_;
   const bool tty_;
-  std::list<TaskLog> logs_;
+  std::list<TaskLogReader> logs_;
 };
 
 Task<Result<>> stream_logs(Api& api, Call& call, FindSources find, bool tty) {
-  CO_TRY(LogQuery query, parse_log_query(call.request(), api.parts().loop.wall_now()));
-  LogStream stream(api.parts(), call, std::move(query), tty);
+  CO_TRY(LogQuery query, parse_log_query(call.request(), api.deps().loop.wall_now()));
+  LogStream stream(api.deps(), call, std::move(query), tty);
   co_return co_await stream.run(find);
 }
 
 }  // namespace
 
-static void add_source(const Manager& m, const ClusterTask& t, Sources& out) {
-  const Node* n = m.store().node(t.node_id);
-  if (!n || t.status.state < TaskState::kStarting) return;
-  if (n->state == NodeState::kReady)
-    out.tasks.push_back({t, n->address});
+static void add_source(const Manager& manager, const ClusterTask& task, Sources& out) {
+  const Node* node = manager.store().node(task.node_id);
+  if (!node || task.status.state < TaskState::kStarting) return;
+  if (node->state == NodeState::kReady)
+    out.tasks.push_back({task, node->address});
   else
-    out.missing.insert("node " + t.node_id + " is not available");
+    out.missing.insert("node " + task.node_id + " is not available");
 }
 
 static Task<Result<>> service_logs(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const Service* s, find_service(*m, call.arg()));
-  const auto sources = [id = s->meta.id](const Manager& now) {
-    Sources out{{}, now.store().service(id) != nullptr, {}};
-    for (const auto& task_id : now.store().by.tasks_of(id)) add_source(now, *now.store().task(task_id), out);
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const Service* service, find_service(*manager, call.arg()));
+  const auto sources = [id = service->meta.id](const Manager& current) {
+    Sources out{{}, current.store().service(id) != nullptr, {}};
+    for (const auto& task_id : current.store().indexes.tasks_by_service(id))
+      add_source(current, *current.store().task(task_id), out);
     return out;
   };
-  const bool tty = s->spec.task.container.tty;
+  const bool tty = service->spec.task.container.tty;
   co_return co_await stream_logs(api, call, sources, tty);
 }
 
 static Task<Result<>> task_logs(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const ClusterTask* t, find_task(*m, call.arg()));
-  const auto sources = [id = t->meta.id](const Manager& now) {
-    const ClusterTask* t = now.store().task(id);
-    Sources out{{}, t && !terminal(t->status.state), {}};
-    if (t) add_source(now, *t, out);
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const ClusterTask* task, find_task(*manager, call.arg()));
+  const auto sources = [id = task->meta.id](const Manager& current) {
+    const ClusterTask* task = current.store().task(id);
+    Sources out{{}, task && !is_terminal(task->status.state), {}};
+    if (task) add_source(current, *task, out);
     return out;
   };
-  const bool tty = t->spec.container.tty;
+  const bool tty = task->spec.container.tty;
   co_return co_await stream_logs(api, call, sources, tty);
 }
 
 void add_service_log_routes(Api& api) {
   api.route("GET", "/services/{}/logs", [&api](Call& c) { return service_logs(api, c); });
   api.route("GET", "/tasks/{}/logs", [&api](Call& c) { return task_logs(api, c); });
-  api.parts().swarm->transport().serve_stream(
-      "/panal.Node/Logs", {"manager"}, [&api](Peer, RpcStream& stream) { return serve_log(api, stream); });
+  api.deps().swarm->transport().serve_stream(
+      "/panal.Node/Logs", {"manager"},
+      [&api](Peer, RpcStream& stream) { return serve_task_log(api, stream); });
 }
 
 }  // namespace panal

@@ -52,7 +52,7 @@ bool is_present(const Json& request, const Section& section) {
     if (value->is_array())
       value = value->get_array().if_contains(index_of(key));
     else
-      value = value->is_object() ? field_of(value->get_object(), key) : nullptr;
+      value = value->is_object() ? find_field(value->get_object(), key) : nullptr;
     if (!value) return false;
   }
   return !value->is_null() || section.fallback.is_null();
@@ -75,10 +75,11 @@ void keep_sent(Json& spec, const std::vector<Section>& sections, const std::set<
     JsonObject* parent = parent_of(spec, keys);
     if (!parent) continue;
     const Json* value = parent->if_contains(keys.back());
-    const bool shown = sent.contains(section.path) || (defaults == Defaults::kInsert && section.in_defaults);
-    if (shown && !value)
+    const bool is_included =
+        sent.contains(section.path) || (defaults == Defaults::kInsert && section.in_defaults);
+    if (is_included && !value)
       (*parent)[keys.back()] = section.fallback;
-    else if (!shown && value && *value == section.fallback)
+    else if (!is_included && value && *value == section.fallback)
       parent->stable_erase(keys.back());
   }
 }

@@ -8,100 +8,100 @@
 
 namespace panal {
 
-struct OrchestrationPart {
-  ClusterSettings& c;
+struct OrchestrationSection {
+  ClusterSettings& settings;
 };
 template <class A>
-void fields(A& a, OrchestrationPart& p) {
-  a("TaskHistoryRetentionLimit", p.c.task_history);
+void fields(A& a, OrchestrationSection& section) {
+  a("TaskHistoryRetentionLimit", section.settings.task_history);
 }
-struct DispatcherPart {
-  ClusterSettings& c;
+struct DispatcherSection {
+  ClusterSettings& settings;
 };
 template <class A>
-void fields(A& a, DispatcherPart& p) {
-  a("HeartbeatPeriod", p.c.heartbeat_ns);
+void fields(A& a, DispatcherSection& section) {
+  a("HeartbeatPeriod", section.settings.heartbeat_ns);
 }
-struct CaPart {
-  ClusterSettings& c;
-  AuthorityWish& wish;
+struct CaSection {
+  ClusterSettings& settings;
+  CaConfig& ca_options;
 };
 template <class A>
-void fields(A& a, CaPart& p) {
-  a("NodeCertExpiry", p.c.cert_expiry_ns);
-  a("ExternalCAs", p.wish.external);
-  a("SigningCACert", p.wish.own.certificate);
-  a("SigningCAKey", p.wish.own.key);
-  a("ForceRotate", p.c.force_rotate);
+void fields(A& a, CaSection& section) {
+  a("NodeCertExpiry", section.settings.cert_expiry_ns);
+  a("ExternalCAs", section.ca_options.external);
+  a("SigningCACert", section.ca_options.root.certificate);
+  a("SigningCAKey", section.ca_options.root.key);
+  a("ForceRotate", section.settings.force_rotate);
 }
-struct EncryptionPart {
+struct EncryptionSection {
   bool& autolock;
 };
 template <class A>
-void fields(A& a, EncryptionPart& p) {
-  a("AutoLockManagers", p.autolock);
+void fields(A& a, EncryptionSection& section) {
+  a("AutoLockManagers", section.autolock);
 }
-struct RaftPart {
-  std::map<std::string, std::optional<int64_t>> given;
+struct RaftSection {
+  std::map<std::string, std::optional<int64_t>> values;
 };
 template <class A>
-void fields(A& a, RaftPart& p) {
-  for (const auto& [name, setting] : raft_settings()) a(name, p.given[name]);
+void fields(A& a, RaftSection& section) {
+  for (const auto& [name, setting] : raft_settings()) a(name, section.values[name]);
 }
-struct TaskDefaultsPart {
-  ClusterSettings& c;
+struct TaskDefaultsSection {
+  ClusterSettings& settings;
 };
 // Whoever names the defaults names all of them.
 template <class A>
-void fields(A& a, TaskDefaultsPart& p) {
-  p.c.log_driver.reset();
-  a("LogDriver", p.c.log_driver);
+void fields(A& a, TaskDefaultsSection& section) {
+  section.settings.log_driver.reset();
+  a("LogDriver", section.settings.log_driver);
 }
-struct SwarmSpecPart {
-  ClusterSettings& c;
-  AuthorityWish& authority;
+struct SwarmSpecSection {
+  ClusterSettings& settings;
+  CaConfig& ca_options;
   bool& autolock;
-  RaftPart raft = {};
+  RaftSection raft = {};
 };
 template <class A>
-void fields(A& a, SwarmSpecPart& p) {
-  OrchestrationPart orchestration{p.c};
-  DispatcherPart dispatcher{p.c};
-  CaPart ca{p.c, p.authority};
-  EncryptionPart encryption{p.autolock};
-  TaskDefaultsPart defaults{p.c};
-  a("Name", p.c.name);
-  a("Labels", p.c.labels);
+void fields(A& a, SwarmSpecSection& section) {
+  OrchestrationSection orchestration{section.settings};
+  DispatcherSection dispatcher{section.settings};
+  CaSection ca{section.settings, section.ca_options};
+  EncryptionSection encryption{section.autolock};
+  TaskDefaultsSection defaults{section.settings};
+  a("Name", section.settings.name);
+  a("Labels", section.settings.labels);
   a("Orchestration", orchestration);
   a("Dispatcher", dispatcher);
   a("CAConfig", ca);
   a("EncryptionConfig", encryption);
-  a("Raft", p.raft);
+  a("Raft", section.raft);
   a("TaskDefaults", defaults);
 }
 
-static constexpr int64_t kLongestHeartbeat = 86'400'000'000'000;
-static constexpr int64_t kLongestLog = 1'000'000;  // entries, which stand in each manager's memory
+static constexpr int64_t kMaxHeartbeatNs = 86'400'000'000'000;
+static constexpr int64_t kMaxRaftLogEntries = 1'000'000;  // entries, which stand in each manager's memory
 
 // What no container could be made with is refused here.
 static Result<> check_log_driver(ClusterSettings& settings) {
   if (settings.log_driver == LogDriver{}) settings.log_driver.reset();
-  if (settings.log_driver) TRYV(log_plan({settings.log_driver->name, settings.log_driver->options}));
+  if (settings.log_driver) TRYV(make_log_plan({settings.log_driver->name, settings.log_driver->options}));
   return {};
 }
 
 // Go clients send zero for a setting that they leave unchanged, except where zero is the default.
-static Result<> take_raft(const RaftPart& raft, ClusterSettings& settings) {
+static Result<> apply_raft_settings(const RaftSection& raft, ClusterSettings& settings) {
   for (const auto& [name, setting] : raft_settings()) {
-    const auto given = raft.given.find(name);
-    if (given == raft.given.end() || !given->second) continue;
-    const int64_t value = *given->second;
+    const auto entry = raft.values.find(name);
+    if (entry == raft.values.end() || !entry->second) continue;
+    const int64_t value = *entry->second;
     if (value == 0 && setting.value != 0) continue;
-    if (value < 0 || value > kLongestLog)
+    if (value < 0 || value > kMaxRaftLogEntries)
       return fail(Code::kInvalid,
-                  "Spec.Raft." + name + " must be a number from 1 to " + std::to_string(kLongestLog));
-    if (setting.wished)
-      settings.*setting.wished = value == setting.value ? 0 : static_cast<uint32_t>(value);
+                  "Spec.Raft." + name + " must be a number from 1 to " + std::to_string(kMaxRaftLogEntries));
+    if (setting.field)
+      settings.*setting.field = value == setting.value ? 0 : static_cast<uint32_t>(value);
     else if (value == setting.value)
       settings.raft_hints.erase(name);
     else
@@ -110,19 +110,18 @@ static Result<> take_raft(const RaftPart& raft, ClusterSettings& settings) {
   return {};
 }
 
-Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, AuthorityWish& authority,
-                         bool& autolock) {
+Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, CaConfig& ca_options, bool& autolock) {
   if (json.is_null()) return {};
   std::optional<Error> error;
   if (!json.is_object()) return fail(Code::kInvalid, "invalid JSON: Spec must be an object");
   JsonReader reader(json.get_object(), "Spec", error);
-  SwarmSpecPart part{settings, authority, autolock};
-  fields(reader, part);
+  SwarmSpecSection section{settings, ca_options, autolock};
+  fields(reader, section);
   if (error) return std::unexpected(*error);
-  TRYV(take_raft(part.raft, settings));
+  TRYV(apply_raft_settings(section.raft, settings));
   TRYV(check_log_driver(settings));
   if (settings.heartbeat_ns == 0) settings.heartbeat_ns = 5'000'000'000;
-  if (settings.heartbeat_ns < 0 || settings.heartbeat_ns > kLongestHeartbeat)
+  if (settings.heartbeat_ns < 0 || settings.heartbeat_ns > kMaxHeartbeatNs)
     return fail(Code::kInvalid,
                 "rpc error: code = InvalidArgument desc = heartbeat period must be between 0 and 24 hours");
   if (settings.cert_expiry_ns == 0) settings.cert_expiry_ns = 7'776'000'000'000'000;
@@ -130,7 +129,7 @@ Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, AuthorityW
     return fail(Code::kInvalid,
                 "rpc error: code = InvalidArgument desc = minimum certificate expiry time is: 1h0m0s");
   if (settings.name.empty()) settings.name = "default";
-  if (const auto managers = wished_managers(settings.labels); !managers)
+  if (const auto managers = desired_manager_count(settings.labels); !managers)
     return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + managers.error().message);
   return {};
 }

@@ -13,11 +13,11 @@
 
 namespace panal {
 
-Result<const ClusterTask*> find_task(const Manager& m, const std::string& name) {
-  if (const ClusterTask* t = m.store().task(name)) return t;
+Result<const ClusterTask*> find_task(const Manager& manager, const std::string& name) {
+  if (const ClusterTask* task = manager.store().task(name)) return task;
   const ClusterTask* prefix = nullptr;
   int matches = 0;
-  const auto& tasks = m.store().tasks;
+  const auto& tasks = manager.store().tasks;
   for (auto it = tasks.lower_bound(name); !name.empty() && it != tasks.end() && it->first.starts_with(name);
        ++it)
     prefix = &it->second, ++matches;
@@ -28,32 +28,33 @@ Result<const ClusterTask*> find_task(const Manager& m, const std::string& name) 
   return fail(Code::kNotFound, "task " + name + " not found");
 }
 
-static std::string backoff_note(const ClusterTask& t) {
-  if (t.desired > TaskState::kRunning ||
-      restart_backoff(t.spec.restart, t.failures) <= span(t.spec.restart.delay))
+static std::string backoff_note(const ClusterTask& task) {
+  if (task.desired_state > TaskState::kRunning ||
+      restart_backoff(task.spec.restart, task.failures) <= clamped_duration(task.spec.restart.delay))
     return "";
-  const WallTime next = std::chrono::ceil<std::chrono::seconds>(t.not_before);
-  return "; backing off after " + std::to_string(t.failures) + " failures, next attempt at " + rfc3339(next);
+  const WallTime next = std::chrono::ceil<std::chrono::seconds>(task.not_before);
+  return "; backing off after " + std::to_string(task.failures) + " failures, next attempt at " +
+         rfc3339(next);
 }
 
 // While a slot waits for its next try, what the last one came to: the stock client shows it to whoever has
 // just created the service.
-static std::string error_of(const Manager& m, const ClusterTask& t) {
-  if (is_stranded(m.store(), t)) return "node is down";
-  if (!t.status.error.empty() || t.attempt == 0 || t.status.state > TaskState::kPending)
-    return t.status.error;
+static std::string displayed_error(const Manager& manager, const ClusterTask& task) {
+  if (is_stranded(manager.store(), task)) return "node is down";
+  if (!task.status.error.empty() || task.attempt == 0 || task.status.state > TaskState::kPending)
+    return task.status.error;
   const ClusterTask* last = nullptr;
-  for (const auto& id : m.store().by.tasks_of(t.service_id)) {
-    const ClusterTask& other = *m.store().task(id);
-    if (other.slot == t.slot && terminal(other.status.state) && (t.slot != 0 || other.node_id == t.node_id) &&
-        (!last || last->status.time < other.status.time))
+  for (const auto& id : manager.store().indexes.tasks_by_service(task.service_id)) {
+    const ClusterTask& other = *manager.store().task(id);
+    if (other.slot == task.slot && is_terminal(other.status.state) &&
+        (task.slot != 0 || other.node_id == task.node_id) && (!last || last->status.time < other.status.time))
       last = &other;
   }
-  return last ? last->status.error + backoff_note(t) : "";
+  return last ? last->status.error + backoff_note(task) : "";
 }
 
-static std::string_view desired_state_of(const Store& store, const ClusterTask& t) {
-  return is_stranded(store, t) ? name_of(TaskState::kShutdown) : wish_of(t);
+static std::string_view desired_state_of(const Store& store, const ClusterTask& task) {
+  return is_stranded(store, task) ? name_of(TaskState::kShutdown) : displayed_desired_state(task);
 }
 
 static Json network_json(const ClusterNetwork& stored) {
@@ -90,40 +91,41 @@ static Json network_json(const ClusterNetwork& stored) {
   return out;
 }
 
-static Json task_json(const Manager& m, const ClusterTask& t) {
-  Json out = meta_json(t.meta);
-  auto& o = out.get_object();
-  o["Labels"] = JsonObject{};
-  o["Spec"] = task_spec_view(t.spec, m.store().service(t.service_id));
-  o["ServiceID"] = t.service_id;
+static Json task_json(const Manager& manager, const ClusterTask& task) {
+  Json out = meta_json(task.meta);
+  auto& object = out.get_object();
+  object["Labels"] = JsonObject{};
+  object["Spec"] = task_spec_view(task.spec, manager.store().service(task.service_id));
+  object["ServiceID"] = task.service_id;
   // Docker counts a job's slots from 0, and its client by them.
-  if (const uint64_t slot = t.job && t.slot ? t.slot - 1 : t.slot) o["Slot"] = slot;
-  if (t.job) o["JobIteration"] = JsonObject{{"Index", iteration_of(t.spec_version)}};
-  if (!t.node_id.empty()) o["NodeID"] = t.node_id;
-  JsonObject status{{"Timestamp", rfc3339(t.status.time)},
-                    {"State", name_of(t.status.state)},
-                    {"Message", t.status.message}};
-  if (const std::string error = error_of(m, t); !error.empty()) status["Err"] = error;
-  if (!t.status.container_id.empty())
-    status["ContainerStatus"] = JsonObject{{"ContainerID", t.status.container_id},
-                                           {"PID", t.status.pid},
-                                           {"ExitCode", t.status.exit_code.value_or(0)}};
+  if (const uint64_t slot = task.belongs_to_job && task.slot ? task.slot - 1 : task.slot)
+    object["Slot"] = slot;
+  if (task.belongs_to_job) object["JobIteration"] = JsonObject{{"Index", job_iteration(task.spec_version)}};
+  if (!task.node_id.empty()) object["NodeID"] = task.node_id;
+  JsonObject status{{"Timestamp", rfc3339(task.status.time)},
+                    {"State", name_of(task.status.state)},
+                    {"Message", task.status.message}};
+  if (const std::string error = displayed_error(manager, task); !error.empty()) status["Err"] = error;
+  if (!task.status.container_id.empty())
+    status["ContainerStatus"] = JsonObject{{"ContainerID", task.status.container_id},
+                                           {"PID", task.status.pid},
+                                           {"ExitCode", task.status.exit_code.value_or(0)}};
   JsonArray ports;
-  for (const auto& p : t.status.ports) ports.push_back(to_json(p));
+  for (const auto& port : task.status.ports) ports.push_back(to_json(port));
   status["PortStatus"] = ports.empty() ? Json(JsonObject{}) : Json(JsonObject{{"Ports", ports}});
-  o["Status"] = status;
-  o["DesiredState"] = desired_state_of(m.store(), t);
+  object["Status"] = status;
+  object["DesiredState"] = desired_state_of(manager.store(), task);
   JsonArray attachments;
-  for (const auto& n : t.networks) {
-    const auto* network = m.store().network(n.network_id);
-    const Json shown = network ? network_json(*network) : Json(JsonObject{{"ID", n.network_id}});
+  for (const auto& attachment : task.networks) {
+    const auto* network = manager.store().network(attachment.network_id);
+    const Json view = network ? network_json(*network) : Json(JsonObject{{"ID", attachment.network_id}});
     JsonArray addresses;
-    if (!n.address.empty()) addresses.push_back(Json(n.address));
-    attachments.push_back(JsonObject{{"Network", shown}, {"Addresses", addresses}});
+    if (!attachment.address.empty()) addresses.push_back(Json(attachment.address));
+    attachments.push_back(JsonObject{{"Network", view}, {"Addresses", addresses}});
   }
-  if (!attachments.empty()) o["NetworksAttachments"] = attachments;
-  if (!t.generic_resources.empty()) o["GenericResources"] = to_json(t.generic_resources);
-  o["Volumes"] = nullptr;  // of CSI plugins
+  if (!attachments.empty()) object["NetworksAttachments"] = attachments;
+  if (!task.generic_resources.empty()) object["GenericResources"] = to_json(task.generic_resources);
+  object["Volumes"] = nullptr;  // of CSI plugins
   return out;
 }
 
@@ -139,72 +141,78 @@ static Result<std::set<TaskState>> desired_states(const Filters& filters) {
   return states;
 }
 
-static bool has_desired_state(const Store& store, const ClusterTask& t, TaskState state) {
-  if (is_stranded(store, t)) return state == TaskState::kShutdown;
+static bool has_desired_state(const Store& store, const ClusterTask& task, TaskState state) {
+  if (is_stranded(store, task)) return state == TaskState::kShutdown;
   if (state == TaskState::kAccepted)
-    return t.desired == TaskState::kRunning && t.status.state < TaskState::kRunning;
-  if (state == TaskState::kRunning && t.job) return t.desired == state && !terminal(t.status.state);
-  return wish_of(t) == name_of(state) || (state == TaskState::kShutdown && t.desired == TaskState::kRemove);
+    return task.desired_state == TaskState::kRunning && task.status.state < TaskState::kRunning;
+  if (state == TaskState::kRunning && task.belongs_to_job)
+    return task.desired_state == state && !is_terminal(task.status.state);
+  return displayed_desired_state(task) == name_of(state) ||
+         (state == TaskState::kShutdown && task.desired_state == TaskState::kRemove);
 }
 
-static Task<Result<>> list(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const Filters f, Filters::parse(call.request(), {"desired-state", "id", "label", "name", "node",
-                                                          "service", "_up-to-date", "runtime"}));
-  const auto node_fits = [&](const ClusterTask& t) {
-    return f.any("node", [&](const std::string& given) {
-      const std::string v = given == "self" ? api.parts().swarm->node_id() : given;
-      const Node* n = m->store().node(t.node_id);
-      return t.node_id == v || (n && n->description.hostname == v) ||
-             (!v.empty() && t.node_id.starts_with(v));
+static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const Filters filters,
+         Filters::parse(call.request(), {"desired-state", "id", "label", "name", "node", "service",
+                                         "_up-to-date", "runtime"}));
+  const auto matches_node = [&](const ClusterTask& task) {
+    return filters.matches_any("node", [&](const std::string& input) {
+      const std::string v = input == "self" ? api.deps().swarm->node_id() : input;
+      const Node* node = manager->store().node(task.node_id);
+      return task.node_id == v || (node && node->description.hostname == v) ||
+             (!v.empty() && task.node_id.starts_with(v));
     });
   };
-  const auto labels_of = [&](const ClusterTask& t) {  // of what is left of a stack: its containers'
-    const Service* s = m->store().service(t.service_id);
-    return s ? s->spec.labels : t.spec.container.labels;
+  const auto labels_of = [&](const ClusterTask& task) {  // of what is left of a stack: its containers'
+    const Service* service = manager->store().service(task.service_id);
+    return service ? service->spec.labels : task.spec.container.labels;
   };
-  for (const auto& name : f.get("node"))
-    if (const auto node = find_node(api, *m, name); !node && node.error().code == Code::kNotFound)
-      if (m->store().by.tasks_on(name).empty()) co_return std::unexpected(node.error());
-  Index::Ids of_services;  // whoever names a service does not wait for a look at all tasks
-  for (const auto& name : f.get("service")) {
-    CO_TRY(const Service* service, find_service(*m, name));
-    const auto& tasks = m->store().by.tasks_of(service->meta.id);
-    of_services.insert(tasks.begin(), tasks.end());
+  for (const auto& name : filters.get("node"))
+    if (const auto node = find_node(api, *manager, name); !node && node.error().code == Code::kNotFound)
+      if (manager->store().indexes.tasks_by_node(name).empty()) co_return std::unexpected(node.error());
+  Index::Ids service_tasks;  // whoever names a service does not wait for a look at all tasks
+  for (const auto& name : filters.get("service")) {
+    CO_TRY(const Service* service, find_service(*manager, name));
+    const auto& tasks = manager->store().indexes.tasks_by_service(service->meta.id);
+    service_tasks.insert(tasks.begin(), tasks.end());
   }
-  CO_TRY(const auto states, desired_states(f));
+  CO_TRY(const auto states, desired_states(filters));
   JsonArray out;
-  const auto look = [&](const std::string& id, const ClusterTask& t) {
-    if (is_attachment(t)) return;  // places of plain containers, which are nobody's tasks
-    const Service* s = m->store().service(t.service_id);
-    const std::string name = t.service_name + "." + (t.slot ? std::to_string(t.slot) : t.node_id) + "." + id;
-    if (f.has("_up-to-date") && (!s || t.spec_version != s->spec_version)) return;
+  const auto add_if_matching = [&](const std::string& id, const ClusterTask& task) {
+    if (is_attachment(task)) return;  // places of plain containers, which are nobody's tasks
+    const Service* service = manager->store().service(task.service_id);
+    const std::string name =
+        task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + id;
+    if (filters.has("_up-to-date") && (!service || task.spec_version != service->spec_version)) return;
     const bool state = states.empty() || std::ranges::any_of(states, [&](TaskState v) {
-                         return has_desired_state(m->store(), t, v);
+                         return has_desired_state(manager->store(), task, v);
                        });
-    if (state && node_fits(t) && f.labels("label", labels_of(t)) && f.exact("runtime", "container") &&
-        f.any("id", [&](const std::string& v) { return id.starts_with(v); }) &&
-        f.any("name", [&](const std::string& v) { return name.starts_with(v) || t.service_name == v; }))
-      out.push_back(task_json(*m, t));
+    if (state && matches_node(task) && filters.matches_labels("label", labels_of(task)) &&
+        filters.matches_exactly("runtime", "container") &&
+        filters.matches_any("id", [&](const std::string& v) { return id.starts_with(v); }) &&
+        filters.matches_any(
+            "name", [&](const std::string& v) { return name.starts_with(v) || task.service_name == v; }))
+      out.push_back(task_json(*manager, task));
   };
-  if (f.has("service"))
-    for (const auto& id : of_services) look(id, *m->store().task(id));
+  if (filters.has("service"))
+    for (const auto& id : service_tasks) add_if_matching(id, *manager->store().task(id));
   else
-    for (const auto& [id, t] : m->store().tasks) look(id, t);
+    for (const auto& [id, task] : manager->store().tasks) add_if_matching(id, task);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Task<Result<>> inspect(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr m, co_await manager_of(api));
-  CO_TRY(const ClusterTask* t, find_task(*m, call.arg()));
-  co_await call.http.reply(200, dump(task_json(*m, *t)));
+static Task<Result<>> handle_inspect_task(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const ClusterTask* task, find_task(*manager, call.arg()));
+  co_await call.http.reply(200, dump(task_json(*manager, *task)));
   co_return Result<>{};
 }
 
 void add_task_routes(Api& api) {
-  api.route("GET", "/tasks", [&api](Call& c) { return list(api, c); });
-  api.route("GET", "/tasks/{}", [&api](Call& c) { return inspect(api, c); });
+  api.route("GET", "/tasks", [&api](Call& c) { return handle_list_tasks(api, c); });
+  api.route("GET", "/tasks/{}", [&api](Call& c) { return handle_inspect_task(api, c); });
 }
 
 }  // namespace panal

@@ -12,7 +12,7 @@
 
 namespace panal {
 
-Task<Result<Json>> read_json(Call& call) {
+Task<Result<Json>> read_json_body(Call& call) {
   CO_TRY(const std::string text, co_await call.http.body(kMaxJsonBody));
   const std::string type = call.request().header("content-type"),
                     kind = lower(trim(type.substr(0, type.find(';'))));
@@ -32,40 +32,41 @@ Task<Result<Json>> read_json(Call& call) {
 static void accept_strings_as_lists(Json& object, std::initializer_list<const char*> keys) {
   if (!object.is_object()) return;
   for (const char* key : keys)
-    if (auto* v = const_cast<Json*>(field_of(object.get_object(), key)); v && v->is_string()) {
-      Json word = *v;
-      *v = JsonArray{word};
+    if (auto* value = const_cast<Json*>(find_field(object.get_object(), key)); value && value->is_string()) {
+      Json single = *value;
+      *value = JsonArray{single};
     }
 }
 
 static Task<Result<>> create(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  const int minor = api_minor(call.request());
+  ApiDeps& deps = api.deps();
+  const int minor = api_minor_version(call.request());
   const std::string platform = minor < 41 ? "" : call.request().param("platform");
-  CO_TRY(Json body, co_await read_json(call));
+  CO_TRY(Json body, co_await read_json_body(call));
   accept_strings_as_lists(body, {"Cmd", "Entrypoint", "Shell"});
   if (Json* host = body.get_object().if_contains("HostConfig"))
     accept_strings_as_lists(*host, {"CapAdd", "CapDrop"});
   CO_TRYV(check_mount_options(body, minor));
   std::vector<std::string> warnings = discard_unused_limits(body);
-  CO_TRY(auto wish, from_json<CreateBody>(body));
-  CO_TRYV(apply_api_version(wish, minor, p.facts.cgroup_v2));
+  CO_TRY(auto request, from_json<CreateBody>(body));
+  CO_TRYV(apply_api_version(request, minor, deps.system_info.cgroup_v2));
   if (std::ranges::all_of(body.get_object(), [](const auto& field) {
         return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
       }))
     co_return fail(Code::kInvalid, "config cannot be empty in order to create a container");
   if (!platform.empty()) {
-    CO_TRY(const auto wanted, parse_platform(platform));
-    if (const auto image = p.images.find(wish.config.image);
-        image && !platform_fits(platform_of(**image), wanted))
-      co_return fail(Code::kNotFound, "image with reference " + wish.config.image +
+    CO_TRY(const auto requested, parse_platform(platform));
+    if (const auto image = deps.images.find(request.config.image);
+        image && !is_platform_compatible(platform_of(**image), requested))
+      co_return fail(Code::kNotFound, "image with reference " + request.config.image +
                                           " was found but does not provide the specified platform (" +
                                           platform + ")");
   }
   std::map<std::string, Endpoint> endpoints;
-  for (auto& [name, e] : wish.networking.endpoints) endpoints[name] = e.value_or(Endpoint{});
-  if (endpoints.contains("default") && wish.host.network_mode != "default" && wish.host.network_mode != "") {
-    endpoints[wish.host.network_mode] = endpoints["default"];
+  for (auto& [name, e] : request.networking.endpoints) endpoints[name] = e.value_or(Endpoint{});
+  if (endpoints.contains("default") && request.host.network_mode != "default" &&
+      request.host.network_mode != "") {
+    endpoints[request.host.network_mode] = endpoints["default"];
     endpoints.erase("default");
   }
   if (minor < 44 && endpoints.size() > 1) {
@@ -73,18 +74,19 @@ static Task<Result<>> create(Api& api, Call& call) {
     for (const auto& [name, e] : endpoints) names += (names.empty() ? "" : ", ") + name;
     co_return fail(Code::kInvalid, "Container cannot be created with multiple network endpoints: " + names);
   }
-  CO_TRYV(place_mac_address(wish, minor, endpoints));
-  if (wish.host.network_mode == "host" && !wish.host.port_bindings.empty())
+  CO_TRYV(migrate_mac_address(request, minor, endpoints));
+  if (request.host.network_mode == "host" && !request.host.port_bindings.empty())
     warnings.push_back("Published ports are discarded when using host network mode");
-  p.containers.runtime().expect_start();
-  CO_TRY(const auto made, co_await p.containers.create(call.request().param("name"), std::move(wish.config),
-                                                       std::move(wish.host), std::move(endpoints)));
-  warnings.insert(warnings.begin(), made.warnings.begin(), made.warnings.end());
-  if (!wish.mac_address.empty() && minor >= 44)
+  deps.containers.runtime().prepare_for_start();
+  CO_TRY(const auto created,
+         co_await deps.containers.create(call.request().param("name"), std::move(request.config),
+                                         std::move(request.host), std::move(endpoints)));
+  warnings.insert(warnings.begin(), created.warnings.begin(), created.warnings.end());
+  if (!request.mac_address.empty() && minor >= 44)
     warnings.push_back(
         "The container-wide MacAddress field is now deprecated. It should be specified in EndpointsConfig "
         "instead.");
-  co_await call.http.reply(201, dump(JsonObject{{"Id", made.id}, {"Warnings", to_json(warnings)}}));
+  co_await call.http.reply(201, dump(JsonObject{{"Id", created.id}, {"Warnings", to_json(warnings)}}));
   co_return Result<>{};
 }
 
@@ -108,111 +110,125 @@ static std::optional<PortRange> parse_port_filter(const std::string& text) {
   return out;
 }
 
-static Result<> check_filters(const Filters& f) {
-  const auto bad = [](const std::string& key, const std::string& value) {
+static Result<> check_filters(const Filters& filters) {
+  const auto invalid = [](const std::string& key, const std::string& value) {
     return fail(Code::kInvalid, "invalid filter '" + key + "=" + value + "'");
   };
-  for (const auto& v : f.get("status"))
-    if (Phase phase; !from_name(v, phase)) return bad("status", v);
-  for (const auto& v : f.get("exited"))
-    if (!parse_int(v)) return bad("exited", v);
-  for (const auto& v : f.get("health"))
-    if (v != "none" && v != "starting" && v != "healthy" && v != "unhealthy") return bad("health", v);
-  for (const auto& v : f.get("is-task"))
-    if (v != "true" && v != "false" && v != "1" && v != "0") return bad("is-task", v);
+  for (const auto& value : filters.get("status"))
+    if (Phase phase; !from_name(value, phase)) return invalid("status", value);
+  for (const auto& value : filters.get("exited"))
+    if (!parse_int(value)) return invalid("exited", value);
+  for (const auto& value : filters.get("health"))
+    if (value != "none" && value != "starting" && value != "healthy" && value != "unhealthy")
+      return invalid("health", value);
+  for (const auto& value : filters.get("is-task"))
+    if (value != "true" && value != "false" && value != "1" && value != "0") return invalid("is-task", value);
   for (const char* key : {"publish", "expose"})
-    for (const auto& v : f.get(key))
-      if (!parse_port_filter(v))
-        return fail(Code::kInvalid, "invalid port '" + v + "' in filter '" + key + "'");
+    for (const auto& value : filters.get(key))
+      if (!parse_port_filter(value))
+        return fail(Code::kInvalid, "invalid port '" + value + "' in filter '" + key + "'");
   return {};
 }
 
 // As in Docker, only running containers have ports, and a match of either filter is enough.
-static bool port_fits(const Filters& f, const Container& c) {
-  if (!f.has("publish") && !f.has("expose")) return true;
+static bool matches_port_filters(const Filters& filters, const Container& c) {
+  if (!filters.has("publish") && !filters.has("expose")) return true;
   if (!is_up(c.state.phase)) return false;
-  const auto fits = [&](const char* key, int port, const std::string& protocol) {
-    return f.has(key) && f.any(key, [&](const std::string& v) {
-      const auto range = parse_port_filter(v);
+  const auto matches = [&](const char* key, int port, const std::string& protocol) {
+    return filters.has(key) && filters.matches_any(key, [&](const std::string& value) {
+      const auto range = parse_port_filter(value);
       return range && port >= range->first && port <= range->last && protocol == range->protocol;
     });
   };
-  for (const auto& p : c.ports)
-    if (fits("publish", p.host_port, p.protocol) || fits("expose", p.port, p.protocol)) return true;
+  for (const auto& port : c.ports)
+    if (matches("publish", port.host_port, port.protocol) || matches("expose", port.port, port.protocol))
+      return true;
   return std::ranges::any_of(c.config.exposed_ports, [&](const auto& exposed) {
     const size_t slash = exposed.first.find('/');
-    return fits("expose", std::atoi(exposed.first.c_str()),
-                slash == std::string::npos ? "tcp" : exposed.first.substr(slash + 1));
+    return matches("expose", std::atoi(exposed.first.c_str()),
+                   slash == std::string::npos ? "tcp" : exposed.first.substr(slash + 1));
   });
 }
 
-static bool listed(ApiParts& p, const Filters& f, const Container& c) {
-  const auto ancestor = [&](const std::string& v) {
-    const auto image = p.images.find(v);
-    if (!image) return c.image_ref == v;
-    for (auto it = p.images.all().find(c.image_id); it != p.images.all().end();
-         it = p.images.all().find(it->second.parent))
+static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
+  const auto ancestor = [&](const std::string& value) {
+    const auto image = deps.images.find(value);
+    if (!image) return c.image_ref == value;
+    for (auto it = deps.images.all().find(c.image_id); it != deps.images.all().end();
+         it = deps.images.all().find(it->second.parent))
       if (it->first == (*image)->id) return true;
     return (*image)->id == c.image_id;
   };
-  return f.matches("id", c.id) && (f.matches("name", c.name) || f.matches("name", "/" + c.name)) &&
-         f.any("status", [&](const std::string& v) { return name_of(c.state.phase) == v; }) &&
-         f.any("exited",
-               [&](const std::string& v) {
-                 return c.state.phase == Phase::kExited && std::to_string(c.state.exit_code) == v;
-               }) &&
-         f.any(
-             "health",
-             [&](const std::string& v) { return (c.state.health.empty() ? "none" : c.state.health) == v; }) &&
-         f.any("network",
-               [&](const std::string& v) {
-                 if (v == "none" ? on_none(c) : v == "host" && c.host.network_mode == v) return true;
-                 return std::ranges::any_of(c.networks, [&](const auto& n) {
-                   return n.first == v || n.second.network_id == v || n.second.network_id.starts_with(v);
-                 });
-               }) &&
-         f.any("volume",
-               [&](const std::string& v) {
-                 return std::ranges::any_of(c.mounts, [&](const auto& m) {
-                   return m.name == v || m.destination == v || (m.type == "bind" && m.source == v);
-                 });
-               }) &&
-         f.any("ancestor", ancestor) && f.labels("label", c.config.labels) && port_fits(f, c);
+  return filters.matches_regex("id", c.id) &&
+         (filters.matches_regex("name", c.name) || filters.matches_regex("name", "/" + c.name)) &&
+         filters.matches_any("status",
+                             [&](const std::string& value) { return name_of(c.state.phase) == value; }) &&
+         filters.matches_any("exited",
+                             [&](const std::string& value) {
+                               return c.state.phase == Phase::kExited &&
+                                      std::to_string(c.state.exit_code) == value;
+                             }) &&
+         filters.matches_any("health",
+                             [&](const std::string& value) {
+                               return (c.state.health.empty() ? "none" : c.state.health) == value;
+                             }) &&
+         filters.matches_any(
+             "network",
+             [&](const std::string& value) {
+               if (value == "none" ? is_on_none_network(c) : value == "host" && c.host.network_mode == value)
+                 return true;
+               return std::ranges::any_of(c.networks, [&](const auto& n) {
+                 return n.first == value || n.second.network_id == value ||
+                        n.second.network_id.starts_with(value);
+               });
+             }) &&
+         filters.matches_any("volume",
+                             [&](const std::string& value) {
+                               return std::ranges::any_of(c.mounts, [&](const auto& m) {
+                                 return m.name == value || m.destination == value ||
+                                        (m.type == "bind" && m.source == value);
+                               });
+                             }) &&
+         filters.matches_any("ancestor", ancestor) && filters.matches_labels("label", c.config.labels) &&
+         matches_port_filters(filters, c);
 }
 
 static Task<Result<>> list(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Filters f, Filters::parse(call.request(), {"id", "name", "label", "status", "exited", "health",
-                                                          "network", "volume", "ancestor", "before", "since",
-                                                          "is-task", "publish", "expose", "isolation"}));
-  CO_TRYV(check_filters(f));
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Filters filters,
+         Filters::parse(call.request(),
+                        {"id", "name", "label", "status", "exited", "health", "network", "volume", "ancestor",
+                         "before", "since", "is-task", "publish", "expose", "isolation"}));
+  CO_TRYV(check_filters(filters));
   const int64_t limit = parse_int(call.request().param("limit", "0")).value_or(0);
-  const bool all = call.request().flag("all") || limit > 0 || f.has("status");
+  const bool all = call.request().flag("all") || limit > 0 || filters.has("status");
   std::vector<LivePtr> found;
-  for (const auto& [id, live] : p.containers.all()) {
-    const Phase phase = live->c.state.phase;
+  for (const auto& [id, live] : deps.containers.all()) {
+    const Phase phase = live->record.state.phase;
     if (!all && !is_running(phase)) continue;
-    if (f.has("is-task") &&
-        (f.get("is-task")[0] == "true" || f.get("is-task")[0] == "1") != live->c.managed_by_swarm)
+    if (filters.has("is-task") && (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") !=
+                                      live->record.managed_by_swarm)
       continue;
-    if (listed(p, f, live->c)) found.push_back(live);
+    if (matches_filters(deps, filters, live->record)) found.push_back(live);
   }
   for (const char* key : {"before", "since"})
-    for (const auto& name : f.get(key)) {
-      CO_TRY(const LivePtr edge, p.containers.find(name));
+    for (const auto& name : filters.get(key)) {
+      CO_TRY(const LivePtr boundary, deps.containers.find(name));
       std::erase_if(found, [&](const LivePtr& l) {
-        return std::string(key) == "before" ? l->c.created >= edge->c.created
-                                            : l->c.created <= edge->c.created;
+        return std::string(key) == "before" ? l->record.created >= boundary->record.created
+                                            : l->record.created <= boundary->record.created;
       });
     }
-  std::ranges::sort(found, [](const LivePtr& a, const LivePtr& b) { return a->c.created > b->c.created; });
+  std::ranges::sort(found,
+                    [](const LivePtr& a, const LivePtr& b) { return a->record.created > b->record.created; });
   if (limit > 0 && found.size() > static_cast<size_t>(limit)) found.resize(static_cast<size_t>(limit));
   JsonArray out;
-  const Containers::LinkNames links = p.containers.link_names();
+  const Containers::LinkNames links = deps.containers.link_names();
   for (const auto& live : found) {
-    Json summary = container_summary(p, live->c, links);
-    if (api_minor(call.request()) < 46) summary.get_object()["HostConfig"].get_object().erase("Annotations");
-    if (call.request().flag("size")) co_await add_sizes(p, live, summary);
+    Json summary = container_summary(deps, live->record, links);
+    if (api_minor_version(call.request()) < 46)
+      summary.get_object()["HostConfig"].get_object().erase("Annotations");
+    if (call.request().flag("size")) co_await add_sizes(deps, live, summary);
     out.push_back(std::move(summary));
   }
   co_await call.http.reply(200, dump(out));
@@ -232,20 +248,20 @@ static void add_legacy_aliases(const Container& c, Json& view) {
 }
 
 static Task<Result<>> inspect(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const LivePtr live, p.containers.find(call.arg()));
+  ApiDeps& deps = api.deps();
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   // Between the two lives of a `docker restart` clients hear of the second one, as from Docker: Compose takes
   // a container that it finds exited for gone.
-  while (live->restarts > 0 && !is_up(live->c.state.phase) && !live->removed)
-    (void)co_await live->changed.wait(p.loop);
-  Json out = container_inspect(p, *live);
-  if (api_minor(call.request()) < 45) add_legacy_aliases(live->c, out);
-  if (call.request().flag("size")) co_await add_sizes(p, live, out);
+  while (live->pending_restarts > 0 && !is_up(live->record.state.phase) && !live->removed)
+    (void)co_await live->changed.wait(deps.loop);
+  Json out = container_inspect(deps, *live);
+  if (api_minor_version(call.request()) < 45) add_legacy_aliases(live->record, out);
+  if (call.request().flag("size")) co_await add_sizes(deps, live, out);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-static Result<std::optional<int>> timeout_of(const HttpRequest& request) {
+static Result<std::optional<int>> parse_stop_timeout(const HttpRequest& request) {
   const std::string text = request.param("t");
   if (text.empty()) return std::nullopt;
   const auto n = parse_int(text);
@@ -253,8 +269,8 @@ static Result<std::optional<int>> timeout_of(const HttpRequest& request) {
   return static_cast<int>(std::clamp<int64_t>(*n, -1, 1'000'000));
 }
 
-static std::string stop_signal_of(const HttpRequest& request) {
-  return api_minor(request) < 42 ? "" : request.param("signal");
+static std::string stop_signal_param(const HttpRequest& request) {
+  return api_minor_version(request) < 42 ? "" : request.param("signal");
 }
 
 static Task<Result<>> start(Api& api, Call& call) {
@@ -265,137 +281,138 @@ static Task<Result<>> start(Api& api, Call& call) {
         "starting container with non-empty request body was deprecated since API v1.22 and removed in v1.24");
   if (!call.request().param("checkpoint").empty())
     co_return fail(Code::kInvalid, "starting a container from a checkpoint is not supported");
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  co_return co_await api.parts().containers.start(live);
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  co_return co_await api.deps().containers.start(live);
 }
 static Task<Result<>> stop(Api& api, Call& call) {
-  CO_TRY(const auto timeout, timeout_of(call.request()));
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  co_return co_await api.parts().containers.stop(live, timeout, stop_signal_of(call.request()));
+  CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  co_return co_await api.deps().containers.stop(live, timeout, stop_signal_param(call.request()));
 }
 static Task<Result<>> restart(Api& api, Call& call) {
-  CO_TRY(const auto timeout, timeout_of(call.request()));
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  ++live->restarts;
-  auto done = co_await api.parts().containers.restart(live, timeout, stop_signal_of(call.request()));
-  --live->restarts;
-  live->changed.notify(api.parts().loop);
-  co_return done;
+  CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  ++live->pending_restarts;
+  auto result = co_await api.deps().containers.restart(live, timeout, stop_signal_param(call.request()));
+  --live->pending_restarts;
+  live->changed.notify(api.deps().loop);
+  co_return result;
 }
 static Task<Result<>> kill(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  co_return co_await api.parts().containers.kill(live, call.request().param("signal"));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  co_return co_await api.deps().containers.kill(live, call.request().param("signal"));
 }
 static Task<Result<>> pause(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  co_return co_await api.parts().containers.pause(live);
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  co_return co_await api.deps().containers.pause(live);
 }
 static Task<Result<>> unpause(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  co_return co_await api.parts().containers.unpause(live);
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  co_return co_await api.deps().containers.unpause(live);
 }
 static Task<Result<>> rename(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  co_return co_await api.parts().containers.rename(live, call.request().param("name"));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  co_return co_await api.deps().containers.rename(live, call.request().param("name"));
 }
-static constexpr const char* kFixed[] = {
+static constexpr const char* kImmutableFields[] = {
     "CgroupParent",      "Devices",          "DeviceCgroupRules", "DeviceRequests",
     "KernelMemoryTCP",   "MemorySwappiness", "OomKillDisable",    "Init",
     "Ulimits",           "CpuCount",         "CpuPercent",        "IOMaximumIOps",
     "IOMaximumBandwidth"};
 
 template <class A>
-void fields(A& a, UpdateWish& w) {
-  HostConfig& h = w.limits;
+void fields(A& a, UpdateRequest& request) {
+  HostConfig& h = request.limits;
   a("CpuShares", h.cpu_shares), a("Memory", h.memory), a("NanoCpus", h.nano_cpus),
       a("CpuPeriod", h.cpu_period), a("CpuQuota", h.cpu_quota);
   a("CpusetCpus", h.cpuset_cpus), a("CpusetMems", h.cpuset_mems),
       a("MemoryReservation", h.memory_reservation), a("MemorySwap", h.memory_swap);
-  a("PidsLimit", h.pids_limit), a("RestartPolicy", w.restart_policy), a("BlkioWeight", h.blkio.weight);
+  a("PidsLimit", h.pids_limit), a("RestartPolicy", request.restart_policy), a("BlkioWeight", h.blkio.weight);
   a("CpuRealtimePeriod", h.cpu_rt_period), a("CpuRealtimeRuntime", h.cpu_rt_runtime);
-  a("BlkioWeightDevice", w.weights);
-  a("BlkioDeviceReadBps", w.read_bps);
-  a("BlkioDeviceWriteBps", w.write_bps);
-  a("BlkioDeviceReadIOps", w.read_iops);
-  a("BlkioDeviceWriteIOps", w.write_iops);
-  for (const char* name : kFixed) a.refuse(name, "it cannot be changed after the container is created");
+  a("BlkioWeightDevice", request.weights);
+  a("BlkioDeviceReadBps", request.read_bps);
+  a("BlkioDeviceWriteBps", request.write_bps);
+  a("BlkioDeviceReadIOps", request.read_iops);
+  a("BlkioDeviceWriteIOps", request.write_iops);
+  for (const char* name : kImmutableFields)
+    a.refuse(name, "it cannot be changed after the container is created");
 }
 
 // Who changes one limit may send back all that inspect has shown.
-static void forget_unchanged(Json& wish, const HostConfig& now) {
-  const Json shown = to_json(now);
-  for (const char* name : kFixed) {
-    const Json* wanted = wish.get_object().if_contains(name);
-    const Json* is = shown.get_object().if_contains(name);
-    if (wanted && is && *wanted == *is) wish.get_object().erase(name);
+static void drop_unchanged_fields(Json& body, const HostConfig& current) {
+  const Json inspected = to_json(current);
+  for (const char* name : kImmutableFields) {
+    const Json* requested = body.get_object().if_contains(name);
+    const Json* existing = inspected.get_object().if_contains(name);
+    if (requested && existing && *requested == *existing) body.get_object().erase(name);
   }
 }
 
 static Task<Result<>> update(Api& api, Call& call) {
-  CO_TRY(Json body, co_await read_json(call));
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  forget_unchanged(body, live->c.host);
-  CO_TRY(auto wish, from_json<UpdateWish>(body));
-  if (api_minor(call.request()) < 40) wish.limits.pids_limit.reset();  // not known then
-  CO_TRY(auto warnings, co_await api.parts().containers.update(live, std::move(wish)));
+  CO_TRY(Json body, co_await read_json_body(call));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  drop_unchanged_fields(body, live->record.host);
+  CO_TRY(auto request, from_json<UpdateRequest>(body));
+  if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // not known then
+  CO_TRY(auto warnings, co_await api.deps().containers.update(live, std::move(request)));
   co_await call.http.reply(
       200, dump(JsonObject{{"Warnings", warnings.empty() ? Json(nullptr) : to_json(warnings)}}));
   co_return Result<>{};
 }
 
 static Task<Result<>> remove(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
-  if (call.request().flag("link")) co_return co_await api.parts().containers.remove_link(call.arg());
-  co_return co_await api.parts().containers.remove(live, call.request().flag("force"),
-                                                   call.request().flag("v"));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
+  if (call.request().flag("link")) co_return co_await api.deps().containers.remove_link(call.arg());
+  co_return co_await api.deps().containers.remove(live, call.request().flag("force"),
+                                                  call.request().flag("v"));
 }
 
-static Result<int> extent(const HttpRequest& request, const char* key, const char* name) {
+static Result<int> parse_dimension(const HttpRequest& request, const char* key, const char* name) {
   const std::string text = request.param(key);
   const auto n = parse_int(text);
-  const std::string what = std::string("invalid resize ") + name + " \"" + text.substr(0, 64) + "\": ";
+  const std::string prefix = std::string("invalid resize ") + name + " \"" + text.substr(0, 64) + "\": ";
   if (!n && (text.empty() || text.find_first_not_of("0123456789", text[0] == '-') != std::string::npos))
-    return fail(Code::kInvalid, what + "invalid syntax");
-  if (!n || *n < 0 || *n > UINT32_MAX) return fail(Code::kInvalid, what + "value out of range");
+    return fail(Code::kInvalid, prefix + "invalid syntax");
+  if (!n || *n < 0 || *n > UINT32_MAX) return fail(Code::kInvalid, prefix + "value out of range");
   return static_cast<int>(std::min<int64_t>(*n, UINT16_MAX));  // a terminal has no more
 }
 Result<TerminalSize> terminal_size(const HttpRequest& request) {
   TerminalSize out;
-  TRY(out.rows, extent(request, "h", "height"));
-  TRY(out.columns, extent(request, "w", "width"));
+  TRY(out.rows, parse_dimension(request, "h", "height"));
+  TRY(out.columns, parse_dimension(request, "w", "width"));
   return out;
 }
 
 static Task<Result<>> resize(Api& api, Call& call) {
-  CO_TRY(const LivePtr live, api.parts().containers.find(call.arg()));
+  CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   CO_TRY(const auto size, terminal_size(call.request()));
-  CO_TRYV(api.parts().containers.resize(live, size.rows, size.columns));
+  CO_TRYV(api.deps().containers.resize(live, size.rows, size.columns));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
 static Task<Result<>> prune(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Filters f, Filters::parse(call.request(), {"label", "label!", "until"}));
-  CO_TRY(const auto until, f.until(p.loop.wall_now()));
-  std::vector<LivePtr> victims;
-  for (const auto& [id, live] : p.containers.all()) {
-    const Phase phase = live->c.state.phase;
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
+  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
+  std::vector<LivePtr> candidates;
+  for (const auto& [id, live] : deps.containers.all()) {
+    const Phase phase = live->record.state.phase;
     if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
-    if (!f.prunes(live->c.config.labels)) continue;
-    if (!until || live->c.created < *until) victims.push_back(live);
+    if (!filters.matches_prune_labels(live->record.config.labels)) continue;
+    if (!until || live->record.created < *until) candidates.push_back(live);
   }
   JsonArray deleted;
   int64_t reclaimed = 0;
-  for (const auto& live : victims) {
-    const int64_t size = co_await p.layers.disk_usage(p.containers.rootfs(live->c) + "/diff");
-    const int64_t logs = co_await log_bytes(p.loop, p.containers, live->c);
-    auto done = co_await p.containers.remove(live, false, false);
-    if (!done) continue;
-    deleted.push_back(Json(live->c.id));
+  for (const auto& live : candidates) {
+    const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
+    const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
+    auto result = co_await deps.containers.remove(live, false, false);
+    if (!result) continue;
+    deleted.push_back(Json(live->record.id));
     reclaimed += size + logs;
   }
-  p.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
+  deps.events.publish("container", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
   co_await call.http.reply(
       200, dump(JsonObject{{"ContainersDeleted", deleted.empty() ? Json(nullptr) : Json(deleted)},
                            {"SpaceReclaimed", reclaimed}}));
@@ -406,17 +423,25 @@ void add_container_routes(Api& api) {
   api.route("POST", "/containers/create", [&api](Call& c) { return create(api, c); });
   api.route("GET", "/containers/json", [&api](Call& c) { return list(api, c); });
   api.route("POST", "/containers/prune", [&api](Call& c) { return prune(api, c); });
-  api.route("GET", "/containers/{*}/json", [&api](Call& c) { return inspect(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/start", [&api](Call& c) { return start(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/stop", [&api](Call& c) { return stop(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/restart", [&api](Call& c) { return restart(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/kill", [&api](Call& c) { return kill(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/pause", [&api](Call& c) { return pause(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/unpause", [&api](Call& c) { return unpause(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/update", [&api](Call& c) { return update(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/rename", [&api](Call& c) { return rename(api, c); }, Reach::kTasks);
-  api.route("POST", "/containers/{}/resize", [&api](Call& c) { return resize(api, c); }, Reach::kTasks);
-  api.route("DELETE", "/containers/{*}", [&api](Call& c) { return remove(api, c); }, Reach::kTasks);
+  api.route(
+      "GET", "/containers/{*}/json", [&api](Call& c) { return inspect(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/start", [&api](Call& c) { return start(api, c); }, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/stop", [&api](Call& c) { return stop(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/restart", [&api](Call& c) { return restart(api, c); }, RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/kill", [&api](Call& c) { return kill(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/pause", [&api](Call& c) { return pause(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/unpause", [&api](Call& c) { return unpause(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/update", [&api](Call& c) { return update(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/rename", [&api](Call& c) { return rename(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "POST", "/containers/{}/resize", [&api](Call& c) { return resize(api, c); }, RouteScope::kSwarmTasks);
+  api.route("DELETE", "/containers/{*}", [&api](Call& c) { return remove(api, c); }, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -24,7 +24,7 @@ void fields(A& a, CreateBody& b) {
 }
 
 /// An address for the container as a whole is its first network's: the way of clients before API 1.44.
-Result<> place_mac_address(const CreateBody& wish, int minor, std::map<std::string, Endpoint>& endpoints);
+Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::string, Endpoint>& endpoints);
 /// Removes limits that Docker accepts on Linux without applying them. Returns a warning for each.
 std::vector<std::string> discard_unused_limits(Json& body);
 /// Applies the defaults of API version 1.`minor`, and drops or rejects the options that it does not have.

@@ -12,14 +12,14 @@ namespace panal {
 
 struct ExecBody {
   ExecConfig config;
-  bool in = false, out = false, err = false;
+  bool attach_stdin = false, attach_stdout = false, attach_stderr = false;
   std::string keys;
   std::vector<int> console;
 };
 template <class A>
 void fields(A& a, ExecBody& b) {
-  a("AttachStdin", b.in), a("AttachStdout", b.out), a("AttachStderr", b.err), a("DetachKeys", b.keys),
-      a("Tty", b.config.tty), a("Env", b.config.env);
+  a("AttachStdin", b.attach_stdin), a("AttachStdout", b.attach_stdout), a("AttachStderr", b.attach_stderr),
+      a("DetachKeys", b.keys), a("Tty", b.config.tty), a("Env", b.config.env);
   a("Cmd", b.config.cmd), a("Privileged", b.config.privileged), a("User", b.config.user),
       a("WorkingDir", b.config.working_dir), a("ConsoleSize", b.console);
 }
@@ -33,90 +33,92 @@ void fields(A& a, ExecStartBody& b) {
 }
 
 static Task<Result<>> create(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Json json, co_await read_json(call));
-  CO_TRY(const LivePtr live, p.containers.find(call.arg()));
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(auto body, from_json<ExecBody>(json));
   std::string key_error;
-  (void)detach_sequence(body.keys, key_error);
+  (void)parse_detach_keys(body.keys, key_error);
   if (!key_error.empty())
     co_return fail(Code::kInvalid, "Invalid detach keys (" + body.keys + ") provided: " + key_error);
   CO_TRY(const std::string id,
-         co_await p.containers.exec_create(live, std::move(body.config), body.in, body.out, body.err));
-  if (auto exec = p.containers.find_exec(id)) {
+         co_await deps.containers.exec_create(live, std::move(body.config), body.attach_stdin,
+                                              body.attach_stdout, body.attach_stderr));
+  if (auto exec = deps.containers.find_exec(id)) {
     if (body.console.size() == 2) (*exec)->rows = body.console[0], (*exec)->columns = body.console[1];
     (*exec)->detach_keys = body.keys;
   }
-  co_await call.http.reply(201, dump(JsonObject{{"Id", exec_name(call, id)}}));
+  co_await call.http.reply(201, dump(JsonObject{{"Id", qualified_exec_id(call, id)}}));
   co_return Result<>{};
 }
 
 /// How an exec and its client are joined.
-struct Talk {
-  bool raw = false;               // no frames that tell the streams apart
-  std::string keys;               // that let go of it
-  bool ends_with_client = false;  // else it goes on, as in Docker; its monitor takes what it still says
+struct ExecStreamOptions {
+  bool raw = false;                  // no frames that tell the streams apart
+  std::string detach_keys;           // that let go of it
+  bool hang_up_with_client = false;  // else it goes on, as in Docker; its monitor takes what it still says
 };
 
 /// Until the process has ended or the client has gone.
-static Task<void> join_client(ApiParts& p, LivePtr live, std::shared_ptr<ExecSession> exec, Stream& client,
-                              Attachment& process, Talk talk) {
+static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecSession> exec, Stream& client,
+                              AttachStream& process, ExecStreamOptions options) {
   Scope scope;
   bool detached = false;
   const std::function<void()> detach = [&process, &detached] {
     detached = true;
     process.close();
   };
-  const std::function<void()> typed = [&] {
-    p.containers.event(live->c, "exec_detach", {{"execID", exec->id}});
+  const std::function<void()> on_detach_keys = [&] {
+    deps.containers.emit_event(live->record, "exec_detach", {{"execID", exec->id}});
     detach();
   };
-  scope.spawn(pump_input(client, process, talk.keys, typed));
+  scope.spawn(pump_input(client, process, options.detach_keys, on_detach_keys));
   Scope watch;
   auto watcher = [&]() -> Task<void> {
-    co_await client.hung_up();
-    if (talk.ends_with_client && exec->running) (void)p.containers.runtime().signal(exec->pid, SIGHUP);
+    co_await client.wait_for_hangup();
+    if (options.hang_up_with_client && exec->running)
+      (void)deps.containers.runtime().signal(exec->pid, SIGHUP);
     detach();
-    exec->ended.notify(p.loop);
+    exec->exited.notify(deps.loop);
   };
   watch.spawn(watcher());
-  co_await pump_output(client, process, talk.raw, exec->attach_stdout, exec->attach_stderr);
+  co_await pump_output(client, process, options.raw, exec->attach_stdout, exec->attach_stderr);
   // The exit code is known before the client is told of the end: `docker exec` asks for it right after.
-  while (exec->running && !detached) (void)co_await exec->ended.wait(p.loop, 10s);
-  co_await part_from(p.loop, client, scope);
+  while (exec->running && !detached) (void)co_await exec->exited.wait(deps.loop, 10s);
+  co_await close_hijacked(deps.loop, client, scope);
   co_await watch.join();
 }
 
 static Task<Result<>> start(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const Json json, co_await read_json(call));
-  CO_TRY(auto exec, p.containers.find_exec(call.arg()));
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
   CO_TRY(const auto body, from_json<ExecStartBody>(json));
   if (body.console.size() == 2) exec->rows = body.console[0], exec->columns = body.console[1];
   if (body.detach) {
-    CO_TRYV(co_await p.containers.exec_start(exec, true));
+    CO_TRYV(co_await deps.containers.exec_start(exec, true));
     co_await call.http.reply(200, "");
     co_return Result<>{};
   }
-  CO_TRY(const LivePtr live, p.containers.find(exec->container_id));
-  CO_TRYV(check_can_exec(live->c));
+  CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
+  CO_TRYV(check_can_exec(live->record));
   const bool raw = body.tty;  // as the client reads it, whatever the program has
   // The connection is taken over before the program runs: clients read from then on.
   CO_TRY(Stream * client, co_await call.http.hijack(stream_type(call.request(), raw)));
-  auto started = co_await p.containers.exec_start(exec, false);
+  auto started = co_await deps.containers.exec_start(exec, false);
   if (!started) {
     const std::string text = started.error().message + "\r\n";
     (void)co_await client->write(raw ? text : stream_frame(1, text));
     client->close_write();
     co_return Result<>{};
   }
-  co_await settle_reader(p.loop, call.request());
+  co_await wait_for_slow_client(deps.loop, call.request());
   const auto running = *started;
-  Attachment* process = running ? running->attachment() : nullptr;
+  AttachStream* process = running ? running->attachment() : nullptr;
   if (!process) co_return Result<>{};
   std::string ignored;
-  const std::string keys = exec->config.tty ? detach_sequence(exec->detach_keys, ignored) : "";
-  co_await join_client(p, live, exec, *client, *process, {raw, keys});
+  const std::string keys = exec->config.tty ? parse_detach_keys(exec->detach_keys, ignored) : "";
+  co_await stream_exec(deps, live, exec, *client, *process, {raw, keys});
   co_return Result<>{};
 }
 
@@ -131,8 +133,8 @@ void fields(A& a, ScreenSize& s) {
   a("cols", s.columns);
 }
 
-static void take_size(ExecSession& exec, std::string_view text) {
-  const auto size = from_text<ScreenSize>(text);
+static void apply_resize_message(ExecSession& exec, std::string_view text) {
+  const auto size = decode_json<ScreenSize>(text);
   if (!size || size->rows <= 0 || size->columns <= 0) return;
   exec.rows = size->rows;
   exec.columns = size->columns;
@@ -141,24 +143,25 @@ static void take_size(ExecSession& exec, std::string_view text) {
 
 /// Binary frames are what is typed and shown, text frames the size of the screen: {"rows": 24, "cols": 80}. A
 /// terminal that is closed hangs up, as any other.
-static Task<Result<>> start_in_browser(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(auto exec, p.containers.find_exec(call.arg()));
-  CO_TRY(const LivePtr live, p.containers.find(exec->container_id));
-  CO_TRY(Stream * bare, co_await accept_websocket(call.http));
-  WebSocketStream client(*bare, [exec](std::string_view text) { take_size(*exec, text); });
-  const auto started = co_await p.containers.exec_start(exec, false);
-  Attachment* process = started && *started ? (*started)->attachment() : nullptr;
+static Task<Result<>> start_over_websocket(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
+  CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
+  CO_TRY(Stream * connection, co_await accept_websocket(call.http));
+  WebSocketStream client(*connection, [exec](std::string_view text) { apply_resize_message(*exec, text); });
+  const auto started = co_await deps.containers.exec_start(exec, false);
+  AttachStream* process = started && *started ? (*started)->attachment() : nullptr;
   if (!started) (void)co_await client.write(started.error().message + "\r\n");
-  if (process) co_await join_client(p, live, exec, client, *process, {.raw = true, .ends_with_client = true});
-  co_await client.finish();
+  if (process)
+    co_await stream_exec(deps, live, exec, client, *process, {.raw = true, .hang_up_with_client = true});
+  co_await client.send_close();
   client.close();
   co_return Result<>{};
 }
 
 static Task<Result<>> inspect(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(auto exec, p.containers.find_exec(call.arg()));
+  ApiDeps& deps = api.deps();
+  CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
   JsonArray args;
   for (size_t i = 1; i < exec->config.cmd.size(); ++i) args.push_back(Json(exec->config.cmd[i]));
   JsonObject process{{"tty", exec->config.tty},
@@ -167,7 +170,7 @@ static Task<Result<>> inspect(Api& api, Call& call) {
                      {"privileged", exec->config.privileged}};
   if (!exec->config.user.empty()) process["user"] = exec->config.user;
   std::string no_error;  // the keys were validated when the exec was created
-  const std::string keys = exec->detach_keys.empty() ? "" : detach_sequence(exec->detach_keys, no_error);
+  const std::string keys = exec->detach_keys.empty() ? "" : parse_detach_keys(exec->detach_keys, no_error);
   JsonObject out{{"ID", exec->id},
                  {"Running", exec->running},
                  {"ExitCode", exec->exit_code ? Json(*exec->exit_code) : Json(nullptr)},
@@ -177,7 +180,7 @@ static Task<Result<>> inspect(Api& api, Call& call) {
                  {"OpenStdout", exec->attach_stdout},
                  {"CanRemove", false},
                  {"ContainerID", exec->container_id},
-                 {"DetachKeys", base64(keys)},
+                 {"DetachKeys", base64_encode(keys)},
                  {"Pid", exec->pid}};
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
@@ -185,7 +188,7 @@ static Task<Result<>> inspect(Api& api, Call& call) {
 
 static Task<Result<>> resize(Api& api, Call& call) {
   CO_TRY(const auto size, terminal_size(call.request()));
-  CO_TRY(auto exec, api.parts().containers.find_exec(call.arg()));
+  CO_TRY(auto exec, api.deps().containers.find_exec(call.arg()));
   if (!exec->running && exec->exit_code) co_return fail(Code::kConflict, "exec process is not running");
   exec->rows = size.rows;  // also of one that is yet to begin
   exec->columns = size.columns;
@@ -195,11 +198,14 @@ static Task<Result<>> resize(Api& api, Call& call) {
 }
 
 void add_exec_routes(Api& api) {
-  api.route("POST", "/containers/{}/exec", [&api](Call& c) { return create(api, c); }, Reach::kTasks);
-  api.route("POST", "/exec/{}/start", [&api](Call& c) { return start(api, c); }, Reach::kTasks);
-  api.route("GET", "/exec/{}/ws", [&api](Call& c) { return start_in_browser(api, c); }, Reach::kTasks);
-  api.route("GET", "/exec/{}/json", [&api](Call& c) { return inspect(api, c); }, Reach::kTasks);
-  api.route("POST", "/exec/{}/resize", [&api](Call& c) { return resize(api, c); }, Reach::kTasks);
+  api.route(
+      "POST", "/containers/{}/exec", [&api](Call& c) { return create(api, c); }, RouteScope::kSwarmTasks);
+  api.route("POST", "/exec/{}/start", [&api](Call& c) { return start(api, c); }, RouteScope::kSwarmTasks);
+  api.route(
+      "GET", "/exec/{}/ws", [&api](Call& c) { return start_over_websocket(api, c); },
+      RouteScope::kSwarmTasks);
+  api.route("GET", "/exec/{}/json", [&api](Call& c) { return inspect(api, c); }, RouteScope::kSwarmTasks);
+  api.route("POST", "/exec/{}/resize", [&api](Call& c) { return resize(api, c); }, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

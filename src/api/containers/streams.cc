@@ -25,23 +25,23 @@ static Task<Result<>> write_frame(Stream& client, int stream, std::string text) 
 }
 
 // Client -> process, until the client ends or hangs up, or the detach keys are typed.
-Task<void> pump_input(Stream& client, Attachment& process, std::string detach_keys,
-                      std::function<void()> on_gone) {
-  std::string chunk(16384, '\0'), held;
+Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_keys,
+                      std::function<void()> on_detach) {
+  std::string chunk(16384, '\0'), partial_keys;
   for (;;) {
     auto n = co_await client.read(chunk);
     if (!n || *n == 0) break;
-    std::string data = held + chunk.substr(0, *n);
-    held.clear();
+    std::string data = partial_keys + chunk.substr(0, *n);
+    partial_keys.clear();
     if (!detach_keys.empty()) {
       if (const size_t at = data.find(detach_keys); at != std::string::npos) {
         (void)co_await process.write(std::string_view(data).substr(0, at));
-        on_gone();
+        on_detach();
         co_return;
       }
       for (size_t keep = std::min(detach_keys.size() - 1, data.size()); keep > 0; --keep)
         if (data.ends_with(detach_keys.substr(0, keep))) {
-          held = data.substr(data.size() - keep);
+          partial_keys = data.substr(data.size() - keep);
           data.resize(data.size() - keep);
           break;
         }
@@ -52,65 +52,65 @@ Task<void> pump_input(Stream& client, Attachment& process, std::string detach_ke
   process.close_stdin();
 }
 
-Task<void> pump_output(Stream& client, Attachment& process, bool raw, bool want_out, bool want_err) {
+Task<void> pump_output(Stream& client, AttachStream& process, bool raw, bool want_out, bool want_err) {
   bool client_gone = false;
   for (;;) {
-    auto piece = co_await process.read();
-    if (!piece || piece->data.empty()) co_return;
-    if (client_gone || (piece->stream == 1 ? !want_out : !want_err)) continue;
-    auto sent = raw ? co_await client.write(piece->data)
-                    : co_await client.write(stream_frame(piece->stream, piece->data));
+    auto chunk = co_await process.read();
+    if (!chunk || chunk->data.empty()) co_return;
+    if (client_gone || (chunk->stream == 1 ? !want_out : !want_err)) continue;
+    auto sent = raw ? co_await client.write(chunk->data)
+                    : co_await client.write(stream_frame(chunk->stream, chunk->data));
     if (!sent) client_gone = true;  // keep draining: an unread socket would stop the container
   }
 }
 
 std::string stream_type(const HttpRequest& request, bool tty) {
-  if (api_minor(request) < 42) return "application/vnd.docker.raw-stream";
+  if (api_minor_version(request) < 42) return "application/vnd.docker.raw-stream";
   return tty ? "application/vnd.docker.raw-stream" : "application/vnd.docker.multiplexed-stream";
 }
 
-Task<void> part_from(Loop& loop, Stream& client, Scope& input) {
+Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input) {
   client.close_write();
-  const TimerId patience = loop.call_after(2s, [&client] { client.close(); });
+  const TimerId deadline = loop.call_after(2s, [&client] { client.close(); });
   co_await input.join();
-  loop.cancel(patience);
+  loop.cancel(deadline);
   client.close();
 }
 
 // python3-docker loses what its buffer takes together with the head; dockerd is never so quick.
-Task<void> settle_reader(Loop& loop, const HttpRequest& request) {
+Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request) {
   if (request.header("user-agent").starts_with("docker-sdk-python")) co_await loop.sleep(25ms);
 }
 
-enum class Way { kStream, kWebSocket };
+enum class Transport { kStream, kWebSocket };
 
-static Task<Result<Stream*>> take_over(Call& call, Way way, bool tty,
-                                       std::unique_ptr<WebSocketStream>& socket) {
-  if (way == Way::kStream) {
+static Task<Result<Stream*>> hijack_connection(Call& call, Transport transport, bool tty,
+                                               std::unique_ptr<WebSocketStream>& socket) {
+  if (transport == Transport::kStream) {
     // dockerode repeats its options as a body, which is not input for the container. A chunked body is not
     // awaited: clients declare one that they never end, and send raw input after the upgrade.
     if (!call.request().header("content-length").empty()) CO_TRYV(co_await call.http.body(kMaxJsonBody));
     co_return co_await call.http.hijack(stream_type(call.request(), tty));
   }
-  CO_TRY(Stream * bare, co_await accept_websocket(call.http));
-  socket = std::make_unique<WebSocketStream>(*bare);
+  CO_TRY(Stream * connection, co_await accept_websocket(call.http));
+  socket = std::make_unique<WebSocketStream>(*connection);
   co_return socket.get();
 }
 
 // conmon closes the streams before the daemon has recorded the exit. A client that inspects the container
 // right after the end of its output must see the exit code.
-static Task<void> wait_for_recorded_exit(ApiParts& p, LivePtr live, uint64_t run, const bool& client_gone) {
-  const MonoTime deadline = p.loop.now() + 30s;
-  const ContainerState& state = live->c.state;
-  while (!client_gone && live->exits == run && is_up(state.phase) && p.loop.now() < deadline &&
-         p.containers.runtime().process_start(state.pid) != state.pid_start)
-    (void)co_await live->changed.wait(p.loop, deadline - p.loop.now());
+static Task<void> wait_for_recorded_exit(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
+  const MonoTime deadline = deps.loop.now() + 30s;
+  const ContainerState& state = live->record.state;
+  while (!client_gone && live->exit_count == run && is_up(state.phase) && deps.loop.now() < deadline &&
+         deps.containers.runtime().process_start_time(state.pid) != state.pid_start)
+    (void)co_await live->changed.wait(deps.loop, deadline - deps.loop.now());
 }
 
-static Result<std::string> detach_keys_of(const HttpRequest& request) {
+static Result<std::string> detach_keys_param(const HttpRequest& request) {
   const std::string text = request.param("detachKeys");
   std::string error;
-  std::string keys = detach_sequence(text, error);
+  std::string keys = parse_detach_keys(text, error);
   if (!error.empty()) return fail(Code::kInvalid, "Invalid detach keys (" + text + ") provided: " + error);
   return keys;
 }
@@ -118,60 +118,62 @@ static Result<std::string> detach_keys_of(const HttpRequest& request) {
 static Result<> check_can_attach(const Container& c) {
   if (c.state.phase == Phase::kPaused)
     return fail(Code::kConflict, "container " + c.id + " is paused, unpause the container before attach");
-  if (c.state.phase == Phase::kRestarting) return fail(is_restarting(c));
+  if (c.state.phase == Phase::kRestarting) return fail(restarting_error(c));
   return {};
 }
 
-static Task<Result<>> replay_log(ApiParts& p, LivePtr live, LogQuery query, Stream& client, bool raw) {
+static Task<Result<>> replay_log(ApiDeps& deps, LivePtr live, LogQuery query, Stream& client, bool raw) {
   const auto write = [&client, raw](const LogLine& line, const std::string& text) {
     return raw ? client.write(text) : write_frame(client, line.stream, text);
   };
-  co_return co_await follow_log(p, live, query, [] { return false; }, write);
+  co_return co_await follow_log(deps, live, query, [] { return false; }, write);
 }
 
-static Task<Result<>> attach(Api& api, Call& call, Way way) {
-  ApiParts& p = api.parts();
-  CO_TRY(const LivePtr live, p.containers.find(call.arg()));
-  const HttpRequest& r = call.request();
-  CO_TRY(const std::string keys, detach_keys_of(r));
-  CO_TRYV(check_can_attach(live->c));
-  const bool tty = live->c.config.tty, stream = r.flag("stream"), logs = r.flag("logs");
-  const bool all_streams = way == Way::kWebSocket && api_minor(r) < 42;  // these versions had no choice
-  const bool in = (all_streams || r.flag("stdin")) && live->c.config.open_stdin;
-  const bool out = all_streams || r.flag("stdout");
-  const bool err = all_streams || r.flag("stderr");
-  if (logs) CO_TRYV(readable_log(live->c));
+static Task<Result<>> attach(Api& api, Call& call, Transport transport) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  const HttpRequest& request = call.request();
+  CO_TRY(const std::string keys, detach_keys_param(request));
+  CO_TRYV(check_can_attach(live->record));
+  const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
+  const bool all_streams =
+      transport == Transport::kWebSocket && api_minor_version(request) < 42;  // these versions had no choice
+  const bool in = (all_streams || request.flag("stdin")) && live->record.config.open_stdin;
+  const bool out = all_streams || request.flag("stdout");
+  const bool err = all_streams || request.flag("stderr");
+  if (logs) CO_TRYV(check_log_readable(live->record));
   const bool raw =
-      tty || way == Way::kWebSocket;  // frames of that protocol tell no streams apart, as in Docker
+      tty ||
+      transport == Transport::kWebSocket;  // frames of that protocol tell no streams apart, as in Docker
   std::unique_ptr<WebSocketStream> socket;
-  CO_TRY(Stream * client, co_await take_over(call, way, tty, socket));
+  CO_TRY(Stream * client, co_await hijack_connection(call, transport, tty, socket));
   if (logs) {
-    co_await settle_reader(p.loop, r);
-    CO_TRYV(co_await replay_log(p, live, {.out = out, .err = err}, *client, raw));
+    co_await wait_for_slow_client(deps.loop, request);
+    CO_TRYV(co_await replay_log(deps, live, {.out = out, .err = err}, *client, raw));
   }
-  p.containers.event(live->c, "attach");
+  deps.containers.emit_event(live->record, "attach");
   if (!stream) {
-    if (socket) co_await socket->finish();
+    if (socket) co_await socket->send_close();
     co_return Result<>{};
   }
   // A client may end its input and still listen, so only a hang-up says that it is gone; the container need
   // not say a word for that.
-  bool gone = false;
-  Attachment* process = nullptr;
+  bool client_gone = false;
+  AttachStream* process = nullptr;
   Scope watch;
   auto watcher = [&]() -> Task<void> {
-    co_await client->hung_up();
-    gone = true;
+    co_await client->wait_for_hangup();
+    client_gone = true;
     if (process) process->close();
-    live->changed.notify(p.loop);
+    live->changed.notify(deps.loop);
   };
   watch.spawn(watcher());
-  auto attachment = co_await p.containers.attach(live, in, [&gone] { return gone; });
-  if (attachment && *attachment && !gone) {
+  auto attachment = co_await deps.containers.attach(live, in, [&client_gone] { return client_gone; });
+  if (attachment && *attachment && !client_gone) {
     process = attachment->get();
     Scope scope;
     const std::function<void()> detach = [&] {
-      p.containers.event(live->c, "detach");
+      deps.containers.emit_event(live->record, "detach");
       process->close();
     };
     auto input = [&]() -> Task<void> {
@@ -181,12 +183,12 @@ static Task<Result<>> attach(Api& api, Call& call, Way way) {
         if (auto n = co_await client->read(ignored); !n || *n == 0) co_return;
     };
     scope.spawn(input());
-    const uint64_t run = live->exits;
+    const uint64_t run = live->exit_count;
     co_await pump_output(*client, *process, raw, out, err);
     process->close();
-    co_await wait_for_recorded_exit(p, live, run, gone);
-    if (socket) co_await socket->finish();
-    co_await part_from(p.loop, *client, scope);
+    co_await wait_for_recorded_exit(deps, live, run, client_gone);
+    if (socket) co_await socket->send_close();
+    co_await close_hijacked(deps.loop, *client, scope);
   }
   client->close();
   co_await watch.join();
@@ -195,32 +197,32 @@ static Task<Result<>> attach(Api& api, Call& call, Way way) {
 }
 
 static Task<Result<>> wait(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const LivePtr live, p.containers.find(call.arg()));
+  ApiDeps& deps = api.deps();
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   std::string condition = call.request().param("condition");
-  if (condition.empty() || api_minor(call.request()) < 30) condition = "not-running";
+  if (condition.empty() || api_minor_version(call.request()) < 30) condition = "not-running";
   if (condition != "not-running" && condition != "next-exit" && condition != "removed")
     co_return fail(Code::kInvalid, "invalid condition: \"" + condition + "\"");
   // The headers go out at once: the CLI starts the container only after it has seen them.
-  call.http.on_close([live, &p] { live->changed.notify(p.loop); });
-  CO_TRYV(co_await call.http.begin(200, "application/json"));
-  auto code = co_await p.containers.wait(live, condition, [&call] { return call.http.closed(); });
+  call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
+  CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
+  auto code = co_await deps.containers.wait(live, condition, [&call] { return call.http.is_closed(); });
   if (!code) co_return std::unexpected(code.error());
   JsonObject out{{"StatusCode", *code}};
-  if (!live->c.state.error.empty() && live->c.state.phase == Phase::kCreated)
-    out["Error"] = JsonObject{{"Message", live->c.state.error}};
+  if (!live->record.state.error.empty() && live->record.state.phase == Phase::kCreated)
+    out["Error"] = JsonObject{{"Message", live->record.state.error}};
   CO_TRYV(co_await call.http.write(dump(out) + "\n"));
-  co_return co_await call.http.end();
+  co_return co_await call.http.end_chunked();
 }
 
 void add_container_stream_routes(Api& api) {
   api.route(
-      "POST", "/containers/{}/attach", [&api](Call& c) { return attach(api, c, Way::kStream); },
-      Reach::kTasks);
+      "POST", "/containers/{}/attach", [&api](Call& c) { return attach(api, c, Transport::kStream); },
+      RouteScope::kSwarmTasks);
   api.route(
-      "GET", "/containers/{}/attach/ws", [&api](Call& c) { return attach(api, c, Way::kWebSocket); },
-      Reach::kTasks);
-  api.route("POST", "/containers/{}/wait", [&api](Call& c) { return wait(api, c); }, Reach::kTasks);
+      "GET", "/containers/{}/attach/ws", [&api](Call& c) { return attach(api, c, Transport::kWebSocket); },
+      RouteScope::kSwarmTasks);
+  api.route("POST", "/containers/{}/wait", [&api](Call& c) { return wait(api, c); }, RouteScope::kSwarmTasks);
 }
 
 }  // namespace panal

@@ -8,9 +8,9 @@
 namespace panal {
 
 std::string status_text(const Container& c, WallTime now) {
-  const ContainerState& s = c.state;
-  const std::string ago = human_duration(now - s.finished_at) + " ago";
-  switch (s.phase) {
+  const ContainerState& state = c.state;
+  const std::string ago = human_duration(now - state.finished_at) + " ago";
+  switch (state.phase) {
     case Phase::kCreated:
       return "Created";
     case Phase::kRemoving:
@@ -18,15 +18,15 @@ std::string status_text(const Container& c, WallTime now) {
     case Phase::kDead:
       return "Dead";
     case Phase::kPaused:
-      return "Up " + human_duration(now - s.started_at) + " (Paused)";
+      return "Up " + human_duration(now - state.started_at) + " (Paused)";
     case Phase::kRestarting:
-      return "Restarting (" + std::to_string(s.exit_code) + ") " + ago;
+      return "Restarting (" + std::to_string(state.exit_code) + ") " + ago;
     case Phase::kExited:
-      return "Exited (" + std::to_string(s.exit_code) + ") " + ago;
+      return "Exited (" + std::to_string(state.exit_code) + ") " + ago;
     case Phase::kRunning: {
-      const std::string up = "Up " + human_duration(now - s.started_at);
-      if (s.health.empty()) return up;
-      return up + (s.health == "starting" ? " (health: starting)" : " (" + s.health + ")");
+      const std::string up = "Up " + human_duration(now - state.started_at);
+      if (state.health.empty()) return up;
+      return up + (state.health == "starting" ? " (health: starting)" : " (" + state.health + ")");
     }
   }
   return "";
@@ -42,9 +42,9 @@ Json mount_json(const MountPoint& m) {
 }
 
 // What --tmpfs asked for stands in HostConfig.Tmpfs alone.
-static bool shown(const Container& c, const MountPoint& m) {
-  return m.type != "tmpfs" || std::ranges::none_of(c.host.tmpfs, [&](const auto& asked) {
-           return asked.first == m.destination || asked.first == m.destination + "/";
+static bool is_listed_mount(const Container& c, const MountPoint& m) {
+  return m.type != "tmpfs" || std::ranges::none_of(c.host.tmpfs, [&](const auto& requested) {
+           return requested.first == m.destination || requested.first == m.destination + "/";
          });
 }
 
@@ -52,12 +52,12 @@ static Json ports_map(const Container& c) {
   JsonObject out;
   if (!is_up(c.state.phase)) return out;
   for (const auto& [port, nothing] : c.config.exposed_ports) out[lower(port)] = nullptr;
-  for (const auto& p : c.ports) {
-    if (p.routed) continue;
-    const std::string key = std::to_string(p.port) + "/" + p.protocol;
+  for (const auto& port : c.ports) {
+    if (port.routed) continue;
+    const std::string key = std::to_string(port.port) + "/" + port.protocol;
     if (!out.contains(key) || out[key].is_null()) out[key] = JsonArray{};
     out[key].get_array().push_back(
-        JsonObject{{"HostIp", p.host_ip}, {"HostPort", std::to_string(p.host_port)}});
+        JsonObject{{"HostIp", port.host_ip}, {"HostPort", std::to_string(port.host_port)}});
   }
   return out;
 }
@@ -65,9 +65,9 @@ static Json ports_map(const Container& c) {
 static Json endpoint_json(const Endpoint& e) {
   Json out = to_json(e);
   auto& o = out.get_object();
-  for (const char* own :
+  for (const char* internal_key :
        {"PanalIndex", "PanalMac", "PanalAttachment", "PanalLastAddress", "PanalLastAddress6"})
-    o.erase(own);
+    o.erase(internal_key);
   if (e.links.empty()) o["Links"] = nullptr;
   if (e.driver_opts.empty()) o["DriverOpts"] = nullptr;
   if (o.at("IPAMConfig").get_object().empty()) o["IPAMConfig"] = nullptr;
@@ -76,12 +76,12 @@ static Json endpoint_json(const Endpoint& e) {
   return out;
 }
 
-static Json networks_json(ApiParts& p, const Container& c) {
+static Json networks_json(ApiDeps& deps, const Container& c) {
   JsonObject out;
   if (c.config.network_disabled) return out;
-  if (c.host.network_mode == "host" || on_none(c)) {
+  if (c.host.network_mode == "host" || is_on_none_network(c)) {
     Endpoint e;
-    if (const auto network = p.networks.find(c.host.network_mode)) e.network_id = (*network)->id;
+    if (const auto network = deps.networks.find(c.host.network_mode)) e.network_id = (*network)->id;
     if (is_up(c.state.phase)) e.endpoint_id = c.id;
     out[c.host.network_mode] = endpoint_json(e);
   }
@@ -92,33 +92,34 @@ static Json networks_json(ApiParts& p, const Container& c) {
 }
 
 static Json state_json(const Container& c) {
-  const ContainerState& s = c.state;
-  const bool running = is_running(s.phase);
-  JsonObject out{{"Status", name_of(s.phase)},
+  const ContainerState& state = c.state;
+  const bool running = is_running(state.phase);
+  JsonObject out{{"Status", name_of(state.phase)},
                  {"Running", running},
-                 {"Paused", s.phase == Phase::kPaused},
-                 {"Restarting", s.phase == Phase::kRestarting},
-                 {"OOMKilled", s.oom_killed},
-                 {"Dead", s.phase == Phase::kDead},
-                 {"Pid", s.pid},
-                 {"ExitCode", s.exit_code},
-                 {"Error", s.error},
-                 {"StartedAt", rfc3339(s.started_at)},
-                 {"FinishedAt", rfc3339(s.finished_at)}};
-  if (!s.health.empty()) {
+                 {"Paused", state.phase == Phase::kPaused},
+                 {"Restarting", state.phase == Phase::kRestarting},
+                 {"OOMKilled", state.oom_killed},
+                 {"Dead", state.phase == Phase::kDead},
+                 {"Pid", state.pid},
+                 {"ExitCode", state.exit_code},
+                 {"Error", state.error},
+                 {"StartedAt", rfc3339(state.started_at)},
+                 {"FinishedAt", rfc3339(state.finished_at)}};
+  if (!state.health.empty()) {
     JsonArray log;
-    for (const auto& r : s.health_log)
+    for (const auto& r : state.health_log)
       log.push_back(JsonObject{{"Start", rfc3339(r.start)},
                                {"End", rfc3339(r.end)},
                                {"ExitCode", r.exit_code},
                                {"Output", r.output}});
-    out["Health"] = JsonObject{{"Status", s.health}, {"FailingStreak", s.health_failures}, {"Log", log}};
+    out["Health"] =
+        JsonObject{{"Status", state.health}, {"FailingStreak", state.health_failures}, {"Log", log}};
   }
   return out;
 }
 
 // What clients read also where nobody has asked for it.
-static Json host_json(const HostConfig& host, const SystemFacts& facts) {
+static Json host_json(const HostConfig& host, const SystemInfo& facts) {
   Json out = to_json(host);
   JsonObject& o = out.get_object();
   for (const char* key : {"PidsLimit", "MemorySwappiness"}) o.emplace(key, nullptr);
@@ -130,17 +131,17 @@ static Json host_json(const HostConfig& host, const SystemFacts& facts) {
 
 // The MAC address requested for the main network, which clients before API 1.44 read from Config.
 static std::string requested_mac(const Container& c) {
-  const auto main = c.networks.find(c.host.network_mode);
-  if (main == c.networks.end()) return "";
-  const Endpoint& e = main->second;
-  return e.wanted_mac.empty() && e.index < 0 ? e.mac_address : e.wanted_mac;
+  const auto primary = c.networks.find(c.host.network_mode);
+  if (primary == c.networks.end()) return "";
+  const Endpoint& e = primary->second;
+  return e.requested_mac.empty() && e.index < 0 ? e.mac_address : e.requested_mac;
 }
 
-static Json graph_driver_json(ApiParts& p, const Container& c) {
-  const std::string rootfs = p.containers.rootfs(c);
+static Json graph_driver_json(ApiDeps& deps, const Container& c) {
+  const std::string rootfs = deps.containers.rootfs(c);
   std::vector<std::string> lower;
   for (auto chain = c.layers.rbegin(); chain != c.layers.rend(); ++chain)
-    if (const Layer* layer = p.images.layer(*chain)) lower.push_back(p.layers.layer_dir(layer->number));
+    if (const Layer* layer = deps.images.layer(*chain)) lower.push_back(deps.layers.layer_dir(layer->number));
   const JsonObject data{{"ID", c.id},
                         {"LowerDir", join(lower, ":")},
                         {"MergedDir", rootfs + "/merged"},
@@ -149,12 +150,12 @@ static Json graph_driver_json(ApiParts& p, const Container& c) {
   return JsonObject{{"Name", "overlay2"}, {"Data", data}};
 }
 
-Json container_inspect(ApiParts& p, const LiveContainer& live) {
-  const Container& c = live.c;
-  const std::string dir = p.containers.dir(c);
+Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
+  const Container& c = live.record;
+  const std::string dir = deps.containers.dir(c);
   JsonArray mounts, execs, args;
   for (const auto& m : c.mounts)
-    if (shown(c, m)) mounts.push_back(mount_json(m));
+    if (is_listed_mount(c, m)) mounts.push_back(mount_json(m));
   for (const auto& [id, exec] : live.execs)
     if (exec->running || !exec->started) execs.push_back(Json(id));
   for (const auto& a : c.args) args.push_back(Json(a));
@@ -163,14 +164,14 @@ Json container_inspect(ApiParts& p, const LiveContainer& live) {
   out["State"] = state_json(c), out["Image"] = c.image_id;
   for (const auto& [key, file] :
        {std::pair{"ResolvConfPath", "/resolv.conf"}, {"HostnamePath", "/hostname"}, {"HostsPath", "/hosts"}})
-    out[key] = c.config.network_disabled ? "" : p.containers.dir(network_owner(p.containers, c)) + file;
-  out["LogPath"] = c.host.log_config.type == "json-file" ? json_log_in(dir, c.id) : "";
+    out[key] = c.config.network_disabled ? "" : deps.containers.dir(network_owner(deps.containers, c)) + file;
+  out["LogPath"] = c.host.log_config.type == "json-file" ? json_log_path(dir, c.id) : "";
   out["Name"] = "/" + c.name, out["RestartCount"] = c.restart_count, out["Driver"] = "overlay2",
   out["Platform"] = "linux", out["MountLabel"] = "", out["ProcessLabel"] = "";
-  out["AppArmorProfile"] = p.containers.apparmor_of(c),
+  out["AppArmorProfile"] = deps.containers.apparmor_profile_name(c),
   out["ExecIDs"] = execs.empty() ? Json(nullptr) : Json(execs),
-  out["HostConfig"] = host_json(c.host, p.facts);
-  out["GraphDriver"] = graph_driver_json(p, c);
+  out["HostConfig"] = host_json(c.host, deps.system_info);
+  out["GraphDriver"] = graph_driver_json(deps, c);
   out["Mounts"] = mounts;
   Json config = to_json(c.config);
   config.get_object()["Hostname"] = c.hostname;
@@ -181,7 +182,7 @@ Json container_inspect(ApiParts& p, const LiveContainer& live) {
   const bool has_sandbox = is_up(c.state.phase) && !joins_network(c);
   JsonObject network{{"Bridge", ""},
                      {"SandboxID", has_sandbox ? c.id : ""},
-                     {"SandboxKey", has_sandbox ? p.networks.namespace_path(c.id) : ""},
+                     {"SandboxKey", has_sandbox ? deps.networks.namespace_path(c.id) : ""},
                      {"Ports", ports_map(c)},
                      {"HairpinMode", false},
                      {"LinkLocalIPv6Address", ""},
@@ -189,18 +190,18 @@ Json container_inspect(ApiParts& p, const LiveContainer& live) {
                      {"SecondaryIPAddresses", nullptr},
                      {"SecondaryIPv6Addresses", nullptr}};
   const auto bridge = c.networks.find("bridge");
-  const Endpoint none;
-  const Endpoint& e = bridge == c.networks.end() ? none : bridge->second;
+  const Endpoint no_endpoint;
+  const Endpoint& e = bridge == c.networks.end() ? no_endpoint : bridge->second;
   network["EndpointID"] = e.endpoint_id, network["Gateway"] = e.gateway,
   network["GlobalIPv6Address"] = e.ip6_address, network["GlobalIPv6PrefixLen"] = e.ip6_prefix_len;
   network["IPAddress"] = e.ip_address, network["IPPrefixLen"] = e.ip_prefix_len,
   network["IPv6Gateway"] = e.gateway6, network["MacAddress"] = e.mac_address;
-  network["Networks"] = networks_json(p, c);
+  network["Networks"] = networks_json(deps, c);
   out["NetworkSettings"] = network;
   return out;
 }
 
-Json container_summary(ApiParts& p, const Container& c, const Containers::LinkNames& links) {
+Json container_summary(ApiDeps& deps, const Container& c, const Containers::LinkNames& links) {
   JsonArray ports, mounts;
   const bool up = is_up(c.state.phase);
   std::set<std::string> published;
@@ -212,45 +213,45 @@ Json container_summary(ApiParts& p, const Container& c, const Containers::LinkNa
                                {"Type", port.protocol}});
     published.insert(std::to_string(port.port) + "/" + port.protocol);
   }
-  for (const auto& [spelled, nothing] : c.config.exposed_ports) {
-    const std::string port = lower(spelled);
+  for (const auto& [exposed, nothing] : c.config.exposed_ports) {
+    const std::string port = lower(exposed);
     const size_t slash = port.find('/');
     if (up && !published.contains(port))
       ports.push_back(JsonObject{{"PrivatePort", std::atoi(port.c_str())},
                                  {"Type", slash == std::string::npos ? "tcp" : port.substr(slash + 1)}});
   }
   for (const auto& m : c.mounts)
-    if (shown(c, m)) mounts.push_back(mount_json(m));
+    if (is_listed_mount(c, m)) mounts.push_back(mount_json(m));
   std::string command = c.path;
   for (const auto& a : c.args) command += a.find(' ') == std::string::npos ? " " + a : " '" + a + "'";
   std::vector<std::string> names = {"/" + c.name};
   for (auto [at, end] = links.equal_range(c.name); at != end; ++at) names.push_back(at->second);
-  const auto image = p.images.all().find(c.image_id);
-  auto by_name = p.images.find(c.image_ref);
-  const bool name_holds = by_name && (*by_name)->id == c.image_id && image != p.images.all().end();
+  const auto image = deps.images.all().find(c.image_id);
+  auto by_name = deps.images.find(c.image_ref);
+  const bool name_is_current = by_name && (*by_name)->id == c.image_id && image != deps.images.all().end();
   JsonObject host{{"NetworkMode", c.host.network_mode}};
   if (!c.host.annotations.empty()) host["Annotations"] = to_json(c.host.annotations);
   JsonObject out{{"Id", c.id},
                  {"Names", to_json(names)},
-                 {"Image", name_holds ? c.image_ref : c.image_id},
+                 {"Image", name_is_current ? c.image_ref : c.image_id},
                  {"ImageID", c.image_id},
                  {"Command", command},
                  {"Created", c.created.time_since_epoch() / 1s},
                  {"Ports", ports},
                  {"Labels", to_json(c.config.labels)},
                  {"State", name_of(c.state.phase)},
-                 {"Status", status_text(c, p.loop.wall_now())},
+                 {"Status", status_text(c, deps.loop.wall_now())},
                  {"HostConfig", host},
-                 {"NetworkSettings", JsonObject{{"Networks", networks_json(p, c)}}},
+                 {"NetworkSettings", JsonObject{{"Networks", networks_json(deps, c)}}},
                  {"Mounts", mounts}};
   return out;
 }
 
-Task<void> add_sizes(ApiParts& p, LivePtr live, Json& view) {
-  const int64_t size = co_await p.layers.disk_usage(p.containers.rootfs(live->c) + "/diff");
-  const auto image = p.images.all().find(live->c.image_id);
+Task<void> add_sizes(ApiDeps& deps, LivePtr live, Json& view) {
+  const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
+  const auto image = deps.images.all().find(live->record.image_id);
   view.get_object()["SizeRw"] = size;
-  view.get_object()["SizeRootFs"] = size + (image == p.images.all().end() ? 0 : image->second.size_bytes);
+  view.get_object()["SizeRootFs"] = size + (image == deps.images.all().end() ? 0 : image->second.size_bytes);
 }
 
 }  // namespace panal

@@ -7,10 +7,10 @@
 namespace panal {
 
 // Workers may not send requests to other nodes, so they only test their connections to the managers.
-static Task<DoctorReport> diagnose_node(ApiParts& parts, NodeInspector& inspector) {
+static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector) {
   DoctorReport report{co_await inspector.check_this_host()};
-  const SwarmNode& swarm = *parts.swarm;
-  if (swarm.active() && !swarm.lock_error()) {
+  const SwarmNode& swarm = *deps.swarm;
+  if (swarm.is_active() && !swarm.lock_error()) {
     std::vector<std::string> managers;
     for (const auto& [id, address] : swarm.remote_managers())
       if (id != swarm.node_id()) managers.push_back(address);
@@ -23,39 +23,39 @@ static Task<DoctorReport> diagnose_node(ApiParts& parts, NodeInspector& inspecto
     report.notes.emplace_back(
         "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
   }
-  for (Problem& problem : report.problems) problem.node = parts.facts.node_name;
+  for (Problem& problem : report.problems) problem.node = deps.system_info.node_name;
   co_return report;
 }
 
-static Task<DoctorReport> diagnose_swarm(ApiParts& parts, NodeInspector& inspector, Crypto& crypto,
+static Task<DoctorReport> diagnose_swarm(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto,
                                          ManagerPtr manager) {
-  SwarmFacts facts{.self_id = parts.swarm->node_id(), .data_port = parts.swarm->data_port()};
+  SwarmFacts facts{.self_id = deps.swarm->node_id(), .data_port = deps.swarm->data_port()};
   facts.has_leader = (co_await manager->catch_up()).has_value();
   const Store& store = manager->store();
-  facts.nodes = co_await survey_nodes(parts, inspector, store);
-  facts.now = parts.loop.wall_now();
+  facts.nodes = co_await survey_nodes(deps, inspector, store);
+  facts.now = deps.loop.wall_now();
   if (const auto ca = crypto.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
   DoctorReport report = check_swarm(store, facts);
   if (facts.nodes.contains(facts.self_id)) co_return report;
 
   // A manager that restarts without a quorum may have no nodes in its store yet.
-  const DoctorReport own = co_await diagnose_node(parts, inspector);
-  report.problems.insert(report.problems.begin(), own.problems.begin(), own.problems.end());
+  const DoctorReport local = co_await diagnose_node(deps, inspector);
+  report.problems.insert(report.problems.begin(), local.problems.begin(), local.problems.end());
   co_return report;
 }
 
-static Task<Result<>> diagnose(ApiParts& parts, NodeInspector& inspector, Crypto& crypto, Call& call) {
-  const ManagerPtr manager = parts.swarm->manager();
+static Task<Result<>> diagnose(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto, Call& call) {
+  const ManagerPtr manager = deps.swarm->manager();
   auto diagnosis =
-      manager ? diagnose_swarm(parts, inspector, crypto, manager) : diagnose_node(parts, inspector);
+      manager ? diagnose_swarm(deps, inspector, crypto, manager) : diagnose_node(deps, inspector);
   const DoctorReport report = co_await std::move(diagnosis);
-  co_await call.http.reply(200, to_text(report));
+  co_await call.http.reply(200, encode_json(report));
   co_return Result<>{};
 }
 
 void add_doctor_route(Api& api, NodeInspector& inspector, Crypto& crypto) {
   api.route("GET", "/panal/doctor", [&api, &inspector, &crypto](Call& call) {
-    return diagnose(api.parts(), inspector, crypto, call);
+    return diagnose(api.deps(), inspector, crypto, call);
   });
 }
 

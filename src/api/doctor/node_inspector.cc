@@ -52,52 +52,52 @@ static std::string probe_tag(const std::string& run_id, const std::string& sende
   return run_id + " " + sender + (size == ProbeSize::kSmall ? " small" : " large");
 }
 
-NodeInspector::NodeInspector(ApiParts& parts, Crypto& crypto, NetworkProbes& probes, HostFactSource source)
-    : parts_(parts), crypto_(crypto), probes_(probes), source_(std::move(source)) {
+NodeInspector::NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source)
+    : deps_(deps), crypto_(crypto), probes_(probes), source_(std::move(source)) {
   const auto respond = [this](Peer, std::string text) -> Task<Result<std::string>> {
-    CO_TRY(DiagnoseRequest request, from_text<DiagnoseRequest>(text));
+    CO_TRY(DiagnoseRequest request, decode_json<DiagnoseRequest>(text));
     CO_TRY(const DiagnoseResponse response, co_await run_step(std::move(request)));
-    co_return to_text(response);
+    co_return encode_json(response);
   };
-  parts_.swarm->transport().serve(kDiagnoseMethod, {"manager"}, respond);
+  deps_.swarm->transport().serve(kDiagnoseMethod, {"manager"}, respond);
 }
 
 // ---- this host
 
 void NodeInspector::add_network_facts(DaemonFacts& facts) const {
-  for (const auto& [id, network] : parts_.networks.all()) {
+  for (const auto& [id, network] : deps_.networks.all()) {
     // Networks of the other drivers, and a bridge that the administrator made, share the host's subnets.
     if (network.driver != "bridge" && network.driver != "overlay") continue;
     std::erase_if(facts.routes, [&](const HostRoute& route) { return route.interface == network.bridge; });
-    if (network.borrowed || network.config_only) continue;
+    if (network.interface_preexists || network.config_only) continue;
     for (const auto& pool : network.pools)
       facts.subnets.push_back({network.name, pool.subnet, network.ingress});
   }
-  for (const auto& problem : parts_.networks.kernel().firewall_status().problems)
+  for (const auto& problem : deps_.networks.kernel().firewall_status().problems)
     facts.firewall_problems.emplace_back(problem.description, problem.fix);
-  for (const auto& warning : parts_.networks.mesh_ports().warnings())
+  for (const auto& warning : deps_.networks.mesh_ports().warnings())
     facts.port_conflicts.push_back(warning.substr(warning.find(' ') + 1));  // without "WARNING:"
 }
 
 bool NodeInspector::has_address(const std::string& address) const {
-  const auto addresses = parts_.networks.kernel().host_addresses();
+  const auto addresses = deps_.networks.kernel().host_addresses();
   const bool is_unlisted = address.starts_with("127.") || address == "::1" || address.starts_with("169.254.");
   return !addresses || is_unlisted || !is_ip(address) ||
          std::ranges::any_of(*addresses, [&](const auto& entry) { return entry.second == address; });
 }
 
 MembershipFacts NodeInspector::membership() const {
-  const SwarmNode& swarm = *parts_.swarm;
-  if (!swarm.active()) return {.join_error = swarm.joining_error()};
+  const SwarmNode& swarm = *deps_.swarm;
+  if (!swarm.is_active()) return {.join_error = swarm.joining_error()};
   MembershipFacts facts{.node_id = swarm.node_id(),
                         .is_locked = swarm.lock_error().has_value(),
                         .is_manager = swarm.manager() != nullptr,
-                        .is_connected = swarm.connected(),
-                        .connection_error = swarm.worker_error(),
+                        .is_connected = swarm.is_connected(),
+                        .connection_error = swarm.agent_error(),
                         .is_alone = swarm.manager() && swarm.manager()->store().nodes.size() == 1,
                         .address = swarm.address(),
                         .has_address = has_address(swarm.address())};
-  if (const auto certificate = read_node_certificate(crypto_, parts_.facts.data_root))
+  if (const auto certificate = read_node_certificate(crypto_, deps_.system_info.data_root))
     facts.certificate = {certificate->issued, certificate->expires};
   return facts;
 }
@@ -111,8 +111,8 @@ Task<std::vector<Problem>> NodeInspector::check_this_host() {
 
 // ---- probes
 
-static Task<void> note_if_closed(NetworkProbes& probes, std::string target,
-                                 std::vector<std::string>& closed) {
+static Task<void> record_if_closed(NetworkProbes& probes, std::string target,
+                                   std::vector<std::string>& closed) {
   const auto address = parse_host_port(target, 0);
   if (!address || !is_ip(address->host)) co_return;
   if (!co_await probes.connect(*address, kConnectTimeout)) closed.push_back(std::move(target));
@@ -121,21 +121,21 @@ static Task<void> note_if_closed(NetworkProbes& probes, std::string target,
 Task<std::vector<std::string>> NodeInspector::probe_tcp(std::vector<std::string> targets) {
   std::vector<std::string> closed;
   Scope scope;
-  for (auto& target : targets) scope.spawn(note_if_closed(probes_, std::move(target), closed));
+  for (auto& target : targets) scope.spawn(record_if_closed(probes_, std::move(target), closed));
   co_await scope.join();
   co_return closed;
 }
 
 DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
-  DiagnoseResponse response{.time_ns = parts_.loop.wall_now().time_since_epoch().count()};
+  DiagnoseResponse response{.time_ns = deps_.loop.wall_now().time_since_epoch().count()};
   if (listeners_.size() >= kMaxListeners) return response;
-  auto listener = probes_.listen({request.data_address, parts_.swarm->data_port()});
+  auto listener = probes_.listen({request.data_address, deps_.swarm->data_port()});
   if (!listener) {
     log::warn("msg=\"failed to listen for probes\" error=\"{}\"", listener.error().message);
     return response;
   }
   listeners_[request.run_id] = std::move(*listener);
-  parts_.loop.call_after(kListenerLifetime, [this, run_id = request.run_id] { listeners_.erase(run_id); });
+  deps_.loop.call_after(kListenerLifetime, [this, run_id = request.run_id] { listeners_.erase(run_id); });
   response.is_listening = true;
   return response;
 }
@@ -146,9 +146,9 @@ Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
     for (const auto& target : request.udp_targets)
       for (const ProbeSize size : {ProbeSize::kSmall, ProbeSize::kFullMtu})
         // A probe that cannot be sent is reported as lost by its receiver.
-        (void)probes_.send(request.data_address, {target, parts_.swarm->data_port()},
-                           probe_tag(request.run_id, parts_.swarm->node_id(), size), size);
-    co_await parts_.loop.sleep(50ms);
+        (void)probes_.send(request.data_address, {target, deps_.swarm->data_port()},
+                           probe_tag(request.run_id, deps_.swarm->node_id(), size), size);
+    co_await deps_.loop.sleep(50ms);
   }
   response.closed_tcp_targets = co_await probe_tcp(request.tcp_targets);
   response.problems = co_await check_this_host();
@@ -159,7 +159,7 @@ Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
 Task<DiagnoseResponse> NodeInspector::collect(DiagnoseRequest request) {
   auto entry = listeners_.extract(request.run_id);
   if (entry.empty()) co_return DiagnoseResponse{};
-  const MonoTime deadline = parts_.loop.now() + kDatagramTimeout;
+  const MonoTime deadline = deps_.loop.now() + kDatagramTimeout;
   for (std::set<std::string> tags;;) {
     tags.merge(entry.mapped()->drain());
     DiagnoseResponse response;
@@ -168,9 +168,9 @@ Task<DiagnoseResponse> NodeInspector::collect(DiagnoseRequest request) {
       const bool has_small = tags.contains(probe_tag(request.run_id, sender, ProbeSize::kSmall));
       (has_small ? response.lost_large : response.lost).push_back(sender);
     }
-    if ((response.lost.empty() && response.lost_large.empty()) || parts_.loop.now() >= deadline)
+    if ((response.lost.empty() && response.lost_large.empty()) || deps_.loop.now() >= deadline)
       co_return response;
-    co_await parts_.loop.sleep(100ms);
+    co_await deps_.loop.sleep(100ms);
   }
 }
 
@@ -187,9 +187,9 @@ Task<Result<DiagnoseResponse>> NodeInspector::request(std::string address, Diagn
   if (address.empty()) co_return co_await run_step(std::move(request));
   const Duration timeout = request.step == "listen" ? 5s : 30s;
   CO_TRY(const std::string response,
-         co_await parts_.swarm->transport().call(HostPort{address, kPeerPort}.text(), kDiagnoseMethod,
-                                                 to_text(request), timeout));
-  co_return from_text<DiagnoseResponse>(response);
+         co_await deps_.swarm->transport().call(HostPort{address, kPeerPort}.text(), kDiagnoseMethod,
+                                                encode_json(request), timeout));
+  co_return decode_json<DiagnoseResponse>(response);
 }
 
 }  // namespace panal

@@ -41,7 +41,7 @@ struct HostFactSource {
 
 class NodeInspector {
  public:
-  NodeInspector(ApiParts& parts, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
+  NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
 
   Task<std::vector<Problem>> check_this_host();
   /// Returns the targets that accept no connection.
@@ -58,7 +58,7 @@ class NodeInspector {
   MembershipFacts membership() const;
   bool has_address(const std::string& address) const;
 
-  ApiParts& parts_;
+  ApiDeps& deps_;
   Crypto& crypto_;
   NetworkProbes& probes_;
   const HostFactSource source_;

@@ -24,12 +24,12 @@ struct Member {
 
 class Survey {
  public:
-  Survey(ApiParts& parts, NodeInspector& inspector, const Store& store)
-      : loop_(parts.loop), inspector_(inspector), run_id_(parts.entropy.swarm_id()) {
+  Survey(ApiDeps& deps, NodeInspector& inspector, const Store& store)
+      : loop_(deps.loop), inspector_(inspector), run_id_(deps.entropy.swarm_id()) {
     for (const auto& [id, node] : store.nodes)
-      if (!node.address.empty() || id == parts.swarm->node_id())
+      if (!node.address.empty() || id == deps.swarm->node_id())
         members_.push_back({id, node.address, data_address(node), node.raft_id ? node.manager_address : "",
-                            id == parts.swarm->node_id(), node.state == NodeState::kDown});
+                            id == deps.swarm->node_id(), node.state == NodeState::kDown});
   }
 
   Task<std::map<std::string, NodeSurvey>> run() {
@@ -136,9 +136,9 @@ class Survey {
 
 }  // namespace
 
-Task<std::map<std::string, NodeSurvey>> survey_nodes(ApiParts& parts, NodeInspector& inspector,
+Task<std::map<std::string, NodeSurvey>> survey_nodes(ApiDeps& deps, NodeInspector& inspector,
                                                      const Store& store) {
-  Survey survey(parts, inspector, store);
+  Survey survey(deps, inspector, store);
   co_return co_await survey.run();
 }
 

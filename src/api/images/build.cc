@@ -18,27 +18,27 @@ namespace panal {
 namespace {
 
 template <class T>
-Result<T> json_param(const HttpRequest& r, const std::string& name) {
-  const std::string text = r.param(name);
+Result<T> read_json_param(const HttpRequest& request, const std::string& name) {
+  const std::string text = request.param(name);
   if (text.empty() || text == "null") return T{};
-  auto parsed = from_text<T>(text);
+  auto parsed = decode_json<T>(text);
   if (!parsed) return fail(Code::kInvalid, "error reading " + name + ": " + parsed.error().message);
   return *parsed;
 }
 
-Result<> take_number(const HttpRequest& r, const std::string& name, int64_t& out) {
-  const std::string text = r.param(name);
+Result<> read_int_param(const HttpRequest& request, const std::string& name, int64_t& out) {
+  const std::string text = request.param(name);
   if (text.empty()) return {};
-  const auto n = parse_int(text);
-  if (!n) return fail(Code::kInvalid, "invalid value for " + name + ": " + text.substr(0, 64));
-  out = *n;
+  const auto value = parse_int(text);
+  if (!value) return fail(Code::kInvalid, "invalid value for " + name + ": " + text.substr(0, 64));
+  out = *value;
   return {};
 }
 
-Result<std::map<std::string, RegistryAuth>> registry_config(const std::string& header) {
+Result<std::map<std::string, RegistryAuth>> parse_registry_config(const std::string& header) {
   std::map<std::string, RegistryAuth> out;
   if (header.empty()) return out;
-  const auto text = unbase64(header);
+  const auto text = base64_decode(header);
   const auto json = text ? parse_json(*text) : fail(Code::kInvalid, "");
   if (json && json->is_null()) return out;  // Docker's own Go client, without a login
   if (!json || !json->is_object())
@@ -49,9 +49,9 @@ Result<std::map<std::string, RegistryAuth>> registry_config(const std::string& h
   return out;
 }
 
-Result<std::map<std::string, std::optional<std::string>>> build_args(const HttpRequest& r) {
+Result<std::map<std::string, std::optional<std::string>>> parse_build_args(const HttpRequest& request) {
   std::map<std::string, std::optional<std::string>> out;
-  const std::string text = r.param("buildargs");
+  const std::string text = request.param("buildargs");
   if (text.empty() || text == "null") return out;
   const auto json = parse_json(text);
   if (!json || !json->is_object()) return fail(Code::kInvalid, "error reading build args: not a JSON object");
@@ -64,109 +64,114 @@ Result<std::map<std::string, std::optional<std::string>>> build_args(const HttpR
   return out;
 }
 
-Result<> take_limits(const HttpRequest& r, HostConfig& host) {
-  for (auto [name, into] : {std::pair{"memory", &host.memory},
-                            {"memswap", &host.memory_swap},
-                            {"cpushares", &host.cpu_shares},
-                            {"cpuperiod", &host.cpu_period},
-                            {"cpuquota", &host.cpu_quota},
-                            {"shmsize", &host.shm_size}})
-    TRYV(take_number(r, name, *into));
-  host.cpuset_cpus = r.param("cpusetcpus"), host.cpuset_mems = r.param("cpusetmems"),
-  host.cgroup_parent = r.param("cgroupparent");
-  TRY(host.ulimits, json_param<std::vector<Ulimit>>(r, "ulimits"));
-  TRY(host.security_opt, json_param<std::vector<std::string>>(r, "securityopt"));
-  for (auto [it, end] = r.query.equal_range("extrahosts"); it != end; ++it) {
+Result<> read_run_limits(const HttpRequest& request, HostConfig& host) {
+  for (auto [name, field] : {std::pair{"memory", &host.memory},
+                             {"memswap", &host.memory_swap},
+                             {"cpushares", &host.cpu_shares},
+                             {"cpuperiod", &host.cpu_period},
+                             {"cpuquota", &host.cpu_quota},
+                             {"shmsize", &host.shm_size}})
+    TRYV(read_int_param(request, name, *field));
+  host.cpuset_cpus = request.param("cpusetcpus"), host.cpuset_mems = request.param("cpusetmems"),
+  host.cgroup_parent = request.param("cgroupparent");
+  TRY(host.ulimits, read_json_param<std::vector<Ulimit>>(request, "ulimits"));
+  TRY(host.security_opt, read_json_param<std::vector<std::string>>(request, "securityopt"));
+  for (auto [it, end] = request.query.equal_range("extrahosts"); it != end; ++it) {
     if (it->second.empty()) continue;
     if (!it->second.starts_with('['))
       host.extra_hosts.push_back(it->second);
     else {
-      TRY(const auto list, from_text<std::vector<std::string>>(it->second));
+      TRY(const auto list, decode_json<std::vector<std::string>>(it->second));
       host.extra_hosts.insert(host.extra_hosts.end(), list.begin(), list.end());
     }
   }
   return {};
 }
 
-Result<BuildRequest> request_of(const HttpRequest& r) {
-  BuildRequest out;
-  const std::string version = r.param("version");
+Result<BuildRequest> parse_build_request(const HttpRequest& request) {
+  BuildRequest build_request;
+  const std::string version = request.param("version");
   if (!version.empty() && version != "1" && version != "2")
     return fail(Code::kInvalid, "invalid version \"" + version.substr(0, 64) + "\"");
-  const std::string outputs = r.param("outputs");
+  const std::string outputs = request.param("outputs");
   if (version != "2" && !outputs.empty() && outputs != "null" && outputs != "[]")
     return fail(Code::kUnsupported, "outputs is not supported by the classic builder: use version=2");
-  out.squash = r.flag("squash");
-  if (const std::string isolation = r.param("isolation"); !isolation.empty() && isolation != "default")
+  build_request.squash = request.flag("squash");
+  if (const std::string isolation = request.param("isolation"); !isolation.empty() && isolation != "default")
     return fail(Code::kInvalid, "isolation " + isolation + " is not supported on Linux");
-  if (!r.param("dockerfile").empty()) out.dockerfile = r.param("dockerfile");
-  out.remote = r.param("remote"), out.target = r.param("target");
-  for (auto [it, end] = r.query.equal_range("t"); it != end; ++it)
-    if (!it->second.empty()) out.tags.push_back(it->second);
-  TRY(out.cache_from, json_param<std::vector<std::string>>(r, "cachefrom"));
-  TRY(out.args, build_args(r));
-  TRY(out.labels, (json_param<std::map<std::string, std::string>>(r, "labels")));
-  out.no_cache = r.flag("nocache"), out.pull = r.flag("pull"), out.quiet = r.flag("q");
-  out.keep_containers = !r.flag("rm", true) && !r.flag("forcerm");
-  out.keep_failed_containers = !r.flag("forcerm");
-  if (!r.param("platform").empty()) {
-    TRY(out.platform, parse_platform(r.param("platform")));
+  if (!request.param("dockerfile").empty()) build_request.dockerfile = request.param("dockerfile");
+  build_request.remote = request.param("remote"), build_request.target = request.param("target");
+  for (auto [it, end] = request.query.equal_range("t"); it != end; ++it)
+    if (!it->second.empty()) build_request.tags.push_back(it->second);
+  TRY(build_request.cache_from, read_json_param<std::vector<std::string>>(request, "cachefrom"));
+  TRY(build_request.args, parse_build_args(request));
+  TRY(build_request.labels, (read_json_param<std::map<std::string, std::string>>(request, "labels")));
+  build_request.no_cache = request.flag("nocache"), build_request.pull = request.flag("pull"),
+  build_request.quiet = request.flag("q");
+  build_request.keep_containers = !request.flag("rm", true) && !request.flag("forcerm");
+  build_request.keep_failed_containers = !request.flag("forcerm");
+  if (!request.param("platform").empty()) {
+    TRY(build_request.platform, parse_platform(request.param("platform")));
   }
-  if (!r.param("networkmode").empty()) out.network = r.param("networkmode");
-  TRYV(take_limits(r, out.host));
-  TRY(out.auths, registry_config(r.header("x-registry-config")));
-  return out;
+  if (!request.param("networkmode").empty()) build_request.network = request.param("networkmode");
+  TRYV(read_run_limits(request, build_request.host));
+  TRY(build_request.auths, parse_registry_config(request.header("x-registry-config")));
+  return build_request;
 }
 
 // Passes the transcript on until the build has ended; a client that is gone ends it.
-Task<Result<>> tell(Api& api, Call& call, Build& build, bool quiet, bool squash) {
-  ApiParts& p = api.parts();
-  Transcript transcript(p.loop, build.stages(), quiet);
-  Result<std::string> outcome;
-  call.http.on_close([&build] { build.halt(); });
-  CO_TRYV(co_await call.http.begin(200, "application/json"));
-  const auto work = [&]() -> Task<void> { outcome = co_await build.run(transcript); };
+Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool quiet, bool squash) {
+  ApiDeps& deps = api.deps();
+  ClassicProgress progress(deps.loop, build.stage_count(), quiet);
+  Result<std::string> image_id;
+  call.http.on_close([&build] { build.cancel(); });
+  CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
+  const auto work = [&]() -> Task<void> { image_id = co_await build.run(progress); };
   Scope scope;
   scope.spawn(work());
   Result<> written;
-  for (std::string text; !(text = co_await transcript.next()).empty();) {
+  for (std::string text; !(text = co_await progress.next()).empty();) {
     if (written) written = co_await call.http.write(text);
-    if (!written) build.halt(), transcript.abandon();
+    if (!written) build.cancel(), progress.abandon();
   }
   co_await scope.join();
   CO_TRYV(written);
-  std::string end;
-  if (!outcome) {
-    JsonObject detail{{"message", to_utf8(outcome.error().message)}};
+  std::string summary;
+  if (!image_id) {
+    JsonObject detail{{"message", to_utf8(image_id.error().message)}};
     if (build.exit_code()) detail["code"] = build.exit_code();
-    end = dump(JsonObject{{"errorDetail", detail}, {"error", to_utf8(outcome.error().message)}}) + "\r\n";
+    summary =
+        dump(JsonObject{{"errorDetail", detail}, {"error", to_utf8(image_id.error().message)}}) + "\r\n";
   } else {
-    const std::string& id = *outcome;
-    if (squash) end += dump(JsonObject{{"id", "moby.image.id"}, {"aux", JsonObject{{"ID", id}}}}) + "\r\n";
+    const std::string& id = *image_id;
+    if (squash)
+      summary += dump(JsonObject{{"id", "moby.image.id"}, {"aux", JsonObject{{"ID", id}}}}) + "\r\n";
     if (const auto unused = build.unused_args(); !unused.empty() && !quiet)
-      end += Transcript::line("[Warning] One or more build-args [" + join(unused, " ") +
-                              "] were not consumed\n");
-    end += Transcript::line(quiet ? id + "\n" : "Successfully built " + id.substr(7, 12) + "\n");
+      summary += ClassicProgress::stream_line("[Warning] One or more build-args [" + join(unused, " ") +
+                                              "] were not consumed\n");
+    summary +=
+        ClassicProgress::stream_line(quiet ? id + "\n" : "Successfully built " + id.substr(7, 12) + "\n");
     for (const auto& tag : quiet ? std::vector<std::string>{} : build.tags())
-      end += Transcript::line("Successfully tagged " + tag + "\n");
+      summary += ClassicProgress::stream_line("Successfully tagged " + tag + "\n");
   }
-  CO_TRYV(co_await call.http.write(end));
-  co_return co_await call.http.end();
+  CO_TRYV(co_await call.http.write(summary));
+  co_return co_await call.http.end_chunked();
 }
 
-Task<Result<>> build(Api& api, BuildKitBuilds& buildkit, Call& call) {
-  CO_TRY(BuildRequest request, request_of(call.request()));
-  if (call.request().param("version") == "2") co_return co_await buildkit.build(call, std::move(request));
-  const bool quiet = request.quiet;
-  const bool squash = request.squash;
-  const auto build = api.parts().builder.start(std::move(request));
-  auto done = co_await build->open([&call] { return call.http.read_body(); });
-  if (done) done = co_await tell(api, call, *build, quiet, squash);
+Task<Result<>> start_build(Api& api, BuildKitBuilds& buildkit, Call& call) {
+  CO_TRY(BuildRequest build_request, parse_build_request(call.request()));
+  if (call.request().param("version") == "2")
+    co_return co_await buildkit.build(call, std::move(build_request));
+  const bool quiet = build_request.quiet;
+  const bool squash = build_request.squash;
+  const auto build = api.deps().builder.create_build(std::move(build_request));
+  auto result = co_await build->open([&call] { return call.http.read_body(); });
+  if (result) result = co_await stream_classic_build(api, call, *build, quiet, squash);
   co_await build->close();
-  co_return done;
+  co_return result;
 }
 
-Task<Result<>> cancel(BuildKitBuilds& buildkit, Call& call) {
+Task<Result<>> cancel_build(BuildKitBuilds& buildkit, Call& call) {
   const std::string id = call.request().param("id");
   if (id.empty()) co_return fail(Code::kInvalid, "build ID not provided");
   buildkit.cancel(id);
@@ -175,70 +180,74 @@ Task<Result<>> cancel(BuildKitBuilds& buildkit, Call& call) {
 }
 
 // Images have longer ids than the cache shows of them, and people may use those.
-bool has_id(const CacheUsage& usage, const std::string& begin) {
-  const std::string digits = begin.starts_with("sha256:") ? begin.substr(7) : begin;
+bool matches_id_prefix(const CacheUsage& usage, const std::string& prefix) {
+  const std::string digits = prefix.starts_with("sha256:") ? prefix.substr(7) : prefix;
   return usage.id.starts_with(usage.type == "regular" ? digits.substr(0, usage.id.size()) : digits);
 }
 
 constexpr std::array kCacheFilters = {"parent", "type", "description", "inuse", "shared", "private"};
 
-Task<Result<>> prune(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  const HttpRequest& r = call.request();
-  CO_TRY(const Filters f, Filters::parse(r, {"until", "id", "label", "label!", "parent", "type",
-                                             "description", "inuse", "shared", "private"}));
-  BuildCache::Prune wish;
-  CO_TRYV(take_number(r, "keep-storage", wish.reserved_bytes));
-  CO_TRYV(take_number(r, "reserved-space", wish.reserved_bytes));
-  CO_TRYV(take_number(r, "max-used-space", wish.most_bytes));
-  CO_TRYV(take_number(r, "min-free-space", wish.least_free_bytes));
-  CO_TRY(const auto until, f.until(p.loop.wall_now()));
-  wish.all = r.flag("all");
-  const auto wanted = [&](const CacheUsage& usage) {
-    const auto begins = [&](const std::string& id) { return has_id(usage, id); };
-    const auto holds = [&](const std::string& name) {
-      return std::ranges::all_of(
-          f.get(name), [&](const std::string& value) { return cache_field_is(usage, name, value); });
+Task<Result<>> prune_build_cache(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  const HttpRequest& request = call.request();
+  CO_TRY(const Filters filters, Filters::parse(request, {"until", "id", "label", "label!", "parent", "type",
+                                                         "description", "inuse", "shared", "private"}));
+  BuildCache::PruneOptions options;
+  CO_TRYV(read_int_param(request, "keep-storage", options.reserved_bytes));
+  CO_TRYV(read_int_param(request, "reserved-space", options.reserved_bytes));
+  CO_TRYV(read_int_param(request, "max-used-space", options.max_used_bytes));
+  CO_TRYV(read_int_param(request, "min-free-space", options.min_free_bytes));
+  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
+  options.all = request.flag("all");
+  const auto matches_filters = [&](const CacheUsage& usage) {
+    const auto matches_id = [&](const std::string& id) { return matches_id_prefix(usage, id); };
+    const auto matches_field = [&](const std::string& name) {
+      return std::ranges::all_of(filters.get(name), [&](const std::string& value) {
+        return cache_field_equals(usage, name, value);
+      });
     };
-    return (!until || (usage.used && *usage.used < *until)) && f.prunes(usage.labels) &&
-           (!f.has("id") || f.any("id", begins)) && std::ranges::all_of(kCacheFilters, holds);
+    return (!until || (usage.last_used && *usage.last_used < *until)) &&
+           filters.matches_prune_labels(usage.labels) &&
+           (!filters.has("id") || filters.matches_any("id", matches_id)) &&
+           std::ranges::all_of(kCacheFilters, matches_field);
   };
-  if (!r.param("filters").empty() && r.param("filters") != "{}") wish.wanted = wanted;
-  CO_TRY(const BuildCache::Pruned gone, co_await p.kit.cache().prune(std::move(wish)));
+  if (!request.param("filters").empty() && request.param("filters") != "{}") options.filter = matches_filters;
+  CO_TRY(const BuildCache::PruneResult pruned, co_await deps.buildkit.cache().prune(std::move(options)));
   JsonArray ids;
-  for (const auto& [id, usage] : gone.entries) ids.push_back(Json(id));
-  p.events.publish("builder", "prune", "", {{"reclaimed", std::to_string(gone.bytes)}});
+  for (const auto& [id, usage] : pruned.entries) ids.push_back(Json(id));
+  deps.events.publish("builder", "prune", "", {{"reclaimed", std::to_string(pruned.bytes)}});
   co_await call.http.reply(
       200, dump(JsonObject{{"CachesDeleted", ids.empty() ? Json(nullptr) : Json(std::move(ids))},
-                           {"SpaceReclaimed", gone.bytes}}));
+                           {"SpaceReclaimed", pruned.bytes}}));
   co_return Result<>{};
 }
 
 }  // namespace
 
-Task<Json> build_cache_usages(ApiParts& p) {
+Task<Json> build_cache_usages(ApiDeps& deps) {
   JsonArray out;
-  for (const auto& u : co_await p.kit.cache().usages()) {
-    JsonObject entry{{"ID", u.id},
-                     {"Type", u.type},
-                     {"Description", u.description},
-                     {"InUse", u.in_use},
-                     {"Shared", u.shared},
-                     {"Size", u.size_bytes},
-                     {"CreatedAt", rfc3339(u.created == WallTime{} ? p.loop.wall_now() : u.created)},
-                     {"LastUsedAt", u.used ? Json(rfc3339(*u.used)) : Json(nullptr)},
-                     {"UsageCount", u.uses}};
-    if (!u.parent.empty()) entry["Parents"] = JsonArray{u.parent};
+  for (const auto& usage : co_await deps.buildkit.cache().list_usage()) {
+    JsonObject entry{
+        {"ID", usage.id},
+        {"Type", usage.type},
+        {"Description", usage.description},
+        {"InUse", usage.in_use},
+        {"Shared", usage.shared},
+        {"Size", usage.size_bytes},
+        {"CreatedAt", rfc3339(usage.created == WallTime{} ? deps.loop.wall_now() : usage.created)},
+        {"LastUsedAt", usage.last_used ? Json(rfc3339(*usage.last_used)) : Json(nullptr)},
+        {"UsageCount", usage.usage_count}};
+    if (!usage.parent.empty()) entry["Parents"] = JsonArray{usage.parent};
     out.push_back(std::move(entry));
   }
   co_return out;
 }
 
 void add_build_routes(Api& api) {
-  const auto buildkit = std::make_shared<BuildKitBuilds>(api.parts());
-  api.route("POST", "/build", [&api, buildkit](Call& c) { return build(api, *buildkit, c); });
-  api.route("POST", "/build/cancel", [buildkit](Call& c) { return cancel(*buildkit, c); });
-  api.route("POST", "/build/prune", [&api](Call& c) { return prune(api, c); });
+  const auto buildkit = std::make_shared<BuildKitBuilds>(api.deps());
+  api.route("POST", "/build", [&api, buildkit](Call& c) { return start_build(api, *buildkit, c); });
+  api.route("POST", "/build/cancel", [buildkit](Call& c) { return cancel_build(*buildkit, c); });
+  api.route("POST", "/build/prune", [&api](Call& c) { return prune_build_cache(api, c); });
 }
 
 }  // namespace panal

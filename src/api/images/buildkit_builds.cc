@@ -24,15 +24,16 @@ void fields(A& a, Output& output) {
   a.opt("Attrs", output.attributes);
 }
 
-Result<> add_exporter(const HttpRequest& r, const std::vector<std::string>& tags, kit::SolveRequest& out) {
+Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>& tags,
+                      kit::SolveRequest& out) {
   std::vector<Output> outputs;
-  if (const std::string text = r.param("outputs"); !text.empty() && text != "null") {
-    auto parsed = from_text<std::vector<Output>>(text);
+  if (const std::string text = request.param("outputs"); !text.empty() && text != "null") {
+    auto parsed = decode_json<std::vector<Output>>(text);
     if (!parsed) return fail(Code::kInvalid, "invalid outputs specified: " + parsed.error().message);
     outputs = std::move(*parsed);
   }
   if (outputs.size() > 1) return fail(Code::kInvalid, "multiple outputs not supported");
-  for (const auto& tag : tags) TRYV(parse_tagged(tag));
+  for (const auto& tag : tags) TRYV(parse_tagged_reference(tag));
 
   Output output = outputs.empty() ? Output{"moby", {}} : outputs[0];
   if (output.type == "cacheonly") return {};
@@ -63,7 +64,7 @@ std::string aux_line(const char* id, Json value) {
 
 }  // namespace
 
-std::shared_ptr<BuildKitBuilds::Job> BuildKitBuilds::job_of(const std::string& id) {
+std::shared_ptr<BuildKitBuilds::Job> BuildKitBuilds::find_or_create_job(const std::string& id) {
   std::erase_if(jobs_, [](const auto& entry) { return entry.second.expired(); });
   if (const auto it = jobs_.find(id); it != jobs_.end()) return it->second.lock();
   const auto job = std::make_shared<Job>();
@@ -72,45 +73,45 @@ std::shared_ptr<BuildKitBuilds::Job> BuildKitBuilds::job_of(const std::string& i
 }
 
 void BuildKitBuilds::cancel(const std::string& id) {
-  if (const auto solve = job_of(id)->solve) solve->halt();
+  if (const auto solve = find_or_create_job(id)->solve) solve->cancel();
 }
 
 Task<Result<>> BuildKitBuilds::offer_upload(Call& call, std::string id) {
-  const auto job = job_of(id);
+  const auto job = find_or_create_job(id);
   if (job->upload) co_return fail(Code::kConflict, "the context of this build is already being uploaded");
   job->upload = [&call] { return call.http.read_body(); };
-  job->changed.notify(parts_.loop);
-  if (!job->upload_taken) (void)co_await job->changed.wait(parts_.loop, kUploadTimeout);
+  job->changed.notify(deps_.loop);
+  if (!job->upload_taken) (void)co_await job->changed.wait(deps_.loop, kUploadTimeout);
   if (!job->upload_taken) {
     job->upload = nullptr;
     co_return fail(Code::kTimeout, "no build has requested this context");
   }
-  while (!job->upload_done) (void)co_await job->changed.wait(parts_.loop);
+  while (!job->upload_done) (void)co_await job->changed.wait(deps_.loop);
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
 
 Task<Result<Source>> BuildKitBuilds::wait_for_upload(Job& job) {
-  if (!job.upload) (void)co_await job.changed.wait(parts_.loop, kUploadTimeout);
+  if (!job.upload) (void)co_await job.changed.wait(deps_.loop, kUploadTimeout);
   if (!job.upload || job.upload_taken) co_return fail(Code::kTimeout, "the build context was not uploaded");
   job.upload_taken = true;
-  job.changed.notify(parts_.loop);
+  job.changed.notify(deps_.loop);
   co_return job.upload;
 }
 
 Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
-  const HttpRequest& r = call.request();
-  const std::string id = r.param("buildid");
+  const HttpRequest& http_request = call.request();
+  const std::string id = http_request.param("buildid");
   if (id.starts_with(kUploadPrefix)) co_return co_await offer_upload(call, id.substr(kUploadPrefix.size()));
 
   kit::SolveRequest solve_request;
-  solve_request.set_ref(hex(parts_.entropy.bytes(12)));
+  solve_request.set_ref(hex(deps_.entropy.bytes(12)));
   solve_request.set_frontend("dockerfile.v0");
-  solve_request.set_session(r.param("session"));
-  CO_TRYV(add_exporter(r, request.tags, solve_request));
+  solve_request.set_session(http_request.param("session"));
+  CO_TRYV(add_exporter(http_request, request.tags, solve_request));
   add_options(request, solve_request);
-  CO_TRY(const Kit::SolvePtr solve, parts_.kit.begin(std::move(solve_request)));
-  const auto job = job_of(id);
+  CO_TRY(const BuildKitServer::SolvePtr solve, deps_.buildkit.register_solve(std::move(solve_request)));
+  const auto job = find_or_create_job(id);
   job->solve = solve;
 
   if (request.remote.empty()) {
@@ -131,43 +132,43 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
   solve->defaults = std::move(request);
 
   // Many clients read nothing before they have sent the whole body, so the response begins after it.
-  co_await parts_.kit.open(solve);
+  co_await deps_.buildkit.open_solve(solve);
   solve->body = nullptr;
   job->upload_done = true;
-  job->changed.notify(parts_.loop);
+  job->changed.notify(deps_.loop);
   co_return co_await respond(call, solve, quiet);
 }
 
-Task<Result<>> BuildKitBuilds::respond(Call& call, Kit::SolvePtr solve, bool quiet) {
-  call.http.on_close([solve] { solve->halt(); });
-  Result<> written = co_await call.http.begin(200, "application/json");
-  if (!written) solve->halt();
-  std::string withheld;
+Task<Result<>> BuildKitBuilds::respond(Call& call, BuildKitServer::SolvePtr solve, bool quiet) {
+  call.http.on_close([solve] { solve->cancel(); });
+  Result<> written = co_await call.http.begin_chunked(200, "application/json");
+  if (!written) solve->cancel();
+  std::string buffered_progress;
   const auto send_progress = [&]() -> Task<void> {
-    while (const auto status = co_await solve->progress.next()) {
-      const std::string line = aux_line("moby.buildkit.trace", Json(base64(*status)));
-      if (quiet && withheld.size() < kMaxQuietBytes) withheld += line;
+    while (const auto update = co_await solve->progress.next()) {
+      const std::string line = aux_line("moby.buildkit.trace", Json(base64_encode(*update)));
+      if (quiet && buffered_progress.size() < kMaxQuietBytes) buffered_progress += line;
       if (!quiet && written) written = co_await call.http.write(line);
-      if (!written) solve->halt();
+      if (!written) solve->cancel();
     }
   };
   Scope scope;
   scope.spawn(send_progress());
   kit::SolveResponse response;
-  const RpcEnd end = co_await parts_.kit.complete(solve, response);
+  const RpcStatus status = co_await deps_.buildkit.complete_solve(solve, response);
   co_await scope.join();
   CO_TRYV(written);
 
   const std::string image_id = (*response.mutable_exported())["containerimage.config.digest"];
-  std::string last;
-  if (end.status != 0)
-    last = withheld + progress_error_json(end.message);
+  std::string final_lines;
+  if (status.status != 0)
+    final_lines = buffered_progress + progress_error_json(status.message);
   else if (quiet)
-    last = Transcript::line(image_id + "\n");
+    final_lines = ClassicProgress::stream_line(image_id + "\n");
   else if (!image_id.empty())
-    last = aux_line("moby.image.id", JsonObject{{"ID", image_id}});
-  if (!last.empty()) CO_TRYV(co_await call.http.write(last));
-  co_return co_await call.http.end();
+    final_lines = aux_line("moby.image.id", JsonObject{{"ID", image_id}});
+  if (!final_lines.empty()) CO_TRYV(co_await call.http.write(final_lines));
+  co_return co_await call.http.end_chunked();
 }
 
 }  // namespace panal

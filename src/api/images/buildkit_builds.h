@@ -8,7 +8,7 @@ namespace panal {
 
 class BuildKitBuilds {
  public:
-  explicit BuildKitBuilds(ApiParts& parts) : parts_(parts) {}
+  explicit BuildKitBuilds(ApiDeps& parts) : deps_(parts) {}
 
   /// `request` has the parameters that both builders share.
   Task<Result<>> build(Call& call, BuildRequest request);
@@ -18,17 +18,17 @@ class BuildKitBuilds {
  private:
   /// The requests that have the same `buildid`: a build, and the one that uploads its context.
   struct Job {
-    Kit::SolvePtr solve;
+    BuildKitServer::SolvePtr solve;
     Source upload;
     bool upload_taken = false, upload_done = false;
     Event changed;
   };
-  std::shared_ptr<Job> job_of(const std::string& id);
+  std::shared_ptr<Job> find_or_create_job(const std::string& id);
   Task<Result<>> offer_upload(Call& call, std::string id);
   Task<Result<Source>> wait_for_upload(Job& job);
-  Task<Result<>> respond(Call& call, Kit::SolvePtr solve, bool quiet);
+  Task<Result<>> respond(Call& call, BuildKitServer::SolvePtr solve, bool quiet);
 
-  ApiParts& parts_;
+  ApiDeps& deps_;
   std::map<std::string, std::weak_ptr<Job>> jobs_;
 };
 

@@ -12,7 +12,7 @@ namespace panal {
 struct HttpRequest;
 
 /// JSON, as the OCI describes platforms; not looked at in the versions of the API before `since`.
-Result<std::optional<ImagePlatform>> asked_platform(const HttpRequest& request, int since,
-                                                    const std::string& key = "platform");
+Result<std::optional<ImagePlatform>> read_platform_param(const HttpRequest& request, int min_api_minor,
+                                                         const std::string& key = "platform");
 
 }  // namespace panal

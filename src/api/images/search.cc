@@ -8,33 +8,33 @@
 
 namespace panal {
 
-static Result<int64_t> fewest_stars(const Filters& f) {
+static Result<int64_t> min_stars(const Filters& filters) {
   int64_t out = 0;
-  for (const auto& text : f.get("stars")) {
-    const auto n = parse_int(text);
-    if (!n)
+  for (const auto& text : filters.get("stars")) {
+    const auto stars = parse_int(text);
+    if (!stars)
       return fail(Code::kInvalid, "invalid filter 'stars=" + text + "': strconv.Atoi: parsing \"" + text +
                                       "\": invalid syntax");
-    out = std::max(out, *n);
+    out = std::max(out, *stars);
   }
   return out;
 }
 
-static Task<Result<>> search(Api& api, Call& call) {
-  const HttpRequest& r = call.request();
-  CO_TRY(const Filters f, Filters::parse(r, {"is-automated", "is-official", "stars"}));
-  CO_TRY(const auto automated, f.boolean("is-automated"));
-  CO_TRY(const auto official, f.boolean("is-official"));
-  CO_TRY(const int64_t stars, fewest_stars(f));
-  CO_TRY(const int limit, search_limit(r.param("limit")));
-  CO_TRY(const SearchTerm term, parse_search_term(r.param("term")));
+static Task<Result<>> search_images(Api& api, Call& call) {
+  const HttpRequest& request = call.request();
+  CO_TRY(const Filters filters, Filters::parse(request, {"is-automated", "is-official", "stars"}));
+  CO_TRY(const auto automated, filters.get_bool("is-automated"));
+  CO_TRY(const auto official, filters.get_bool("is-official"));
+  CO_TRY(const int64_t stars, min_stars(filters));
+  CO_TRY(const int limit, parse_search_limit(request.param("limit")));
+  CO_TRY(const SearchTerm term, parse_search_term(request.param("term")));
   JsonArray out;
   if (!automated.value_or(false)) {  // nothing is any more
-    const auto auth = parse_registry_auth(r.header("x-registry-auth"));
-    const auto halt = std::make_shared<Halt>();
-    call.http.on_close([halt] { halt->halt(); });
+    const auto auth = parse_registry_auth(request.header("x-registry-auth"));
+    const auto cancel = std::make_shared<CancelToken>();
+    call.http.on_close([cancel] { cancel->cancel(); });
     CO_TRY(const auto hits,
-           co_await api.parts().registry.search(term, limit, auth.value_or(RegistryAuth{}), halt));
+           co_await api.deps().registry.search(term, limit, auth.value_or(RegistryAuth{}), cancel));
     for (const auto& hit : hits)
       if (hit.official == official.value_or(hit.official) && hit.stars >= stars)
         out.push_back(JsonObject{{"star_count", hit.stars},
@@ -48,7 +48,7 @@ static Task<Result<>> search(Api& api, Call& call) {
 }
 
 void add_search_routes(Api& api) {
-  api.route("GET", "/images/search", [&api](Call& c) { return search(api, c); });
+  api.route("GET", "/images/search", [&api](Call& c) { return search_images(api, c); });
 }
 
 }  // namespace panal

@@ -16,11 +16,11 @@ FailureReason reason_of(const TaskStatus& status) {
 
 std::optional<FailureReason> failure_in(const Store& store, const ClusterTask& after) {
   const bool failed = after.status.state == TaskState::kFailed || after.status.state == TaskState::kRejected;
-  if (!failed && after.desired <= TaskState::kRunning) return std::nullopt;
+  if (!failed && after.desired_state <= TaskState::kRunning) return std::nullopt;
 
   // A task fails at most once, and not after the leader has told it to stop.
   const ClusterTask* before = store.task(after.meta.id);
-  if (before && (terminal(before->status.state) || before->desired > TaskState::kRunning))
+  if (before && (is_terminal(before->status.state) || before->desired_state > TaskState::kRunning))
     return std::nullopt;
   if (failed) return reason_of(after.status);
   const Node* node = store.node(after.node_id);
@@ -38,7 +38,7 @@ struct JobRun {
 // A run succeeds when its last slot completes. The slots of a global job are the nodes that got a task.
 WallTime last_success_in_history(const Store& store, const Service& job) {
   std::map<uint64_t, JobRun> runs;
-  for (const auto& id : store.by.tasks_of(job.meta.id)) {
+  for (const auto& id : store.indexes.tasks_by_service(job.meta.id)) {
     const ClusterTask& task = *store.task(id);
     const std::string slot = task.slot ? std::to_string(task.slot) : task.node_id;
     JobRun& run = runs[task.spec_version];

@@ -55,70 +55,71 @@ struct CountedStore {
 }  // namespace
 
 TEST_CASE("metrics: each failure counts once, under its reason") {
-  CountedStore s;
-  const auto fail_with = [&s](TaskState state, const char* message, const char* error) {
-    return s.end_task(s.start_task(), {.state = state, .message = message, .error = error});
+  CountedStore counted;
+  const auto fail_with = [&counted](TaskState state, const char* message, const char* error) {
+    return counted.end_task(counted.start_task(), {.state = state, .message = message, .error = error});
   };
   ClusterTask failed = fail_with(TaskState::kFailed, "started", "task: non-zero exit (1)");
-  failed.desired = TaskState::kShutdown;
-  s.put(Kind::kTask, failed);
+  failed.desired_state = TaskState::kShutdown;
+  counted.put(Kind::kTask, failed);
   fail_with(TaskState::kFailed, "started", "task: non-zero exit (137): out of memory");
   fail_with(TaskState::kFailed, "started", "task: non-zero exit (143): dockerexec: unhealthy container");
   fail_with(TaskState::kFailed, "starting", "starting container failed: out of memory");
   fail_with(TaskState::kRejected, "preparing", "No such image: x");
   fail_with(TaskState::kComplete, "finished", "");
-  CHECK(s.counters.failures("web") == FailureCounts{1, 1, 1, 1, 1, 0});
+  CHECK(counted.counters.failures("web") == FailureCounts{1, 1, 1, 1, 1, 0});
 
-  ClusterTask lost = s.start_task();
-  Node node = *s.store.node("node");
+  ClusterTask lost = counted.start_task();
+  Node node = *counted.store.node("node");
   node.state = NodeState::kDown;
-  s.put(Kind::kNode, node);
-  lost.desired = TaskState::kShutdown;
-  s.put(Kind::kTask, lost);
-  s.end_task(lost, {.state = TaskState::kFailed});  // the node returns and reports
-  CHECK(s.counters.failures("web") == FailureCounts{1, 1, 1, 1, 1, 1});
+  counted.put(Kind::kNode, node);
+  lost.desired_state = TaskState::kShutdown;
+  counted.put(Kind::kTask, lost);
+  counted.end_task(lost, {.state = TaskState::kFailed});  // the node returns and reports
+  CHECK(counted.counters.failures("web") == FailureCounts{1, 1, 1, 1, 1, 1});
 }
 
 TEST_CASE("metrics: replayed and void commands and ordinary stops are not failures") {
-  CountedStore s;
-  s.end_task(s.start_task(), {.state = TaskState::kFailed}, kStart - 1s);
+  CountedStore counted;
+  counted.end_task(counted.start_task(), {.state = TaskState::kFailed}, kStart - 1s);
 
-  ClusterTask task = s.start_task();
+  ClusterTask task = counted.start_task();
   task.status.state = TaskState::kFailed;
   Command stale;
   stale.time = kStart;
-  stale.base_index = s.store.index - 1;
+  stale.base_index = counted.store.index - 1;
   stale.put(Kind::kTask, task);
-  s.apply(stale);
+  counted.apply(stale);
 
-  ClusterTask stopped = s.start_task();
-  stopped.desired = TaskState::kShutdown;
-  s.put(Kind::kTask, stopped);
-  CHECK(s.counters.failures("web") == FailureCounts{});
+  ClusterTask stopped = counted.start_task();
+  stopped.desired_state = TaskState::kShutdown;
+  counted.put(Kind::kTask, stopped);
+  CHECK(counted.counters.failures("web") == FailureCounts{});
 }
 
 TEST_CASE("metrics: a job succeeds with its last slot, and the time outlives the history") {
-  CountedStore s;
-  Service job = *s.store.service("web");
+  CountedStore counted;
+  Service job = *counted.store.service("web");
   job.spec.mode = ServiceMode::kReplicatedJob;
   job.spec.total_completions = 2;
-  s.put(Kind::kService, job);
+  counted.put(Kind::kService, job);
 
-  const ClusterTask first = s.end_task(s.start_task(1), {.state = TaskState::kComplete, .time = kStart + 5s});
-  s.end_task(s.start_task(2), {.state = TaskState::kFailed, .time = kStart + 6s});
-  s.counters.refresh(s.store);
-  CHECK(s.counters.last_job_success("web") == WallTime{});
+  const ClusterTask first =
+      counted.end_task(counted.start_task(1), {.state = TaskState::kComplete, .time = kStart + 5s});
+  counted.end_task(counted.start_task(2), {.state = TaskState::kFailed, .time = kStart + 6s});
+  counted.counters.refresh(counted.store);
+  CHECK(counted.counters.last_job_success("web") == WallTime{});
 
-  s.end_task(s.start_task(2), {.state = TaskState::kComplete, .time = kStart + 9s});
-  s.end_task(s.start_task(1, 2), {.state = TaskState::kComplete, .time = kStart + 20s});
-  s.counters.refresh(s.store);
-  CHECK(s.counters.last_job_success("web") == kStart + 9s);
+  counted.end_task(counted.start_task(2), {.state = TaskState::kComplete, .time = kStart + 9s});
+  counted.end_task(counted.start_task(1, 2), {.state = TaskState::kComplete, .time = kStart + 20s});
+  counted.counters.refresh(counted.store);
+  CHECK(counted.counters.last_job_success("web") == kStart + 9s);
 
   Command trim;
   trim.remove(Kind::kTask, first.meta.id);
-  s.apply(trim);
-  s.counters.refresh(s.store);
-  CHECK(s.counters.last_job_success("web") == kStart + 9s);
+  counted.apply(trim);
+  counted.counters.refresh(counted.store);
+  CHECK(counted.counters.last_job_success("web") == kStart + 9s);
 }
 
 }  // namespace panal

@@ -29,7 +29,7 @@ std::vector<ServiceRow> service_rows(const Store& store) {
         stack == service.spec.labels.end() ? std::string_view() : std::string_view(stack->second);
     ServiceRow row{&service, {{"service", service.spec.name}, {"stack", stack_name}}};
     if (is_job(service.spec.mode)) {
-      const JobProgress progress = progress_of(store, service);
+      const JobProgress progress = job_progress(store, service);
       row.desired = progress.desired;
       row.running = progress.running;
     } else {
@@ -94,9 +94,9 @@ void write_slots(Exposition& out, const Store& store, const NodeSamples& samples
     if (!node) continue;
     for (const auto& [task_id, sample] : node_sample.tasks) {
       const ClusterTask* task = store.task(task_id);
-      if (!task || task->node_id != node_id || terminal(task->status.state)) continue;
+      if (!task || task->node_id != node_id || is_terminal(task->status.state)) continue;
       SlotRow& row = slots[task->service_name + "." + slot_name(*task)];
-      if (!row.task || row.task->meta.born < task->meta.born) row = {task, node, &sample};
+      if (!row.task || row.task->meta.create_index < task->meta.create_index) row = {task, node, &sample};
     }
   }
 
@@ -138,7 +138,7 @@ void write_nodes(Exposition& out, const Store& store, const NodeSamples& samples
 void write_quorum(Exposition& out, const Store& store, const RaftView& raft) {
   int reachable = 0;
   for (const uint64_t voter : raft.voters)
-    for (const auto& id : store.by.raft_nodes(std::to_string(voter)))
+    for (const auto& id : store.indexes.nodes_by_raft_id(std::to_string(voter)))
       reachable += store.node(id)->reachable && store.node(id)->state != NodeState::kDown;
   const int voters = static_cast<int>(raft.voters.size());
   const int tolerance = raft.has_leader ? std::max(0, reachable - (voters / 2 + 1)) : 0;

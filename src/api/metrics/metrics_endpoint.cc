@@ -6,13 +6,13 @@
 
 namespace panal {
 
-MetricsEndpoint::MetricsEndpoint(ApiParts& parts, Crypto& crypto)
-    : parts_(parts), crypto_(crypto), counters_(parts.loop.wall_now()), sampler_(parts, crypto, counters_) {
+MetricsEndpoint::MetricsEndpoint(ApiDeps& deps, Crypto& crypto)
+    : deps_(deps), crypto_(crypto), counters_(deps.loop.wall_now()), sampler_(deps, crypto, counters_) {
   observe_store();
 }
 
 void MetricsEndpoint::observe_store() {
-  SwarmNode& swarm = *parts_.swarm;
+  SwarmNode& swarm = *deps_.swarm;
   swarm.on_command = [this, next = swarm.on_command](const Store& store, const Command* command) {
     counters_.prepare(store, command);
     if (command) record_latency(*command);
@@ -27,15 +27,15 @@ void MetricsEndpoint::observe_store() {
 // A leader that is ready applies only commands that carry its own clock's time. The range excludes steps of
 // that clock, and commands that reuse an earlier time.
 void MetricsEndpoint::record_latency(const Command& command) {
-  const ManagerPtr& manager = parts_.swarm->manager();
-  if (!manager || !manager->leads()) return;
-  const Duration latency = parts_.loop.wall_now() - command.time;
+  const ManagerPtr& manager = deps_.swarm->manager();
+  if (!manager || !manager->is_leader()) return;
+  const Duration latency = deps_.loop.wall_now() - command.time;
   if (latency >= 0s && latency <= 1min) counters_.record_commit(latency);
 }
 
 // The metrics that start with "engine_" or "swarm_" have Docker's names and labels.
 void MetricsEndpoint::write_engine(Exposition& out) const {
-  const SystemFacts& facts = parts_.facts;
+  const SystemInfo& facts = deps_.system_info;
   out.gauge("engine_daemon_engine_info", "1, with information about the engine and its host.", 1,
             {{"architecture", facts.architecture == "amd64"   ? "x86_64"
                               : facts.architecture == "arm64" ? "aarch64"
@@ -53,8 +53,8 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
             static_cast<double>(facts.memory_bytes));
 
   std::map<std::string_view, int> containers = {{"paused", 0}, {"running", 0}, {"stopped", 0}};
-  for (const auto& [id, live] : parts_.containers.all()) {
-    const Phase phase = live->c.state.phase;
+  for (const auto& [id, live] : deps_.containers.all()) {
+    const Phase phase = live->record.state.phase;
     const bool is_running = phase == Phase::kRunning || phase == Phase::kRestarting;
     ++containers[is_running ? "running" : phase == Phase::kPaused ? "paused" : "stopped"];
   }
@@ -62,9 +62,9 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
              "Number of containers on this node by state.");
   for (const auto& [state, count] : containers) out.sample(count, {{"state", state}});
 
-  const SwarmNode& swarm = *parts_.swarm;
+  const SwarmNode& swarm = *deps_.swarm;
   out.gauge("swarm_node_manager", "Whether this node is a manager.", swarm.manager() != nullptr);
-  if (swarm.active())
+  if (swarm.is_active())
     out.gauge("swarm_node_info", "1, with the IDs of this node and its swarm.", 1,
               {{"node_id", swarm.node_id()}, {"swarm_id", swarm.cluster_id()}});
 }
@@ -72,7 +72,7 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
 // It reads the local store without asking the leader, so that it also works after a loss of quorum.
 void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples) {
   const Store& store = manager.store();
-  RaftView view{.has_leader = manager.replica().leader_id() != 0, .is_leader = manager.leads()};
+  RaftView view{.has_leader = manager.replica().leader_id() != 0, .is_leader = manager.is_leader()};
   for (const auto& server : manager.replica().configuration())
     if (server.role == raft::Role::kVoter) view.voters.push_back(server.id);
   if (const auto ca = crypto_.subject(store.cluster.ca_certificate))
@@ -91,12 +91,12 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
 
   Exposition out;
   write_engine(out);
-  if (const ManagerPtr manager = parts_.swarm->manager()) {
+  if (const ManagerPtr manager = deps_.swarm->manager()) {
     write_swarm(out, *manager, samples);
   } else {
-    const std::string& id = parts_.swarm->node_id();
+    const std::string& id = deps_.swarm->node_id();
     const auto sample = samples.find(id);
-    write_node_samples(out, {{node_labels(parts_.facts.node_name, id),
+    write_node_samples(out, {{node_labels(deps_.system_info.node_name, id),
                               sample == samples.end() ? nullptr : &sample->second}});
   }
   co_await http.reply(200, out.take(), kExpositionContentType);

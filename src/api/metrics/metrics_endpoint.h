@@ -13,7 +13,7 @@ class Manager;
 class MetricsEndpoint {
  public:
   /// Must be created after the Api, whose observers of the store it keeps, and before the swarm resumes.
-  MetricsEndpoint(ApiParts& parts, Crypto& crypto);
+  MetricsEndpoint(ApiDeps& deps, Crypto& crypto);
 
   Task<void> handle(HttpExchange& http);
 
@@ -23,7 +23,7 @@ class MetricsEndpoint {
   void write_engine(Exposition& out) const;
   void write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples);
 
-  ApiParts& parts_;
+  ApiDeps& deps_;
   Crypto& crypto_;
   ClusterCounters counters_;
   NodeSampler sampler_;

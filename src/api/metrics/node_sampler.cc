@@ -38,7 +38,7 @@ void fields(A& a, NodeSample& sample) {
   a.opt("Tasks", sample.tasks);
 }
 
-static TaskSample task_sample(const Usage& usage) {
+static TaskSample task_sample(const CgroupStats& usage) {
   const auto cache = usage.memory.find(usage.v2 ? "inactive_file" : "total_inactive_file");
   const uint64_t cache_bytes = cache == usage.memory.end() ? 0 : cache->second;
   return {usage.cpu_total_ns, usage.memory_bytes - std::min(cache_bytes, usage.memory_bytes)};
@@ -55,60 +55,61 @@ static NodeSample measure(Runtime& runtime, const std::string& data_root,
   return sample;
 }
 
-NodeSampler::NodeSampler(ApiParts& parts, Crypto& crypto, const ClusterCounters& counters)
-    : parts_(parts), crypto_(crypto), counters_(counters) {
+NodeSampler::NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& counters)
+    : deps_(deps), crypto_(crypto), counters_(counters) {
   const auto respond = [this](Peer, std::string) -> Task<Result<std::string>> {
     CO_TRY(const NodeSample sample, co_await sample_this_node());
-    co_return to_text(sample);
+    co_return encode_json(sample);
   };
-  parts_.swarm->transport().serve(kMetricsMethod, {"manager"}, respond);
+  deps_.swarm->transport().serve(kMetricsMethod, {"manager"}, respond);
 }
 
 Task<Result<NodeSample>> NodeSampler::sample_this_node() {
   std::map<std::string, std::string> cgroups;
-  for (const auto& [id, live] : parts_.containers.all()) {
-    const auto task_id = live->c.config.labels.find(kTaskLabel);
-    if (live->c.managed_by_swarm && live->c.state.pid > 0 && task_id != live->c.config.labels.end())
-      cgroups[task_id->second] = parts_.containers.cgroup(live->c);
+  for (const auto& [id, live] : deps_.containers.all()) {
+    const auto task_id = live->record.config.labels.find(kTaskLabel);
+    if (live->record.managed_by_swarm && live->record.state.pid > 0 &&
+        task_id != live->record.config.labels.end())
+      cgroups[task_id->second] = deps_.containers.cgroup(live->record);
   }
-  const std::string data_root = parts_.facts.data_root;
-  Runtime& runtime = parts_.containers.runtime();
-  NodeSample sample = co_await blocking(parts_.loop, [&] { return measure(runtime, data_root, cgroups); });
+  const std::string data_root = deps_.system_info.data_root;
+  Runtime& runtime = deps_.containers.runtime();
+  NodeSample sample = co_await blocking(deps_.loop, [&] { return measure(runtime, data_root, cgroups); });
 
   if (const auto certificate = read_node_certificate(crypto_, data_root))
     sample.certificate_expiry = certificate->expires.time_since_epoch() / 1s;
-  if (parts_.swarm->manager()) sample.commit_latency = counters_.commit_latency();
+  if (deps_.swarm->manager()) sample.commit_latency = counters_.commit_latency();
   co_return sample;
 }
 
 Task<Result<NodeSample>> NodeSampler::request_sample(std::string address) {
   CO_TRY(const std::string response,
-         co_await parts_.swarm->transport().call(address, kMetricsMethod, "{}", kRequestTimeout));
-  co_return from_text<NodeSample>(response);
+         co_await deps_.swarm->transport().call(address, kMetricsMethod, "{}", kRequestTimeout));
+  co_return decode_json<NodeSample>(response);
 }
 
 Task<void> NodeSampler::refresh(std::shared_ptr<Target> target, std::optional<std::string> address) {
   target->in_flight = true;
-  const MonoTime started = parts_.loop.now();
+  const MonoTime started = deps_.loop.now();
   auto request = address ? request_sample(*address) : sample_this_node();
   auto sample = co_await std::move(request);
 
   target->in_flight = false;
-  target->sampled_at = parts_.loop.now();
+  target->sampled_at = deps_.loop.now();
   target->is_slow = !sample && target->sampled_at - started > kRemoteWait;
   target->sample.reset();
   if (sample) target->sample = std::move(*sample);
-  refreshed_.notify(parts_.loop);
+  refreshed_.notify(deps_.loop);
 }
 
 Task<NodeSamples> NodeSampler::collect() {
-  Loop& loop = parts_.loop;
+  Loop& loop = deps_.loop;
   std::map<std::string, std::optional<std::string>> addresses;  // none for this node
-  if (const ManagerPtr manager = parts_.swarm->manager())
+  if (const ManagerPtr manager = deps_.swarm->manager())
     for (const auto& [id, node] : manager->store().nodes)
       if (node.state != NodeState::kDown && !node.address.empty())
         addresses[id] = HostPort{node.address, kPeerPort}.text();
-  addresses[parts_.swarm->node_id()] = std::nullopt;
+  addresses[deps_.swarm->node_id()] = std::nullopt;
   std::erase_if(targets_, [&](const auto& entry) { return !addresses.contains(entry.first); });
 
   const MonoTime started = loop.now();

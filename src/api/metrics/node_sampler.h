@@ -12,7 +12,7 @@ namespace panal {
 
 class NodeSampler {
  public:
-  NodeSampler(ApiParts& parts, Crypto& crypto, const ClusterCounters& counters);
+  NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& counters);
 
   /// On a manager, returns the samples of all nodes that are not down. Elsewhere, only this node's.
   Task<NodeSamples> collect();
@@ -29,7 +29,7 @@ class NodeSampler {
   Task<Result<NodeSample>> request_sample(std::string address);
   Task<void> refresh(std::shared_ptr<Target> target, std::optional<std::string> address);
 
-  ApiParts& parts_;
+  ApiDeps& deps_;
   Crypto& crypto_;
   const ClusterCounters& counters_;
   std::map<std::string, std::shared_ptr<Target>> targets_;  // by node ID; empty outside a swarm

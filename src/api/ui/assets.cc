@@ -4,8 +4,8 @@
 namespace panal {
 
 // Clients of 0.5.0 load the web UI from here.
-void add_page_file_routes(Api& api) {
-  api.route("GET", "/panal/page/{*}", [](Call& c) { return send_page_file(c.http, c.arg()); });
+void add_ui_asset_routes(Api& api) {
+  api.route("GET", "/panal/page/{*}", [](Call& c) { return send_ui_file(c.http, c.arg()); });
 }
 
 }  // namespace panal

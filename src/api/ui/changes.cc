@@ -8,68 +8,71 @@
 namespace panal {
 
 /// Until it is gone, or this node manages no more.
-static Task<Result<>> follow_cluster(ApiParts& p, ClusterFeed& feed, ManagerPtr manager, LineListener& to) {
-  ClusterFeed::Listener changes(feed, *manager);
-  const std::string all = feed.whole(*manager);
-  CO_TRYV(co_await to.tell(all));
-  while (!to.gone() && p.swarm->manager() == manager) {
-    CO_TRY(const ClusterFeed::Line line, changes.next());
+static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPtr manager,
+                                     LineStream& stream) {
+  ClusterFeed::Subscription subscription(feed, *manager);
+  const std::string snapshot = feed.snapshot(*manager);
+  CO_TRYV(co_await stream.send(snapshot));
+  while (!stream.is_disconnected() && deps.swarm->manager() == manager) {
+    CO_TRY(const ClusterFeed::Line line, subscription.next());
     if (line) {
-      CO_TRYV(co_await to.tell(*line));
+      CO_TRYV(co_await stream.send(*line));
       continue;
     }
-    if (const auto pause = feed.gather(*manager)) {
-      if (*pause > Duration{}) co_await p.loop.sleep(*pause);
+    if (const auto delay = feed.flush_changes(*manager)) {
+      if (*delay > Duration{}) co_await deps.loop.sleep(*delay);
       continue;
     }
-    const bool changed = co_await manager->changed().wait(p.loop, to.until_beat());
-    if (!changed) CO_TRYV(co_await to.beat());
+    const bool changed = co_await manager->changed().wait(deps.loop, stream.time_until_heartbeat());
+    if (!changed) CO_TRYV(co_await stream.send_heartbeat());
   }
   co_return Result<>{};
 }
 
 /// Of a worker, or of an engine in no swarm: until that changes.
-static Task<Result<>> follow_engine(ApiParts& p, LineListener& to) {
-  const bool in_swarm = p.swarm->active();
-  EngineTables tables(p);
-  const std::string all = tables.whole();
-  CO_TRYV(co_await to.tell(all));
-  while (!to.gone() && !p.swarm->manager() && p.swarm->active() == in_swarm) {
-    if (const auto line = tables.changes()) {
-      CO_TRYV(co_await to.tell(*line));
+static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
+  const bool in_swarm = deps.swarm->is_active();
+  EngineFeed feed(deps);
+  const std::string snapshot = feed.snapshot();
+  CO_TRYV(co_await stream.send(snapshot));
+  while (!stream.is_disconnected() && !deps.swarm->manager() && deps.swarm->is_active() == in_swarm) {
+    if (const auto line = feed.changes()) {
+      CO_TRYV(co_await stream.send(*line));
       continue;
     }
-    const bool changed = co_await p.events.changed().wait(p.loop, to.until_beat());
+    const bool changed = co_await deps.events.changed().wait(deps.loop, stream.time_until_heartbeat());
     if (changed)
-      co_await p.loop.sleep(ClusterFeed::kGather);
+      co_await deps.loop.sleep(ClusterFeed::kBatchDelay);
     else
-      CO_TRYV(co_await to.beat());
+      CO_TRYV(co_await stream.send_heartbeat());
   }
   co_return Result<>{};
 }
 
-static Task<Result<>> changes(Api& api, ClusterFeed& feed, Call& call) {
-  ApiParts& p = api.parts();
+static Task<Result<>> handle_changes(Api& api, ClusterFeed& feed, Call& call) {
+  ApiDeps& deps = api.deps();
   CO_TRY(Stream * client, co_await call.http.hijack("application/x-ndjson"));
-  const ManagerPtr manager = p.swarm->manager();
-  LineListener listener(p.loop, *client, [&p, manager] {
-    Event& changed = manager ? manager->changed() : p.events.changed();
-    changed.notify(p.loop);
+  const ManagerPtr manager = deps.swarm->manager();
+  LineStream stream(deps.loop, *client, [&deps, manager] {
+    Event& changed = manager ? manager->changed() : deps.events.changed();
+    changed.notify(deps.loop);
   });
-  const auto done =
-      manager ? co_await follow_cluster(p, feed, manager, listener) : co_await follow_engine(p, listener);
-  const bool gone = listener.gone();
-  co_await listener.end();
-  if (gone) co_return Result<>{};
-  co_return done;
+  const auto result =
+      manager ? co_await stream_cluster(deps, feed, manager, stream) : co_await stream_engine(deps, stream);
+  const bool is_disconnected = stream.is_disconnected();
+  co_await stream.close();
+  if (is_disconnected) co_return Result<>{};
+  co_return result;
 }
 
 void add_change_routes(Api& api) {
-  ApiParts& p = api.parts();
-  const auto feed = std::make_shared<ClusterFeed>(p.loop, *p.swarm);
-  p.swarm->on_command = [feed](const Store& store, const Command* command) { feed->note(store, command); };
-  p.swarm->on_part = [&p] { p.events.changed().notify(p.loop); };
-  api.route("GET", "/panal/changes", [&api, feed](Call& c) { return changes(api, *feed, c); });
+  ApiDeps& deps = api.deps();
+  const auto feed = std::make_shared<ClusterFeed>(deps.loop, *deps.swarm);
+  deps.swarm->on_command = [feed](const Store& store, const Command* command) {
+    feed->on_command(store, command);
+  };
+  deps.swarm->on_membership_changed = [&deps] { deps.events.changed().notify(deps.loop); };
+  api.route("GET", "/panal/changes", [&api, feed](Call& c) { return handle_changes(api, *feed, c); });
 }
 
 }  // namespace panal

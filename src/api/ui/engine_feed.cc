@@ -9,30 +9,32 @@
 
 namespace panal {
 
-static std::string own_id(const ApiParts& p) { return p.swarm->active() ? p.swarm->node_id() : p.facts.id; }
+static std::string local_node_id(const ApiDeps& deps) {
+  return deps.swarm->is_active() ? deps.swarm->node_id() : deps.system_info.id;
+}
 
-static Json own_row(const ApiParts& p) {
-  const SystemFacts& f = p.facts;
+static Json local_node_row(const ApiDeps& deps) {
+  const SystemInfo& facts = deps.system_info;
   return Row()
-      .with("id", own_id(p))
-      .with("name", f.node_name)
-      .with("role", p.swarm->active() ? "worker" : "")
+      .with("id", local_node_id(deps))
+      .with("name", facts.node_name)
+      .with("role", deps.swarm->is_active() ? "worker" : "")
       .with("state", "ready")
       .with("availability", "active")
-      .with("address", p.swarm->address())
-      .with("cpus", f.cpus)
-      .with("memory", f.memory_bytes)
+      .with("address", deps.swarm->address())
+      .with("cpus", facts.cpus)
+      .with("memory", facts.memory_bytes)
       .with("os", "linux")
-      .with("arch", f.architecture)
+      .with("arch", facts.architecture)
       .with("engine", kVersion)
-      .done();
+      .build();
 }
 
 // ---- containers as tasks
 
-static std::string label_of(const Container& c, const std::string& name) {
-  const auto found = c.config.labels.find(name);
-  return found == c.config.labels.end() ? "" : found->second;
+static std::string label_of(const Container& container, const std::string& name) {
+  const auto found = container.config.labels.find(name);
+  return found == container.config.labels.end() ? "" : found->second;
 }
 
 static constexpr const char *kProject = "com.docker.compose.project",
@@ -45,65 +47,68 @@ static constexpr const char *kProject = "com.docker.compose.project",
 struct Group {
   std::string id, name, stack;
 };
-static Group group_of(const Container& c) {
-  if (const std::string id = label_of(c, kSwarmService); !id.empty())
-    return {id, label_of(c, kSwarmName), ""};
-  const std::string project = label_of(c, kProject), service = label_of(c, kService);
+static Group group_of(const Container& container) {
+  if (const std::string id = label_of(container, kSwarmService); !id.empty())
+    return {id, label_of(container, kSwarmName), ""};
+  const std::string project = label_of(container, kProject), service = label_of(container, kService);
   if (!project.empty() && !service.empty()) return {project + "/" + service, service, project};
-  return {c.id, c.name, ""};
+  return {container.id, container.name, ""};
 }
 
-static TaskState state_of(const Container& c) {
-  switch (c.state.phase) {
+static TaskState state_of(const Container& container) {
+  switch (container.state.phase) {
     case Phase::kRunning:
     case Phase::kPaused:
       return TaskState::kRunning;
     case Phase::kCreated:
-      return c.state.error.empty() ? TaskState::kReady : TaskState::kRejected;
+      return container.state.error.empty() ? TaskState::kReady : TaskState::kRejected;
     case Phase::kRestarting:
       return TaskState::kStarting;
     default:
-      return c.state.exit_code == 0 ? TaskState::kComplete : TaskState::kFailed;
+      return container.state.exit_code == 0 ? TaskState::kComplete : TaskState::kFailed;
   }
 }
 
 /// One that somebody has stopped has not failed, whatever its program said then.
-static bool is_wanted(const Container& c) {
-  return c.wish != Wish::kDown && c.state.phase != Phase::kRemoving;
+static bool is_desired_running(const Container& container) {
+  return container.desired_state != DesiredState::kStopped && container.state.phase != Phase::kRemoving;
 }
 
-static Json container_row(const ApiParts& p, const Container& c) {
-  const bool up = is_running(c.state.phase), never = c.state.phase == Phase::kCreated;
-  const TaskState state = !up && !never && !is_wanted(c) ? TaskState::kShutdown : state_of(c);
+static Json container_row(const ApiDeps& deps, const Container& container) {
+  const bool is_active = is_running(container.state.phase),
+             never_started = container.state.phase == Phase::kCreated;
+  const TaskState state = !is_active && !never_started && !is_desired_running(container)
+                              ? TaskState::kShutdown
+                              : state_of(container);
   return Row()
-      .with("id", c.id)
-      .with("service", group_of(c).id)
-      .with("slot", parse_int(label_of(c, kNumber)).value_or(0))
-      .with("node", own_id(p))
+      .with("id", container.id)
+      .with("service", group_of(container).id)
+      .with("slot", parse_int(label_of(container, kNumber)).value_or(0))
+      .with("node", local_node_id(deps))
       .with("state", name_of(state))
-      .with("wanted", is_wanted(c) ? "running" : "shutdown")
-      .with("since", up      ? c.state.started_at
-                     : never ? c.created
-                             : c.state.finished_at)
-      .with("created", c.created)
-      .with("image", image_shown(c.image_ref))
-      .with("container", c.id)
-      .with("health", c.state.health == "none" ? "" : c.state.health)
-      .with("message", c.state.phase == Phase::kPaused ? "paused" : "")
-      .with("error", c.state.error)
-      .with("exit", up ? 0 : c.state.exit_code)
-      .done();
+      .with("wanted", is_desired_running(container) ? "running" : "shutdown")
+      .with("since", is_active       ? container.state.started_at
+                     : never_started ? container.created
+                                     : container.state.finished_at)
+      .with("created", container.created)
+      .with("image", display_image(container.image_ref))
+      .with("container", container.id)
+      .with("health", container.state.health == "none" ? "" : container.state.health)
+      .with("message", container.state.phase == Phase::kPaused ? "paused" : "")
+      .with("error", container.state.error)
+      .with("exit", is_active ? 0 : container.state.exit_code)
+      .build();
 }
 
-static Json ports_of(const Container& c) {
+static Json ports_of(const Container& container) {
   JsonArray out;
-  for (const PublishedPort& port : c.ports)
+  for (const PublishedPort& port : container.ports)
     out.push_back(Row()
                       .with("published", port.host_port)
                       .with("target", port.port)
                       .with("protocol", port.protocol)
                       .with("mode", "host")
-                      .done());
+                      .build());
   return out;
 }
 
@@ -116,57 +121,60 @@ static Json group_row(const std::vector<const Container*>& containers) {
       .with("name", group.name)
       .with("stack", group.stack)
       .with("mode", "container")
-      .with("wanted", std::ranges::count_if(containers, [](const Container* c) { return is_wanted(*c); }))
+      .with("wanted",
+            std::ranges::count_if(containers,
+                                  [](const Container* container) { return is_desired_running(*container); }))
       .with("running",
-            std::ranges::count_if(containers, [](const Container* c) { return is_up(c->state.phase); }))
-      .with("image", image_shown(newest.image_ref))
+            std::ranges::count_if(containers,
+                                  [](const Container* container) { return is_up(container->state.phase); }))
+      .with("image", display_image(newest.image_ref))
       .with("created", containers.front()->created)
       .with("updated", newest.created)
       .with("ports", ports_of(newest))
-      .done();
+      .build();
 }
 
 // ---- tables
 
-std::map<std::string, EngineTables::Rows> EngineTables::look() const {
+std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
   std::map<std::string, Rows> out;
-  out["nodes"][own_id(parts_)] = own_row(parts_);
+  out["nodes"][local_node_id(deps_)] = local_node_row(deps_);
   std::map<std::string, std::vector<const Container*>> groups;
-  for (const auto& [id, live] : parts_.containers.all()) {
-    if (live->c.of_build) continue;
-    out["tasks"][id] = container_row(parts_, live->c);
-    groups[group_of(live->c).id].push_back(&live->c);
+  for (const auto& [id, live] : deps_.containers.all()) {
+    if (live->record.is_build_step) continue;
+    out["tasks"][id] = container_row(deps_, live->record);
+    groups[group_of(live->record).id].push_back(&live->record);
   }
   for (auto& [id, containers] : groups) {
     std::ranges::sort(containers, {}, &Container::created);
     out["services"][id] = group_row(containers);
   }
-  for (const auto& [id, n] : parts_.networks.all())
+  for (const auto& [id, network] : deps_.networks.all())
     out["networks"][id] = Row()
                               .with("id", id)
-                              .with("name", n.name)
-                              .with("driver", n.driver)
-                              .with("scope", n.scope)
-                              .with("subnet", n.pools.empty() ? "" : n.pools.front().subnet)
-                              .done();
-  for (const auto& [name, volume] : parts_.volumes.all())
+                              .with("name", network.name)
+                              .with("driver", network.driver)
+                              .with("scope", network.scope)
+                              .with("subnet", network.pools.empty() ? "" : network.pools.front().subnet)
+                              .build();
+  for (const auto& [name, volume] : deps_.volumes.all())
     out["volumes"][name] = Row()
                                .with("id", name)
                                .with("name", name)
                                .with("driver", volume.driver)
-                               .with("node", own_id(parts_))
-                               .done();
+                               .with("node", local_node_id(deps_))
+                               .build();
   return out;
 }
 
-std::string EngineTables::whole() {
+std::string EngineFeed::snapshot() {
   JsonArray managers;
-  for (const auto& [id, address] : parts_.swarm->remote_managers()) managers.push_back(Json(address));
-  JsonObject line{{"all", true}, {"now", Row::seconds(parts_.loop.wall_now())}, {"me", own_id(parts_)}};
-  line["swarm"] = parts_.swarm->active() ? "worker" : "none";
+  for (const auto& [id, address] : deps_.swarm->remote_managers()) managers.push_back(Json(address));
+  JsonObject line{{"all", true}, {"now", Row::seconds(deps_.loop.wall_now())}, {"me", local_node_id(deps_)}};
+  line["swarm"] = deps_.swarm->is_active() ? "worker" : "none";
   if (!managers.empty()) line["managers"] = std::move(managers);
-  told_ = look();
-  for (const auto& [table, rows] : told_) {
+  sent_ = read_tables();
+  for (const auto& [table, rows] : sent_) {
     JsonArray all;
     for (const auto& [id, row] : rows) all.push_back(row);
     line[table] = std::move(all);
@@ -174,23 +182,23 @@ std::string EngineTables::whole() {
   return dump(line) + "\n";
 }
 
-std::optional<std::string> EngineTables::changes() {
-  auto now = look();
-  JsonObject line, gone;
+std::optional<std::string> EngineFeed::changes() {
+  auto tables = read_tables();
+  JsonObject line, removed;
   for (const char* table : {"nodes", "services", "tasks", "networks", "volumes"}) {
-    const Rows &before = told_[table], &after = now[table];
-    JsonArray changed, lost;
+    const Rows &before = sent_[table], &after = tables[table];
+    JsonArray changed, removed_ids;
     for (const auto& [id, row] : after)
       if (const auto old = before.find(id); old == before.end() || old->second != row) changed.push_back(row);
     for (const auto& [id, row] : before)
-      if (!after.contains(id)) lost.push_back(Json(id));
+      if (!after.contains(id)) removed_ids.push_back(Json(id));
     if (!changed.empty()) line[table] = std::move(changed);
-    if (!lost.empty()) gone[table] = std::move(lost);
+    if (!removed_ids.empty()) removed[table] = std::move(removed_ids);
   }
-  told_ = std::move(now);
-  if (!gone.empty()) line["gone"] = std::move(gone);
+  sent_ = std::move(tables);
+  if (!removed.empty()) line["gone"] = std::move(removed);
   if (line.empty()) return std::nullopt;
-  line["now"] = Row::seconds(parts_.loop.wall_now());
+  line["now"] = Row::seconds(deps_.loop.wall_now());
   return dump(line) + "\n";
 }
 

@@ -6,21 +6,21 @@
 
 namespace panal {
 
-class EngineTables {
+class EngineFeed {
  public:
-  explicit EngineTables(ApiParts& parts) : parts_(parts) {}
+  explicit EngineFeed(ApiDeps& deps) : deps_(deps) {}
 
   /// All there is.
-  std::string whole();
+  std::string snapshot();
   /// What has changed since the last line; none: nothing.
   std::optional<std::string> changes();
 
  private:
-  using Rows = std::map<std::string, Json>;  // by id
-  std::map<std::string, Rows> look() const;  // by table
+  using Rows = std::map<std::string, Json>;         // by id
+  std::map<std::string, Rows> read_tables() const;  // by table
 
-  ApiParts& parts_;
-  std::map<std::string, Rows> told_;
+  ApiDeps& deps_;
+  std::map<std::string, Rows> sent_;
 };
 
 }  // namespace panal

@@ -4,36 +4,38 @@
 
 namespace panal {
 
-static constexpr Duration kBeat = 30s;
-static constexpr Duration kPatience = 30s;  // for a piece, also over a slow line
-static constexpr size_t kPiece = 64 << 10;
+static constexpr Duration kStreamHeartbeatInterval = 30s;
+static constexpr Duration kChunkWriteTimeout = 30s;  // for a piece, also over a slow line
+static constexpr size_t kStreamChunkBytes = 64 << 10;
 
-LineListener::LineListener(Loop& loop, Stream& client, std::function<void()> wake)
-    : loop_(loop), client_(client), last_(loop.now()) {
-  watch_.spawn(watch(std::move(wake)));
+LineStream::LineStream(Loop& loop, Stream& client, std::function<void()> on_disconnect)
+    : loop_(loop), client_(client), last_sent_(loop.now()) {
+  watch_.spawn(watch(std::move(on_disconnect)));
 }
 
-Task<void> LineListener::watch(std::function<void()> wake) {
-  co_await client_.hung_up();
-  gone_ = true;
-  wake();
+Task<void> LineStream::watch(std::function<void()> on_disconnect) {
+  co_await client_.wait_for_hangup();
+  disconnected_ = true;
+  on_disconnect();
 }
 
-Task<Result<>> LineListener::tell(std::string_view line) {
+Task<Result<>> LineStream::send(std::string_view line) {
   while (!line.empty()) {
-    const TimerId patience = loop_.call_after(kPatience, [this] { client_.close(); });
-    const auto sent = co_await client_.write(line.substr(0, kPiece));
-    loop_.cancel(patience);
+    const TimerId timer = loop_.call_after(kChunkWriteTimeout, [this] { client_.close(); });
+    const auto sent = co_await client_.write(line.substr(0, kStreamChunkBytes));
+    loop_.cancel(timer);
     CO_TRYV(sent);
-    line.remove_prefix(std::min(line.size(), kPiece));
+    line.remove_prefix(std::min(line.size(), kStreamChunkBytes));
   }
-  last_ = loop_.now();
+  last_sent_ = loop_.now();
   co_return Result<>{};
 }
 
-Duration LineListener::until_beat() const { return std::max(Duration{}, last_ + kBeat - loop_.now()); }
+Duration LineStream::time_until_heartbeat() const {
+  return std::max(Duration{}, last_sent_ + kStreamHeartbeatInterval - loop_.now());
+}
 
-Task<void> LineListener::end() {
+Task<void> LineStream::close() {
   client_.close_write();
   client_.close();
   co_await watch_.join();

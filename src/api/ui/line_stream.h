@@ -5,25 +5,25 @@
 
 namespace panal {
 
-class LineListener {
+class LineStream {
  public:
   /// `wake`: called when it has gone, so that nobody waits for the next change to notice.
-  LineListener(Loop& loop, Stream& client, std::function<void()> wake);
-  bool gone() const { return gone_; }
-  Task<Result<>> tell(std::string_view line);
+  LineStream(Loop& loop, Stream& client, std::function<void()> on_disconnect);
+  bool is_disconnected() const { return disconnected_; }
+  Task<Result<>> send(std::string_view line);
   /// How long it may hear nothing: then an empty line of JSON, {}, shows that the connection lives.
-  Duration until_beat() const;
-  Task<Result<>> beat() { return tell("{}\n"); }
+  Duration time_until_heartbeat() const;
+  Task<Result<>> send_heartbeat() { return send("{}\n"); }
   /// Closes the connection; must be waited for.
-  Task<void> end();
+  Task<void> close();
 
  private:
-  Task<void> watch(std::function<void()> wake);
+  Task<void> watch(std::function<void()> on_disconnect);
 
   Loop& loop_;
   Stream& client_;
-  MonoTime last_;
-  bool gone_ = false;
+  MonoTime last_sent_;
+  bool disconnected_ = false;
   Scope watch_;
 };
 

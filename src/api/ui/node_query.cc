@@ -9,147 +9,149 @@
 
 namespace panal {
 
-static constexpr const char* kMethod = "/panal.Node/Look";
-static constexpr Duration kPatience = 3s;
-static constexpr size_t kAtOnce = 32;  // nodes
+static constexpr const char* kQueryMethod = "/panal.Node/Look";
+static constexpr Duration kQueryTimeout = 3s;
+static constexpr size_t kMaxConcurrentQueries = 32;  // nodes
 
 // ---- on their way
 
 template <class A>
-void fields(A& a, LookWish& w) {
-  a.opt("usage", w.usage);
-  a.opt("counted", w.counted);
-  a.opt("images", w.images);
-  a.opt("volumes", w.volumes);
+void fields(A& a, NodeQuery& query) {
+  a.opt("usage", query.usage);
+  a.opt("counted", query.counted);
+  a.opt("images", query.images);
+  a.opt("volumes", query.volumes);
 }
 template <class A>
-void fields(A& a, TaskFigures& f) {
-  a("container", f.container);
-  a("cpu", f.cpu_ns);
-  a("memory", f.memory_bytes);
-  a("connections", f.connections);
-  a.opt("answered", f.answered);
+void fields(A& a, TaskStats& stats) {
+  a("container", stats.container);
+  a("cpu", stats.cpu_ns);
+  a("memory", stats.memory_bytes);
+  a("connections", stats.connections);
+  a.opt("answered", stats.requests);
 }
 template <class A>
-void fields(A& a, HeldImage& i) {
-  a("id", i.id);
-  a("names", i.names);
-  a.opt("digests", i.digests);
-  a("size", i.size_bytes);
-  a("created", i.created);
+void fields(A& a, NodeImage& image) {
+  a("id", image.id);
+  a("names", image.names);
+  a.opt("digests", image.digests);
+  a("size", image.size_bytes);
+  a("created", image.created);
 }
 template <class A>
-void fields(A& a, HeldVolume& v) {
-  a("name", v.name);
-  a("driver", v.driver);
+void fields(A& a, NodeVolume& volume) {
+  a("name", volume.name);
+  a("driver", volume.driver);
 }
 template <class A>
-void fields(A& a, Look& l) {
-  a("at", l.at_ns);
-  a.opt("usage", l.usage);
-  a.opt("images", l.images);
-  a.opt("volumes", l.volumes);
+void fields(A& a, NodeQueryResponse& response) {
+  a("at", response.at_ns);
+  a.opt("usage", response.usage);
+  a.opt("images", response.images);
+  a.opt("volumes", response.volumes);
 }
 
 // ---- on the node
 
 /// Of tasks alone: other containers are none of the managers' business.
-static std::vector<TaskFigures> figures_of(ApiParts& p, const LookWish& wish) {
-  std::vector<TaskFigures> out;
-  for (const auto& id : wish.usage) {
-    const auto live = p.containers.find(id);
-    if (!live || !(*live)->c.config.labels.contains("com.docker.swarm.task.id")) continue;
-    const auto used = p.swarm->executor().usage(id);
-    if (!used) continue;
-    out.push_back({id, used->cpu_ns, used->memory_bytes, used->connections});
-    if (std::ranges::find(wish.counted, id) != wish.counted.end())
-      out.back().answered = p.swarm->executor().requests(id);
+static std::vector<TaskStats> collect_task_stats(ApiDeps& deps, const NodeQuery& query) {
+  std::vector<TaskStats> out;
+  for (const auto& id : query.usage) {
+    const auto live = deps.containers.find(id);
+    if (!live || !(*live)->record.config.labels.contains("com.docker.swarm.task.id")) continue;
+    const auto usage = deps.swarm->executor().usage(id);
+    if (!usage) continue;
+    out.push_back({id, usage->cpu_ns, usage->memory_bytes, usage->connections});
+    if (std::ranges::find(query.counted, id) != query.counted.end())
+      out.back().requests = deps.swarm->executor().request_count(id);
   }
   return out;
 }
 
-static HeldImage held_image(const Image& image) {
-  HeldImage out{image.id, image.tags, {image.manifest_digest}, image.size_bytes};
+static NodeImage describe_image(const Image& image) {
+  NodeImage out{image.id, image.tags, {image.manifest_digest}, image.size_bytes};
   out.created = image.created_at.time_since_epoch() / 1s;
   if (!image.pushed_digest.empty()) out.digests.push_back(image.pushed_digest);
   for (const auto& name : image.repo_digests) out.digests.push_back(name.substr(name.find('@') + 1));
   return out;
 }
 
-static Look look_here(ApiParts& p, const LookWish& wish) {
-  Look out{.at_ns = p.loop.now().time_since_epoch().count(), .usage = figures_of(p, wish)};
-  if (wish.images)
-    for (const auto& [id, image] : p.images.all())
-      if (!image.hidden()) out.images.push_back(held_image(image));
-  if (wish.volumes)
-    for (const auto& [name, volume] : p.volumes.all())
+static NodeQueryResponse query_local_node(ApiDeps& deps, const NodeQuery& query) {
+  NodeQueryResponse out{.at_ns = deps.loop.now().time_since_epoch().count(),
+                        .usage = collect_task_stats(deps, query)};
+  if (query.images)
+    for (const auto& [id, image] : deps.images.all())
+      if (!image.is_hidden()) out.images.push_back(describe_image(image));
+  if (query.volumes)
+    for (const auto& [name, volume] : deps.volumes.all())
       if (!volume.anonymous) out.volumes.push_back({name, volume.driver});
   return out;
 }
 
-void serve_looks(ApiParts& p) {
-  const auto answer = [&p](Peer, std::string text) -> Task<Result<std::string>> {
-    CO_TRY(const auto wish, from_text<LookWish>(text));
-    co_return to_text(look_here(p, wish));
+void serve_node_queries(ApiDeps& deps) {
+  const auto handler = [&deps](Peer, std::string text) -> Task<Result<std::string>> {
+    CO_TRY(const auto query, decode_json<NodeQuery>(text));
+    co_return encode_json(query_local_node(deps, query));
   };
-  p.swarm->transport().serve(kMethod, {"manager"}, answer);
+  deps.swarm->transport().serve(kQueryMethod, {"manager"}, handler);
 }
 
 // ---- on the manager
 
 namespace {
 
-class Round {
+class QueryRound {
  public:
-  Round(ApiParts& parts, std::map<std::string, LookWish> wishes)
-      : parts_(parts), wishes_(std::move(wishes)) {}
+  QueryRound(ApiDeps& deps, std::map<std::string, NodeQuery> queries)
+      : deps_(deps), queries_(std::move(queries)) {}
 
-  Task<std::map<std::string, Look>> run() {
+  Task<std::map<std::string, NodeQueryResponse>> run() {
     Scope scope;
-    next_ = wishes_.begin();
-    for (size_t i = 0; i < std::min(kAtOnce, wishes_.size()); ++i) scope.spawn(ask_one_after_the_other());
+    next_ = queries_.begin();
+    for (size_t i = 0; i < std::min(kMaxConcurrentQueries, queries_.size()); ++i) scope.spawn(run_worker());
     co_await scope.join();
-    co_return std::move(looks_);
+    co_return std::move(responses_);
   }
 
  private:
-  Task<void> ask_one_after_the_other() {
-    while (next_ != wishes_.end()) {
-      const auto& [node_id, wish] = *next_++;
-      auto seen = co_await ask(node_id, wish);
-      if (seen) looks_[node_id] = std::move(*seen);
+  Task<void> run_worker() {
+    while (next_ != queries_.end()) {
+      const auto& [node_id, query] = *next_++;
+      auto response = co_await query_node(node_id, query);
+      if (response) responses_[node_id] = std::move(*response);
     }
   }
 
-  Task<Result<Look>> ask(const std::string& node_id, const LookWish& wish) {
-    if (node_id == parts_.swarm->node_id()) co_return look_here(parts_, wish);
-    const ManagerPtr manager = parts_.swarm->manager();
+  Task<Result<NodeQueryResponse>> query_node(const std::string& node_id, const NodeQuery& query) {
+    if (node_id == deps_.swarm->node_id()) co_return query_local_node(deps_, query);
+    const ManagerPtr manager = deps_.swarm->manager();
     const Node* node = manager ? manager->store().node(node_id) : nullptr;
     if (!node) co_return fail(Code::kNotFound, "no such node");
     const std::string address = HostPort{node->address, kPeerPort}.text();
-    CO_TRY(const std::string seen,
-           co_await parts_.swarm->transport().call(address, kMethod, to_text(wish), kPatience));
-    co_return from_text<Look>(seen);
+    CO_TRY(const std::string response,
+           co_await deps_.swarm->transport().call(address, kQueryMethod, encode_json(query), kQueryTimeout));
+    co_return decode_json<NodeQueryResponse>(response);
   }
 
-  ApiParts& parts_;
-  const std::map<std::string, LookWish> wishes_;
-  std::map<std::string, LookWish>::const_iterator next_;
-  std::map<std::string, Look> looks_;
+  ApiDeps& deps_;
+  const std::map<std::string, NodeQuery> queries_;
+  std::map<std::string, NodeQuery>::const_iterator next_;
+  std::map<std::string, NodeQueryResponse> responses_;
 };
 
 }  // namespace
 
-Task<std::map<std::string, Look>> look_at_nodes(ApiParts& parts, std::map<std::string, LookWish> wishes) {
-  Round round(parts, std::move(wishes));
+Task<std::map<std::string, NodeQueryResponse>> query_nodes(ApiDeps& deps,
+                                                           std::map<std::string, NodeQuery> queries) {
+  QueryRound round(deps, std::move(queries));
   co_return co_await round.run();
 }
 
-std::map<std::string, LookWish> wish_of_all(ApiParts& parts, const LookWish& wish) {
-  std::map<std::string, LookWish> out = {{parts.swarm->node_id(), wish}};
-  if (const ManagerPtr manager = parts.swarm->manager())
+std::map<std::string, NodeQuery> query_for_all_nodes(ApiDeps& deps, const NodeQuery& query) {
+  std::map<std::string, NodeQuery> out = {{deps.swarm->node_id(), query}};
+  if (const ManagerPtr manager = deps.swarm->manager())
     for (const auto& [id, node] : manager->store().nodes)
-      if (node.state == NodeState::kReady) out[id] = wish;
+      if (node.state == NodeState::kReady) out[id] = query;
   return out;
 }
 

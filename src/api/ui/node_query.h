@@ -6,40 +6,41 @@
 namespace panal {
 
 /// What is asked of one node.
-struct LookWish {
+struct NodeQuery {
   std::vector<std::string> usage;    // containers of tasks
   std::vector<std::string> counted;  // those of them whose requests are counted
   bool images = false, volumes = false;
 };
 
-struct TaskFigures {
+struct TaskStats {
   std::string container;
   uint64_t cpu_ns = 0, memory_bytes = 0, connections = 0;  // since it began; now; that it has accepted
-  std::optional<uint64_t> answered;                        // requests, as autoscaling counts them
+  std::optional<uint64_t> requests;                        // requests, as autoscaling counts them
 };
-struct HeldImage {
+struct NodeImage {
   std::string id;
   std::vector<std::string> names, digests;  // digests: of manifests that are this image
   int64_t size_bytes = 0, created = 0;      // seconds since 1970
 };
-struct HeldVolume {
+struct NodeVolume {
   std::string name, driver;
 };
 /// What one node answers.
-struct Look {
+struct NodeQueryResponse {
   int64_t at_ns = 0;  // by its own steady clock
-  std::vector<TaskFigures> usage;
-  std::vector<HeldImage> images;
-  std::vector<HeldVolume> volumes;
+  std::vector<TaskStats> usage;
+  std::vector<NodeImage> images;
+  std::vector<NodeVolume> volumes;
 };
 
 /// By the nodes' ids; those that do not answer in time are missing. Outside a swarm, and on a worker, there
 /// is this node alone.
-Task<std::map<std::string, Look>> look_at_nodes(ApiParts& parts, std::map<std::string, LookWish> wishes);
+Task<std::map<std::string, NodeQueryResponse>> query_nodes(ApiDeps& deps,
+                                                           std::map<std::string, NodeQuery> queries);
 /// The same wish for each node that is up.
-std::map<std::string, LookWish> wish_of_all(ApiParts& parts, const LookWish& wish);
+std::map<std::string, NodeQuery> query_for_all_nodes(ApiDeps& deps, const NodeQuery& query);
 
 /// Managers may ask this node from now on.
-void serve_looks(ApiParts& parts);
+void serve_node_queries(ApiDeps& deps);
 
 }  // namespace panal

@@ -9,16 +9,16 @@
 
 namespace panal {
 
-static JsonArray texts(const std::set<std::string>& from) {
+static JsonArray string_array(const std::set<std::string>& strings) {
   JsonArray out;
-  for (const auto& text : from) out.push_back(Json(text));
+  for (const auto& text : strings) out.push_back(Json(text));
   return out;
 }
 
 /// Services by the image that their tasks run: as its name, and as the digest that the name is pinned to.
-static std::multimap<std::string, std::string> services_by_image(ApiParts& p) {
+static std::multimap<std::string, std::string> services_by_image(ApiDeps& deps) {
   std::multimap<std::string, std::string> out;
-  const ManagerPtr manager = p.swarm->manager();
+  const ManagerPtr manager = deps.swarm->manager();
   if (!manager) return out;
   for (const auto& [id, service] : manager->store().services) {
     const std::string& image = service.spec.task.container.image;
@@ -30,52 +30,52 @@ static std::multimap<std::string, std::string> services_by_image(ApiParts& p) {
 }
 
 /// An image has one id everywhere, but each node may call it otherwise.
-static Task<Result<>> images(Api& api, Call& call) {
-  const auto looks = co_await look_at_nodes(api.parts(), wish_of_all(api.parts(), {.images = true}));
-  struct Held {
-    HeldImage image;
+static Task<Result<>> handle_images(Api& api, Call& call) {
+  const auto responses = co_await query_nodes(api.deps(), query_for_all_nodes(api.deps(), {.images = true}));
+  struct ImageRow {
+    NodeImage image;
     std::set<std::string> names, nodes, services;
   };
-  std::map<std::string, Held> by_id;
-  const auto services = services_by_image(api.parts());
-  for (const auto& [node_id, look] : looks)
-    for (const HeldImage& image : look.images) {
-      Held& held = by_id[image.id];
-      held.image = image;
-      held.names.insert(image.names.begin(), image.names.end());
-      held.nodes.insert(node_id);
-      std::vector<std::string> called = image.names;
-      called.insert(called.end(), image.digests.begin(), image.digests.end());
-      for (const auto& name : called) {
+  std::map<std::string, ImageRow> by_id;
+  const auto services = services_by_image(api.deps());
+  for (const auto& [node_id, response] : responses)
+    for (const NodeImage& image : response.images) {
+      ImageRow& row = by_id[image.id];
+      row.image = image;
+      row.names.insert(image.names.begin(), image.names.end());
+      row.nodes.insert(node_id);
+      std::vector<std::string> references = image.names;
+      references.insert(references.end(), image.digests.begin(), image.digests.end());
+      for (const auto& name : references) {
         const auto [begin, end] = services.equal_range(name);
-        for (auto it = begin; it != end; ++it) held.services.insert(it->second);
+        for (auto it = begin; it != end; ++it) row.services.insert(it->second);
       }
     }
   JsonArray rows;
-  for (const auto& [id, held] : by_id)
+  for (const auto& [id, row] : by_id)
     rows.push_back(JsonObject{{"id", id},
-                              {"tags", texts(held.names)},
-                              {"size", held.image.size_bytes},
-                              {"created", held.image.created},
-                              {"nodes", texts(held.nodes)},
-                              {"services", texts(held.services)}});
+                              {"tags", string_array(row.names)},
+                              {"size", row.image.size_bytes},
+                              {"created", row.image.created},
+                              {"nodes", string_array(row.nodes)},
+                              {"services", string_array(row.services)}});
   co_await call.http.reply(200, dump(rows));
   co_return Result<>{};
 }
 
-static Task<Result<>> volumes(Api& api, Call& call) {
-  const auto looks = co_await look_at_nodes(api.parts(), wish_of_all(api.parts(), {.volumes = true}));
+static Task<Result<>> handle_volumes(Api& api, Call& call) {
+  const auto responses = co_await query_nodes(api.deps(), query_for_all_nodes(api.deps(), {.volumes = true}));
   JsonArray rows;
-  for (const auto& [node_id, look] : looks)
-    for (const HeldVolume& volume : look.volumes)
+  for (const auto& [node_id, response] : responses)
+    for (const NodeVolume& volume : response.volumes)
       rows.push_back(JsonObject{{"name", volume.name}, {"driver", volume.driver}, {"node", node_id}});
   co_await call.http.reply(200, dump(rows));
   co_return Result<>{};
 }
 
-void add_holding_routes(Api& api) {
-  api.route("GET", "/panal/images", [&api](Call& c) { return images(api, c); });
-  api.route("GET", "/panal/volumes", [&api](Call& c) { return volumes(api, c); });
+void add_node_resource_routes(Api& api) {
+  api.route("GET", "/panal/images", [&api](Call& c) { return handle_images(api, c); });
+  api.route("GET", "/panal/volumes", [&api](Call& c) { return handle_volumes(api, c); });
 }
 
 }  // namespace panal

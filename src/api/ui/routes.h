@@ -4,9 +4,9 @@
 
 namespace panal {
 
-void add_page_file_routes(Api&);
+void add_ui_asset_routes(Api&);
 void add_change_routes(Api&);
-void add_figure_routes(Api&);
-void add_holding_routes(Api&);
+void add_task_stats_routes(Api&);
+void add_node_resource_routes(Api&);
 
 }  // namespace panal

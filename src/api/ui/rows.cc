@@ -16,7 +16,7 @@ Json Row::seconds(WallTime time) {
   return static_cast<double>(ms) / 1000;
 }
 
-std::string image_shown(const std::string& image) {
+std::string display_image(const std::string& image) {
   const size_t digest = image.find('@');
   if (digest == std::string::npos) return image;
   const size_t slash = image.rfind('/', digest), colon = image.rfind(':', digest);
@@ -32,34 +32,34 @@ static Json labels_json(const Labels& labels) {
 
 // ---- nodes
 
-Json node_row(const Node& n, uint64_t leader) {
-  const bool manages = n.raft_id != 0, leads = manages && n.raft_id == leader;
-  const NodeDescription& d = n.description;
+Json node_row(const Node& node, uint64_t leader) {
+  const bool is_manager = node.raft_id != 0, is_leader = is_manager && node.raft_id == leader;
+  const NodeDescription& description = node.description;
   return Row()
-      .with("id", n.meta.id)
-      .with("name", d.hostname)
-      .with("role", manages ? "manager" : "worker")
-      .with("leader", leads)
-      .with("reachable", leads || (manages && n.reachable))
-      .with("state", name_of(n.state))
-      .with("availability", name_of(n.spec.availability))
-      .with("address", n.address)
-      .with("cpus", static_cast<double>(d.nano_cpus) / 1e9)
-      .with("memory", d.memory_bytes)
-      .with("os", d.os)
-      .with("arch", d.architecture)
-      .with("engine", d.engine_version)
-      .with("labels", labels_json(n.spec.labels))
-      .with("since", n.state == NodeState::kReady ? WallTime{} : n.meta.updated)
-      .with("message", n.message)
-      .done();
+      .with("id", node.meta.id)
+      .with("name", description.hostname)
+      .with("role", is_manager ? "manager" : "worker")
+      .with("leader", is_leader)
+      .with("reachable", is_leader || (is_manager && node.reachable))
+      .with("state", name_of(node.state))
+      .with("availability", name_of(node.spec.availability))
+      .with("address", node.address)
+      .with("cpus", static_cast<double>(description.nano_cpus) / 1e9)
+      .with("memory", description.memory_bytes)
+      .with("os", description.os)
+      .with("arch", description.architecture)
+      .with("engine", description.engine_version)
+      .with("labels", labels_json(node.spec.labels))
+      .with("since", node.state == NodeState::kReady ? WallTime{} : node.meta.updated)
+      .with("message", node.message)
+      .build();
 }
 
 // ---- services
 
-static JobProgress count_tasks(const Store& store, const Service& s) {
-  if (is_job(s.spec.mode)) return progress_of(store, s);
-  const ReplicaCount count = count_replicas(store, s);
+static JobProgress count_tasks(const Store& store, const Service& service) {
+  if (is_job(service.spec.mode)) return job_progress(store, service);
+  const ReplicaCount count = count_replicas(store, service);
   JobProgress out;
   out.running = count.running;
   out.desired = count.desired;
@@ -67,161 +67,161 @@ static JobProgress count_tasks(const Store& store, const Service& s) {
 }
 
 /// How many tasks of a job must end well; 0: it runs for good.
-static uint64_t completions_of(const Service& s, const JobProgress& count) {
-  if (s.spec.mode == ServiceMode::kReplicatedJob) return s.spec.total_completions;
-  return s.spec.mode == ServiceMode::kGlobalJob ? count.completed + count.desired : 0;
+static uint64_t completions_of(const Service& service, const JobProgress& count) {
+  if (service.spec.mode == ServiceMode::kReplicatedJob) return service.spec.total_completions;
+  return service.spec.mode == ServiceMode::kGlobalJob ? count.completed + count.desired : 0;
 }
 
 static Json ports_json(const std::vector<PortConfig>& ports) {
   JsonArray out;
-  for (const auto& p : ports)
+  for (const auto& port : ports)
     out.push_back(Row()
-                      .with("published", p.published)
-                      .with("target", p.target)
-                      .with("protocol", p.protocol)
-                      .with("mode", p.mode)
-                      .done());
+                      .with("published", port.published)
+                      .with("target", port.target)
+                      .with("protocol", port.protocol)
+                      .with("mode", port.mode)
+                      .build());
   return out;
 }
 
 /// How many slots have had their turn in an update.
-static uint64_t turns_over(const Store& store, const Service& s) {
+static uint64_t count_updated_slots(const Store& store, const Service& service) {
   uint64_t out = 0;
-  for (const auto& id : store.by.tasks_of(s.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    out +=
-        t.desired == TaskState::kRunning && t.spec_version == s.update->target && t.verdict != Verdict::kOpen;
+  for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    out += task.desired_state == TaskState::kRunning && task.spec_version == service.update->target_version &&
+           task.verdict != Verdict::kPending;
   }
-  return std::min(out, s.update->slots);
+  return std::min(out, service.update->slot_count);
 }
 
-static Json update_json(const Store& store, const Service& s) {
-  if (!s.update) return nullptr;
-  const UpdateStatus& u = *s.update;
+static Json update_json(const Store& store, const Service& service) {
+  if (!service.update) return nullptr;
+  const UpdateStatus& update = *service.update;
   return Row()
-      .with("state", u.state)
-      .with("started", u.started)
-      .with("completed", u.completed)
-      .with("message", u.message)
-      .with("done", turns_over(store, s))
-      .with("failed", u.failures)
-      .with("total", u.slots)
-      .with("image_before", s.previous ? image_shown(s.previous->task.container.image) : "")
-      .done();
+      .with("state", update.state)
+      .with("started", update.started)
+      .with("completed", update.completed)
+      .with("message", update.message)
+      .with("done", count_updated_slots(store, service))
+      .with("failed", update.failures)
+      .with("total", update.slot_count)
+      .with("image_before", service.previous ? display_image(service.previous->task.container.image) : "")
+      .build();
 }
 
-static Json networks_json(const Store& store, const Service& s) {
+static Json networks_json(const Store& store, const Service& service) {
   JsonArray out;
-  for (const auto& n : s.spec.task.networks) {
-    const ClusterNetwork* known = find_network(store, n.target);
-    out.push_back(Json(known ? known->meta.id : n.target));
+  for (const auto& attachment : service.spec.task.networks) {
+    const ClusterNetwork* network = find_network(store, attachment.target);
+    out.push_back(Json(network ? network->meta.id : attachment.target));
   }
   return out;
 }
 
 /// What its labels ask of the swarm: {"autoscale": "2..10 cpu=70%"}.
-static Json wishes_json(const Labels& labels) {
-  constexpr std::string_view kOurs = "panal.";
+static Json policies_json(const Labels& labels) {
+  constexpr std::string_view kPolicyPrefix = "panal.";
   JsonObject out;
   for (const auto& [key, value] : labels)
-    if (key.starts_with(kOurs)) out[key.substr(kOurs.size())] = value;
+    if (key.starts_with(kPolicyPrefix)) out[key.substr(kPolicyPrefix.size())] = value;
   return out;
 }
 
-Json service_row(const Store& store, const Service& s) {
-  const auto stack = s.spec.labels.find("com.docker.stack.namespace");
-  const JobProgress count = count_tasks(store, s);
+Json service_row(const Store& store, const Service& service) {
+  const auto stack = service.spec.labels.find("com.docker.stack.namespace");
+  const JobProgress count = count_tasks(store, service);
   return Row()
-      .with("id", s.meta.id)
-      .with("name", s.spec.name)
-      .with("index", s.meta.version)
-      .with("stack", stack == s.spec.labels.end() ? "" : stack->second)
-      .with("mode", mode_name(s.spec.mode))
+      .with("id", service.meta.id)
+      .with("name", service.spec.name)
+      .with("index", service.meta.version)
+      .with("stack", stack == service.spec.labels.end() ? "" : stack->second)
+      .with("mode", mode_name(service.spec.mode))
       .with("wanted", count.desired)
       .with("running", count.running)
       .with("completed", count.completed)
-      .with("total", completions_of(s, count))
-      .with("image", image_shown(s.spec.task.container.image))
-      .with("created", s.meta.created)
-      .with("updated", s.meta.updated)
-      .with("ports", ports_json(s.ports.empty() ? s.spec.ports : s.ports))
-      .with("networks", networks_json(store, s))
-      .with("labels", labels_json(s.spec.labels))
-      .with("previous", s.previous.has_value())
-      .with("update", update_json(store, s))
-      .with("asks", wishes_json(s.spec.labels))
-      .done();
+      .with("total", completions_of(service, count))
+      .with("image", display_image(service.spec.task.container.image))
+      .with("created", service.meta.created)
+      .with("updated", service.meta.updated)
+      .with("ports", ports_json(service.ports.empty() ? service.spec.ports : service.ports))
+      .with("networks", networks_json(store, service))
+      .with("labels", labels_json(service.spec.labels))
+      .with("previous", service.previous.has_value())
+      .with("update", update_json(store, service))
+      .with("asks", policies_json(service.spec.labels))
+      .build();
 }
 
 // ---- tasks
 
-static Json refusal_json(const Waiting::Refusal& r) {
+static Json rejected_node_json(const PendingReason::RejectedNode& rejected) {
   return Row()
-      .with("node", r.node_id)
-      .with("reason", r.obstacle.code)
-      .with("what", r.obstacle.what)
-      .with("free", r.obstacle.free)
-      .with("needed", r.obstacle.needed)
-      .done();
+      .with("node", rejected.node_id)
+      .with("reason", rejected.obstacle.code)
+      .with("what", rejected.obstacle.detail)
+      .with("free", rejected.obstacle.free)
+      .with("needed", rejected.obstacle.needed)
+      .build();
 }
 
-static Json why_json(const std::optional<Waiting>& why) {
-  if (!why) return nullptr;
-  JsonArray nodes, help;
-  for (const auto& refusal : why->nodes) nodes.push_back(refusal_json(refusal));
-  for (const auto& command : why->help) help.push_back(JsonObject{{"command", command}});
+static Json pending_reason_json(const std::optional<PendingReason>& pending) {
+  if (!pending) return nullptr;
+  JsonArray nodes, commands;
+  for (const auto& rejected : pending->nodes) nodes.push_back(rejected_node_json(rejected));
+  for (const auto& command : pending->commands) commands.push_back(JsonObject{{"command", command}});
   return Row()
-      .with("code", why->code)
-      .with("text", why->text)
-      .with("node", why->node_id)
-      .with("until", why->until)
+      .with("code", pending->code)
+      .with("text", pending->text)
+      .with("node", pending->node_id)
+      .with("until", pending->until)
       .with("nodes", nodes)
-      .with("more", why->more)
-      .with("help", help)
-      .done();
+      .with("more", pending->omitted_nodes)
+      .with("help", commands)
+      .build();
 }
 
-Json task_row(const ClusterTask& t, const std::optional<Waiting>& why) {
-  const bool is_ill = t.status.state == TaskState::kRunning && !t.status.healthy;
+Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pending) {
+  const bool is_unhealthy = task.status.state == TaskState::kRunning && !task.status.healthy;
   return Row()
-      .with("id", t.meta.id)
-      .with("service", t.service_id)
-      .with("slot", t.slot)
-      .with("node", t.node_id)
-      .with("state", name_of(t.status.state))
-      .with("wanted", wish_of(t))
-      .with("since", t.status.time)
-      .with("created", t.meta.created)
-      .with("image", image_shown(t.spec.container.image))
-      .with("container", t.status.container_id)
-      .with("health", is_ill ? "unhealthy" : "")
-      .with("message", t.status.message)
-      .with("error", t.status.error)
-      .with("exit", t.status.exit_code.value_or(0))
-      .with("why", why_json(why))
-      .done();
+      .with("id", task.meta.id)
+      .with("service", task.service_id)
+      .with("slot", task.slot)
+      .with("node", task.node_id)
+      .with("state", name_of(task.status.state))
+      .with("wanted", displayed_desired_state(task))
+      .with("since", task.status.time)
+      .with("created", task.meta.created)
+      .with("image", display_image(task.spec.container.image))
+      .with("container", task.status.container_id)
+      .with("health", is_unhealthy ? "unhealthy" : "")
+      .with("message", task.status.message)
+      .with("error", task.status.error)
+      .with("exit", task.status.exit_code.value_or(0))
+      .with("why", pending_reason_json(pending))
+      .build();
 }
 
 // ---- the rest
 
-Json network_row(const ClusterNetwork& n) {
+Json network_row(const ClusterNetwork& network) {
   return Row()
-      .with("id", n.meta.id)
-      .with("name", n.network.name)
-      .with("driver", n.network.driver)
+      .with("id", network.meta.id)
+      .with("name", network.network.name)
+      .with("driver", network.network.driver)
       .with("scope", "swarm")
-      .with("ingress", n.network.ingress)
-      .with("subnet", n.network.pools.empty() ? "" : n.network.pools.front().subnet)
-      .done();
+      .with("ingress", network.network.ingress)
+      .with("subnet", network.network.pools.empty() ? "" : network.network.pools.front().subnet)
+      .build();
 }
 
-Json secret_row(const SecretObject& s) {
+Json secret_row(const SecretObject& secret) {
   return Row()
-      .with("id", s.meta.id)
-      .with("name", s.name)
-      .with("created", s.meta.created)
-      .with("updated", s.meta.updated)
-      .done();
+      .with("id", secret.meta.id)
+      .with("name", secret.name)
+      .with("created", secret.meta.created)
+      .with("updated", secret.meta.updated)
+      .build();
 }
 
 }  // namespace panal

@@ -21,7 +21,7 @@ class Row {
     return *this;
   }
   static Json seconds(WallTime time);
-  Json done() { return std::move(out_); }
+  Json build() { return std::move(out_); }
 
  private:
   /// Labels without values are there all the same.
@@ -36,12 +36,12 @@ class Row {
 /// `leader`: its place in Raft.
 Json node_row(const Node& node, uint64_t leader);
 Json service_row(const Store& store, const Service& service);
-Json task_row(const ClusterTask& task, const std::optional<Waiting>& why);
+Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pending);
 Json network_row(const ClusterNetwork& network);
 /// Also of configs. What is in it stays where it is.
 Json secret_row(const SecretObject& secret);
 
 /// "nginx:1.27" of "nginx:1.27@sha256:...": a digest alone stays.
-std::string image_shown(const std::string& image);
+std::string display_image(const std::string& image);
 
 }  // namespace panal

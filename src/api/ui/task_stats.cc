@@ -8,118 +8,120 @@
 
 namespace panal {
 
-static constexpr Duration kPause = 2s;
+static constexpr Duration kSampleInterval = 2s;
 
 namespace {
 
 /// By what changes between two looks.
-class Figures {
+class TaskStatsSampler {
  public:
   /// `of`: the tasks to look at.
-  Figures(ApiParts& parts, std::function<Index::Ids(const Store&)> of) : parts_(parts), of_(std::move(of)) {}
+  TaskStatsSampler(ApiDeps& deps, std::function<Index::Ids(const Store&)> select_tasks)
+      : deps_(deps), select_tasks_(std::move(select_tasks)) {}
 
-  Task<std::string> next() {
-    const auto looks = co_await look_at_nodes(parts_, wishes());
+  Task<std::string> next_line() {
+    const auto responses = co_await query_nodes(deps_, build_requests());
     JsonObject tasks;
-    std::map<std::string, Reading> now;
-    for (const auto& [node_id, look] : looks)
-      for (const TaskFigures& figures : look.usage) {
-        const auto task = tasks_.find(figures.container);
+    std::map<std::string, Sample> samples;
+    for (const auto& [node_id, response] : responses)
+      for (const TaskStats& stats : response.usage) {
+        const auto task = tasks_.find(stats.container);
         if (task == tasks_.end()) continue;
-        const Reading reading{look.at_ns, figures};
-        tasks[task->second] = row(reading);
-        now[figures.container] = reading;
+        const Sample sample{response.at_ns, stats};
+        tasks[task->second] = row(sample);
+        samples[stats.container] = sample;
       }
-    last_ = std::move(now);
-    co_return dump(JsonObject{{"now", Row::seconds(parts_.loop.wall_now())}, {"tasks", std::move(tasks)}}) +
+    last_ = std::move(samples);
+    co_return dump(JsonObject{{"now", Row::seconds(deps_.loop.wall_now())}, {"tasks", std::move(tasks)}}) +
         "\n";
   }
 
  private:
-  struct Reading {
+  struct Sample {
     int64_t at_ns = 0;
-    TaskFigures figures;
+    TaskStats stats;
   };
 
-  std::map<std::string, LookWish> wishes() {
-    std::map<std::string, LookWish> out;
+  std::map<std::string, NodeQuery> build_requests() {
+    std::map<std::string, NodeQuery> out;
     tasks_.clear();
-    const ManagerPtr manager = parts_.swarm->manager();
+    const ManagerPtr manager = deps_.swarm->manager();
     if (!manager) return out;
-    for (const auto& id : of_(manager->store())) {
+    for (const auto& id : select_tasks_(manager->store())) {
       const ClusterTask& task = *manager->store().task(id);
       if (task.status.state != TaskState::kRunning || is_attachment(task)) continue;
       out[task.node_id].usage.push_back(task.status.container_id);
-      if (task.counted) out[task.node_id].counted.push_back(task.status.container_id);
+      if (task.reports_requests) out[task.node_id].counted.push_back(task.status.container_id);
       tasks_[task.status.container_id] = id;
     }
     return out;
   }
 
-  Json row(const Reading& now) const {
+  Json row(const Sample& sample) const {
     Row out;
-    out.with("memory", now.figures.memory_bytes);
-    const auto last = last_.find(now.figures.container);
-    if (last == last_.end() || now.at_ns <= last->second.at_ns) return out.done();
-    const double seconds = static_cast<double>(now.at_ns - last->second.at_ns) / 1e9;
+    out.with("memory", sample.stats.memory_bytes);
+    const auto last = last_.find(sample.stats.container);
+    if (last == last_.end() || sample.at_ns <= last->second.at_ns) return out.build();
+    const double seconds = static_cast<double>(sample.at_ns - last->second.at_ns) / 1e9;
     const auto rate = [&](uint64_t before, uint64_t after) {
       return after > before ? static_cast<double>(after - before) / seconds : 0.0;
     };
-    const TaskFigures &was = last->second.figures, &is = now.figures;
-    const bool is_counted = was.answered && is.answered;
-    return out.with("cpu", rate(was.cpu_ns, is.cpu_ns) / 1e9)
-        .with("requests", rate(was.connections, is.connections))
+    const TaskStats &previous = last->second.stats, &current = sample.stats;
+    const bool is_counted = previous.requests && current.requests;
+    return out.with("cpu", rate(previous.cpu_ns, current.cpu_ns) / 1e9)
+        .with("requests", rate(previous.connections, current.connections))
         .with("counted", is_counted)
-        .with("answered", is_counted ? rate(*was.answered, *is.answered) : 0.0)
-        .done();
+        .with("answered", is_counted ? rate(*previous.requests, *current.requests) : 0.0)
+        .build();
   }
 
-  ApiParts& parts_;
-  const std::function<Index::Ids(const Store&)> of_;
+  ApiDeps& deps_;
+  const std::function<Index::Ids(const Store&)> select_tasks_;
   std::map<std::string, std::string> tasks_;  // by container
-  std::map<std::string, Reading> last_;       // by container
+  std::map<std::string, Sample> last_;        // by container
 };
 
 }  // namespace
 
 /// Whose tasks: of a service, or of a node.
-static Result<std::function<Index::Ids(const Store&)>> tasks_asked_for(const Manager& manager,
-                                                                       const HttpRequest& request) {
+static Result<std::function<Index::Ids(const Store&)>> task_selector(const Manager& manager,
+                                                                     const HttpRequest& request) {
   const std::string node = request.param("node");
   if (!node.empty()) {
     if (!manager.store().node(node)) return fail(Code::kNotFound, "node " + node + " not found");
-    return [node](const Store& store) { return store.by.tasks_on(node); };
+    return [node](const Store& store) { return store.indexes.tasks_by_node(node); };
   }
   TRY(const Service* service, find_service(manager, request.param("service")));
-  return [id = service->meta.id](const Store& store) { return store.by.tasks_of(id); };
+  return [id = service->meta.id](const Store& store) { return store.indexes.tasks_by_service(id); };
 }
 
-static Task<Result<>> tell_figures(ApiParts& p, Figures& figures, LineListener& to, Event& wake) {
-  while (!to.gone() && p.swarm->manager()) {
-    const std::string line = co_await figures.next();
-    CO_TRYV(co_await to.tell(line));
-    if (!to.gone()) (void)co_await wake.wait(p.loop, kPause);
+static Task<Result<>> stream_stats(ApiDeps& deps, TaskStatsSampler& sampler, LineStream& stream,
+                                   Event& wake) {
+  while (!stream.is_disconnected() && deps.swarm->manager()) {
+    const std::string line = co_await sampler.next_line();
+    CO_TRYV(co_await stream.send(line));
+    if (!stream.is_disconnected()) (void)co_await wake.wait(deps.loop, kSampleInterval);
   }
   co_return Result<>{};
 }
 
-static Task<Result<>> figures(Api& api, Call& call) {
-  ApiParts& p = api.parts();
-  CO_TRY(const ManagerPtr manager, co_await manager_of(api));
-  CO_TRY(auto tasks, tasks_asked_for(*manager, call.request()));
+static Task<Result<>> handle_task_stats(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(auto tasks, task_selector(*manager, call.request()));
   CO_TRY(Stream * client, co_await call.http.hijack("application/x-ndjson"));
-  Figures figures(p, std::move(tasks));
+  TaskStatsSampler sampler(deps, std::move(tasks));
   Event wake;
-  LineListener listener(p.loop, *client, [&] { wake.notify(p.loop); });
-  const auto done = co_await tell_figures(p, figures, listener, wake);
-  const bool gone = listener.gone();
-  co_await listener.end();
-  if (gone) co_return Result<>{};
-  co_return done;
+  LineStream stream(deps.loop, *client, [&] { wake.notify(deps.loop); });
+  const auto result = co_await stream_stats(deps, sampler, stream, wake);
+  const bool is_disconnected = stream.is_disconnected();
+  co_await stream.close();
+  if (is_disconnected) co_return Result<>{};
+  co_return result;
 }
 
-void add_figure_routes(Api& api) {
-  api.route("GET", "/panal/figures", [&api](Call& c) { return figures(api, c); });
+void add_task_stats_routes(Api& api) {
+  api.route("GET", "/panal/figures", [&api](Call& c) { return handle_task_stats(api, c); });
 }
 
 }  // namespace panal

@@ -8,14 +8,14 @@ namespace panal {
 
 namespace {
 
-using Word = TemplateWord;
+using Operand = TemplateOperand;
 using Node = TemplateNode;
 
 // Bytes that are looked at or written, far more than any label, variable or configuration needs: a template
 // must not hold up the daemon.
-constexpr size_t kMostWork = 64 << 20;
-constexpr size_t kStep = 256;       // what a piece of the template costs besides
-constexpr size_t kMostCalls = 200;  // of templates in each other
+constexpr size_t kMaxWorkBytes = 64 << 20;
+constexpr size_t kNodeCostBytes = 256;  // what a piece of the template costs besides
+constexpr size_t kMaxCallDepth = 200;   // of templates in each other
 
 const Json* member(const Json& value, std::string_view name) {
   return value.is_object() ? value.get_object().if_contains(name) : nullptr;
@@ -27,7 +27,7 @@ const Json& underlying(const Json& value) {
 }
 
 bool is_true(const Json& value) {
-  return member(value, kTemplatePointer) || template_truth(underlying(value));
+  return member(value, kTemplatePointer) || is_template_true(underlying(value));
 }
 
 const Json* select_field(const Json& value, std::string_view name) {
@@ -49,257 +49,261 @@ void unwrap_arguments(std::string_view function, std::vector<Json>& arguments) {
     }
     const Json* bytes = format.contains("%s") ? member(argument, "Bytes") : nullptr;
     const bool wants_number = format.contains("%d") || format.contains("%o");
-    const bool prints = function.starts_with("print") && !(wants_number && underlying(argument).is_number());
-    argument = Json(bytes ? *bytes : prints ? *text : underlying(argument));
+    const bool uses_text =
+        function.starts_with("print") && !(wants_number && underlying(argument).is_number());
+    argument = Json(bytes ? *bytes : uses_text ? *text : underlying(argument));
   }
 }
 
-class Run {
+class TemplateExecutor {
  public:
-  Run(const TemplateFunctions& functions, const std::vector<Node>& nodes, const Json& data,
-      const TemplateRules& rules)
-      : functions_(functions), nodes_(nodes), rules_(rules) {
+  TemplateExecutor(const TemplateFunctions& functions, const std::vector<Node>& nodes, const Json& data,
+                   const TemplateOptions& options)
+      : functions_(functions), nodes_(nodes), options_(options) {
     variables_.emplace_back("$", data);
   }
 
-  enum class Flow { kOn, kBreak, kContinue };
-  Result<Flow> list(const std::vector<Node>& nodes, const Json& dot) {
+  enum class Flow { kNext, kBreak, kContinue };
+  Result<Flow> execute_list(const std::vector<Node>& nodes, const Json& dot) {
     for (const auto& node : nodes) {
       line_ = node.line;
-      TRY(const Flow flow, one(node, dot));
-      if (flow != Flow::kOn) return flow;
-      TRYV(work(kStep));
+      TRY(const Flow flow, execute_node(node, dot));
+      if (flow != Flow::kNext) return flow;
+      TRYV(charge_work(kNodeCostBytes));
     }
-    return Flow::kOn;
+    return Flow::kNext;
   }
 
   /// "LINE:COLUMN", and between <> what was looked at.
-  std::string place() const { return std::to_string(line_) + ":" + std::to_string(column_); }
-  const std::string& looked_at() const { return looked_at_; }
-  std::string take() { return std::move(out_); }
+  std::string location() const { return std::to_string(line_) + ":" + std::to_string(column_); }
+  const std::string& context() const { return context_; }
+  std::string take_output() { return std::move(out_); }
 
  private:
-  Result<> work(size_t bytes) {
-    work_ += bytes;
-    if (work_ > kMostWork)
+  Result<> charge_work(size_t bytes) {
+    work_bytes_ += bytes;
+    if (work_bytes_ > kMaxWorkBytes)
       return fail(Code::kInvalid, "the template processes too much data; reduce its loops or its output");
     return {};
   }
 
-  Result<Flow> one(const Node& node, const Json& dot) {
+  Result<Flow> execute_node(const Node& node, const Json& dot) {
     if (node.kind == Node::kText) {
       out_ += node.text;
-      return Flow::kOn;
+      return Flow::kNext;
     }
-    if (node.kind == Node::kDefine) return Flow::kOn;
-    if (node.kind == Node::kCall) return named(node, dot);
+    if (node.kind == Node::kDefine) return Flow::kNext;
+    if (node.kind == Node::kCall) return execute_template_call(node, dot);
     if (node.kind == Node::kBreak) return Flow::kBreak;
     if (node.kind == Node::kContinue) return Flow::kContinue;
-    const size_t known = variables_.size();
-    TRY(const Json value, pipe(node.pipe, dot));
+    const size_t variable_count = variables_.size();
+    TRY(const Json value, evaluate_pipeline(node.pipeline, dot));
     if (node.kind == Node::kPrint) {
-      if (!node.pipe.variables.empty()) return Flow::kOn;  // what it declares stays
-      const bool is_nil = value.is_null() && rules_.missing == TemplateRules::kByRecord && !is_missing_;
-      out_ += is_nil ? "<nil>" : template_print(value);
-      return Flow::kOn;
+      if (!node.pipeline.variables.empty()) return Flow::kNext;  // what it declares stays
+      const bool is_nil =
+          value.is_null() && options_.missing == TemplateOptions::kErrorInRecords && !is_missing_;
+      out_ += is_nil ? "<nil>" : format_template_value(value);
+      return Flow::kNext;
     }
-    auto flow = block(node, value, dot);
-    variables_.resize(known);
+    auto flow = execute_block(node, value, dot);
+    variables_.resize(variable_count);
     return flow;
   }
 
   // The last definition of a name counts.
-  Result<Flow> named(const Node& call, const Json& dot) {
-    const auto is_meant = [&](const Node& node) {
+  Result<Flow> execute_template_call(const Node& call, const Json& dot) {
+    const auto is_definition = [&](const Node& node) {
       return node.kind == Node::kDefine && node.text == call.text;
     };
-    const auto found = std::find_if(nodes_.rbegin(), nodes_.rend(), is_meant);
+    const auto found = std::find_if(nodes_.rbegin(), nodes_.rend(), is_definition);
     column_ = call.column;
-    looked_at_ = "{{template \"" + call.text.substr(0, 64) + "\"}}";
+    context_ = "{{template \"" + call.text.substr(0, 64) + "\"}}";
     if (found == nodes_.rend())
       return fail(Code::kInvalid, "template \"" + call.text.substr(0, 64) + "\" not defined");
-    if (calls_ >= kMostCalls) return fail(Code::kInvalid, "exceeded maximum template depth");
-    Json given;
-    if (!call.pipe.commands.empty()) {
-      TRY(given, pipe(call.pipe, dot));
+    if (call_depth_ >= kMaxCallDepth) return fail(Code::kInvalid, "exceeded maximum template depth");
+    Json argument;
+    if (!call.pipeline.commands.empty()) {
+      TRY(argument, evaluate_pipeline(call.pipeline, dot));
     }
     std::vector<std::pair<std::string, Json>> variables;
-    variables.emplace_back("$", given);
+    variables.emplace_back("$", argument);
     std::swap(variables_, variables);
-    ++calls_;
-    auto flow = list(found->body, given);
-    --calls_;
+    ++call_depth_;
+    auto flow = execute_list(found->body, argument);
+    --call_depth_;
     std::swap(variables_, variables);
     return flow;
   }
 
-  Result<Flow> block(const Node& node, const Json& value, const Json& dot) {
-    if (node.kind == Node::kRange) return range(node, underlying(value), dot);
-    if (!is_true(value)) return list(node.otherwise, dot);
-    return list(node.body, node.kind == Node::kWith ? value : dot);
+  Result<Flow> execute_block(const Node& node, const Json& value, const Json& dot) {
+    if (node.kind == Node::kRange) return execute_range(node, underlying(value), dot);
+    if (!is_true(value)) return execute_list(node.else_body, dot);
+    return execute_list(node.body, node.kind == Node::kWith ? value : dot);
   }
 
-  Result<Flow> range(const Node& node, const Json& all, const Json& dot) {
+  Result<Flow> execute_range(const Node& node, const Json& collection, const Json& dot) {
     std::vector<std::pair<Json, const Json*>> items;
-    if (all.is_array())
-      for (const auto& item : all.get_array()) items.emplace_back(items.size(), &item);
-    else if (all.is_object())
-      for (const auto& item : all.get_object()) items.emplace_back(item.key(), &item.value());
-    else if (!all.is_null())
-      return fail(Code::kInvalid, "range can't iterate over " + template_print(all).substr(0, 64));
-    if (all.is_object())
+    if (collection.is_array())
+      for (const auto& item : collection.get_array()) items.emplace_back(items.size(), &item);
+    else if (collection.is_object())
+      for (const auto& item : collection.get_object()) items.emplace_back(item.key(), &item.value());
+    else if (!collection.is_null())
+      return fail(Code::kInvalid,
+                  "range can't iterate over " + format_template_value(collection).substr(0, 64));
+    if (collection.is_object())
       std::ranges::sort(items, {}, [](const auto& item) { return sv(item.first.get_string()); });
-    if (items.empty()) return list(node.otherwise, dot);
-    const auto& names = node.pipe.variables;
-    const size_t known = variables_.size();
+    if (items.empty()) return execute_list(node.else_body, dot);
+    const auto& names = node.pipeline.variables;
+    const size_t variable_count = variables_.size();
     for (const auto& [key, item] : items) {
-      if (names.size() == 2) set(names[0], key);
-      if (!names.empty()) set(names.back(), *item);
-      TRY(const Flow flow, list(node.body, *item));
-      variables_.resize(known);
+      if (names.size() == 2) set_variable(names[0], key);
+      if (!names.empty()) set_variable(names.back(), *item);
+      TRY(const Flow flow, execute_list(node.body, *item));
+      variables_.resize(variable_count);
       if (flow == Flow::kBreak) break;
     }
-    return Flow::kOn;
+    return Flow::kNext;
   }
 
-  Json* variable(const std::string& name) {
+  Json* find_variable(const std::string& name) {
     for (auto it = variables_.rbegin(); it != variables_.rend(); ++it)
       if (it->first == name) return &it->second;
     return nullptr;
   }
-  void set(const std::string& name, const Json& value) {
-    if (Json* known = variable(name)) *known = value;
+  void set_variable(const std::string& name, const Json& value) {
+    if (Json* existing = find_variable(name)) *existing = value;
   }
 
-  Result<Json> pipe(const TemplatePipe& p, const Json& dot) {
+  Result<Json> evaluate_pipeline(const TemplatePipeline& pipeline, const Json& dot) {
     Json value;
-    for (size_t i = 0; i < p.commands.size(); ++i) {
-      TRY(value, command(p.commands[i], dot, i > 0 ? &value : nullptr));
+    for (size_t i = 0; i < pipeline.commands.size(); ++i) {
+      TRY(value, evaluate_command(pipeline.commands[i], dot, i > 0 ? &value : nullptr));
     }
-    for (const auto& name : p.variables) {
-      if (p.declares)
+    for (const auto& name : pipeline.variables) {
+      if (pipeline.is_declaration)
         variables_.emplace_back(name, value);
       else
-        set(name, value);
+        set_variable(name, value);
     }
     return value;
   }
 
   /// `last`: what the command before it in the pipeline gave.
-  Result<Json> command(const TemplateCommand& c, const Json& dot, const Json* last) {
-    const Word& first = c.words[0];
-    if (first.kind == Word::kFunction) {
-      TRY(Json value, call(c, dot, last));
-      return field(std::move(value), first);
+  Result<Json> evaluate_command(const TemplateCommand& command, const Json& dot, const Json* piped) {
+    const Operand& first = command.operands[0];
+    if (first.kind == Operand::kFunction) {
+      TRY(Json value, evaluate_call(command, dot, piped));
+      return evaluate_fields(std::move(value), first);
     }
-    if (c.words.size() == 1 && !last) return word(first, dot);
+    if (command.operands.size() == 1 && !piped) return evaluate_operand(first, dot);
     const auto method = first.fields.empty() ? functions_.end() : functions_.find("." + first.fields.back());
     if (method == functions_.end()) {
-      look(first, shown(first));
-      return fail(Code::kInvalid, "can't give argument to non-function " + shown(first));
+      set_context(first, describe(first));
+      return fail(Code::kInvalid, "can't give argument to non-function " + describe(first));
     }
-    Word receiver = first;
+    Operand receiver = first;
     receiver.fields.pop_back();
     std::vector<Json> arguments;
-    TRY(Json self, word(receiver, dot));
+    TRY(Json self, evaluate_operand(receiver, dot));
     arguments.push_back(std::move(self));
-    return invoke(method->second, c, std::move(arguments), dot, last);
+    return invoke(method->second, command, std::move(arguments), dot, piped);
   }
 
-  Result<Json> invoke(const TemplateFunction& function, const TemplateCommand& c, std::vector<Json> arguments,
-                      const Json& dot, const Json* last) {
-    for (size_t i = 1; i < c.words.size(); ++i) {
-      TRY(Json value, word(c.words[i], dot));
+  Result<Json> invoke(const TemplateFunction& function, const TemplateCommand& command,
+                      std::vector<Json> arguments, const Json& dot, const Json* piped) {
+    for (size_t i = 1; i < command.operands.size(); ++i) {
+      TRY(Json value, evaluate_operand(command.operands[i], dot));
       arguments.push_back(std::move(value));
     }
-    if (last) arguments.push_back(*last);
-    look(c.words[0], shown(c));
-    unwrap_arguments(c.words[0].name, arguments);
+    if (piped) arguments.push_back(*piped);
+    set_context(command.operands[0], describe(command));
+    unwrap_arguments(command.operands[0].name, arguments);
     return function(arguments);
   }
 
-  Result<Json> call(const TemplateCommand& c, const Json& dot, const Json* last) {
-    const std::string& name = c.words[0].name;
-    const bool chooses = name == "and" || name == "or";
-    if (!chooses) {
-      auto known = functions_.find(name);
-      if (known == functions_.end()) known = template_builtins().find(name);
-      return invoke(known->second, c, {}, dot, last);
+  Result<Json> evaluate_call(const TemplateCommand& command, const Json& dot, const Json* piped) {
+    const std::string& name = command.operands[0].name;
+    const bool is_short_circuit = name == "and" || name == "or";
+    if (!is_short_circuit) {
+      auto function = functions_.find(name);
+      if (function == functions_.end()) function = template_builtins().find(name);
+      return invoke(function->second, command, {}, dot, piped);
     }
     std::vector<Json> arguments;
-    for (size_t i = 1; i < c.words.size(); ++i) {
-      TRY(Json value, word(c.words[i], dot));
+    for (size_t i = 1; i < command.operands.size(); ++i) {
+      TRY(Json value, evaluate_operand(command.operands[i], dot));
       if (is_true(value) == (name == "or")) return value;
       arguments.push_back(std::move(value));
     }
-    if (last) arguments.push_back(*last);
-    look(c.words[0], shown(c));
+    if (piped) arguments.push_back(*piped);
+    set_context(command.operands[0], describe(command));
     if (arguments.empty())
       return fail(Code::kInvalid, "wrong number of args for " + name + ": want at least 1 got 0");
     return arguments.back();
   }
 
-  Result<Json> word(const Word& w, const Json& dot) {
-    if (w.kind == Word::kLiteral) return field(w.literal, w);
-    if (w.kind == Word::kVariable) return field(*variable(w.name), w);
-    if (w.kind == Word::kPipe) {
-      TRY(Json value, pipe(w.pipe[0], dot));
-      return field(std::move(value), w);
+  Result<Json> evaluate_operand(const Operand& operand, const Json& dot) {
+    if (operand.kind == Operand::kLiteral) return evaluate_fields(operand.literal, operand);
+    if (operand.kind == Operand::kVariable) return evaluate_fields(*find_variable(operand.name), operand);
+    if (operand.kind == Operand::kPipeline) {
+      TRY(Json value, evaluate_pipeline(operand.pipeline[0], dot));
+      return evaluate_fields(std::move(value), operand);
     }
-    if (w.kind == Word::kFunction) {
-      TRY(Json value, call({{w}}, dot, nullptr));
-      return field(std::move(value), w);
+    if (operand.kind == Operand::kFunction) {
+      TRY(Json value, evaluate_call({{operand}}, dot, nullptr));
+      return evaluate_fields(std::move(value), operand);
     }
-    return field(dot, w);
+    return evaluate_fields(dot, operand);
   }
 
-  Result<Json> field(const Json& value, const Word& w) {
-    static const Json kNothing;
-    const Json* at = &value;
+  Result<Json> evaluate_fields(const Json& value, const Operand& operand) {
+    static const Json kNull;
+    const Json* current = &value;
     is_missing_ = false;
-    for (const auto& name : w.fields) {
-      const Json* inner = select_field(*at, name);
+    for (const auto& name : operand.fields) {
+      const Json* inner = select_field(*current, name);
       is_missing_ = !inner;
       if (inner) {
-        at = inner;
-      } else if (may_lack(*at)) {
-        at = &kNothing;
+        current = inner;
+      } else if (allows_missing_field(*current)) {
+        current = &kNull;
       } else {
-        look(w, shown(w));
-        return missing(*at, name);
+        set_context(operand, describe(operand));
+        return missing_field_error(*current, name);
       }
     }
-    TRYV(work(at->is_string()   ? at->get_string().size()
-              : at->is_object() ? at->get_object().size() * 64
-              : at->is_array()  ? at->get_array().size() * 64
-                                : 8));
-    return *at;
+    TRYV(charge_work(current->is_string()   ? current->get_string().size()
+                     : current->is_object() ? current->get_object().size() * 64
+                     : current->is_array()  ? current->get_array().size() * 64
+                                            : 8));
+    return *current;
   }
-  bool may_lack(const Json& in) const {
-    const bool is_scalar = member(in, kTemplateValue) && !underlying(in).is_null();
-    return rules_.missing == TemplateRules::kByRecord && in.is_object() && !is_scalar &&
-           !in.get_object().contains(kTemplateRecord);
+  bool allows_missing_field(const Json& parent) const {
+    const bool is_scalar = member(parent, kTemplateValue) && !underlying(parent).is_null();
+    return options_.missing == TemplateOptions::kErrorInRecords && parent.is_object() && !is_scalar &&
+           !parent.get_object().contains(kTemplateRecord);
   }
-  std::unexpected<Error> missing(const Json& in, const std::string& name) const {
-    if (rules_.missing == TemplateRules::kNoEntry && in.is_object())
+  std::unexpected<Error> missing_field_error(const Json& parent, const std::string& name) const {
+    if (options_.missing == TemplateOptions::kKeyError && parent.is_object())
       return fail(Code::kInvalid, "map has no entry for key \"" + name + "\"");
-    return fail(Code::kInvalid,
-                "can't evaluate field " + name + (rules_.type.empty() ? "" : " in type " + rules_.type));
+    return fail(Code::kInvalid, "can't evaluate field " + name +
+                                    (options_.type_name.empty() ? "" : " in type " + options_.type_name));
   }
-  void look(const Word& w, std::string text) {
-    column_ = w.column;
-    looked_at_ = std::move(text);
+  void set_context(const Operand& operand, std::string text) {
+    column_ = operand.column;
+    context_ = std::move(text);
   }
 
-  static std::string shown(const TemplateCommand& c) {
+  static std::string describe(const TemplateCommand& command) {
     std::string out;
-    for (const auto& word : c.words) out += (out.empty() ? "" : " ") + shown(word);
+    for (const auto& operand : command.operands) out += (out.empty() ? "" : " ") + describe(operand);
     return out.substr(0, 128);
   }
-  static std::string shown(const Word& w) {
-    if (w.kind == Word::kLiteral && w.literal.is_string()) return dump(w.literal).substr(0, 128);
-    std::string out = w.kind == Word::kDot ? "" : w.name;
-    for (const auto& name : w.fields) out += "." + name;
+  static std::string describe(const Operand& operand) {
+    if (operand.kind == Operand::kLiteral && operand.literal.is_string())
+      return dump(operand.literal).substr(0, 128);
+    std::string out = operand.kind == Operand::kDot ? "" : operand.name;
+    for (const auto& name : operand.fields) out += "." + name;
     return (out.empty() ? "." : out).substr(0, 128);
   }
 
@@ -307,20 +311,20 @@ class Run {
   const std::vector<Node>& nodes_;  // of the whole template
   std::vector<std::pair<std::string, Json>> variables_;
   std::string out_;
-  std::string looked_at_;
-  size_t work_ = 0, line_ = 1, column_ = 0, calls_ = 0;
+  std::string context_;
+  size_t work_bytes_ = 0, line_ = 1, column_ = 0, call_depth_ = 0;
   bool is_missing_ = false;  // the last value stands for one that is not there
-  const TemplateRules& rules_;
+  const TemplateOptions& options_;
 };
 
 }  // namespace
 
 Result<Template> Template::parse(std::string name, std::string_view text, TemplateFunctions functions) {
-  const auto knows = [&](std::string_view function) {
+  const auto is_function = [&](std::string_view function) {
     return function == "and" || function == "or" || functions.contains(function) ||
            template_builtins().contains(function);
   };
-  auto nodes = parse_template(text, knows);
+  auto nodes = parse_template(text, is_function);
   if (!nodes) return fail(Code::kInvalid, "template: " + name + ":" + nodes.error().message);
   Template out;
   out.name_ = std::move(name);
@@ -329,12 +333,12 @@ Result<Template> Template::parse(std::string name, std::string_view text, Templa
   return out;
 }
 
-Result<std::string> Template::run(const Json& data, const TemplateRules& rules) const {
-  Run run(functions_, *nodes_, data, rules);
-  if (auto done = run.list(*nodes_, data); !done)
-    return fail(Code::kInvalid, "template: " + name_ + ":" + run.place() + ": executing \"" + name_ +
-                                    "\" at <" + run.looked_at() + ">: " + done.error().message);
-  return run.take();
+Result<std::string> Template::run(const Json& data, const TemplateOptions& options) const {
+  TemplateExecutor executor(functions_, *nodes_, data, options);
+  if (auto result = executor.execute_list(*nodes_, data); !result)
+    return fail(Code::kInvalid, "template: " + name_ + ":" + executor.location() + ": executing \"" + name_ +
+                                    "\" at <" + executor.context() + ">: " + result.error().message);
+  return executor.take_output();
 }
 
 }  // namespace panal

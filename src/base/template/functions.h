@@ -7,8 +7,8 @@ namespace panal {
 /// `and` and `or` are not among them: they look at no more than they need.
 const TemplateFunctions& template_builtins();
 /// False of nothing, false, 0 and what is empty.
-bool template_truth(const Json& value);
+bool is_template_true(const Json& value);
 /// As {{.}} shows it.
-std::string template_print(const Json& value);
+std::string format_template_value(const Json& member);
 
 }  // namespace panal

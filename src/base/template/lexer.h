@@ -5,15 +5,27 @@
 namespace panal {
 
 struct TemplateToken {
-  enum Kind { kField, kVariable, kName, kLiteral, kDot, kOpen, kClose, kPipe, kDeclare, kAssign, kComma };
+  enum Kind {
+    kField,
+    kVariable,
+    kIdentifier,
+    kLiteral,
+    kDot,
+    kLeftParen,
+    kRightParen,
+    kPipe,
+    kDeclare,
+    kAssign,
+    kComma
+  };
   Kind kind = kDot;
-  std::string text;    // without the dot of a field; with the dollar of a variable
-  Json literal;        // what a constant is worth
-  bool joined = true;  // no blank stands before it
-  size_t column = 0;   // offset from the line's begin
+  std::string text;         // without the dot of a field; with the dollar of a variable
+  Json literal;             // what a constant is worth
+  bool is_adjacent = true;  // no blank stands before it
+  size_t column = 0;        // offset from the line's begin
 };
 
-struct TemplatePiece {
+struct TemplateSegment {
   bool is_action = false;
   std::string text;
   std::vector<TemplateToken> tokens;
@@ -21,6 +33,6 @@ struct TemplatePiece {
 };
 
 /// Errors are "LINE: what".
-Result<std::vector<TemplatePiece>> cut_template(std::string_view text);
+Result<std::vector<TemplateSegment>> tokenize_template(std::string_view text);
 
 }  // namespace panal

@@ -10,290 +10,299 @@ namespace panal {
 namespace {
 
 using Token = TemplateToken;
-using Word = TemplateWord;
+using Operand = TemplateOperand;
 using Node = TemplateNode;
 
-constexpr int kDeepest = 64;  // blocks and parentheses in each other
+constexpr int kMaxNestingDepth = 64;  // blocks and parentheses in each other
 
 /// The pipeline of one action.
-class PipeParser {
+class PipelineParser {
  public:
-  PipeParser(const std::vector<Token>& tokens, size_t at, const KnowsFunction& knows,
-             const std::vector<std::string>& variables)
-      : tokens_(tokens), at_(at), knows_(knows), variables_(variables) {}
+  PipelineParser(const std::vector<Token>& tokens, size_t position, const FunctionLookup& is_function,
+                 const std::vector<std::string>& variables)
+      : tokens_(tokens), position_(position), is_function_(is_function), variables_(variables) {}
 
-  Result<TemplatePipe> read(bool in_range) {
-    TemplatePipe pipe;
-    take_variables(pipe, in_range);
-    TRY(pipe.commands, commands());
-    if (at_ < tokens_.size()) return unexpected();
-    if (pipe.commands.empty()) return fail(Code::kInvalid, "missing value for command");
-    return pipe;
+  Result<TemplatePipeline> parse(bool in_range) {
+    TemplatePipeline pipeline;
+    parse_variables(pipeline, in_range);
+    TRY(pipeline.commands, parse_commands());
+    if (position_ < tokens_.size()) return unexpected();
+    if (pipeline.commands.empty()) return fail(Code::kInvalid, "missing value for command");
+    return pipeline;
   }
 
  private:
-  const Token* here(size_t ahead = 0) const {
-    return at_ + ahead < tokens_.size() ? &tokens_[at_ + ahead] : nullptr;
+  const Token* peek(size_t ahead = 0) const {
+    return position_ + ahead < tokens_.size() ? &tokens_[position_ + ahead] : nullptr;
   }
-  bool is(Token::Kind kind, size_t ahead = 0) const {
-    const Token* token = here(ahead);
+  bool is_at(Token::Kind kind, size_t ahead = 0) const {
+    const Token* token = peek(ahead);
     return token && token->kind == kind;
   }
   std::unexpected<Error> unexpected() const {
-    return fail(Code::kInvalid, "unexpected \"" + here()->text.substr(0, 64) + "\" in operand");
+    return fail(Code::kInvalid, "unexpected \"" + peek()->text.substr(0, 64) + "\" in operand");
   }
 
   // "$x :=", "$x =", and in a range "$i, $x :=".
-  void take_variables(TemplatePipe& pipe, bool in_range) {
-    const bool two = in_range && is(Token::kVariable) && is(Token::kComma, 1) && is(Token::kVariable, 2);
-    const size_t sign = two ? 3 : 1;
-    if (!is(Token::kVariable) || (!is(Token::kDeclare, sign) && !is(Token::kAssign, sign))) return;
-    pipe.declares = is(Token::kDeclare, sign);
-    pipe.variables.push_back(here()->text);
-    if (two) pipe.variables.push_back(here(2)->text);
-    at_ += sign + 1;
+  void parse_variables(TemplatePipeline& pipeline, bool in_range) {
+    const bool has_two_variables =
+        in_range && is_at(Token::kVariable) && is_at(Token::kComma, 1) && is_at(Token::kVariable, 2);
+    const size_t operator_offset = has_two_variables ? 3 : 1;
+    if (!is_at(Token::kVariable) ||
+        (!is_at(Token::kDeclare, operator_offset) && !is_at(Token::kAssign, operator_offset)))
+      return;
+    pipeline.is_declaration = is_at(Token::kDeclare, operator_offset);
+    pipeline.variables.push_back(peek()->text);
+    if (has_two_variables) pipeline.variables.push_back(peek(2)->text);
+    position_ += operator_offset + 1;
   }
 
-  static bool takes_nothing(const Word& word) {
-    return word.kind == Word::kLiteral || (word.kind == Word::kDot && word.fields.empty());
+  static bool is_non_executable(const Operand& operand) {
+    return operand.kind == Operand::kLiteral || (operand.kind == Operand::kDot && operand.fields.empty());
   }
 
-  Result<std::vector<TemplateCommand>> commands() {
+  Result<std::vector<TemplateCommand>> parse_commands() {
     std::vector<TemplateCommand> out;
     for (;;) {
       TemplateCommand command;
-      while (here() && !is(Token::kPipe) && !is(Token::kClose)) {
-        TRY(Word word, operand());
-        command.words.push_back(std::move(word));
+      while (peek() && !is_at(Token::kPipe) && !is_at(Token::kRightParen)) {
+        TRY(Operand operand, parse_operand());
+        command.operands.push_back(std::move(operand));
       }
-      if (command.words.empty() && (!out.empty() || is(Token::kPipe)))
+      if (command.operands.empty() && (!out.empty() || is_at(Token::kPipe)))
         return fail(Code::kInvalid, "missing value for command");
-      if (!out.empty() && takes_nothing(command.words[0]))
+      if (!out.empty() && is_non_executable(command.operands[0]))
         return fail(Code::kInvalid,
                     "non executable command in pipeline stage " + std::to_string(out.size() + 1));
-      if (!command.words.empty()) out.push_back(std::move(command));
-      if (!is(Token::kPipe)) return out;
-      ++at_;
+      if (!command.operands.empty()) out.push_back(std::move(command));
+      if (!is_at(Token::kPipe)) return out;
+      ++position_;
     }
   }
 
-  Result<Word> operand() {
-    const Token& token = tokens_[at_++];
-    Word word;
-    word.name = token.text;
-    word.column = token.column;
+  Result<Operand> parse_operand() {
+    const Token& token = tokens_[position_++];
+    Operand operand;
+    operand.name = token.text;
+    operand.column = token.column;
     if (token.kind == Token::kField) {
-      word.fields.push_back(token.text);
+      operand.fields.push_back(token.text);
     } else if (token.kind == Token::kVariable) {
-      word.kind = Word::kVariable;
+      operand.kind = Operand::kVariable;
       if (std::ranges::find(variables_, token.text) == variables_.end())
         return fail(Code::kInvalid, "undefined variable \"" + token.text.substr(0, 64) + "\"");
     } else if (token.kind == Token::kLiteral) {
-      word.kind = Word::kLiteral;
-      word.literal = token.literal;
-    } else if (token.kind == Token::kName) {
-      TRYV(name(word));
-    } else if (token.kind == Token::kOpen) {
-      TRYV(parentheses(word));
+      operand.kind = Operand::kLiteral;
+      operand.literal = token.literal;
+    } else if (token.kind == Token::kIdentifier) {
+      TRYV(parse_identifier(operand));
+    } else if (token.kind == Token::kLeftParen) {
+      TRYV(parse_parenthesized(operand));
     } else if (token.kind != Token::kDot) {
-      --at_;
+      --position_;
       return unexpected();
     }
-    if (is(Token::kField) && here()->joined) word.column = here()->column;
-    while (is(Token::kField) && here()->joined) word.fields.push_back(tokens_[at_++].text);
-    return word;
+    if (is_at(Token::kField) && peek()->is_adjacent) operand.column = peek()->column;
+    while (is_at(Token::kField) && peek()->is_adjacent) operand.fields.push_back(tokens_[position_++].text);
+    return operand;
   }
 
-  Result<> name(Word& word) const {
-    word.kind = Word::kLiteral;
-    if (word.name == "true" || word.name == "false") {
-      word.literal = word.name == "true";
-    } else if (word.name != "nil") {
-      word.kind = Word::kFunction;
-      if (!knows_(word.name))
-        return fail(Code::kInvalid, "function \"" + word.name.substr(0, 64) + "\" not defined");
+  Result<> parse_identifier(Operand& operand) const {
+    operand.kind = Operand::kLiteral;
+    if (operand.name == "true" || operand.name == "false") {
+      operand.literal = operand.name == "true";
+    } else if (operand.name != "nil") {
+      operand.kind = Operand::kFunction;
+      if (!is_function_(operand.name))
+        return fail(Code::kInvalid, "function \"" + operand.name.substr(0, 64) + "\" not defined");
     }
     return {};
   }
 
-  Result<> parentheses(Word& word) {
-    word.kind = Word::kPipe;
-    if (++depth_ > kDeepest) return fail(Code::kInvalid, "parentheses are nested too deeply");
-    TemplatePipe inner;
-    TRY(inner.commands, commands());
-    if (!is(Token::kClose)) return fail(Code::kInvalid, "unclosed left paren");
+  Result<> parse_parenthesized(Operand& operand) {
+    operand.kind = Operand::kPipeline;
+    if (++depth_ > kMaxNestingDepth) return fail(Code::kInvalid, "parentheses are nested too deeply");
+    TemplatePipeline inner;
+    TRY(inner.commands, parse_commands());
+    if (!is_at(Token::kRightParen)) return fail(Code::kInvalid, "unclosed left paren");
     if (inner.commands.empty()) return fail(Code::kInvalid, "missing value for parenthesized pipeline");
-    ++at_;
+    ++position_;
     --depth_;
-    word.pipe.push_back(std::move(inner));
+    operand.pipeline.push_back(std::move(inner));
     return {};
   }
 
   const std::vector<Token>& tokens_;
-  size_t at_;
-  const KnowsFunction& knows_;
+  size_t position_;
+  const FunctionLookup& is_function_;
   const std::vector<std::string>& variables_;
   int depth_ = 0;
 };
 
 class Parser {
  public:
-  Parser(std::vector<TemplatePiece> pieces, const KnowsFunction& knows)
-      : pieces_(std::move(pieces)), knows_(knows) {}
+  Parser(std::vector<TemplateSegment> segments, const FunctionLookup& is_function)
+      : segments_(std::move(segments)), is_function_(is_function) {}
 
-  Result<std::vector<Node>> read() {
-    TRY(auto nodes, list());
-    if (at_ < pieces_.size()) return bad("unexpected {{" + pieces_[at_].tokens[0].text + "}}");
-    std::ranges::move(defined_, std::back_inserter(nodes));
+  Result<std::vector<Node>> parse() {
+    TRY(auto nodes, parse_list());
+    if (position_ < segments_.size())
+      return error_at_segment("unexpected {{" + segments_[position_].tokens[0].text + "}}");
+    std::ranges::move(definitions_, std::back_inserter(nodes));
     return nodes;
   }
 
  private:
-  std::unexpected<Error> bad(const std::string& why) const {
-    const size_t line = pieces_.empty() ? 1 : pieces_[std::min(at_, pieces_.size() - 1)].line;
-    return fail(Code::kInvalid, std::to_string(line) + ": " + why);
+  std::unexpected<Error> error_at_segment(const std::string& reason) const {
+    const size_t line = segments_.empty() ? 1 : segments_[std::min(position_, segments_.size() - 1)].line;
+    return fail(Code::kInvalid, std::to_string(line) + ": " + reason);
   }
-  std::string word(size_t number = 0) const {
-    const auto& tokens = pieces_[at_].tokens;
-    return tokens.size() > number && tokens[number].kind == Token::kName ? tokens[number].text : "";
+  std::string keyword(size_t index = 0) const {
+    const auto& tokens = segments_[position_].tokens;
+    return tokens.size() > index && tokens[index].kind == Token::kIdentifier ? tokens[index].text : "";
   }
 
   /// Up to an end or else, or the text's end.
-  Result<std::vector<Node>> list() {
+  Result<std::vector<Node>> parse_list() {
     std::vector<Node> out;
-    for (; at_ < pieces_.size(); ++at_) {
-      const TemplatePiece& piece = pieces_[at_];
+    for (; position_ < segments_.size(); ++position_) {
+      const TemplateSegment& segment = segments_[position_];
       Node node;
-      node.line = piece.line;
-      if (!piece.is_action) {
-        node.text = piece.text;
+      node.line = segment.line;
+      if (!segment.is_action) {
+        node.text = segment.text;
         out.push_back(std::move(node));
         continue;
       }
-      if (piece.tokens.empty()) return bad("missing value for command");
-      const std::string first = word();
-      if (first == "end" || first == "else") return out;
-      TRYV(action(first, node));
+      if (segment.tokens.empty()) return error_at_segment("missing value for command");
+      const std::string action_name = keyword();
+      if (action_name == "end" || action_name == "else") return out;
+      TRYV(parse_action(action_name, node));
       out.push_back(std::move(node));
     }
     return out;
   }
 
-  Result<> action(const std::string& first, Node& node) {
-    if (first == "if" || first == "with" || first == "range") return block(first, 1, node);
-    if (first == "break" || first == "continue") {
-      if (loops_ == 0) return bad("{{" + first + "}} outside {{range}}");
-      if (pieces_[at_].tokens.size() > 1) return bad("unexpected argument in {{" + first + "}}");
-      node.kind = first == "break" ? Node::kBreak : Node::kContinue;
+  Result<> parse_action(const std::string& action_name, Node& node) {
+    if (action_name == "if" || action_name == "with" || action_name == "range")
+      return parse_block(action_name, 1, node);
+    if (action_name == "break" || action_name == "continue") {
+      if (loop_depth_ == 0) return error_at_segment("{{" + action_name + "}} outside {{range}}");
+      if (segments_[position_].tokens.size() > 1)
+        return error_at_segment("unexpected argument in {{" + action_name + "}}");
+      node.kind = action_name == "break" ? Node::kBreak : Node::kContinue;
       return {};
     }
-    if (first == "define" || first == "template" || first == "block") return named(first, node);
+    if (action_name == "define" || action_name == "template" || action_name == "block")
+      return parse_named_action(action_name, node);
     node.kind = Node::kPrint;
-    return pipe(0, node);
+    return parse_pipeline(0, node);
   }
 
   /// {{define "x"}}, {{template "x" .}}, and {{block "x" .}}, which is both.
-  Result<> named(const std::string& first, Node& node) {
-    const auto& tokens = pieces_[at_].tokens;
+  Result<> parse_named_action(const std::string& action_name, Node& node) {
+    const auto& tokens = segments_[position_].tokens;
     const bool has_name =
         tokens.size() > 1 && tokens[1].kind == Token::kLiteral && tokens[1].literal.is_string();
-    if (!has_name) return bad("missing name in {{" + first + "}}");
+    if (!has_name) return error_at_segment("missing name in {{" + action_name + "}}");
     const std::string name = str(tokens[1].literal);
-    if (first == "define" && depth_ > 0) return bad("unexpected {{define}}");
-    if (first == "define" && tokens.size() > 2) return bad("unexpected argument in {{define}}");
-    if (first != "define") {
+    if (action_name == "define" && depth_ > 0) return error_at_segment("unexpected {{define}}");
+    if (action_name == "define" && tokens.size() > 2)
+      return error_at_segment("unexpected argument in {{define}}");
+    if (action_name != "define") {
       node.kind = Node::kCall;
       node.text = name;
       node.column = tokens[1].column;
-      if (tokens.size() > 2 || first == "block") TRYV(pipe(2, node));
+      if (tokens.size() > 2 || action_name == "block") TRYV(parse_pipeline(2, node));
     }
-    return first == "template" ? Result<>{} : definition(name);
+    return action_name == "template" ? Result<>{} : parse_definition(name);
   }
 
   // It knows none of the variables around it.
-  Result<> definition(const std::string& name) {
-    if (++depth_ > kDeepest) return bad("blocks are nested too deeply");
+  Result<> parse_definition(const std::string& name) {
+    if (++depth_ > kMaxNestingDepth) return error_at_segment("blocks are nested too deeply");
     const auto variables = std::exchange(variables_, {"$"});
-    const int loops = std::exchange(loops_, 0);
-    ++at_;
-    TRY(auto body, list());
-    if (at_ >= pieces_.size()) return bad("unexpected EOF");
-    if (word() != "end" || pieces_[at_].tokens.size() > 1)
-      return bad("expected end; found {{" + word() + "}}");
+    const int loop_depth = std::exchange(loop_depth_, 0);
+    ++position_;
+    TRY(auto body, parse_list());
+    if (position_ >= segments_.size()) return error_at_segment("unexpected EOF");
+    if (keyword() != "end" || segments_[position_].tokens.size() > 1)
+      return error_at_segment("expected end; found {{" + keyword() + "}}");
     variables_ = variables;
-    loops_ = loops;
+    loop_depth_ = loop_depth;
     --depth_;
-    Node& out = defined_.emplace_back();
+    Node& out = definitions_.emplace_back();
     out.kind = Node::kDefine;
     out.text = name;
     out.body = std::move(body);
     return {};
   }
 
-  Result<> pipe(size_t skip, Node& node) {
-    PipeParser parser(pieces_[at_].tokens, skip, knows_, variables_);
-    auto read = parser.read(node.kind == Node::kRange);
-    if (!read) return bad(read.error().message);
-    node.pipe = std::move(*read);
-    for (const auto& name : node.pipe.variables) {
-      if (node.pipe.declares)
+  Result<> parse_pipeline(size_t skip, Node& node) {
+    PipelineParser parser(segments_[position_].tokens, skip, is_function_, variables_);
+    auto parsed = parser.parse(node.kind == Node::kRange);
+    if (!parsed) return error_at_segment(parsed.error().message);
+    node.pipeline = std::move(*parsed);
+    for (const auto& name : node.pipeline.variables) {
+      if (node.pipeline.is_declaration)
         variables_.push_back(name);
       else if (std::ranges::find(variables_, name) == variables_.end())
-        return bad("undefined variable \"" + name + "\"");
+        return error_at_segment("undefined variable \"" + name + "\"");
     }
     return {};
   }
 
   /// From if, with or range to its end. `skip`: words of the action before the pipeline.
-  Result<> block(const std::string& first, size_t skip, Node& node) {
-    node.kind = first == "if" ? Node::kIf : first == "with" ? Node::kWith : Node::kRange;
-    if (++depth_ > kDeepest) return bad("blocks are nested too deeply");
-    const size_t known = variables_.size();
-    TRYV(pipe(skip, node));
-    loops_ += node.kind == Node::kRange;
-    ++at_;
-    TRY(node.body, list());
-    loops_ -= node.kind == Node::kRange;
-    TRYV(rest(first, node));
-    variables_.resize(known);
+  Result<> parse_block(const std::string& action_name, size_t skip, Node& node) {
+    node.kind = action_name == "if" ? Node::kIf : action_name == "with" ? Node::kWith : Node::kRange;
+    if (++depth_ > kMaxNestingDepth) return error_at_segment("blocks are nested too deeply");
+    const size_t variable_count = variables_.size();
+    TRYV(parse_pipeline(skip, node));
+    loop_depth_ += node.kind == Node::kRange;
+    ++position_;
+    TRY(node.body, parse_list());
+    loop_depth_ -= node.kind == Node::kRange;
+    TRYV(parse_block_end(action_name, node));
+    variables_.resize(variable_count);
     --depth_;
     return {};
   }
 
-  Result<> rest(const std::string& first, Node& node) {
-    if (at_ >= pieces_.size()) return bad("unexpected EOF");
-    if (word() == "else") {
-      const std::string again = word(1);
-      if (!again.empty() && again == first && first != "range") {  // {{else if}} ends with the whole
+  Result<> parse_block_end(const std::string& action_name, Node& node) {
+    if (position_ >= segments_.size()) return error_at_segment("unexpected EOF");
+    if (keyword() == "else") {
+      const std::string chained = keyword(1);
+      if (!chained.empty() && chained == action_name &&
+          action_name != "range") {  // {{else if}} ends with the whole
         Node inner;
-        inner.line = pieces_[at_].line;
-        TRYV(block(first, 2, inner));
-        node.otherwise.push_back(std::move(inner));
+        inner.line = segments_[position_].line;
+        TRYV(parse_block(action_name, 2, inner));
+        node.else_body.push_back(std::move(inner));
         return {};
       }
-      if (pieces_[at_].tokens.size() > 1) return bad("unexpected argument in {{else}}");
-      ++at_;
-      TRY(node.otherwise, list());
-      if (at_ >= pieces_.size()) return bad("unexpected EOF");
+      if (segments_[position_].tokens.size() > 1) return error_at_segment("unexpected argument in {{else}}");
+      ++position_;
+      TRY(node.else_body, parse_list());
+      if (position_ >= segments_.size()) return error_at_segment("unexpected EOF");
     }
-    if (word() != "end" || pieces_[at_].tokens.size() > 1)
-      return bad("expected end; found {{" + word() + "}}");
+    if (keyword() != "end" || segments_[position_].tokens.size() > 1)
+      return error_at_segment("expected end; found {{" + keyword() + "}}");
     return {};
   }
 
-  std::vector<TemplatePiece> pieces_;
-  const KnowsFunction& knows_;
-  size_t at_ = 0;
+  std::vector<TemplateSegment> segments_;
+  const FunctionLookup& is_function_;
+  size_t position_ = 0;
   std::vector<std::string> variables_ = {"$"};
-  std::vector<Node> defined_;
-  int depth_ = 0, loops_ = 0;
+  std::vector<Node> definitions_;
+  int depth_ = 0, loop_depth_ = 0;
 };
 
 }  // namespace
 
-Result<std::vector<TemplateNode>> parse_template(std::string_view text, const KnowsFunction& knows) {
-  TRY(auto pieces, cut_template(text));
-  return Parser(std::move(pieces), knows).read();
+Result<std::vector<TemplateNode>> parse_template(std::string_view text, const FunctionLookup& is_function) {
+  TRY(auto segments, tokenize_template(text));
+  return Parser(std::move(segments), is_function).parse();
 }
 
 }  // namespace panal

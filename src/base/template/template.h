@@ -17,14 +17,14 @@ using TemplateFunctions = std::map<std::string, TemplateFunction, std::less<>>;
 struct TemplateNode;
 
 /// What a template finds where its data has nothing.
-struct TemplateRules {
-  enum Missing {
-    kNoField,   // an error: Go's, of a type without that field
-    kNoEntry,   // an error: Go's, of a map without that key, when maps must have all
-    kByRecord,  // an error in a record (kTemplateRecord), nothing in any other object
+struct TemplateOptions {
+  enum MissingField {
+    kFieldError,      // an error: Go's, of a type without that field
+    kKeyError,        // an error: Go's, of a map without that key, when maps must have all
+    kErrorInRecords,  // an error in a record (kTemplateRecord), nothing in any other object
   };
-  Missing missing = kNoField;
-  std::string type;  // of the data, as errors name it
+  MissingField missing = kFieldError;
+  std::string type_name;  // of the data, as errors name it
 };
 
 /// The first member of an object that stands for one of Go's structs: it prints as its values, without names.
@@ -35,7 +35,7 @@ class Template {
   /// Errors have Go's form: "template: NAME:LINE: what".
   static Result<Template> parse(std::string name, std::string_view text, TemplateFunctions functions = {});
   /// A field that `data` does not have is an error, an index that it does not have is nothing.
-  Result<std::string> run(const Json& data, const TemplateRules& rules = {}) const;
+  Result<std::string> run(const Json& data, const TemplateOptions& options = {}) const;
 
  private:
   std::string name_;

@@ -20,9 +20,9 @@ static std::string run(const std::string& text) {
                                             out += (i > 1 ? str(a[0]) : "") + str(a[i]);
                                           return Json(std::string_view(out));
                                         }}};
-  const auto made = Template::parse("t", text, functions);
-  if (!made) return made.error().message;
-  const auto out = made->run(data());
+  const auto parsed = Template::parse("t", text, functions);
+  if (!parsed) return parsed.error().message;
+  const auto out = parsed->run(data());
   return out ? *out : out.error().message;
 }
 
@@ -66,7 +66,7 @@ TEST_CASE("templates give what Go's would") {
        "\xc3\xa9"
        "AA\n97 -5 16 1000"},
   };
-  for (const auto& [text, wanted] : cases) CHECK_MESSAGE(run(text) == wanted, std::string(text));
+  for (const auto& [text, expected] : cases) CHECK_MESSAGE(run(text) == expected, std::string(text));
 }
 
 TEST_CASE("a broken template says where and why") {
@@ -98,14 +98,14 @@ TEST_CASE("a broken template says where and why") {
       {"{{.Name 1}}",
        "template: t:1:2: executing \"t\" at <.Name>: can't give argument to non-function .Name"},
   };
-  for (const auto& [text, wanted] : cases) CHECK_MESSAGE(run(text) == wanted, std::string(text));
+  for (const auto& [text, expected] : cases) CHECK_MESSAGE(run(text) == expected, std::string(text));
 }
 
 TEST_CASE("what data lacks is told as Go does for its kind") {
   JsonObject state{{kTemplateRecord, true}, {"Status", "up"}, {"Code", 0}, {"Health", nullptr}};
   const Json record =
       JsonObject{{kTemplateRecord, true}, {"State", state}, {"Labels", JsonObject{{"a", "b"}}}};
-  const auto shown = [&](const char* text, TemplateRules::Missing missing) {
+  const auto render = [&](const char* text, TemplateOptions::MissingField missing) {
     const TemplateFunctions functions = {
         {".Label", [](const std::vector<Json>& a) -> Result<Json> {
            const Json* found = a[0].as_object().at("Labels").as_object().if_contains(str(a[1]));
@@ -114,13 +114,13 @@ TEST_CASE("what data lacks is told as Go does for its kind") {
     const auto out = Template::parse("", text, functions).value().run(record, {missing, "*box"});
     return out ? *out : out.error().message;
   };
-  using enum TemplateRules::Missing;
-  CHECK(shown("{{.State}} {{.Labels}} {{.State.Health}} {{.Labels.x}}", kByRecord) ==
+  using enum TemplateOptions::MissingField;
+  CHECK(render("{{.State}} {{.Labels}} {{.State.Health}} {{.Labels.x}}", kErrorInRecords) ==
         "{up 0 <nil>} map[a:b] <nil> <no value>");
-  CHECK(shown("{{.Nope}}", kByRecord).ends_with("at <.Nope>: can't evaluate field Nope in type *box"));
-  CHECK(shown("{{.Labels.x}}", kNoEntry) ==
+  CHECK(render("{{.Nope}}", kErrorInRecords).ends_with("at <.Nope>: can't evaluate field Nope in type *box"));
+  CHECK(render("{{.Labels.x}}", kKeyError) ==
         "template: :1:9: executing \"\" at <.Labels.x>: map has no entry for key \"x\"");
-  CHECK(shown("{{.Label \"a\"}}{{.Label \"c\"}}{{\"a\" | .Label}}", kNoField) == "bb");
+  CHECK(render("{{.Label \"a\"}}{{.Label \"c\"}}{{\"a\" | .Label}}", kFieldError) == "bb");
 }
 
 TEST_CASE("a template cannot hold up the daemon") {

@@ -8,138 +8,144 @@
 namespace panal {
 
 // "linux/arm64/v8" as the name of a folder
-static std::string folder_of(const ImagePlatform& platform) {
+static std::string platform_dir_name(const ImagePlatform& platform) {
   std::string out = platform.text();
   std::ranges::replace(out, '/', '_');
   return out;
 }
 
-Task<Result<>> KitSolve::hand_out(const KitOutput& output, size_t number, kit::SolveResponse& out) {
+Task<Result<>> BuildKitSolve::export_output(const BuildOutput& output, size_t exporter_index,
+                                            kit::SolveResponse& out) {
   switch (output.kind) {
-    case KitOutput::Kind::kFolder:
-    case KitOutput::Kind::kTar:
-      co_return co_await send_files(output, number);
-    case KitOutput::Kind::kArchive:
-      co_return co_await send_archive_of(output, number);
-    case KitOutput::Kind::kLayout:
-      co_return co_await write_layout(output, out);
-    case KitOutput::Kind::kImage:
+    case BuildOutput::Kind::kDirectory:
+    case BuildOutput::Kind::kTar:
+      co_return co_await export_files(output, exporter_index);
+    case BuildOutput::Kind::kArchive:
+      co_return co_await export_archive(output, exporter_index);
+    case BuildOutput::Kind::kLayout:
+      co_return co_await export_layout(output, out);
+    case BuildOutput::Kind::kImage:
       break;
   }
-  CO_TRYV(co_await name_image(output, out));
+  CO_TRYV(co_await report_image_export(output, out));
   if (output.push) CO_TRYV(co_await push_names(output, out));
   co_return Result<>{};
 }
 
-Task<Result<>> KitSolve::name_image(const KitOutput& output, kit::SolveResponse& out) {
-  const std::string vertex = progress.open("exporting to image");
-  progress.status(vertex, "exporting layers", 0, 0, true);
-  for (const auto& target : targets_) progress.status(vertex, "writing image " + target.image_id, 0, 0, true);
+Task<Result<>> BuildKitSolve::report_image_export(const BuildOutput& output, kit::SolveResponse& out) {
+  const std::string vertex = progress.start_vertex("exporting to image");
+  progress.report_status(vertex, "exporting layers", 0, 0, true);
+  for (const auto& target : targets_)
+    progress.report_status(vertex, "writing image " + target.image_id, 0, 0, true);
   std::vector<std::string> names;
   for (const auto& name : output.names) {
     CO_TRY(const ImageRef ref, parse_reference(name));
     names.push_back(ref.full());
-    progress.status(vertex, "naming to " + names.back(), 0, 0, true);
+    progress.report_status(vertex, "naming to " + names.back(), 0, 0, true);
   }
-  progress.done(vertex);
-  auto& told = *out.mutable_exported();
-  if (!several_) told["containerimage.digest"] = told["containerimage.config.digest"] = targets_[0].image_id;
-  if (!names.empty()) told["image.name"] = join(names, ",");
+  progress.finish_vertex(vertex);
+  auto& response = *out.mutable_exported();
+  if (!multi_platform_)
+    response["containerimage.digest"] = response["containerimage.config.digest"] = targets_[0].image_id;
+  if (!names.empty()) response["image.name"] = join(names, ",");
   co_return Result<>{};
 }
 
 // Of several platforms each image goes by its digest, and the name gets their index.
-Task<Result<std::string>> KitSolve::push_as(const KitOutput& output, const ImageRef& ref,
-                                            const std::string& vertex) {
-  const RegistryAuth auth = (co_await credentials(ref.domain)).value_or(RegistryAuth{});
-  const auto report = [&](const ProgressLine& line) { progress.layer(vertex, "pushing layer", line); };
-  if (!several_)
-    co_return co_await p_.push.push_image(targets_[0].image_id, ref, auth, session_->gone(), report);
-  std::vector<ImagePush::PlatformImage> images;
+Task<Result<std::string>> BuildKitSolve::push_as(const BuildOutput& output, const ImageRef& ref,
+                                                 const std::string& vertex) {
+  const RegistryAuth auth = (co_await get_credentials(ref.domain)).value_or(RegistryAuth{});
+  const auto report = [&](const ProgressLine& line) { progress.report_layer(vertex, "pushing layer", line); };
+  if (!multi_platform_)
+    co_return co_await deps_.push.push_image(targets_[0].image_id, ref, auth, session_->closed(), report);
+  std::vector<ImagePusher::PlatformImage> images;
   for (const auto& target : targets_) images.push_back({target.image_id, target.platform});
-  co_return co_await p_.push.push_index(std::move(images), ref, auth, session_->gone(), report,
-                                        output.index_annotations);
+  co_return co_await deps_.push.push_index(std::move(images), ref, auth, session_->closed(), report,
+                                           output.index_annotations);
 }
 
-Task<Result<>> KitSolve::push_names(const KitOutput& output, kit::SolveResponse& out) {
+Task<Result<>> BuildKitSolve::push_names(const BuildOutput& output, kit::SolveResponse& out) {
   for (const auto& name : output.names) {
-    CO_TRY(ImageRef ref, parse_tagged(name));
+    CO_TRY(ImageRef ref, parse_tagged_reference(name));
     if (output.by_digest) ref.tag.clear();
-    const std::string vertex = progress.open("pushing " + ref.full());
+    const std::string vertex = progress.start_vertex("pushing " + ref.full());
     const auto manifest = co_await push_as(output, ref, vertex);
-    progress.done(vertex, manifest ? "" : manifest.error().message);
+    progress.finish_vertex(vertex, manifest ? "" : manifest.error().message);
     if (!manifest) co_return std::unexpected(manifest.error());
-    (*out.mutable_exported())["containerimage.digest"] = p_.layers.sha256(*manifest);
+    (*out.mutable_exported())["containerimage.digest"] = deps_.layers.sha256(*manifest);
   }
   co_return Result<>{};
 }
 
-Task<Result<>> KitSolve::send_files(const KitOutput& output, size_t number) {
-  const bool tar = output.kind == KitOutput::Kind::kTar;
+Task<Result<>> BuildKitSolve::export_files(const BuildOutput& output, size_t exporter_index) {
+  const bool as_tar = output.kind == BuildOutput::Kind::kTar;
   const std::string vertex =
-      progress.open(tar ? "exporting to client tarball" : "exporting to client directory");
-  const std::string status = tar ? "sending tarball" : "copying files";
+      progress.start_vertex(as_tar ? "exporting to client tarball" : "exporting to client directory");
+  const std::string status = as_tar ? "sending tarball" : "copying files";
   int64_t bytes = 0;
-  const auto sent = [&](int64_t total) { progress.status(vertex, status, bytes = total, 0, false); };
+  const auto on_progress = [&](int64_t total) {
+    progress.report_status(vertex, status, bytes = total, 0, false);
+  };
   const auto work = [&]() -> Task<Result<>> {
     std::map<std::string, std::string> roots;
     for (const auto& target : targets_) {
-      CO_TRY(const std::string root, co_await target.build->result_root(target.image_id));
-      roots[output.platform_split.value_or(several_ || parse_bool(option("multi-platform")) == true)
-                ? folder_of(target.platform)
+      CO_TRY(const std::string root, co_await target.build->mount_result(target.image_id));
+      roots[output.platform_split.value_or(multi_platform_ || parse_bool(option("multi-platform")) == true)
+                ? platform_dir_name(target.platform)
                 : ""] = root;
     }
-    if (!tar) co_return co_await send_folders(p_.loop, *session_, number, roots, sent);
-    CO_TRY(const Tree tree, co_await targets_[0].build->tree_of(roots));
-    const auto pack = [&](Sink sink) { return p_.files.export_root(tree, std::move(sink)); };
-    co_return co_await send_archive(*session_, number, pack, sent);
+    if (!as_tar)
+      co_return co_await send_directories(deps_.loop, *session_, exporter_index, roots, on_progress);
+    CO_TRY(const RootfsView tree, co_await targets_[0].build->combine_roots(roots));
+    const auto write_archive = [&](Sink sink) { return deps_.files.export_rootfs(tree, std::move(sink)); };
+    co_return co_await send_archive(*session_, exporter_index, write_archive, on_progress);
   };
-  auto done = co_await work();
-  progress.status(vertex, status, bytes, 0, true);
-  progress.done(vertex, done ? "" : done.error().message);
-  co_return done;
+  auto result = co_await work();
+  progress.report_status(vertex, status, bytes, 0, true);
+  progress.finish_vertex(vertex, result ? "" : result.error().message);
+  co_return result;
 }
 
-Task<Result<>> KitSolve::send_archive_of(const KitOutput& output, size_t number) {
-  const std::string vertex = progress.open("exporting to image archive");
-  Images::Saved image;
+Task<Result<>> BuildKitSolve::export_archive(const BuildOutput& output, size_t exporter_index) {
+  const std::string vertex = progress.start_vertex("exporting to image archive");
+  Images::ArchiveEntry image;
   image.index_annotations = output.index_annotations;
   for (const auto& target : targets_) image.ids.push_back(target.image_id);
   for (const auto& name : output.names) {
-    CO_TRY(const ImageRef ref, parse_tagged(name));
+    CO_TRY(const ImageRef ref, parse_tagged_reference(name));
     image.tags.insert(ref.familiar());
   }
   int64_t bytes = 0;
-  const auto sent = [&](int64_t total) {
-    progress.status(vertex, "sending tarball", bytes = total, 0, false);
+  const auto on_progress = [&](int64_t total) {
+    progress.report_status(vertex, "sending tarball", bytes = total, 0, false);
   };
-  const auto pack = [&](Sink sink) { return p_.images.pack({image}, std::move(sink)); };
-  auto done = co_await send_archive(*session_, number, pack, sent);
-  progress.status(vertex, "sending tarball", bytes, 0, true);
-  progress.done(vertex, done ? "" : done.error().message);
-  co_return done;
+  const auto write_archive = [&](Sink sink) { return deps_.images.write_archive({image}, std::move(sink)); };
+  auto result = co_await send_archive(*session_, exporter_index, write_archive, on_progress);
+  progress.report_status(vertex, "sending tarball", bytes, 0, true);
+  progress.finish_vertex(vertex, result ? "" : result.error().message);
+  co_return result;
 }
 
 // The client adds the descriptor to the directory's index.json, under the image's names.
-Task<Result<>> KitSolve::write_layout(const KitOutput& output, kit::SolveResponse& out) {
-  const std::string vertex = progress.open("exporting to oci image format");
-  ClientLayout layout(p_.loop, p_.images, p_.layers, KitContent(session_, "export"));
+Task<Result<>> BuildKitSolve::export_layout(const BuildOutput& output, kit::SolveResponse& out) {
+  const std::string vertex = progress.start_vertex("exporting to oci image format");
+  ClientOciLayout layout(deps_.loop, deps_.images, deps_.layers, ClientContentStore(session_, "export"));
   std::vector<std::string> ids;
   for (const auto& target : targets_) ids.push_back(target.image_id);
-  const auto written = several_ ? co_await layout.write_index(ids, output.index_annotations)
-                                : co_await layout.write_image(ids[0]);
-  progress.done(vertex, written ? "" : written.error().message);
+  const auto written = multi_platform_ ? co_await layout.write_index(ids, output.index_annotations)
+                                       : co_await layout.write_image(ids[0]);
+  progress.finish_vertex(vertex, written ? "" : written.error().message);
   CO_TRYV(written);
 
   std::vector<std::string> names;
   for (const auto& name : output.names) {
-    CO_TRY(const ImageRef ref, parse_tagged(name));
+    CO_TRY(const ImageRef ref, parse_tagged_reference(name));
     names.push_back(ref.full());
   }
   auto& response = *out.mutable_exported();
   response["containerimage.digest"] = written->digest;
-  response["containerimage.descriptor"] = base64(descriptor_json(*written));
-  if (!several_) response["containerimage.config.digest"] = ids[0];
+  response["containerimage.descriptor"] = base64_encode(descriptor_json(*written));
+  if (!multi_platform_) response["containerimage.config.digest"] = ids[0];
   if (!names.empty()) response["image.name"] = join(names, ",");
   co_return Result<>{};
 }

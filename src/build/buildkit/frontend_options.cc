@@ -8,26 +8,27 @@ namespace panal {
 
 namespace {
 
-Result<int64_t> number(const std::string& name, const std::string& text) {
-  const auto n = parse_int(text);
-  if (!n) return fail(Code::kInvalid, "invalid value for " + name + ": " + text.substr(0, 64));
-  return *n;
+Result<int64_t> parse_int_option(const std::string& name, const std::string& text) {
+  const auto value = parse_int(text);
+  if (!value) return fail(Code::kInvalid, "invalid value for " + name + ": " + text.substr(0, 64));
+  return *value;
 }
 
 // "nofile=1024:2048,nproc=100"
-Result<std::vector<Ulimit>> ulimits(const std::string& text) {
+Result<std::vector<Ulimit>> parse_ulimits(const std::string& text) {
   std::vector<Ulimit> out;
-  for (const auto& word : split(text, ',')) {
-    if (word.empty()) continue;
-    const size_t equals = word.find('='), colon = word.find(':');
-    if (equals == std::string::npos) return fail(Code::kInvalid, "invalid ulimit: " + word.substr(0, 64));
+  for (const auto& item : split(text, ',')) {
+    if (item.empty()) continue;
+    const size_t equals = item.find('='), colon = item.find(':');
+    if (equals == std::string::npos) return fail(Code::kInvalid, "invalid ulimit: " + item.substr(0, 64));
     Ulimit limit;
-    limit.name = word.substr(0, equals);
+    limit.name = item.substr(0, equals);
     TRY(limit.soft,
-        number("ulimit", word.substr(equals + 1, colon == std::string::npos ? colon : colon - equals - 1)));
+        parse_int_option("ulimit",
+                         item.substr(equals + 1, colon == std::string::npos ? colon : colon - equals - 1)));
     limit.hard = limit.soft;
     if (colon != std::string::npos) {
-      TRY(limit.hard, number("ulimit", word.substr(colon + 1)));
+      TRY(limit.hard, parse_int_option("ulimit", item.substr(colon + 1)));
     }
     out.push_back(std::move(limit));
   }
@@ -35,34 +36,34 @@ Result<std::vector<Ulimit>> ulimits(const std::string& text) {
 }
 
 // "name=address,other=address"
-Result<std::vector<std::string>> hosts(const std::string& text) {
+Result<std::vector<std::string>> parse_extra_hosts(const std::string& text) {
   std::vector<std::string> out;
-  for (const auto& word : split(text, ',')) {
-    if (word.empty()) continue;
-    const size_t equals = word.find('=');
-    if (equals == std::string::npos) return fail(Code::kInvalid, "invalid host: " + word.substr(0, 256));
-    out.push_back(word.substr(0, equals) + ":" + word.substr(equals + 1));
+  for (const auto& item : split(text, ',')) {
+    if (item.empty()) continue;
+    const size_t equals = item.find('=');
+    if (equals == std::string::npos) return fail(Code::kInvalid, "invalid host: " + item.substr(0, 256));
+    out.push_back(item.substr(0, equals) + ":" + item.substr(equals + 1));
   }
   return out;
 }
 
 /// Takes a limit of the RUN containers; false: the option is something else.
-Result<bool> take_limit(HostConfig& host, const std::string& name, const std::string& value) {
+Result<bool> apply_limit_option(HostConfig& host, const std::string& name, const std::string& value) {
   static const std::map<std::string, int64_t HostConfig::*> kNumbers = {
       {"shm-size", &HostConfig::shm_size},    {"memory", &HostConfig::memory},
       {"memswap", &HostConfig::memory_swap},  {"cpushares", &HostConfig::cpu_shares},
       {"cpuperiod", &HostConfig::cpu_period}, {"cpuquota", &HostConfig::cpu_quota}};
-  static const std::map<std::string, std::string HostConfig::*> kTexts = {
+  static const std::map<std::string, std::string HostConfig::*> kStrings = {
       {"cgroup-parent", &HostConfig::cgroup_parent},
       {"cpusetcpus", &HostConfig::cpuset_cpus},
       {"cpusetmems", &HostConfig::cpuset_mems}};
   if (const auto it = kNumbers.find(name); it != kNumbers.end()) {
-    TRY(host.*it->second, number(name, value.empty() ? "0" : value));
+    TRY(host.*it->second, parse_int_option(name, value.empty() ? "0" : value));
     return true;
   }
-  const auto it = kTexts.find(name);
-  if (it != kTexts.end()) host.*it->second = value;
-  return it != kTexts.end();
+  const auto it = kStrings.find(name);
+  if (it != kStrings.end()) host.*it->second = value;
+  return it != kStrings.end();
 }
 
 // These options locate an input and are read where it is needed, or they describe the client.
@@ -78,17 +79,17 @@ bool is_read_elsewhere(const std::string& name) {
 
 // An attestation that is switched off, or that is wanted only where it costs nothing, needs no work.
 Result<> check_attestation(const std::string& name, const std::string& value) {
-  for (const auto& word : split(value, ','))
-    if (word == "disabled=true" || word == "inline-only=true") return {};
+  for (const auto& item : split(value, ','))
+    if (item == "disabled=true" || item == "inline-only=true") return {};
   return fail(Code::kUnsupported, "the attestation " + name.substr(0, 64) + " is not supported");
 }
 
 /// Takes one option; false: it is not known.
-Result<bool> take(BuildRequest& out, const std::string& name, const std::string& value) {
-  const auto is = [&](std::string_view prefix) { return name.starts_with(prefix); };
-  if (is("build-arg:")) {
+Result<bool> apply_frontend_option(BuildRequest& out, const std::string& name, const std::string& value) {
+  const auto has_prefix = [&](std::string_view prefix) { return name.starts_with(prefix); };
+  if (has_prefix("build-arg:")) {
     out.args[name.substr(10)] = value;
-  } else if (is("label:")) {
+  } else if (has_prefix("label:")) {
     out.labels[name.substr(6)] = value;
   } else if (name == "filename") {
     if (!value.empty()) out.dockerfile = value;
@@ -103,29 +104,29 @@ Result<bool> take(BuildRequest& out, const std::string& name, const std::string&
   } else if (name == "force-network-mode") {
     out.network = value == "sandbox" || value.empty() ? "default" : value;
   } else if (name == "add-hosts") {
-    TRY(out.host.extra_hosts, hosts(value));
+    TRY(out.host.extra_hosts, parse_extra_hosts(value));
   } else if (name == "ulimit") {
-    TRY(out.host.ulimits, ulimits(value));
+    TRY(out.host.ulimits, parse_ulimits(value));
   } else if (name == "hostname") {
     if (!value.empty()) out.args.try_emplace("BUILDKIT_SANDBOX_HOSTNAME", value);
-  } else if (is("attest:")) {
+  } else if (has_prefix("attest:")) {
     TRYV(check_attestation(name.substr(7), value));
   } else if (name == "contextsubdir") {
     if (!value.empty()) return fail(Code::kUnsupported, "the build option contextsubdir is not supported");
   } else if (!is_read_elsewhere(name)) {
-    return take_limit(out.host, name, value);
+    return apply_limit_option(out.host, name, value);
   }
   return true;
 }
 
 }  // namespace
 
-static constexpr size_t kMostPlatforms = 32;  // there are not as many that anybody builds for
+static constexpr size_t kMaxPlatforms = 32;  // there are not as many that anybody builds for
 
-Result<KitRequests> kit_build_requests(const KitOptions& options, BuildRequest base) {
-  KitRequests out;
+Result<FrontendBuilds> parse_frontend_options(const FrontendOptions& options, BuildRequest base) {
+  FrontendBuilds out;
   for (const auto& [name, value] : options) {
-    TRY(const bool known, take(base, name, value));
+    TRY(const bool known, apply_frontend_option(base, name, value));
     if (!known) out.ignored.push_back(name.substr(0, 128));
   }
   std::set<std::string> names;
@@ -134,7 +135,7 @@ Result<KitRequests> kit_build_requests(const KitOptions& options, BuildRequest b
     if (name.empty()) continue;
     TRY(const ImagePlatform platform, parse_platform(name));
     if (!names.insert(platform.text()).second) continue;
-    if (names.size() > kMostPlatforms)
+    if (names.size() > kMaxPlatforms)
       return fail(Code::kInvalid, "too many platforms in one build: split it into several builds");
     out.builds.push_back(base);
     out.builds.back().platform = platform;
@@ -143,9 +144,9 @@ Result<KitRequests> kit_build_requests(const KitOptions& options, BuildRequest b
   return out;
 }
 
-KitOptions with_git_inputs_as_addresses(KitOptions options) {
+FrontendOptions with_git_inputs_as_addresses(FrontendOptions options) {
   constexpr std::string_view kPrefix = "input:";
-  for (const auto& [name, address] : KitOptions(options))
+  for (const auto& [name, address] : FrontendOptions(options))
     if (name == "input:context" || name.starts_with("input:context:"))
       options[name.substr(kPrefix.size())] = address;
   return options;
@@ -153,7 +154,7 @@ KitOptions with_git_inputs_as_addresses(KitOptions options) {
 
 // BUILDKIT_SYNTAX names the frontend as an image, like `# syntax=`. The builder implements the language
 // itself, so any release or mirror of that image will do.
-Result<> check_frontend(const std::string& frontend, const KitOptions& options) {
+Result<> check_frontend(const std::string& frontend, const FrontendOptions& options) {
   if (frontend.empty() || frontend == "dockerfile.v0") return {};
   const auto source = options.find("source");
   const std::string name = frontend == "gateway.v0" && source != options.end() ? source->second : frontend;

@@ -4,18 +4,18 @@
 
 namespace panal {
 
-using KitOptions = std::map<std::string, std::string>;
+using FrontendOptions = std::map<std::string, std::string>;
 
-struct KitRequests {
+struct FrontendBuilds {
   std::vector<BuildRequest> builds;  // one for each platform, at least one
   std::vector<std::string> ignored;  // names of unknown options, which BuildKit ignores too
 };
 
 /// Applies the options to `base`. A known option that this builder cannot honor is rejected by name.
-Result<KitRequests> kit_build_requests(const KitOptions& options, BuildRequest base = {});
+Result<FrontendBuilds> parse_frontend_options(const FrontendOptions& options, BuildRequest base = {});
 /// Replaces Git sources that buildx sends as LLB inputs with their addresses, which it sends too.
-KitOptions with_git_inputs_as_addresses(KitOptions options);
+FrontendOptions with_git_inputs_as_addresses(FrontendOptions options);
 /// Rejects every frontend but the Dockerfile's.
-Result<> check_frontend(const std::string& frontend, const KitOptions& options);
+Result<> check_frontend(const std::string& frontend, const FrontendOptions& options);
 
 }  // namespace panal

@@ -9,20 +9,22 @@
 
 namespace panal {
 
-static constexpr size_t kMostBuilds = 50;        // as many as the client lists
-static constexpr int64_t kOldest = 48 * 3600;    // seconds
-static constexpr size_t kMostRecord = 16 << 20;  // bytes: build arguments are as long as a command line
-static constexpr size_t kMostTold = 64 << 20;
+static constexpr size_t kMaxHistoryRecords = 50;      // as many as the client lists
+static constexpr int64_t kMaxAgeSeconds = 48 * 3600;  // seconds
+static constexpr size_t kMaxRecordBytes = 16 << 20;   // bytes: build arguments are as long as a command line
+static constexpr size_t kMaxProgressBytes = 64 << 20;
 
 // References are the client's words: no name of a file.
-std::string KitHistory::path(const std::string& ref) const { return dir_ + "/" + hex(ref.substr(0, 64)); }
+std::string BuildHistory::record_path(const std::string& ref) const {
+  return dir_ + "/" + hex(ref.substr(0, 64));
+}
 
-const std::map<std::string, kit::BuildRecord>& KitHistory::all() {
+const std::map<std::string, kit::BuildRecord>& BuildHistory::records() {
   if (std::exchange(loaded_, true)) return records_;
   for (const auto& name : list_dir(dir_)) {
     if (name.contains('.')) continue;
     kit::BuildRecord record;
-    const auto text = read_file(dir_ + "/" + name, kMostRecord);
+    const auto text = read_file(dir_ + "/" + name, kMaxRecordBytes);
     if (!text || !record.ParseFromString(*text)) continue;
     const std::string ref = record.ref();
     records_.emplace(ref, std::move(record));
@@ -30,36 +32,36 @@ const std::map<std::string, kit::BuildRecord>& KitHistory::all() {
   return records_;
 }
 
-void KitHistory::begun(kit::BuildRecord record) {
-  (void)all();
+void BuildHistory::record_started(kit::BuildRecord record) {
+  (void)records();
   const std::string ref = record.ref();
   records_[ref] = std::move(record);
   changed_.notify(loop_);
 }
 
-void KitHistory::drop(const std::string& ref) {
-  (void)::unlink(path(ref).c_str());
-  (void)::unlink((path(ref) + ".told").c_str());
+void BuildHistory::remove_files(const std::string& ref) {
+  (void)::unlink(record_path(ref).c_str());
+  (void)::unlink((record_path(ref) + ".told").c_str());
   records_.erase(ref);
 }
 
-void KitHistory::drop_old() {
+void BuildHistory::remove_expired() {
   std::vector<std::pair<int64_t, std::string>> by_age;
   for (const auto& [ref, record] : records_)
     if (record.has_completed() && !record.pinned()) by_age.emplace_back(-record.completed().seconds(), ref);
   std::ranges::sort(by_age);
-  const int64_t now = kit_time(loop_.wall_now()).seconds();
+  const int64_t now = to_proto_time(loop_.wall_now()).seconds();
   for (size_t i = 0; i < by_age.size(); ++i)
-    if (i >= kMostBuilds || now + by_age[i].first > kOldest) drop(by_age[i].second);
+    if (i >= kMaxHistoryRecords || now + by_age[i].first > kMaxAgeSeconds) remove_files(by_age[i].second);
 }
 
-Task<Result<>> KitHistory::store(kit::BuildRecord record, std::vector<std::string> told) {
-  const std::string file = path(record.ref());
+Task<Result<>> BuildHistory::store(kit::BuildRecord record, std::vector<std::string> progress) {
+  const std::string file = record_path(record.ref());
   const auto work = [&]() -> Result<> {
     TRYV(make_dirs(dir_, 0700));
-    kit::Pieces pieces;
-    for (auto& piece : told) pieces.add_pieces(std::move(piece));
-    if (!told.empty()) TRYV(write_file(file + ".told", pieces.SerializeAsString()));
+    kit::Pieces chunks;
+    for (auto& chunk : progress) chunks.add_pieces(std::move(chunk));
+    if (!progress.empty()) TRYV(write_file(file + ".told", chunks.SerializeAsString()));
     TRYV(write_file(file + ".new", record.SerializeAsString()));
     if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
     return {};
@@ -67,31 +69,31 @@ Task<Result<>> KitHistory::store(kit::BuildRecord record, std::vector<std::strin
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
-Task<void> KitHistory::ended(kit::BuildRecord record, std::vector<std::string> told) {
+Task<void> BuildHistory::record_finished(kit::BuildRecord record, std::vector<std::string> progress) {
   record.set_pinned(records_[record.ref()].pinned());
   records_[record.ref()] = record;
   changed_.notify(loop_);
-  if (const auto kept = co_await store(std::move(record), std::move(told)); !kept)
-    log::warn("msg=\"failed to save the build history record\" error=\"{}\"", kept.error().message);
-  drop_old();
+  if (const auto stored = co_await store(std::move(record), std::move(progress)); !stored)
+    log::warn("msg=\"failed to save the build history record\" error=\"{}\"", stored.error().message);
+  remove_expired();
 }
 
-static std::unexpected<Error> no_such(const std::string& ref) {
+static std::unexpected<Error> record_not_found(const std::string& ref) {
   return fail(Code::kNotFound, "build record " + ref.substr(0, 64) + " not found");
 }
 
-Task<Result<std::vector<std::string>>> KitHistory::told(std::string ref) {
-  if (!all().contains(ref)) co_return no_such(ref);
-  const auto work = [file = path(ref) + ".told"] { return read_file(file, kMostTold); };
+Task<Result<std::vector<std::string>>> BuildHistory::read_progress(std::string ref) {
+  if (!records().contains(ref)) co_return record_not_found(ref);
+  const auto work = [file = record_path(ref) + ".told"] { return read_file(file, kMaxProgressBytes); };
   const auto text = co_await blocking(loop_, work, Lane::kLong);
-  kit::Pieces pieces;
-  if (!text || !pieces.ParseFromString(*text)) co_return no_such(ref);
-  co_return std::vector<std::string>(pieces.pieces().begin(), pieces.pieces().end());
+  kit::Pieces chunks;
+  if (!text || !chunks.ParseFromString(*text)) co_return record_not_found(ref);
+  co_return std::vector<std::string>(chunks.pieces().begin(), chunks.pieces().end());
 }
 
-Task<Result<>> KitHistory::pin(std::string ref, bool pinned) {
-  const auto it = all().find(ref);
-  if (it == all().end()) co_return no_such(ref);
+Task<Result<>> BuildHistory::set_pinned(std::string ref, bool pinned) {
+  const auto it = records().find(ref);
+  if (it == records().end()) co_return record_not_found(ref);
   kit::BuildRecord record = it->second;
   record.set_pinned(pinned);
   record.set_generation(record.generation() + 1);
@@ -101,11 +103,11 @@ Task<Result<>> KitHistory::pin(std::string ref, bool pinned) {
   co_return co_await store(std::move(record), {});
 }
 
-Task<Result<>> KitHistory::remove(std::string ref) {
-  const auto it = all().find(ref);
-  if (it == all().end()) co_return no_such(ref);
+Task<Result<>> BuildHistory::remove(std::string ref) {
+  const auto it = records().find(ref);
+  if (it == records().end()) co_return record_not_found(ref);
   if (!it->second.has_completed()) co_return fail(Code::kConflict, "build " + ref + " is still running");
-  drop(ref);
+  remove_files(ref);
   changed_.notify(loop_);
   co_return Result<>{};
 }

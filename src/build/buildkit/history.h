@@ -11,26 +11,26 @@
 
 namespace panal {
 
-class KitHistory {
+class BuildHistory {
  public:
-  KitHistory(Loop& loop, std::string dir) : loop_(loop), dir_(std::move(dir)) {}
+  BuildHistory(Loop& loop, std::string dir) : loop_(loop), dir_(std::move(dir)) {}
 
   /// By reference, also those that run.
-  const std::map<std::string, kit::BuildRecord>& all();
-  void begun(kit::BuildRecord record);
-  Task<void> ended(kit::BuildRecord record, std::vector<std::string> told);
+  const std::map<std::string, kit::BuildRecord>& records();
+  void record_started(kit::BuildRecord record);
+  Task<void> record_finished(kit::BuildRecord record, std::vector<std::string> progress);
   /// What was shown of a build that has ended; kNotFound: there is none.
-  Task<Result<std::vector<std::string>>> told(std::string ref);
-  Task<Result<>> pin(std::string ref, bool pinned);
+  Task<Result<std::vector<std::string>>> read_progress(std::string ref);
+  Task<Result<>> set_pinned(std::string ref, bool pinned);
   Task<Result<>> remove(std::string ref);
   /// Something has begun, ended or gone.
   Event& changed() { return changed_; }
 
  private:
-  Task<Result<>> store(kit::BuildRecord record, std::vector<std::string> told);
-  void drop_old();
-  void drop(const std::string& ref);
-  std::string path(const std::string& ref) const;
+  Task<Result<>> store(kit::BuildRecord record, std::vector<std::string> progress);
+  void remove_expired();
+  void remove_files(const std::string& ref);
+  std::string record_path(const std::string& ref) const;
 
   Loop& loop_;
   std::string dir_;

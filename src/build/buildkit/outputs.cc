@@ -12,22 +12,22 @@ std::unexpected<Error> unsupported(const std::string& what) {
   return fail(Code::kUnsupported, what.substr(0, 128) + " is not supported");
 }
 
-std::optional<KitOutput::Kind> kind_of(const std::string& type) {
-  if (type == "moby" || type == "image") return KitOutput::Kind::kImage;
-  if (type == "local") return KitOutput::Kind::kFolder;
-  if (type == "tar") return KitOutput::Kind::kTar;
-  if (type == "docker" || type == "oci") return KitOutput::Kind::kArchive;
+std::optional<BuildOutput::Kind> output_kind(const std::string& type) {
+  if (type == "moby" || type == "image") return BuildOutput::Kind::kImage;
+  if (type == "local") return BuildOutput::Kind::kDirectory;
+  if (type == "tar") return BuildOutput::Kind::kTar;
+  if (type == "docker" || type == "oci") return BuildOutput::Kind::kArchive;
   return std::nullopt;
 }
 
 /// "annotation.KEY", "annotation-manifest[linux/arm64].KEY", "annotation-index.KEY"; false for any other.
-bool take_annotation(KitOutput& out, std::string_view name, const std::string& value) {
+bool apply_annotation_option(BuildOutput& out, std::string_view name, const std::string& value) {
   if (constexpr std::string_view kIndex = "annotation-index."; name.starts_with(kIndex)) {
     out.index_annotations[std::string(name.substr(kIndex.size()))] = value;
     return true;
   }
-  for (const std::string_view begin : {"annotation", "-manifest"})
-    if (name.starts_with(begin)) name.remove_prefix(begin.size());
+  for (const std::string_view prefix : {"annotation", "-manifest"})
+    if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
   std::string platform;
   if (const size_t close = name.find("]."); name.starts_with('[') && close != name.npos) {
     platform = name.substr(1, close - 1);
@@ -66,27 +66,27 @@ bool is_hint(const std::string& name, const std::string& value) {
 }
 
 // An option without a value is true.
-Result<bool> boolean(const std::string& name, const std::string& value) {
+Result<bool> parse_bool_option(const std::string& name, const std::string& value) {
   const auto parsed = value.empty() ? true : parse_bool(value);
   if (!parsed)
     return fail(Code::kInvalid, "non-bool value specified for " + name + ": " + value.substr(0, 64));
   return *parsed;
 }
 
-Result<> take(KitOutput& out, const std::string& name, const std::string& value) {
-  using Kind = KitOutput::Kind;
-  const bool files = out.kind == Kind::kFolder || out.kind == Kind::kTar;
-  if (name == "name" && !files) {
-    for (const auto& one : split(value, ','))
-      if (!one.empty()) out.names.push_back(one);
-  } else if (name.starts_with("annotation") && !files) {
-    if (!take_annotation(out, name, value)) return unsupported("--output with " + name + "=" + value);
+Result<> apply_output_option(BuildOutput& out, const std::string& name, const std::string& value) {
+  using Kind = BuildOutput::Kind;
+  const bool exports_files = out.kind == Kind::kDirectory || out.kind == Kind::kTar;
+  if (name == "name" && !exports_files) {
+    for (const auto& image_name : split(value, ','))
+      if (!image_name.empty()) out.names.push_back(image_name);
+  } else if (name.starts_with("annotation") && !exports_files) {
+    if (!apply_annotation_option(out, name, value)) return unsupported("--output with " + name + "=" + value);
   } else if (name == "push" && out.kind == Kind::kImage) {
-    TRY(out.push, boolean(name, value));
+    TRY(out.push, parse_bool_option(name, value));
   } else if (name == "push-by-digest" && out.kind == Kind::kImage) {
-    TRY(out.by_digest, boolean(name, value));
-  } else if (name == "platform-split" && files) {
-    TRY(out.platform_split, boolean(name, value));
+    TRY(out.by_digest, parse_bool_option(name, value));
+  } else if (name == "platform-split" && exports_files) {
+    TRY(out.platform_split, parse_bool_option(name, value));
   } else if (name == "tar" && out.kind == Kind::kArchive) {
     if (parse_bool(value) == false) out.kind = Kind::kLayout;
   } else if (name == "source-date-epoch") {
@@ -107,20 +107,20 @@ Result<> check_request(const kit::SolveRequest& request) {
 
 }  // namespace
 
-Result<std::vector<KitOutput>> kit_outputs(const kit::SolveRequest& request) {
+Result<std::vector<BuildOutput>> parse_outputs(const kit::SolveRequest& request) {
   TRYV(check_request(request));
-  std::vector<KitOutput> out;
+  std::vector<BuildOutput> out;
   std::vector<kit::Typed> exporters(request.exporters().begin(), request.exporters().end());
   if (exporters.empty() && !request.first_exporter().empty()) {
     exporters.emplace_back().set_type(request.first_exporter());
     *exporters.back().mutable_attributes() = request.first_attributes();
   }
   for (const auto& exporter : exporters) {
-    const auto kind = kind_of(exporter.type());
+    const auto kind = output_kind(exporter.type());
     if (!kind) return unsupported("--output type=" + exporter.type());
-    KitOutput& output = out.emplace_back();
+    BuildOutput& output = out.emplace_back();
     output.kind = *kind;
-    for (const auto& [name, value] : exporter.attributes()) TRYV(take(output, name, value));
+    for (const auto& [name, value] : exporter.attributes()) TRYV(apply_output_option(output, name, value));
     if (output.push && output.names.empty())
       return fail(Code::kInvalid, "tag is needed when pushing to registry");
   }

@@ -10,13 +10,13 @@
 
 namespace panal {
 
-struct KitOutput {
+struct BuildOutput {
   enum class Kind {
-    kImage,    // stays here
-    kFolder,   // the result's files, in a folder of the client
-    kTar,      // the same as an archive
-    kArchive,  // the image as `docker save` has it
-    kLayout,   // the image in an OCI layout directory of the client
+    kImage,      // stays here
+    kDirectory,  // the result's files, in a folder of the client
+    kTar,        // the same as an archive
+    kArchive,    // the image as `docker save` has it
+    kLayout,     // the image in an OCI layout directory of the client
   };
   Kind kind = Kind::kImage;
   std::vector<std::string> names;
@@ -32,6 +32,6 @@ struct KitOutput {
 
 /// Docker builds whatever options an exporter has. Those that ask for another encoding of the same result,
 /// and unknown ones, are listed in `ignored`. An option that would change the content is rejected by name.
-Result<std::vector<KitOutput>> kit_outputs(const kit::SolveRequest& request);
+Result<std::vector<BuildOutput>> parse_outputs(const kit::SolveRequest& request);
 
 }  // namespace panal

@@ -9,21 +9,21 @@ namespace panal {
 
 namespace {
 
-constexpr size_t kMostImages = 256;  // in one cache: stages of one Dockerfile
+constexpr size_t kMaxCacheImages = 256;  // in one cache: stages of one Dockerfile
 
 // The other options choose an encoding or are the client's own. None of them changes which steps are cached.
-Result<KitCacheWish> parse_cache(const kit::Typed& entry) {
-  KitCacheWish out;
+Result<RemoteCacheOptions> parse_cache_options(const kit::Typed& entry) {
+  RemoteCacheOptions out;
   out.local = entry.type() == "local";
   if (!out.local && entry.type() != "registry") {
     out.unknown_type = entry.type().empty() ? "\"\"" : entry.type().substr(0, 64);
-    out.place = out.unknown_type;
+    out.location = out.unknown_type;
     return out;
   }
   for (const auto& [name, value] : entry.attributes()) {
-    if (name == "ref" || name == "dest" || name == "src") out.place = value;
+    if (name == "ref" || name == "dest" || name == "src") out.location = value;
     if (name == "digest") out.digest = value;
-    if (name == "ignore-error") out.may_fail = parse_bool(value) == true;
+    if (name == "ignore-error") out.ignore_error = parse_bool(value) == true;
     if (name != "mode") continue;
     if (value != "min" && value != "max")
       return fail(Code::kInvalid, "invalid cache mode " + value.substr(0, 64));
@@ -34,84 +34,84 @@ Result<KitCacheWish> parse_cache(const kit::Typed& entry) {
 
 }  // namespace
 
-Result<std::vector<KitCacheWish>> kit_cache_exports(const kit::SolveRequest& request) {
-  std::vector<KitCacheWish> out;
+Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const kit::SolveRequest& request) {
+  std::vector<RemoteCacheOptions> out;
   for (const auto& entry : request.caches().exports()) {
     if (entry.type() == "inline") continue;
-    TRY(KitCacheWish cache, parse_cache(entry));
+    TRY(RemoteCacheOptions cache, parse_cache_options(entry));
     if (!cache.unknown_type.empty())
       return fail(Code::kUnsupported, "--cache-to type=" + cache.unknown_type + " is not supported");
-    if (!cache.local) TRYV(parse_reference(cache.place));
+    if (!cache.local) TRYV(parse_reference(cache.location));
     out.push_back(std::move(cache));
   }
   return out;
 }
 
-Result<std::vector<KitCacheWish>> kit_cache_imports(const kit::SolveRequest& request,
-                                                    const std::string& cache_from) {
-  std::vector<KitCacheWish> out;
+Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const kit::SolveRequest& request,
+                                                            const std::string& cache_from) {
+  std::vector<RemoteCacheOptions> out;
   for (const auto& entry : request.caches().imports()) {
     if (entry.type() == "inline") continue;
-    TRY(KitCacheWish cache, parse_cache(entry));
+    TRY(RemoteCacheOptions cache, parse_cache_options(entry));
     out.push_back(std::move(cache));
   }
   for (const auto& name : split(cache_from, ','))
-    if (!name.empty() && std::ranges::find(out, name, &KitCacheWish::place) == out.end())
-      out.push_back({.place = name});
+    if (!name.empty() && std::ranges::find(out, name, &RemoteCacheOptions::location) == out.end())
+      out.push_back({.location = name});
   return out;
 }
 
-ClientLayout KitCaches::layout(const KitCacheWish& wish) const {
-  return {p_.loop, p_.images, p_.layers, KitContent(session_, "local:" + wish.place)};
+ClientOciLayout RemoteCaches::open_layout(const RemoteCacheOptions& cache) const {
+  return {deps_.loop, deps_.images, deps_.layers, ClientContentStore(session_, "local:" + cache.location)};
 }
 
 // ---- reading
 
-Task<std::vector<CacheImage>> KitCaches::find(std::vector<KitCacheWish> wishes) {
+Task<std::vector<CacheImage>> RemoteCaches::import_all(std::vector<RemoteCacheOptions> caches) {
   std::vector<CacheImage> out;
-  for (const auto& wish : wishes) {
-    if (!wish.unknown_type.empty()) {
-      progress_.done(progress_.open("importing cache manifest from " + wish.place),
-                     "unknown cache importer: " + wish.unknown_type);
+  for (const auto& cache : caches) {
+    if (!cache.unknown_type.empty()) {
+      progress_.finish_vertex(progress_.start_vertex("importing cache manifest from " + cache.location),
+                              "unknown cache importer: " + cache.unknown_type);
       continue;
     }
-    const auto here = wish.local ? fail(Code::kNotFound, "") : p_.images.find(wish.place);
-    if (here) {
-      out.push_back({**here, {}});
+    const auto local_image = cache.local ? fail(Code::kNotFound, "") : deps_.images.find(cache.location);
+    if (local_image) {
+      out.push_back({**local_image, {}});
       continue;
     }
-    const std::string vertex = progress_.open("importing cache manifest from " + wish.place);
-    auto found = wish.local ? co_await in_folder(wish) : co_await in_registry(wish);
-    progress_.done(vertex, found ? "" : found.error().message);
+    const std::string vertex = progress_.start_vertex("importing cache manifest from " + cache.location);
+    auto found = cache.local ? co_await import_from_directory(cache) : co_await import_from_registry(cache);
+    progress_.finish_vertex(vertex, found ? "" : found.error().message);
     if (!found) continue;
     for (auto& image : *found) out.push_back(std::move(image));
   }
   co_return out;
 }
 
-Task<Result<std::vector<CacheImage>>> KitCaches::in_registry(const KitCacheWish& wish) {
-  CO_TRY(const ImageRef ref, parse_tagged(wish.place));
+Task<Result<std::vector<CacheImage>>> RemoteCaches::import_from_registry(const RemoteCacheOptions& cache) {
+  CO_TRY(const ImageRef ref, parse_tagged_reference(cache.location));
   const RegistryAuth auth = (co_await credentials_(ref.domain)).value_or(RegistryAuth{});
-  CO_TRY(const auto images, co_await p_.pull.look(ref, auth, session_->gone()));
+  CO_TRY(const auto images, co_await deps_.pull.fetch_configs(ref, auth, session_->closed()));
   std::vector<CacheImage> out;
   for (const auto& image : images) {
-    ImageRef one = ref;
-    one.tag.clear();
-    one.digest = image.manifest_digest;
-    const auto bring = [this, one, auth]() -> Task<Result<>> {
-      PullOptions options{.auth = auth, .halt = session_->gone(), .for_builds = true};
-      CO_TRYV(co_await p_.pull.pull(one, options, [](const ProgressLine&) {}));
+    ImageRef by_digest = ref;
+    by_digest.tag.clear();
+    by_digest.digest = image.manifest_digest;
+    const auto fetch_layers = [this, by_digest, auth]() -> Task<Result<>> {
+      PullOptions options{.auth = auth, .cancel = session_->closed(), .for_builds = true};
+      CO_TRYV(co_await deps_.pull.pull(by_digest, options, [](const ProgressLine&) {}));
       co_return Result<>{};
     };
-    out.push_back({image, bring});
+    out.push_back({image, fetch_layers});
   }
   co_return out;
 }
 
-Task<Result<std::vector<CacheImage>>> KitCaches::in_folder(const KitCacheWish& wish) {
-  const ClientLayout directory = layout(wish);
-  CO_TRY(const auto entries, co_await directory.read_index(wish.digest));
-  if (!entries || entries->size() > kMostImages)
+Task<Result<std::vector<CacheImage>>> RemoteCaches::import_from_directory(const RemoteCacheOptions& cache) {
+  const ClientOciLayout directory = open_layout(cache);
+  CO_TRY(const auto entries, co_await directory.read_index(cache.digest));
+  if (!entries || entries->size() > kMaxCacheImages)
     co_return fail(Code::kUnsupported,
                    "this cache was exported by a different builder and cannot be imported");
   std::vector<CacheImage> out;
@@ -123,36 +123,41 @@ Task<Result<std::vector<CacheImage>>> KitCaches::in_folder(const KitCacheWish& w
 
 // ---- writing
 
-Task<Result<>> KitCaches::keep(KitCacheWish wish, std::vector<std::string> result,
-                               std::vector<std::string> stages, kit::SolveResponse& out) {
-  const std::string vertex =
-      progress_.open(wish.local ? "exporting cache to client directory" : "exporting cache to registry");
-  std::vector<std::string> ids = std::move(result);
-  for (auto& id : stages)
-    if (wish.all_stages && !id.empty() && std::ranges::find(ids, id) == ids.end()) ids.push_back(id);
-  auto done = wish.local ? co_await write(wish, ids, out) : co_await push(wish, ids, vertex);
-  progress_.done(vertex, done ? "" : done.error().message);
-  if (!done && !wish.may_fail) co_return done;
+Task<Result<>> RemoteCaches::export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,
+                                          std::vector<std::string> stage_ids, kit::SolveResponse& out) {
+  const std::string vertex = progress_.start_vertex(cache.local ? "exporting cache to client directory"
+                                                                : "exporting cache to registry");
+  std::vector<std::string> ids = std::move(result_ids);
+  for (auto& id : stage_ids)
+    if (cache.all_stages && !id.empty() && std::ranges::find(ids, id) == ids.end()) ids.push_back(id);
+  auto exported = cache.local ? co_await export_to_directory(cache, ids, out)
+                              : co_await export_to_registry(cache, ids, vertex);
+  progress_.finish_vertex(vertex, exported ? "" : exported.error().message);
+  if (!exported && !cache.ignore_error) co_return exported;
   co_return Result<>{};
 }
 
-Task<Result<>> KitCaches::push(const KitCacheWish& wish, const std::vector<std::string>& ids,
-                               const std::string& vertex) {
-  CO_TRY(const ImageRef ref, parse_tagged(wish.place));
+Task<Result<>> RemoteCaches::export_to_registry(const RemoteCacheOptions& cache,
+                                                const std::vector<std::string>& ids,
+                                                const std::string& vertex) {
+  CO_TRY(const ImageRef ref, parse_tagged_reference(cache.location));
   const RegistryAuth auth = (co_await credentials_(ref.domain)).value_or(RegistryAuth{});
-  const auto report = [&](const ProgressLine& line) { progress_.layer(vertex, "writing layer", line); };
-  std::vector<ImagePush::PlatformImage> images;
+  const auto report = [&](const ProgressLine& line) {
+    progress_.report_layer(vertex, "writing layer", line);
+  };
+  std::vector<ImagePusher::PlatformImage> images;
   for (const auto& id : ids) {
-    CO_TRY(const Image* image, p_.images.find(id));
+    CO_TRY(const Image* image, deps_.images.find(id));
     images.push_back({id, platform_of(*image)});
   }
-  CO_TRYV(co_await p_.push.push_index(std::move(images), ref, auth, session_->gone(), report));
+  CO_TRYV(co_await deps_.push.push_index(std::move(images), ref, auth, session_->closed(), report));
   co_return Result<>{};
 }
 
-Task<Result<>> KitCaches::write(const KitCacheWish& wish, const std::vector<std::string>& ids,
-                                kit::SolveResponse& out) {
-  ClientLayout directory = layout(wish);
+Task<Result<>> RemoteCaches::export_to_directory(const RemoteCacheOptions& cache,
+                                                 const std::vector<std::string>& ids,
+                                                 kit::SolveResponse& out) {
+  ClientOciLayout directory = open_layout(cache);
   CO_TRY(const IndexEntry index, co_await directory.write_index(ids, {}));
   (*out.mutable_exported())["cache.manifest"] = descriptor_json(index);
   co_return Result<>{};

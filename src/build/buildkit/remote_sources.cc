@@ -8,7 +8,7 @@ Error unsupported_definition() {
 
 // A definition is accepted if it has one remote source and runs no command. buildx adds a file operation
 // that unpacks an archive, which the download does by itself.
-static Result<std::string> address_of(const kit::Definition& definition) {
+static Result<std::string> remote_source_url(const kit::Definition& definition) {
   constexpr int kMaxOperations = 3;
   std::vector<kit::OpSource> sources;
   for (const auto& bytes : definition.ops()) {
@@ -27,11 +27,11 @@ static Result<std::string> address_of(const kit::Definition& definition) {
 }
 
 Task<Result<std::string>> RemoteSources::fetch(kit::Definition definition, BuildClient& client) {
-  CO_TRY(const std::string address, address_of(definition));
-  auto held = co_await fetching_.lock(loop_);
+  CO_TRY(const std::string url, remote_source_url(definition));
+  auto lock = co_await fetch_mutex_.lock(loop_);
   if (cancelled_) co_return fail(Code::kCancelled, "context canceled");
-  Build& download = *downloads_.emplace_back(builder_.start({}));
-  CO_TRY(const std::string root, co_await download.fetch(address, client));
+  Build& download = *downloads_.emplace_back(builder_.create_build({}));
+  CO_TRY(const std::string root, co_await download.fetch_remote_context(url, client));
   const std::string ref = "source-" + std::to_string(downloads_.size());
   roots_[ref] = root;
   co_return ref;
@@ -46,12 +46,12 @@ Result<std::string> RemoteSources::read(const std::string& ref, const std::strin
 
 void RemoteSources::cancel() {
   cancelled_ = true;
-  for (const auto& download : downloads_) download->halt();
+  for (const auto& download : downloads_) download->cancel();
 }
 
 Task<void> RemoteSources::close() {
   cancel();
-  auto held = co_await fetching_.lock(loop_);
+  auto lock = co_await fetch_mutex_.lock(loop_);
   roots_.clear();
   for (const auto& download : downloads_) co_await download->close();
 }

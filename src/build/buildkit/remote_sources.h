@@ -9,7 +9,7 @@ namespace panal {
 
 class RemoteSources {
  public:
-  RemoteSources(Loop& loop, Builder& builder, Layers& layers)
+  RemoteSources(Loop& loop, Builder& builder, LayerStore& layers)
       : loop_(loop), builder_(builder), layers_(layers) {}
 
   /// Downloads the source and returns the reference by which its files are read.
@@ -22,10 +22,10 @@ class RemoteSources {
  private:
   Loop& loop_;
   Builder& builder_;
-  Layers& layers_;
+  LayerStore& layers_;
   std::vector<std::unique_ptr<Build>> downloads_;
   std::map<std::string, std::string> roots_;  // by reference
-  AsyncMutex fetching_;
+  AsyncMutex fetch_mutex_;
   bool cancelled_ = false;
 };
 

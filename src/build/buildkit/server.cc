@@ -10,9 +10,10 @@ namespace panal {
 
 namespace {
 
-constexpr Duration kBegin = 3s;            // between a build's calls on different connections
-constexpr Duration kMemory = 30s;          // for calls that come when a build has ended
-constexpr const char* kOurs = "panal://";  // in front of a reference, where the client expects a source
+constexpr Duration kSolveStartTimeout = 3s;  // between a build's calls on different connections
+constexpr Duration kSolveRetention = 30s;    // for calls that come when a build has ended
+constexpr const char* kResultScheme =
+    "panal://";  // in front of a reference, where the client expects a source
 
 template <class M>
 Task<Result<M>> read_message(IncomingCall& call) {
@@ -24,26 +25,26 @@ Task<Result<M>> read_message(IncomingCall& call) {
 }
 
 template <class M>
-Task<RpcEnd> reply(IncomingCall& call, const M& message) {
+Task<RpcStatus> send_response(IncomingCall& call, const M& message) {
   (void)co_await call.stream.write(message.SerializeAsString());
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
-RpcEnd refused(const Error& error) { return {2, to_utf8(error.message), ""}; }
+RpcStatus to_rpc_error(const Error& error) { return {2, to_utf8(error.message), ""}; }
 
-void put_version(kit::Version& out) {
+void set_builder_version(kit::Version& out) {
   out.set_package("panal");
   out.set_version(std::string("panal-") + kVersion);
 }
 
 // The client hands it to builds that begin with this one's result, byte for byte. It wants two operations, of
 // which the second names the first.
-kit::Definition definition_of(Layers& layers, const std::string& ref) {
-  kit::Op source, end;
-  source.mutable_source()->set_identifier(kOurs + ref);
+kit::Definition make_result_definition(LayerStore& layers, const std::string& ref) {
+  kit::Op source, terminal;
+  source.mutable_source()->set_identifier(kResultScheme + ref);
   const std::string first = source.SerializeAsString();
-  end.add_inputs()->set_digest(layers.sha256(first));
-  const std::string second = end.SerializeAsString();
+  terminal.add_inputs()->set_digest(layers.sha256(first));
+  const std::string second = terminal.SerializeAsString();
   kit::Definition out;
   for (const auto& op : {first, second}) {
     out.add_ops(op);
@@ -54,130 +55,131 @@ kit::Definition definition_of(Layers& layers, const std::string& ref) {
 
 }  // namespace
 
-Task<void> Kit::serve(Stream& stream) {
-  return parts_.grpc.serve(stream, [this](IncomingCall& call) { return answer(call); });
+Task<void> BuildKitServer::serve(Stream& stream) {
+  return deps_.grpc.serve(stream, [this](IncomingCall& call) { return dispatch_call(call); });
 }
 
-Task<RpcEnd> Kit::answer(IncomingCall& call) {
-  using Method = Task<RpcEnd> (Kit::*)(IncomingCall&);
+Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
+  using Method = Task<RpcStatus> (BuildKitServer::*)(IncomingCall&);
   static const std::map<std::string, Method> kMethods = {
-      {"/moby.buildkit.v1.Control/ListWorkers", &Kit::list_workers},
-      {"/moby.buildkit.v1.Control/Info", &Kit::info},
-      {"/moby.buildkit.v1.Control/Solve", &Kit::solve},
-      {"/moby.buildkit.v1.Control/Status", &Kit::status},
-      {"/moby.buildkit.v1.Control/Session", &Kit::shared_session},
-      {"/moby.buildkit.v1.Control/DiskUsage", &Kit::disk_usage},
-      {"/moby.buildkit.v1.Control/Prune", &Kit::prune},
-      {"/moby.buildkit.v1.Control/ListenBuildHistory", &Kit::list_history},
-      {"/moby.buildkit.v1.Control/UpdateBuildHistory", &Kit::update_history},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Ping", &Kit::ping},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Solve", &Kit::read_dockerfile},
-      {"/moby.buildkit.v1.frontend.LLBBridge/ReadFile", &Kit::read_file},
-      {"/moby.buildkit.v1.frontend.LLBBridge/StatFile", &Kit::read_file},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Return", &Kit::take_return},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Evaluate", &Kit::nothing},
-      {"/opentelemetry.proto.collector.trace.v1.TraceService/Export", &Kit::nothing}};
+      {"/moby.buildkit.v1.Control/ListWorkers", &BuildKitServer::list_workers},
+      {"/moby.buildkit.v1.Control/Info", &BuildKitServer::get_info},
+      {"/moby.buildkit.v1.Control/Solve", &BuildKitServer::handle_solve},
+      {"/moby.buildkit.v1.Control/Status", &BuildKitServer::stream_status},
+      {"/moby.buildkit.v1.Control/Session", &BuildKitServer::serve_shared_session},
+      {"/moby.buildkit.v1.Control/DiskUsage", &BuildKitServer::disk_usage},
+      {"/moby.buildkit.v1.Control/Prune", &BuildKitServer::prune},
+      {"/moby.buildkit.v1.Control/ListenBuildHistory", &BuildKitServer::list_history},
+      {"/moby.buildkit.v1.Control/UpdateBuildHistory", &BuildKitServer::update_history},
+      {"/moby.buildkit.v1.frontend.LLBBridge/Ping", &BuildKitServer::ping},
+      {"/moby.buildkit.v1.frontend.LLBBridge/Solve", &BuildKitServer::solve_frontend},
+      {"/moby.buildkit.v1.frontend.LLBBridge/ReadFile", &BuildKitServer::read_file},
+      {"/moby.buildkit.v1.frontend.LLBBridge/StatFile", &BuildKitServer::read_file},
+      {"/moby.buildkit.v1.frontend.LLBBridge/Return", &BuildKitServer::handle_return},
+      {"/moby.buildkit.v1.frontend.LLBBridge/Evaluate", &BuildKitServer::discard_call},
+      {"/opentelemetry.proto.collector.trace.v1.TraceService/Export", &BuildKitServer::discard_call}};
   const auto it = kMethods.find(call.method);
-  if (it == kMethods.end()) co_return RpcEnd{12, call.method + " is not supported yet", ""};
+  if (it == kMethods.end()) co_return RpcStatus{12, call.method + " is not supported yet", ""};
   co_return co_await (this->*it->second)(call);
 }
 
 // ---- Control
 
-Task<RpcEnd> Kit::list_workers(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::list_workers(IncomingCall& call) {
   kit::Workers out;
   kit::Worker& worker = *out.add_records();
   worker.set_id("panal");
   std::string gateways;
-  for (const auto& address : parts_.host_gateways()) gateways += (gateways.empty() ? "" : ",") + address;
+  for (const auto& address : deps_.host_gateways()) gateways += (gateways.empty() ? "" : ",") + address;
   (*worker.mutable_labels())["org.mobyproject.buildkit.worker.moby.host-gateway-ip"] = gateways;
   // With this label clients ask for archives, pushes and caches in registries; without it they refuse by
   // themselves.
   (*worker.mutable_labels())["org.mobyproject.buildkit.worker.snapshotter"] = "overlay";
-  const ImagePlatform here = host_platform();
+  const ImagePlatform host = host_platform();
   kit::Platform& platform = *worker.add_platforms();
-  platform.set_architecture(here.architecture);
-  platform.set_os(here.os);
-  platform.set_variant(here.variant);
-  put_version(*worker.mutable_version());
-  co_return co_await reply(call, out);
+  platform.set_architecture(host.architecture);
+  platform.set_os(host.os);
+  platform.set_variant(host.variant);
+  set_builder_version(*worker.mutable_version());
+  co_return co_await send_response(call, out);
 }
 
-Task<RpcEnd> Kit::info(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::get_info(IncomingCall& call) {
   kit::Info out;
-  put_version(*out.mutable_version());
-  co_return co_await reply(call, out);
+  set_builder_version(*out.mutable_version());
+  co_return co_await send_response(call, out);
 }
 
-Task<RpcEnd> Kit::disk_usage(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::disk_usage(IncomingCall& call) {
   const auto request = co_await read_message<kit::UsageFilter>(call);
-  if (!request) co_return refused(request.error());
-  const auto wanted = parse_cache_filter({request->filter().begin(), request->filter().end()});
-  if (!wanted) co_return refused(wanted.error());
+  if (!request) co_return to_rpc_error(request.error());
+  const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
+  if (!filter) co_return to_rpc_error(filter.error());
   kit::Usages out;
-  for (const auto& u : co_await cache_.usages()) {
-    if (*wanted && !(*wanted)(u)) continue;
-    kit::Usage& told = *out.add_records();
-    told.set_id(u.id);
-    told.set_type(u.type);
-    told.set_is_mutable(u.type != "regular");
-    told.set_in_use(u.in_use);
-    told.set_shared(u.shared);
-    told.set_size(u.size_bytes);
-    told.set_uses(u.uses);
-    told.set_description(to_utf8(u.description));
-    if (!u.parent.empty()) told.add_parents(u.parent);
-    if (u.created != WallTime{}) *told.mutable_created() = kit_time(u.created);
-    if (u.used) *told.mutable_last_used() = kit_time(*u.used);
+  for (const auto& usage : co_await cache_.list_usage()) {
+    if (*filter && !(*filter)(usage)) continue;
+    kit::Usage& record = *out.add_records();
+    record.set_id(usage.id);
+    record.set_type(usage.type);
+    record.set_is_mutable(usage.type != "regular");
+    record.set_in_use(usage.in_use);
+    record.set_shared(usage.shared);
+    record.set_size(usage.size_bytes);
+    record.set_uses(usage.usage_count);
+    record.set_description(to_utf8(usage.description));
+    if (!usage.parent.empty()) record.add_parents(usage.parent);
+    if (usage.created != WallTime{}) *record.mutable_created() = to_proto_time(usage.created);
+    if (usage.last_used) *record.mutable_last_used() = to_proto_time(*usage.last_used);
   }
-  co_return co_await reply(call, out);
+  co_return co_await send_response(call, out);
 }
 
-Task<RpcEnd> Kit::prune(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::prune(IncomingCall& call) {
   const auto request = co_await read_message<kit::PruneRequest>(call);
-  if (!request) co_return refused(request.error());
-  const auto wanted = parse_cache_filter({request->filter().begin(), request->filter().end()});
-  if (!wanted) co_return refused(wanted.error());
-  const WallTime until = parts_.loop.wall_now() - Duration(request->keep_nanoseconds());
-  const bool young_stay = request->keep_nanoseconds() > 0;
-  BuildCache::Prune wish{.all = request->all()};
-  if (*wanted || young_stay)
-    wish.wanted = [&](const CacheUsage& u) {
-      return (!young_stay || (u.used && *u.used <= until)) && (!*wanted || (*wanted)(u));
+  if (!request) co_return to_rpc_error(request.error());
+  const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
+  if (!filter) co_return to_rpc_error(filter.error());
+  const WallTime until = deps_.loop.wall_now() - Duration(request->keep_nanoseconds());
+  const bool has_min_age = request->keep_nanoseconds() > 0;
+  BuildCache::PruneOptions options{.all = request->all()};
+  if (*filter || has_min_age)
+    options.filter = [&](const CacheUsage& usage) {
+      return (!has_min_age || (usage.last_used && *usage.last_used <= until)) &&
+             (!*filter || (*filter)(usage));
     };
-  wish.reserved_bytes = request->reserved_bytes();
-  wish.most_bytes = request->most_bytes();
-  wish.least_free_bytes = request->least_free_bytes();
-  const auto gone = co_await cache_.prune(std::move(wish));
-  if (!gone) co_return refused(gone.error());
-  for (const auto& [id, usage] : gone->entries) {
-    kit::Usage told;
-    told.set_id(usage.id);
-    told.set_size(usage.size_bytes);
-    if (!co_await call.stream.write(told.SerializeAsString())) break;
+  options.reserved_bytes = request->reserved_bytes();
+  options.max_used_bytes = request->most_bytes();
+  options.min_free_bytes = request->least_free_bytes();
+  const auto pruned = co_await cache_.prune(std::move(options));
+  if (!pruned) co_return to_rpc_error(pruned.error());
+  for (const auto& [id, usage] : pruned->entries) {
+    kit::Usage record;
+    record.set_id(usage.id);
+    record.set_size(usage.size_bytes);
+    if (!co_await call.stream.write(record.SerializeAsString())) break;
   }
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
 // Traces: nobody looks at them here.
-Task<RpcEnd> Kit::nothing(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::discard_call(IncomingCall& call) {
   (void)co_await call.stream.write("");
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
 // ---- the history
 
-kit::BuildRecord Kit::record_of(const kit::SolveRequest& request) const {
+kit::BuildRecord BuildKitServer::make_history_record(const kit::SolveRequest& request) const {
   kit::BuildRecord out;
   out.set_ref(request.ref());
   out.set_frontend("dockerfile.v0");
   *out.mutable_attributes() = request.attributes();
   *out.mutable_exporters() = request.exporters();
-  *out.mutable_created() = kit_time(parts_.loop.wall_now());
+  *out.mutable_created() = to_proto_time(deps_.loop.wall_now());
   return out;
 }
 
-static kit::HistoryEvent event_of(const kit::BuildRecord& record) {
+static kit::HistoryEvent make_history_event(const kit::BuildRecord& record) {
   kit::HistoryEvent out;
   out.set_type(record.has_completed() ? kit::HistoryEvent::COMPLETE : kit::HistoryEvent::STARTED);
   *out.mutable_record() = record;
@@ -185,276 +187,282 @@ static kit::HistoryEvent event_of(const kit::BuildRecord& record) {
 }
 
 // The client filters what it is given, too: it gets everything. Without `early_exit` it goes on listening.
-Task<RpcEnd> Kit::list_history(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::list_history(IncomingCall& call) {
   const auto request = co_await read_message<kit::HistoryRequest>(call);
-  if (!request) co_return refused(request.error());
-  const auto halted = std::make_shared<bool>(false);
-  call.halt->on_halt(halted.get(), [this, halted] {
-    *halted = true;
-    history_.changed().notify(parts_.loop);
+  if (!request) co_return to_rpc_error(request.error());
+  const auto cancelled = std::make_shared<bool>(false);
+  call.cancel->on_cancel(cancelled.get(), [this, cancelled] {
+    *cancelled = true;
+    history_.changed().notify(deps_.loop);
   });
-  std::map<std::string, std::string> told;
+  std::map<std::string, std::string> sent_events;
   do {
-    const auto records = history_.all();
+    const auto records = history_.records();
     for (const auto& [ref, record] : records) {
       if ((!request->ref().empty() && ref != request->ref()) ||
           (request->active_only() && record.has_completed()))
         continue;
-      const std::string text = event_of(record).SerializeAsString();
-      if (std::exchange(told[ref], text) == text) continue;
-      if (!co_await call.stream.write(text)) *halted = true;
+      const std::string text = make_history_event(record).SerializeAsString();
+      if (std::exchange(sent_events[ref], text) == text) continue;
+      if (!co_await call.stream.write(text)) *cancelled = true;
     }
-    for (auto it = told.begin(); it != told.end();) {
+    for (auto it = sent_events.begin(); it != sent_events.end();) {
       if (records.contains(it->first)) {
         ++it;
         continue;
       }
-      kit::HistoryEvent gone;
-      gone.set_type(kit::HistoryEvent::DELETED);
-      gone.mutable_record()->set_ref(it->first);
-      it = told.erase(it);
-      if (!co_await call.stream.write(gone.SerializeAsString())) *halted = true;
+      kit::HistoryEvent deleted_event;
+      deleted_event.set_type(kit::HistoryEvent::DELETED);
+      deleted_event.mutable_record()->set_ref(it->first);
+      it = sent_events.erase(it);
+      if (!co_await call.stream.write(deleted_event.SerializeAsString())) *cancelled = true;
     }
-    if (!request->early_exit() && !*halted) (void)co_await history_.changed().wait(parts_.loop);
-  } while (!request->early_exit() && !*halted);
-  call.halt->forget(halted.get());
-  co_return RpcEnd{};
+    if (!request->early_exit() && !*cancelled) (void)co_await history_.changed().wait(deps_.loop);
+  } while (!request->early_exit() && !*cancelled);
+  call.cancel->remove_callback(cancelled.get());
+  co_return RpcStatus{};
 }
 
-Task<RpcEnd> Kit::update_history(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::update_history(IncomingCall& call) {
   const auto request = co_await read_message<kit::HistoryUpdate>(call);
-  if (!request) co_return refused(request.error());
-  Result<> done;
+  if (!request) co_return to_rpc_error(request.error());
+  Result<> updated;
   if (request->remove())
-    done = co_await history_.remove(request->ref());
+    updated = co_await history_.remove(request->ref());
   else if (!request->finalize())  // it is whole as soon as the build has ended
-    done = co_await history_.pin(request->ref(), request->pinned());
-  if (!done) co_return refused(done.error());
+    updated = co_await history_.set_pinned(request->ref(), request->pinned());
+  if (!updated) co_return to_rpc_error(updated.error());
   (void)co_await call.stream.write("");
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
-Task<RpcEnd> Kit::show_again(IncomingCall& call, std::string ref) {
-  auto told = co_await history_.told(std::move(ref));
-  if (!told) co_return refused(told.error());
-  for (auto& piece : *told)
-    if (!co_await call.stream.write(std::move(piece))) break;
-  co_return RpcEnd{};
+Task<RpcStatus> BuildKitServer::replay_status(IncomingCall& call, std::string ref) {
+  auto chunks = co_await history_.read_progress(std::move(ref));
+  if (!chunks) co_return to_rpc_error(chunks.error());
+  for (auto& chunk : *chunks)
+    if (!co_await call.stream.write(std::move(chunk))) break;
+  co_return RpcStatus{};
 }
 
 // ---- a build
 
-Kit::SolvePtr Kit::solve_of(const std::string& ref) {
+BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string& ref) {
   auto& out = solves_[ref];
   if (!out) {
-    out = std::make_shared<KitSolve>(parts_, sessions_, folders_, ref);
+    out = std::make_shared<BuildKitSolve>(deps_, sessions_, contexts_, ref);
     outcomes_[ref] = out->outcome;
   }
   return out;
 }
 
-Result<Kit::SolvePtr> Kit::begin(kit::SolveRequest request) {
-  const SolvePtr s = solve_of(request.ref());
-  if (s->request) return fail(Code::kConflict, "build " + request.ref() + " has already started");
-  s->request = std::move(request);
-  s->changed.notify(parts_.loop);
-  s->record = record_of(*s->request);
-  if (!s->request->internal()) history_.begun(s->record);
-  return s;
+Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(kit::SolveRequest request) {
+  const SolvePtr solve = find_or_create_solve(request.ref());
+  if (solve->request) return fail(Code::kConflict, "build " + request.ref() + " has already started");
+  solve->request = std::move(request);
+  solve->changed.notify(deps_.loop);
+  solve->record = make_history_record(*solve->request);
+  if (!solve->request->internal()) history_.record_started(solve->record);
+  return solve;
 }
 
 // The daemon takes the part that a client plays with LLBBridge.Solve and Return. An empty definition, which
 // is how LLB writes `scratch`, has an empty result.
-Task<void> Kit::open(SolvePtr s) {
-  const kit::SolveRequest& request = *s->request;
-  const KitOptions options(request.attributes().begin(), request.attributes().end());
+Task<void> BuildKitServer::open_solve(SolvePtr solve) {
+  const kit::SolveRequest& request = *solve->request;
+  const FrontendOptions options(request.attributes().begin(), request.attributes().end());
   Result<> opened = check_frontend(request.frontend(), options);
   if (request.frontend().empty()) {
     if (request.definition().ops_size() > 0 || request.exporters_size() > 0)
       opened = fail(unsupported_definition());
   } else if (opened) {
-    opened = co_await s->open(options, {});
+    opened = co_await solve->open(options, {});
   }
-  kit::Return& returned = s->returned.emplace();
+  kit::Return& returned = solve->returned.emplace();
   if (opened) co_return;
-  const RpcEnd end = s->failure(opened.error());
-  (void)returned.mutable_failure()->ParseFromString(end.details);  // failure() has serialized them
-  returned.mutable_failure()->set_code(end.status);
-  returned.mutable_failure()->set_message(end.message);
+  const RpcStatus status = solve->to_rpc_status(opened.error());
+  (void)returned.mutable_failure()->ParseFromString(status.details);  // failure() has serialized them
+  returned.mutable_failure()->set_code(status.status);
+  returned.mutable_failure()->set_message(status.message);
 }
 
-Task<RpcEnd> Kit::solve(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call) {
   auto request = co_await read_message<kit::SolveRequest>(call);
-  if (!request) co_return refused(request.error());
+  if (!request) co_return to_rpc_error(request.error());
   const bool has_no_gateway = !request->frontend().empty() || request->has_definition();
-  const auto s = begin(std::move(*request));
-  if (!s) co_return refused(s.error());
-  call.halt->on_halt(this, [s] { (*s)->halt(); });
-  if (has_no_gateway) co_await open(*s);
+  const auto solve = register_solve(std::move(*request));
+  if (!solve) co_return to_rpc_error(solve.error());
+  call.cancel->on_cancel(this, [solve] { (*solve)->cancel(); });
+  if (has_no_gateway) co_await open_solve(*solve);
   kit::SolveResponse response;
-  const RpcEnd end = co_await complete(*s, response);
-  call.halt->forget(this);
-  if (end.status != 0) co_return end;
-  co_return co_await reply(call, response);
+  const RpcStatus status = co_await complete_solve(*solve, response);
+  call.cancel->remove_callback(this);
+  if (status.status != 0) co_return status;
+  co_return co_await send_response(call, response);
 }
 
-Task<RpcEnd> Kit::complete(SolvePtr s, kit::SolveResponse& response) {
-  while (!s->returned && !s->halted()) (void)co_await s->changed.wait(parts_.loop);
-  RpcEnd end;
-  if (s->halted()) {
-    end = {1, "context canceled", ""};
-  } else if (s->returned->has_failure()) {
-    const kit::Failure& f = s->returned->failure();
-    end = {2, f.message(), f.SerializeAsString()};
-  } else if (s->has_build() && s->answer().empty()) {
-    auto done = co_await s->run();
-    if (done)
-      response = std::move(*done);
+Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, kit::SolveResponse& response) {
+  while (!solve->returned && !solve->is_cancelled()) (void)co_await solve->changed.wait(deps_.loop);
+  RpcStatus status;
+  if (solve->is_cancelled()) {
+    status = {1, "context canceled", ""};
+  } else if (solve->returned->has_failure()) {
+    const kit::Failure& failure = solve->returned->failure();
+    status = {2, failure.message(), failure.SerializeAsString()};
+  } else if (solve->has_build() && solve->subrequest_result().empty()) {
+    auto result = co_await solve->run();
+    if (result)
+      response = std::move(*result);
     else
-      end = s->failure(done.error());
-    if (!done) s->outcome->error = done.error();
+      status = solve->to_rpc_status(result.error());
+    if (!result) solve->outcome->error = result.error();
   }
-  co_await s->close();
-  co_await s->progress.close();
-  if (!s->request->internal()) {
-    kit::BuildRecord record = s->record;
-    *record.mutable_completed() = kit_time(parts_.loop.wall_now());
-    if (end.status != 0) {
-      record.mutable_failure()->set_code(end.status);
-      record.mutable_failure()->set_message(end.message);
+  co_await solve->close();
+  co_await solve->progress.close();
+  if (!solve->request->internal()) {
+    kit::BuildRecord record = solve->record;
+    *record.mutable_completed() = to_proto_time(deps_.loop.wall_now());
+    if (status.status != 0) {
+      record.mutable_failure()->set_code(status.status);
+      record.mutable_failure()->set_message(status.message);
     }
     *record.mutable_exported() = response.exported();
-    record.set_total_steps(s->progress.counts.begun);
-    record.set_completed_steps(s->progress.counts.completed);
-    record.set_cached_steps(s->progress.counts.cached);
-    record.set_warnings(s->progress.counts.warnings);
-    co_await history_.ended(std::move(record), std::move(s->progress.told));
+    record.set_total_steps(solve->progress.counts.started);
+    record.set_completed_steps(solve->progress.counts.completed);
+    record.set_cached_steps(solve->progress.counts.cached);
+    record.set_warnings(solve->progress.counts.warnings);
+    co_await history_.record_finished(std::move(record), std::move(solve->progress.recorded));
   }
-  parts_.loop.call_after(kMemory, [this, ref = s->request->ref()] {
+  deps_.loop.call_after(kSolveRetention, [this, ref = solve->request->ref()] {
     solves_.erase(ref);
-    std::erase_if(outcomes_, [](const auto& o) { return o.second.expired(); });
+    std::erase_if(outcomes_, [](const auto& entry) { return entry.second.expired(); });
   });
-  co_return end;
+  co_return status;
 }
 
-Task<RpcEnd> Kit::status(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   const auto request = co_await read_message<kit::StatusRequest>(call);
-  if (!request) co_return refused(request.error());
-  if (const auto it = history_.all().find(request->ref());
-      it != history_.all().end() && it->second.has_completed())
-    co_return co_await show_again(call, request->ref());
-  const SolvePtr s = solve_of(request->ref());
-  call.halt->on_halt(this, [s] { s->progress.abandon(); });
-  while (auto piece = co_await s->progress.next())
-    if (!co_await call.stream.write(std::move(*piece))) break;
-  call.halt->forget(this);
-  if (!s->request) solves_.erase(request->ref());  // nobody has asked for this build
-  co_return RpcEnd{};
+  if (!request) co_return to_rpc_error(request.error());
+  if (const auto it = history_.records().find(request->ref());
+      it != history_.records().end() && it->second.has_completed())
+    co_return co_await replay_status(call, request->ref());
+  const SolvePtr solve = find_or_create_solve(request->ref());
+  call.cancel->on_cancel(this, [solve] { solve->progress.abandon(); });
+  while (auto chunk = co_await solve->progress.next())
+    if (!co_await call.stream.write(std::move(*chunk))) break;
+  call.cancel->remove_callback(this);
+  if (!solve->request) solves_.erase(request->ref());  // nobody has asked for this build
+  co_return RpcStatus{};
 }
 
 // Several builds of one folder: the client opens a session for all of them inside of a call.
-Task<RpcEnd> Kit::shared_session(IncomingCall& call) {
-  Tunnel tunnel(call.stream);
+Task<RpcStatus> BuildKitServer::serve_shared_session(IncomingCall& call) {
+  GrpcTunnel tunnel(call.stream);
   co_await sessions_.run(tunnel, call.header("x-docker-expose-session-uuid"),
                          call.header("x-docker-expose-session-sharedkey"));
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
 // ---- LLBBridge
 
-Task<RpcEnd> Kit::ping(IncomingCall& call) { co_return co_await reply(call, builder_capabilities()); }
+Task<RpcStatus> BuildKitServer::ping(IncomingCall& call) {
+  co_return co_await send_response(call, builder_capabilities());
+}
 
-Task<Result<Kit::SolvePtr>> Kit::begun(const IncomingCall& call) {
+Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const IncomingCall& call) {
   const std::string ref = call.header("buildkit-controlapi-buildid");
   if (ref.empty()) co_return fail(Code::kInvalid, call.method + ": the request has no build ID");
-  const SolvePtr s = solve_of(ref);
-  const MonoTime deadline = parts_.loop.now() + kBegin;
-  while (!s->request && parts_.loop.now() < deadline)
-    (void)co_await s->changed.wait(parts_.loop, deadline - parts_.loop.now());
-  if (!s->request) {
+  const SolvePtr solve = find_or_create_solve(ref);
+  const MonoTime deadline = deps_.loop.now() + kSolveStartTimeout;
+  while (!solve->request && deps_.loop.now() < deadline)
+    (void)co_await solve->changed.wait(deps_.loop, deadline - deps_.loop.now());
+  if (!solve->request) {
     solves_.erase(ref);
     co_return fail(Code::kNotFound, "no such build " + ref.substr(0, 64));
   }
-  co_return s;
+  co_return solve;
 }
 
-std::map<std::string, std::shared_ptr<KitOutcome>> Kit::inputs_of(const kit::FrontendRequest& request) {
-  std::map<std::string, std::shared_ptr<KitOutcome>> out;
+std::map<std::string, std::shared_ptr<SolveOutcome>> BuildKitServer::resolve_inputs(
+    const kit::FrontendRequest& request) {
+  std::map<std::string, std::shared_ptr<SolveOutcome>> out;
   for (const auto& [name, definition] : request.inputs())
     for (const auto& bytes : definition.ops()) {
       kit::Op op;
-      if (!op.ParseFromString(bytes) || !op.source().identifier().starts_with(kOurs)) continue;
-      const auto it = outcomes_.find(op.source().identifier().substr(std::string(kOurs).size()));
+      if (!op.ParseFromString(bytes) || !op.source().identifier().starts_with(kResultScheme)) continue;
+      const auto it = outcomes_.find(op.source().identifier().substr(std::string(kResultScheme).size()));
       if (it != outcomes_.end())
         if (auto outcome = it->second.lock()) out[name] = std::move(outcome);
     }
   return out;
 }
 
-Task<RpcEnd> Kit::read_dockerfile(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
   const auto request = co_await read_message<kit::FrontendRequest>(call);
-  if (!request) co_return refused(request.error());
-  const auto s = co_await begun(call);
-  if (!s) co_return refused(s.error());
+  if (!request) co_return to_rpc_error(request.error());
+  const auto solve = co_await wait_for_solve(call);
+  if (!solve) co_return to_rpc_error(solve.error());
   kit::FrontendResponse out;
   if (request->has_definition()) {
-    const auto source = co_await (*s)->fetch_source(request->definition());
-    if (!source) co_return refused(source.error());
+    const auto source = co_await (*solve)->fetch_source(request->definition());
+    if (!source) co_return to_rpc_error(source.error());
     out.mutable_result()->mutable_reference()->set_id(*source);
-    co_return co_await reply(call, out);
+    co_return co_await send_response(call, out);
   }
-  const KitOptions options(request->options().begin(), request->options().end());
-  if (const auto known = check_frontend(request->frontend(), options); !known)
-    co_return refused(known.error());
-  if ((*s)->has_build())
-    co_return refused({Code::kUnsupported, "using more than one Dockerfile in a build is not supported yet"});
-  call.halt->on_halt(this, [s] { (*s)->halt(); });
-  const auto opened = co_await (*s)->open(options, inputs_of(*request));
-  call.halt->forget(this);
-  if (!opened) co_return (*s)->failure(opened.error());
+  const FrontendOptions options(request->options().begin(), request->options().end());
+  if (const auto supported = check_frontend(request->frontend(), options); !supported)
+    co_return to_rpc_error(supported.error());
+  if ((*solve)->has_build())
+    co_return to_rpc_error(
+        {Code::kUnsupported, "using more than one Dockerfile in a build is not supported yet"});
+  call.cancel->on_cancel(this, [solve] { (*solve)->cancel(); });
+  const auto opened = co_await (*solve)->open(options, resolve_inputs(*request));
+  call.cancel->remove_callback(this);
+  if (!opened) co_return (*solve)->to_rpc_status(opened.error());
   const std::string ref = call.header("buildkit-controlapi-buildid");
-  if (!(*s)->answer().empty()) {
+  if (!(*solve)->subrequest_result().empty()) {
     (void)out.mutable_result()->mutable_reference();
-    for (const auto& [name, text] : (*s)->answer()) (*out.mutable_result()->mutable_metadata())[name] = text;
-    co_return co_await reply(call, out);
+    for (const auto& [name, text] : (*solve)->subrequest_result())
+      (*out.mutable_result()->mutable_metadata())[name] = text;
+    co_return co_await send_response(call, out);
   }
   out.mutable_result()->mutable_reference()->set_id(ref);
-  *out.mutable_result()->mutable_reference()->mutable_definition() = definition_of(parts_.layers, ref);
-  co_return co_await reply(call, out);
+  *out.mutable_result()->mutable_reference()->mutable_definition() =
+      make_result_definition(deps_.layers, ref);
+  co_return co_await send_response(call, out);
 }
 
 // ReadFile and StatFile, of a remote source.
-Task<RpcEnd> Kit::read_file(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
   const auto request = co_await read_message<kit::FileRequest>(call);
-  if (!request) co_return refused(request.error());
-  const auto s = co_await begun(call);
-  if (!s) co_return refused(s.error());
-  const auto content = (*s)->sources.read(request->ref(), request->path());
-  if (!content) co_return refused(content.error());
+  if (!request) co_return to_rpc_error(request.error());
+  const auto solve = co_await wait_for_solve(call);
+  if (!solve) co_return to_rpc_error(solve.error());
+  const auto content = (*solve)->sources.read(request->ref(), request->path());
+  if (!content) co_return to_rpc_error(content.error());
   if (call.method.ends_with("/StatFile")) {
     kit::StatResponse out;
     out.mutable_stat()->set_path(request->path());
     out.mutable_stat()->set_mode(0644);
     out.mutable_stat()->set_size(std::ssize(*content));
-    co_return co_await reply(call, out);
+    co_return co_await send_response(call, out);
   }
   const size_t offset = std::min(static_cast<size_t>(request->range().offset()), content->size());
   const size_t length =
       request->has_range() ? static_cast<size_t>(request->range().length()) : content->size();
   kit::Bytes out;
   out.set_data(content->substr(offset, length));
-  co_return co_await reply(call, out);
+  co_return co_await send_response(call, out);
 }
 
-Task<RpcEnd> Kit::take_return(IncomingCall& call) {
+Task<RpcStatus> BuildKitServer::handle_return(IncomingCall& call) {
   auto returned = co_await read_message<kit::Return>(call);
-  if (!returned) co_return refused(returned.error());
-  const auto s = co_await begun(call);
-  if (!s) co_return refused(s.error());
-  (*s)->returned = std::move(*returned);
-  (*s)->changed.notify(parts_.loop);
+  if (!returned) co_return to_rpc_error(returned.error());
+  const auto solve = co_await wait_for_solve(call);
+  if (!solve) co_return to_rpc_error(solve.error());
+  (*solve)->returned = std::move(*returned);
+  (*solve)->changed.notify(deps_.loop);
   (void)co_await call.stream.write("");
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
 }  // namespace panal

@@ -10,61 +10,61 @@
 
 namespace panal {
 
-class Kit {
+class BuildKitServer {
  public:
-  explicit Kit(KitParts parts)
-      : parts_(std::move(parts)),
-        sessions_(parts_.loop, parts_.grpc),
-        folders_(parts_.loop, parts_.dir + "/contexts", parts_.boot),
-        history_(parts_.loop, parts_.dir + "/history"),
-        cache_(parts_.containers, parts_.images, parts_.layers, parts_.builder.caches(), folders_) {}
+  explicit BuildKitServer(BuildKitDeps deps)
+      : deps_(std::move(deps)),
+        sessions_(deps_.loop, deps_.grpc),
+        contexts_(deps_.loop, deps_.dir + "/contexts", deps_.boot_id),
+        history_(deps_.loop, deps_.dir + "/history"),
+        cache_(deps_.containers, deps_.images, deps_.layers, deps_.builder.cache_mounts(), contexts_) {}
   /// POST /grpc; until the client ends the connection.
   Task<void> serve(Stream& stream);
   /// POST /session
-  Task<void> attach(Stream& stream, std::string id, std::string shared_key) {
+  Task<void> attach_session(Stream& stream, std::string id, std::string shared_key) {
     return sessions_.run(stream, std::move(id), std::move(shared_key));
   }
 
   BuildCache& cache() { return cache_; }
 
   // A build whose request names the frontend needs no calls of LLBBridge: begin(), open(), complete().
-  using SolvePtr = std::shared_ptr<KitSolve>;
-  Result<SolvePtr> begin(kit::SolveRequest request);
+  using SolvePtr = std::shared_ptr<BuildKitSolve>;
+  Result<SolvePtr> register_solve(kit::SolveRequest request);
   /// Reads the Dockerfile. complete() reports a failure.
-  Task<void> open(SolvePtr solve);
+  Task<void> open_solve(SolvePtr solve);
   /// Builds, cleans up and writes the history record. It must follow every begin().
-  Task<RpcEnd> complete(SolvePtr solve, kit::SolveResponse& response);
+  Task<RpcStatus> complete_solve(SolvePtr solve, kit::SolveResponse& response);
 
  private:
-  Task<RpcEnd> answer(IncomingCall& call);
-  Task<RpcEnd> list_workers(IncomingCall& call);
-  Task<RpcEnd> info(IncomingCall& call);
-  Task<RpcEnd> solve(IncomingCall& call);
-  Task<RpcEnd> status(IncomingCall& call);
-  Task<RpcEnd> shared_session(IncomingCall& call);
-  Task<RpcEnd> ping(IncomingCall& call);
-  Task<RpcEnd> read_dockerfile(IncomingCall& call);
-  Task<RpcEnd> read_file(IncomingCall& call);
-  Task<RpcEnd> take_return(IncomingCall& call);
-  Task<RpcEnd> disk_usage(IncomingCall& call);
-  Task<RpcEnd> prune(IncomingCall& call);
-  Task<RpcEnd> list_history(IncomingCall& call);
-  Task<RpcEnd> update_history(IncomingCall& call);
-  Task<RpcEnd> show_again(IncomingCall& call, std::string ref);
-  Task<RpcEnd> nothing(IncomingCall& call);
-  SolvePtr solve_of(const std::string& ref);
-  kit::BuildRecord record_of(const kit::SolveRequest& request) const;
+  Task<RpcStatus> dispatch_call(IncomingCall& call);
+  Task<RpcStatus> list_workers(IncomingCall& call);
+  Task<RpcStatus> get_info(IncomingCall& call);
+  Task<RpcStatus> handle_solve(IncomingCall& call);
+  Task<RpcStatus> stream_status(IncomingCall& call);
+  Task<RpcStatus> serve_shared_session(IncomingCall& call);
+  Task<RpcStatus> ping(IncomingCall& call);
+  Task<RpcStatus> solve_frontend(IncomingCall& call);
+  Task<RpcStatus> read_file(IncomingCall& call);
+  Task<RpcStatus> handle_return(IncomingCall& call);
+  Task<RpcStatus> disk_usage(IncomingCall& call);
+  Task<RpcStatus> prune(IncomingCall& call);
+  Task<RpcStatus> list_history(IncomingCall& call);
+  Task<RpcStatus> update_history(IncomingCall& call);
+  Task<RpcStatus> replay_status(IncomingCall& call, std::string ref);
+  Task<RpcStatus> discard_call(IncomingCall& call);
+  SolvePtr find_or_create_solve(const std::string& ref);
+  kit::BuildRecord make_history_record(const kit::SolveRequest& request) const;
   /// Of a call of LLBBridge, which may come before Control.Solve.
-  Task<Result<SolvePtr>> begun(const IncomingCall& call);
-  std::map<std::string, std::shared_ptr<KitOutcome>> inputs_of(const kit::FrontendRequest& request);
+  Task<Result<SolvePtr>> wait_for_solve(const IncomingCall& call);
+  std::map<std::string, std::shared_ptr<SolveOutcome>> resolve_inputs(const kit::FrontendRequest& request);
 
-  KitParts parts_;
-  KitSessions sessions_;
-  KitFolders folders_;
-  KitHistory history_;
+  BuildKitDeps deps_;
+  BuildKitSessions sessions_;
+  ContextCache contexts_;
+  BuildHistory history_;
   BuildCache cache_;
   std::map<std::string, SolvePtr> solves_;
-  std::map<std::string, std::weak_ptr<KitOutcome>> outcomes_;  // by reference
+  std::map<std::string, std::weak_ptr<SolveOutcome>> outcomes_;  // by reference
 };
 
 }  // namespace panal

@@ -15,142 +15,143 @@
 namespace panal {
 
 /// What another build may take as a base before it is there.
-struct KitOutcome {
-  bool ended = false;
-  std::vector<ImagePush::PlatformImage> images;  // empty: it failed
+struct SolveOutcome {
+  bool finished = false;
+  std::vector<ImagePusher::PlatformImage> images;  // empty: it failed
   Error error;
   std::vector<std::unique_ptr<Images::Pin>> pins;
   Event changed;
 };
 
-struct KitParts {
+struct BuildKitDeps {
   Loop& loop;
   Grpc& grpc;
   Builder& builder;
   Images& images;
-  ImagePull& pull;
-  ImagePush& push;
+  ImagePuller& pull;
+  ImagePusher& push;
   Containers& containers;
-  Layers& layers;
-  Files& files;
-  std::string dir, boot;
+  LayerStore& layers;
+  RootfsFiles& files;
+  std::string dir, boot_id;
   std::function<std::vector<std::string>()> host_gateways;
   ListenLocal listen;
 };
 
 /// A context that the client sends as an archive.
-inline bool is_upload(const std::string& address) { return address.starts_with("http://buildkit-session/"); }
+inline bool is_upload(const std::string& url) { return url.starts_with("http://buildkit-session/"); }
 
-class KitSolve final : public BuildClient {
+class BuildKitSolve final : public BuildClient {
  public:
-  KitSolve(KitParts& parts, KitSessions& sessions, KitFolders& folders, std::string ref)
-      : progress(parts.loop, ref),
-        outcome(std::make_shared<KitOutcome>()),
-        sources(parts.loop, parts.builder, parts.layers),
-        p_(parts),
+  BuildKitSolve(BuildKitDeps& deps, BuildKitSessions& sessions, ContextCache& contexts, std::string ref)
+      : progress(deps.loop, ref),
+        outcome(std::make_shared<SolveOutcome>()),
+        sources(deps.loop, deps.builder, deps.layers),
+        deps_(deps),
         sessions_(sessions),
-        folders_(folders),
+        contexts_(contexts),
         ref_(std::move(ref)) {}
 
   /// Reads the Dockerfile; `inputs`: other builds that it may name.
-  Task<Result<>> open(KitOptions options, std::map<std::string, std::shared_ptr<KitOutcome>> inputs);
+  Task<Result<>> open(FrontendOptions options, std::map<std::string, std::shared_ptr<SolveOutcome>> inputs);
   /// Downloads a remote source with the client's credentials, for `sources`.
   Task<Result<std::string>> fetch_source(kit::Definition definition);
   /// Builds, and hands the result over as `request` wants it.
   Task<Result<kit::SolveResponse>> run();
   Task<void> close();
-  void halt();
-  bool halted() const { return halted_; }
+  void cancel();
+  bool is_cancelled() const { return cancelled_; }
   /// How the client is told of an error: with the place in the Dockerfile.
-  RpcEnd failure(const Error& error) const;
+  RpcStatus to_rpc_status(const Error& error) const;
 
   std::optional<kit::SolveRequest> request;  // Control.Solve has come
   std::optional<kit::Return> returned;       // and the client has nothing more to ask
   kit::BuildRecord record;                   // for the history
   bool has_build() const { return !targets_.empty(); }
   /// When the client has asked something instead of a build; else empty.
-  const KitAnswer& answer() const { return answer_; }
-  KitProgress progress;
-  std::shared_ptr<KitOutcome> outcome;
+  const SubrequestResult& subrequest_result() const { return subrequest_result_; }
+  BuildKitProgress progress;
+  std::shared_ptr<SolveOutcome> outcome;
   RemoteSources sources;
   Event changed;
   /// POST /build sets these before open(): its parameters, and the context in its body.
   BuildRequest defaults;
   Source body;
 
-  Task<Result<BuildContext>> context(std::optional<std::vector<std::string>> paths) override;
-  Task<Result<std::optional<NamedContext>>> named(std::string name) override;
-  Task<Result<std::optional<std::string>>> secret(std::string id) override;
-  Task<Result<std::unique_ptr<LocalListener>>> agent(std::string id, std::string path) override;
-  Task<std::vector<CacheImage>> caches() override;
-  Task<Result<RegistryAuth>> credentials(std::string registry) override;
+  Task<Result<BuildContext>> load_context(std::optional<std::vector<std::string>> paths) override;
+  Task<Result<std::optional<NamedContext>>> find_named_context(std::string name) override;
+  Task<Result<std::optional<std::string>>> get_secret(std::string id) override;
+  Task<Result<std::unique_ptr<LocalListener>>> forward_ssh_agent(std::string id, std::string path) override;
+  Task<std::vector<CacheImage>> import_caches() override;
+  Task<Result<RegistryAuth>> get_credentials(std::string registry) override;
 
  private:
   std::string option(const std::string& name) const;
-  Task<Result<std::shared_ptr<KitSession>>> session_for(std::string folder);
-  Task<Result<std::map<std::string, std::string>>> texts(std::string vertex_name, std::string status,
-                                                         FolderWish wish);
+  Task<Result<std::shared_ptr<BuildKitSession>>> session_for(std::string dir);
+  Task<Result<std::map<std::string, std::string>>> receive_files(std::string vertex_name, std::string status,
+                                                                 DirectoryRequest request);
   /// `again`: also when it has come before.
-  Task<Result<BuildContext>> folder(std::string name, std::optional<std::vector<std::string>> paths,
-                                    bool again);
+  Task<Result<BuildContext>> sync_directory(std::string name, std::optional<std::vector<std::string>> paths,
+                                            bool force);
   std::string context_name() const;
-  Task<Result<std::string>> ignore_file(std::string folder, std::string vertex_name);
-  Task<Result<>> take_copy(std::string name);
-  Task<Result<std::string>> result_of(std::string input);
+  Task<Result<std::string>> receive_ignore_file(std::string dir, std::string vertex_name);
+  Task<Result<>> acquire_context_copy(std::string name);
+  Task<Result<std::string>> wait_for_input(std::string input);
   Task<Result<>> read_ignore();
-  Source upload(std::string address);
-  Task<Result<std::optional<std::string>>> given_dockerfile();
+  Source upload_source(std::string url);
+  Task<Result<std::optional<std::string>>> receive_dockerfile();
   Result<std::vector<BuildRequest>> read_request();
-  Task<Result<>> open_target(BuildRequest wish);
+  Task<Result<>> open_target(BuildRequest build_request);
   std::map<std::string, std::string> annotations_for(const std::string& platform) const;
-  Task<Result<>> hand_out(const KitOutput& output, size_t number, kit::SolveResponse& out);
-  Task<Result<>> name_image(const KitOutput& output, kit::SolveResponse& out);
+  Task<Result<>> export_output(const BuildOutput& output, size_t exporter_index, kit::SolveResponse& out);
+  Task<Result<>> report_image_export(const BuildOutput& output, kit::SolveResponse& out);
   /// The manifest that the registry has now.
-  Task<Result<std::string>> push_as(const KitOutput& output, const ImageRef& ref, const std::string& vertex);
-  Task<Result<>> push_names(const KitOutput& output, kit::SolveResponse& out);
-  Task<Result<>> send_files(const KitOutput& output, size_t number);
-  Task<Result<>> send_archive_of(const KitOutput& output, size_t number);
-  Task<Result<>> write_layout(const KitOutput& output, kit::SolveResponse& out);
-  Error placed(const Error& error, int& line) const;
-  Result<std::vector<LintWarning>> check(const Build& build, bool ends_build) const;
-  KitSource source() const;
-  LintFacts lint_facts(const Build& build) const;
-  std::optional<std::string> given_argument(const std::string& name) const;
-  Result<KitAnswer> answer_to(const std::string& question, const Build& build) const;
-  Task<void> forward(Stream& local, std::string id);
+  Task<Result<std::string>> push_as(const BuildOutput& output, const ImageRef& ref,
+                                    const std::string& vertex);
+  Task<Result<>> push_names(const BuildOutput& output, kit::SolveResponse& out);
+  Task<Result<>> export_files(const BuildOutput& output, size_t exporter_index);
+  Task<Result<>> export_archive(const BuildOutput& output, size_t exporter_index);
+  Task<Result<>> export_layout(const BuildOutput& output, kit::SolveResponse& out);
+  Error locate_error(const Error& error, int& line) const;
+  Result<std::vector<LintWarning>> lint(const Build& build, bool fail_on_warning) const;
+  DockerfileText dockerfile_source() const;
+  LintContext lint_context(const Build& build) const;
+  std::optional<std::string> build_arg(const std::string& name) const;
+  Result<SubrequestResult> run_subrequest(const std::string& subrequest, const Build& build) const;
+  Task<void> forward_agent_connection(Stream& local, std::string id);
 
-  KitParts& p_;
-  KitSessions& sessions_;
-  KitFolders& folders_;
+  BuildKitDeps& deps_;
+  BuildKitSessions& sessions_;
+  ContextCache& contexts_;
   std::string ref_;
-  KitOptions options_;
-  std::map<std::string, std::shared_ptr<KitOutcome>> inputs_;
-  std::shared_ptr<KitSession> session_;
+  FrontendOptions options_;
+  std::map<std::string, std::shared_ptr<SolveOutcome>> inputs_;
+  std::shared_ptr<BuildKitSession> session_;
   struct Target {  // the build for one platform
     ImagePlatform platform;
-    std::unique_ptr<KitSteps> steps;
+    std::unique_ptr<BuildKitStepReporter> steps;
     std::unique_ptr<Build> build;
     std::string image_id;
   };
   std::vector<Target> targets_;
-  size_t at_ = 0;         // the one that is built now: they share the context's folder
-  bool several_ = false;  // platforms
-  std::vector<KitOutput> outputs_;
-  std::vector<KitCacheWish> cache_exports_, cache_imports_;
-  std::unique_ptr<KitCaches> caches_;
+  size_t current_target_ = 0;    // the one that is built now: they share the context's folder
+  bool multi_platform_ = false;  // platforms
+  std::vector<BuildOutput> outputs_;
+  std::vector<RemoteCacheOptions> cache_exports_, cache_imports_;
+  std::unique_ptr<RemoteCaches> caches_;
   std::string file_name_, dockerfile_;
   std::optional<std::string> ignore_text_;  // of the Dockerfile's own .dockerignore
-  KitAnswer answer_;
+  SubrequestResult subrequest_result_;
   std::vector<std::string> warnings_;  // about options
   std::vector<std::string> ignore_;
   struct Received {
-    KitFolders::Taken folder;
+    ContextCache::Copy copy;
     std::optional<std::vector<kit::Stat>> entries;
     std::vector<std::string> ignore;
   };
   std::map<std::string, Received> received_;  // by the client's name
-  AsyncMutex receiving_, working_;            // working_: close() waits for open()
-  bool halted_ = false;
+  AsyncMutex receive_mutex_, open_mutex_;     // working_: close() waits for open()
+  bool cancelled_ = false;
 };
 
 }  // namespace panal

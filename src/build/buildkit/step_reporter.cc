@@ -4,8 +4,8 @@
 
 namespace panal {
 
-std::string shown_text(std::string_view text, const Variables& variables) {
-  const auto in_name = [](char c) {
+std::string expand_for_display(std::string_view text, const Variables& variables) {
+  const auto is_name_char = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
   };
   std::string out;
@@ -22,9 +22,10 @@ std::string shown_text(std::string_view text, const Variables& variables) {
       const bool braces = text.substr(i + 1).starts_with('{');
       const size_t from = i + 1 + braces;
       size_t to = from;
-      while (to < text.size() && in_name(text[to])) ++to;
-      const bool whole = to > from && (!braces || text.substr(to).starts_with('}'));
-      if (const auto value = whole ? variables(std::string(text.substr(from, to - from))) : std::nullopt) {
+      while (to < text.size() && is_name_char(text[to])) ++to;
+      const bool is_simple_variable = to > from && (!braces || text.substr(to).starts_with('}'));
+      if (const auto value =
+              is_simple_variable ? variables(std::string(text.substr(from, to - from))) : std::nullopt) {
         out += *value;
         i = to - !braces;
         continue;
@@ -36,62 +37,64 @@ std::string shown_text(std::string_view text, const Variables& variables) {
 }
 
 static bool has_vertex(const Instruction& step) {
-  return step.word == Word::kRun || step.word == Word::kCopy || step.word == Word::kAdd ||
-         step.word == Word::kWorkdir;
+  return step.keyword == Keyword::kRun || step.keyword == Keyword::kCopy || step.keyword == Keyword::kAdd ||
+         step.keyword == Keyword::kWorkdir;
 }
 
-void KitSteps::plan(const Dockerfile& file, const BuildPlan& plan) {
+void BuildKitStepReporter::plan(const Dockerfile& file, const BuildPlan& plan) {
   for (size_t i = 0; i < file.stages.size(); ++i) {
     const Stage& stage = file.stages[i];
-    StageView view;
-    view.label = platform_ + (!stage.name.empty()      ? stage.name + " "
-                              : file.stages.size() > 1 ? "stage-" + std::to_string(i) + " "
-                                                       : "");
-    view.shown = !plan.stages[i].base_stage && plan.stages[i].base != "scratch";
-    view.steps = view.shown;
-    for (const auto& step : stage.steps) view.steps += has_vertex(step);
-    stages_.push_back(std::move(view));
+    StageState state;
+    state.label = platform_ + (!stage.name.empty()      ? stage.name + " "
+                               : file.stages.size() > 1 ? "stage-" + std::to_string(i) + " "
+                                                        : "");
+    state.has_from_vertex = !plan.stages[i].base_stage && plan.stages[i].base != "scratch";
+    state.step_count = state.has_from_vertex;
+    for (const auto& step : stage.steps) state.step_count += has_vertex(step);
+    stages_.push_back(std::move(state));
   }
 }
 
-Task<void> KitSteps::warning(std::string text) {
-  const std::string id = progress_.open("[internal] load build definition");
+Task<void> BuildKitStepReporter::on_warning(std::string text) {
+  const std::string id = progress_.start_vertex("[internal] load build definition");
   progress_.warn(id, text);
-  progress_.done(id);
+  progress_.finish_vertex(id);
   co_return;
 }
 
-Task<void> KitSteps::begin(size_t stage, int, const Instruction& step, const Variables& variables) {
-  StageView& view = stages_.at(stage);
-  if (!(step.word == Word::kFrom ? view.shown : has_vertex(step))) co_return;
-  const std::string number = std::to_string(++view.at) + "/" + std::to_string(view.steps);
-  view.vertex = view.last =
-      progress_.open("[" + view.label + number + "] " + shown_text(step.text, variables));
+Task<void> BuildKitStepReporter::on_step_started(size_t stage, int, const Instruction& step,
+                                                 const Variables& variables) {
+  StageState& state = stages_.at(stage);
+  if (!(step.keyword == Keyword::kFrom ? state.has_from_vertex : has_vertex(step))) co_return;
+  const std::string number = std::to_string(++state.current_step) + "/" + std::to_string(state.step_count);
+  state.vertex = state.log_vertex =
+      progress_.start_vertex("[" + state.label + number + "] " + expand_for_display(step.text, variables));
 }
 
-Task<void> KitSteps::cached(size_t stage) {
-  progress_.is_cached(stages_.at(stage).vertex);
+Task<void> BuildKitStepReporter::on_cache_hit(size_t stage) {
+  progress_.mark_cached(stages_.at(stage).vertex);
   co_return;
 }
 
-Task<void> KitSteps::output(size_t stage, int stream, std::string data) {
-  return progress_.log(stages_.at(stage).last, stream, std::move(data));
+Task<void> BuildKitStepReporter::on_output(size_t stage, int stream, std::string data) {
+  return progress_.log(stages_.at(stage).log_vertex, stream, std::move(data));
 }
 
-void KitSteps::progress(size_t stage, const ProgressLine& line) {
+void BuildKitStepReporter::on_progress(size_t stage, const ProgressLine& line) {
   const std::string& vertex = stages_.at(stage).vertex;
-  if (!vertex.empty() && !progress_.is_full()) progress_.layer(vertex, "layer", line);
+  if (!vertex.empty() && !progress_.is_full()) progress_.report_layer(vertex, "layer", line);
 }
 
-Task<void> KitSteps::end(size_t stage, std::string) {
-  progress_.done(std::exchange(stages_.at(stage).vertex, ""));
+Task<void> BuildKitStepReporter::on_step_finished(size_t stage, std::string) {
+  progress_.finish_vertex(std::exchange(stages_.at(stage).vertex, ""));
   co_return;
 }
 
-void KitSteps::failed(size_t stage, const Error& error) {
+void BuildKitStepReporter::on_stage_failed(size_t stage, const Error& error) {
   if (stage >= stages_.size()) return;
-  progress_.done(std::exchange(stages_[stage].vertex, ""),
-                 error.code == Code::kCancelled ? "context canceled" : progress_.words(error));
+  progress_.finish_vertex(std::exchange(stages_[stage].vertex, ""), error.code == Code::kCancelled
+                                                                        ? "context canceled"
+                                                                        : progress_.format_error(error));
 }
 
 }  // namespace panal

@@ -6,88 +6,91 @@ namespace panal {
 
 namespace {
 
-constexpr const char* kVersion = "1.0.0";  // of the answers' form
+constexpr const char* kSubrequestVersion = "1.0.0";  // of the answers' form
 
-Json place(int line, int end) {
+Json location_json(int line, int end) {
   const JsonObject range{{"start", JsonObject{{"line", line}}}, {"end", JsonObject{{"line", end}}}};
   return JsonObject{{"ranges", JsonArray{range}}};
 }
 
-KitAnswer answer(const JsonObject& json) { return {{"result.json", dump(json)}, {"version", kVersion}}; }
+SubrequestResult make_subrequest_result(const JsonObject& json) {
+  return {{"result.json", dump(json)}, {"version", kSubrequestVersion}};
+}
 
-void put(JsonObject& out, const char* name, const std::string& text) {
+void set_if_not_empty(JsonObject& out, const char* name, const std::string& text) {
   if (!text.empty()) out[name] = to_utf8(text);
 }
 
-JsonArray entries(const std::vector<OutlineEntry>& list) {
+JsonArray outline_entries_json(const std::vector<OutlineEntry>& list) {
   JsonArray out;
   for (const auto& entry : list) {
-    JsonObject told{{"name", to_utf8(entry.name)}, {"location", place(entry.line, entry.line)}};
-    put(told, "description", entry.description);
-    put(told, "value", entry.value);
-    if (entry.required) told["required"] = true;
-    out.push_back(std::move(told));
+    JsonObject json{{"name", to_utf8(entry.name)}, {"location", location_json(entry.line, entry.line)}};
+    set_if_not_empty(json, "description", entry.description);
+    set_if_not_empty(json, "value", entry.value);
+    if (entry.required) json["required"] = true;
+    out.push_back(std::move(json));
   }
   return out;
 }
 
 }  // namespace
 
-KitAnswer answer_checks(const std::vector<LintWarning>& warnings, const KitSource& source) {
+SubrequestResult lint_result(const std::vector<LintWarning>& warnings, const DockerfileText& source) {
   JsonArray out;
-  for (const auto& w : warnings) {
-    JsonObject location = place(w.line, source.end_of(w.line)).get_object();
+  for (const auto& warning : warnings) {
+    JsonObject location = location_json(warning.line, source.last_line_of(warning.line)).get_object();
     location["sourceIndex"] = 0;
-    out.push_back(JsonObject{{"ruleName", w.rule},
-                             {"description", w.description},
-                             {"url", w.url()},
-                             {"detail", to_utf8(w.text)},
+    out.push_back(JsonObject{{"ruleName", warning.rule},
+                             {"description", warning.description},
+                             {"url", warning.url()},
+                             {"detail", to_utf8(warning.text)},
                              {"location", location}});
   }
-  const JsonObject file{{"filename", source.name}, {"data", base64(source.text)}, {"language", "Dockerfile"}};
-  KitAnswer told = answer({{"warnings", out}, {"sources", JsonArray{file}}});
-  told["result.statuscode"] = warnings.empty() ? "0" : "1";  // how the client ends
-  return told;
+  const JsonObject file{
+      {"filename", source.name}, {"data", base64_encode(source.text)}, {"language", "Dockerfile"}};
+  SubrequestResult result = make_subrequest_result({{"warnings", out}, {"sources", JsonArray{file}}});
+  result["result.statuscode"] = warnings.empty() ? "0" : "1";  // how the client ends
+  return result;
 }
 
-KitAnswer answer_outline(const Outline& outline, const KitSource& source) {
-  JsonObject out{{"sources", JsonArray{base64(source.text)}}};
-  put(out, "name", outline.name);
-  put(out, "description", outline.description);
-  if (!outline.arguments.empty()) out["args"] = entries(outline.arguments);
-  if (!outline.secrets.empty()) out["secrets"] = entries(outline.secrets);
-  if (!outline.keys.empty()) out["ssh"] = entries(outline.keys);
-  return answer(out);
+SubrequestResult outline_result(const Outline& outline, const DockerfileText& source) {
+  JsonObject out{{"sources", JsonArray{base64_encode(source.text)}}};
+  set_if_not_empty(out, "name", outline.name);
+  set_if_not_empty(out, "description", outline.description);
+  if (!outline.arguments.empty()) out["args"] = outline_entries_json(outline.arguments);
+  if (!outline.secrets.empty()) out["secrets"] = outline_entries_json(outline.secrets);
+  if (!outline.ssh_keys.empty()) out["ssh"] = outline_entries_json(outline.ssh_keys);
+  return make_subrequest_result(out);
 }
 
-KitAnswer answer_targets(const std::vector<TargetEntry>& targets, const KitSource& source) {
+SubrequestResult targets_result(const std::vector<TargetEntry>& targets, const DockerfileText& source) {
   JsonArray out;
   for (const auto& target : targets) {
-    JsonObject told{{"location", place(target.line, target.line)}};
-    put(told, "name", target.name);
-    put(told, "description", target.description);
-    put(told, "base", target.base);
-    put(told, "platform", target.platform);
-    if (target.is_default) told["default"] = true;
-    out.push_back(std::move(told));
+    JsonObject json{{"location", location_json(target.line, target.line)}};
+    set_if_not_empty(json, "name", target.name);
+    set_if_not_empty(json, "description", target.description);
+    set_if_not_empty(json, "base", target.base);
+    set_if_not_empty(json, "platform", target.platform);
+    if (target.is_default) json["default"] = true;
+    out.push_back(std::move(json));
   }
-  return answer({{"targets", out}, {"sources", JsonArray{base64(source.text)}}});
+  return make_subrequest_result({{"targets", out}, {"sources", JsonArray{base64_encode(source.text)}}});
 }
 
-KitAnswer answer_questions() {
-  const auto question = [](const char* name, const char* description) {
+SubrequestResult describe_subrequests() {
+  const auto subrequest = [](const char* name, const char* description) {
     const JsonArray results{JsonObject{{"Name", "result.json"}}};
     return JsonObject{{"Name", name},
-                      {"Version", kVersion},
+                      {"Version", kSubrequestVersion},
                       {"Type", "rpc"},
                       {"Description", description},
                       {"Metadata", results}};
   };
-  const JsonArray all{question("frontend.outline", "List all parameters current build target supports"),
-                      question("frontend.targets", "List all targets current build supports"),
-                      question("frontend.lint", "Lint a Dockerfile"),
-                      question("frontend.subrequests.describe", "List available subrequest types")};
-  return {{"result.json", dump(all)}, {"version", kVersion}};
+  const JsonArray all{subrequest("frontend.outline", "List all parameters current build target supports"),
+                      subrequest("frontend.targets", "List all targets current build supports"),
+                      subrequest("frontend.lint", "Lint a Dockerfile"),
+                      subrequest("frontend.subrequests.describe", "List available subrequest types")};
+  return {{"result.json", dump(all)}, {"version", kSubrequestVersion}};
 }
 
 }  // namespace panal

@@ -10,21 +10,21 @@
 namespace panal {
 
 /// "result.json" and what stands beside it.
-using KitAnswer = std::map<std::string, std::string>;
+using SubrequestResult = std::map<std::string, std::string>;
 
-struct KitSource {
-  std::string name, text;        // of the Dockerfile
-  std::map<int, int> ends = {};  // of its instructions, by their first lines
-  int end_of(int line) const {
-    const auto it = ends.find(line);
-    return it == ends.end() ? line : it->second;
+struct DockerfileText {
+  std::string name, text;              // of the Dockerfile
+  std::map<int, int> last_lines = {};  // of its instructions, by their first lines
+  int last_line_of(int line) const {
+    const auto it = last_lines.find(line);
+    return it == last_lines.end() ? line : it->second;
   }
 };
 
-KitAnswer answer_checks(const std::vector<LintWarning>& warnings, const KitSource& source);
-KitAnswer answer_outline(const Outline& outline, const KitSource& source);
-KitAnswer answer_targets(const std::vector<TargetEntry>& targets, const KitSource& source);
+SubrequestResult lint_result(const std::vector<LintWarning>& warnings, const DockerfileText& source);
+SubrequestResult outline_result(const Outline& outline, const DockerfileText& source);
+SubrequestResult targets_result(const std::vector<TargetEntry>& targets, const DockerfileText& source);
 /// Which of these questions there are.
-KitAnswer answer_questions();
+SubrequestResult describe_subrequests();
 
 }  // namespace panal

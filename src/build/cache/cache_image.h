@@ -8,8 +8,8 @@
 namespace panal {
 
 struct CacheImage {
-  Image image;                            // as its configuration says
-  std::function<Task<Result<>>()> bring;  // empty: it is here
+  Image image;                                   // as its configuration says
+  std::function<Task<Result<>>()> fetch_layers;  // empty: it is here
 };
 
 }  // namespace panal

@@ -10,9 +10,9 @@
 
 namespace panal {
 
-static constexpr size_t kMostFolders = 32, kMostListBytes = 1 << 30;
+static constexpr size_t kMaxCachedContexts = 32, kMaxListBytes = 1 << 30;
 
-static Result<> drop(const std::string& path) {
+static Result<> remove_cached_context(const std::string& path) {
   (void)::unlink((path + ".list").c_str());  // first: without it the rest is no copy
   return remove_tree(path);
 }
@@ -32,19 +32,19 @@ static void distrust_coarse_times(std::vector<kit::Stat>& entries) {
   }
 }
 
-Task<Result<KitFolders::Taken>> KitFolders::take(std::string key, bool keep) {
-  Taken out;
-  out.kept = keep && !in_use_.contains(key);
-  out.name = out.kept ? key : key + "." + std::to_string(++spare_);
+Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reusable) {
+  Copy out;
+  out.reusable = reusable && !in_use_.contains(key);
+  out.name = out.reusable ? key : key + "." + std::to_string(++temporary_count_);
   out.path = dir_ + "/" + out.name;
   in_use_.insert(out.name);
   const auto work = [this, &out]() -> Result<> {
     const std::string file = out.path + ".list";
     kit::ContextList list;
-    const auto text = read_file(file, kMostListBytes);
-    const bool whole = text && list.ParseFromString(*text) && list.boot() == boot_;
+    const auto text = read_file(file, kMaxListBytes);
+    const bool is_valid = text && list.ParseFromString(*text) && list.boot() == boot_id_;
     (void)::unlink(file.c_str());  // until the next copy is whole
-    if (whole)
+    if (is_valid)
       out.entries.assign(std::make_move_iterator(list.mutable_entries()->begin()),
                          std::make_move_iterator(list.mutable_entries()->end()));
     else
@@ -53,60 +53,60 @@ Task<Result<KitFolders::Taken>> KitFolders::take(std::string key, bool keep) {
     TRYV(make_dirs(dir_, 0700));
     return make_dirs(out.path, 0755);
   };
-  auto done = co_await blocking(loop_, work, Lane::kLong);
-  if (!done) {
+  auto result = co_await blocking(loop_, work, Lane::kLong);
+  if (!result) {
     in_use_.erase(out.name);
-    co_return std::unexpected(done.error());
+    co_return std::unexpected(result.error());
   }
   co_return out;
 }
 
-std::string KitFolders::identity(const Taken& folder) {
+std::string ContextCache::identity(const Copy& copy) {
   constexpr size_t kMaxGenerations = 1024;
   if (generations_.size() > kMaxGenerations) generations_.clear();  // most belong to copies that are gone
-  const auto [it, is_new] = generations_.try_emplace(folder.name);
+  const auto [it, is_new] = generations_.try_emplace(copy.name);
   if (is_new) it->second = ++last_generation_;
   return "context " + std::to_string(it->second);
 }
 
-Task<void> KitFolders::give(Taken folder, std::optional<std::vector<kit::Stat>> entries) {
+Task<void> ContextCache::release(Copy copy, std::optional<std::vector<kit::Stat>> entries) {
   const auto used = in_use_;
   const auto work = [&]() -> Result<> {
-    if (!folder.kept || !entries) return remove_tree(folder.path);
+    if (!copy.reusable || !entries) return remove_tree(copy.path);
     kit::ContextList list;
-    list.set_boot(boot_);
-    for (auto& e : *entries) *list.add_entries() = std::move(e);
-    const std::string file = folder.path + ".list";
+    list.set_boot(boot_id_);
+    for (auto& entry : *entries) *list.add_entries() = std::move(entry);
+    const std::string file = copy.path + ".list";
     TRYV(write_file(file + ".new", list.SerializeAsString()));
     if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
     std::vector<std::pair<int64_t, std::string>> by_age;
     for (const auto& name : list_dir(dir_)) {
-      struct stat s{};
-      if (!name.ends_with(".list") || ::stat((dir_ + "/" + name).c_str(), &s) != 0) continue;
-      by_age.emplace_back(-s.st_mtim.tv_sec, name.substr(0, name.size() - 5));
+      struct stat info{};
+      if (!name.ends_with(".list") || ::stat((dir_ + "/" + name).c_str(), &info) != 0) continue;
+      by_age.emplace_back(-info.st_mtim.tv_sec, name.substr(0, name.size() - 5));
     }
     std::ranges::sort(by_age);
-    for (size_t i = kMostFolders; i < by_age.size(); ++i) {
+    for (size_t i = kMaxCachedContexts; i < by_age.size(); ++i) {
       if (used.contains(by_age[i].second)) continue;
-      TRYV(drop(dir_ + "/" + by_age[i].second));
+      TRYV(remove_cached_context(dir_ + "/" + by_age[i].second));
     }
     return {};
   };
-  if (auto done = co_await blocking(loop_, work, Lane::kLong); !done)
-    log::warn("msg=\"failed to save the build context for reuse\" error=\"{}\"", done.error().message);
-  in_use_.erase(folder.name);
+  if (auto result = co_await blocking(loop_, work, Lane::kLong); !result)
+    log::warn("msg=\"failed to save the build context for reuse\" error=\"{}\"", result.error().message);
+  in_use_.erase(copy.name);
 }
 
-std::vector<CacheFolder> KitFolders::all() const {
-  std::vector<CacheFolder> out;
+std::vector<CacheDirectory> ContextCache::list_copies() const {
+  std::vector<CacheDirectory> out;
   for (const auto& name : list_dir(dir_))
     if (!name.contains(".list")) out.push_back({name, dir_ + "/" + name, in_use_.contains(name)});
   return out;
 }
 
-Task<Result<>> KitFolders::remove(std::string name) {
+Task<Result<>> ContextCache::remove(std::string name) {
   if (!in_use_.insert(name).second) co_return fail(Code::kConflict, "context " + name + " is in use");
-  const auto work = [path = dir_ + "/" + name] { return drop(path); };
+  const auto work = [path = dir_ + "/" + name] { return remove_cached_context(path); };
   auto removed = co_await blocking(loop_, work, Lane::kLong);
   in_use_.erase(name);
   co_return removed;

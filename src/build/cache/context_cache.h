@@ -8,33 +8,33 @@
 
 namespace panal {
 
-class KitFolders {
+class ContextCache {
  public:
   /// `boot`: names this boot of the machine: what was not written out when its power went is no copy.
-  KitFolders(Loop& loop, std::string dir, std::string boot)
-      : loop_(loop), dir_(std::move(dir)), boot_(std::move(boot)) {}
+  ContextCache(Loop& loop, std::string dir, std::string boot_id)
+      : loop_(loop), dir_(std::move(dir)), boot_id_(std::move(boot_id)) {}
 
   /// A folder that nobody else uses until it is given back.
-  struct Taken {
+  struct Copy {
     std::string name, path;
     std::vector<kit::Stat> entries;  // what it holds
-    bool kept = true;                // false: another build has the one of this key
+    bool reusable = true;            // false: another build has the one of this key
   };
-  Task<Result<Taken>> take(std::string key, bool keep);
+  Task<Result<Copy>> acquire(std::string key, bool reusable);
   /// `entries` none: the copy broke off.
-  Task<void> give(Taken folder, std::optional<std::vector<kit::Stat>> entries);
+  Task<void> release(Copy copy, std::optional<std::vector<kit::Stat>> entries);
   /// Names the present content of this one copy. No other copy, and no earlier content, has the same name.
-  std::string identity(const Taken& folder);
-  void mark_changed(const Taken& folder) { generations_.erase(folder.name); }
-  std::vector<CacheFolder> all() const;
+  std::string identity(const Copy& copy);
+  void mark_changed(const Copy& copy) { generations_.erase(copy.name); }
+  std::vector<CacheDirectory> list_copies() const;
   /// Refused while a build has it.
   Task<Result<>> remove(std::string name);
 
  private:
   Loop& loop_;
-  std::string dir_, boot_;
+  std::string dir_, boot_id_;
   std::set<std::string> in_use_;
-  int spare_ = 0;
+  int temporary_count_ = 0;
   std::map<std::string, uint64_t> generations_;  // by the name of the copy
   uint64_t last_generation_ = 0;
 };

@@ -10,97 +10,100 @@ namespace panal {
 
 namespace {
 
-enum class Test { kPresent, kEqual, kNotEqual, kMatches };
+enum class Operator { kPresent, kEqual, kNotEqual, kMatches };
 
-struct Part {
+struct Condition {
   std::string field, value;
-  Test test = Test::kPresent;
+  Operator op = Operator::kPresent;
   std::shared_ptr<re2::RE2> pattern;
 };
 
-std::string yes_if(bool what) { return what ? "true" : ""; }
+std::string flag_text(bool value) { return value ? "true" : ""; }
 
 /// None: there is no such field.
-std::optional<std::string> field_of(const CacheUsage& usage, const std::string& name) {
-  const bool mutable_one = usage.type != "regular";
+std::optional<std::string> cache_field(const CacheUsage& usage, const std::string& name) {
+  const bool is_mutable = usage.type != "regular";
   if (name == "id") return usage.id;
   if (name == "parent" || name == "parents") return usage.parent;
   if (name == "description") return usage.description;
   if (name == "type") return usage.type;
-  if (name == "inuse") return yes_if(usage.in_use);
-  if (name == "shared") return yes_if(usage.shared);
-  if (name == "private") return yes_if(!usage.shared);
-  if (name == "mutable") return yes_if(mutable_one);
-  if (name == "immutable") return yes_if(!mutable_one);
+  if (name == "inuse") return flag_text(usage.in_use);
+  if (name == "shared") return flag_text(usage.shared);
+  if (name == "private") return flag_text(!usage.shared);
+  if (name == "mutable") return flag_text(is_mutable);
+  if (name == "immutable") return flag_text(!is_mutable);
   return std::nullopt;
 }
 
-std::string unquoted(std::string_view text) {
+std::string unquote(std::string_view text) {
   const bool quoted =
       text.size() > 1 && (text.front() == '"' || text.front() == '\'') && text.back() == text.front();
   return std::string(quoted ? text.substr(1, text.size() - 2) : text);
 }
 
-Result<Part> parse_part(const std::string& text) {
-  Part out;
-  const size_t at = text.find_first_of("=!~");
-  out.field = trim(std::string_view(text).substr(0, at));
-  if (!field_of({}, out.field))
+Result<Condition> parse_condition(const std::string& expression) {
+  Condition out;
+  const size_t pos = expression.find_first_of("=!~");
+  out.field = trim(std::string_view(expression).substr(0, pos));
+  if (!cache_field({}, out.field))
     return fail(Code::kInvalid, "invalid filter '" + out.field.substr(0, 64) + "' for the build cache");
-  if (at == std::string::npos) return out;
-  const std::string_view rest = std::string_view(text).substr(at);
-  const std::string_view sign = rest.substr(0, rest.starts_with("=") && !rest.starts_with("==") ? 1 : 2);
-  out.value = unquoted(trim(rest.substr(sign.size())));
-  if (sign == "==" || sign == "=")
-    out.test = Test::kEqual;
-  else if (sign == "!=")
-    out.test = Test::kNotEqual;
-  else if (sign == "~=")
-    out.test = Test::kMatches;
+  if (pos == std::string::npos) return out;
+  const std::string_view rest = std::string_view(expression).substr(pos);
+  const std::string_view op_text = rest.substr(0, rest.starts_with("=") && !rest.starts_with("==") ? 1 : 2);
+  out.value = unquote(trim(rest.substr(op_text.size())));
+  if (op_text == "==" || op_text == "=")
+    out.op = Operator::kEqual;
+  else if (op_text == "!=")
+    out.op = Operator::kNotEqual;
+  else if (op_text == "~=")
+    out.op = Operator::kMatches;
   else
-    return fail(Code::kInvalid, "invalid filter '" + text.substr(0, 128) + "'");
-  if (out.test != Test::kMatches) return out;
+    return fail(Code::kInvalid, "invalid filter '" + expression.substr(0, 128) + "'");
+  if (out.op != Operator::kMatches) return out;
   out.pattern = std::make_shared<re2::RE2>(out.value, re2::RE2::Quiet);
   if (!out.pattern->ok())
-    return fail(Code::kInvalid, "invalid filter '" + text.substr(0, 128) + "': " + out.pattern->error());
+    return fail(Code::kInvalid,
+                "invalid filter '" + expression.substr(0, 128) + "': " + out.pattern->error());
   return out;
 }
 
-bool holds(const Part& part, const CacheUsage& usage) {
-  const std::string have = field_of(usage, part.field).value_or("");
-  const std::string want = part.value == "1" && have == "true" ? "true" : part.value;
-  switch (part.test) {
-    case Test::kPresent:
-      return !have.empty();
-    case Test::kEqual:
-      return have == want || (have.empty() && (want == "false" || want == "0"));
-    case Test::kNotEqual:
-      return have != want;
-    case Test::kMatches:
-      return re2::RE2::PartialMatch(have, *part.pattern);
+bool matches_condition(const Condition& condition, const CacheUsage& usage) {
+  const std::string actual = cache_field(usage, condition.field).value_or("");
+  const std::string expected = condition.value == "1" && actual == "true" ? "true" : condition.value;
+  switch (condition.op) {
+    case Operator::kPresent:
+      return !actual.empty();
+    case Operator::kEqual:
+      return actual == expected || (actual.empty() && (expected == "false" || expected == "0"));
+    case Operator::kNotEqual:
+      return actual != expected;
+    case Operator::kMatches:
+      return re2::RE2::PartialMatch(actual, *condition.pattern);
   }
   return false;
 }
 
 }  // namespace
 
-bool cache_field_is(const CacheUsage& usage, const std::string& name, const std::string& value) {
-  return holds({name, unquoted(trim(value)), Test::kEqual, {}}, usage);
+bool cache_field_equals(const CacheUsage& usage, const std::string& name, const std::string& value) {
+  return matches_condition({name, unquote(trim(value)), Operator::kEqual, {}}, usage);
 }
 
-Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& texts) {
-  std::vector<std::vector<Part>> any;
-  for (const auto& text : texts) {
-    if (trim(text).empty()) continue;
-    auto& all = any.emplace_back();
-    for (const auto& part : split(text, ',')) {
-      TRY(all.emplace_back(), parse_part(part));
+Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& expressions) {
+  std::vector<std::vector<Condition>> alternatives;
+  for (const auto& expression : expressions) {
+    if (trim(expression).empty()) continue;
+    auto& conditions = alternatives.emplace_back();
+    for (const auto& condition_text : split(expression, ',')) {
+      TRY(conditions.emplace_back(), parse_condition(condition_text));
     }
   }
-  if (any.empty()) return CacheFilter();
-  return [any = std::move(any)](const CacheUsage& usage) {
-    return std::ranges::any_of(any, [&](const auto& all) {
-      return std::ranges::all_of(all, [&](const Part& part) { return holds(part, usage); });
+  if (alternatives.empty()) return CacheFilter();
+  return [alternatives = std::move(alternatives)](const CacheUsage& usage) {
+    return std::ranges::any_of(alternatives, [&](const auto& conditions) {
+      return std::ranges::all_of(conditions, [&](const Condition& condition_text) {
+        return matches_condition(condition_text, usage);
+      });
     });
   };
 }

@@ -13,8 +13,8 @@ namespace panal {
 using CacheFilter = std::function<bool(const CacheUsage&)>;
 
 /// As the filter "NAME==VALUE", whatever signs the value has.
-bool cache_field_is(const CacheUsage& usage, const std::string& name, const std::string& value);
+bool cache_field_equals(const CacheUsage& usage, const std::string& name, const std::string& value);
 /// Empty texts let everything through; the result is empty when nothing is asked for.
-Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& texts);
+Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& expressions);
 
 }  // namespace panal

@@ -11,7 +11,7 @@
 
 namespace panal {
 
-struct CacheFolder {
+struct CacheDirectory {
   std::string name, path;
   bool in_use = false;
 };
@@ -21,18 +21,19 @@ class CacheMounts {
   CacheMounts(Loop& loop, std::string dir) : loop_(loop), dir_(std::move(dir)) {}
   /// A folder for `key` (hex), until give(): a shared one for all, another's own for each, or the only one,
   /// waited for.
-  Task<Result<CacheFolder>> take(std::string key, RunMount::Sharing sharing, std::shared_ptr<Halt> halt);
-  void give(const std::string& name);
-  std::vector<CacheFolder> all() const;
+  Task<Result<CacheDirectory>> acquire(std::string key, RunMount::Sharing sharing,
+                                       std::shared_ptr<CancelToken> cancel);
+  void release(const std::string& name);
+  std::vector<CacheDirectory> list() const;
   /// Refused while somebody has it.
   Task<Result<>> remove(std::string name);
 
  private:
   Loop& loop_;
   std::string dir_;
-  std::map<std::string, int> users_;       // by name
-  std::map<std::string, bool> exclusive_;  // taken by locked or private
-  Event given_;
+  std::map<std::string, int> user_counts_;  // by name
+  std::map<std::string, bool> exclusive_;   // taken by locked or private
+  Event released_;
 };
 
 }  // namespace panal

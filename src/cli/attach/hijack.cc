@@ -14,42 +14,43 @@ namespace panal::cli {
 
 namespace {
 
-class Conversation {
+class StreamRelay {
  public:
-  Conversation(Stream stream, const Talk& wish)
-      : stream_(std::move(stream)),
-        wish_(wish),
-        frames_(stream_.multiplexed),
-        keys_(wish.detach_keys),
-        raw_(wish.sends_input && wish.terminal && ::isatty(0)),
-        signals_(wish.signals),
-        reads_(wish.sends_input) {}
+  StreamRelay(HijackedConnection connection, const StreamOptions& options)
+      : connection_(std::move(connection)),
+        options_(options),
+        copier_(connection_.multiplexed),
+        detach_filter_(options.detach_keys),
+        raw_terminal_(options.send_stdin && options.has_tty && ::isatty(0)),
+        signals_(options.signals),
+        stdin_open_(options.send_stdin) {}
 
-  Result<TalkEnd> run() {
-    bool open = stream_.early.empty() || frames_.take(stream_.early);
-    while (open && !detached_) {
-      pollfd waits[] = {{stream_.fd.get(), static_cast<short>(POLLIN | (to_send_.empty() ? 0 : POLLOUT)), 0},
-                        {signals_.fd(), POLLIN, 0},
-                        {reads_ && to_send_.empty() ? 0 : -1, POLLIN, 0}};
-      if (::poll(waits, 3, -1) < 0) continue;
-      if (waits[1].revents) hear();
-      if (waits[2].revents) read_input();
-      if (!to_send_.empty()) send_input();
-      if (waits[0].revents & (POLLIN | POLLHUP | POLLERR)) open = read_output();
+  Result<StreamEnd> run() {
+    bool is_open = connection_.buffered.empty() || copier_.feed(connection_.buffered);
+    while (is_open && !detached_) {
+      pollfd poll_fds[] = {
+          {connection_.fd.get(), static_cast<short>(POLLIN | (pending_input_.empty() ? 0 : POLLOUT)), 0},
+          {signals_.fd(), POLLIN, 0},
+          {stdin_open_ && pending_input_.empty() ? 0 : -1, POLLIN, 0}};
+      if (::poll(poll_fds, 3, -1) < 0) continue;
+      if (poll_fds[1].revents) handle_signals();
+      if (poll_fds[2].revents) read_input();
+      if (!pending_input_.empty()) send_input();
+      if (poll_fds[0].revents & (POLLIN | POLLHUP | POLLERR)) is_open = read_output();
     }
-    raw_.restore();
-    if (detached_) return TalkEnd::kDetached;
-    if (!frames_.error().empty()) return fail(Code::kInternal, frames_.error());
-    return TalkEnd::kClosed;
+    raw_terminal_.restore();
+    if (detached_) return StreamEnd::kDetached;
+    if (!copier_.error().empty()) return fail(Code::kInternal, copier_.error());
+    return StreamEnd::kClosed;
   }
 
  private:
-  void hear() {
-    for (int number = signals_.next(); number; number = signals_.next()) {
-      if (number == SIGWINCH) {
-        if (wish_.on_resize) wish_.on_resize();
-      } else if (wish_.on_signal) {
-        wish_.on_signal(number);
+  void handle_signals() {
+    for (int signal_number = signals_.next(); signal_number; signal_number = signals_.next()) {
+      if (signal_number == SIGWINCH) {
+        if (options_.on_resize) options_.on_resize();
+      } else if (options_.on_signal) {
+        options_.on_signal(signal_number);
       }
     }
   }
@@ -59,50 +60,53 @@ class Conversation {
     const ssize_t n = ::read(0, data, sizeof data);
     if (n < 0 && (errno == EINTR || errno == EAGAIN)) return;
     if (n > 0) {
-      const std::string_view typed(data, static_cast<size_t>(n));
-      to_send_ = wish_.terminal ? keys_.filter(typed, detached_) : std::string(typed);
+      const std::string_view input(data, static_cast<size_t>(n));
+      pending_input_ = options_.has_tty ? detach_filter_.filter(input, detached_) : std::string(input);
       return;
     }
-    reads_ = false;
-    ::shutdown(stream_.fd.get(), SHUT_WR);
+    stdin_open_ = false;
+    ::shutdown(connection_.fd.get(), SHUT_WR);
   }
 
   void send_input() {
-    const ssize_t n = ::send(stream_.fd.get(), to_send_.data(), to_send_.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (n > 0) to_send_.erase(0, static_cast<size_t>(n));
+    const ssize_t n = ::send(connection_.fd.get(), pending_input_.data(), pending_input_.size(),
+                             MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (n > 0) pending_input_.erase(0, static_cast<size_t>(n));
     if (n < 0 && errno != EAGAIN && errno != EINTR) {
-      to_send_.clear();
-      reads_ = false;  // the program reads no more
+      pending_input_.clear();
+      stdin_open_ = false;  // the program reads no more
     }
   }
 
   bool read_output() {
     char data[32768];
-    const ssize_t n = ::recv(stream_.fd.get(), data, sizeof data, MSG_DONTWAIT);
+    const ssize_t n = ::recv(connection_.fd.get(), data, sizeof data, MSG_DONTWAIT);
     if (n < 0) return errno == EAGAIN || errno == EINTR;
-    return n > 0 && frames_.take({data, static_cast<size_t>(n)});
+    return n > 0 && copier_.feed({data, static_cast<size_t>(n)});
   }
 
-  Stream stream_;
-  const Talk& wish_;
-  Frames frames_;
-  DetachKeys keys_;
-  RawTerminal raw_;
-  Signals signals_;
-  std::string to_send_;
-  bool reads_, detached_ = false;
+  HijackedConnection connection_;
+  const StreamOptions& options_;
+  StreamCopier copier_;
+  DetachFilter detach_filter_;
+  RawTerminal raw_terminal_;
+  SignalPipe signals_;
+  std::string pending_input_;
+  bool stdin_open_, detached_ = false;
 };
 
 }  // namespace
 
-Result<TalkEnd> talk(Stream stream, const Talk& wish) { return Conversation(std::move(stream), wish).run(); }
+Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptions& options) {
+  return StreamRelay(std::move(connection), options).run();
+}
 
-void send_size(Engine& engine, const std::string& path, int tries, int more) {
-  const ScreenSize size = screen_size();
+void resize_tty(Client& client, const std::string& path, int attempts, int extra) {
+  const TerminalSize size = terminal_size();
   if (size.rows == 0 && size.columns == 0) return;
   const std::string query =
-      "/resize?h=" + std::to_string(size.rows + more) + "&w=" + std::to_string(size.columns + more);
-  for (int i = 0; i < tries && !engine.call("POST", path + query); ++i) ::usleep(10'000 * (i + 1));
+      "/resize?h=" + std::to_string(size.rows + extra) + "&w=" + std::to_string(size.columns + extra);
+  for (int i = 0; i < attempts && !client.call("POST", path + query); ++i) ::usleep(10'000 * (i + 1));
 }
 
 }  // namespace panal::cli

@@ -7,22 +7,22 @@
 
 namespace panal::cli {
 
-struct Talk {
-  bool sends_input = false;
-  bool terminal = false;         // the program has one
+struct StreamOptions {
+  bool send_stdin = false;
+  bool has_tty = false;          // the program has one
   std::string detach_keys = {};  // as bytes; empty: nothing leaves
-  Signals::Which signals = Signals::Which::kSize;
+  SignalPipe::Set signals = SignalPipe::Set::kResize;
   std::function<void(int)> on_signal = {};  // without it INT and TERM end as they always do
   std::function<void()> on_resize = {};
 };
 
-enum class TalkEnd { kClosed, kDetached };
+enum class StreamEnd { kClosed, kDetached };
 
 /// Until the program's output ends or the user leaves it alone. An error is the engine's own.
-Result<TalkEnd> talk(Stream stream, const Talk& wish);
+Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptions& options);
 
 /// Tells the engine the size of this side's terminal; a program that just starts may need some tries. `more`:
 /// rows and columns that it does not have.
-void send_size(Engine& engine, const std::string& path, int tries, int more = 0);
+void resize_tty(Client& client, const std::string& path, int attempts, int extra = 0);
 
 }  // namespace panal::cli

@@ -6,32 +6,32 @@
 
 namespace panal::cli {
 
-bool Frames::write(int fd, std::string_view data) {
+bool StreamCopier::write(int fd, std::string_view data) {
   const auto written = write_output(fd, data);
   if (!written) error_ = written.error().message;
   return written.has_value();
 }
 
-bool Frames::take(std::string_view data) {
+bool StreamCopier::feed(std::string_view data) {
   if (!multiplexed_) return write(1, data);
   while (!data.empty()) {
-    if (left_ == 0) {
-      const size_t wanted = std::min(8 - head_.size(), data.size());
-      head_ += data.substr(0, wanted);
-      data.remove_prefix(wanted);
-      if (head_.size() < 8) return true;
-      stream_ = head_[0];
-      for (size_t i = 4; i < 8; ++i) left_ = left_ << 8 | static_cast<uint8_t>(head_[i]);
-      head_.clear();
+    if (remaining_ == 0) {
+      const size_t missing = std::min(8 - header_.size(), data.size());
+      header_ += data.substr(0, missing);
+      data.remove_prefix(missing);
+      if (header_.size() < 8) return true;
+      stream_ = header_[0];
+      for (size_t i = 4; i < 8; ++i) remaining_ = remaining_ << 8 | static_cast<uint8_t>(header_[i]);
+      header_.clear();
       continue;
     }
-    const std::string_view part = data.substr(0, left_);
-    data.remove_prefix(part.size());
-    left_ -= part.size();
+    const std::string_view payload = data.substr(0, remaining_);
+    data.remove_prefix(payload.size());
+    remaining_ -= payload.size();
     if (stream_ == 3) {
-      error_ += part;
-      if (left_ == 0) return false;
-    } else if (!write(stream_ == 2 ? 2 : 1, part)) {
+      error_ += payload;
+      if (remaining_ == 0) return false;
+    } else if (!write(stream_ == 2 ? 2 : 1, payload)) {
       return false;
     }
   }

@@ -7,24 +7,24 @@
 
 namespace panal::cli {
 
-class Frames {
+class StreamCopier {
  public:
-  explicit Frames(bool multiplexed) : multiplexed_(multiplexed) {}
+  explicit StreamCopier(bool multiplexed) : multiplexed_(multiplexed) {}
   /// Copies the payload to stdout and stderr. Returns false when the daemon reported an error or a write
   /// failed; error() then has the message.
-  bool take(std::string_view data);
+  bool feed(std::string_view data);
   const std::string& error() const { return error_; }
 
  private:
   bool write(int fd, std::string_view data);
 
   bool multiplexed_;
-  std::string head_, error_;
-  size_t left_ = 0;  // bytes of this frame that are still to come
+  std::string header_, error_;
+  size_t remaining_ = 0;  // bytes of this frame that are still to come
   char stream_ = 0;
 };
 
 /// &since= and &until= of logs and events, reckoned by this machine's clock.
-Result<std::string> time_query(const Args& args);
+Result<std::string> make_time_query(const Args& args);
 
 }  // namespace panal::cli

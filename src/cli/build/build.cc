@@ -18,93 +18,106 @@ namespace panal::cli {
 namespace {
 
 /// What has become of it, for programs.
-std::string metadata_of(const BuildEnd& end) {
-  JsonObject out{{"buildx.build.ref", "default/default/" + end.ref}};
-  for (const auto& [name, value] : end.exported) {
-    const auto decoded = name.ends_with(".descriptor") ? unbase64(value) : std::nullopt;
+std::string format_metadata(const BuildResult& build_result) {
+  JsonObject out{{"buildx.build.ref", "default/default/" + build_result.ref}};
+  for (const auto& [name, value] : build_result.exported) {
+    const auto decoded = name.ends_with(".descriptor") ? base64_decode(value) : std::nullopt;
     const auto json = decoded ? parse_json(*decoded) : Result<Json>(Json(value));
     out[name] = json ? *json : Json(value);
   }
-  return pretty(out, "  ");
+  return format_json_indented(out, "  ");
 }
 
-std::string image_of(const BuildEnd& end) {
+std::string find_image_digest(const BuildResult& build_result) {
   for (const char* name : {"containerimage.config.digest", "containerimage.digest"})
-    if (const auto found = end.exported.find(name); found != end.exported.end()) return found->second;
+    if (const auto found = build_result.exported.find(name); found != build_result.exported.end())
+      return found->second;
   return "";
 }
 
-int tell_failure(const Trace& trace, const BuildEnd& end, bool all) {
-  show_failure(trace, all);
-  const FailedPlace& place = end.place;
-  if (place.first > 0)
-    std::fputs(harmless(excerpt(place.file, place.text, place.first, place.last)).c_str(), stderr);
-  complain("ERROR: failed to build: failed to solve: " + end.error);
-  return end.cancelled ? 130 : 1;
+int report_failure(const Trace& trace, const BuildResult& build_result, bool full_log) {
+  print_failed_step(trace, full_log);
+  const SourceLocation& location = build_result.location;
+  if (location.first_line > 0)
+    std::fputs(escape_control_characters(format_source_excerpt(location.file, location.content,
+                                                               location.first_line, location.last_line))
+                   .c_str(),
+               stderr);
+  print_error("ERROR: failed to build: failed to solve: " + build_result.error);
+  return build_result.cancelled ? 130 : 1;
 }
 
 // The builder writes the blobs of `--output type=oci,tar=false`, and the client names the image in
 // index.json.
-Result<> tag_layout(const BuildWish& wish, const BuildEnd& end) {
-  const auto directory = wish.offer.blobs.find("export");
-  const auto descriptor = end.exported.find("containerimage.descriptor");
-  if (directory == wish.offer.blobs.end() || descriptor == end.exported.end()) return {};
-  const auto names = end.exported.find("image.name");
-  for (const auto& name : split(names == end.exported.end() ? ":latest" : names->second, ','))
-    TRYV(BlobFolder(directory->second)
-             .tag(unbase64(descriptor->second).value_or(""), name.substr(name.rfind(':') + 1)));
+Result<> tag_oci_layout(const BuildRequest& request, const BuildResult& build_result) {
+  const auto directory = request.resources.content_stores.find("export");
+  const auto descriptor = build_result.exported.find("containerimage.descriptor");
+  if (directory == request.resources.content_stores.end() || descriptor == build_result.exported.end())
+    return {};
+  const auto names = build_result.exported.find("image.name");
+  for (const auto& name : split(names == build_result.exported.end() ? ":latest" : names->second, ','))
+    TRYV(ContentStore(directory->second)
+             .tag(base64_decode(descriptor->second).value_or(""), name.substr(name.rfind(':') + 1)));
   return {};
 }
 
-Result<int> build_modern(Session& s, Stream builder) {
-  if (s.args.on("squash"))
-    complain(
+Result<int> build_with_buildkit(Session& session, HijackedConnection connection) {
+  if (session.args.get_bool("squash"))
+    print_error(
         "WARNING: --squash has no effect with BuildKit: use a multi-stage Dockerfile, or DOCKER_BUILDKIT=0");
-  auto wish = build_wish(s);
-  if (!wish) return fail(wish.error().code, "ERROR: failed to build: " + wish.error().message);
-  const bool quiet = s.args.on("quiet");
-  std::string how = s.args.get("progress");
-  if (!s.args.has("progress") && !environment("BUILDKIT_PROGRESS").empty())
-    how = environment("BUILDKIT_PROGRESS");
-  if (quiet && s.args.has("progress") && how != "quiet" && how != "auto")
-    return fail(Code::kInvalid, "ERROR: progress=" + how + " and quiet cannot be used together");
-  if (quiet) how = "quiet";
+  auto request = make_build_request(session);
+  if (!request) return fail(request.error().code, "ERROR: failed to build: " + request.error().message);
+  const bool quiet = session.args.get_bool("quiet");
+  std::string progress_mode = session.args.get("progress");
+  if (!session.args.has("progress") && !get_env("BUILDKIT_PROGRESS").empty())
+    progress_mode = get_env("BUILDKIT_PROGRESS");
+  if (quiet && session.args.has("progress") && progress_mode != "quiet" && progress_mode != "auto")
+    return fail(Code::kInvalid, "ERROR: progress=" + progress_mode + " and quiet cannot be used together");
+  if (quiet) progress_mode = "quiet";
   Trace trace;
-  TRY(const auto display, display_of(how, trace));
-  TRY(const BuildEnd end, run_build(s.engine, std::move(builder), *wish, trace, *display));
-  if (end.failed) return tell_failure(trace, end, how != "plain" && ::isatty(2));
-  if (const auto cache = end.exported.find("cache.manifest"); cache != end.exported.end())
-    for (const auto& [folder, tag] : wish->cache_tags) TRYV(BlobFolder(folder).tag(cache->second, tag));
-  TRYV(tag_layout(*wish, end));
-  if (wish->is_question()) return show_answers(end.answers, wish->dockerfile);
-  if (how != "quiet" && how != "rawjson") show_warnings(trace, s.args.on("debug"));
-  const std::string image = image_of(end);
+  TRY(const auto display, make_display(progress_mode, trace));
+  TRY(const BuildResult build_result,
+      run_build(session.client, std::move(connection), *request, trace, *display));
+  if (build_result.failed)
+    return report_failure(trace, build_result, progress_mode != "plain" && ::isatty(2));
+  if (const auto cache = build_result.exported.find("cache.manifest"); cache != build_result.exported.end())
+    for (const auto& [dir, tag] : request->cache_tags) TRYV(ContentStore(dir).tag(cache->second, tag));
+  TRYV(tag_oci_layout(*request, build_result));
+  if (request->is_subrequest())
+    return print_subrequest_result(build_result.frontend_metadata, request->dockerfile);
+  if (progress_mode != "quiet" && progress_mode != "rawjson")
+    print_warnings(trace, session.args.get_bool("debug"));
+  const std::string image = find_image_digest(build_result);
   if (quiet) std::puts(image.c_str());
-  if (s.args.has("iidfile")) TRYV(write_file(s.args.get("iidfile"), image, 0644));
-  const auto write_metadata = [&end](int fd) { return write_all(fd, metadata_of(end)); };
-  if (s.args.has("metadata-file")) TRYV(write_output_file(s.args.get("metadata-file"), 0644, write_metadata));
+  if (session.args.has("iidfile")) TRYV(write_file(session.args.get("iidfile"), image, 0644));
+  const auto write_metadata = [&build_result](int fd) {
+    return write_all(fd, format_metadata(build_result));
+  };
+  if (session.args.has("metadata-file"))
+    TRYV(write_output_file(session.args.get("metadata-file"), 0644, write_metadata));
   return 0;
 }
 
 }  // namespace
 
 // Docker's clients take the classic route, too, when DOCKER_BUILDKIT says so.
-Result<int> build_image(Session& s) {
-  const std::string wanted = environment("DOCKER_BUILDKIT");
-  const std::string old = classic_flag(s.args), modern = modern_flag(s.args);
-  const auto refused = [&](const std::string& why) {
-    return fail(Code::kInvalid, "--" + modern + " requires BuildKit, but " + why);
+Result<int> build_image(Session& session) {
+  const std::string buildkit_setting = get_env("DOCKER_BUILDKIT");
+  const std::string classic_flag = find_classic_only_flag(session.args),
+                    buildkit_flag = find_buildkit_only_flag(session.args);
+  const auto reject = [&](const std::string& reason) {
+    return fail(Code::kInvalid, "--" + buildkit_flag + " requires BuildKit, but " + reason);
   };
-  if (!old.empty() || parse_bool(wanted) == false) {
-    if (modern.empty()) return build_classic(s);
-    return refused(old.empty()
-                       ? "DOCKER_BUILDKIT=" + wanted + " selects the classic builder; unset the variable"
-                       : "--" + old + " requires the classic builder");
+  if (!classic_flag.empty() || parse_bool(buildkit_setting) == false) {
+    if (buildkit_flag.empty()) return build_classic(session);
+    return reject(classic_flag.empty() ? "DOCKER_BUILDKIT=" + buildkit_setting +
+                                             " selects the classic builder; unset the variable"
+                                       : "--" + classic_flag + " requires the classic builder");
   }
-  auto builder = connect_builder(s.engine);
-  if (builder) return build_modern(s, std::move(*builder));
-  if (builder.error().code != Code::kUnsupported) return fail(builder.error());
-  return modern.empty() ? build_classic(s) : refused("the daemon has only the classic builder");
+  auto connection = connect_builder(session.client);
+  if (connection) return build_with_buildkit(session, std::move(*connection));
+  if (connection.error().code != Code::kUnsupported) return fail(connection.error());
+  return buildkit_flag.empty() ? build_classic(session) : reject("the daemon has only the classic builder");
 }
 
 }  // namespace panal::cli

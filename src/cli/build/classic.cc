@@ -30,12 +30,12 @@ namespace panal::cli {
 
 namespace {
 
-std::string map_part(const char* name, const JsonObject& values) {
+std::string encode_map_parameter(const char* name, const JsonObject& values) {
   return values.empty() ? "" : "&" + std::string(name) + "=" + url_encode(dump(values));
 }
 
-Result<std::string> build_query(const Session& s, const std::string& dockerfile) {
-  const Args& args = s.args;
+Result<std::string> build_query(const Session& session, const std::string& dockerfile) {
+  const Args& args = session.args;
   std::string out = "/build?version=1&dockerfile=" + url_encode(dockerfile);
   for (const auto& [flag, name] : {std::pair{"cgroup-parent", "cgroupparent"},
                                    {"cpu-period", "cpuperiod"},
@@ -48,54 +48,56 @@ Result<std::string> build_query(const Session& s, const std::string& dockerfile)
     if (args.has(flag)) out += "&" + std::string(name) + "=" + url_encode(args.get(flag));
   for (const auto& [flag, name] :
        {std::pair{"memory", "memory"}, {"memory-swap", "memswap"}, {"shm-size", "shmsize"}})
-    if (args.has(flag)) out += "&" + std::string(name) + "=" + std::to_string(bytes_of(args.get(flag)));
+    if (args.has(flag)) out += "&" + std::string(name) + "=" + std::to_string(flag_bytes(args.get(flag)));
   for (const auto& [flag, name] : {std::pair{"force-rm", "forcerm"},
                                    {"no-cache", "nocache"},
                                    {"pull", "pull"},
                                    {"quiet", "q"},
                                    {"squash", "squash"}})
-    if (args.on(flag)) out += "&" + std::string(name) + "=1";
-  if (!args.on("rm")) out += "&rm=0";
-  if (const std::string platform = platform_of(args); !platform.empty())
+    if (args.get_bool(flag)) out += "&" + std::string(name) + "=1";
+  if (!args.get_bool("rm")) out += "&rm=0";
+  if (const std::string platform = resolve_platform(args); !platform.empty())
     out += "&platform=" + url_encode(platform);
-  for (const auto& tag : args.all("tag")) out += "&t=" + url_encode(tag);
-  for (const auto& host : args.all("add-host")) out += "&extrahosts=" + url_encode(host);
+  for (const auto& tag : args.get_list("tag")) out += "&t=" + url_encode(tag);
+  for (const auto& host : args.get_list("add-host")) out += "&extrahosts=" + url_encode(host);
   JsonObject values;
-  for (const auto& [name, value] : proxy_variables(s.config, s.engine.address().host)) values[name] = value;
-  for (const auto& text : args.all("build-arg")) {
+  for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
+    values[name] = value;
+  for (const auto& text : args.get_list("build-arg")) {
     const size_t equals = text.find('=');
     const std::string name = text.substr(0, equals);
     if (equals != text.npos)
       values[name] = text.substr(equals + 1);
     else if (::getenv(name.c_str()))
-      values[name] = environment(name.c_str());
+      values[name] = get_env(name.c_str());
     else
       values[name] = nullptr;
   }
-  TRY(const JsonObject labels, pairs(args, "label"));
-  out += map_part("buildargs", values) + map_part("labels", labels);
+  TRY(const JsonObject labels, collect_key_values(args, "label"));
+  out += encode_map_parameter("buildargs", values) + encode_map_parameter("labels", labels);
   if (args.has("cache-from"))
-    out += "&cachefrom=" + url_encode(dump(texts(split(join(args.all("cache-from"), ","), ','))));
-  JsonArray limits;
-  for (const auto& text : args.all("ulimit")) {
-    TRY(Json limit, parse_ulimit(text));
-    limits.push_back(std::move(limit));
+    out +=
+        "&cachefrom=" + url_encode(dump(to_json_array(split(join(args.get_list("cache-from"), ","), ','))));
+  JsonArray ulimits;
+  for (const auto& text : args.get_list("ulimit")) {
+    TRY(Json ulimit, parse_ulimit(text));
+    ulimits.push_back(std::move(ulimit));
   }
-  if (!limits.empty()) out += "&ulimits=" + url_encode(dump(limits));
+  if (!ulimits.empty()) out += "&ulimits=" + url_encode(dump(ulimits));
   return out;
 }
 
-struct Context {
-  PackWish wish;
+struct BuildContext {
+  TarOptions tar_options;
   std::string dockerfile;  // its name inside
-  std::optional<PathPatterns> ignored;
-  std::string scratch;  // a file to remove afterwards
+  std::optional<PathPatterns> ignore_patterns;
+  std::string temp_file;  // a file to remove afterwards
 };
 
 /// What stdin has, after what is read of it already, in a file.
-Result<std::string> keep_input(const std::string& begin = {}) {
+Result<std::string> save_stdin(const std::string& prefix = {}) {
   TRY(const std::string rest, read_all(0, 64 << 20));
-  const std::string text = begin + rest;
+  const std::string text = prefix + rest;
   std::string file = std::filesystem::temp_directory_path().string() + "/panal-dockerfile-XXXXXX";
   const Fd fd(::mkstemp(file.data()));
   if (!fd) return fail(sys_error(errno, "mkstemp", file));
@@ -104,21 +106,21 @@ Result<std::string> keep_input(const std::string& begin = {}) {
 }
 
 // A Dockerfile from elsewhere is sent along under a name that no other file has.
-Result<Context> folder_context(const Session& s, const std::string& folder) {
-  Context out;
-  std::error_code none;
-  const std::filesystem::path root = std::filesystem::canonical(folder, none);
-  if (none || !std::filesystem::is_directory(root))
-    return fail(Code::kInvalid, "unable to prepare context: path \"" + folder + "\" not found");
-  out.wish = {.path = root.string(), .name = "", .follow_top = true, .keeps_owner = false};
-  std::string file = s.args.get("file");
+Result<BuildContext> prepare_directory_context(const Session& session, const std::string& dir) {
+  BuildContext out;
+  std::error_code error;
+  const std::filesystem::path root = std::filesystem::canonical(dir, error);
+  if (error || !std::filesystem::is_directory(root))
+    return fail(Code::kInvalid, "unable to prepare context: path \"" + dir + "\" not found");
+  out.tar_options = {.path = root.string(), .name = "", .follow_root_symlink = true, .preserve_owner = false};
+  std::string file = session.args.get("file");
   if (file == "-") {
-    TRY(file, keep_input());
-    out.scratch = file;
+    TRY(file, save_stdin());
+    out.temp_file = file;
   }
   const std::filesystem::path path =
-      file.empty() ? root / "Dockerfile" : std::filesystem::canonical(file, none);
-  if (none || !std::filesystem::exists(path))
+      file.empty() ? root / "Dockerfile" : std::filesystem::canonical(file, error);
+  if (error || !std::filesystem::exists(path))
     return fail(Code::kInvalid,
                 "unable to prepare context: unable to evaluate symlinks in Dockerfile path: lstat " +
                     (file.empty() ? path.string() : std::filesystem::absolute(file).string()) +
@@ -129,99 +131,105 @@ Result<Context> folder_context(const Session& s, const std::string& folder) {
     CHECK(::getrandom(name.data(), name.size(), 0) == static_cast<ssize_t>(name.size()));
     out.dockerfile =
         ".dockerfile." + hex(name);  // engines know this form, and call it Dockerfile in messages
-    out.wish.more_path = path.string();
-    out.wish.more_name = out.dockerfile;
+    out.tar_options.extra_path = path.string();
+    out.tar_options.extra_name = out.dockerfile;
   }
-  for (const std::string& ignore : {path.string() + ".dockerignore", (root / ".dockerignore").string()}) {
-    if (!exists(ignore)) continue;
-    TRY(const std::string text, read_file(ignore));
-    TRY(out.ignored, PathPatterns::parse(text));
+  for (const std::string& ignore_file :
+       {path.string() + ".dockerignore", (root / ".dockerignore").string()}) {
+    if (!exists(ignore_file)) continue;
+    TRY(const std::string text, read_file(ignore_file));
+    TRY(out.ignore_patterns, PathPatterns::parse(text));
     break;
   }
   return out;
 }
 
 /// What comes from stdin is an archive, or a Dockerfile alone.
-Result<int> send(Session& s, const std::string& query, int from, Progress& progress) {
-  Headers headers = auth_for_build(s.config);
+Result<int> upload_context(Session& session, const std::string& query, int archive_fd,
+                           JsonProgressPrinter& progress) {
+  Headers headers = auth_header_for_build(session.config);
   headers.emplace_back("Content-Type", "application/x-tar");
-  TRYV(s.engine.upload(
-      "POST", query, from, [&](std::string_view data) { return progress.take(data); }, headers));
-  if (const auto done = progress.result(); !done) {
-    complain(done.error().message);
-    return progress.code();
+  TRYV(session.client.upload(
+      "POST", query, archive_fd, [&](std::string_view data) { return progress.feed(data); }, headers));
+  if (const auto result = progress.result(); !result) {
+    print_error(result.error().message);
+    return progress.exit_code();
   }
   return 0;
 }
 
-Result<int> send_folder(Session& s, Context& context, Progress& progress) {
-  TRY(const std::string query, build_query(s, context.dockerfile));
-  if (context.ignored) {
-    context.wish.leaves_out = [&](const std::string& path, bool) {
-      return path != context.dockerfile && path != ".dockerignore" && context.ignored->match(path);
+Result<int> upload_directory(Session& session, BuildContext& context, JsonProgressPrinter& progress) {
+  TRY(const std::string query, build_query(session, context.dockerfile));
+  if (context.ignore_patterns) {
+    context.tar_options.is_excluded = [&](const std::string& path, bool) {
+      return path != context.dockerfile && path != ".dockerignore" && context.ignore_patterns->matches(path);
     };
-    context.wish.looks_into = [&](const std::string& path) {
-      return context.ignored->may_except_below(path) || context.dockerfile.starts_with(path + "/");
+    context.tar_options.should_descend = [&](const std::string& path) {
+      return context.ignore_patterns->may_include_descendant(path) ||
+             context.dockerfile.starts_with(path + "/");
     };
   }
   int64_t bytes = 0;
-  PipeWork work(PipeWork::Side::kWrites, [&](int fd) {
-    auto done = pack(context.wish, fd);
-    if (done) bytes = *done;
-    return done;
+  PipeWorker worker(PipeWorker::Direction::kWorkerWrites, [&](int fd) {
+    auto result = write_tar(context.tar_options, fd);
+    if (result) bytes = *result;
+    return result;
   });
-  const auto sent = send(s, query, work.fd(), progress);
-  const auto packed = work.result();
-  if (!context.scratch.empty()) ::unlink(context.scratch.c_str());
-  if (!packed && !packed.error().message.contains("Broken pipe")) return fail(packed.error());
-  return sent;
+  const auto upload_result = upload_context(session, query, worker.fd(), progress);
+  const auto tar_result = worker.finish();
+  if (!context.temp_file.empty()) ::unlink(context.temp_file.c_str());
+  if (!tar_result && !tar_result.error().message.contains("Broken pipe")) return fail(tar_result.error());
+  return upload_result;
 }
 
-Result<int> send_input(Session& s, Progress& progress) {
-  const std::string begin = read_begin(512);
-  if (!is_archive(begin)) {
-    Context context;
-    TRY(context.scratch, keep_input(begin));
-    context.wish = {.path = context.scratch, .name = "Dockerfile", .keeps_owner = false};
+Result<int> upload_stdin(Session& session, JsonProgressPrinter& progress) {
+  const std::string prefix = read_stdin_prefix(512);
+  if (!is_archive(prefix)) {
+    BuildContext context;
+    TRY(context.temp_file, save_stdin(prefix));
+    context.tar_options = {.path = context.temp_file, .name = "Dockerfile", .preserve_owner = false};
     context.dockerfile = "Dockerfile";
-    return send_folder(s, context, progress);
+    return upload_directory(session, context, progress);
   }
-  TRY(const std::string query, build_query(s, s.args.has("file") ? s.args.get("file") : "Dockerfile"));
-  PipeWork work(PipeWork::Side::kWrites, [&](int fd) -> Result<int64_t> {
-    TRYV(write_all(fd, begin));
+  TRY(const std::string query,
+      build_query(session, session.args.has("file") ? session.args.get("file") : "Dockerfile"));
+  PipeWorker worker(PipeWorker::Direction::kWorkerWrites, [&](int fd) -> Result<int64_t> {
+    TRYV(write_all(fd, prefix));
     std::string data(1 << 18, '\0');
     for (ssize_t n; (n = ::read(0, data.data(), data.size())) > 0;)
       TRYV(write_all(fd, {data.data(), static_cast<size_t>(n)}));
     return 0;
   });
-  return send(s, query, work.fd(), progress);
+  return upload_context(session, query, worker.fd(), progress);
 }
 
 }  // namespace
 
-Result<int> build_classic(Session& s) {
-  const std::string place = s.args.words[0], how = s.args.get("progress");
-  if (how != "auto" && how != "plain")
-    return fail(Code::kUnsupported,
-                "--progress " + how + " is not supported by the classic builder; use auto or plain");
-  const bool quiet = s.args.on("quiet");
+Result<int> build_classic(Session& session) {
+  const std::string context_path = session.args.positional[0], progress_mode = session.args.get("progress");
+  if (progress_mode != "auto" && progress_mode != "plain")
+    return fail(Code::kUnsupported, "--progress " + progress_mode +
+                                        " is not supported by the classic builder; use auto or plain");
+  const bool quiet = session.args.get_bool("quiet");
   std::string id;
-  Progress progress(stdout, quiet);
-  progress.on_aux = [&](const Json& aux) { id = text_at(aux, {"ID"}); };
-  Result<int> done = 0;
-  if (place == "-") {
-    done = send_input(s, progress);
-  } else if (is_address(place)) {
-    TRY(const std::string query, build_query(s, s.args.has("file") ? s.args.get("file") : "Dockerfile"));
-    const Fd nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-    done = send(s, query + "&remote=" + url_encode(place), nothing.get(), progress);
+  JsonProgressPrinter progress(stdout, quiet);
+  progress.on_aux = [&](const Json& aux) { id = string_at(aux, {"ID"}); };
+  Result<int> result = 0;
+  if (context_path == "-") {
+    result = upload_stdin(session, progress);
+  } else if (is_remote_context(context_path)) {
+    TRY(const std::string query,
+        build_query(session, session.args.has("file") ? session.args.get("file") : "Dockerfile"));
+    const Fd empty_input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+    result =
+        upload_context(session, query + "&remote=" + url_encode(context_path), empty_input.get(), progress);
   } else {
-    TRY(Context context, folder_context(s, place));
-    done = send_folder(s, context, progress);
+    TRY(BuildContext context, prepare_directory_context(session, context_path));
+    result = upload_directory(session, context, progress);
   }
-  if (!done || *done != 0) return done;
+  if (!result || *result != 0) return result;
   if (quiet) std::puts(id.c_str());
-  if (s.args.has("iidfile")) TRYV(write_file(s.args.get("iidfile"), id, 0644));
+  if (session.args.has("iidfile")) TRYV(write_file(session.args.get("iidfile"), id, 0644));
   return 0;
 }
 

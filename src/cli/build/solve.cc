@@ -14,135 +14,138 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Duration kDrawing = 100ms;  // between two pictures
-constexpr Duration kPatience = 5s;    // for the last words about a build that has ended
-constexpr size_t kNameLength = 25;    // as BuildKit's clients have them
-constexpr const char* kControl = "/moby.buildkit.v1.Control/";
-constexpr const char* kBridge = "/moby.buildkit.v1.frontend.LLBBridge/";
+constexpr Duration kRedrawInterval = 100ms;   // between two pictures
+constexpr Duration kStatusDrainTimeout = 5s;  // for the last words about a build that has ended
+constexpr size_t kIdLength = 25;              // as BuildKit's clients have them
+constexpr const char* kControlService = "/moby.buildkit.v1.Control/";
+constexpr const char* kBridgeService = "/moby.buildkit.v1.frontend.LLBBridge/";
 
-std::string new_name() {
-  constexpr std::string_view kLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
-  std::string out(kNameLength, '\0');
+std::string generate_id() {
+  constexpr std::string_view kAlphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
+  std::string out(kIdLength, '\0');
   CHECK(::getrandom(out.data(), out.size(), 0) == static_cast<ssize_t>(out.size()));
-  for (char& c : out) c = kLetters[static_cast<uint8_t>(c) % kLetters.size()];
+  for (char& c : out) c = kAlphabet[static_cast<uint8_t>(c) % kAlphabet.size()];
   return out;
 }
 
 /// A connection that has left HTTP/1 behind, with what came before we looked.
-class Upgraded final : public panal::Stream {
+class UpgradedStream final : public panal::Stream {
  public:
-  Upgraded(AsioLoop& loop, cli::Stream stream)
-      : early_(std::move(stream.early)), stream_(loop, std::move(stream.fd)) {}
+  UpgradedStream(AsioLoop& loop, cli::HijackedConnection stream)
+      : buffered_(std::move(stream.buffered)), stream_(loop, std::move(stream.fd)) {}
   Task<Result<size_t>> read(std::span<char> into) override {
-    if (early_.empty()) return stream_.read(into);
-    return read_early(into);
+    if (buffered_.empty()) return stream_.read(into);
+    return read_buffered(into);
   }
   Task<Result<>> write(std::string_view data) override { return stream_.write(data); }
   void close_write() override { stream_.close_write(); }
-  Task<void> hung_up() override { return stream_.hung_up(); }
+  Task<void> wait_for_hangup() override { return stream_.wait_for_hangup(); }
   void close() override { stream_.close(); }
 
  private:
-  Task<Result<size_t>> read_early(std::span<char> into) {
-    const size_t n = std::min(into.size(), early_.size());
-    std::copy_n(early_.data(), n, into.data());
-    early_.erase(0, n);
+  Task<Result<size_t>> read_buffered(std::span<char> into) {
+    const size_t n = std::min(into.size(), buffered_.size());
+    std::copy_n(buffered_.data(), n, into.data());
+    buffered_.erase(0, n);
     co_return n;
   }
-  std::string early_;
+  std::string buffered_;
   FdStream stream_;
 };
 
 /// How a call of ours has ended.
-struct CallEnd {
+struct CallResult {
   int status = -1;  // gRPC's; below 0: the connection broke
-  std::string message, details, reply;
+  std::string message, details, response;
 };
 
 class Solver {
  public:
-  Solver(AsioLoop& loop, BuildWish& wish, Trace& trace, BuildDisplay& display, cli::Stream calls,
-         cli::Stream session)
+  Solver(AsioLoop& loop, BuildRequest& request, Trace& trace, BuildDisplay& display,
+         cli::HijackedConnection control, cli::HijackedConnection session)
       : loop_(loop),
-        wish_(wish),
+        request_(request),
         trace_(trace),
         display_(display),
-        calls_(std::make_shared<H2Connection>(loop, std::make_shared<Upgraded>(loop, std::move(calls)),
-                                              H2Connection::Side::kClient)),
+        control_(std::make_shared<H2Connection>(
+            loop, std::make_shared<UpgradedStream>(loop, std::move(control)), H2Connection::Side::kClient)),
         session_(loop, std::move(session)),
-        answers_(loop, wish.offer),
-        signals_(Signals::Which::kEnds) {}
+        session_server_(loop, request.resources),
+        signals_(SignalPipe::Set::kInterrupts) {}
 
   Task<void> run() {
-    Scope connections, work, drawing, hearing;
+    Scope connections, calls, redraw_loop, signal_loop;
     AsyncFd signals(loop_, Fd(::dup(signals_.fd())));
-    const auto answer = [this](IncomingCall& call) { return answers_.answer(call); };
+    const auto handler = [this](IncomingCall& call) { return session_server_.dispatch(call); };
     GrpcWire wire(loop_);
-    connections.spawn(calls_->run());
-    connections.spawn(wire.serve(session_, answer));
-    hearing.spawn(hear(signals));
-    drawing.spawn(draw());
-    work.spawn(follow());
-    work.spawn(read_dockerfile());
+    connections.spawn(control_->run());
+    connections.spawn(wire.serve(session_, handler));
+    signal_loop.spawn(handle_signals(signals));
+    redraw_loop.spawn(redraw_periodically());
+    calls.spawn(stream_status());
+    calls.spawn(run_frontend());
     co_await solve();
-    ended_ = true;
-    const TimerId limit = loop_.call_after(kPatience, [this] { calls_->close(); });
-    co_await work.join();
-    loop_.cancel(limit);
-    told_ = true;
+    build_finished_ = true;
+    const TimerId drain_timer = loop_.call_after(kStatusDrainTimeout, [this] { control_->close(); });
+    co_await calls.join();
+    loop_.cancel(drain_timer);
+    status_complete_ = true;
     signals.close();
-    changed_.notify(loop_);
-    co_await hearing.join();
-    co_await drawing.join();
+    redraw_event_.notify(loop_);
+    co_await signal_loop.join();
+    co_await redraw_loop.join();
     session_.close();
-    calls_->close();
+    control_->close();
     co_await connections.join();
   }
 
-  BuildEnd end;
+  BuildResult result;
 
  private:
-  Task<CallEnd> call(std::string method, std::string request, std::shared_ptr<H2Stream>* opened = nullptr) {
+  Task<CallResult> call(std::string method, std::string message_bytes,
+                        std::shared_ptr<H2Stream>* opened = nullptr) {
     std::multimap<std::string, std::string> headers;
-    if (method.starts_with(kBridge)) headers.emplace("buildkit-controlapi-buildid", wish_.request.ref());
-    CallEnd out;
-    const auto stream = calls_->open("localhost", method, headers);
+    if (method.starts_with(kBridgeService))
+      headers.emplace("buildkit-controlapi-buildid", request_.solve_request.ref());
+    CallResult out;
+    const auto stream = control_->open("localhost", method, headers);
     if (!stream) co_return out;
     if (opened) *opened = *stream;
-    (void)co_await calls_->write(*stream, std::move(request));
-    calls_->finish(**stream);
+    (void)co_await control_->write(*stream, std::move(message_bytes));
+    control_->finish(**stream);
     for (;;) {
-      auto message = co_await calls_->read(*stream);
+      auto message = co_await control_->read(*stream);
       if (!message || !*message) break;
-      out.reply = std::move(**message);
+      out.response = std::move(**message);
     }
     const auto details = (*stream)->headers.find("grpc-status-details-bin");
     out.status = (*stream)->grpc_status;
     out.message = (*stream)->grpc_message;
-    if (details != (*stream)->headers.end()) out.details = unbase64(details->second).value_or("");
+    if (details != (*stream)->headers.end()) out.details = base64_decode(details->second).value_or("");
     co_return out;
   }
 
   Task<void> solve() {
-    const CallEnd done =
-        co_await call(std::string(kControl) + "Solve", wish_.request.SerializeAsString(), &solving_);
-    solving_.reset();
-    if (reading_) calls_->cancel(*reading_);  // nobody waits for it any more
+    const CallResult call_result = co_await call(std::string(kControlService) + "Solve",
+                                                 request_.solve_request.SerializeAsString(), &solve_stream_);
+    solve_stream_.reset();
+    if (frontend_stream_) control_->cancel(*frontend_stream_);  // nobody waits for it any more
     kit::SolveResponse response;
-    if (done.status == 0 && response.ParseFromString(done.reply)) {
-      end.exported = {response.exported().begin(), response.exported().end()};
+    if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
+      result.exported = {response.exported().begin(), response.exported().end()};
       co_return;
     }
-    end.failed = true;
-    end.cancelled = cancelled_ || done.status == 1;
-    end.error = done.message;
-    if (done.status != 2 && done.status > 0) end.error = (end.cancelled ? "Canceled: " : "") + end.error;
-    if (end.cancelled && end.error.empty()) end.error = "Canceled: context canceled";
-    if (end.error.empty()) end.error = "the connection to the builder was lost";
-    take_place(done.details);
+    result.failed = true;
+    result.cancelled = cancelled_ || call_result.status == 1;
+    result.error = call_result.message;
+    if (call_result.status != 2 && call_result.status > 0)
+      result.error = (result.cancelled ? "Canceled: " : "") + result.error;
+    if (result.cancelled && result.error.empty()) result.error = "Canceled: context canceled";
+    if (result.error.empty()) result.error = "the connection to the builder was lost";
+    read_error_location(call_result.details);
   }
 
-  void take_place(const std::string& details) {
+  void read_error_location(const std::string& details) {
     kit::Failure failure;
     if (!failure.ParseFromString(details)) return;
     for (const auto& detail : failure.details()) {
@@ -150,122 +153,122 @@ class Solver {
       const auto json = parse_json(detail.value());
       const auto& ranges = json ? array_at(*json, {"ranges"}) : JsonArray{};
       if (ranges.empty()) continue;
-      end.place = {text_at(*json, {"info", "filename"}),
-                   unbase64(text_at(*json, {"info", "data"})).value_or(""),
-                   static_cast<int>(number_at(ranges.front(), {"start", "line"})),
-                   static_cast<int>(number_at(ranges.back(), {"end", "line"}))};
+      result.location = {string_at(*json, {"info", "filename"}),
+                         base64_decode(string_at(*json, {"info", "data"})).value_or(""),
+                         static_cast<int>(int_at(ranges.front(), {"start", "line"})),
+                         static_cast<int>(int_at(ranges.back(), {"end", "line"}))};
     }
   }
 
   // The builder does nothing without what we return: also that the Dockerfile cannot be read.
-  Task<void> read_dockerfile() {
-    kit::FrontendRequest request;
-    request.set_frontend("dockerfile.v0");
-    *request.mutable_options() = wish_.request.attributes();
-    request.set_takes_results(true);
-    request.set_takes_several(true);
-    const CallEnd done =
-        co_await call(std::string(kBridge) + "Solve", request.SerializeAsString(), &reading_);
-    reading_.reset();
-    if (ended_ || cancelled_ || done.status < 0) co_return;
+  Task<void> run_frontend() {
+    kit::FrontendRequest frontend_request;
+    frontend_request.set_frontend("dockerfile.v0");
+    *frontend_request.mutable_options() = request_.solve_request.attributes();
+    frontend_request.set_takes_results(true);
+    frontend_request.set_takes_several(true);
+    const CallResult call_result = co_await call(std::string(kBridgeService) + "Solve",
+                                                 frontend_request.SerializeAsString(), &frontend_stream_);
+    frontend_stream_.reset();
+    if (build_finished_ || cancelled_ || call_result.status < 0) co_return;
     kit::FrontendResponse response;
-    kit::Return returned;
-    if (done.status == 0 && response.ParseFromString(done.reply)) {
-      for (const auto& [name, value] : response.result().metadata()) end.answers[name] = value;
-      *returned.mutable_result() = response.result();
+    kit::Return return_request;
+    if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
+      for (const auto& [name, value] : response.result().metadata()) result.frontend_metadata[name] = value;
+      *return_request.mutable_result() = response.result();
     } else {
-      returned.mutable_failure()->ParseFromString(done.details);
-      returned.mutable_failure()->set_code(done.status);
-      returned.mutable_failure()->set_message(done.message);
+      return_request.mutable_failure()->ParseFromString(call_result.details);
+      return_request.mutable_failure()->set_code(call_result.status);
+      return_request.mutable_failure()->set_message(call_result.message);
     }
-    (void)co_await call(std::string(kBridge) + "Return", returned.SerializeAsString());
+    (void)co_await call(std::string(kBridgeService) + "Return", return_request.SerializeAsString());
   }
 
-  Task<void> follow() {
-    kit::StatusRequest request;
-    request.set_ref(wish_.request.ref());
-    const auto stream = calls_->open("localhost", std::string(kControl) + "Status");
+  Task<void> stream_status() {
+    kit::StatusRequest status_request;
+    status_request.set_ref(request_.solve_request.ref());
+    const auto stream = control_->open("localhost", std::string(kControlService) + "Status");
     if (!stream) co_return;
-    (void)co_await calls_->write(*stream, request.SerializeAsString());
-    calls_->finish(**stream);
+    (void)co_await control_->write(*stream, status_request.SerializeAsString());
+    control_->finish(**stream);
     for (;;) {
-      const auto message = co_await calls_->read(*stream);
+      const auto message = co_await control_->read(*stream);
       kit::Status status;
       if (!message || !*message) break;
       if (!status.ParseFromString(**message)) continue;
-      display_.hear(status);
-      trace_.take(status);
+      display_.on_status(status);
+      trace_.update(status);
     }
   }
 
-  Task<void> draw() {
-    while (!told_) {
+  Task<void> redraw_periodically() {
+    while (!status_complete_) {
       display_.refresh(false);
-      (void)co_await changed_.wait(loop_, kDrawing);
+      (void)co_await redraw_event_.wait(loop_, kRedrawInterval);
     }
     display_.refresh(true);
   }
 
   // The first time the builder is told to stop, and says how that went. The second time nobody waits for it.
-  Task<void> hear(AsyncFd& signals) {
+  Task<void> handle_signals(AsyncFd& signals) {
     while (co_await signals.readable() == AsyncFd::Ready::kYes) {
       while (signals_.next() != 0) {
         if (cancelled_) ::_exit(130);
         cancelled_ = true;
-        if (solving_) calls_->cancel(*solving_);
+        if (solve_stream_) control_->cancel(*solve_stream_);
       }
     }
   }
 
   AsioLoop& loop_;
-  BuildWish& wish_;
+  BuildRequest& request_;
   Trace& trace_;
   BuildDisplay& display_;
-  std::shared_ptr<H2Connection> calls_;
-  Upgraded session_;
-  Answers answers_;
-  Signals signals_;
-  std::shared_ptr<H2Stream> solving_, reading_;
-  Event changed_;
+  std::shared_ptr<H2Connection> control_;
+  UpgradedStream session_;
+  SessionServer session_server_;
+  SignalPipe signals_;
+  std::shared_ptr<H2Stream> solve_stream_, frontend_stream_;
+  Event redraw_event_;
   bool cancelled_ = false;
-  bool ended_ = false;  // the build
-  bool told_ = false;   // and all about it has come
+  bool build_finished_ = false;   // the build
+  bool status_complete_ = false;  // and all about it has come
 };
 
 }  // namespace
 
-Result<cli::Stream> connect_builder(Engine& engine) {
-  auto out = engine.upgrade_to("/grpc", "h2c", {});
+Result<cli::HijackedConnection> connect_builder(Client& client) {
+  auto out = client.upgrade_to("/grpc", "h2c", {});
   const Code code = out ? Code::kUnsupported : out.error().code;
   if (out || code == Code::kUnavailable || code == Code::kForbidden) return out;
   return fail(Code::kUnsupported, out.error().message);
 }
 
-Result<BuildEnd> run_build(Engine& engine, cli::Stream calls, BuildWish& wish, Trace& trace,
-                           BuildDisplay& display) {
-  const std::string name = new_name();
-  wish.request.set_ref(new_name());
-  wish.request.set_session(name);
-  Headers headers{{"X-Docker-Expose-Session-Uuid", name},
+Result<BuildResult> run_build(Client& client, cli::HijackedConnection control, BuildRequest& request,
+                              Trace& trace, BuildDisplay& display) {
+  const std::string session_id = generate_id();
+  request.solve_request.set_ref(generate_id());
+  request.solve_request.set_session(session_id);
+  Headers headers{{"X-Docker-Expose-Session-Uuid", session_id},
                   {"X-Docker-Expose-Session-Name", ""},
-                  {"X-Docker-Expose-Session-Sharedkey", wish.offer.shared_key}};
-  for (const auto& method : offered_calls())
+                  {"X-Docker-Expose-Session-Sharedkey", request.resources.shared_key}};
+  for (const auto& method : session_methods())
     headers.emplace_back("X-Docker-Expose-Session-Grpc-Method", method);
-  TRY(cli::Stream session, engine.upgrade_to("/session", "h2c", headers));
+  TRY(cli::HijackedConnection session, client.upgrade_to("/session", "h2c", headers));
   AsioLoop loop;
-  BuildEnd out;
+  BuildResult out;
   {
-    Solver solver(loop, wish, trace, display, std::move(calls), std::move(session));
-    Scope all;
-    const auto work = [&]() -> Task<void> {
+    Solver solver(loop, request, trace, display, std::move(control), std::move(session));
+    Scope scope;
+    const auto run_solver = [&]() -> Task<void> {
       co_await solver.run();
       loop.stop();
     };
-    all.spawn(work());
+    scope.spawn(run_solver());
     loop.run();
-    out = std::move(solver.end);
+    out = std::move(solver.result);
   }
-  out.ref = wish.request.ref();
+  out.ref = request.solve_request.ref();
   return out;
 }
 

@@ -11,24 +11,24 @@
 namespace panal::cli {
 
 /// Where in the Dockerfile it went wrong.
-struct FailedPlace {
-  std::string file, text;
-  int first = 0, last = 0;  // lines; 0: unknown
+struct SourceLocation {
+  std::string file, content;
+  int first_line = 0, last_line = 0;  // lines; 0: unknown
 };
 
-struct BuildEnd {
+struct BuildResult {
   bool failed = false, cancelled = false;
   std::string error;  // in the builder's words
-  FailedPlace place;
-  std::string ref;                              // the build's name
-  std::map<std::string, std::string> exported;  // "containerimage.digest" and others
-  std::map<std::string, std::string> answers;   // to a question
+  SourceLocation location;
+  std::string ref;                                       // the build's name
+  std::map<std::string, std::string> exported;           // "containerimage.digest" and others
+  std::map<std::string, std::string> frontend_metadata;  // to a question
 };
 
 /// The connection for our calls; kUnsupported: the engine has only the classic route.
-Result<Stream> connect_builder(Engine& engine);
+Result<HijackedConnection> connect_builder(Client& client);
 /// An error: the engine is gone.
-Result<BuildEnd> run_build(Engine& engine, Stream calls, BuildWish& wish, Trace& trace,
-                           BuildDisplay& display);
+Result<BuildResult> run_build(Client& client, HijackedConnection control, BuildRequest& request, Trace& trace,
+                              BuildDisplay& display);
 
 }  // namespace panal::cli

@@ -62,18 +62,18 @@ constexpr std::pair<std::string_view, std::string_view> kNotes[] = {
 
 }  // namespace
 
-std::vector<Example> examples_of(std::string_view command) {
+std::vector<Example> find_examples(std::string_view command) {
   std::vector<Example> out;
   for (const Example& example : kExamples)
     if (example.command == command) out.push_back(example);
   return out;
 }
 
-std::string command_line(const Example& example, const std::string& typed) {
-  return example.arguments.empty() ? typed : typed + " " + std::string(example.arguments);
+std::string format_example(const Example& example, const std::string& command_path) {
+  return example.arguments.empty() ? command_path : command_path + " " + std::string(example.arguments);
 }
 
-std::string_view note_of(std::string_view command) {
+std::string_view find_note(std::string_view command) {
   for (const auto& [name, note] : kNotes)
     if (name == command) return note;
   return "";

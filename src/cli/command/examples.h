@@ -12,11 +12,11 @@ struct Example {
   std::string_view arguments;
 };
 
-std::vector<Example> examples_of(std::string_view command);
+std::vector<Example> find_examples(std::string_view command);
 /// The example as a user types it. `typed` is the program and the command, such as "panal run".
-std::string command_line(const Example& example, const std::string& typed);
+std::string format_example(const Example& example, const std::string& command_path);
 
 /// A paragraph that follows the command's one-line description. Most commands have none.
-std::string_view note_of(std::string_view command);
+std::string_view find_note(std::string_view command);
 
 }  // namespace panal::cli

@@ -10,48 +10,50 @@
 
 namespace panal::cli {
 
-static constexpr Flag kGlobal[] = {
-    {"config", 0, Kind::kText, "Directory of the client's configuration and credentials (default ~/.docker)"},
-    {"context", 'c', Kind::kText, "Connect to the daemon of this context instead of the current one"},
-    {"debug", 'D', Kind::kSwitch, "Enable debug output in CLI plugins; built-in commands ignore it"},
-    {"help", 'h', Kind::kSwitch, "Show this help"},
-    {"host", 'H', Kind::kText,
+static constexpr Flag kGlobalFlags[] = {
+    {"config", 0, FlagType::kString,
+     "Directory of the client's configuration and credentials (default ~/.docker)"},
+    {"context", 'c', FlagType::kString, "Connect to the daemon of this context instead of the current one"},
+    {"debug", 'D', FlagType::kBool, "Enable debug output in CLI plugins; built-in commands ignore it"},
+    {"help", 'h', FlagType::kBool, "Show this help"},
+    {"host", 'H', FlagType::kString,
      "Address of the daemon: unix://PATH, tcp://HOST:PORT or ssh://USER@HOST (default: DOCKER_HOST, or the "
      "current context)"},
-    {"log-level", 'l', Kind::kText, "Log level of CLI plugins: debug, info, warn, error or fatal", "info"},
-    {"tls", 0, Kind::kSwitch, "Connect with TLS, without verifying the daemon's certificate"},
-    {"tlscacert", 0, Kind::kText, "CA certificate for verifying the daemon (default ~/.docker/ca.pem)"},
-    {"tlscert", 0, Kind::kText, "Client certificate for TLS (default ~/.docker/cert.pem)"},
-    {"tlskey", 0, Kind::kText, "Private key of the client certificate (default ~/.docker/key.pem)"},
-    {"tlsverify", 0, Kind::kSwitch, "Connect with TLS and verify the daemon's certificate"},
-    {"version", 'v', Kind::kSwitch, "Show the client version"},
+    {"log-level", 'l', FlagType::kString, "Log level of CLI plugins: debug, info, warn, error or fatal",
+     "info"},
+    {"tls", 0, FlagType::kBool, "Connect with TLS, without verifying the daemon's certificate"},
+    {"tlscacert", 0, FlagType::kString, "CA certificate for verifying the daemon (default ~/.docker/ca.pem)"},
+    {"tlscert", 0, FlagType::kString, "Client certificate for TLS (default ~/.docker/cert.pem)"},
+    {"tlskey", 0, FlagType::kString, "Private key of the client certificate (default ~/.docker/key.pem)"},
+    {"tlsverify", 0, FlagType::kBool, "Connect with TLS and verify the daemon's certificate"},
+    {"version", 'v', FlagType::kBool, "Show the client version"},
 };
 
-Flags global_flags() { return kGlobal; }
+Flags global_flags() { return kGlobalFlags; }
 
-static std::string_view value_name(Kind kind) {
-  switch (kind) {
-    case Kind::kSwitch:
+static std::string_view type_name(FlagType type) {
+  switch (type) {
+    case FlagType::kBool:
       return "";
-    case Kind::kText:
+    case FlagType::kString:
       return " string";
-    case Kind::kList:
+    case FlagType::kStringList:
       return " list";
-    case Kind::kWords:
+    case FlagType::kCommaList:
       return " strings";
-    case Kind::kInteger:
+    case FlagType::kInt:
       return " int";
-    case Kind::kCount:
+    case FlagType::kUint:
       return " uint";
-    case Kind::kDuration:
+    case FlagType::kDuration:
       return " duration";
-    case Kind::kBytes:
+    case FlagType::kBytes:
       return " bytes";
-    case Kind::kCpus:
+    case FlagType::kCpus:
       return " decimal";
-    case Kind::kRatio:
+    case FlagType::kFloat:
       return " float";
-    case Kind::kFilter:
+    case FlagType::kFilter:
       return " filter";
   }
   return "";
@@ -61,7 +63,7 @@ static std::string_view value_name(Kind kind) {
 /// wrapped, so that grep finds each entry on one line.
 static std::string wrap_description(std::string_view text, size_t column) {
   constexpr size_t kMinWidth = 24;
-  const size_t columns = ::isatty(1) ? static_cast<size_t>(screen_size().columns) : 0;
+  const size_t columns = ::isatty(1) ? static_cast<size_t>(terminal_size().columns) : 0;
   if (columns < column + kMinWidth) return std::string(text);
   const size_t width = columns - column - 1;
   std::string out;
@@ -81,9 +83,9 @@ static void add_row(std::string& out, const std::string& left, size_t width, std
   out += start + wrap_description(right, start.size()) + "\n";
 }
 
-std::vector<const Flag*> visible_flags(std::span<const Flags> tables) {
+std::vector<const Flag*> visible_flags(std::span<const Flags> flag_sets) {
   std::vector<const Flag*> out;
-  for (const Flags& table : tables)
+  for (const Flags& table : flag_sets)
     for (const Flag& flag : table)
       if (flag.replaced_by.empty()) out.push_back(&flag);
   std::ranges::sort(out, {}, &Flag::name);
@@ -91,18 +93,18 @@ std::vector<const Flag*> visible_flags(std::span<const Flags> tables) {
 }
 
 std::string flag_syntax(const Flag& flag) {
-  const std::string letter = flag.letter ? "-" + std::string(1, flag.letter) + ", " : "";
-  return letter + "--" + std::string(flag.name) + std::string(value_name(flag.kind));
+  const std::string shorthand = flag.shorthand ? "-" + std::string(1, flag.shorthand) + ", " : "";
+  return shorthand + "--" + std::string(flag.name) + std::string(type_name(flag.type));
 }
 
 std::string flag_description(const Flag& flag) {
   return std::string(flag.help) +
-         (flag.fallback.empty() ? "" : " (default " + std::string(flag.fallback) + ")");
+         (flag.default_value.empty() ? "" : " (default " + std::string(flag.default_value) + ")");
 }
 
-static std::string flags_text(std::span<const Flags> tables) {
-  const auto aligned = [](const Flag& flag) { return (flag.letter ? "" : "    ") + flag_syntax(flag); };
-  const std::vector<const Flag*> flags = visible_flags(tables);
+static std::string format_flags(std::span<const Flags> flag_sets) {
+  const auto aligned = [](const Flag& flag) { return (flag.shorthand ? "" : "    ") + flag_syntax(flag); };
+  const std::vector<const Flag*> flags = visible_flags(flag_sets);
   size_t width = 0;
   for (const Flag* flag : flags) width = std::max(width, aligned(*flag).size());
   std::string out;
@@ -114,45 +116,46 @@ static bool has_flags(const Command& command) {
   return std::ranges::any_of(command.flags, [](const Flags& table) { return !table.empty(); });
 }
 
-std::string usage_line(const Command& command, const std::string& typed) {
-  return "Usage:  " + typed + (has_flags(command) ? " [OPTIONS]" : "") +
+std::string usage_line(const Command& command, const std::string& command_path) {
+  return "Usage:  " + command_path + (has_flags(command) ? " [OPTIONS]" : "") +
          (command.arguments.empty() ? "" : " " + std::string(command.arguments));
 }
 
 /// Compose's table has the names without the prefix "compose".
-static std::string full_name(const Command& command, const std::string& typed) {
-  return (typed.contains(" compose ") ? "compose " : "") + std::string(command.name);
+static std::string full_name(const Command& command, const std::string& command_path) {
+  return (command_path.contains(" compose ") ? "compose " : "") + std::string(command.name);
 }
 
-static std::string examples_text(std::string_view name, const std::string& typed) {
+static std::string format_examples(std::string_view name, const std::string& command_path) {
   std::string out;
-  for (const Example& example : examples_of(name)) {
+  for (const Example& example : find_examples(name)) {
     out += "  # " + std::string(example.description) + "\n";
-    out += "  $ " + command_line(example, typed) + "\n";
+    out += "  $ " + format_example(example, command_path) + "\n";
   }
   return out.empty() ? "" : "\nExamples:\n" + out;
 }
 
-std::string command_help(const Command& command, const std::string& typed) {
-  const std::string name = full_name(command, typed);
-  std::string out = usage_line(command, typed) + "\n\n" + std::string(command.help) + "\n";
-  if (const std::string_view note = note_of(name); !note.empty())
+std::string command_help(const Command& command, const std::string& command_path) {
+  const std::string name = full_name(command, command_path);
+  std::string out = usage_line(command, command_path) + "\n\n" + std::string(command.help) + "\n";
+  if (const std::string_view note = find_note(name); !note.empty())
     out += "\n" + wrap_description(note, 0) + "\n";
   if (!command.aliases.empty()) {
-    const std::string program = typed.substr(0, typed.find(' ')) + " ";
+    const std::string program = command_path.substr(0, command_path.find(' ')) + " ";
     out += "\nAliases:\n  " + program + std::string(command.name);
     for (const auto& alias : split(command.aliases, ',')) out += ", " + program + std::string(trim(alias));
     out += "\n";
   }
-  out += examples_text(name, typed);
-  if (has_flags(command)) out += "\nOptions:\n" + flags_text(command.flags);
+  out += format_examples(name, command_path);
+  if (has_flags(command)) out += "\nOptions:\n" + format_flags(command.flags);
   return out;
 }
 
-std::string group_page(std::string_view group, const std::string& program) {
+std::string group_help(std::string_view group, const std::string& program) {
   const std::string name = program + " " + std::string(group);
-  std::string out = "Usage:  " + name + " COMMAND\n\n" + std::string(group_help(group)) + "\n\nCommands:\n";
-  for (const Table& table : all_commands())
+  std::string out =
+      "Usage:  " + name + " COMMAND\n\n" + std::string(group_description(group)) + "\n\nCommands:\n";
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table)
       if (command.name.starts_with(std::string(group) + " "))
         add_row(out, std::string(command.name.substr(group.size() + 1)), 11, command.help);
@@ -166,17 +169,17 @@ static std::map<std::string, std::string_view> top_level_commands() {
       {"daemon", "Run the Panal daemon in the foreground"},
       {"lab", "Run a test swarm of several nodes on this machine"},
   };
-  for (const Table& table : all_commands())
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
       const std::string group(command.name.substr(0, command.name.find(' ')));
-      if (command.name.contains(' ')) out.emplace(group, group_help(group));
+      if (command.name.contains(' ')) out.emplace(group, group_description(group));
       const std::string name = shortest_name(command);
       if (!name.contains(' ')) out.emplace(name, command.help);
     }
   return out;
 }
 
-std::string front_page(const std::string& program) {
+std::string root_help(const std::string& program) {
   constexpr std::pair<std::string_view, std::string_view> kSections[] = {
       {"Common commands", "run ps logs exec stop rm build pull images compose"},
       {"Run services on a swarm", "swarm node service stack secret config"},
@@ -200,13 +203,13 @@ std::string front_page(const std::string& program) {
   }
   if (!remaining.empty()) out += "\nOther commands:\n";
   for (const auto& [name, description] : remaining) add_row(out, name, 11, description);
-  return out + "\nOptions:\n" + flags_text(std::array{global_flags()}) + "\nRun '" + program +
+  return out + "\nOptions:\n" + format_flags(std::array{global_flags()}) + "\nRun '" + program +
          " COMMAND --help' for more information on a command.\n";
 }
 
-std::string reference() {
+std::string all_commands_help() {
   std::string out;
-  for (const Table& table : all_commands())
+  for (const CommandTable& table : all_commands())
     for (const Command& command : table)
       out += command_help(command, "panal " + shortest_name(command)) + "\n";
   return out;

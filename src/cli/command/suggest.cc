@@ -9,29 +9,30 @@
 namespace panal::cli {
 
 /// Letters that must be put in, taken out, changed or swapped with their neighbour.
-static size_t distance(std::string_view a, std::string_view b) {
-  std::vector<size_t> before(b.size() + 1), last(b.size() + 1), now(b.size() + 1);
-  std::iota(last.begin(), last.end(), 0);
+static size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<size_t> two_rows_back(b.size() + 1), previous_row(b.size() + 1), current_row(b.size() + 1);
+  std::iota(previous_row.begin(), previous_row.end(), 0);
   for (size_t i = 1; i <= a.size(); ++i) {
-    now[0] = i;
+    current_row[0] = i;
     for (size_t k = 1; k <= b.size(); ++k) {
-      now[k] = std::min({last[k] + 1, now[k - 1] + 1, last[k - 1] + (a[i - 1] != b[k - 1])});
+      current_row[k] = std::min(
+          {previous_row[k] + 1, current_row[k - 1] + 1, previous_row[k - 1] + (a[i - 1] != b[k - 1])});
       const bool swapped = i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1];
-      if (swapped) now[k] = std::min(now[k], before[k - 2] + 1);
+      if (swapped) current_row[k] = std::min(current_row[k], two_rows_back[k - 2] + 1);
     }
-    std::swap(before, last);
-    std::swap(last, now);
+    std::swap(two_rows_back, previous_row);
+    std::swap(previous_row, current_row);
   }
-  return last[b.size()];
+  return previous_row[b.size()];
 }
 
-std::string nearest(std::string_view typed, std::span<const std::string> known) {
+std::string find_closest(std::string_view typed, std::span<const std::string> candidates) {
   std::string best;
-  size_t fewest = std::max<size_t>(2, typed.size() / 4 + 1);  // a third of a short word is another word
-  for (const auto& word : known) {
-    const size_t letters = distance(lower(typed), word);
-    if (letters < fewest) {
-      fewest = letters;
+  size_t min_distance = std::max<size_t>(2, typed.size() / 4 + 1);  // a third of a short word is another word
+  for (const auto& word : candidates) {
+    const size_t edits = edit_distance(lower(typed), word);
+    if (edits < min_distance) {
+      min_distance = edits;
       best = word;
     }
   }
@@ -40,19 +41,22 @@ std::string nearest(std::string_view typed, std::span<const std::string> known) 
 
 std::optional<int64_t> parse_cpus(std::string_view text) {
   if (const size_t slash = text.find('/'); slash != text.npos) {
-    const auto above = parse_int(text.substr(0, slash)), below = parse_int(text.substr(slash + 1));
-    if (!above || !below || *below <= 0 || *above < 0 || *above > 1'000'000) return std::nullopt;
-    if (*above * 1'000'000'000 % *below != 0) return std::nullopt;
-    return *above * 1'000'000'000 / *below;
+    const auto numerator = parse_int(text.substr(0, slash)), denominator = parse_int(text.substr(slash + 1));
+    if (!numerator || !denominator || *denominator <= 0 || *numerator < 0 || *numerator > 1'000'000)
+      return std::nullopt;
+    if (*numerator * 1'000'000'000 % *denominator != 0) return std::nullopt;
+    return *numerator * 1'000'000'000 / *denominator;
   }
   const size_t dot = std::min(text.find('.'), text.size());
-  const std::string_view whole = text.substr(0, dot);
+  const std::string_view integer_part = text.substr(0, dot);
   std::string decimals(dot < text.size() ? text.substr(dot + 1) : "");
-  if ((whole.empty() && decimals.empty()) || decimals.size() > 9 || whole.size() > 6) return std::nullopt;
-  if ((std::string(whole) + decimals).find_first_not_of("0123456789") != std::string::npos)
+  if ((integer_part.empty() && decimals.empty()) || decimals.size() > 9 || integer_part.size() > 6)
+    return std::nullopt;
+  if ((std::string(integer_part) + decimals).find_first_not_of("0123456789") != std::string::npos)
     return std::nullopt;
   decimals.resize(9, '0');
-  return parse_int(whole.empty() ? "0" : whole).value_or(0) * 1'000'000'000 + *parse_int(decimals);
+  return parse_int(integer_part.empty() ? "0" : integer_part).value_or(0) * 1'000'000'000 +
+         *parse_int(decimals);
 }
 
 }  // namespace panal::cli

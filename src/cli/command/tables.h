@@ -4,21 +4,21 @@
 
 namespace panal::cli {
 
-Table container_commands();
-Table container_streams();
-Table image_commands();
-Table network_commands();
-Table volume_commands();
-Table system_commands();
-Table context_commands();
-Table swarm_commands();
-Table node_commands();
-Table service_commands();
-Table stack_commands();
-Table secret_commands();
-Table config_commands();
-Table care_commands();
-Table page_commands();
-Table doctor_commands();
+CommandTable container_commands();
+CommandTable container_stream_commands();
+CommandTable image_commands();
+CommandTable network_commands();
+CommandTable volume_commands();
+CommandTable system_commands();
+CommandTable context_commands();
+CommandTable swarm_commands();
+CommandTable node_commands();
+CommandTable service_commands();
+CommandTable stack_commands();
+CommandTable secret_commands();
+CommandTable config_commands();
+CommandTable swarm_maintenance_commands();
+CommandTable ui_commands();
+CommandTable doctor_commands();
 
 }  // namespace panal::cli

@@ -6,8 +6,8 @@
 
 namespace panal::cli {
 
-std::string_view why_missing(const std::vector<std::string>& words) {
-  constexpr std::pair<std::string_view, std::string_view> kAll[] = {
+std::string_view explain_unsupported_command(const std::vector<std::string>& args) {
+  constexpr std::pair<std::string_view, std::string_view> kUnsupported[] = {
       {"manifest", "use 'panal build --platform A,B --push -t NAME' to publish a multi-platform image"},
       {"trust",
        "Panal does not verify image signatures; use 'panal pull NAME@DIGEST' to pull an exact image"},
@@ -21,44 +21,44 @@ std::string_view why_missing(const std::vector<std::string>& words) {
       {"compose bridge",
        "use 'panal compose up --swarm' or 'panal stack deploy' to run Compose files on a cluster"},
   };
-  if (words.empty()) return "";
-  const std::string two = words.size() > 1 ? words[0] + " " + words[1] : "";
+  if (args.empty()) return "";
+  const std::string two_words = args.size() > 1 ? args[0] + " " + args[1] : "";
   const auto found = std::ranges::find_if(
-      kAll, [&](const auto& entry) { return entry.first == words[0] || entry.first == two; });
-  return found == std::end(kAll) ? "" : found->second;
+      kUnsupported, [&](const auto& entry) { return entry.first == args[0] || entry.first == two_words; });
+  return found == std::end(kUnsupported) ? "" : found->second;
 }
 
-std::string with_reason(std::string_view command, const std::string& complaint) {
-  struct Left {
-    std::string_view command, flags, why;
+std::string explain_unsupported_flag(std::string_view command, const std::string& parse_error) {
+  struct UnsupportedFlags {
+    std::string_view command, flags, reason;
   };
-  constexpr std::string_view kOfCluster =
+  constexpr std::string_view kNoClusterVolumes =
       "Panal has no cluster volumes; use an NFS volume ('--opt type=nfs') to share data between nodes";
   constexpr std::string_view kNewerApi =
       "it requires Engine API 1.52; use '--limit-memory' to limit a task's memory";
-  constexpr Left kAll[] = {
+  constexpr UnsupportedFlags kUnsupported[] = {
       {"service create", "memory-swap memory-swappiness", kNewerApi},
       {"service update", "memory-swap memory-swappiness", kNewerApi},
       {"volume create",
        "availability group limit-bytes required-bytes scope secret sharing topology-preferred "
        "topology-required type",
-       kOfCluster},
-      {"volume ls", "cluster", kOfCluster},
+       kNoClusterVolumes},
+      {"volume ls", "cluster", kNoClusterVolumes},
       {"builder prune", "builder", "the daemon's builder is the only one, so omit the flag"},
       {"builder prune", "debug verbose", "use 'panal system df -v' to list the build cache"},
       {"compose build", "print",
        "Panal does not generate Bake files; use 'panal compose config' to show the build settings"},
   };
   constexpr std::string_view kUnknown = "unknown flag: --";
-  if (!complaint.starts_with(kUnknown)) return complaint;
-  const std::string first = complaint.substr(0, complaint.find('\n'));
-  for (const Left& left : kAll) {
-    const std::vector<std::string> flags = split(left.flags, ' ');
-    const bool is_it = std::ranges::find(flags, first.substr(kUnknown.size())) != flags.end();
-    if (is_it && left.command == command)
-      return first.substr(first.find("--")) + " is not supported: " + std::string(left.why);
+  if (!parse_error.starts_with(kUnknown)) return parse_error;
+  const std::string first_line = parse_error.substr(0, parse_error.find('\n'));
+  for (const UnsupportedFlags& entry : kUnsupported) {
+    const std::vector<std::string> flags = split(entry.flags, ' ');
+    const bool is_listed = std::ranges::find(flags, first_line.substr(kUnknown.size())) != flags.end();
+    if (is_listed && entry.command == command)
+      return first_line.substr(first_line.find("--")) + " is not supported: " + std::string(entry.reason);
   }
-  return complaint;
+  return parse_error;
 }
 
 }  // namespace panal::cli

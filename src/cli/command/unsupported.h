@@ -7,9 +7,9 @@
 namespace panal::cli {
 
 /// Empty: it is no such word.
-std::string_view why_missing(const std::vector<std::string>& words);
+std::string_view explain_unsupported_command(const std::vector<std::string>& args);
 
 /// What parsing a line complains of; with the reason if it is a flag of Docker's client that is left out.
-std::string with_reason(std::string_view command, const std::string& complaint);
+std::string explain_unsupported_flag(std::string_view command, const std::string& parse_error);
 
 }  // namespace panal::cli

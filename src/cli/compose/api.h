@@ -10,13 +10,13 @@ namespace panal::compose {
 class Api {
  public:
   using Sink = std::function<bool(std::string_view)>;
-  using Call = std::function<Result<std::string>(const std::string& method, const std::string& path,
-                                                 const std::string& body)>;
-  using Stream = std::function<Result<>(const std::string& method, const std::string& path,
-                                        const std::string& body, const Sink& sink)>;
+  using CallFn = std::function<Result<std::string>(const std::string& method, const std::string& path,
+                                                   const std::string& body)>;
+  using StreamFn = std::function<Result<>(const std::string& method, const std::string& path,
+                                          const std::string& body, const Sink& sink)>;
 
   /// Both are called from several threads at the same time.
-  Api(Call call, Stream stream) : call_(std::move(call)), stream_(std::move(stream)) {}
+  Api(CallFn call, StreamFn stream) : call_(std::move(call)), stream_(std::move(stream)) {}
 
   /// The whole answer; a status of 400 and above is an error with the engine's message.
   Result<std::string> call(const std::string& method, const std::string& path,
@@ -30,8 +30,8 @@ class Api {
   }
 
  private:
-  Call call_;
-  Stream stream_;
+  CallFn call_;
+  StreamFn stream_;
 };
 
 }  // namespace panal::compose

@@ -9,39 +9,41 @@
 namespace panal::compose {
 
 // Of the project that a command here would be about; of none if its files are not right.
-static std::set<std::string> service_names(const Args& global, const std::string& verb) {
+static std::set<std::string> service_names(const Args& global, const std::string& subcommand) {
   std::set<std::string> out;
-  const Wish wish = wish_of(global);
-  if (std::ranges::find(wish.files, "-") != wish.files.end())
+  const LoadOptions options = load_options_from(global);
+  if (std::ranges::find(options.files, "-") != options.files.end())
     return out;  // it is not there before the line is whole
-  const auto project = load_project(wish, read_file);
+  const auto project = load_project(options, read_project_file);
   if (!project) return out;
-  for (const YamlNode* services : {&project->section("services"), &project->disabled}) {
-    for (const YamlEntry& service : services->entries) out.insert(service.key + (verb == "scale" ? "=" : ""));
+  for (const YamlNode* services : {&project->section("services"), &project->disabled_services}) {
+    for (const YamlEntry& service : services->entries)
+      out.insert(service.key + (subcommand == "scale" ? "=" : ""));
   }
   return out;
 }
 
-std::set<std::string> completions(const std::vector<std::string>& words, const std::string& last) {
+std::set<std::string> completions(const std::vector<std::string>& arguments, const std::string& last) {
   std::set<std::string> out;
   std::string notes;
   const bool wants_flags = last.starts_with('-');
-  const auto global = cli::parse_line(words, std::array{global_flags()}, true, notes);
+  const auto global = cli::parse_args(arguments, std::array{global_flags()}, true, notes);
   if (!global) return out;
-  if (global->words.empty()) {
+  if (global->positional.empty()) {
     if (wants_flags) return cli::flag_names(std::array{global_flags()});
-    for (const Verb& verb : verbs()) out.emplace(verb.name);
+    for (const Subcommand& subcommand : subcommands()) out.emplace(subcommand.name);
     return out;
   }
-  const auto verb = std::ranges::find(verbs(), global->words[0], &Verb::name);
-  if (verb == verbs().end()) return out;
-  const std::vector<cli::Flags> flags = flags_of(*verb);
+  const auto subcommand = std::ranges::find(subcommands(), global->positional[0], &Subcommand::name);
+  if (subcommand == subcommands().end()) return out;
+  const std::vector<cli::Flags> flags = flags_of(*subcommand);
   if (wants_flags) return cli::flag_names(flags);
-  const std::vector<std::string> rest(global->words.begin() + 1, global->words.end());
-  const auto args = cli::parse_line(rest, flags, verb->ends_flags, notes);
+  const std::vector<std::string> rest(global->positional.begin() + 1, global->positional.end());
+  const auto parsed = cli::parse_args(rest, flags, subcommand->stops_at_first_arg, notes);
   const bool wants_service =
-      args && cli::placeholder_of(as_command(*verb), args->words.size()).starts_with("SERVICE");
-  return wants_service ? service_names(*global, std::string(verb->name)) : out;
+      parsed &&
+      cli::find_placeholder(to_cli_command(*subcommand), parsed->positional.size()).starts_with("SERVICE");
+  return wants_service ? service_names(*global, std::string(subcommand->name)) : out;
 }
 
 }  // namespace panal::compose

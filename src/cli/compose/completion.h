@@ -7,6 +7,6 @@
 namespace panal::compose {
 
 /// `words`: those between "compose" and the last one, which is not yet whole.
-std::set<std::string> completions(const std::vector<std::string>& words, const std::string& last);
+std::set<std::string> completions(const std::vector<std::string>& arguments, const std::string& last);
 
 }  // namespace panal::compose

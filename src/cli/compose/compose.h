@@ -10,89 +10,89 @@
 namespace panal::compose {
 
 /// This program, for the commands that it starts again.
-struct Origin {
-  std::string program;              // a path
-  std::vector<std::string> engine;  // flags that lead to the same engine
-  Variables proxies = {};           // HTTP_PROXY and related variables from the client's config.json
+struct ParentCli {
+  std::string program;                        // a path
+  std::vector<std::string> connection_flags;  // flags that lead to the same engine
+  Variables proxy_variables = {};  // HTTP_PROXY and related variables from the client's config.json
 };
 
 /// The words after `compose`; an exit code.
-int run_compose(const Api& api, const std::vector<std::string>& words, const Origin& origin);
+int run_compose(const Api& api, const std::vector<std::string>& argv, const ParentCli& parent_cli);
 
 using cli::Args;
 
 /// What a command gets.
-struct Call {
+struct CommandContext {
   const Api& api;
-  Wish wish;  // as the flags before the command say
+  LoadOptions load_options;  // as the flags before the command say
   Args args;
-  Origin origin;
+  ParentCli parent_cli;
   std::string ansi;  // --ansi: "never", "always"; else as it fits
 };
 
-struct Verb {
+struct Subcommand {
   std::string_view name;
   std::string_view arguments;  // "SERVICE [ARG...]"; says how many there may be
   std::string_view help;
   std::array<cli::Flags, 4> flags;
-  Result<int> (*run)(Call& call);
-  bool ends_flags = false;  // after the first word all belongs to another program
+  Result<int> (*run)(CommandContext& ctx);
+  bool stops_at_first_arg = false;  // after the first word all belongs to another program
 };
 
-const std::vector<Verb>& verbs();
+const std::vector<Subcommand>& subcommands();
 /// Help of all commands, for the manual.
-std::string reference();
-cli::Command as_command(const Verb& verb);
+std::string reference_text();
+cli::Command to_cli_command(const Subcommand& subcommand);
 /// With those that every command has.
-std::vector<cli::Flags> flags_of(const Verb& verb);
+std::vector<cli::Flags> flags_of(const Subcommand& subcommand);
 /// That stand before every command.
 cli::Flags global_flags();
 
 /// Whether what is printed may have colours.
-bool has_colors(const Call& call);
+bool should_use_colors(const CommandContext& ctx);
 /// Without flags: where the command runs, and the shell's variables.
-Wish surrounding_wish();
+LoadOptions default_load_options();
 /// `global`: the flags before the command.
-Wish wish_of(const Args& global);
+LoadOptions load_options_from(const Args& global);
 /// From this machine's disk; "-" is standard input.
-Result<std::string> read_file(const std::string& path);
+Result<std::string> read_project_file(const std::string& path);
 /// The project of the call, with its warnings told.
-Result<Project> project_of(const Call& call, std::vector<std::string> services = {});
+Result<Project> load_command_project(const CommandContext& ctx, std::vector<std::string> services = {});
 void warn(const std::string& text);
 std::string sha256(std::string_view text);
 
-Result<int> attach_command(Call& call);
-Result<int> commit_command(Call& call);
-Result<int> config_command(Call& call);
-Result<int> events_command(Call& call);
-Result<int> export_command(Call& call);
-Result<int> push_command(Call& call);
-Result<int> scale_command(Call& call);
-Result<int> stats_command(Call& call);
-Result<int> volumes_command(Call& call);
-Result<int> wait_command(Call& call);
-Result<int> up_command(Call& call);
-Result<int> create_command(Call& call);
-Result<int> down_command(Call& call);
-Result<int> ps_command(Call& call);
-Result<int> ls_command(Call& call);
-Result<int> images_command(Call& call);
-Result<int> logs_command(Call& call);
-Result<int> start_command(Call& call);
-Result<int> stop_command(Call& call);
-Result<int> restart_command(Call& call);
-Result<int> kill_command(Call& call);
-Result<int> pause_command(Call& call);
-Result<int> unpause_command(Call& call);
-Result<int> rm_command(Call& call);
-Result<int> pull_command(Call& call);
-Result<int> build_command(Call& call);
-Result<int> exec_command(Call& call);
-Result<int> run_command(Call& call);
-Result<int> cp_command(Call& call);
-Result<int> port_command(Call& call);
-Result<int> top_command(Call& call);
-Result<int> version_command(Call& call);
-Result<int> watch_command(Call& call);
+Result<int> attach_command(CommandContext& ctx);
+Result<int> commit_command(CommandContext& ctx);
+Result<int> config_command(CommandContext& ctx);
+Result<int> events_command(CommandContext& ctx);
+Result<int> export_command(CommandContext& ctx);
+Result<int> push_command(CommandContext& ctx);
+Result<int> scale_command(CommandContext& ctx);
+Result<int> stats_command(CommandContext& ctx);
+Result<int> volumes_command(CommandContext& ctx);
+Result<int> wait_command(CommandContext& ctx);
+Result<int> up_command(CommandContext& ctx);
+Result<int> create_command(CommandContext& ctx);
+Result<int> down_command(CommandContext& ctx);
+Result<int> ps_command(CommandContext& ctx);
+Result<int> ls_command(CommandContext& ctx);
+Result<int> images_command(CommandContext& ctx);
+Result<int> logs_command(CommandContext& ctx);
+Result<int> start_command(CommandContext& ctx);
+Result<int> stop_command(CommandContext& ctx);
+Result<int> restart_command(CommandContext& ctx);
+Result<int> kill_command(CommandContext& ctx);
+Result<int> pause_command(CommandContext& ctx);
+Result<int> unpause_command(CommandContext& ctx);
+Result<int> rm_command(CommandContext& ctx);
+Result<int> pull_command(CommandContext& ctx);
+Result<int> build_command(CommandContext& ctx);
+Result<int> exec_command(CommandContext& ctx);
+Result<int> run_command(CommandContext& ctx);
+Result<int> cp_command(CommandContext& ctx);
+Result<int> port_command(CommandContext& ctx);
+Result<int> top_command(CommandContext& ctx);
+Result<int> version_command(CommandContext& ctx);
+Result<int> watch_command(CommandContext& ctx);
 
 }  // namespace panal::compose

@@ -11,7 +11,7 @@
 
 namespace panal::compose {
 
-using cli::text_at;
+using cli::string_at;
 
 Result<Json> get(const Api& api, const std::string& path) {
   TRY(const std::string text, api.call("GET", path));
@@ -25,90 +25,91 @@ Result<Json> post(const Api& api, const std::string& path, const Json& body) {
 }
 
 Result<> remove(const Api& api, const std::string& path) {
-  const auto done = api.call("DELETE", path);
-  if (!done && done.error().code != Code::kNotFound) return fail(done.error());
+  const auto result = api.call("DELETE", path);
+  if (!result && result.error().code != Code::kNotFound) return fail(result.error());
   return {};
 }
 
-std::string with_labels(const std::vector<std::string>& labels) {
+std::string label_filter(const std::vector<std::string>& labels) {
   JsonArray all;
   for (const std::string& label : labels) all.emplace_back(label);
   return "filters=" + url_encode(dump(JsonObject{{"label", std::move(all)}}));
 }
 
-Result<std::vector<Container>> containers_of(const Api& api, const std::string& project) {
+Result<std::vector<ProjectContainer>> list_project_containers(const Api& api, const std::string& project) {
   TRY(const Json listed,
-      get(api, "/containers/json?all=1&" + with_labels({label::kProject + "=" + project})));
-  std::vector<Container> out;
+      get(api, "/containers/json?all=1&" + label_filter({label::kProject + "=" + project})));
+  std::vector<ProjectContainer> out;
   if (!listed.is_array()) return out;
-  for (const Json& each : listed.get_array()) {
-    Container container = container_of(each);
+  for (const Json& summary : listed.get_array()) {
+    ProjectContainer container = parse_project_container(summary);
     // Without a hash it was not made by Compose, whatever else it says.
     if (!container.hash.empty()) out.push_back(std::move(container));
   }
-  std::ranges::sort(out, [](const Container& a, const Container& b) {
+  std::ranges::sort(out, [](const ProjectContainer& a, const ProjectContainer& b) {
     return std::tie(a.service, a.number, a.name) < std::tie(b.service, b.number, b.name);
   });
   return out;
 }
 
-Result<std::vector<Container>> containers_of_service(const Api& api, const std::string& project,
-                                                     const std::string& service) {
-  TRY(std::vector<Container> out, containers_of(api, project));
-  std::erase_if(
-      out, [&](const Container& container) { return container.service != service || container.is_one_off; });
+Result<std::vector<ProjectContainer>> list_service_containers(const Api& api, const std::string& project,
+                                                              const std::string& service) {
+  TRY(std::vector<ProjectContainer> out, list_project_containers(api, project));
+  std::erase_if(out, [&](const ProjectContainer& container) {
+    return container.service != service || container.is_one_off;
+  });
   return out;
 }
 
-Result<ContainersByService> containers_by_service(const Api& api, const std::string& project) {
-  TRY(std::vector<Container> all, containers_of(api, project));
+Result<ContainersByService> list_containers_by_service(const Api& api, const std::string& project) {
+  TRY(std::vector<ProjectContainer> all, list_project_containers(api, project));
   ContainersByService out;
-  for (Container& container : all)
+  for (ProjectContainer& container : all)
     if (!container.is_one_off) out[container.service].push_back(std::move(container));
   return out;
 }
 
-Result<State> state_of(const Api& api, const std::string& id) {
+Result<ContainerStatus> inspect_status(const Api& api, const std::string& id) {
   TRY(const Json found, get(api, "/containers/" + id + "/json"));
-  State out;
-  out.status = text_at(found, {"State", "Status"});
-  out.health = text_at(found, {"State", "Health", "Status"});
+  ContainerStatus out;
+  out.status = string_at(found, {"State", "Status"});
+  out.health = string_at(found, {"State", "Health", "Status"});
   if (out.health == "none") out.health.clear();
-  out.exit_code = static_cast<int>(cli::number_at(found, {"State", "ExitCode"}));
+  out.exit_code = static_cast<int>(cli::int_at(found, {"State", "ExitCode"}));
   return out;
 }
 
-Result<> all_at_once(const std::vector<Container>& containers,
-                     const std::function<Result<>(const Container&)>& one) {
+Result<> for_each_parallel(const std::vector<ProjectContainer>& containers,
+                           const std::function<Result<>(const ProjectContainer&)>& action) {
   std::vector<Result<>> results(containers.size());
-  const size_t most =
-      manners().most_at_once ? manners().most_at_once : std::max<size_t>(containers.size(), 1);
-  for (size_t begin = 0; begin < containers.size(); begin += most) {
+  const size_t batch_size =
+      global_options().max_parallel ? global_options().max_parallel : std::max<size_t>(containers.size(), 1);
+  for (size_t begin = 0; begin < containers.size(); begin += batch_size) {
     std::vector<std::thread> threads;
-    for (size_t i = begin; i < std::min(containers.size(), begin + most); ++i)
-      threads.emplace_back([&, i] { results[i] = one(containers[i]); });
+    for (size_t i = begin; i < std::min(containers.size(), begin + batch_size); ++i)
+      threads.emplace_back([&, i] { results[i] = action(containers[i]); });
     for (std::thread& thread : threads) thread.join();
   }
   for (Result<>& result : results) TRYV(std::move(result));
   return {};
 }
 
-Manners& manners() {
-  static Manners out;
+GlobalOptions& global_options() {
+  static GlobalOptions out;
   return out;
 }
 
-void tell(const std::string& what, const std::string& name, const std::string& done) {
-  if (manners().is_quiet) return;
-  const Printing turn;
-  if (manners().tells_json) {
-    JsonObject event{{"id", what + " " + name}, {"status", done}};
-    if (manners().rehearses) event["dry-run"] = true;
+void report_progress(const std::string& kind, const std::string& name, const std::string& status) {
+  if (global_options().is_quiet) return;
+  const OutputLock turn;
+  if (global_options().json_progress) {
+    JsonObject event{{"id", kind + " " + name}, {"status", status}};
+    if (global_options().dry_run) event["dry-run"] = true;
     std::fprintf(stderr, "%s\n", dump(event).c_str());
     return;
   }
-  std::fprintf(stderr, " %s%s %s  %s\n", manners().rehearses ? "DRY-RUN MODE - " : "", what.c_str(),
-               name.c_str(), done.c_str());
+  std::fprintf(stderr, " %s%s %s  %s\n", global_options().dry_run ? "DRY-RUN MODE - " : "", kind.c_str(),
+               name.c_str(), status.c_str());
 }
 
 }  // namespace panal::compose

@@ -17,37 +17,37 @@ extern char** environ;
 
 namespace panal::compose {
 
-static Variables shell() {
+static Variables process_environment() {
   Variables out;
-  for (char** each = environ; *each; ++each) {
-    const std::string variable = *each;
+  for (char** entry = environ; *entry; ++entry) {
+    const std::string variable = *entry;
     const size_t equals = variable.find('=');
     if (equals != std::string::npos) out[variable.substr(0, equals)] = variable.substr(equals + 1);
   }
   return out;
 }
 
-Wish surrounding_wish() {
-  Wish out;
-  out.here = std::filesystem::current_path();
-  out.shell = shell();
+LoadOptions default_load_options() {
+  LoadOptions out;
+  out.working_dir = std::filesystem::current_path();
+  out.environment = process_environment();
   return out;
 }
 
-Wish wish_of(const Args& global) {
-  Wish out = surrounding_wish();
-  out.files = global.all("file");
-  out.env_files = global.all("env-file");
-  out.profiles = global.all("profile");
+LoadOptions load_options_from(const Args& global) {
+  LoadOptions out = default_load_options();
+  out.files = global.get_list("file");
+  out.env_files = global.get_list("env-file");
+  out.profiles = global.get_list("profile");
   out.name = global.get("project-name");
-  out.folder = global.get("project-directory");
-  out.keeps_unused = global.on("all-resources");
+  out.project_dir = global.get("project-directory");
+  out.keep_unused_resources = global.get_bool("all-resources");
   return out;
 }
 
-constexpr size_t kLargest = 16 << 20;  // nobody writes a larger file of these by hand
+constexpr size_t kMaxProjectFileBytes = 16 << 20;  // nobody writes a larger file of these by hand
 
-Result<std::string> read_file(const std::string& path) {
+Result<std::string> read_project_file(const std::string& path) {
   const Fd file(path == "-" ? ::dup(0) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return fail(sys_error(errno, "open", path));
   std::string out;
@@ -59,7 +59,7 @@ Result<std::string> read_file(const std::string& path) {
     if (n < 0) return fail(sys_error(errno, "read", path));
     if (n == 0) return out;
     out.append(chunk.data(), static_cast<size_t>(n));
-    if (out.size() > kLargest)
+    if (out.size() > kMaxProjectFileBytes)
       return fail(Code::kTooLarge, path + ": the file exceeds the size limit of 16 MB");
   }
 }
@@ -69,31 +69,31 @@ void warn(const std::string& text) {
   for (const char c : text) quoted += c == '"' || c == '\\' ? std::string{'\\', c} : std::string{c};
   const WallTime now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
   const std::string time = rfc3339(std::chrono::floor<std::chrono::seconds>(now));
-  const Printing turn;
+  const OutputLock turn;
   std::fprintf(stderr, "time=\"%s\" level=warning msg=\"%s\"\n", time.c_str(), quoted.c_str());
 }
 
-bool has_colors(const Call& call) {
-  if (call.args.on("no-color") || call.ansi == "never") return false;
-  return call.ansi == "always" || (::isatty(1) && !call.wish.shell.contains("NO_COLOR"));
+bool should_use_colors(const CommandContext& ctx) {
+  if (ctx.args.get_bool("no-color") || ctx.ansi == "never") return false;
+  return ctx.ansi == "always" || (::isatty(1) && !ctx.load_options.environment.contains("NO_COLOR"));
 }
 
-Result<Project> project_of(const Call& call, std::vector<std::string> services) {
-  Wish wish = call.wish;
-  wish.services = std::move(services);
-  wish.keeps_variables = call.args.on("no-interpolate") || call.args.on("variables");
-  wish.keeps_paths = call.args.on("no-path-resolution");
-  wish.keeps_env_files = call.args.on("no-env-resolution") || call.args.has("hash");
-  wish.keeps_gaps = call.args.on("no-normalize");
-  wish.keeps_faults = call.args.on("no-consistency");
-  if (wish.keeps_variables) {  // nothing can be chosen or found by a name that is still open
-    wish.profiles = {"*"};
-    wish.keeps_unused = true;
-    wish.keeps_faults = true;
+Result<Project> load_command_project(const CommandContext& ctx, std::vector<std::string> services) {
+  LoadOptions options = ctx.load_options;
+  options.services = std::move(services);
+  options.skip_interpolation = ctx.args.get_bool("no-interpolate") || ctx.args.get_bool("variables");
+  options.skip_path_resolution = ctx.args.get_bool("no-path-resolution");
+  options.skip_env_resolution = ctx.args.get_bool("no-env-resolution") || ctx.args.has("hash");
+  options.skip_normalization = ctx.args.get_bool("no-normalize");
+  options.skip_consistency_check = ctx.args.get_bool("no-consistency");
+  if (options.skip_interpolation) {  // nothing can be chosen or found by a name that is still open
+    options.profiles = {"*"};
+    options.keep_unused_resources = true;
+    options.skip_consistency_check = true;
   }
-  TRY(Project project,
-      wish.dialect == Dialect::kStack ? load_stack(wish, read_file) : load_project(wish, read_file));
-  project.default_environment = call.origin.proxies;
+  TRY(Project project, options.dialect == Dialect::kStack ? load_stack(options, read_project_file)
+                                                          : load_project(options, read_project_file));
+  project.default_environment = ctx.parent_cli.proxy_variables;
   for (const std::string& warning : project.warnings) warn(warning);
   return project;
 }

@@ -12,67 +12,68 @@ namespace {
 constexpr std::string_view kCreate = "/containers/create";
 
 // "?name=" of a request.
-std::string name_in(const std::string& path) {
-  const size_t at = path.find("?name=");
-  if (at == std::string::npos) return "";
-  const std::string rest = path.substr(at + 6);
+std::string name_parameter(const std::string& path) {
+  const size_t pos = path.find("?name=");
+  if (pos == std::string::npos) return "";
+  const std::string rest = path.substr(pos + 6);
   return url_decode(rest.substr(0, rest.find('&')), false);
 }
 
-std::string state_after(const std::string& verb) {
-  if (verb == "stop" || verb == "kill") return "exited";
-  return verb == "pause" ? "paused" : "running";
+std::string state_after(const std::string& action) {
+  if (action == "stop" || action == "kill") return "exited";
+  return action == "pause" ? "paused" : "running";
 }
 
 }  // namespace
 
-Rehearsal::Rehearsal(const Api& engine)
-    : engine_(engine),
+DryRunApi::DryRunApi(const Api& daemon)
+    : daemon_(daemon),
       api_([this](const std::string& method, const std::string& path,
-                  const std::string& body) { return answer(method, path, body); },
+                  const std::string& body) { return handle(method, path, body); },
            [this](const std::string& method, const std::string& path, const std::string& body,
-                  const Api::Sink& sink) { return engine_.stream(method, path, body, sink); }) {}
+                  const Api::Sink& sink) { return daemon_.stream(method, path, body, sink); }) {}
 
-Result<std::string> Rehearsal::answer(const std::string& method, const std::string& path,
+Result<std::string> DryRunApi::handle(const std::string& method, const std::string& path,
                                       const std::string& body) {
-  const std::string place = path.substr(0, path.find('?'));
-  if (method == "GET") return place == "/containers/json" ? containers(path) : engine_.call(method, path);
+  const std::string route = path.substr(0, path.find('?'));
+  if (method == "GET")
+    return route == "/containers/json" ? list_containers(path) : daemon_.call(method, path);
   const std::lock_guard lock(mutex_);
-  if (place == kCreate) return create(path, body);
-  const std::vector<std::string> parts = split(place, '/');
+  if (route == kCreate) return record_create(path, body);
+  const std::vector<std::string> parts = split(route, '/');
   if (parts.size() > 2 && parts[1] == "containers")
-    change(parts[2], method == "DELETE" ? "" : parts.back(), path);
+    record_change(parts[2], method == "DELETE" ? "" : parts.back(), path);
   return "{}";
 }
 
-std::string Rehearsal::create(const std::string& path, const std::string& body) {
-  const std::string name = name_in(path), id = cli::sha256(name);
-  const auto wish = parse_json(body);
-  made_.push_back({{"Id", id},
-                   {"Names", JsonArray{Json("/" + name)}},
-                   {"Labels", wish ? cli::object_at(*wish, {"Labels"}) : JsonObject()},
-                   {"State", "created"}});
+std::string DryRunApi::record_create(const std::string& path, const std::string& body) {
+  const std::string name = name_parameter(path), id = cli::sha256(name);
+  const auto request = parse_json(body);
+  created_.push_back({{"Id", id},
+                      {"Names", JsonArray{Json("/" + name)}},
+                      {"Labels", request ? cli::object_at(*request, {"Labels"}) : JsonObject()},
+                      {"State", "created"}});
   return dump(JsonObject{{"Id", id}});
 }
 
-void Rehearsal::change(const std::string& id, const std::string& verb, const std::string& path) {
-  if (verb == "rename")
-    names_[id] = name_in(path);
-  else if (verb.empty())
+void DryRunApi::record_change(const std::string& id, const std::string& action, const std::string& path) {
+  if (action == "rename")
+    names_[id] = name_parameter(path);
+  else if (action.empty())
     states_[id] = "";
-  else if (verb != "archive" && verb != "exec")
-    states_[id] = state_after(verb);
+  else if (action != "archive" && action != "exec")
+    states_[id] = state_after(action);
 }
 
-Result<std::string> Rehearsal::containers(const std::string& path) {
-  TRY(const std::string text, engine_.call("GET", path));
-  TRY(const Json there, parse_json(text));
+Result<std::string> DryRunApi::list_containers(const std::string& path) {
+  TRY(const std::string text, daemon_.call("GET", path));
+  TRY(const Json actual, parse_json(text));
   const std::lock_guard lock(mutex_);
-  JsonArray all = there.is_array() ? there.get_array() : JsonArray();
-  for (const JsonObject& made : made_) all.emplace_back(made);
+  JsonArray all = actual.is_array() ? actual.get_array() : JsonArray();
+  for (const JsonObject& created : created_) all.emplace_back(created);
   JsonArray out;
   for (Json& container : all) {
-    const std::string id = cli::text_at(container, {"Id"});
+    const std::string id = cli::string_at(container, {"Id"});
     if (const auto state = states_.find(id); state != states_.end()) {
       if (state->second.empty()) continue;
       container.as_object()["State"] = state->second;

@@ -10,24 +10,24 @@
 
 namespace panal::compose {
 
-class Rehearsal {
+class DryRunApi {
  public:
-  explicit Rehearsal(const Api& engine);
-  Rehearsal(const Rehearsal&) = delete;
-  Rehearsal& operator=(const Rehearsal&) = delete;
+  explicit DryRunApi(const Api& daemon);
+  DryRunApi(const DryRunApi&) = delete;
+  DryRunApi& operator=(const DryRunApi&) = delete;
   /// Lives as long as this.
   const Api& api() const { return api_; }
 
  private:
-  Result<std::string> answer(const std::string& method, const std::string& path, const std::string& body);
-  Result<std::string> containers(const std::string& path);
-  std::string create(const std::string& path, const std::string& body);
-  void change(const std::string& id, const std::string& verb, const std::string& path);
+  Result<std::string> handle(const std::string& method, const std::string& path, const std::string& body);
+  Result<std::string> list_containers(const std::string& path);
+  std::string record_create(const std::string& path, const std::string& body);
+  void record_change(const std::string& id, const std::string& action, const std::string& path);
 
-  const Api& engine_;
+  const Api& daemon_;
   Api api_;
   std::mutex mutex_;  // commands ask from several threads
-  std::vector<JsonObject> made_;
+  std::vector<JsonObject> created_;
   std::map<std::string, std::string> states_;  // of containers that would be in another one; empty: removed
   std::map<std::string, std::string> names_;   // of those that would have another one
 };

@@ -9,24 +9,24 @@
 namespace panal::compose {
 
 /// None where there is no terminal, or another program has it.
-class Keys {
+class KeyboardMenu {
  public:
-  explicit Keys(bool are_wanted);
-  ~Keys() { leave(); }
-  Keys(const Keys&) = delete;
-  Keys& operator=(const Keys&) = delete;
+  explicit KeyboardMenu(bool enabled);
+  ~KeyboardMenu() { restore_terminal(); }
+  KeyboardMenu(const KeyboardMenu&) = delete;
+  KeyboardMenu& operator=(const KeyboardMenu&) = delete;
 
-  bool are_read() const { return are_read_; }
+  bool is_active() const { return is_active_; }
   /// 0: nothing was pressed.
-  char next() const;
+  char read_key() const;
   /// What they are for, below all that is printed.
   void show(const std::string& text) const;
   /// The terminal is as it was before.
-  void leave();
+  void restore_terminal();
 
  private:
-  bool are_read_ = false;
-  termios before_{};
+  bool is_active_ = false;
+  termios saved_termios_{};
 };
 
 /// --menu, else COMPOSE_MENU, else yes.

@@ -12,7 +12,7 @@
 
 namespace panal::compose {
 
-using cli::text_at;
+using cli::string_at;
 
 // A restart is a stop followed by a start, and no event announces the start. After a requested stop, the
 // command therefore waits this long before it concludes that the project is down.
@@ -28,103 +28,104 @@ std::string short_name(const std::string& container, const std::string& project)
 }
 
 void exit_process(const Result<int>& code) {
-  set_last_line("");
-  const Printing turn;
-  if (!code) std::fprintf(stderr, "%s\n", cli::harmless(code.error().message).c_str());
+  set_status_line("");
+  const OutputLock turn;
+  if (!code) std::fprintf(stderr, "%s\n", cli::escape_control_characters(code.error().message).c_str());
   std::fflush(nullptr);
   std::_Exit(code.value_or(1));
 }
 
-bool Followers::is_selected(const std::string& service, int64_t number) const {
+bool LogFollower::is_selected(const std::string& service, int64_t number) const {
   return (!options_.services || options_.services->contains(service)) &&
          (options_.index == 0 || options_.index == number);
 }
 
 // Events are replayed from a time before the list was made, so none is missed.
-Result<std::vector<Container>> Followers::list_containers() {
-  since_ = cli::now();
-  if (options_.follows) {
+Result<std::vector<ProjectContainer>> LogFollower::list_containers() {
+  since_ = cli::wall_time_now();
+  if (options_.follow) {
     // A socket proxy may deny this request; the local clock is the fallback.
     if (const auto info = get(api_, "/info"))
-      since_ = parse_rfc3339(text_at(*info, {"SystemTime"})).value_or(since_);
+      since_ = parse_rfc3339(string_at(*info, {"SystemTime"})).value_or(since_);
   }
-  TRY(std::vector<Container> all, containers_of(api_, options_.project));
-  std::erase_if(all, [&](const Container& container) {
+  TRY(std::vector<ProjectContainer> containers, list_project_containers(api_, options_.project));
+  std::erase_if(containers, [&](const ProjectContainer& container) {
     return container.is_one_off || !is_selected(container.service, container.number);
   });
   const std::lock_guard lock(mutex_);
-  for (const Container& container : all) {
+  for (const ProjectContainer& container : containers) {
     const bool is_running =
         container.state == "running" || container.state == "restarting" || container.state == "paused";
-    track(container.id, container.name, container.service).is_running = options_.follows && is_running;
+    track(container.id, container.name, container.service).is_running = options_.follow && is_running;
   }
-  return all;
+  return containers;
 }
 
-Result<> Followers::start_logs(const std::string& query) {
-  TRY(const std::vector<Container> all, list_containers());
+Result<> LogFollower::start_logs(const std::string& query) {
+  TRY(const std::vector<ProjectContainer> containers, list_containers());
   const std::lock_guard lock(mutex_);
-  for (const Container& container : all) start_reader(container.id, containers_[container.id], query);
-  if (options_.follows) std::thread([this] { read_events(); }).detach();
+  for (const ProjectContainer& container : containers)
+    start_reader(container.id, containers_[container.id], query);
+  if (options_.follow) std::thread([this] { read_events(); }).detach();
   return {};
 }
 
-Result<> Followers::start_attached() {
-  TRY(const std::vector<Container> all, list_containers());
+Result<> LogFollower::start_attached() {
+  TRY(const std::vector<ProjectContainer> containers, list_containers());
   const std::lock_guard lock(mutex_);
-  for (const Container& container : all) {
-    Followed& followed = containers_[container.id];
-    followed.is_expected = !followed.is_running;
-    if (followed.is_expected) continue;
+  for (const ProjectContainer& container : containers) {
+    TrackedContainer& tracked = containers_[container.id];
+    tracked.is_expected = !tracked.is_running;
+    if (tracked.is_expected) continue;
     TRY(const Json found, get(api_, "/containers/" + container.id + "/json"));
-    followed.cursor = parse_rfc3339(text_at(found, {"State", "StartedAt"})).value_or(since_);
-    start_reader(container.id, followed, since_query(followed.cursor));
+    tracked.cursor = parse_rfc3339(string_at(found, {"State", "StartedAt"})).value_or(since_);
+    start_reader(container.id, tracked, since_query(tracked.cursor));
   }
   std::thread([this] { read_events(); }).detach();
   return {};
 }
 
-Followers::Followed& Followers::track(const std::string& id, const std::string& name,
-                                      const std::string& service) {
+LogFollower::TrackedContainer& LogFollower::track(const std::string& id, const std::string& name,
+                                                  const std::string& service) {
   const auto [entry, is_new] = containers_.try_emplace(id);
-  Followed& container = entry->second;
+  TrackedContainer& container = entry->second;
   if (is_new) container.cursor = since_;
   container.name = short_name(name, options_.project);
   container.service = service;
-  prefixes_.add(container.name);
+  printer_.add(container.name);
   return container;
 }
 
-void Followers::start_reader(const std::string& id, Followed& container, const std::string& query) {
+void LogFollower::start_reader(const std::string& id, TrackedContainer& container, const std::string& query) {
   container.has_reader = true;
   std::thread([this, id, query] { read_log(id, query); }).detach();
 }
 
 // In follow mode the request always asks for timestamps. They tell the next request where to continue,
 // whether or not the daemon ends a log stream when the container restarts.
-Result<> Followers::print_log(const std::string& id, const std::string& query) {
+Result<> LogFollower::print_log(const std::string& id, const std::string& query) {
   TRY(const Json found, get(api_, "/containers/" + id + "/json"));
   std::unique_lock lock(mutex_);
-  Frames frames(containers_[id].name, prefixes_, text_at(found, {"Config", "Tty"}) == "true");
+  LogDecoder decoder(containers_[id].name, printer_, string_at(found, {"Config", "Tty"}) == "true");
   lock.unlock();
-  if (options_.follows) frames.track_timestamps(options_.shows_timestamps);
+  if (options_.follow) decoder.track_timestamps(options_.show_timestamps);
   const std::string path = "/containers/" + id + "/logs?stdout=1&stderr=1" + query + options_.until +
-                           (options_.follows ? "&follow=1" : "") +
-                           (options_.follows || options_.shows_timestamps ? "&timestamps=1" : "");
+                           (options_.follow ? "&follow=1" : "") +
+                           (options_.follow || options_.show_timestamps ? "&timestamps=1" : "");
   TRYV(api_.stream("GET", path, "", [&](std::string_view data) {
-    frames.take(data);
+    decoder.feed(data);
     return true;
   }));
   lock.lock();
-  containers_[id].cursor = std::max(containers_[id].cursor, frames.last_timestamp() + 1ns);
+  containers_[id].cursor = std::max(containers_[id].cursor, decoder.last_timestamp() + 1ns);
   return {};
 }
 
-void Followers::read_log(const std::string& id, std::string query) {
+void LogFollower::read_log(const std::string& id, std::string query) {
   for (;;) {
     const Result<> printed = print_log(id, query);
     const std::lock_guard lock(mutex_);
-    Followed& container = containers_[id];
+    TrackedContainer& container = containers_[id];
     const Code code = printed ? Code::kNotFound : printed.error().code;
     if (code == Code::kUnavailable) status_ = printed;
     // The daemon reports a conflict for a container that is being removed.
@@ -138,14 +139,14 @@ void Followers::read_log(const std::string& id, std::string query) {
   }
 }
 
-void Followers::report_exit(Followed& container) {
+void LogFollower::report_exit(TrackedContainer& container) {
   if (!container.exit_code) return;
-  prefixes_.print_end(container.name, *container.exit_code, false);
-  ended_.push_back({container.service, *container.exit_code});
+  printer_.print_exit(container.name, *container.exit_code, false);
+  exits_.push_back({container.service, *container.exit_code});
   container.exit_code.reset();
 }
 
-void Followers::read_events() {
+void LogFollower::read_events() {
   const JsonObject filters{{"type", JsonArray{"container"}},
                            {"event", JsonArray{"create", "start", "kill", "die", "stop", "destroy"}},
                            {"label", JsonArray{Json(label::kProject + "=" + options_.project)}}};
@@ -153,41 +154,41 @@ void Followers::read_events() {
   std::string buffer;
   const Result<> streamed = api_.stream("GET", path, "", [&](std::string_view data) {
     buffer += data;
-    size_t at = 0;
-    for (size_t end; (end = buffer.find('\n', at)) != buffer.npos; at = end + 1)
-      if (const auto event = parse_json(buffer.substr(at, end - at))) on_event(*event);
-    buffer.erase(0, at);
+    size_t pos = 0;
+    for (size_t end; (end = buffer.find('\n', pos)) != buffer.npos; pos = end + 1)
+      if (const auto event = parse_json(buffer.substr(pos, end - pos))) on_event(*event);
+    buffer.erase(0, pos);
     return true;
   });
   const std::lock_guard lock(mutex_);
   status_ = streamed ? Result<>(fail(Code::kUnavailable, "the daemon closed the event stream")) : streamed;
 }
 
-bool Followers::restarts_by_policy(const std::string& id, WallTime exited) const {
+bool LogFollower::restarts_by_policy(const std::string& id, WallTime exited) const {
   const auto found = get(api_, "/containers/" + id + "/json");
   if (!found) return false;
-  const auto started = parse_rfc3339(text_at(*found, {"State", "StartedAt"}));
-  return text_at(*found, {"State", "Status"}) == "restarting" ||
-         (started > exited && cli::number_at(*found, {"RestartCount"}) > 0);
+  const auto started = parse_rfc3339(string_at(*found, {"State", "StartedAt"}));
+  return string_at(*found, {"State", "Status"}) == "restarting" ||
+         (started > exited && cli::int_at(*found, {"RestartCount"}) > 0);
 }
 
-void Followers::on_event(const Json& event) {
+void LogFollower::on_event(const Json& event) {
   const auto attribute = [&](const std::string& name) {
-    return text_at(event, {"Actor", "Attributes", name});
+    return string_at(event, {"Actor", "Attributes", name});
   };
   const std::string service = attribute(label::kService);
-  if (attribute(label::kOneOff) == "True" || attribute(label::kHash).empty()) return;
-  if (!is_selected(service, parse_int(attribute(label::kNumber)).value_or(0))) return;
-  const std::string action = text_at(event, {"Action"});
-  const std::string id = text_at(event, {"Actor", "ID"});
-  const WallTime time{Duration(cli::number_at(event, {"timeNano"}))};
+  if (attribute(label::kOneOff) == "True" || attribute(label::kConfigHash).empty()) return;
+  if (!is_selected(service, parse_int(attribute(label::kContainerNumber)).value_or(0))) return;
+  const std::string action = string_at(event, {"Action"});
+  const std::string id = string_at(event, {"Actor", "ID"});
+  const WallTime time{Duration(cli::int_at(event, {"timeNano"}))};
   const bool restarts = action == "die" && restarts_by_policy(id, time);
   const MonoTime grace = std::chrono::steady_clock::now() + kRestartGrace;
 
   const std::lock_guard lock(mutex_);
   if (action == "start") {
     // A replacement has a temporary name until just before it starts.
-    Followed& container = track(id, attribute("name"), service);
+    TrackedContainer& container = track(id, attribute("name"), service);
     report_exit(container);
     container.is_running = true;
     container.is_expected = false;
@@ -196,16 +197,16 @@ void Followers::on_event(const Json& event) {
     if (!container.has_reader) start_reader(id, container, since_query(container.cursor));
     return;
   }
-  if (action == "create" && containers_.try_emplace(id, Followed{.cursor = since_}).second)
+  if (action == "create" && containers_.try_emplace(id, TrackedContainer{.cursor = since_}).second)
     containers_[id].is_expected = true;
-  const auto known = containers_.find(id);
-  if (known == containers_.end()) return;
-  Followed& container = known->second;
+  const auto entry = containers_.find(id);
+  if (entry == containers_.end()) return;
+  TrackedContainer& container = entry->second;
   if (action == "kill") {
     container.was_signalled = true;
   } else if (action == "die") {
     const int code = static_cast<int>(parse_int(attribute("exitCode")).value_or(0));
-    if (restarts) return prefixes_.print_end(container.name, code, true);
+    if (restarts) return printer_.print_exit(container.name, code, true);
     container.is_running = false;
     container.exit_code = code;
     if (container.was_signalled) container.may_restart_until = grace;
@@ -220,46 +221,46 @@ void Followers::on_event(const Json& event) {
   }
 }
 
-bool Followers::are_drained() const {
+bool LogFollower::is_drained() const {
   const std::lock_guard lock(mutex_);
   return std::ranges::none_of(
       containers_, [](const auto& entry) { return entry.second.is_running || entry.second.has_reader; });
 }
 
-bool Followers::are_done() const {
+bool LogFollower::has_finished() const {
   const MonoTime now = std::chrono::steady_clock::now();
   const std::lock_guard lock(mutex_);
   return std::ranges::none_of(containers_, [&](const auto& entry) {
-    const Followed& container = entry.second;
+    const TrackedContainer& container = entry.second;
     return container.is_running || container.has_reader || container.is_expected ||
            now < container.may_restart_until;
   });
 }
 
-Result<> Followers::status() const {
+Result<> LogFollower::status() const {
   const std::lock_guard lock(mutex_);
   return status_;
 }
 
-std::optional<Ended> Followers::first_end() const {
+std::optional<ContainerExit> LogFollower::first_exit() const {
   const std::lock_guard lock(mutex_);
-  return ended_.empty() ? std::nullopt : std::optional(ended_[0]);
+  return exits_.empty() ? std::nullopt : std::optional(exits_[0]);
 }
 
-std::optional<Ended> Followers::first_failure() const {
+std::optional<ContainerExit> LogFollower::first_failure() const {
   const std::lock_guard lock(mutex_);
-  const auto there = std::ranges::find_if(ended_, [](const Ended& ended) { return ended.code != 0; });
-  return there == ended_.end() ? std::nullopt : std::optional(*there);
+  const auto found = std::ranges::find_if(exits_, [](const ContainerExit& exit) { return exit.code != 0; });
+  return found == exits_.end() ? std::nullopt : std::optional(*found);
 }
 
-bool Followers::have_printed_exited() const {
-  const auto current = containers_of(api_, options_.project);
+bool LogFollower::has_printed_exited_logs() const {
+  const auto current = list_project_containers(api_, options_.project);
   if (!current) return true;
   const std::lock_guard lock(mutex_);
-  return std::ranges::none_of(*current, [&](const Container& container) {
-    const auto known = containers_.find(container.id);
-    if (known == containers_.end() || container.state != "exited") return false;
-    return known->second.is_running || known->second.has_reader || known->second.is_expected;
+  return std::ranges::none_of(*current, [&](const ProjectContainer& container) {
+    const auto entry = containers_.find(container.id);
+    if (entry == containers_.end() || container.state != "exited") return false;
+    return entry->second.is_running || entry->second.has_reader || entry->second.is_expected;
   });
 }
 

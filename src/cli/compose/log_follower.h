@@ -13,7 +13,7 @@ namespace panal::compose {
 /// "web-1" of "shop-web-1"; a name of the file's own stays.
 std::string short_name(const std::string& container, const std::string& project);
 
-struct Ended {
+struct ContainerExit {
   std::string service;
   int code = 0;
 };
@@ -22,19 +22,19 @@ struct FollowOptions {
   std::string project;
   std::optional<std::set<std::string>> services;  // nullopt selects all
   int64_t index = 0;                              // one replica; 0 selects all
-  bool follows = false;
-  bool shows_timestamps = false;
+  bool follow = false;
+  bool show_timestamps = false;
   std::string until;  // "&until=..." or empty
 };
 
 /// One thread reads the events and one reads each container's log. Their reads cannot be cancelled, so a
 /// command that has called one of the start functions must end with exit_process().
-class Followers {
+class LogFollower {
  public:
-  Followers(const Api& api, Prefixes& prefixes, FollowOptions options)
-      : api_(api), prefixes_(prefixes), options_(std::move(options)) {}
-  Followers(const Followers&) = delete;
-  Followers& operator=(const Followers&) = delete;
+  LogFollower(const Api& api, LogPrinter& printer, FollowOptions options)
+      : api_(api), printer_(printer), options_(std::move(options)) {}
+  LogFollower(const LogFollower&) = delete;
+  LogFollower& operator=(const LogFollower&) = delete;
 
   /// For `logs`. `query` selects the existing lines, such as "&tail=5".
   Result<> start_logs(const std::string& query);
@@ -42,19 +42,19 @@ class Followers {
   Result<> start_attached();
 
   /// No container is running and every log has been printed.
-  bool are_drained() const;
+  bool is_drained() const;
   /// Drained, and no container is about to start.
-  bool are_done() const;
+  bool has_finished() const;
   /// The logs of all containers that have exited have been printed.
-  bool have_printed_exited() const;
+  bool has_printed_exited_logs() const;
   /// An error if a connection to the daemon broke.
   Result<> status() const;
   /// The first container that exited, or the first that exited with a code other than 0.
-  std::optional<Ended> first_end() const;
-  std::optional<Ended> first_failure() const;
+  std::optional<ContainerExit> first_exit() const;
+  std::optional<ContainerExit> first_failure() const;
 
  private:
-  struct Followed {
+  struct TrackedContainer {
     std::string name;
     std::string service;
     bool is_running = false;
@@ -67,7 +67,7 @@ class Followers {
     MonoTime may_restart_until;
   };
 
-  Result<std::vector<Container>> list_containers();
+  Result<std::vector<ProjectContainer>> list_containers();
   bool is_selected(const std::string& service, int64_t number) const;
   void read_events();
   void on_event(const Json& event);
@@ -75,18 +75,18 @@ class Followers {
   Result<> print_log(const std::string& id, const std::string& query);
   void read_log(const std::string& id, std::string query);
   // The caller of these holds mutex_.
-  Followed& track(const std::string& id, const std::string& name, const std::string& service);
-  void start_reader(const std::string& id, Followed& container, const std::string& query);
-  void report_exit(Followed& container);
+  TrackedContainer& track(const std::string& id, const std::string& name, const std::string& service);
+  void start_reader(const std::string& id, TrackedContainer& container, const std::string& query);
+  void report_exit(TrackedContainer& container);
 
   const Api& api_;
-  Prefixes& prefixes_;
+  LogPrinter& printer_;
   const FollowOptions options_;
   WallTime since_;  // by the daemon's clock
 
   mutable std::mutex mutex_;  // guards the members below
-  std::map<std::string, Followed> containers_;
-  std::vector<Ended> ended_;
+  std::map<std::string, TrackedContainer> containers_;
+  std::vector<ContainerExit> exits_;
   Result<> status_;
 };
 

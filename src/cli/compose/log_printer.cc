@@ -10,53 +10,53 @@ namespace panal::compose {
 namespace {
 
 constexpr std::string_view kColors[] = {"36", "33", "32", "35", "34", "36;1", "33;1", "32;1", "35;1", "34;1"};
-constexpr size_t kLongestLine = 1 << 20;  // then it is printed in pieces
-constexpr size_t kTimestampLength = 30;   // RFC 3339 in UTC, with nine decimals
-constexpr size_t kMessageLength = 16384;  // Daemons split longer lines.
+constexpr size_t kMaxLineBytes = 1 << 20;  // then it is printed in pieces
+constexpr size_t kTimestampLength = 30;    // RFC 3339 in UTC, with nine decimals
+constexpr size_t kMessageLength = 16384;   // Daemons split longer lines.
 
-std::mutex& printing() {
+std::mutex& output_mutex() {
   static std::mutex mutex;
   return mutex;
 }
 
-std::string last_line;  // guarded by it
+std::string status_line;  // guarded by it
 
-void show_last_line(const char* before) {
+void draw_status_line(const char* prefix) {
   std::fflush(stderr);
-  std::fprintf(stdout, "%s%s", before, last_line.c_str());
+  std::fprintf(stdout, "%s%s", prefix, status_line.c_str());
   std::fflush(stdout);
 }
 
 }  // namespace
 
-Printing::Printing() {
-  printing().lock();
-  if (last_line.empty()) return;
+OutputLock::OutputLock() {
+  output_mutex().lock();
+  if (status_line.empty()) return;
   std::fputs("\r\x1b[K", stdout);
   std::fflush(stdout);
 }
 
-Printing::~Printing() {
-  if (!last_line.empty()) show_last_line("");
-  printing().unlock();
+OutputLock::~OutputLock() {
+  if (!status_line.empty()) draw_status_line("");
+  output_mutex().unlock();
 }
 
-std::string set_last_line(std::string text) {
-  const std::lock_guard lock(printing());
-  const bool there_is_one = !last_line.empty() || !text.empty();
-  std::swap(last_line, text);
-  if (there_is_one) show_last_line("\r\x1b[K");
+std::string set_status_line(std::string text) {
+  const std::lock_guard lock(output_mutex());
+  const bool needs_redraw = !status_line.empty() || !text.empty();
+  std::swap(status_line, text);
+  if (needs_redraw) draw_status_line("\r\x1b[K");
   return text;
 }
 
-void Prefixes::add(const std::string& name) {
-  const std::lock_guard lock(printing());
+void LogPrinter::add(const std::string& name) {
+  const std::lock_guard lock(output_mutex());
   width_ = std::max(width_, name.size());
   if (!colors_.contains(name)) colors_.emplace(name, kColors[colors_.size() % std::size(kColors)]);
 }
 
-void Prefixes::print(const std::string& name, std::string_view line, bool to_errors) {
-  const Printing turn;
+void LogPrinter::print(const std::string& name, std::string_view line, bool to_stderr) {
+  const OutputLock output_lock;
   std::string text;
   if (has_names_) {
     text = name;
@@ -65,53 +65,53 @@ void Prefixes::print(const std::string& name, std::string_view line, bool to_err
     if (has_colors_) text = "\x1b[" + colors_[name] + "m" + text + "\x1b[0m";
   }
   text += line;
-  cli::write_or_exit(to_errors ? 2 : 1, text + "\n");
+  cli::write_or_exit(to_stderr ? 2 : 1, text + "\n");
 }
 
-void Prefixes::print_end(const std::string& name, int code, bool starts_again) {
-  const Printing turn;
+void LogPrinter::print_exit(const std::string& name, int code, bool is_restarting) {
+  const OutputLock output_lock;
   cli::write_or_exit(
-      1, name + " exited with code " + std::to_string(code) + (starts_again ? " (restarting)\n" : "\n"));
+      1, name + " exited with code " + std::to_string(code) + (is_restarting ? " (restarting)\n" : "\n"));
 }
 
-void Prefixes::print_blank() {
-  const Printing turn;
+void LogPrinter::print_blank_line() {
+  const OutputLock output_lock;
   cli::write_or_exit(1, "\n");
 }
 
-Frames::Frames(std::string prefix) : name_(std::move(prefix)) {}
-Frames::Frames(std::string name, Prefixes& prefixes, bool is_terminal)
-    : name_(std::move(name)), prefixes_(&prefixes), is_terminal_(is_terminal) {}
+LogDecoder::LogDecoder(std::string prefix) : name_(std::move(prefix)) {}
+LogDecoder::LogDecoder(std::string name, LogPrinter& printer, bool is_terminal)
+    : name_(std::move(name)), printer_(&printer), is_terminal_(is_terminal) {}
 
-Frames::~Frames() {
-  for (const bool is_error : {false, true}) {
-    if (!lines_[is_error].empty()) print(lines_[is_error], is_error);
+LogDecoder::~LogDecoder() {
+  for (const bool is_stderr : {false, true}) {
+    if (!lines_[is_stderr].empty()) print(lines_[is_stderr], is_stderr);
   }
 }
 
-void Frames::take(std::string_view data) {
-  if (is_terminal_) return take_text(data, false);
+void LogDecoder::feed(std::string_view data) {
+  if (is_terminal_) return feed_text(data, false);
   buffer_ += data;
-  size_t at = 0;
-  while (buffer_.size() - at >= 8) {
+  size_t pos = 0;
+  while (buffer_.size() - pos >= 8) {
     const auto byte = [&](size_t i) {
-      return static_cast<size_t>(static_cast<unsigned char>(buffer_[at + i]));
+      return static_cast<size_t>(static_cast<unsigned char>(buffer_[pos + i]));
     };
     const size_t length = byte(4) << 24 | byte(5) << 16 | byte(6) << 8 | byte(7);
-    if (buffer_.size() - at - 8 < length) break;
-    take_message(std::string_view(buffer_).substr(at + 8, length), byte(0) == 2);
-    at += 8 + length;
+    if (buffer_.size() - pos - 8 < length) break;
+    feed_message(std::string_view(buffer_).substr(pos + 8, length), byte(0) == 2);
+    pos += 8 + length;
   }
-  buffer_.erase(0, at);
+  buffer_.erase(0, pos);
 }
 
-void Frames::track_timestamps(bool keeps) {
+void LogDecoder::track_timestamps(bool keep) {
   tracks_timestamps_ = true;
-  keeps_timestamps_ = keeps;
+  keeps_timestamps_ = keep;
 }
 
 /// Records the timestamp at the start of `text`, and returns the number of bytes to remove.
-size_t Frames::timestamp_length(std::string_view text) {
+size_t LogDecoder::timestamp_length(std::string_view text) {
   if (!tracks_timestamps_ || text.size() <= kTimestampLength || text[kTimestampLength] != ' ') return 0;
   const auto time = parse_rfc3339(text.substr(0, kTimestampLength));
   if (!time) return 0;
@@ -120,31 +120,31 @@ size_t Frames::timestamp_length(std::string_view text) {
 }
 
 // A long line arrives as several frames, each with a timestamp. A frame may also hold several lines.
-void Frames::take_message(std::string_view text, bool is_error) {
+void LogDecoder::feed_message(std::string_view text, bool is_stderr) {
   while (!text.empty()) {
     text.remove_prefix(timestamp_length(text));
     const size_t length = std::min(text.find('\n'), text.size() - 1) + 1;
-    take_text(text.substr(0, length), is_error);
+    feed_text(text.substr(0, length), is_stderr);
     text.remove_prefix(std::min(length, text.size()));
   }
 }
 
-void Frames::take_text(std::string_view text, bool is_error) {
-  std::string& line = lines_[is_error];
+void LogDecoder::feed_text(std::string_view text, bool is_stderr) {
+  std::string& line = lines_[is_stderr];
   line += text;
-  size_t at = 0;
-  for (size_t end = line.find('\n'); end != std::string::npos; end = line.find('\n', at)) {
-    print(std::string_view(line).substr(at, end - at), is_error);
-    at = end + 1;
+  size_t pos = 0;
+  for (size_t end = line.find('\n'); end != std::string::npos; end = line.find('\n', pos)) {
+    print(std::string_view(line).substr(pos, end - pos), is_stderr);
+    pos = end + 1;
   }
-  line.erase(0, at);
-  if (line.size() > kLongestLine) {
-    print(line, is_error);
+  line.erase(0, pos);
+  if (line.size() > kMaxLineBytes) {
+    print(line, is_stderr);
     line.clear();
   }
 }
 
-void Frames::print(std::string_view line, bool is_error) {
+void LogDecoder::print(std::string_view line, bool is_stderr) {
   std::string stripped;
   if (is_terminal_ && tracks_timestamps_) {
     // A terminal's log has no frames: a timestamp begins each line and each further part of a long one.
@@ -155,9 +155,9 @@ void Frames::print(std::string_view line, bool is_error) {
     line = stripped;
   }
   if (line.ends_with('\r')) line.remove_suffix(1);
-  if (prefixes_) return prefixes_->print(name_, line, is_error);
-  const Printing turn;
-  std::fprintf(is_error ? stderr : stdout, "%s | %.*s\n", name_.c_str(), static_cast<int>(line.size()),
+  if (printer_) return printer_->print(name_, line, is_stderr);
+  const OutputLock output_lock;
+  std::fprintf(is_stderr ? stderr : stdout, "%s | %.*s\n", name_.c_str(), static_cast<int>(line.size()),
                line.data());
 }
 

@@ -5,21 +5,23 @@
 namespace panal::compose {
 
 /// A project as its files say; or, with -p alone and no file, as the engine knows it.
-struct Known {
+struct ProjectState {
   Project project;
   bool has_files = true;
-  std::vector<Container> containers;
+  std::vector<ProjectContainer> containers;
 };
-Result<Known> known_project(Call& call);
+Result<ProjectState> load_project_state(CommandContext& ctx);
 
-enum class Dependencies { kLeftOut, kIncluded };
+enum class Dependencies { kExcluded, kIncluded };
 /// Services of a project in the order of what depends on what: those that are named, all without names.
-Result<std::vector<std::string>> named_services(const Project& project, const std::vector<std::string>& names,
-                                                Dependencies dependencies);
+Result<std::vector<std::string>> select_services(const Project& project,
+                                                 const std::vector<std::string>& names,
+                                                 Dependencies dependencies);
 
 /// Those of the services that are named, all without names; none of `run`.
-Result<std::vector<Container>> chosen(Call& call, const Known& known);
+Result<std::vector<ProjectContainer>> select_containers(CommandContext& ctx, const ProjectState& state);
 /// One of a service: --index, or the lowest number that runs.
-Result<Container> one_of(Call& call, const Known& known, const std::string& service);
+Result<ProjectContainer> select_one_container(CommandContext& ctx, const ProjectState& state,
+                                              const std::string& service);
 
 }  // namespace panal::compose

@@ -8,34 +8,35 @@
 namespace panal::compose {
 
 // "--file", "--file=x", "-f", "-fx".
-static const cli::Flag* flag_of(const std::string& word, cli::Flags known) {
-  const std::string name = word.substr(0, word.find('='));
+static const cli::Flag* find_flag(const std::string& arg, cli::Flags known) {
+  const std::string name = arg.substr(0, arg.find('='));
   const auto found = std::ranges::find_if(known, [&](const cli::Flag& flag) {
-    const bool is_letter = word.size() > 1 && word[1] != '-';
-    return is_letter ? word[1] == flag.letter : name == "--" + std::string(flag.name);
+    const bool is_letter = arg.size() > 1 && arg[1] != '-';
+    return is_letter ? arg[1] == flag.shorthand : name == "--" + std::string(flag.name);
   });
   return found == known.end() ? nullptr : &*found;
 }
 
-static bool takes_next_word(const cli::Flag& flag, const std::string& word) {
-  const bool has_value = word.starts_with("--") ? word.contains('=') : word.size() > 2;
-  return flag.kind != cli::Kind::kSwitch && !has_value;
+static bool takes_next_arg(const cli::Flag& flag, const std::string& arg) {
+  const bool has_value = arg.starts_with("--") ? arg.contains('=') : arg.size() > 2;
+  return flag.type != cli::FlagType::kBool && !has_value;
 }
 
-std::vector<std::string> words_of_standalone(std::span<const std::string> words) {
+std::vector<std::string> translate_standalone_args(std::span<const std::string> args) {
   std::vector<std::string> out;
-  std::vector<std::string> own = {"compose"};
-  size_t at = 0;
-  while (at < words.size() && words[at].starts_with('-')) {
-    const cli::Flag* flag = flag_of(words[at], global_flags());
-    const bool is_own = flag != nullptr;
-    if (!is_own) flag = flag_of(words[at], cli::global_flags());
-    std::vector<std::string>& into = is_own || !flag ? own : out;
-    const size_t count = flag && takes_next_word(*flag, words[at]) ? 2 : 1;
-    for (const size_t end = std::min(at + count, words.size()); at < end; ++at) into.push_back(words[at]);
+  std::vector<std::string> compose_args = {"compose"};
+  size_t pos = 0;
+  while (pos < args.size() && args[pos].starts_with('-')) {
+    const cli::Flag* flag = find_flag(args[pos], global_flags());
+    const bool is_compose_flag = flag != nullptr;
+    if (!is_compose_flag) flag = find_flag(args[pos], cli::global_flags());
+    std::vector<std::string>& destination = is_compose_flag || !flag ? compose_args : out;
+    const size_t count = flag && takes_next_arg(*flag, args[pos]) ? 2 : 1;
+    for (const size_t end = std::min(pos + count, args.size()); pos < end; ++pos)
+      destination.push_back(args[pos]);
   }
-  out.insert(out.end(), own.begin(), own.end());
-  out.insert(out.end(), words.begin() + static_cast<long>(at), words.end());
+  out.insert(out.end(), compose_args.begin(), compose_args.end());
+  out.insert(out.end(), args.begin() + static_cast<long>(pos), args.end());
   return out;
 }
 

@@ -8,6 +8,6 @@ namespace panal::compose {
 
 /// Its words as `docker` takes them. Flags that lead to an engine stand among its own there:
 /// "-H ssh://a -f x.yaml up" is "-H ssh://a compose -f x.yaml up".
-std::vector<std::string> words_of_standalone(std::span<const std::string> words);
+std::vector<std::string> translate_standalone_args(std::span<const std::string> args);
 
 }  // namespace panal::compose

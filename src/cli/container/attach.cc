@@ -12,66 +12,73 @@
 
 namespace panal::cli {
 
-Result<std::string> detach_keys(const Session& s) {
-  std::string keys = s.args.get("detach-keys");
-  if (keys.empty()) keys = s.config.text({"detachKeys"});
-  return parse_keys(keys.empty() ? "ctrl-p,ctrl-q" : keys);
+Result<std::string> resolve_detach_keys(const Session& session) {
+  std::string keys = session.args.get("detach-keys");
+  if (keys.empty()) keys = session.config.get_string({"detachKeys"});
+  return parse_detach_keys(keys.empty() ? "ctrl-p,ctrl-q" : keys);
 }
 
 /// Passes a signal on to the program; the third that asks to end ends this client.
-static std::function<void(int)> passing(Session& s, const std::string& id) {
-  return [&s, id, asked = 0](int number) mutable {
-    if ((number == SIGINT || number == SIGTERM) && ++asked >= 3) {
-      complain("\ngot 3 SIGTERM/SIGINTs, forcefully exiting");
+static std::function<void(int)> make_signal_forwarder(Session& session, const std::string& id) {
+  return [&session, id, interrupts = 0](int signal_number) mutable {
+    if ((signal_number == SIGINT || signal_number == SIGTERM) && ++interrupts >= 3) {
+      print_error("\ngot 3 SIGTERM/SIGINTs, forcefully exiting");
       ::_exit(1);
     }
     // A failure means that the container has exited, which the attach stream reports.
-    (void)s.engine.call("POST", container_path(id, "/kill?signal=" + signal_name(number)));
+    (void)session.client.call("POST", container_path(id, "/kill?signal=" + signal_name(signal_number)));
   };
 }
 
-Result<int> talk_to_container(Session& s, const TalkWish& wish) {
-  TRY(const std::string keys, detach_keys(s));
-  const bool passes = s.args.get("sig-proxy") != "false" && (wish.starts || !wish.terminal);
+Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
+  TRY(const std::string keys, resolve_detach_keys(session));
+  const bool forwards_signals =
+      session.args.get("sig-proxy") != "false" && (options.start || !options.has_tty);
   std::string query = "/attach?stream=1";
-  for (const auto& [wanted, name] :
-       {std::pair{wish.input, "stdin"}, {wish.output, "stdout"}, {wish.errors, "stderr"}})
-    if (wanted) query += "&" + std::string(name) + "=1";
-  if (!s.args.get("detach-keys").empty()) query += "&detachKeys=" + url_encode(s.args.get("detach-keys"));
-  const std::string condition = wish.removed ? "removed" : wish.starts ? "next-exit" : "not-running";
-  Talk how{.sends_input = wish.input, .terminal = wish.terminal, .detach_keys = wish.terminal ? keys : ""};
-  if (passes) {
-    how.signals = Signals::Which::kAll;
-    how.on_signal = passing(s, wish.id);
+  for (const auto& [is_attached, name] : {std::pair{options.attach_stdin, "stdin"},
+                                          {options.attach_stdout, "stdout"},
+                                          {options.attach_stderr, "stderr"}})
+    if (is_attached) query += "&" + std::string(name) + "=1";
+  if (!session.args.get("detach-keys").empty())
+    query += "&detachKeys=" + url_encode(session.args.get("detach-keys"));
+  const std::string condition = options.auto_remove ? "removed" : options.start ? "next-exit" : "not-running";
+  StreamOptions stream_options{.send_stdin = options.attach_stdin,
+                               .has_tty = options.has_tty,
+                               .detach_keys = options.has_tty ? keys : ""};
+  if (forwards_signals) {
+    stream_options.signals = SignalPipe::Set::kAll;
+    stream_options.on_signal = make_signal_forwarder(session, options.id);
   }
-  if (wish.terminal) how.on_resize = [&] { send_size(s.engine, container_path(wish.id), 1); };
-  const bool attaches = wish.input || wish.output || wish.errors;
-  Stream stream;
-  if (attaches) {
-    TRY(stream, s.engine.upgrade(container_path(wish.id, query), ""));
+  if (options.has_tty)
+    stream_options.on_resize = [&] { resize_tty(session.client, container_path(options.id), 1); };
+  const bool has_streams = options.attach_stdin || options.attach_stdout || options.attach_stderr;
+  HijackedConnection stream;
+  if (has_streams) {
+    TRY(stream, session.client.upgrade(container_path(options.id, query), ""));
   }
-  TRY(Pending end, s.engine.begin(container_path(wish.id, "/wait?condition=" + condition)));
-  if (wish.starts) TRYV(s.engine.call("POST", container_path(wish.id, "/start")));
-  if (wish.terminal && ::isatty(1)) {
-    if (!wish.starts)
-      send_size(s.engine, container_path(wish.id), 1, 1);  // a change makes programs draw anew
-    send_size(s.engine, container_path(wish.id), 10);
+  TRY(PendingResponse pending_wait,
+      session.client.begin_post(container_path(options.id, "/wait?condition=" + condition)));
+  if (options.start) TRYV(session.client.call("POST", container_path(options.id, "/start")));
+  if (options.has_tty && ::isatty(1)) {
+    if (!options.start)
+      resize_tty(session.client, container_path(options.id), 1, 1);  // a change makes programs draw anew
+    resize_tty(session.client, container_path(options.id), 10);
   }
-  if (attaches) {
-    const Result<TalkEnd> ended = talk(std::move(stream), how);
+  if (has_streams) {
+    const Result<StreamEnd> stream_end = relay_streams(std::move(stream), stream_options);
     // A client that forwards signals is not terminated by SIGPIPE.
-    if (!ended && passes && output_pipe_broke()) {
-      complain(ended.error().message);
+    if (!stream_end && forwards_signals && output_pipe_broke()) {
+      print_error(stream_end.error().message);
       return 1;
     }
-    if (!ended) return fail(ended.error());
-    if (*ended == TalkEnd::kDetached)
-      return wish.starts ? Result<int>(0) : fail(Code::kCancelled, "read escape sequence");
+    if (!stream_end) return fail(stream_end.error());
+    if (*stream_end == StreamEnd::kDetached)
+      return options.start ? Result<int>(0) : fail(Code::kCancelled, "read escape sequence");
   }
-  TRY(const Json status, s.engine.finish(std::move(end)));
-  const std::string error = text_at(status, {"Error", "Message"});
+  TRY(const Json status, session.client.finish_post(std::move(pending_wait)));
+  const std::string error = string_at(status, {"Error", "Message"});
   if (!error.empty()) return fail(Code::kInternal, error);
-  return static_cast<int>(number_at(status, {"StatusCode"}));
+  return static_cast<int>(int_at(status, {"StatusCode"}));
 }
 
 }  // namespace panal::cli

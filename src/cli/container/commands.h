@@ -5,38 +5,38 @@
 namespace panal::cli {
 
 // life.cc
-Result<int> stop_containers(Session& s);
-Result<int> restart_containers(Session& s);
-Result<int> kill_containers(Session& s);
-Result<int> remove_containers(Session& s);
-Result<int> pause_containers(Session& s);
-Result<int> unpause_containers(Session& s);
-Result<int> wait_containers(Session& s);
-Result<int> rename_container(Session& s);
-Result<int> update_containers(Session& s);
+Result<int> stop_containers(Session& session);
+Result<int> restart_containers(Session& session);
+Result<int> kill_containers(Session& session);
+Result<int> remove_containers(Session& session);
+Result<int> pause_containers(Session& session);
+Result<int> unpause_containers(Session& session);
+Result<int> wait_containers(Session& session);
+Result<int> rename_container(Session& session);
+Result<int> update_containers(Session& session);
 // look.cc
-Result<int> show_logs(Session& s);
-Result<int> show_top(Session& s);
-Result<int> show_changes(Session& s);
-Result<int> show_ports(Session& s);
-Result<int> inspect_containers(Session& s);
+Result<int> show_logs(Session& session);
+Result<int> show_top(Session& session);
+Result<int> show_diff(Session& session);
+Result<int> show_ports(Session& session);
+Result<int> inspect_containers(Session& session);
 // stats.cc
-Result<int> show_stats(Session& s);
+Result<int> show_stats(Session& session);
 // files.cc, commit.cc
-Result<int> copy_files(Session& s);
-Result<int> export_container(Session& s);
-Result<int> commit_container(Session& s);
+Result<int> copy_files(Session& session);
+Result<int> export_container(Session& session);
+Result<int> commit_container(Session& session);
 // run.cc, start.cc, exec.cc
-Result<int> run_container(Session& s);
-Result<int> create_container(Session& s);
-Result<int> start_containers(Session& s);
-Result<int> attach_container(Session& s);
-Result<int> exec_in_container(Session& s);
+Result<int> run_container(Session& session);
+Result<int> create_container(Session& session);
+Result<int> start_containers(Session& session);
+Result<int> attach_container(Session& session);
+Result<int> exec_in_container(Session& session);
 
 /// The flags of create and run, and those for the resources that update changes, too.
 Flags create_flags();
 Flags resource_flags();
 
-std::string container_path(const std::string& name, std::string_view rest = {});
+std::string container_path(const std::string& name, std::string_view suffix = {});
 
 }  // namespace panal::cli

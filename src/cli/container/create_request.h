@@ -5,9 +5,9 @@
 namespace panal::cli {
 
 /// The folder of config.json there, with --use-api-socket.
-inline constexpr std::string_view kConfigInContainer = "/run/secrets/docker";
+inline constexpr std::string_view kContainerConfigDir = "/run/secrets/docker";
 
-Result<JsonObject> create_body(const Session& s);
+Result<JsonObject> make_create_body(const Session& session);
 
 /// The proxies that the settings name for containers and builds, as variables in both cases.
 std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host);

@@ -8,30 +8,35 @@ namespace panal::cli {
 
 namespace {
 
-bool is_mode(const std::string& text) { return !text.empty() && text.find_first_not_of("rwm") == text.npos; }
+bool is_device_mode(const std::string& text) {
+  return !text.empty() && text.find_first_not_of("rwm") == text.npos;
+}
 
 // "vendor.com/class=name" names a device of the Container Device Interface.
-bool is_cdi(const std::string& text) {
+bool is_cdi_name(const std::string& text) {
   return !text.starts_with('/') && text.contains('/') && text.contains('=');
 }
 
-Result<Json> device(const std::string& text) {
+Result<Json> parse_device(const std::string& text) {
   const auto parts = split(text, ':');
   if (parts.empty() || parts[0].empty() || parts.size() > 3)
     return fail(Code::kInvalid, "bad format for path: " + text);
-  if (parts.size() == 3 && !is_mode(parts[2])) return fail(Code::kInvalid, "bad mode specified: " + parts[2]);
-  std::string inside = parts[0], mode = "rwm";
-  if (parts.size() > 1 && is_mode(parts[1]))
+  if (parts.size() == 3 && !is_device_mode(parts[2]))
+    return fail(Code::kInvalid, "bad mode specified: " + parts[2]);
+  std::string container_path = parts[0], mode = "rwm";
+  if (parts.size() > 1 && is_device_mode(parts[1]))
     mode = parts[1];
   else if (parts.size() > 1 && !parts[1].empty())
-    inside = parts[1];
+    container_path = parts[1];
   if (parts.size() > 2) mode = parts[2];
-  if (!inside.starts_with('/')) return fail(Code::kInvalid, inside + " is not an absolute path");
-  return Json(JsonObject{{"PathOnHost", parts[0]}, {"PathInContainer", inside}, {"CgroupPermissions", mode}});
+  if (!container_path.starts_with('/'))
+    return fail(Code::kInvalid, container_path + " is not an absolute path");
+  return Json(
+      JsonObject{{"PathOnHost", parts[0]}, {"PathInContainer", container_path}, {"CgroupPermissions", mode}});
 }
 
 /// "DEVICE:NUMBER".
-Result<Json> rate(const std::string& text, const char* key, bool in_bytes) {
+Result<Json> parse_device_rate(const std::string& text, const char* key, bool in_bytes) {
   const size_t colon = text.rfind(':');
   if (colon == text.npos) return fail(Code::kInvalid, "bad format: " + text);
   const std::string path = text.substr(0, colon), number = text.substr(colon + 1);
@@ -44,10 +49,10 @@ Result<Json> rate(const std::string& text, const char* key, bool in_bytes) {
   return Json(JsonObject{{"Path", path}, {key, *value}});
 }
 
-Result<Json> graphics(const std::string& text) {
+Result<Json> parse_gpu_request(const std::string& text) {
   JsonArray capabilities = {"gpu"};
   JsonObject out;
-  TRY(const auto fields, comma_fields(text));
+  TRY(const auto fields, split_csv_fields(text));
   for (const auto& field : fields) {
     const size_t equals = field.find('=');
     const std::string key = equals == field.npos ? "count" : field.substr(0, equals);
@@ -59,12 +64,12 @@ Result<Json> graphics(const std::string& text) {
                     "invalid count (" + value + "): value must be either \"all\" or an integer");
       out["Count"] = *count;
     } else if (key == "device" || key == "capabilities") {
-      JsonArray all;
-      for (const auto& part : split(value, ',')) all.push_back(Json(part));
+      JsonArray values;
+      for (const auto& part : split(value, ',')) values.push_back(Json(part));
       if (key == "device")
-        out["DeviceIDs"] = all;
+        out["DeviceIDs"] = values;
       else
-        capabilities.insert(capabilities.end() - 1, all.begin(), all.end());
+        capabilities.insert(capabilities.end() - 1, values.begin(), values.end());
     } else if (key == "driver") {
       out["Driver"] = value;
     } else if (key == "options") {
@@ -77,9 +82,9 @@ Result<Json> graphics(const std::string& text) {
     }
   }
   if (!out.contains("Count") && !out.contains("DeviceIDs")) out["Count"] = 1;
-  JsonArray choices;  // any of them will do
-  choices.push_back(std::move(capabilities));
-  out["Capabilities"] = choices;
+  JsonArray alternatives;  // any of them will do
+  alternatives.push_back(std::move(capabilities));
+  out["Capabilities"] = alternatives;
   return Json(out);
 }
 
@@ -87,16 +92,16 @@ Result<Json> graphics(const std::string& text) {
 
 Result<> add_devices(const Args& args, JsonObject& host) {
   JsonArray devices, requests, cdi;
-  for (const auto& text : args.all("device")) {
-    if (is_cdi(text)) {
+  for (const auto& text : args.get_list("device")) {
+    if (is_cdi_name(text)) {
       cdi.push_back(Json(text));
       continue;
     }
-    TRY(Json mapping, device(text));
+    TRY(Json mapping, parse_device(text));
     devices.push_back(std::move(mapping));
   }
-  for (const auto& text : args.all("gpus")) {
-    TRY(Json request, graphics(text));
+  for (const auto& text : args.get_list("gpus")) {
+    TRY(Json request, parse_gpu_request(text));
     requests.push_back(std::move(request));
   }
   if (!cdi.empty()) requests.push_back(JsonObject{{"Driver", "cdi"}, {"DeviceIDs", cdi}});
@@ -108,10 +113,11 @@ Result<> add_devices(const Args& args, JsonObject& host) {
                                             {"device-write-iops", "BlkioDeviceWriteIOps", false},
                                             {"blkio-weight-device", "BlkioWeightDevice", false}}) {
     JsonArray rates;
-    for (const auto& text : args.all(flag)) {
-      TRY(Json one,
-          rate(text, std::string_view(flag) == "blkio-weight-device" ? "Weight" : "Rate", in_bytes));
-      rates.push_back(std::move(one));
+    for (const auto& text : args.get_list(flag)) {
+      TRY(Json device_rate,
+          parse_device_rate(text, std::string_view(flag) == "blkio-weight-device" ? "Weight" : "Rate",
+                            in_bytes));
+      rates.push_back(std::move(device_rate));
     }
     if (!rates.empty()) host[key] = rates;
   }

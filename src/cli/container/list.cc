@@ -8,9 +8,9 @@
 
 namespace panal::cli {
 
-std::string filters_of(const Args& args) {
+std::string encode_filters(const Args& args) {
   JsonObject out;
-  for (const auto& filter : args.all("filter")) {
+  for (const auto& filter : args.get_list("filter")) {
     if (filter.empty()) continue;
     const size_t equals = filter.find('=');
     const std::string key = lower(trim(filter.substr(0, equals))), value(trim(filter.substr(equals + 1)));
@@ -21,35 +21,35 @@ std::string filters_of(const Args& args) {
 }
 
 // The tag without its digest. An engine names by id what has no tag any more.
-static std::string image_text(const Json& container, bool whole) {
-  const std::string image = text_at(container, {"Image"});
+static std::string format_image(const Json& container, bool no_trunc) {
+  const std::string image = string_at(container, {"Image"});
   if (image.empty()) return "<no image>";
-  if (whole) return image;
-  const std::string id = text_at(container, {"ImageID"});
+  if (no_trunc) return image;
+  const std::string id = string_at(container, {"ImageID"});
   if (short_id(image) == short_id(id) && image.size() >= 12) return short_id(id);
   return image.substr(0, image.find('@'));
 }
 
-static std::string names_text(const Json& container, bool whole) {
+static std::string format_names(const Json& container, bool no_trunc) {
   std::vector<std::string> out;
   for (const auto& name : array_at(container, {"Names"})) {
     const std::string text = str(name).substr(str(name).starts_with('/'));
-    if (whole || !text.contains('/')) out.push_back(text);  // others are links'
+    if (no_trunc || !text.contains('/')) out.push_back(text);  // others are links'
   }
   return join(out, ",");
 }
 
-static std::string mounts_text(const Json& container, bool whole) {
+static std::string format_mounts(const Json& container, bool no_trunc) {
   std::vector<std::string> out;
   for (const auto& mount : array_at(container, {"Mounts"})) {
-    const std::string name = text_at(mount, {"Name"});
-    const std::string text = name.empty() ? text_at(mount, {"Source"}) : name;
-    out.push_back(whole ? text : cut_text(text, 15));
+    const std::string name = string_at(mount, {"Name"});
+    const std::string text = name.empty() ? string_at(mount, {"Source"}) : name;
+    out.push_back(no_trunc ? text : ellipsize(text, 15));
   }
   return join(out, ",");
 }
 
-static std::string networks_text(const Json& container) {
+static std::string format_networks(const Json& container) {
   std::vector<std::string> out;
   for (const auto& [name, endpoint] : object_at(container, {"NetworkSettings", "Networks"}))
     out.emplace_back(name);
@@ -57,41 +57,42 @@ static std::string networks_text(const Json& container) {
   return join(out, ",");
 }
 
-static std::string size_shown(const Json& container) {
-  const auto own = static_cast<double>(number_at(container, {"SizeRw"}));
-  const auto all = static_cast<double>(number_at(container, {"SizeRootFs"}));
-  return size_text(own, 3) + (all > 0 ? " (virtual " + size_text(all, 3) + ")" : "");
+static std::string format_container_size(const Json& container) {
+  const auto writable_size = static_cast<double>(int_at(container, {"SizeRw"}));
+  const auto total_size = static_cast<double>(int_at(container, {"SizeRootFs"}));
+  return format_size(writable_size, 3) +
+         (total_size > 0 ? " (virtual " + format_size(total_size, 3) + ")" : "");
 }
 
-JsonObject container_row(const Json& c, bool whole) {
-  const std::string id = text_at(c, {"Id"}), command = text_at(c, {"Command"});
-  const WallTime created{std::chrono::seconds(number_at(c, {"Created"}))};
-  const auto& mounts = array_at(c, {"Mounts"});
-  const auto is_volume = [](const Json& mount) { return text_at(mount, {"Driver"}) == "local"; };
-  const Json* platform = find_at(c, {"Platform"});
+JsonObject container_row(const Json& container, bool no_trunc) {
+  const std::string id = string_at(container, {"Id"}), command = string_at(container, {"Command"});
+  const WallTime created{std::chrono::seconds(int_at(container, {"Created"}))};
+  const auto& mounts = array_at(container, {"Mounts"});
+  const auto is_volume = [](const Json& mount) { return string_at(mount, {"Driver"}) == "local"; };
+  const Json* platform = find_at(container, {"Platform"});
   return {
-      {"Command", go_quoted(whole ? command : cut_text(command, 20))},
-      {"CreatedAt", go_time(created)},
-      {"ID", whole ? id : short_id(id)},
-      {"Image", image_text(c, whole)},
-      {"Labels", labels_column(object_at(c, {"Labels"}))},
+      {"Command", go_quote(no_trunc ? command : ellipsize(command, 20))},
+      {"CreatedAt", format_go_time(created)},
+      {"ID", no_trunc ? id : short_id(id)},
+      {"Image", format_image(container, no_trunc)},
+      {"Labels", labels_column(object_at(container, {"Labels"}))},
       {"LocalVolumes", std::to_string(std::ranges::count_if(mounts, is_volume))},
-      {"Mounts", mounts_text(c, whole)},
-      {"Names", names_text(c, whole)},
-      {"Networks", networks_text(c)},
+      {"Mounts", format_mounts(container, no_trunc)},
+      {"Names", format_names(container, no_trunc)},
+      {"Networks", format_networks(container)},
       {"Platform", platform ? *platform : Json()},
-      {"Ports", ports_text(array_at(c, {"Ports"}))},
-      {"RunningFor", since(created) + " ago"},
-      {"Size", size_shown(c)},
-      {"State", text_at(c, {"State"})},
-      {"Status", text_at(c, {"Status"})},
+      {"Ports", format_container_ports(array_at(container, {"Ports"}))},
+      {"RunningFor", format_time_since(created) + " ago"},
+      {"Size", format_container_size(container)},
+      {"State", string_at(container, {"State"})},
+      {"Status", string_at(container, {"Status"})},
   };
 }
 
-static ListForm container_form(bool with_size) {
-  ListForm form{
-      .setting = "psFormat",
-      .type = "*formatter.ContainerContext",
+static ListSpec container_list_spec(bool with_size) {
+  ListSpec list_spec{
+      .config_key = "psFormat",
+      .go_type = "*formatter.ContainerContext",
       .columns = {{"CONTAINER ID", "ID"},
                   {"IMAGE", "Image"},
                   {"COMMAND", "Command"},
@@ -99,40 +100,44 @@ static ListForm container_form(bool with_size) {
                   {"STATUS", "Status"},
                   {"PORTS", "Ports"},
                   {"NAMES", "Names"}},
-      .more = {{"CREATED AT", "CreatedAt"},
-               {"STATE", "State"},
-               {"LABELS", "Labels"},
-               {"MOUNTS", "Mounts"},
-               {"LOCAL VOLUMES", "LocalVolumes"},
-               {"NETWORKS", "Networks"},
-               {"PLATFORM", "Platform"},
-               {"SIZE", "Size"}},
-      .raw =
+      .extra_columns = {{"CREATED AT", "CreatedAt"},
+                        {"STATE", "State"},
+                        {"LABELS", "Labels"},
+                        {"MOUNTS", "Mounts"},
+                        {"LOCAL VOLUMES", "LocalVolumes"},
+                        {"NETWORKS", "Networks"},
+                        {"PLATFORM", "Platform"},
+                        {"SIZE", "Size"}},
+      .raw_template =
           "container_id: {{.ID}}\nimage: {{.Image}}\ncommand: {{.Command}}\ncreated_at: {{.CreatedAt}}\n"
           "state: {{- pad .State 1 0}}\nstatus: {{- pad .Status 1 0}}\nnames: {{.Names}}\n"
           "labels: {{- pad .Labels 1 0}}\nports: {{- pad .Ports 1 0}}\n",
-      .is_ps = true,
+      .uses_ps_errors = true,
   };
-  if (with_size) form.columns.push_back({"SIZE", "Size"});
-  return form;
+  if (with_size) list_spec.columns.push_back({"SIZE", "Size"});
+  return list_spec;
 }
 
-Result<int> list_containers(Session& s) {
-  const ListForm form = container_form(s.args.on("size"));
-  if (s.args.on("quiet") && s.args.has("format"))
-    complain("WARNING: Ignoring custom format, because both --format and --quiet are set.");
-  const bool sizes = s.args.on("size") || (!s.args.on("quiet") && list_format(s, form).contains(".Size"));
-  int64_t last = s.args.has("last") ? s.args.number("last") : -1;
-  if (s.args.on("latest") && !s.args.has("last")) last = 1;
-  std::string path = "/containers/json?all=" + std::string(s.args.on("all") || last > 0 ? "1" : "0");
+Result<int> list_containers(Session& session) {
+  const ListSpec list_spec = container_list_spec(session.args.get_bool("size"));
+  if (session.args.get_bool("quiet") && session.args.has("format"))
+    print_error("WARNING: Ignoring custom format, because both --format and --quiet are set.");
+  const bool needs_sizes =
+      session.args.get_bool("size") ||
+      (!session.args.get_bool("quiet") && resolve_list_format(session, list_spec).contains(".Size"));
+  int64_t last = session.args.has("last") ? session.args.get_int("last") : -1;
+  if (session.args.get_bool("latest") && !session.args.has("last")) last = 1;
+  std::string path =
+      "/containers/json?all=" + std::string(session.args.get_bool("all") || last > 0 ? "1" : "0");
   if (last > 0) path += "&limit=" + std::to_string(last);
-  if (sizes) path += "&size=1";
-  if (const std::string filters = filters_of(s.args); !filters.empty()) path += "&filters=" + filters;
-  TRY(const Json answer, s.engine.get(path));
+  if (needs_sizes) path += "&size=1";
+  if (const std::string filters = encode_filters(session.args); !filters.empty())
+    path += "&filters=" + filters;
+  TRY(const Json response, session.client.get(path));
   std::vector<JsonObject> rows;
-  for (const auto& container : array_at(answer, {}))
-    rows.push_back(container_row(container, s.args.on("no-trunc")));
-  return print_list(s, form, rows);
+  for (const auto& container : array_at(response, {}))
+    rows.push_back(container_row(container, session.args.get_bool("no-trunc")));
+  return print_list(session, list_spec, rows);
 }
 
 }  // namespace panal::cli

@@ -4,10 +4,10 @@
 
 namespace panal::cli {
 
-JsonObject container_row(const Json& container, bool whole);
-Result<int> list_containers(Session& s);
+JsonObject container_row(const Json& container, bool no_trunc);
+Result<int> list_containers(Session& session);
 
 /// {"key": ["value"]} of all --filter flags, ready for a query; empty: none given.
-std::string filters_of(const Args& args);
+std::string encode_filters(const Args& args);
 
 }  // namespace panal::cli

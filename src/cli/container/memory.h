@@ -5,6 +5,6 @@
 namespace panal::cli {
 
 /// Bytes, without what the kernel would drop from its cache of files at once.
-double memory_used(const Json& stats);
+double memory_usage_bytes(const Json& stats);
 
 }  // namespace panal::cli

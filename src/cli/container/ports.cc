@@ -11,7 +11,7 @@ namespace panal::cli {
 namespace {
 
 struct Port {
-  int64_t inside = 0, outside = 0;
+  int64_t container_port = 0, host_port = 0;
   std::string ip, protocol;
 };
 
@@ -19,48 +19,50 @@ struct Range {
   int64_t first = 0, last = 0;
 };
 
-std::string address_text(const std::string& ip) { return ip.contains(':') ? "[" + ip + "]" : ip; }
+std::string format_address(const std::string& ip) { return ip.contains(':') ? "[" + ip + "]" : ip; }
 
-std::string range_text(const std::string& group, Range range) {
+std::string format_range(const std::string& group, Range range) {
   const size_t slash = group.rfind('/');
   const std::string ip = group.substr(0, slash), protocol = group.substr(slash);
   std::string text = std::to_string(range.first);
   if (range.last != range.first) text += "-" + std::to_string(range.last);
-  return (ip.empty() ? text : address_text(ip) + ":" + text + "->" + text) + protocol;
+  return (ip.empty() ? text : format_address(ip) + ":" + text + "->" + text) + protocol;
 }
 
 }  // namespace
 
-std::string ports_text(const JsonArray& given) {
+std::string format_container_ports(const JsonArray& api_ports) {
   std::vector<Port> ports;
-  for (const auto& p : given)
-    ports.push_back({number_at(p, {"PrivatePort"}), number_at(p, {"PublicPort"}), text_at(p, {"IP"}),
-                     text_at(p, {"Type"})});
+  for (const auto& port : api_ports)
+    ports.push_back({int_at(port, {"PrivatePort"}), int_at(port, {"PublicPort"}), string_at(port, {"IP"}),
+                     string_at(port, {"Type"})});
   std::ranges::stable_sort(ports, [](const Port& a, const Port& b) {
-    return std::tie(a.inside, a.ip, a.outside, a.protocol) < std::tie(b.inside, b.ip, b.outside, b.protocol);
+    return std::tie(a.container_port, a.ip, a.host_port, a.protocol) <
+           std::tie(b.container_port, b.ip, b.host_port, b.protocol);
   });
-  std::vector<std::string> out, others;
-  std::map<std::string, Range> open;
+  std::vector<std::string> out, remapped;
+  std::map<std::string, Range> open_ranges;
   std::vector<std::string> order;
-  for (const Port& p : ports) {
-    if (p.outside != 0 && p.outside != p.inside) {
-      others.push_back((p.ip.empty() ? "" : address_text(p.ip) + ":") + std::to_string(p.outside) + "->" +
-                       std::to_string(p.inside) + "/" + p.protocol);
+  for (const Port& port : ports) {
+    if (port.host_port != 0 && port.host_port != port.container_port) {
+      remapped.push_back((port.ip.empty() ? "" : format_address(port.ip) + ":") +
+                         std::to_string(port.host_port) + "->" + std::to_string(port.container_port) + "/" +
+                         port.protocol);
       continue;
     }
-    const std::string group = (p.outside ? p.ip : "") + "/" + p.protocol;
-    const auto [at, is_new] = open.try_emplace(group, p.inside, p.inside);
+    const std::string group = (port.host_port ? port.ip : "") + "/" + port.protocol;
+    const auto [entry, is_new] = open_ranges.try_emplace(group, port.container_port, port.container_port);
     if (is_new) {
       order.push_back(group);
-    } else if (p.inside == at->second.last + 1) {
-      at->second.last = p.inside;
-    } else if (p.inside != at->second.last) {
-      out.push_back(range_text(group, at->second));
-      at->second = {p.inside, p.inside};
+    } else if (port.container_port == entry->second.last + 1) {
+      entry->second.last = port.container_port;
+    } else if (port.container_port != entry->second.last) {
+      out.push_back(format_range(group, entry->second));
+      entry->second = {port.container_port, port.container_port};
     }
   }
-  for (const auto& group : order) out.push_back(range_text(group, open[group]));
-  out.insert(out.end(), others.begin(), others.end());
+  for (const auto& group : order) out.push_back(format_range(group, open_ranges[group]));
+  out.insert(out.end(), remapped.begin(), remapped.end());
   return join(out, ", ");
 }
 

@@ -5,6 +5,6 @@
 namespace panal::cli {
 
 /// "0.0.0.0:8080->80/tcp, 443/tcp": neighbours with the same number outside as inside are joined.
-std::string ports_text(const JsonArray& ports);
+std::string format_container_ports(const JsonArray& ports);
 
 }  // namespace panal::cli

@@ -8,87 +8,120 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Flag kList[] = {
-    {"all", 'a', Kind::kSwitch, "Include stopped containers"},
-    {"filter", 'f', Kind::kFilter,
+constexpr Flag kListFlags[] = {
+    {"all", 'a', FlagType::kBool, "Include stopped containers"},
+    {"filter", 'f', FlagType::kFilter,
      "Filter the list (KEY=VALUE), such as status=exited, name=web or label=env=prod"},
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"last", 'n', Kind::kInteger,
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"last", 'n', FlagType::kInt,
      "Show only this many of the most recently created containers, including stopped ones"},
-    {"latest", 'l', Kind::kSwitch, "Show only the most recently created container, even if it is stopped"},
-    {"no-trunc", 0, Kind::kSwitch, "Show full IDs and commands instead of truncating them"},
-    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
-    {"size", 's', Kind::kSwitch, "Show the disk usage of each container"},
+    {"latest", 'l', FlagType::kBool, "Show only the most recently created container, even if it is stopped"},
+    {"no-trunc", 0, FlagType::kBool, "Show full IDs and commands instead of truncating them"},
+    {"quiet", 'q', FlagType::kBool, "Print only IDs"},
+    {"size", 's', FlagType::kBool, "Show the disk usage of each container"},
 };
-constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
-    {"size", 's', Kind::kSwitch, "Include the disk usage of each container"},
+constexpr Flag kInspectFlags[] = {
+    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
+    {"size", 's', FlagType::kBool, "Include the disk usage of each container"},
 };
-constexpr Flag kEnd[] = {
-    {"signal", 's', Kind::kText,
+constexpr Flag kStopFlags[] = {
+    {"signal", 's', FlagType::kString,
      "Signal that stops the container (default: the container's stop signal, or SIGTERM)"},
-    {"timeout", 't', Kind::kInteger,
+    {"timeout", 't', FlagType::kInt,
      "Seconds to wait before killing the container, or -1 to wait forever (default: its stop timeout, or "
      "10)"},
-    {"time", 0, Kind::kInteger, "Deprecated name of --timeout", "", "timeout"},
+    {"time", 0, FlagType::kInt, "Deprecated name of --timeout", "", "timeout"},
 };
-constexpr Flag kKill[] = {{"signal", 's', Kind::kText, "Name or number of the signal (default SIGKILL)"}};
-constexpr Flag kRemove[] = {
-    {"force", 'f', Kind::kSwitch, "Kill and remove the container if it is running"},
-    {"link", 'l', Kind::kSwitch, "Remove the named link between containers instead of a container"},
-    {"volumes", 'v', Kind::kSwitch, "Also remove the container's anonymous volumes"},
+constexpr Flag kKillFlags[] = {
+    {"signal", 's', FlagType::kString, "Name or number of the signal (default SIGKILL)"}};
+constexpr Flag kRemoveFlags[] = {
+    {"force", 'f', FlagType::kBool, "Kill and remove the container if it is running"},
+    {"link", 'l', FlagType::kBool, "Remove the named link between containers instead of a container"},
+    {"volumes", 'v', FlagType::kBool, "Also remove the container's anonymous volumes"},
 };
-constexpr Flag kLogs[] = {
-    {"details", 0, Kind::kSwitch, "Include the labels and variables that the log options add to each line"},
-    {"follow", 'f', Kind::kSwitch, "Keep streaming new log lines"},
-    {"since", 0, Kind::kText, "Show logs since this timestamp or relative time, such as 42m"},
-    {"tail", 'n', Kind::kText, "Show only this many of the most recent lines", "all"},
-    {"timestamps", 't', Kind::kSwitch, "Prefix each log line with its timestamp"},
-    {"until", 0, Kind::kText, "Show logs before this timestamp or relative time, such as 42m"},
+constexpr Flag kLogsFlags[] = {
+    {"details", 0, FlagType::kBool, "Include the labels and variables that the log options add to each line"},
+    {"follow", 'f', FlagType::kBool, "Keep streaming new log lines"},
+    {"since", 0, FlagType::kString, "Show logs since this timestamp or relative time, such as 42m"},
+    {"tail", 'n', FlagType::kString, "Show only this many of the most recent lines", "all"},
+    {"timestamps", 't', FlagType::kBool, "Prefix each log line with its timestamp"},
+    {"until", 0, FlagType::kString, "Show logs before this timestamp or relative time, such as 42m"},
 };
-constexpr Flag kStats[] = {
-    {"all", 'a', Kind::kSwitch, "Include stopped containers"},
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"no-stream", 0, Kind::kSwitch, "Print one sample and exit"},
-    {"no-trunc", 0, Kind::kSwitch, "Show full IDs instead of truncating them"},
+constexpr Flag kStatsFlags[] = {
+    {"all", 'a', FlagType::kBool, "Include stopped containers"},
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"no-stream", 0, FlagType::kBool, "Print one sample and exit"},
+    {"no-trunc", 0, FlagType::kBool, "Show full IDs instead of truncating them"},
 };
-constexpr Flag kCopy[] = {
-    {"archive", 'a', Kind::kSwitch, "Preserve the user and group IDs of the copied files"},
-    {"follow-link", 'L', Kind::kSwitch, "If the source is a symbolic link, copy its target"},
-    {"quiet", 'q', Kind::kSwitch, "Do not print the amount of data copied"},
+constexpr Flag kCopyFlags[] = {
+    {"archive", 'a', FlagType::kBool, "Preserve the user and group IDs of the copied files"},
+    {"follow-link", 'L', FlagType::kBool, "If the source is a symbolic link, copy its target"},
+    {"quiet", 'q', FlagType::kBool, "Do not print the amount of data copied"},
 };
-constexpr Flag kCommit[] = {
-    {"author", 'a', Kind::kText, "Author to record in the image"},
-    {"change", 'c', Kind::kList, "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
-    {"message", 'm', Kind::kText, "Comment to record in the image history"},
-    {"no-pause", 0, Kind::kSwitch, "Do not pause the container during the commit"},
-    {"pause", 'p', Kind::kSwitch, "Pause the container while the image is created", "true"},
+constexpr Flag kCommitFlags[] = {
+    {"author", 'a', FlagType::kString, "Author to record in the image"},
+    {"change", 'c', FlagType::kStringList,
+     "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
+    {"message", 'm', FlagType::kString, "Comment to record in the image history"},
+    {"no-pause", 0, FlagType::kBool, "Do not pause the container during the commit"},
+    {"pause", 'p', FlagType::kBool, "Pause the container while the image is created", "true"},
 };
-constexpr Flag kOutput[] = {{"output", 'o', Kind::kText, "Write the archive to this file instead of stdout"}};
-constexpr Flag kUpdate[] = {
-    {"restart", 0, Kind::kText, "Restart policy: no, always, unless-stopped or on-failure[:MAX_RETRIES]"}};
+constexpr Flag kExportFlags[] = {
+    {"output", 'o', FlagType::kString, "Write the archive to this file instead of stdout"}};
+constexpr Flag kUpdateFlags[] = {{"restart", 0, FlagType::kString,
+                                  "Restart policy: no, always, unless-stopped or on-failure[:MAX_RETRIES]"}};
 
-constexpr std::string_view kSome = "CONTAINER [CONTAINER...]";
+constexpr std::string_view kOneOrMoreContainers = "CONTAINER [CONTAINER...]";
 
 }  // namespace
 
-Table container_commands() {
-  static const Command kAll[] = {
-      {"container ls", "ps, container list, container ps", "", "List containers", {kList}, list_containers},
-      {"container stop", "stop", kSome, "Stop running containers", {kEnd}, stop_containers},
+CommandTable container_commands() {
+  static const Command kCommands[] = {
+      {"container ls",
+       "ps, container list, container ps",
+       "",
+       "List containers",
+       {kListFlags},
+       list_containers},
+      {"container stop",
+       "stop",
+       kOneOrMoreContainers,
+       "Stop running containers",
+       {kStopFlags},
+       stop_containers},
       {"container restart",
        "restart",
-       kSome,
+       kOneOrMoreContainers,
        "Stop containers and start them again",
-       {kEnd},
+       {kStopFlags},
        restart_containers},
-      {"container kill", "kill", kSome, "Kill containers, or send them a signal", {kKill}, kill_containers},
-      {"container rm", "rm, container remove", kSome, "Remove containers", {kRemove}, remove_containers},
-      {"container pause", "pause", kSome, "Suspend all processes in containers", {}, pause_containers},
-      {"container unpause", "unpause", kSome, "Resume paused containers", {}, unpause_containers},
+      {"container kill",
+       "kill",
+       kOneOrMoreContainers,
+       "Kill containers, or send them a signal",
+       {kKillFlags},
+       kill_containers},
+      {"container rm",
+       "rm, container remove",
+       kOneOrMoreContainers,
+       "Remove containers",
+       {kRemoveFlags},
+       remove_containers},
+      {"container pause",
+       "pause",
+       kOneOrMoreContainers,
+       "Suspend all processes in containers",
+       {},
+       pause_containers},
+      {"container unpause",
+       "unpause",
+       kOneOrMoreContainers,
+       "Resume paused containers",
+       {},
+       unpause_containers},
       {"container wait",
        "wait",
-       kSome,
+       kOneOrMoreContainers,
        "Wait for containers to exit, and print their exit codes",
        {},
        wait_containers},
@@ -100,17 +133,17 @@ Table container_commands() {
        rename_container},
       {"container update",
        "update",
-       kSome,
+       kOneOrMoreContainers,
        "Change the resource limits or restart policy of containers",
-       {resource_flags(), kUpdate},
+       {resource_flags(), kUpdateFlags},
        update_containers},
       {"container inspect",
        "",
-       kSome,
+       kOneOrMoreContainers,
        "Show the configuration and state of containers",
-       {kInspect},
+       {kInspectFlags},
        inspect_containers},
-      {"container logs", "logs", "CONTAINER", "Show the logs of a container", {kLogs}, show_logs},
+      {"container logs", "logs", "CONTAINER", "Show the logs of a container", {kLogsFlags}, show_logs},
       {"container top",
        "top",
        "[CONTAINER] [ps OPTIONS]",
@@ -122,14 +155,14 @@ Table container_commands() {
        "stats",
        "[CONTAINER...]",
        "Show the live resource usage of containers",
-       {kStats},
+       {kStatsFlags},
        show_stats},
       {"container diff",
        "diff",
        "CONTAINER",
        "List the files that a container has added, changed or deleted",
        {},
-       show_changes},
+       show_diff},
       {"container port",
        "port",
        "CONTAINER [PORT[/PROTOCOL]]",
@@ -140,68 +173,73 @@ Table container_commands() {
        "cp",
        "CONTAINER:SOURCE|SOURCE|- TARGET|CONTAINER:TARGET|-",
        "Copy files between a container and the local machine",
-       {kCopy},
+       {kCopyFlags},
        copy_files},
       {"container export",
        "export",
        "CONTAINER",
        "Save a container's filesystem as a tar archive",
-       {kOutput},
+       {kExportFlags},
        export_container},
       {"container commit",
        "commit",
        "CONTAINER [REPOSITORY[:TAG]]",
        "Create an image from a container's current files",
-       {kCommit},
+       {kCommitFlags},
        commit_container,
        true},
       {"container prune", "", "", "Remove stopped containers", {prune_flags()}, prune_containers},
   };
-  return kAll;
+  return kCommands;
 }
 
 namespace {
 
-constexpr Flag kRun[] = {
-    {"detach", 'd', Kind::kSwitch, "Run the container in the background and print its ID"},
-    {"detach-keys", 0, Kind::kText, "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
-    {"sig-proxy", 0, Kind::kSwitch, "Forward signals, such as Ctrl+C, to the container's main process",
+constexpr Flag kRunFlags[] = {
+    {"detach", 'd', FlagType::kBool, "Run the container in the background and print its ID"},
+    {"detach-keys", 0, FlagType::kString,
+     "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
+    {"sig-proxy", 0, FlagType::kBool, "Forward signals, such as Ctrl+C, to the container's main process",
      "true"},
 };
-constexpr Flag kStart[] = {
-    {"attach", 'a', Kind::kSwitch, "Show the container's output and forward signals to it"},
-    {"checkpoint", 0, Kind::kText, "Not supported: Panal cannot restore containers from checkpoints"},
-    {"checkpoint-dir", 0, Kind::kText, "Not supported: Panal cannot restore containers from checkpoints"},
-    {"detach-keys", 0, Kind::kText, "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
-    {"interactive", 'i', Kind::kSwitch, "Forward stdin to the container"},
+constexpr Flag kStartFlags[] = {
+    {"attach", 'a', FlagType::kBool, "Show the container's output and forward signals to it"},
+    {"checkpoint", 0, FlagType::kString, "Not supported: Panal cannot restore containers from checkpoints"},
+    {"checkpoint-dir", 0, FlagType::kString,
+     "Not supported: Panal cannot restore containers from checkpoints"},
+    {"detach-keys", 0, FlagType::kString,
+     "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
+    {"interactive", 'i', FlagType::kBool, "Forward stdin to the container"},
 };
-constexpr Flag kAttach[] = {
-    {"detach-keys", 0, Kind::kText, "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
-    {"no-stdin", 0, Kind::kSwitch, "Do not forward stdin to the container"},
-    {"sig-proxy", 0, Kind::kSwitch, "Forward signals, such as Ctrl+C, to the container's main process",
+constexpr Flag kAttachFlags[] = {
+    {"detach-keys", 0, FlagType::kString,
+     "Key sequence that detaches from the container (default ctrl-p,ctrl-q)"},
+    {"no-stdin", 0, FlagType::kBool, "Do not forward stdin to the container"},
+    {"sig-proxy", 0, FlagType::kBool, "Forward signals, such as Ctrl+C, to the container's main process",
      "true"},
 };
-constexpr Flag kExec[] = {
-    {"detach", 'd', Kind::kSwitch, "Run the command in the background"},
-    {"detach-keys", 0, Kind::kText, "Key sequence that detaches from the command (default ctrl-p,ctrl-q)"},
-    {"env", 'e', Kind::kList, "Set an environment variable (NAME=VALUE)"},
-    {"env-file", 0, Kind::kList, "Read environment variables from this file"},
-    {"interactive", 'i', Kind::kSwitch, "Keep stdin open and forward it to the command"},
-    {"privileged", 0, Kind::kSwitch, "Run the command with all Linux capabilities"},
-    {"tty", 't', Kind::kSwitch, "Allocate a terminal (TTY)"},
-    {"user", 'u', Kind::kText, "Run as this user (USER[:GROUP], by name or ID)"},
-    {"workdir", 'w', Kind::kText, "Run the command in this directory of the container"},
+constexpr Flag kExecFlags[] = {
+    {"detach", 'd', FlagType::kBool, "Run the command in the background"},
+    {"detach-keys", 0, FlagType::kString,
+     "Key sequence that detaches from the command (default ctrl-p,ctrl-q)"},
+    {"env", 'e', FlagType::kStringList, "Set an environment variable (NAME=VALUE)"},
+    {"env-file", 0, FlagType::kStringList, "Read environment variables from this file"},
+    {"interactive", 'i', FlagType::kBool, "Keep stdin open and forward it to the command"},
+    {"privileged", 0, FlagType::kBool, "Run the command with all Linux capabilities"},
+    {"tty", 't', FlagType::kBool, "Allocate a terminal (TTY)"},
+    {"user", 'u', FlagType::kString, "Run as this user (USER[:GROUP], by name or ID)"},
+    {"workdir", 'w', FlagType::kString, "Run the command in this directory of the container"},
 };
 
 }  // namespace
 
-Table container_streams() {
-  static const Command kAll[] = {
+CommandTable container_stream_commands() {
+  static const Command kCommands[] = {
       {"container run",
        "run",
        "IMAGE [COMMAND] [ARG...]",
        "Create a container from an image and start it",
-       {create_flags(), resource_flags(), kRun},
+       {create_flags(), resource_flags(), kRunFlags},
        run_container,
        true},
       {"container create",
@@ -211,22 +249,27 @@ Table container_streams() {
        {create_flags(), resource_flags()},
        create_container,
        true},
-      {"container start", "start", kSome, "Start stopped containers", {kStart}, start_containers},
+      {"container start",
+       "start",
+       kOneOrMoreContainers,
+       "Start stopped containers",
+       {kStartFlags},
+       start_containers},
       {"container attach",
        "attach",
        "CONTAINER",
        "Attach the terminal to a running container",
-       {kAttach},
+       {kAttachFlags},
        attach_container},
       {"container exec",
        "exec",
        "CONTAINER COMMAND [ARG...]",
        "Run a command in a running container",
-       {kExec},
+       {kExecFlags},
        exec_in_container,
        true},
   };
-  return kAll;
+  return kCommands;
 }
 
 }  // namespace panal::cli

@@ -11,34 +11,36 @@
 
 namespace panal::cli {
 
-static Result<int> start_attached(Session& s) {
-  if (s.args.words.size() > 1)
+static Result<int> start_attached(Session& session) {
+  if (session.args.positional.size() > 1)
     return fail(Code::kInvalid, "you cannot start and attach multiple containers at once");
-  TRY(const Json container, s.engine.get(container_path(s.args.words[0], "/json")));
-  const bool terminal = text_at(container, {"Config", "Tty"}) == "true";
-  const bool input = s.args.on("interactive") && text_at(container, {"Config", "OpenStdin"}) == "true";
-  if (terminal && input && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
-  return talk_to_container(s, {.id = text_at(container, {"Id"}),
-                               .input = input,
-                               .terminal = terminal,
-                               .removed = text_at(container, {"HostConfig", "AutoRemove"}) == "true",
-                               .starts = true});
+  TRY(const Json container, session.client.get(container_path(session.args.positional[0], "/json")));
+  const bool has_tty = string_at(container, {"Config", "Tty"}) == "true";
+  const bool attach_stdin =
+      session.args.get_bool("interactive") && string_at(container, {"Config", "OpenStdin"}) == "true";
+  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
+  return attach_and_wait(session,
+                         {.id = string_at(container, {"Id"}),
+                          .attach_stdin = attach_stdin,
+                          .has_tty = has_tty,
+                          .auto_remove = string_at(container, {"HostConfig", "AutoRemove"}) == "true",
+                          .start = true});
 }
 
-Result<int> start_containers(Session& s) {
-  if (s.args.on("attach") || s.args.on("interactive")) return start_attached(s);
+Result<int> start_containers(Session& session) {
+  if (session.args.get_bool("attach") || session.args.get_bool("interactive")) return start_attached(session);
   std::string query = "/start";
-  if (s.args.has("checkpoint"))
-    query += "?checkpoint=" + url_encode(s.args.get("checkpoint")) +
-             "&checkpoint-dir=" + url_encode(s.args.get("checkpoint-dir"));
+  if (session.args.has("checkpoint"))
+    query += "?checkpoint=" + url_encode(session.args.get("checkpoint")) +
+             "&checkpoint-dir=" + url_encode(session.args.get("checkpoint-dir"));
   std::vector<std::string> failed;
-  for (const auto& name : s.args.words) {
-    const auto done = s.engine.call("POST", container_path(name, query));
-    if (done) {
+  for (const auto& name : session.args.positional) {
+    const auto result = session.client.call("POST", container_path(name, query));
+    if (result) {
       std::puts(name.c_str());
       std::fflush(stdout);
     } else {
-      complain(done.error().message);
+      print_error(result.error().message);
       failed.push_back(name);
     }
   }
@@ -46,34 +48,36 @@ Result<int> start_containers(Session& s) {
   return fail(Code::kInternal, "Error: failed to start containers: " + join(failed, ", "));
 }
 
-Result<int> attach_container(Session& s) {
-  TRY(const Json container, s.engine.get(container_path(s.args.words[0], "/json")));
-  if (text_at(container, {"State", "Running"}) != "true")
+Result<int> attach_container(Session& session) {
+  TRY(const Json container, session.client.get(container_path(session.args.positional[0], "/json")));
+  if (string_at(container, {"State", "Running"}) != "true")
     return fail(Code::kConflict, "cannot attach to a stopped container, start it first");
-  if (text_at(container, {"State", "Paused"}) == "true")
+  if (string_at(container, {"State", "Paused"}) == "true")
     return fail(Code::kConflict, "cannot attach to a paused container, unpause it first");
-  if (text_at(container, {"State", "Restarting"}) == "true")
+  if (string_at(container, {"State", "Restarting"}) == "true")
     return fail(Code::kConflict, "cannot attach to a restarting container, wait until it is running");
-  const bool terminal = text_at(container, {"Config", "Tty"}) == "true";
-  const bool input = !s.args.on("no-stdin") && text_at(container, {"Config", "OpenStdin"}) == "true";
-  if (terminal && input && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
-  return talk_to_container(s, {.id = text_at(container, {"Id"}),
-                               .input = input,
-                               .terminal = terminal,
-                               .removed = text_at(container, {"HostConfig", "AutoRemove"}) == "true"});
+  const bool has_tty = string_at(container, {"Config", "Tty"}) == "true";
+  const bool attach_stdin =
+      !session.args.get_bool("no-stdin") && string_at(container, {"Config", "OpenStdin"}) == "true";
+  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
+  return attach_and_wait(session,
+                         {.id = string_at(container, {"Id"}),
+                          .attach_stdin = attach_stdin,
+                          .has_tty = has_tty,
+                          .auto_remove = string_at(container, {"HostConfig", "AutoRemove"}) == "true"});
 }
 
-static Result<JsonObject> exec_body(const Session& s) {
-  const Args& args = s.args;
-  const bool detached = args.on("detach"), input = args.on("interactive") && !detached;
-  JsonObject body{{"AttachStdin", input},
+static Result<JsonObject> make_exec_body(const Session& session) {
+  const Args& args = session.args;
+  const bool detached = args.get_bool("detach"), attach_stdin = args.get_bool("interactive") && !detached;
+  JsonObject body{{"AttachStdin", attach_stdin},
                   {"AttachStdout", !detached},
                   {"AttachStderr", !detached},
-                  {"Tty", args.on("tty")},
-                  {"Privileged", args.on("privileged")},
-                  {"Cmd", texts({args.words.begin() + 1, args.words.end()})}};
-  TRY(const auto env, variables(args, "env", true));
-  if (!env.empty()) body["Env"] = texts(env);
+                  {"Tty", args.get_bool("tty")},
+                  {"Privileged", args.get_bool("privileged")},
+                  {"Cmd", to_json_array({args.positional.begin() + 1, args.positional.end()})}};
+  TRY(const auto env, collect_env(args, "env", true));
+  if (!env.empty()) body["Env"] = to_json_array(env);
   for (const auto& [flag, key] :
        {std::pair{"user", "User"}, {"workdir", "WorkingDir"}, {"detach-keys", "DetachKeys"}})
     if (args.has(flag)) body[key] = args.get(flag);
@@ -82,37 +86,39 @@ static Result<JsonObject> exec_body(const Session& s) {
 
 // A hijacked connection has no end marker. If the process still runs after it closed, the output is
 // incomplete. Some daemons record the exit shortly after closing, so the client retries for two seconds.
-static Result<int> exec_exit_code(Session& s, const std::string& path) {
+static Result<int> wait_for_exec_exit(Session& session, const std::string& path) {
   for (int attempt = 0; attempt < 20; ++attempt) {
-    TRY(const Json state, s.engine.get(path + "/json"));
-    if (text_at(state, {"Running"}) != "true") return static_cast<int>(number_at(state, {"ExitCode"}));
+    TRY(const Json state, session.client.get(path + "/json"));
+    if (string_at(state, {"Running"}) != "true") return static_cast<int>(int_at(state, {"ExitCode"}));
     ::usleep(100'000);
   }
   return fail(Code::kUnavailable, "unexpected EOF: the connection closed while the command was running");
 }
 
 // No signal is passed on: ^C ends this client alone, as with Docker's.
-Result<int> exec_in_container(Session& s) {
-  const bool terminal = s.args.on("tty"), input = s.args.on("interactive") && !s.args.on("detach");
-  if (terminal && input && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
-  TRY(const std::string keys, detach_keys(s));
-  TRY(JsonObject body, exec_body(s));
-  if (const ScreenSize size = screen_size(); terminal && size.rows > 0)
+Result<int> exec_in_container(Session& session) {
+  const bool has_tty = session.args.get_bool("tty"),
+             attach_stdin = session.args.get_bool("interactive") && !session.args.get_bool("detach");
+  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
+  TRY(const std::string keys, resolve_detach_keys(session));
+  TRY(JsonObject body, make_exec_body(session));
+  if (const TerminalSize size = terminal_size(); has_tty && size.rows > 0)
     body["ConsoleSize"] = JsonArray{size.rows, size.columns};
-  TRY(const Json made, s.engine.post(container_path(s.args.words[0], "/exec"), body));
-  const std::string path = "/exec/" + text_at(made, {"Id"});
-  const JsonObject start{{"Detach", s.args.on("detach")}, {"Tty", terminal}};
-  if (s.args.on("detach")) {
-    TRYV(s.engine.post(path + "/start", start));
+  TRY(const Json created, session.client.post(container_path(session.args.positional[0], "/exec"), body));
+  const std::string path = "/exec/" + string_at(created, {"Id"});
+  const JsonObject start{{"Detach", session.args.get_bool("detach")}, {"Tty", has_tty}};
+  if (session.args.get_bool("detach")) {
+    TRYV(session.client.post(path + "/start", start));
     return 0;
   }
-  TRY(Stream stream, s.engine.upgrade(path + "/start", dump(start)));
-  Talk how{.sends_input = input, .terminal = terminal, .detach_keys = terminal ? keys : ""};
-  if (terminal) how.on_resize = [&] { send_size(s.engine, path, 1); };
-  if (terminal && ::isatty(1)) send_size(s.engine, path, 10);
-  TRY(const TalkEnd ended, talk(std::move(stream), how));
-  if (ended == TalkEnd::kDetached) return fail(Code::kCancelled, "read escape sequence");
-  return exec_exit_code(s, path);
+  TRY(HijackedConnection stream, session.client.upgrade(path + "/start", dump(start)));
+  StreamOptions stream_options{
+      .send_stdin = attach_stdin, .has_tty = has_tty, .detach_keys = has_tty ? keys : ""};
+  if (has_tty) stream_options.on_resize = [&] { resize_tty(session.client, path, 1); };
+  if (has_tty && ::isatty(1)) resize_tty(session.client, path, 10);
+  TRY(const StreamEnd stream_end, relay_streams(std::move(stream), stream_options));
+  if (stream_end == StreamEnd::kDetached) return fail(Code::kCancelled, "read escape sequence");
+  return wait_for_exec_exit(session, path);
 }
 
 }  // namespace panal::cli

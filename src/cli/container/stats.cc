@@ -20,135 +20,138 @@ namespace panal::cli {
 
 namespace {
 
-double ratio(double part, double whole) { return whole > 0 ? part / whole * 100 : 0; }
+double percent(double part, double total) { return total > 0 ? part / total * 100 : 0; }
 
-double processor_percent(const Json& now) {
-  const auto growth = [&](std::initializer_list<std::string_view> path) {
-    const Json* before = find_at(now, {"precpu_stats"});
-    const Json* after = find_at(now, {"cpu_stats"});
-    return before && after ? static_cast<double>(number_at(*after, path) - number_at(*before, path)) : 0;
+double cpu_percent(const Json& stats) {
+  const auto delta = [&](std::initializer_list<std::string_view> path) {
+    const Json* before = find_at(stats, {"precpu_stats"});
+    const Json* after = find_at(stats, {"cpu_stats"});
+    return before && after ? static_cast<double>(int_at(*after, path) - int_at(*before, path)) : 0;
   };
-  double processors = static_cast<double>(number_at(now, {"cpu_stats", "online_cpus"}));
-  if (processors == 0)
-    processors = static_cast<double>(array_at(now, {"cpu_stats", "cpu_usage", "percpu_usage"}).size());
-  return std::max(0.0,
-                  ratio(growth({"cpu_usage", "total_usage"}), growth({"system_cpu_usage"})) * processors);
+  double cpu_count = static_cast<double>(int_at(stats, {"cpu_stats", "online_cpus"}));
+  if (cpu_count == 0)
+    cpu_count = static_cast<double>(array_at(stats, {"cpu_stats", "cpu_usage", "percpu_usage"}).size());
+  return std::max(0.0, percent(delta({"cpu_usage", "total_usage"}), delta({"system_cpu_usage"})) * cpu_count);
 }
 
-std::string both(double one, double other) { return size_text(one, 3) + " / " + size_text(other, 3); }
+std::string format_size_pair(double first, double second) {
+  return format_size(first, 3) + " / " + format_size(second, 3);
+}
 
-JsonObject stats_row(const std::string& typed, const Json& now, bool whole) {
-  const std::string id = text_at(now, {"id"}), name = text_at(now, {"name"});
-  JsonObject row{{"Container", typed},
-                 {"ID", whole ? id : short_id(id)},
+JsonObject stats_row(const std::string& requested_name, const Json& stats, bool no_trunc) {
+  const std::string id = string_at(stats, {"id"}), name = string_at(stats, {"name"});
+  JsonObject row{{"Container", requested_name},
+                 {"ID", no_trunc ? id : short_id(id)},
                  {"Name", name.starts_with('/') ? name.substr(1) : name}};
-  if (!find_at(now, {"cpu_stats"})) {
+  if (!find_at(stats, {"cpu_stats"})) {
     for (const char* field : {"CPUPerc", "MemPerc", "PIDs"}) row[field] = "--";
     for (const char* field : {"MemUsage", "NetIO", "BlockIO"}) row[field] = "-- / --";
     if (name.empty()) row["Name"] = "--";
     return row;
   }
   double received = 0, sent = 0, read = 0, written = 0;
-  for (const auto& [interface, counts] : object_at(now, {"networks"})) {
-    received += static_cast<double>(number_at(counts, {"rx_bytes"}));
-    sent += static_cast<double>(number_at(counts, {"tx_bytes"}));
+  for (const auto& [interface, counts] : object_at(stats, {"networks"})) {
+    received += static_cast<double>(int_at(counts, {"rx_bytes"}));
+    sent += static_cast<double>(int_at(counts, {"tx_bytes"}));
   }
-  for (const auto& device : array_at(now, {"blkio_stats", "io_service_bytes_recursive"})) {
-    const std::string what = lower(text_at(device, {"op"}));
-    (what.starts_with('r') ? read : written) += what.starts_with('r') || what.starts_with('w')
-                                                    ? static_cast<double>(number_at(device, {"value"}))
-                                                    : 0;
+  for (const auto& device : array_at(stats, {"blkio_stats", "io_service_bytes_recursive"})) {
+    const std::string operation = lower(string_at(device, {"op"}));
+    (operation.starts_with('r') ? read : written) += operation.starts_with('r') || operation.starts_with('w')
+                                                         ? static_cast<double>(int_at(device, {"value"}))
+                                                         : 0;
   }
-  const double used = memory_used(now),
-               limit = static_cast<double>(number_at(now, {"memory_stats", "limit"}));
-  row["CPUPerc"] = fmt::format("{:.2f}%", processor_percent(now));
-  row["MemUsage"] = memory_text(used) + " / " + memory_text(limit);
-  row["MemPerc"] = fmt::format("{:.2f}%", ratio(used, limit));
-  row["NetIO"] = both(received, sent);
-  row["BlockIO"] = both(read, written);
-  row["PIDs"] = std::to_string(number_at(now, {"pids_stats", "current"}));
+  const double used = memory_usage_bytes(stats),
+               limit = static_cast<double>(int_at(stats, {"memory_stats", "limit"}));
+  row["CPUPerc"] = fmt::format("{:.2f}%", cpu_percent(stats));
+  row["MemUsage"] = format_binary_size(used) + " / " + format_binary_size(limit);
+  row["MemPerc"] = fmt::format("{:.2f}%", percent(used, limit));
+  row["NetIO"] = format_size_pair(received, sent);
+  row["BlockIO"] = format_size_pair(read, written);
+  row["PIDs"] = std::to_string(int_at(stats, {"pids_stats", "current"}));
   return row;
 }
 
-const ListForm& stats_form() {
-  static const ListForm kForm{.setting = "statsFormat",
-                              .type = "*container.statsContext",
-                              .columns = {{"CONTAINER ID", "ID"},
-                                          {"NAME", "Name"},
-                                          {"CPU %", "CPUPerc"},
-                                          {"MEM USAGE / LIMIT", "MemUsage"},
-                                          {"MEM %", "MemPerc"},
-                                          {"NET I/O", "NetIO"},
-                                          {"BLOCK I/O", "BlockIO"},
-                                          {"PIDS", "PIDs"}},
-                              .more = {{"CONTAINER", "Container"}}};
-  return kForm;
+const ListSpec& stats_list_spec() {
+  static const ListSpec kListSpec{.config_key = "statsFormat",
+                                  .go_type = "*container.statsContext",
+                                  .columns = {{"CONTAINER ID", "ID"},
+                                              {"NAME", "Name"},
+                                              {"CPU %", "CPUPerc"},
+                                              {"MEM USAGE / LIMIT", "MemUsage"},
+                                              {"MEM %", "MemPerc"},
+                                              {"NET I/O", "NetIO"},
+                                              {"BLOCK I/O", "BlockIO"},
+                                              {"PIDS", "PIDs"}},
+                                  .extra_columns = {{"CONTAINER", "Container"}}};
+  return kListSpec;
 }
 
-Result<std::vector<std::string>> wanted_names(Session& s) {
-  if (!s.args.words.empty()) return s.args.words;
-  TRY(const Json all, s.engine.get(std::string("/containers/json?all=") + (s.args.on("all") ? "1" : "0")));
+Result<std::vector<std::string>> select_containers(Session& session) {
+  if (!session.args.positional.empty()) return session.args.positional;
+  TRY(const Json containers,
+      session.client.get(std::string("/containers/json?all=") + (session.args.get_bool("all") ? "1" : "0")));
   std::vector<std::string> out;
-  for (const auto& container : array_at(all, {})) out.push_back(text_at(container, {"Id"}));
+  for (const auto& container : array_at(containers, {})) out.push_back(string_at(container, {"Id"}));
   return out;
 }
 
 /// Looks at every container at once, each by a thread of its own, since a look takes a second.
-class Watch {
+class StatsCollector {
  public:
-  Watch(const Engine& engine, bool once) : engine_(engine), once_(once) {}
-  ~Watch() {
+  StatsCollector(const Client& client, bool one_shot) : client_(client), one_shot_(one_shot) {}
+  ~StatsCollector() {
     for (auto& thread : threads_) thread.join();
   }
 
   /// From now on these.
-  void show(std::vector<std::string> names) {
+  void set_containers(std::vector<std::string> names) {
     const std::lock_guard lock(mutex_);
-    shown_ = std::move(names);
-    for (const std::string& name : shown_)
-      if (followed_.insert(name).second)
-        threads_.emplace_back([this, engine = engine_, name] { follow(engine, name); });
+    containers_ = std::move(names);
+    for (const std::string& name : containers_)
+      if (streaming_.insert(name).second)
+        threads_.emplace_back([this, client = client_, name] { stream_stats(client, name); });
   }
   bool is_done() {
     const std::lock_guard lock(mutex_);
-    return followed_.empty();
+    return streaming_.empty();
   }
-  std::vector<JsonObject> rows(bool whole) {
+  std::vector<JsonObject> rows(bool no_trunc) {
     const std::lock_guard lock(mutex_);
     std::vector<JsonObject> out;
-    for (const std::string& name : shown_)
-      if (errors_.empty() || !latest_[name].is_null()) out.push_back(stats_row(name, latest_[name], whole));
+    for (const std::string& name : containers_)
+      if (errors_.empty() || !latest_[name].is_null())
+        out.push_back(stats_row(name, latest_[name], no_trunc));
     return out;
   }
   std::vector<std::string> errors() const { return errors_; }
 
  private:
-  void follow(Engine engine, const std::string& name) {
-    std::string rest;
-    const Sink sink = [&](std::string_view data) {
-      rest += data;
-      for (size_t end; (end = rest.find('\n')) != rest.npos; rest.erase(0, end + 1))
-        keep(name, rest.substr(0, end));
+  void stream_stats(Client client, const std::string& name) {
+    std::string buffer;
+    const BodySink sink = [&](std::string_view data) {
+      buffer += data;
+      for (size_t end; (end = buffer.find('\n')) != buffer.npos; buffer.erase(0, end + 1))
+        store_sample(name, buffer.substr(0, end));
       return true;
     };
-    const auto done =
-        engine.stream("GET", container_path(name, once_ ? "/stats?stream=0" : "/stats?stream=1"), sink);
-    if (!rest.empty()) keep(name, rest);
+    const auto result =
+        client.stream("GET", container_path(name, one_shot_ ? "/stats?stream=0" : "/stats?stream=1"), sink);
+    if (!buffer.empty()) store_sample(name, buffer);
     const std::lock_guard lock(mutex_);
-    if (!done) errors_.push_back(done.error().message);
-    followed_.erase(name);
+    if (!result) errors_.push_back(result.error().message);
+    streaming_.erase(name);
   }
-  void keep(const std::string& name, const std::string& line) {
+  void store_sample(const std::string& name, const std::string& line) {
     auto json = parse_json(line);
     const std::lock_guard lock(mutex_);
     if (json && json->is_object()) latest_[name] = std::move(*json);
   }
 
-  const Engine& engine_;
-  const bool once_;
+  const Client& client_;
+  const bool one_shot_;
   std::mutex mutex_;  // over all below
-  std::vector<std::string> shown_;
-  std::set<std::string> followed_;
+  std::vector<std::string> containers_;
+  std::set<std::string> streaming_;
   std::map<std::string, Json> latest_;
   std::vector<std::string> errors_;
   std::vector<std::thread> threads_;
@@ -158,49 +161,52 @@ class Watch {
 template <class T>
 T value_or_exit(Result<T> result) {
   if (result) return std::move(*result);
-  complain(result.error().message);
+  print_error(result.error().message);
   ::_exit(1);
 }
 
 }  // namespace
 
-double memory_used(const Json& now) {
-  const int64_t usage = number_at(now, {"memory_stats", "usage"});
+double memory_usage_bytes(const Json& stats) {
+  const int64_t usage = int_at(stats, {"memory_stats", "usage"});
   for (const char* field : {"total_inactive_file", "inactive_file"}) {
-    const int64_t idle = number_at(now, {"memory_stats", "stats", field});
-    if (find_at(now, {"memory_stats", "stats", field}) && idle < usage)
-      return static_cast<double>(usage - idle);
+    const int64_t inactive = int_at(stats, {"memory_stats", "stats", field});
+    if (find_at(stats, {"memory_stats", "stats", field}) && inactive < usage)
+      return static_cast<double>(usage - inactive);
   }
   return static_cast<double>(usage);
 }
 
-Result<int> show_stats(Session& s) {
-  TRY(auto names, wanted_names(s));
-  TRYV(s.engine.settle_version());
-  const bool once = s.args.on("no-stream"), are_named = !s.args.words.empty();
-  Watch watch(s.engine, once);
-  watch.show(std::move(names));
-  std::string format = s.args.has("format") ? s.args.get("format") : s.config.text({stats_form().setting});
-  while (!once && !(are_named && watch.is_done())) {
+Result<int> show_stats(Session& session) {
+  TRY(auto names, select_containers(session));
+  TRYV(session.client.negotiate_version());
+  const bool one_shot = session.args.get_bool("no-stream"),
+             has_explicit_names = !session.args.positional.empty();
+  StatsCollector collector(session.client, one_shot);
+  collector.set_containers(std::move(names));
+  std::string format = session.args.has("format") ? session.args.get("format")
+                                                  : session.config.get_string({stats_list_spec().config_key});
+  while (!one_shot && !(has_explicit_names && collector.is_done())) {
     ::usleep(500'000);
-    if (!are_named) {
-      watch.show(value_or_exit(wanted_names(s)));
+    if (!has_explicit_names) {
+      collector.set_containers(value_or_exit(select_containers(session)));
     }
-    const std::string text =
-        value_or_exit(list_text(stats_form(), format, watch.rows(s.args.on("no-trunc"))));
+    const std::string text = value_or_exit(
+        format_list(stats_list_spec(), format, collector.rows(session.args.get_bool("no-trunc"))));
     std::string screen = "\x1b[H";
-    for (const auto& line : split(harmless(text), '\n')) screen += line + "\x1b[K\n";
+    for (const auto& line : split(escape_control_characters(text), '\n')) screen += line + "\x1b[K\n";
     screen.pop_back();
     write_or_exit(1, screen + "\x1b[J");
   }
-  while (!watch.is_done()) ::usleep(10'000);
-  if (once) {
-    TRY(const std::string text, list_text(stats_form(), format, watch.rows(s.args.on("no-trunc"))));
+  while (!collector.is_done()) ::usleep(10'000);
+  if (one_shot) {
+    TRY(const std::string text,
+        format_list(stats_list_spec(), format, collector.rows(session.args.get_bool("no-trunc"))));
     std::fputs(text.c_str(), stdout);
   }
   std::fflush(stdout);
-  for (const auto& error : watch.errors()) complain(error);
-  return watch.errors().empty() ? 0 : 1;
+  for (const auto& error : collector.errors()) print_error(error);
+  return collector.errors().empty() ? 0 : 1;
 }
 
 }  // namespace panal::cli

@@ -19,35 +19,36 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Flag kList[] = {
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"quiet", 'q', Kind::kSwitch, "Print only names"},
+constexpr Flag kListFlags[] = {
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"quiet", 'q', FlagType::kBool, "Print only names"},
 };
-constexpr Flag kChange[] = {
-    {"description", 0, Kind::kText, "Free-text description of the context"},
-    {"docker", 0, Kind::kList,
+constexpr Flag kEndpointFlags[] = {
+    {"description", 0, FlagType::kString, "Free-text description of the context"},
+    {"docker", 0, FlagType::kStringList,
      "Daemon address and TLS files, such as host=tcp://server:2376,ca=FILE,cert=FILE,key=FILE; "
      "skip-tls-verify=true disables verification"},
 };
-constexpr Flag kFrom[] = {{"from", 0, Kind::kText, "Copy the settings of this existing context"}};
-constexpr Flag kForce[] = {{"force", 'f', Kind::kSwitch, "Remove the context even if it is the current one"}};
-constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"}};
+constexpr Flag kFromFlags[] = {{"from", 0, FlagType::kString, "Copy the settings of this existing context"}};
+constexpr Flag kRemoveFlags[] = {
+    {"force", 'f', FlagType::kBool, "Remove the context even if it is the current one"}};
+constexpr Flag kInspectFlags[] = {
+    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"}};
 
 std::string meta_file(const Config& config, const std::string& name) {
-  return context_folder(config, "meta", name) + "/meta.json";
+  return context_dir(config, "meta", name) + "/meta.json";
 }
-std::string certificates(const Config& config, const std::string& name) {
-  return context_folder(config, "tls", name) + "/docker";
+std::string tls_dir(const Config& config, const std::string& name) {
+  return context_dir(config, "tls", name) + "/docker";
 }
 
-Result<> check_name(const std::string& name) {
+Result<> validate_context_name(const std::string& name) {
   if (name == "default") return fail(Code::kInvalid, "context name \"default\" is reserved");
-  const bool fits =
+  const bool is_valid =
       !name.empty() && std::isalnum(static_cast<uint8_t>(name[0])) && std::ranges::all_of(name, [](char c) {
         return std::isalnum(static_cast<uint8_t>(c)) || std::string_view("_.+-").contains(c);
       });
-  if (fits && name.size() > 1) return {};
+  if (is_valid && name.size() > 1) return {};
   return fail(Code::kInvalid,
               "context name \"" + name +
                   "\" is invalid, names are validated against regexp \"^[a-zA-Z0-9][a-zA-Z0-9_.+-]+$\"");
@@ -60,23 +61,24 @@ Result<Json> read_meta(const Config& config, const std::string& name) {
   return parse_json(*text);
 }
 
-Result<> write_context(Session& s, const std::string& name, JsonObject meta) {
-  if (s.args.has("description")) meta["Metadata"] = JsonObject{{"Description", s.args.get("description")}};
-  const std::string folder = certificates(s.config, name);
-  if (s.args.has("docker")) {
+Result<> write_context(Session& session, const std::string& name, JsonObject meta) {
+  if (session.args.has("description"))
+    meta["Metadata"] = JsonObject{{"Description", session.args.get("description")}};
+  const std::string dir = tls_dir(session.config, name);
+  if (session.args.has("docker")) {
     JsonObject endpoint{{"SkipTLSVerify", false}};
-    TRY(const auto fields, comma_fields(s.args.get("docker")));
+    TRY(const auto fields, split_csv_fields(session.args.get("docker")));
     for (const auto& field : fields) {
       const std::string key = field.substr(0, field.find('=')),
                         value = field.contains('=') ? field.substr(field.find('=') + 1) : "";
       if (key == "host") {
-        TRY(endpoint["Host"], full_address(value, false));
+        TRY(endpoint["Host"], normalize_host(value, false));
       } else if (key == "skip-tls-verify") {
         endpoint["SkipTLSVerify"] = parse_bool(value).value_or(false);
       } else if (key == "ca" || key == "cert" || key == "key") {
         TRY(const std::string pem, read_file(value));
-        TRYV(make_dirs(folder));
-        TRYV(write_file_atomic(folder + "/" + key + ".pem", pem));
+        TRYV(make_dirs(dir));
+        TRYV(write_file_atomic(dir + "/" + key + ".pem", pem));
       } else if (key != "from") {
         return fail(Code::kInvalid, "unrecognized config key: " + key);
       }
@@ -84,210 +86,226 @@ Result<> write_context(Session& s, const std::string& name, JsonObject meta) {
     meta["Endpoints"] = JsonObject{{"docker", endpoint}};
   }
   meta["Name"] = name;
-  TRYV(make_dirs(context_folder(s.config, "meta", name), 0755));
-  return write_file_atomic(meta_file(s.config, name), dump(meta), 0644);
+  TRYV(make_dirs(context_dir(session.config, "meta", name), 0755));
+  return write_file_atomic(meta_file(session.config, name), dump(meta), 0644);
 }
 
-Result<int> create_context(Session& s) {
-  const std::string name = s.args.words[0];
-  TRYV(check_name(name));
-  if (exists(meta_file(s.config, name)))
+Result<int> create_context(Session& session) {
+  const std::string name = session.args.positional[0];
+  TRYV(validate_context_name(name));
+  if (exists(meta_file(session.config, name)))
     return fail(Code::kConflict, "context \"" + name + "\" already exists");
-  JsonObject meta{
-      {"Metadata", JsonObject{}},
-      {"Endpoints",
-       JsonObject{{"docker", JsonObject{{"Host", s.engine.address().host}, {"SkipTLSVerify", false}}}}}};
-  if (const std::string from = s.args.get("from"); !from.empty() && from != "default") {
-    TRY(const Json other, read_meta(s.config, from));
-    meta = other.as_object();
-    std::error_code none;
-    std::filesystem::copy(certificates(s.config, from), certificates(s.config, name),
-                          std::filesystem::copy_options::recursive, none);
+  JsonObject meta{{"Metadata", JsonObject{}},
+                  {"Endpoints", JsonObject{{"docker", JsonObject{{"Host", session.client.address().host},
+                                                                 {"SkipTLSVerify", false}}}}}};
+  if (const std::string from = session.args.get("from"); !from.empty() && from != "default") {
+    TRY(const Json source_meta, read_meta(session.config, from));
+    meta = source_meta.as_object();
+    std::error_code ignored_error;
+    std::filesystem::copy(tls_dir(session.config, from), tls_dir(session.config, name),
+                          std::filesystem::copy_options::recursive, ignored_error);
   }
-  TRYV(write_context(s, name, meta));
+  TRYV(write_context(session, name, meta));
   std::puts(name.c_str());
   std::fflush(stdout);
-  complain("Successfully created context \"" + name + "\"");
+  print_error("Successfully created context \"" + name + "\"");
   return 0;
 }
 
-Result<int> update_context(Session& s) {
-  const std::string name = s.args.words[0];
-  TRYV(check_name(name));
-  TRY(const Json meta, read_meta(s.config, name));
-  TRYV(write_context(s, name, meta.as_object()));
+Result<int> update_context(Session& session) {
+  const std::string name = session.args.positional[0];
+  TRYV(validate_context_name(name));
+  TRY(const Json meta, read_meta(session.config, name));
+  TRYV(write_context(session, name, meta.as_object()));
   std::puts(name.c_str());
   std::fflush(stdout);
-  complain("Successfully updated context \"" + name + "\"");
+  print_error("Successfully updated context \"" + name + "\"");
   return 0;
 }
 
-Result<int> list_contexts(Session& s) {
-  const std::string current = current_context(s.config, s.choice);
-  const auto row = [&](const std::string& name, const std::string& about, const std::string& host,
-                       const std::string& error) {
+Result<int> list_contexts(Session& session) {
+  const std::string current = current_context(session.config, session.connection);
+  const auto make_row = [&](const std::string& name, const std::string& description, const std::string& host,
+                            const std::string& error) {
     return JsonObject{{"Current", name == current},
-                      {"Description", about},
+                      {"Description", description},
                       {"DockerEndpoint", host},
-                      {"Error", cut_text(error, 45)},
+                      {"Error", ellipsize(error, 45)},
                       {"Name", name}};
   };
-  const auto own = choose_engine(Config(), {.host = s.choice.host});
-  std::vector<JsonObject> rows = {row("default", "Current DOCKER_HOST based configuration",
-                                      own ? own->host : "", own ? "" : own.error().message)};
-  for (const auto& name : context_names(s.config)) {
-    const auto known = read_context(s.config, name);
-    rows.push_back(known ? row(name, known->description, known->address.host, "")
-                         : row(name, "", "", known.error().message));
+  const auto default_address = resolve_address(Config(), {.host = session.connection.host});
+  std::vector<JsonObject> rows = {make_row("default", "Current DOCKER_HOST based configuration",
+                                           default_address ? default_address->host : "",
+                                           default_address ? "" : default_address.error().message)};
+  for (const auto& name : context_names(session.config)) {
+    const auto context = read_context(session.config, name);
+    rows.push_back(context ? make_row(name, context->description, context->address.host, "")
+                           : make_row(name, "", "", context.error().message));
   }
   sort_rows(rows);
-  const ListForm form{.type = "*formatter.clientContextContext",
-                      .columns = {{"NAME", "{{.Name}}{{if .Current}} *{{end}}"},
-                                  {"DESCRIPTION", "Description"},
-                                  {"DOCKER ENDPOINT", "DockerEndpoint"},
-                                  {"ERROR", "Error"}},
-                      .more = {{"", "Current"}},
-                      .quiet = "Name"};
-  const auto done = print_list(s, form, rows);
-  if (!s.args.on("quiet") && !environment("DOCKER_HOST").empty())
-    complain(
+  const ListSpec list_spec{.go_type = "*formatter.clientContextContext",
+                           .columns = {{"NAME", "{{.Name}}{{if .Current}} *{{end}}"},
+                                       {"DESCRIPTION", "Description"},
+                                       {"DOCKER ENDPOINT", "DockerEndpoint"},
+                                       {"ERROR", "Error"}},
+                           .extra_columns = {{"", "Current"}},
+                           .quiet_field = "Name"};
+  const auto result = print_list(session, list_spec, rows);
+  if (!session.args.get_bool("quiet") && !get_env("DOCKER_HOST").empty())
+    print_error(
         "Warning: DOCKER_HOST environment variable overrides the active context. To use a context, either "
         "set the global "
         "--context flag, or unset DOCKER_HOST environment variable.");
-  return done;
+  return result;
 }
 
-Result<int> use_context(Session& s) {
-  const std::string name = s.args.words[0];
+Result<int> use_context(Session& session) {
+  const std::string name = session.args.positional[0];
   if (name != "default") {
-    TRYV(read_meta(s.config, name));
+    TRYV(read_meta(session.config, name));
   }
   if (name == "default")
-    s.config.change().erase("currentContext");
+    session.config.mutable_values().erase("currentContext");
   else
-    s.config.change()["currentContext"] = name;
-  TRYV(s.config.save());
+    session.config.mutable_values()["currentContext"] = name;
+  TRYV(session.config.save());
   std::puts(name.c_str());
   std::fflush(stdout);
-  complain("Current context is now \"" + name + "\"");
-  if (name != "default" && !environment("DOCKER_HOST").empty())
-    complain("Warning: DOCKER_HOST environment variable overrides the active context. To use \"" + name +
-             "\", either set the global --context flag, or unset DOCKER_HOST environment variable.");
+  print_error("Current context is now \"" + name + "\"");
+  if (name != "default" && !get_env("DOCKER_HOST").empty())
+    print_error("Warning: DOCKER_HOST environment variable overrides the active context. To use \"" + name +
+                "\", either set the global --context flag, or unset DOCKER_HOST environment variable.");
   return 0;
 }
 
-Result<int> show_context(Session& s) {
-  std::puts(current_context(s.config, s.choice).c_str());
+Result<int> show_context(Session& session) {
+  std::puts(current_context(session.config, session.connection).c_str());
   return 0;
 }
 
-Result<int> remove_contexts(Session& s) {
-  return for_each_word(s, [&](const std::string& name) -> Result<> {
+Result<int> remove_contexts(Session& session) {
+  return for_each_argument(session, [&](const std::string& name) -> Result<> {
     if (name == "default") return fail(Code::kInvalid, "context \"default\" cannot be removed");
-    TRYV(read_meta(s.config, name));
-    if (name == current_context(s.config, s.choice)) {
-      if (!s.args.on("force"))
+    TRYV(read_meta(session.config, name));
+    if (name == current_context(session.config, session.connection)) {
+      if (!session.args.get_bool("force"))
         return fail(Code::kConflict, "context \"" + name + "\" is in use, set -f flag to force remove");
-      s.config.change().erase("currentContext");
-      TRYV(s.config.save());
+      session.config.mutable_values().erase("currentContext");
+      TRYV(session.config.save());
     }
-    TRYV(remove_tree(context_folder(s.config, "meta", name)));
-    return remove_tree(context_folder(s.config, "tls", name));
+    TRYV(remove_tree(context_dir(session.config, "meta", name)));
+    return remove_tree(context_dir(session.config, "tls", name));
   });
 }
 
-Result<Json> whole_context(Session& s, const std::string& name) {
+Result<Json> describe_context(Session& session, const std::string& name) {
   const auto storage = [&](const std::string& meta, const std::string& tls) {
     return JsonObject{{"MetadataPath", meta}, {"TLSPath", tls}};
   };
   if (name == "default")
-    return Json(JsonObject{{"Name", name},
-                           {"Metadata", JsonObject{}},
-                           {"Endpoints", JsonObject{{"docker", JsonObject{{"Host", s.engine.address().host},
-                                                                          {"SkipTLSVerify", false}}}}},
-                           {"TLSMaterial", JsonObject{}},
-                           {"Storage", storage("<IN MEMORY>", "<IN MEMORY>")}});
-  TRY(const Json meta, read_meta(s.config, name));
+    return Json(
+        JsonObject{{"Name", name},
+                   {"Metadata", JsonObject{}},
+                   {"Endpoints", JsonObject{{"docker", JsonObject{{"Host", session.client.address().host},
+                                                                  {"SkipTLSVerify", false}}}}},
+                   {"TLSMaterial", JsonObject{}},
+                   {"Storage", storage("<IN MEMORY>", "<IN MEMORY>")}});
+  TRY(const Json meta, read_meta(session.config, name));
   JsonObject out = meta.as_object();
   JsonArray files;
-  for (const auto& file : list_dir(certificates(s.config, name))) files.push_back(Json(file));
+  for (const auto& file : list_dir(tls_dir(session.config, name))) files.push_back(Json(file));
   out["TLSMaterial"] = files.empty() ? JsonObject{} : JsonObject{{"docker", files}};
-  out["Storage"] = storage(context_folder(s.config, "meta", name), context_folder(s.config, "tls", name));
+  out["Storage"] =
+      storage(context_dir(session.config, "meta", name), context_dir(session.config, "tls", name));
   return Json(out);
 }
 
-Result<int> inspect_contexts(Session& s) {
-  if (s.args.words.empty()) s.args.words.push_back(current_context(s.config, s.choice));
-  return inspect(s, [&](const std::string& name) { return whole_context(s, name); }, SecondTry::kNo);
+Result<int> inspect_contexts(Session& session) {
+  if (session.args.positional.empty())
+    session.args.positional.push_back(current_context(session.config, session.connection));
+  return run_inspect(
+      session, [&](const std::string& name) { return describe_context(session, name); }, RawFallback::kNo);
 }
 
 /// meta.json, and the certificates below tls/.
-Result<int> export_context(Session& s) {
-  const std::string name = s.args.words[0],
-                    to = s.args.words.size() > 1 ? s.args.words[1] : name + ".dockercontext";
-  TRYV(read_meta(s.config, name));
+Result<int> export_context(Session& session) {
+  const std::string name = session.args.positional[0], to = session.args.positional.size() > 1
+                                                                ? session.args.positional[1]
+                                                                : name + ".dockercontext";
+  TRYV(read_meta(session.config, name));
   const Fd out(to == "-" ? ::dup(1) : ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", to));
-  PackWish wish{.path = meta_file(s.config, name), .name = "meta.json", .keeps_owner = false};
-  const std::string tls = context_folder(s.config, "tls", name);
+  TarOptions tar_options{
+      .path = meta_file(session.config, name), .name = "meta.json", .preserve_owner = false};
+  const std::string tls = context_dir(session.config, "tls", name);
   if (exists(tls)) {
-    wish.more_path = tls;
-    wish.more_name = "tls";
+    tar_options.extra_path = tls;
+    tar_options.extra_name = "tls";
   }
-  TRYV(pack(wish, out.get()));
-  if (to != "-") complain("Written file \"" + to + "\"");
+  TRYV(write_tar(tar_options, out.get()));
+  if (to != "-") print_error("Written file \"" + to + "\"");
   return 0;
 }
 
-Result<int> import_context(Session& s) {
-  const std::string name = s.args.words[0], from = s.args.words[1];
-  TRYV(check_name(name));
-  if (exists(meta_file(s.config, name)))
+Result<int> import_context(Session& session) {
+  const std::string name = session.args.positional[0], from = session.args.positional[1];
+  TRYV(validate_context_name(name));
+  if (exists(meta_file(session.config, name)))
     return fail(Code::kConflict, "context \"" + name + "\" already exists");
   const Fd in(from == "-" ? ::dup(0) : ::open(from.c_str(), O_RDONLY | O_CLOEXEC));
   if (!in) return fail(sys_error(errno, "open", from));
-  const std::string scratch = s.config.folder() + "/contexts/import-" + std::to_string(::getpid());
-  TRYV(make_dirs(scratch));
-  auto done = unpack(in.get(), scratch, "", "", false);
-  const auto text = read_file(scratch + "/meta.json");
+  const std::string temp_dir = session.config.dir() + "/contexts/import-" + std::to_string(::getpid());
+  TRYV(make_dirs(temp_dir));
+  auto result = extract_tar(in.get(), temp_dir, "", "", false);
+  const auto text = read_file(temp_dir + "/meta.json");
   const auto meta = text ? parse_json(*text) : fail(text.error());
-  if (done && meta && meta->is_object()) {
+  if (result && meta && meta->is_object()) {
     // Without its certificates, the context would connect in plain text.
     std::error_code error;
-    if (exists(scratch + "/tls")) {
-      std::filesystem::create_directories(s.config.folder() + "/contexts/tls", error);
-      if (!error) std::filesystem::rename(scratch + "/tls", context_folder(s.config, "tls", name), error);
+    if (exists(temp_dir + "/tls")) {
+      std::filesystem::create_directories(session.config.dir() + "/contexts/tls", error);
+      if (!error) std::filesystem::rename(temp_dir + "/tls", context_dir(session.config, "tls", name), error);
     }
     const Result<> written = error ? fail(sys_error(error.value(), "import the TLS files of", name))
-                                   : write_context(s, name, meta->get_object());
-    if (!written) done = fail(written.error());
-  } else if (done) {
-    done = fail(Code::kInvalid, "invalid context: no metadata found");
+                                   : write_context(session, name, meta->get_object());
+    if (!written) result = fail(written.error());
+  } else if (result) {
+    result = fail(Code::kInvalid, "invalid context: no metadata found");
   }
-  (void)remove_tree(scratch);  // A leftover directory does not affect any context.
-  if (!done) return fail(done.error());
+  (void)remove_tree(temp_dir);  // A leftover directory does not affect any context.
+  if (!result) return fail(result.error());
   std::puts(name.c_str());
   std::fflush(stdout);
-  complain("Successfully imported context \"" + name + "\"");
+  print_error("Successfully imported context \"" + name + "\"");
   return 0;
 }
 
 }  // namespace
 
-Table context_commands() {
-  static const Command kAll[] = {
-      {"context ls", "context list", "", "List contexts", {kList}, list_contexts},
+CommandTable context_commands() {
+  static const Command kCommands[] = {
+      {"context ls", "context list", "", "List contexts", {kListFlags}, list_contexts},
       {"context create",
        "",
        "CONTEXT",
        "Create a context that stores how to connect to a daemon",
-       {kChange, kFrom},
+       {kEndpointFlags, kFromFlags},
        create_context},
-      {"context update", "", "CONTEXT", "Change the settings of a context", {kChange}, update_context},
+      {"context update", "", "CONTEXT", "Change the settings of a context", {kEndpointFlags}, update_context},
       {"context use", "", "CONTEXT", "Select the context that later commands use", {}, use_context},
       {"context show", "", "", "Show the name of the current context", {}, show_context},
-      {"context rm", "context remove", "CONTEXT [CONTEXT...]", "Remove contexts", {kForce}, remove_contexts},
-      {"context inspect", "", "[CONTEXT...]", "Show the settings of contexts", {kInspect}, inspect_contexts},
+      {"context rm",
+       "context remove",
+       "CONTEXT [CONTEXT...]",
+       "Remove contexts",
+       {kRemoveFlags},
+       remove_contexts},
+      {"context inspect",
+       "",
+       "[CONTEXT...]",
+       "Show the settings of contexts",
+       {kInspectFlags},
+       inspect_contexts},
       {"context export",
        "",
        "CONTEXT [FILE|-]",
@@ -301,7 +319,7 @@ Table context_commands() {
        {},
        import_context},
   };
-  return kAll;
+  return kCommands;
 }
 
 }  // namespace panal::cli

@@ -6,6 +6,6 @@ namespace panal::cli {
 
 /// The answer to a GET goes into the file of --output, whole or not at all, or to stdout if that is no
 /// terminal.
-Result<int> download(Session& s, const std::string& path);
+Result<int> download(Session& session, const std::string& path);
 
 }  // namespace panal::cli

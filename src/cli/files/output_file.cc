@@ -46,28 +46,28 @@ Result<std::string> resolve_destination(const std::string& path) {
 }
 
 /// Removes a file when the scope ends, or when a signal terminates the process before that.
-class Cleanup {
+class TempFileGuard {
  public:
-  explicit Cleanup(const std::string& path) {
+  explicit TempFileGuard(const std::string& path) {
     path_ = path.c_str();
-    for (const int number : kSignals) replace_handler(number, SIG_DFL, on_signal);
+    for (const int signal_number : kSignals) replace_handler(signal_number, SIG_DFL, on_signal);
   }
-  ~Cleanup() {
-    for (const int number : kSignals) replace_handler(number, on_signal, SIG_DFL);
+  ~TempFileGuard() {
+    for (const int signal_number : kSignals) replace_handler(signal_number, on_signal, SIG_DFL);
     ::unlink(path_);
   }
-  Cleanup(const Cleanup&) = delete;
+  TempFileGuard(const TempFileGuard&) = delete;
 
  private:
-  static void replace_handler(int number, sighandler_t expected, sighandler_t handler) {
+  static void replace_handler(int signal_number, sighandler_t expected, sighandler_t handler) {
     struct sigaction current{};
-    if (::sigaction(number, nullptr, &current) == 0 && current.sa_handler == expected)
-      ::signal(number, handler);
+    if (::sigaction(signal_number, nullptr, &current) == 0 && current.sa_handler == expected)
+      ::signal(signal_number, handler);
   }
-  static void on_signal(int number) {
+  static void on_signal(int signal_number) {
     ::unlink(path_);
-    ::signal(number, SIG_DFL);
-    ::raise(number);
+    ::signal(signal_number, SIG_DFL);
+    ::raise(signal_number);
   }
 
   static constexpr int kSignals[] = {SIGINT, SIGTERM, SIGHUP};
@@ -81,8 +81,8 @@ Result<> write_output_file(const std::string& path, int mode, const std::functio
   std::string temporary = std::filesystem::path(target).replace_filename(".panal-output-XXXXXX");
   const Fd file(::mkostemp(temporary.data(), O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "invalid output path: create", path));
-  const Cleanup cleanup(temporary);
-  TRYV(let_others_in(file.get(), path, mode));
+  const TempFileGuard guard(temporary);
+  TRYV(restore_masked_mode(file.get(), path, mode));
   TRYV(write(file.get()));
   if (::fsync(file.get()) != 0) return fail(sys_error(errno, "fsync", path));
   if (::rename(temporary.c_str(), target.c_str()) != 0) return fail(sys_error(errno, "rename", path));

@@ -2,25 +2,25 @@
 
 namespace panal::cli {
 
-PipeWork::PipeWork(Side side, std::function<Result<int64_t>(int)> work) {
-  auto ends = make_pipe();
-  if (!ends) {
-    result_ = fail(ends.error());
+PipeWorker::PipeWorker(Direction direction, std::function<Result<int64_t>(int)> work) {
+  auto pipe = make_pipe();
+  if (!pipe) {
+    result_ = fail(pipe.error());
     return;
   }
-  const bool writes = side == Side::kWrites;
-  ours_ = std::move(writes ? ends->first : ends->second);
-  thread_ =
-      std::thread([this, work = std::move(work), theirs = std::move(writes ? ends->second : ends->first)] {
-        result_ = work(theirs.get());
+  const bool worker_writes = direction == Direction::kWorkerWrites;
+  caller_end_ = std::move(worker_writes ? pipe->first : pipe->second);
+  thread_ = std::thread(
+      [this, work = std::move(work), worker_end = std::move(worker_writes ? pipe->second : pipe->first)] {
+        result_ = work(worker_end.get());
       });
 }
 
 // A caller that did not ask for the result is already returning another error.
-PipeWork::~PipeWork() { (void)result(); }
+PipeWorker::~PipeWorker() { (void)finish(); }
 
-Result<int64_t> PipeWork::result() {
-  ours_.reset();
+Result<int64_t> PipeWorker::finish() {
+  caller_end_.reset();
   if (thread_.joinable()) thread_.join();
   return result_;
 }

@@ -9,18 +9,18 @@
 namespace panal::cli {
 
 /// Runs `work` on the other end of a pipe. result() waits for it.
-class PipeWork {
+class PipeWorker {
  public:
-  enum class Side { kWrites, kReads };
-  PipeWork(Side side, std::function<Result<int64_t>(int)> work);
-  ~PipeWork();
-  PipeWork(const PipeWork&) = delete;
-  int fd() const { return ours_.get(); }
+  enum class Direction { kWorkerWrites, kWorkerReads };
+  PipeWorker(Direction direction, std::function<Result<int64_t>(int)> work);
+  ~PipeWorker();
+  PipeWorker(const PipeWorker&) = delete;
+  int fd() const { return caller_end_.get(); }
   /// Closes our end first.
-  Result<int64_t> result();
+  Result<int64_t> finish();
 
  private:
-  Fd ours_;
+  Fd caller_end_;
   std::thread thread_;
   Result<int64_t> result_ = 0;
 };

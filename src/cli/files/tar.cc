@@ -17,54 +17,57 @@ namespace panal::cli {
 
 namespace {
 
-using Entry = std::unique_ptr<archive_entry, void (*)(archive_entry*)>;
-using Writer = std::unique_ptr<archive, int (*)(archive*)>;
+using EntryPtr = std::unique_ptr<archive_entry, void (*)(archive_entry*)>;
+using ArchivePtr = std::unique_ptr<archive, int (*)(archive*)>;
 
-std::unexpected<Error> broken(archive* a, const std::string& what) {
-  const char* why = archive_error_string(a);
-  return fail(Code::kInternal, what + ": " + (why ? why : "the archive is corrupt"));
+std::unexpected<Error> archive_error(archive* handle, const std::string& what) {
+  const char* reason = archive_error_string(handle);
+  return fail(Code::kInternal, what + ": " + (reason ? reason : "the archive is corrupt"));
 }
 
 /// Walks a tree in the order of its names.
-class Packer {
+class TarWriter {
  public:
-  Packer(const PackWish& wish, int to) : wish_(wish), out_(archive_write_new(), archive_write_free) {
-    archive_write_set_format_pax_restricted(out_.get());
-    archive_write_set_bytes_per_block(out_.get(), 65536);
-    archive_write_set_bytes_in_last_block(out_.get(), 1);
-    archive_write_open_fd(out_.get(), to);
+  TarWriter(const TarOptions& options, int output_fd)
+      : options_(options), archive_(archive_write_new(), archive_write_free) {
+    archive_write_set_format_pax_restricted(archive_.get());
+    archive_write_set_bytes_per_block(archive_.get(), 65536);
+    archive_write_set_bytes_in_last_block(archive_.get(), 1);
+    archive_write_open_fd(archive_.get(), output_fd);
   }
 
   Result<int64_t> run() {
-    TRYV(add(wish_.path, wish_.name, ""));
-    if (!wish_.more_path.empty()) TRYV(add(wish_.more_path, wish_.more_name, ""));
-    if (archive_write_close(out_.get()) != ARCHIVE_OK) return broken(out_.get(), "pack " + wish_.path);
+    TRYV(add(options_.path, options_.name, ""));
+    if (!options_.extra_path.empty()) TRYV(add(options_.extra_path, options_.extra_name, ""));
+    if (archive_write_close(archive_.get()) != ARCHIVE_OK)
+      return archive_error(archive_.get(), "pack " + options_.path);
     return bytes_;
   }
 
  private:
-  Result<> add(const std::string& path, const std::string& name, const std::string& below) {
+  Result<> add(const std::string& path, const std::string& name, const std::string& relative_path) {
     struct stat info{};
-    const bool follows = below.empty() && wish_.follow_top;
+    const bool follows = relative_path.empty() && options_.follow_root_symlink;
     if ((follows ? ::stat(path.c_str(), &info) : ::lstat(path.c_str(), &info)) != 0)
       return fail(sys_error(errno, "lstat", path));
-    const bool is_folder = S_ISDIR(info.st_mode);
+    const bool is_dir = S_ISDIR(info.st_mode);
     if (S_ISSOCK(info.st_mode)) return {};
-    const bool left_out = !below.empty() && wish_.leaves_out && wish_.leaves_out(below, is_folder);
-    if (left_out && !(is_folder && wish_.looks_into && wish_.looks_into(below))) return {};
-    if (!name.empty() && !left_out) TRYV(write_entry(path, name, info));
-    if (!is_folder) return {};
+    const bool excluded =
+        !relative_path.empty() && options_.is_excluded && options_.is_excluded(relative_path, is_dir);
+    if (excluded && !(is_dir && options_.should_descend && options_.should_descend(relative_path))) return {};
+    if (!name.empty() && !excluded) TRYV(write_entry(path, name, info));
+    if (!is_dir) return {};
     for (const auto& child : list_dir(path))
       TRYV(add(path + "/" + child, name.empty() ? child : name + "/" + child,
-               below.empty() ? child : below + "/" + child));
+               relative_path.empty() ? child : relative_path + "/" + child));
     return {};
   }
 
   Result<> write_entry(const std::string& path, const std::string& name, const struct stat& info) {
-    const Entry entry(archive_entry_new(), archive_entry_free);
+    const EntryPtr entry(archive_entry_new(), archive_entry_free);
     archive_entry_copy_stat(entry.get(), &info);
     archive_entry_set_pathname(entry.get(), name.c_str());
-    if (!wish_.keeps_owner) {
+    if (!options_.preserve_owner) {
       archive_entry_set_uid(entry.get(), 0);
       archive_entry_set_gid(entry.get(), 0);
     }
@@ -77,41 +80,44 @@ class Packer {
     }
     if (!S_ISREG(info.st_mode)) {
       archive_entry_set_size(entry.get(), 0);
-      return head(entry.get(), path);
+      return write_header(entry.get(), path);
     }
     const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file) return fail(sys_error(errno, "open", path));
-    TRYV(head(entry.get(), path));
-    return content(file.get(), path, info.st_size);
+    TRYV(write_header(entry.get(), path));
+    return write_content(file.get(), path, info.st_size);
   }
 
-  Result<> head(archive_entry* entry, const std::string& path) {
-    if (archive_write_header(out_.get(), entry) < ARCHIVE_WARN) return broken(out_.get(), "pack " + path);
+  Result<> write_header(archive_entry* entry, const std::string& path) {
+    if (archive_write_header(archive_.get(), entry) < ARCHIVE_WARN)
+      return archive_error(archive_.get(), "pack " + path);
     return {};
   }
 
   // A file that shrinks meanwhile is filled up with zeros by the library.
-  Result<> content(int file, const std::string& path, int64_t size) {
+  Result<> write_content(int file, const std::string& path, int64_t size) {
     std::string data(1 << 18, '\0');
     while (size > 0) {
       const ssize_t n = ::read(file, data.data(), std::min<size_t>(data.size(), static_cast<size_t>(size)));
       if (n < 0) return fail(sys_error(errno, "read", path));
       if (n == 0) return {};
-      if (archive_write_data(out_.get(), data.data(), static_cast<size_t>(n)) < 0)
-        return broken(out_.get(), "pack " + path);
+      if (archive_write_data(archive_.get(), data.data(), static_cast<size_t>(n)) < 0)
+        return archive_error(archive_.get(), "pack " + path);
       size -= n;
       bytes_ += n;
     }
     return {};
   }
 
-  const PackWish& wish_;
-  Writer out_;
+  const TarOptions& options_;
+  ArchivePtr archive_;
   int64_t bytes_ = 0;
 };
 
 }  // namespace
 
-Result<int64_t> pack(const PackWish& wish, int to) { return Packer(wish, to).run(); }
+Result<int64_t> write_tar(const TarOptions& options, int output_fd) {
+  return TarWriter(options, output_fd).run();
+}
 
 }  // namespace panal::cli

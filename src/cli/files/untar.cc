@@ -19,31 +19,31 @@ namespace panal::cli {
 
 namespace {
 
-class Unpacker {
+class TarExtractor {
  public:
-  Unpacker(int root, const std::string& top, const std::string& name, bool keeps_owner)
-      : root_(root), top_(top), name_(name), keeps_owner_(keeps_owner) {}
+  TarExtractor(int root, const std::string& archive_root, const std::string& name, bool preserve_owner)
+      : root_(root), archive_root_(archive_root), name_(name), preserve_owner_(preserve_owner) {}
 
-  Result<int64_t> run(int from) {
-    const std::unique_ptr<archive, int (*)(archive*)> in(archive_read_new(), archive_read_free);
-    archive_read_support_format_tar(in.get());
-    const auto broken = [&] {
-      const char* why = archive_error_string(in.get());
+  Result<int64_t> run(int input_fd) {
+    const std::unique_ptr<archive, int (*)(archive*)> reader(archive_read_new(), archive_read_free);
+    archive_read_support_format_tar(reader.get());
+    const auto archive_error = [&] {
+      const char* reason = archive_error_string(reader.get());
       return fail(Code::kInternal,
-                  std::string("failed to read the archive: ") + (why ? why : "it is corrupt"));
+                  std::string("failed to read the archive: ") + (reason ? reason : "it is corrupt"));
     };
-    if (archive_read_open_fd(in.get(), from, 65536) != ARCHIVE_OK) return broken();
+    if (archive_read_open_fd(reader.get(), input_fd, 65536) != ARCHIVE_OK) return archive_error();
     archive_entry* entry = nullptr;
-    for (int status; (status = archive_read_next_header(in.get(), &entry)) != ARCHIVE_EOF;) {
-      if (status < ARCHIVE_WARN) return broken();
-      TRYV(one(in.get(), entry));
+    for (int status; (status = archive_read_next_header(reader.get(), &entry)) != ARCHIVE_EOF;) {
+      if (status < ARCHIVE_WARN) return archive_error();
+      TRYV(extract_entry(reader.get(), entry));
     }
-    for (const Folder& folder : folders_ | std::views::reverse) finish(folder);
+    for (const DeferredDirectory& dir : dirs_ | std::views::reverse) apply_directory_metadata(dir);
     return bytes_;
   }
 
  private:
-  struct Folder {
+  struct DeferredDirectory {
     std::string path;
     mode_t mode;
     timespec time;
@@ -51,72 +51,71 @@ class Unpacker {
     gid_t gid;
   };
 
-  std::string inside(const char* given) const {
-    const std::string path = clean_path(given ? given : "");
+  std::string map_path(const char* entry_path) const {
+    const std::string path = clean_path(entry_path ? entry_path : "");
     std::string rest = path;
-    if (!top_.empty()) {
-      if (path != top_ && !path.starts_with(top_ + "/")) return path;
-      rest = path.size() > top_.size() ? path.substr(top_.size() + 1) : "";
+    if (!archive_root_.empty()) {
+      if (path != archive_root_ && !path.starts_with(archive_root_ + "/")) return path;
+      rest = path.size() > archive_root_.size() ? path.substr(archive_root_.size() + 1) : "";
     }
     return name_.empty() ? rest : rest.empty() ? name_ : name_ + "/" + rest;
   }
 
-  Result<> one(archive* in, archive_entry* entry) {
-    const std::string path = inside(archive_entry_pathname(entry));
-    const mode_t kind = archive_entry_filetype(entry);
+  Result<> extract_entry(archive* reader, archive_entry* entry) {
+    const std::string path = map_path(archive_entry_pathname(entry));
+    const mode_t type = archive_entry_filetype(entry);
     const timespec time{archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
     const mode_t mode = archive_entry_perm(entry);
     const auto uid = static_cast<uid_t>(archive_entry_uid(entry));
     const auto gid = static_cast<gid_t>(archive_entry_gid(entry));
-    if (kind == AE_IFDIR) {
+    if (type == AE_IFDIR) {
       TRYV(make_dirs_in_root(root_, path));
-      folders_.push_back({path, mode, time, uid, gid});
+      dirs_.push_back({path, mode, time, uid, gid});
       return {};
     }
     if (path.empty()) return fail(Code::kInvalid, "the archive has a file without a name");
     const size_t slash = path.rfind('/');
-    TRY(const Fd folder, make_dirs_in_root(root_, slash == path.npos ? "" : path.substr(0, slash)));
+    TRY(const Fd dir, make_dirs_in_root(root_, slash == path.npos ? "" : path.substr(0, slash)));
     const std::string name = path.substr(slash == path.npos ? 0 : slash + 1);
-    if (::unlinkat(folder.get(), name.c_str(), 0) != 0 && errno == EISDIR)
+    if (::unlinkat(dir.get(), name.c_str(), 0) != 0 && errno == EISDIR)
       return fail(Code::kConflict, "cannot overwrite directory \"" + path + "\" with non-directory");
-    TRYV(make(in, entry, folder.get(), name, path));
+    TRYV(create_entry(reader, entry, dir.get(), name, path));
     // Only root can change the owner. A file that stays the user's must not become setuid for that user.
     const bool has_wrong_owner =
-        keeps_owner_ && ::fchownat(folder.get(), name.c_str(), uid, gid, AT_SYMLINK_NOFOLLOW) != 0;
+        preserve_owner_ && ::fchownat(dir.get(), name.c_str(), uid, gid, AT_SYMLINK_NOFOLLOW) != 0;
     const mode_t allowed = has_wrong_owner ? mode & ~static_cast<mode_t>(S_ISUID | S_ISGID) : mode;
     // If this fails, as on FAT, the file keeps the private mode that it was created with.
-    if (kind != AE_IFLNK && !archive_entry_hardlink(entry))
-      ::fchmodat(folder.get(), name.c_str(), allowed, 0);
+    if (type != AE_IFLNK && !archive_entry_hardlink(entry)) ::fchmodat(dir.get(), name.c_str(), allowed, 0);
     const timespec times[] = {time, time};
-    ::utimensat(folder.get(), name.c_str(), times, AT_SYMLINK_NOFOLLOW);
+    ::utimensat(dir.get(), name.c_str(), times, AT_SYMLINK_NOFOLLOW);
     return {};
   }
 
-  Result<> make(archive* in, archive_entry* entry, int folder, const std::string& name,
-                const std::string& path) {
-    const mode_t kind = archive_entry_filetype(entry);
-    int done = 0;
+  Result<> create_entry(archive* reader, archive_entry* entry, int dir, const std::string& name,
+                        const std::string& path) {
+    const mode_t type = archive_entry_filetype(entry);
+    int status = 0;
     if (const char* link = archive_entry_hardlink(entry)) {
-      TRY(const Fd target, open_in_root(root_, inside(link), O_PATH | O_NOFOLLOW));
-      const std::string open = "/proc/self/fd/" + std::to_string(target.get());
-      done = ::linkat(AT_FDCWD, open.c_str(), folder, name.c_str(), AT_SYMLINK_FOLLOW);
-    } else if (kind == AE_IFLNK) {
-      done = ::symlinkat(archive_entry_symlink(entry), folder, name.c_str());
-    } else if (kind == AE_IFREG) {
-      return write_content(in, folder, name, path);
+      TRY(const Fd target, open_in_root(root_, map_path(link), O_PATH | O_NOFOLLOW));
+      const std::string proc_path = "/proc/self/fd/" + std::to_string(target.get());
+      status = ::linkat(AT_FDCWD, proc_path.c_str(), dir, name.c_str(), AT_SYMLINK_FOLLOW);
+    } else if (type == AE_IFLNK) {
+      status = ::symlinkat(archive_entry_symlink(entry), dir, name.c_str());
+    } else if (type == AE_IFREG) {
+      return write_content(reader, dir, name, path);
     } else {
-      done = ::mknodat(folder, name.c_str(), kind | 0600, archive_entry_rdev(entry));
+      status = ::mknodat(dir, name.c_str(), type | 0600, archive_entry_rdev(entry));
     }
-    if (done != 0) return fail(sys_error(errno, "create", path));
+    if (status != 0) return fail(sys_error(errno, "create", path));
     return {};
   }
 
-  Result<> write_content(archive* in, int folder, const std::string& name, const std::string& path) {
-    const Fd file(::openat(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+  Result<> write_content(archive* reader, int dir, const std::string& name, const std::string& path) {
+    const Fd file(::openat(dir, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
     if (!file) return fail(sys_error(errno, "open", path));
     std::string data(1 << 18, '\0');
     for (;;) {
-      const la_ssize_t n = archive_read_data(in, data.data(), data.size());
+      const la_ssize_t n = archive_read_data(reader, data.data(), data.size());
       if (n == 0) return {};
       if (n < 0) return fail(Code::kInternal, "failed to read " + path + ": the archive is corrupt");
       TRYV(write_all(file.get(), {data.data(), static_cast<size_t>(n)}));
@@ -125,28 +124,28 @@ class Unpacker {
   }
 
   // Last of all, since writing into a folder changes its time, and its mode may forbid it.
-  void finish(const Folder& folder) const {
-    const auto fd = open_in_root(root_, folder.path, O_RDONLY | O_DIRECTORY);
-    if (!fd || folder.path.empty()) return;
-    if (keeps_owner_) (void)!::fchown(fd->get(), folder.uid, folder.gid);
-    ::fchmod(fd->get(), folder.mode);
-    const timespec times[] = {folder.time, folder.time};
+  void apply_directory_metadata(const DeferredDirectory& dir) const {
+    const auto fd = open_in_root(root_, dir.path, O_RDONLY | O_DIRECTORY);
+    if (!fd || dir.path.empty()) return;
+    if (preserve_owner_) (void)!::fchown(fd->get(), dir.uid, dir.gid);
+    ::fchmod(fd->get(), dir.mode);
+    const timespec times[] = {dir.time, dir.time};
     ::futimens(fd->get(), times);
   }
 
   int root_;
-  const std::string &top_, &name_;
-  bool keeps_owner_;
-  std::vector<Folder> folders_;
+  const std::string &archive_root_, &name_;
+  bool preserve_owner_;
+  std::vector<DeferredDirectory> dirs_;
   int64_t bytes_ = 0;
 };
 
 }  // namespace
 
-Result<int64_t> unpack(int from, const std::string& folder, const std::string& top, const std::string& name,
-                       bool keeps_owner) {
-  TRY(const Fd root, open_root(folder));
-  return Unpacker(root.get(), top, name, keeps_owner).run(from);
+Result<int64_t> extract_tar(int input_fd, const std::string& dir, const std::string& archive_root,
+                            const std::string& name, bool preserve_owner) {
+  TRY(const Fd root, open_root(dir));
+  return TarExtractor(root.get(), archive_root, name, preserve_owner).run(input_fd);
 }
 
 }  // namespace panal::cli

@@ -21,7 +21,7 @@ Json printed_as(const Json& value, const std::string& text) {
 Json time_value(const Json& value) {
   const std::string text = value.is_null() ? "0001-01-01T00:00:00Z" : str(value);
   if (text.starts_with("0001-")) return printed_as(Json(text), "0001-01-01 00:00:00 +0000 UTC");
-  Json out = printed_as(value, go_time_text(text));
+  Json out = printed_as(value, rfc3339_to_go_time(text));
   const auto nanoseconds = parse_rfc3339(text).value_or(WallTime{}).time_since_epoch().count();
   out.get_object()["Unix"] = nanoseconds / 1'000'000'000;
   out.get_object()["UnixNano"] = nanoseconds;
@@ -29,7 +29,7 @@ Json time_value(const Json& value) {
 }
 
 Json duration_value(int64_t nanoseconds) {
-  Json out = printed_as(nanoseconds, nanoseconds == 0 ? "0s" : go_duration(Duration(nanoseconds)));
+  Json out = printed_as(nanoseconds, nanoseconds == 0 ? "0s" : format_go_duration(Duration(nanoseconds)));
   out.get_object()["Seconds"] = static_cast<double>(nanoseconds) / 1e9;
   return out;
 }
@@ -43,9 +43,10 @@ Json mode_value(int64_t mode) {
 
 Json bytes_value(const Json& value) {
   std::vector<std::string> numbers;
-  for (const char byte : unbase64(str(value)).value_or("")) numbers.push_back(std::to_string(uint8_t(byte)));
+  for (const char byte : base64_decode(str(value)).value_or(""))
+    numbers.push_back(std::to_string(uint8_t(byte)));
   Json out = printed_as(value, "[" + join(numbers, " ") + "]");
-  out.get_object()["Bytes"] = unbase64(str(value)).value_or("");
+  out.get_object()["Bytes"] = base64_decode(str(value)).value_or("");
   return out;
 }
 
@@ -62,17 +63,17 @@ bool is_omitted(const GoField& field, const Json& value) {
   return value.is_array() ? value.get_array().empty() : is_blank(value);
 }
 
-class Record {
+class RecordBuilder {
  public:
-  Record(const Json& value, const std::vector<GoField>& fields) : value_(value) {
+  RecordBuilder(const Json& value, const std::vector<GoField>& fields) : value_(value) {
     members_[kTemplateRecord] = nullptr;
     add(fields);
   }
 
   /// Members that the schema lacks, such as Panal's extensions, follow the known fields.
-  Json finish(bool keeps_unknown) {
+  Json finish(bool keep_unknown) {
     for (const auto& [key, item] : object_at(value_, {}))
-      if (keeps_unknown && !known_.contains(std::string_view(key))) members_[key] = item;
+      if (keep_unknown && !known_keys_.contains(std::string_view(key))) members_[key] = item;
     keys_[kTemplateHidden] = std::move(hidden_);
     members_[kTemplateRecord] = std::move(keys_);
     return std::move(members_);
@@ -84,12 +85,12 @@ class Record {
     for (const GoField& field : fields) {
       if (field.is_embedded) {
         add(*go_fields(field.type));
-        hidden_[field.name] = Record(value_, *go_fields(field.type)).finish(false);
+        hidden_[field.name] = RecordBuilder(value_, *go_fields(field.type)).finish(false);
         continue;
       }
       const Json* found = find_at(value_, {field.key});
       const Json& item = found ? *found : kNull;
-      known_.insert(field.key);
+      known_keys_.insert(field.key);
       members_[field.name] = convert(item, field.type);
       if (field.key != field.name) keys_[field.name] = field.key;
       // As in Docker's client, `.Id` makes inspect run the template on the plain JSON instead.
@@ -102,7 +103,7 @@ class Record {
   JsonObject members_;
   JsonObject keys_;  // JSON keys that differ from the field's name; null for an omitted field
   JsonObject hidden_;
-  std::set<std::string_view> known_;
+  std::set<std::string_view> known_keys_;
 };
 
 Json convert(const Json& value, std::string_view type) {
@@ -119,10 +120,10 @@ Json convert(const Json& value, std::string_view type) {
     for (const auto& [key, item] : value.get_object()) out[key] = convert(item, type.substr(2));
     return out;
   }
-  if (const auto* fields = go_fields(type)) return Record(value, *fields).finish(true);
+  if (const auto* fields = go_fields(type)) return RecordBuilder(value, *fields).finish(true);
   if (type == "time") return time_value(value);
-  if (type == "duration") return duration_value(number_at(value, {}));
-  if (type == "mode") return mode_value(number_at(value, {}));
+  if (type == "duration") return duration_value(int_at(value, {}));
+  if (type == "mode") return mode_value(int_at(value, {}));
   if (type == "bytes") return bytes_value(value);
   if (!value.is_null() || type == "any") return value;
   return type == "number" ? Json(0) : type == "bool" ? Json(false) : Json("");
@@ -130,7 +131,7 @@ Json convert(const Json& value, std::string_view type) {
 
 // API objects carry no type tag, and `inspect` accepts any of them, so a characteristic member identifies the
 // type. A config has the same fields as a secret.
-std::string_view type_of(const Json& object) {
+std::string_view detect_type(const Json& object) {
   constexpr std::pair<std::string_view, std::string_view> kTypes[] = {
       {"HostConfig", "container.InspectResponse"},
       {"RootFS", "image.InspectResponse"},
@@ -152,12 +153,12 @@ std::string_view type_of(const Json& object) {
 }  // namespace
 
 Json labels_column(const JsonObject& labels) {
-  const std::string text = labels_text(labels);
+  const std::string text = format_labels(labels);
   Json out = printed_as(Json(text), text);
   out.get_object()["Map"] = labels;
   return out;
 }
 
-Json go_record(const Json& object) { return convert(object, type_of(object)); }
+Json to_go_record(const Json& object) { return convert(object, detect_type(object)); }
 
 }  // namespace panal::cli

@@ -5,7 +5,7 @@
 namespace panal::cli {
 
 /// Fields get their Go names and zero values. The JSON keys stay usable as field names.
-Json go_record(const Json& object);
+Json to_go_record(const Json& object);
 /// The Labels column of a list. It prints as "k=v,k=v" and keeps the map for `.Label KEY`, because a value
 /// can contain commas.
 Json labels_column(const JsonObject& labels);

@@ -12,56 +12,57 @@ namespace panal::cli {
 namespace {
 
 // Docker's second try reads the JSON without types: numbers stay as they are written.
-Json with_number_texts(const Json& value) {
+Json stringify_numbers(const Json& value) {
   if (value.is_number()) return Json(std::string_view(dump(value)));
   if (value.is_array()) {
     JsonArray out;
-    for (const auto& item : value.get_array()) out.push_back(with_number_texts(item));
+    for (const auto& item : value.get_array()) out.push_back(stringify_numbers(item));
     return out;
   }
   if (!value.is_object()) return value;
   JsonObject out;
-  for (const auto& [key, item] : value.get_object()) out[key] = with_number_texts(item);
+  for (const auto& [key, item] : value.get_object()) out[key] = stringify_numbers(item);
   return out;
 }
 
 }  // namespace
 
-Result<std::string> inspect_text(const Template& shown, const Json& object, SecondTry second) {
-  auto typed = shown.run(go_record(object), {TemplateRules::kByRecord, "*types.Object"});
-  if (typed || second == SecondTry::kNo) return typed;
-  return shown.run(with_number_texts(object), {TemplateRules::kNoEntry, ""});
+Result<std::string> render_inspect_template(const Template& parsed_template, const Json& object,
+                                            RawFallback fallback) {
+  auto typed = parsed_template.run(to_go_record(object), {TemplateOptions::kErrorInRecords, "*types.Object"});
+  if (typed || fallback == RawFallback::kNo) return typed;
+  return parsed_template.run(stringify_numbers(object), {TemplateOptions::kKeyError, ""});
 }
 
-Result<int> inspect(Session& s, const Lookup& lookup, SecondTry second) {
-  const std::string format = s.args.get("format");
-  const bool whole = format.empty() || format == "json";
-  const auto shown = Template::parse("", whole ? "" : format, value_functions(false));
-  if (!shown) {
-    complain("template parsing error: " + shown.error().message);
+Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fallback) {
+  const std::string format = session.args.get("format");
+  const bool as_json = format.empty() || format == "json";
+  const auto parsed_template = Template::parse("", as_json ? "" : format, value_functions(false));
+  if (!parsed_template) {
+    print_error("template parsing error: " + parsed_template.error().message);
     return 64;
   }
-  JsonArray found;
+  JsonArray objects;
   std::vector<std::string> errors;
   std::string out;
-  for (const auto& word : s.args.words) {
-    const auto object = lookup(word);
+  for (const auto& name : session.args.positional) {
+    const auto object = lookup(name);
     if (!object) {
       errors.push_back(object.error().message);
-    } else if (whole) {
-      found.push_back(*object);
-    } else if (const auto text = inspect_text(*shown, *object, second)) {
+    } else if (as_json) {
+      objects.push_back(*object);
+    } else if (const auto text = render_inspect_template(*parsed_template, *object, fallback)) {
       out += *text + "\n";
     } else {
       errors.push_back("template parsing error: " + text.error().message);
       break;
     }
   }
-  if (whole) out = (format.empty() ? pretty(found, "    ") : dump(found)) + "\n";
+  if (as_json) out = (format.empty() ? format_json_indented(objects, "    ") : dump(objects)) + "\n";
   if (out.empty()) out = "\n";
   std::fwrite(out.data(), 1, out.size(), stdout);
   std::fflush(stdout);
-  for (const auto& error : errors) complain(error);
+  for (const auto& error : errors) print_error(error);
   return errors.empty() ? 0 : 1;
 }
 

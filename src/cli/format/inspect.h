@@ -13,11 +13,12 @@ namespace panal::cli {
 /// An object by its name. `typed`: whether templates may also name its fields as the API's JSON does, which
 /// Docker tries second for some nouns only.
 using Lookup = std::function<Result<Json>(const std::string&)>;
-enum class SecondTry { kYes, kNo };
+enum class RawFallback { kYes, kNo };
 
-Result<int> inspect(Session& s, const Lookup& lookup, SecondTry second = SecondTry::kYes);
+Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fallback = RawFallback::kYes);
 
 /// One template on one object.
-Result<std::string> inspect_text(const Template& shown, const Json& object, SecondTry second);
+Result<std::string> render_inspect_template(const Template& parsed_template, const Json& object,
+                                            RawFallback fallback);
 
 }  // namespace panal::cli

@@ -8,43 +8,43 @@
 
 namespace panal::cli {
 
-static std::string plain(const Json& value) {
-  return value.is_double() ? go_number(value.get_double()) : dump(value);
+static std::string format_scalar(const Json& value) {
+  return value.is_double() ? format_go_number(value.get_double()) : dump(value);
 }
 
-static void add_pretty(std::string& out, const Json& value, std::string_view indent,
-                       const std::string& line) {
-  const std::string inner = line + std::string(indent);
+static void append_indented(std::string& out, const Json& value, std::string_view indent,
+                            const std::string& newline) {
+  const std::string inner_newline = newline + std::string(indent);
   if (value.is_object() && !value.get_object().empty()) {
-    std::string_view before = "{";
+    std::string_view separator = "{";
     for (const auto& [key, item] : value.get_object()) {
-      out += before;
-      out += inner + dump(Json(key)) + ": ";
-      add_pretty(out, item, indent, inner);
-      before = ",";
+      out += separator;
+      out += inner_newline + dump(Json(key)) + ": ";
+      append_indented(out, item, indent, inner_newline);
+      separator = ",";
     }
-    out += line + "}";
+    out += newline + "}";
   } else if (value.is_array() && !value.get_array().empty()) {
-    std::string_view before = "[";
+    std::string_view separator = "[";
     for (const auto& item : value.get_array()) {
-      out += before;
-      out += inner;
-      add_pretty(out, item, indent, inner);
-      before = ",";
+      out += separator;
+      out += inner_newline;
+      append_indented(out, item, indent, inner_newline);
+      separator = ",";
     }
-    out += line + "]";
+    out += newline + "]";
   } else {
-    out += plain(value);
+    out += format_scalar(value);
   }
 }
 
-std::string pretty(const Json& value, std::string_view indent) {
+std::string format_json_indented(const Json& value, std::string_view indent) {
   std::string out;
-  add_pretty(out, value, indent, "\n");
+  append_indented(out, value, indent, "\n");
   return out;
 }
 
-static std::string escaped(std::string text) {
+static std::string escape_html_characters(std::string text) {
   std::string out;
   for (const char c : text) {
     if (c == '<' || c == '>' || c == '&')
@@ -56,34 +56,37 @@ static std::string escaped(std::string text) {
 }
 
 // A record keeps the order of its members, a map is sorted by its keys, as in Go.
-static void add_line(std::string& out, const Json& value) {
+static void append_compact(std::string& out, const Json& value) {
   if (value.is_array()) {
     out += '[';
     for (const auto& item : value.get_array()) {
       if (&item != value.get_array().data()) out += ',';
-      add_line(out, item);
+      append_compact(out, item);
     }
     out += ']';
     return;
   }
   if (!value.is_object()) {
-    out += plain(value);
+    out += format_scalar(value);
     return;
   }
-  if (const Json* inner = value.get_object().if_contains(kTemplateValue)) return add_line(out, *inner);
-  const Json* mark = value.get_object().if_contains(kTemplateRecord);
-  const bool is_record = mark != nullptr;
+  if (const Json* inner = value.get_object().if_contains(kTemplateValue)) return append_compact(out, *inner);
+  const Json* key_overrides = value.get_object().if_contains(kTemplateRecord);
+  const bool is_record = key_overrides != nullptr;
   std::vector<std::pair<std::string_view, const Json*>> members;
   for (const auto& [key, item] : value.get_object())
     if (std::string_view(key) != kTemplateRecord) members.emplace_back(key, &item);
-  if (mark && mark->is_object()) {  // fields whose names in JSON are others, or that JSON leaves out
-    const auto name_of = [mark](std::string_view key) { return mark->get_object().if_contains(key); };
+  if (key_overrides &&
+      key_overrides->is_object()) {  // fields whose names in JSON are others, or that JSON leaves out
+    const auto find_override = [key_overrides](std::string_view key) {
+      return key_overrides->get_object().if_contains(key);
+    };
     std::erase_if(members, [&](const auto& member) {
-      const Json* name = name_of(member.first);
+      const Json* name = find_override(member.first);
       return name && name->is_null();
     });
     for (auto& [key, item] : members)
-      if (const Json* name = name_of(key)) key = sv(name->get_string());
+      if (const Json* name = find_override(key)) key = sv(name->get_string());
   }
   if (!is_record) std::ranges::sort(members, {}, [](const auto& member) { return member.first; });
   out += '{';
@@ -92,15 +95,15 @@ static void add_line(std::string& out, const Json& value) {
     if (!is_first) out += ',';
     is_first = false;
     out += dump(Json(key)) + ":";
-    add_line(out, *item);
+    append_compact(out, *item);
   }
   out += '}';
 }
 
-std::string one_line(const Json& value, bool for_html) {
+std::string format_json_compact(const Json& value, bool escape_html) {
   std::string out;
-  add_line(out, value);
-  return for_html ? escaped(std::move(out)) : out;
+  append_compact(out, value);
+  return escape_html ? escape_html_characters(std::move(out)) : out;
 }
 
 }  // namespace panal::cli

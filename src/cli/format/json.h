@@ -4,8 +4,8 @@
 
 namespace panal::cli {
 
-std::string pretty(const Json& value, std::string_view indent);
+std::string format_json_indented(const Json& value, std::string_view indent);
 /// On one line, keys in order; `for_html`: with < > & as codes, as Go's encoder has it unless told otherwise.
-std::string one_line(const Json& value, bool for_html);
+std::string format_json_compact(const Json& value, bool escape_html);
 
 }  // namespace panal::cli

@@ -11,96 +11,97 @@ namespace {
 
 using Arguments = std::vector<Json>;
 
-TemplateFunction of_text(const char* name, size_t count, std::string (*change)(const Arguments&)) {
-  return [=](const Arguments& a) -> Result<Json> {
-    if (a.size() != count)
+TemplateFunction make_string_function(const char* name, size_t count,
+                                      std::string (*transform)(const Arguments&)) {
+  return [=](const Arguments& args) -> Result<Json> {
+    if (args.size() != count)
       return fail(Code::kInvalid, "wrong number of args for " + std::string(name) + ": want " +
-                                      std::to_string(count) + " got " + std::to_string(a.size()));
-    if (count > 0 && std::string_view(name) != "join" && !a[0].is_string())
+                                      std::to_string(count) + " got " + std::to_string(args.size()));
+    if (count > 0 && std::string_view(name) != "join" && !args[0].is_string())
       return fail(Code::kInvalid,
-                  "wrong type for value; expected string; got " + std::string(to_string(a[0].kind())));
-    return Json(std::string_view(change(a)));
+                  "wrong type for value; expected string; got " + std::string(to_string(args[0].kind())));
+    return Json(std::string_view(transform(args)));
   };
 }
 
-Result<Json> split_text(const Arguments& a) {
-  if (a.size() != 2 || !a[0].is_string() || !a[1].is_string())
+Result<Json> split_function(const Arguments& args) {
+  if (args.size() != 2 || !args[0].is_string() || !args[1].is_string())
     return fail(Code::kInvalid, "error calling split: expected a string and a separator");
-  const std::string text = str(a[0]), separator = str(a[1]);
+  const std::string text = str(args[0]), separator = str(args[1]);
   JsonArray out;
   if (separator.empty()) {
-    for (size_t at = 0; at < text.size();) {
-      const size_t length = std::max<size_t>(1, utf8_length(std::string_view(text).substr(at)));
-      out.push_back(Json(text.substr(at, length)));
-      at += length;
+    for (size_t offset = 0; offset < text.size();) {
+      const size_t length = std::max<size_t>(1, utf8_length(std::string_view(text).substr(offset)));
+      out.push_back(Json(text.substr(offset, length)));
+      offset += length;
     }
     return Json(out);
   }
-  size_t at = 0;
-  for (size_t end; (end = text.find(separator, at)) != text.npos; at = end + separator.size())
-    out.push_back(Json(text.substr(at, end - at)));
-  out.push_back(Json(text.substr(at)));
+  size_t offset = 0;
+  for (size_t end; (end = text.find(separator, offset)) != text.npos; offset = end + separator.size())
+    out.push_back(Json(text.substr(offset, end - offset)));
+  out.push_back(Json(text.substr(offset)));
   return Json(out);
 }
 
-std::string join_texts(const Arguments& a) {
+std::string join_function(const Arguments& args) {
   std::vector<std::string> parts;
-  if (a[0].is_array())
-    for (const auto& part : a[0].get_array()) parts.push_back(str(part));
-  return join(parts, str(a[1]));
+  if (args[0].is_array())
+    for (const auto& part : args[0].get_array()) parts.push_back(str(part));
+  return join(parts, str(args[1]));
 }
 
-std::string title(const Arguments& a) {
-  std::string text = str(a[0]);
+std::string title_function(const Arguments& args) {
+  std::string text = str(args[0]);
   for (size_t i = 0; i < text.size(); ++i)
     if (i == 0 || text[i - 1] == ' ')
       text[i] = static_cast<char>(std::toupper(static_cast<uint8_t>(text[i])));
   return text;
 }
 
-Result<Json> pad(const Arguments& a) {
-  if (a.size() != 3 || !a[0].is_string() || !a[1].is_int64() || !a[2].is_int64())
+Result<Json> pad_function(const Arguments& args) {
+  if (args.size() != 3 || !args[0].is_string() || !args[1].is_int64() || !args[2].is_int64())
     return fail(Code::kInvalid,
                 "error calling pad: expected a string and the numbers of spaces before and after it");
-  const std::string text = str(a[0]);
-  const auto blanks = [](const Json& n) {
+  const std::string text = str(args[0]);
+  const auto spaces = [](const Json& n) {
     return std::string(static_cast<size_t>(std::clamp<int64_t>(n.get_int64(), 0, 10'000)), ' ');
   };
-  return text.empty() ? Json("") : Json(blanks(a[1]) + text + blanks(a[2]));
+  return text.empty() ? Json("") : Json(spaces(args[1]) + text + spaces(args[2]));
 }
 
-Result<Json> truncate(const Arguments& a) {
-  if (a.size() != 2 || !a[0].is_string() || !a[1].is_int64() || a[1].get_int64() < 0)
+Result<Json> truncate_function(const Arguments& args) {
+  if (args.size() != 2 || !args[0].is_string() || !args[1].is_int64() || args[1].get_int64() < 0)
     return fail(Code::kInvalid, "error calling truncate: expected a string and a length in bytes");
-  return Json(str(a[0]).substr(0, static_cast<size_t>(a[1].get_int64())));
+  return Json(str(args[0]).substr(0, static_cast<size_t>(args[1].get_int64())));
 }
 
-TemplateFunctions make_values(bool for_html) {
+TemplateFunctions make_value_functions(bool escape_html) {
   return {
       {"json",
-       [for_html](const Arguments& a) -> Result<Json> {
-         if (a.size() != 1) return fail(Code::kInvalid, "wrong number of args for json: want 1");
-         return Json(std::string_view(one_line(a[0], for_html && a[0].is_object())));
+       [escape_html](const Arguments& args) -> Result<Json> {
+         if (args.size() != 1) return fail(Code::kInvalid, "wrong number of args for json: want 1");
+         return Json(std::string_view(format_json_compact(args[0], escape_html && args[0].is_object())));
        }},
-      {"split", split_text},
-      {"join", of_text("join", 2, join_texts)},
-      {"title", of_text("title", 1, title)},
-      {"lower", of_text("lower", 1, [](const Arguments& a) { return lower(str(a[0])); })},
-      {"upper", of_text("upper", 1, [](const Arguments& a) { return upper(str(a[0])); })},
-      {"pad", pad},
-      {"truncate", truncate},
+      {"split", split_function},
+      {"join", make_string_function("join", 2, join_function)},
+      {"title", make_string_function("title", 1, title_function)},
+      {"lower", make_string_function("lower", 1, [](const Arguments& args) { return lower(str(args[0])); })},
+      {"upper", make_string_function("upper", 1, [](const Arguments& args) { return upper(str(args[0])); })},
+      {"pad", pad_function},
+      {"truncate", truncate_function},
       {".Label",
-       [](const Arguments& a) -> Result<Json> {
-         if (a.size() != 2) return fail(Code::kInvalid, "wrong number of args for Label: want 1");
-         return Json(text_at(a[0], {"Labels", "Map", str(a[1])}));
+       [](const Arguments& args) -> Result<Json> {
+         if (args.size() != 2) return fail(Code::kInvalid, "wrong number of args for Label: want 1");
+         return Json(string_at(args[0], {"Labels", "Map", str(args[1])}));
        }},
   };
 }
 
-Result<Json> unchanged(const Arguments& a) { return a.empty() ? Json("") : a[0]; }
+Result<Json> identity_function(const Arguments& args) { return args.empty() ? Json("") : args[0]; }
 
-Result<Json> label_heading(const Arguments& a) {
-  std::string name = a.size() > 1 ? str(a[1]) : "";
+Result<Json> label_heading(const Arguments& args) {
+  std::string name = args.size() > 1 ? str(args[1]) : "";
   if (const size_t dot = name.rfind('.'); dot != name.npos) name = name.substr(dot + 1);
   std::ranges::replace_if(name, [](char c) { return c == '-' || c == '_'; }, ' ');
   return Json(name);
@@ -108,18 +109,18 @@ Result<Json> label_heading(const Arguments& a) {
 
 }  // namespace
 
-const TemplateFunctions& value_functions(bool for_html) {
-  static const TemplateFunctions kRows = make_values(true), kObjects = make_values(false);
-  return for_html ? kRows : kObjects;
+const TemplateFunctions& value_functions(bool escape_html) {
+  static const TemplateFunctions kEscaping = make_value_functions(true), kPlain = make_value_functions(false);
+  return escape_html ? kEscaping : kPlain;
 }
 
 const TemplateFunctions& heading_functions() {
-  static const TemplateFunctions kAll = {
-      {"json", unchanged},     {"split", unchanged}, {"join", unchanged},
-      {"title", unchanged},    {"lower", unchanged}, {"upper", unchanged},
-      {"truncate", unchanged}, {"pad", pad},         {".Label", label_heading},
+  static const TemplateFunctions kFunctions = {
+      {"json", identity_function},     {"split", identity_function}, {"join", identity_function},
+      {"title", identity_function},    {"lower", identity_function}, {"upper", identity_function},
+      {"truncate", identity_function}, {"pad", pad_function},        {".Label", label_heading},
   };
-  return kAll;
+  return kFunctions;
 }
 
 }  // namespace panal::cli

@@ -5,7 +5,7 @@
 namespace panal::cli {
 
 /// For values; `for_html`: whether json writes < > & of objects as codes, as for the rows of lists.
-const TemplateFunctions& value_functions(bool for_html);
+const TemplateFunctions& value_functions(bool escape_html);
 /// For headings of tables: words stay as they are.
 const TemplateFunctions& heading_functions();
 

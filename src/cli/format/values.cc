@@ -9,7 +9,7 @@
 
 namespace panal::cli {
 
-std::string harmless(std::string_view text) {
+std::string escape_control_characters(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     const auto c = static_cast<uint8_t>(text[i]);
@@ -26,19 +26,21 @@ std::string harmless(std::string_view text) {
   return out;
 }
 
-static uint32_t code_of(std::string_view character) {
-  uint32_t code = static_cast<uint8_t>(character[0]);
-  if (character.size() > 1) code &= 0x7fu >> character.size();
-  for (size_t i = 1; i < character.size(); ++i) code = code << 6 | (character[i] & 0x3f);
-  return code;
+static uint32_t decode_code_point(std::string_view character) {
+  uint32_t code_point = static_cast<uint8_t>(character[0]);
+  if (character.size() > 1) code_point &= 0x7fu >> character.size();
+  for (size_t i = 1; i < character.size(); ++i) code_point = code_point << 6 | (character[i] & 0x3f);
+  return code_point;
 }
 
-size_t screen_width(std::string_view text) {
+size_t display_width(std::string_view text) {
   size_t width = 0;
   while (!text.empty()) {
     const size_t length = std::max<size_t>(1, utf8_length(text));
-    const uint32_t code = length > 1 ? code_of(text.substr(0, length)) : 0;
-    const auto within = [code](uint32_t first, uint32_t last) { return code >= first && code <= last; };
+    const uint32_t code_point = length > 1 ? decode_code_point(text.substr(0, length)) : 0;
+    const auto within = [code_point](uint32_t first, uint32_t last) {
+      return code_point >= first && code_point <= last;
+    };
     const bool is_wide = within(0x1100, 0x115f) || within(0x2e80, 0xa4cf) || within(0xac00, 0xd7a3) ||
                          within(0xf900, 0xfaff) || within(0xfe30, 0xfe6f) || within(0xff00, 0xff60) ||
                          within(0xffe0, 0xffe6) || within(0x1f300, 0x1f64f) || within(0x1f900, 0x1f9ff) ||
@@ -51,8 +53,8 @@ size_t screen_width(std::string_view text) {
 }
 
 // As Go's %.Ng: an exponent from as many digits on as are asked for.
-static std::string in_units(double value, double base, const std::vector<std::string_view>& units,
-                            int digits) {
+static std::string format_with_units(double value, double base, const std::vector<std::string_view>& units,
+                                     int digits) {
   size_t unit = 0;
   while (value >= base && unit + 1 < units.size()) {
     value /= base;
@@ -61,39 +63,39 @@ static std::string in_units(double value, double base, const std::vector<std::st
   return fmt::format("{:.{}g}{}", value, digits, units[unit]);
 }
 
-std::string size_text(double bytes, int digits) {
-  return in_units(bytes, 1000, {"B", "kB", "MB", "GB", "TB", "PB", "EB", "ZB", "YB"}, digits);
+std::string format_size(double bytes, int digits) {
+  return format_with_units(bytes, 1000, {"B", "kB", "MB", "GB", "TB", "PB", "EB", "ZB", "YB"}, digits);
 }
-std::string memory_text(double bytes) {
-  return in_units(bytes, 1024, {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB", "ZiB", "YiB"}, 4);
+std::string format_binary_size(double bytes) {
+  return format_with_units(bytes, 1024, {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB", "ZiB", "YiB"}, 4);
 }
 
-WallTime now() { return std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now()); }
+WallTime wall_time_now() { return std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now()); }
 
-std::string since(WallTime then) { return human_duration(now() - then); }
-std::string since(const std::string& text) {
+std::string format_time_since(WallTime then) { return human_duration(wall_time_now() - then); }
+std::string format_time_since(const std::string& text) {
   const auto then = parse_rfc3339(text);
-  return then ? since(*then) : "";
+  return then ? format_time_since(*then) : "";
 }
 
-static std::string local_time(WallTime time, const char* form) {
+static std::string format_local_time(WallTime time, const char* format) {
   const time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
-  struct tm parts{};
-  ::localtime_r(&seconds, &parts);
+  struct tm fields{};
+  ::localtime_r(&seconds, &fields);
   char out[64] = "";
-  std::strftime(out, sizeof out, form, &parts);
+  std::strftime(out, sizeof out, format, &fields);
   return out;
 }
 
-std::string go_time(WallTime time) { return local_time(time, "%Y-%m-%d %H:%M:%S %z %Z"); }
+std::string format_go_time(WallTime time) { return format_local_time(time, "%Y-%m-%d %H:%M:%S %z %Z"); }
 
-std::string local_rfc3339(WallTime time) {
-  std::string text = local_time(time, "%Y-%m-%dT%H:%M:%S%z");
+std::string format_local_rfc3339(WallTime time) {
+  std::string text = format_local_time(time, "%Y-%m-%dT%H:%M:%S%z");
   if (text.ends_with("+0000")) return text.substr(0, text.size() - 5) + "Z";
   return text.insert(text.size() - 2, ":");
 }
 
-std::string go_time_text(const std::string& text) {
+std::string rfc3339_to_go_time(const std::string& text) {
   const size_t t = text.find('T');
   if (t == text.npos) return text;
   if (text.ends_with('Z'))
@@ -110,19 +112,20 @@ std::string short_id(std::string_view id) {
   return std::string(id.substr(0, 12));
 }
 
-std::string cut_text(std::string_view text, size_t n) {
-  std::vector<size_t> begins;
-  for (size_t at = 0; at < text.size(); at += std::max<size_t>(1, utf8_length(text.substr(at))))
-    begins.push_back(at);
-  if (begins.size() <= n) return std::string(text);
-  return std::string(text.substr(0, begins[n - 1])) + "\xe2\x80\xa6";
+std::string ellipsize(std::string_view text, size_t max_characters) {
+  std::vector<size_t> offsets;
+  for (size_t offset = 0; offset < text.size();
+       offset += std::max<size_t>(1, utf8_length(text.substr(offset))))
+    offsets.push_back(offset);
+  if (offsets.size() <= max_characters) return std::string(text);
+  return std::string(text.substr(0, offsets[max_characters - 1])) + "\xe2\x80\xa6";
 }
 
-std::string capital(std::string_view text) {
+std::string capitalize(std::string_view text) {
   return text.empty() ? "" : upper(text.substr(0, 1)) + std::string(text.substr(1));
 }
 
-std::string go_quoted(std::string_view text) {
+std::string go_quote(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\')
@@ -139,7 +142,7 @@ std::string go_quoted(std::string_view text) {
 
 bool natural_less(std::string_view a, std::string_view b) {
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  const auto digits = [&](std::string_view& text) {
+  const auto take_digits = [&](std::string_view& text) {
     size_t length = 0;
     while (length < text.size() && is_digit(text[length])) ++length;
     std::string_view out = text.substr(0, length);
@@ -149,9 +152,9 @@ bool natural_less(std::string_view a, std::string_view b) {
   };
   while (!a.empty() && !b.empty()) {
     if (is_digit(a[0]) && is_digit(b[0])) {
-      const auto one = digits(a), other = digits(b);
-      if (one.size() != other.size()) return one.size() < other.size();
-      if (one != other) return one < other;
+      const auto left = take_digits(a), right = take_digits(b);
+      if (left.size() != right.size()) return left.size() < right.size();
+      if (left != right) return left < right;
       continue;
     }
     if (is_digit(a[0]) != is_digit(b[0])) return is_digit(a[0]);
@@ -162,11 +165,11 @@ bool natural_less(std::string_view a, std::string_view b) {
   return a.size() < b.size();
 }
 
-std::string labels_text(const JsonObject& labels) {
-  std::vector<std::string> all;
-  for (const auto& [key, value] : labels) all.push_back(std::string(key) + "=" + str(value));
-  std::ranges::sort(all);
-  return join(all, ",");
+std::string format_labels(const JsonObject& labels) {
+  std::vector<std::string> entries;
+  for (const auto& [key, value] : labels) entries.push_back(std::string(key) + "=" + str(value));
+  std::ranges::sort(entries);
+  return join(entries, ",");
 }
 
 }  // namespace panal::cli

@@ -17,180 +17,192 @@ std::string image_path(const std::string& name, std::string_view rest) {
 }
 
 JsonObject image_row(const Json& image, const std::string& repository, const std::string& tag,
-                     const std::string& digest, bool whole) {
-  const std::string id = text_at(image, {"Id"});
-  const WallTime created{std::chrono::seconds(number_at(image, {"Created"}))};
-  const auto size = static_cast<double>(number_at(image, {"Size"}));
-  const int64_t containers = number_at(image, {"Containers"}), shared = number_at(image, {"SharedSize"});
+                     const std::string& digest, bool no_trunc) {
+  const std::string id = string_at(image, {"Id"});
+  const WallTime created{std::chrono::seconds(int_at(image, {"Created"}))};
+  const auto size = static_cast<double>(int_at(image, {"Size"}));
+  const int64_t containers = int_at(image, {"Containers"}), shared = int_at(image, {"SharedSize"});
   return {
       {"Containers", containers < 0 ? "N/A" : std::to_string(containers)},
-      {"CreatedAt", go_time(created)},
-      {"CreatedSince", since(created) + " ago"},
+      {"CreatedAt", format_go_time(created)},
+      {"CreatedSince", format_time_since(created) + " ago"},
       {"Digest", digest},
-      {"ID", whole ? id : short_id(id)},
+      {"ID", no_trunc ? id : short_id(id)},
       {"Repository", repository},
-      {"SharedSize", shared < 0 ? "N/A" : size_text(static_cast<double>(shared), 4)},
-      {"Size", size_text(size, 3)},
+      {"SharedSize", shared < 0 ? "N/A" : format_size(static_cast<double>(shared), 4)},
+      {"Size", format_size(size, 3)},
       {"Tag", tag},
-      {"UniqueSize", shared < 0 ? "N/A" : size_text(size - static_cast<double>(shared), 4)},
-      {"VirtualSize", size_text(size, 4)},
+      {"UniqueSize", shared < 0 ? "N/A" : format_size(size - static_cast<double>(shared), 4)},
+      {"VirtualSize", format_size(size, 4)},
   };
 }
 
 /// A row for each name; with digests one for each digest, too.
-static void add_rows(std::vector<JsonObject>& rows, const Json& image, bool digests, bool whole) {
-  std::map<std::string, std::vector<std::string>> tags, sums;
+static void add_image_rows(std::vector<JsonObject>& rows, const Json& image, bool show_digests,
+                           bool no_trunc) {
+  std::map<std::string, std::vector<std::string>> tags, repo_digests;
   for (const auto& name : array_at(image, {"RepoTags"}))
-    if (const ImageName parts = split_name(str(name)); parts.repository != "<none>")
-      tags[parts.repository].push_back(parts.tag);
+    if (const ImageReference reference = split_reference(str(name)); reference.repository != "<none>")
+      tags[reference.repository].push_back(reference.tag);
   for (const auto& name : array_at(image, {"RepoDigests"}))
-    if (const ImageName parts = split_name(str(name)); parts.repository != "<none>")
-      sums[parts.repository].push_back(parts.digest);
+    if (const ImageReference reference = split_reference(str(name)); reference.repository != "<none>")
+      repo_digests[reference.repository].push_back(reference.digest);
   const auto add = [&](const std::string& repository, const std::string& tag, const std::string& digest) {
-    rows.push_back(image_row(image, repository, tag, digest, whole));
+    rows.push_back(image_row(image, repository, tag, digest, no_trunc));
   };
-  for (const auto& [repository, all] : tags)
-    for (const auto& tag : all) {
-      const auto found = sums.find(repository);
-      if (!digests || found == sums.end()) {
+  for (const auto& [repository, values] : tags)
+    for (const auto& tag : values) {
+      const auto found = repo_digests.find(repository);
+      if (!show_digests || found == repo_digests.end()) {
         add(repository, tag, "<none>");
         continue;
       }
       for (const auto& digest : found->second) add(repository, tag, digest);
     }
-  for (const auto& [repository, all] : sums)
+  for (const auto& [repository, values] : repo_digests)
     if (!tags.contains(repository))
-      for (const auto& digest : all) add(repository, "<none>", digest);
-  if (tags.empty() && sums.empty()) add("<none>", "<none>", "<none>");
+      for (const auto& digest : values) add(repository, "<none>", digest);
+  if (tags.empty() && repo_digests.empty()) add("<none>", "<none>", "<none>");
 }
 
-static ListForm image_form(bool digests) {
-  ListForm form{.setting = "imagesFormat",
-                .type = "*formatter.imageContext",
-                .columns = {{"REPOSITORY", "Repository"},
-                            {"TAG", "Tag"},
-                            {"IMAGE ID", "ID"},
-                            {"CREATED", "CreatedSince"},
-                            {"SIZE", "Size"}},
-                .more = {{"DIGEST", "Digest"},
-                         {"CREATED AT", "CreatedAt"},
-                         {"CONTAINERS", "Containers"},
-                         {"SIZE", "VirtualSize"},
-                         {"SHARED SIZE", "SharedSize"},
-                         {"UNIQUE SIZE", "UniqueSize"}},
-                .raw =
-                    "repository: {{.Repository}}\ntag: {{.Tag}}\nimage_id: {{.ID}}\ncreated_at: "
-                    "{{.CreatedAt}}\nvirtual_size: {{.Size}}\n"};
-  if (digests) form.columns.insert(form.columns.begin() + 2, {"DIGEST", "Digest"});
-  return form;
+static ListSpec image_list_spec(bool show_digests) {
+  ListSpec list_spec{.config_key = "imagesFormat",
+                     .go_type = "*formatter.imageContext",
+                     .columns = {{"REPOSITORY", "Repository"},
+                                 {"TAG", "Tag"},
+                                 {"IMAGE ID", "ID"},
+                                 {"CREATED", "CreatedSince"},
+                                 {"SIZE", "Size"}},
+                     .extra_columns = {{"DIGEST", "Digest"},
+                                       {"CREATED AT", "CreatedAt"},
+                                       {"CONTAINERS", "Containers"},
+                                       {"SIZE", "VirtualSize"},
+                                       {"SHARED SIZE", "SharedSize"},
+                                       {"UNIQUE SIZE", "UniqueSize"}},
+                     .raw_template =
+                         "repository: {{.Repository}}\ntag: {{.Tag}}\nimage_id: {{.ID}}\ncreated_at: "
+                         "{{.CreatedAt}}\nvirtual_size: {{.Size}}\n"};
+  if (show_digests) list_spec.columns.insert(list_spec.columns.begin() + 2, {"DIGEST", "Digest"});
+  return list_spec;
 }
 
-Result<int> list_images(Session& s) {
-  Args args = s.args;
-  if (!args.words.empty()) args.add({"filter", 0, Kind::kFilter, ""}, "reference=" + args.words[0]);
-  std::string path = "/images/json?all=" + std::string(args.on("all") ? "1" : "0");
-  if (const std::string filters = filters_of(args); !filters.empty()) path += "&filters=" + filters;
-  if (args.on("tree")) path += "&manifests=1";
-  TRY(const Json answer, s.engine.get(path));
-  if (args.on("tree")) return show_image_tree(s, answer);
-  const bool digests = args.on("digests") || list_format(s, image_form(false)).contains(".Digest");
+Result<int> list_images(Session& session) {
+  Args args = session.args;
+  if (!args.positional.empty())
+    args.add({"filter", 0, FlagType::kFilter, ""}, "reference=" + args.positional[0]);
+  std::string path = "/images/json?all=" + std::string(args.get_bool("all") ? "1" : "0");
+  if (const std::string filters = encode_filters(args); !filters.empty()) path += "&filters=" + filters;
+  if (args.get_bool("tree")) path += "&manifests=1";
+  TRY(const Json response, session.client.get(path));
+  if (args.get_bool("tree")) return show_image_tree(session, response);
+  const bool show_digests =
+      args.get_bool("digests") || resolve_list_format(session, image_list_spec(false)).contains(".Digest");
   std::vector<JsonObject> rows;
-  for (const auto& image : array_at(answer, {})) add_rows(rows, image, digests, args.on("no-trunc"));
-  return print_list(s, image_form(args.on("digests")), rows);
+  for (const auto& image : array_at(response, {}))
+    add_image_rows(rows, image, show_digests, args.get_bool("no-trunc"));
+  return print_list(session, image_list_spec(args.get_bool("digests")), rows);
 }
 
-Result<int> show_history(Session& s) {
-  TRY(const Json answer, s.engine.get(image_path(s.args.words[0], "/history?" + platform_query(s.args))));
-  const bool whole = s.args.on("no-trunc"), human = s.args.on("human");
+Result<int> show_history(Session& session) {
+  TRY(const Json response, session.client.get(image_path(session.args.positional[0],
+                                                         "/history?" + make_platform_query(session.args))));
+  const bool no_trunc = session.args.get_bool("no-trunc"), human = session.args.get_bool("human");
   std::vector<JsonObject> rows;
-  for (const auto& layer : array_at(answer, {})) {
-    const std::string id = text_at(layer, {"Id"}), by = text_at(layer, {"CreatedBy"});
-    const WallTime created{std::chrono::seconds(number_at(layer, {"Created"}))};
-    const int64_t size = number_at(layer, {"Size"});
-    std::string made;
-    for (const char c : by) made += c == '\t' ? ' ' : c;
-    rows.push_back({{"Comment", text_at(layer, {"Comment"})},
-                    {"CreatedAt", local_rfc3339(created)},
-                    {"CreatedBy", whole ? made : cut_text(made, 45)},
-                    {"CreatedSince", human ? since(created) + " ago" : local_rfc3339(created)},
-                    {"ID", whole ? id : short_id(id)},
-                    {"Size", human ? size_text(static_cast<double>(size), 3) : std::to_string(size)}});
+  for (const auto& layer : array_at(response, {})) {
+    const std::string id = string_at(layer, {"Id"}), created_by = string_at(layer, {"CreatedBy"});
+    const WallTime created{std::chrono::seconds(int_at(layer, {"Created"}))};
+    const int64_t size = int_at(layer, {"Size"});
+    std::string command;
+    for (const char c : created_by) command += c == '\t' ? ' ' : c;
+    rows.push_back(
+        {{"Comment", string_at(layer, {"Comment"})},
+         {"CreatedAt", format_local_rfc3339(created)},
+         {"CreatedBy", no_trunc ? command : ellipsize(command, 45)},
+         {"CreatedSince", human ? format_time_since(created) + " ago" : format_local_rfc3339(created)},
+         {"ID", no_trunc ? id : short_id(id)},
+         {"Size", human ? format_size(static_cast<double>(size), 3) : std::to_string(size)}});
   }
-  ListForm form{.type = "*history.historyContext",
-                .columns = {{"IMAGE", "ID"},
-                            {human ? "CREATED" : "CREATED AT", "CreatedSince"},
-                            {"CREATED BY", "CreatedBy"},
-                            {"SIZE", "Size"},
-                            {"COMMENT", "Comment"}},
-                .more = {{"CREATED AT", "CreatedAt"}}};
-  return print_list(s, form, rows);
+  ListSpec list_spec{.go_type = "*history.historyContext",
+                     .columns = {{"IMAGE", "ID"},
+                                 {human ? "CREATED" : "CREATED AT", "CreatedSince"},
+                                 {"CREATED BY", "CreatedBy"},
+                                 {"SIZE", "Size"},
+                                 {"COMMENT", "Comment"}},
+                     .extra_columns = {{"CREATED AT", "CreatedAt"}}};
+  return print_list(session, list_spec, rows);
 }
 
-Result<int> tag_image(Session& s) {
-  const ImageName to = split_name(s.args.words[1]);
-  TRYV(s.engine.call("POST", image_path(s.args.words[0], "/tag?repo=" + url_encode(to.repository) +
-                                                             "&tag=" + url_encode(to.tag))));
+Result<int> tag_image(Session& session) {
+  const ImageReference to = split_reference(session.args.positional[1]);
+  TRYV(session.client.call(
+      "POST", image_path(session.args.positional[0],
+                         "/tag?repo=" + url_encode(to.repository) + "&tag=" + url_encode(to.tag))));
   return 0;
 }
 
-Result<int> remove_images(Session& s) {
-  std::string query = std::string("?force=") + (s.args.on("force") ? "1" : "0") +
-                      "&noprune=" + (s.args.on("no-prune") ? "1" : "0") + platform_query(s.args, "platforms");
+Result<int> remove_images(Session& session) {
+  std::string query = std::string("?force=") + (session.args.get_bool("force") ? "1" : "0") +
+                      "&noprune=" + (session.args.get_bool("no-prune") ? "1" : "0") +
+                      make_platform_query(session.args, "platforms");
   std::vector<std::string> errors;
   bool only_missing = true;
-  for (const auto& name : s.args.words) {
-    const auto answer = s.engine.call("DELETE", image_path(name, query));
-    const auto gone = answer ? parse_json(*answer) : Result<Json>(fail(answer.error()));
-    if (!gone) {
-      only_missing &= gone.error().code == Code::kNotFound;
-      errors.push_back(gone.error().message);
+  for (const auto& name : session.args.positional) {
+    const auto response = session.client.call("DELETE", image_path(name, query));
+    const auto deletions = response ? parse_json(*response) : Result<Json>(fail(response.error()));
+    if (!deletions) {
+      only_missing &= deletions.error().code == Code::kNotFound;
+      errors.push_back(deletions.error().message);
       continue;
     }
-    if (!gone->is_array()) continue;
-    for (const auto& item : gone->get_array()) {
-      const std::string deleted = text_at(item, {"Deleted"});
-      std::puts(harmless(deleted.empty() ? "Untagged: " + text_at(item, {"Untagged"}) : "Deleted: " + deleted)
+    if (!deletions->is_array()) continue;
+    for (const auto& item : deletions->get_array()) {
+      const std::string deleted = string_at(item, {"Deleted"});
+      std::puts(escape_control_characters(deleted.empty() ? "Untagged: " + string_at(item, {"Untagged"})
+                                                          : "Deleted: " + deleted)
                     .c_str());
     }
   }
   std::fflush(stdout);
-  for (const auto& error : errors) complain(error);
-  return errors.empty() || (s.args.on("force") && only_missing) ? 0 : 1;
+  for (const auto& error : errors) print_error(error);
+  return errors.empty() || (session.args.get_bool("force") && only_missing) ? 0 : 1;
 }
 
-Result<int> inspect_images(Session& s) {
-  const std::string query = "/json?" + platform_query(s.args);
-  return inspect(s, [&](const std::string& name) { return s.engine.get(image_path(name, query)); });
+Result<int> inspect_images(Session& session) {
+  const std::string query = "/json?" + make_platform_query(session.args);
+  return run_inspect(session,
+                     [&](const std::string& name) { return session.client.get(image_path(name, query)); });
 }
 
-Result<int> search_images(Session& s) {
-  std::string path = "/images/search?term=" + url_encode(s.args.words[0]);
-  if (s.args.has("limit")) path += "&limit=" + s.args.get("limit");
-  if (const std::string filters = filters_of(s.args); !filters.empty()) path += "&filters=" + filters;
-  TRY(const Json answer, s.engine.get(path));
-  std::vector<Json> found(array_at(answer, {}).begin(), array_at(answer, {}).end());
-  std::ranges::stable_sort(found, std::greater<>(),
-                           [](const Json& image) { return number_at(image, {"star_count"}); });
-  const bool json = s.args.get("format") == "json";
+Result<int> search_images(Session& session) {
+  std::string path = "/images/search?term=" + url_encode(session.args.positional[0]);
+  if (session.args.has("limit")) path += "&limit=" + session.args.get("limit");
+  if (const std::string filters = encode_filters(session.args); !filters.empty())
+    path += "&filters=" + filters;
+  TRY(const Json response, session.client.get(path));
+  std::vector<Json> results(array_at(response, {}).begin(), array_at(response, {}).end());
+  std::ranges::stable_sort(results, std::greater<>(),
+                           [](const Json& image) { return int_at(image, {"star_count"}); });
+  const bool json = session.args.get("format") == "json";
   std::vector<JsonObject> rows;
-  for (const auto& image : found) {
-    std::string about = text_at(image, {"description"});
-    std::ranges::replace_if(about, [](char c) { return c == '\n' || c == '\r'; }, ' ');
-    const bool official = text_at(image, {"is_official"}) == "true";
-    const std::string mark = json ? (official ? "true" : "false") : official ? "[OK]" : "";
-    rows.push_back({{"Description", s.args.on("no-trunc") ? about : cut_text(about, 45)},
-                    {"IsAutomated", json ? "false" : ""},
-                    {"IsOfficial", mark},
-                    {"Name", text_at(image, {"name"})},
-                    {"StarCount", std::to_string(number_at(image, {"star_count"}))}});
+  for (const auto& image : results) {
+    std::string description = string_at(image, {"description"});
+    std::ranges::replace_if(description, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+    const bool official = string_at(image, {"is_official"}) == "true";
+    const std::string official_mark = json ? (official ? "true" : "false") : official ? "[OK]" : "";
+    rows.push_back(
+        {{"Description", session.args.get_bool("no-trunc") ? description : ellipsize(description, 45)},
+         {"IsAutomated", json ? "false" : ""},
+         {"IsOfficial", official_mark},
+         {"Name", string_at(image, {"name"})},
+         {"StarCount", std::to_string(int_at(image, {"star_count"}))}});
   }
-  const ListForm form{.type = "*search.searchContext",
-                      .columns = {{"NAME", "Name"},
-                                  {"DESCRIPTION", "Description"},
-                                  {"STARS", "StarCount"},
-                                  {"OFFICIAL", "IsOfficial"}},
-                      .more = {{"AUTOMATED", "IsAutomated"}}};
-  return print_list(s, form, rows);
+  const ListSpec list_spec{.go_type = "*search.searchContext",
+                           .columns = {{"NAME", "Name"},
+                                       {"DESCRIPTION", "Description"},
+                                       {"STARS", "StarCount"},
+                                       {"OFFICIAL", "IsOfficial"}},
+                           .extra_columns = {{"AUTOMATED", "IsAutomated"}}};
+  return print_list(session, list_spec, rows);
 }
 
 }  // namespace panal::cli

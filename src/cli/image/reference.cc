@@ -5,12 +5,12 @@
 
 namespace panal::cli {
 
-std::string ImageName::text() const {
+std::string ImageReference::to_string() const {
   return repository + (tag.empty() ? "" : ":" + tag) + (digest.empty() ? "" : "@" + digest);
 }
 
-ImageName split_name(const std::string& text) {
-  ImageName out{text, "", ""};
+ImageReference split_reference(const std::string& text) {
+  ImageReference out{text, "", ""};
   if (const size_t at = text.find('@'); at != text.npos) {
     out.digest = text.substr(at + 1);
     out.repository.resize(at);
@@ -23,50 +23,50 @@ ImageName split_name(const std::string& text) {
   return out;
 }
 
-std::string whole_repository(const std::string& repository) {
+std::string qualify_repository(const std::string& repository) {
   const std::string first = repository.substr(0, repository.find('/'));
-  const bool names_host =
+  const bool has_host =
       first != repository && (first.find_first_of(".:") != first.npos || first == "localhost");
-  if (names_host) return repository;
+  if (has_host) return repository;
   return "docker.io/" + std::string(repository.contains('/') ? "" : "library/") + repository;
 }
 
-std::string platform_query(const Args& args, std::string_view name) {
+std::string make_platform_query(const Args& args, std::string_view name) {
   std::string out;
-  for (const auto& platform : args.all("platform")) {
+  for (const auto& platform : args.get_list("platform")) {
     const auto parts = split(platform, '/');
-    JsonObject wish{{"os", parts[0]}, {"architecture", parts.size() > 1 ? parts[1] : ""}};
-    if (parts.size() > 2) wish["variant"] = parts[2];
-    out += "&" + std::string(name) + "=" + url_encode(dump(wish));
+    JsonObject oci_platform{{"os", parts[0]}, {"architecture", parts.size() > 1 ? parts[1] : ""}};
+    if (parts.size() > 2) oci_platform["variant"] = parts[2];
+    out += "&" + std::string(name) + "=" + url_encode(dump(oci_platform));
   }
   return out;
 }
 
-Result<> pull_image(Engine& engine, const Config& config, const std::string& image,
+Result<> pull_image(Client& client, const Config& config, const std::string& image,
                     const std::string& platform, bool all_tags, FILE* out, bool quiet) {
-  const ImageName name = split_name(image);
-  std::string query = "/images/create?fromImage=" + url_encode(whole_repository(name.repository));
+  const ImageReference name = split_reference(image);
+  std::string query = "/images/create?fromImage=" + url_encode(qualify_repository(name.repository));
   if (!all_tags)
     query += "&tag=" + url_encode(!name.digest.empty() ? name.digest
                                   : name.tag.empty()   ? "latest"
                                                        : name.tag);
   if (!platform.empty()) query += "&platform=" + url_encode(platform);
-  const Headers auth = auth_for_image(config, name.repository);
-  Progress progress(out, quiet);
-  TRYV(engine.stream("POST", query, [&](std::string_view data) { return progress.take(data); }, "", auth));
+  const Headers auth = auth_header_for_image(config, name.repository);
+  JsonProgressPrinter progress(out, quiet);
+  TRYV(client.stream("POST", query, [&](std::string_view data) { return progress.feed(data); }, "", auth));
   return progress.result();
 }
 
-void tell_missing(const std::string& image) {
-  const ImageName name = split_name(image);
-  const bool is_whole = !name.tag.empty() || !name.digest.empty();
-  complain("Unable to find image '" + image + (is_whole ? "" : ":latest") + "' locally");
+void report_missing_image(const std::string& image) {
+  const ImageReference name = split_reference(image);
+  const bool has_tag_or_digest = !name.tag.empty() || !name.digest.empty();
+  print_error("Unable to find image '" + image + (has_tag_or_digest ? "" : ":latest") + "' locally");
 }
 
-Result<> load_archive(Engine& engine, int archive, bool quiet, const std::string& more_query) {
-  Progress progress(stdout);
-  const std::string query = "/images/load?quiet=" + std::string(quiet ? "1" : "0") + more_query;
-  TRYV(engine.upload("POST", query, archive, [&](std::string_view data) { return progress.take(data); },
+Result<> load_archive(Client& client, int archive, bool quiet, const std::string& extra_query) {
+  JsonProgressPrinter progress(stdout);
+  const std::string query = "/images/load?quiet=" + std::string(quiet ? "1" : "0") + extra_query;
+  TRYV(client.upload("POST", query, archive, [&](std::string_view data) { return progress.feed(data); },
                      {{"Content-Type", "application/x-tar"}}));
   return progress.result();
 }

@@ -8,83 +8,95 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Flag kList[] = {
-    {"all", 'a', Kind::kSwitch, "Include intermediate images"},
-    {"digests", 0, Kind::kSwitch, "Show the digest of each image"},
-    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as dangling=true or reference=alpine"},
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"no-trunc", 0, Kind::kSwitch, "Show full IDs instead of truncating them"},
-    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
-    {"tree", 0, Kind::kSwitch, "Show each image with its platforms and their disk usage"},
+constexpr Flag kListFlags[] = {
+    {"all", 'a', FlagType::kBool, "Include intermediate images"},
+    {"digests", 0, FlagType::kBool, "Show the digest of each image"},
+    {"filter", 'f', FlagType::kFilter,
+     "Filter the list (KEY=VALUE), such as dangling=true or reference=alpine"},
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"no-trunc", 0, FlagType::kBool, "Show full IDs instead of truncating them"},
+    {"quiet", 'q', FlagType::kBool, "Print only IDs"},
+    {"tree", 0, FlagType::kBool, "Show each image with its platforms and their disk usage"},
 };
-constexpr Flag kPlatform[] = {
-    {"platform", 0, Kind::kText, "Select this platform of a multi-platform image, such as linux/arm64"}};
-constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
+constexpr Flag kPlatformFlags[] = {{"platform", 0, FlagType::kString,
+                                    "Select this platform of a multi-platform image, such as linux/arm64"}};
+constexpr Flag kInspectFlags[] = {
+    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
 };
-constexpr Flag kHistory[] = {
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"human", 'H', Kind::kSwitch, "Show sizes and dates in a human-readable form", "true"},
-    {"no-trunc", 0, Kind::kSwitch, "Show full IDs and commands instead of truncating them"},
-    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
+constexpr Flag kHistoryFlags[] = {
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"human", 'H', FlagType::kBool, "Show sizes and dates in a human-readable form", "true"},
+    {"no-trunc", 0, FlagType::kBool, "Show full IDs and commands instead of truncating them"},
+    {"quiet", 'q', FlagType::kBool, "Print only IDs"},
 };
-constexpr Flag kRemove[] = {
-    {"force", 'f', Kind::kSwitch,
+constexpr Flag kRemoveFlags[] = {
+    {"force", 'f', FlagType::kBool,
      "Remove the image even if it has several tags or a stopped container uses it"},
-    {"no-prune", 0, Kind::kSwitch, "Keep untagged parent images"},
-    {"platform", 0, Kind::kWords, "Remove only this platform of the image, such as linux/arm64"},
+    {"no-prune", 0, FlagType::kBool, "Keep untagged parent images"},
+    {"platform", 0, FlagType::kCommaList, "Remove only this platform of the image, such as linux/arm64"},
 };
-constexpr Flag kPull[] = {
-    {"all-tags", 'a', Kind::kSwitch, "Transfer every tag of the repository"},
-    {"disable-content-trust", 0, Kind::kSwitch,
+constexpr Flag kTransferFlags[] = {
+    {"all-tags", 'a', FlagType::kBool, "Transfer every tag of the repository"},
+    {"disable-content-trust", 0, FlagType::kBool,
      "Accepted for compatibility; image signatures are never verified", "true"},
-    {"platform", 0, Kind::kText, "Platform of the image, such as linux/arm64"},
-    {"quiet", 'q', Kind::kSwitch, "Hide the progress output"},
+    {"platform", 0, FlagType::kString, "Platform of the image, such as linux/arm64"},
+    {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
 };
-constexpr Flag kSave[] = {{"output", 'o', Kind::kText, "Write the archive to this file instead of stdout"}};
-constexpr Flag kLoad[] = {
-    {"input", 'i', Kind::kText, "Read the archive from this file instead of stdin"},
-    {"quiet", 'q', Kind::kSwitch, "Hide the progress output"},
+constexpr Flag kSaveFlags[] = {
+    {"output", 'o', FlagType::kString, "Write the archive to this file instead of stdout"}};
+constexpr Flag kLoadFlags[] = {
+    {"input", 'i', FlagType::kString, "Read the archive from this file instead of stdin"},
+    {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
 };
-constexpr Flag kImport[] = {
-    {"change", 'c', Kind::kList, "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
-    {"message", 'm', Kind::kText, "Comment to record in the image history"},
-    {"platform", 0, Kind::kText, "Platform of the image, such as linux/arm64"},
+constexpr Flag kImportFlags[] = {
+    {"change", 'c', FlagType::kStringList,
+     "Apply a Dockerfile instruction to the new image, such as \"ENV DEBUG=1\""},
+    {"message", 'm', FlagType::kString, "Comment to record in the image history"},
+    {"platform", 0, FlagType::kString, "Platform of the image, such as linux/arm64"},
 };
-constexpr Flag kSearch[] = {
-    {"filter", 'f', Kind::kFilter, "Filter the results (KEY=VALUE), such as is-official=true or stars=10"},
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"limit", 0, Kind::kInteger, "Maximum number of results (default 25)"},
-    {"no-trunc", 0, Kind::kSwitch, "Show full descriptions instead of truncating them"},
+constexpr Flag kSearchFlags[] = {
+    {"filter", 'f', FlagType::kFilter,
+     "Filter the results (KEY=VALUE), such as is-official=true or stars=10"},
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"limit", 0, FlagType::kInt, "Maximum number of results (default 25)"},
+    {"no-trunc", 0, FlagType::kBool, "Show full descriptions instead of truncating them"},
 };
-constexpr Flag kLogin[] = {
-    {"password", 'p', Kind::kText, "Password or access token for the registry; --password-stdin is safer"},
-    {"password-stdin", 0, Kind::kSwitch, "Read the password or access token from stdin"},
-    {"username", 'u', Kind::kText, "Username for the registry"},
+constexpr Flag kLoginFlags[] = {
+    {"password", 'p', FlagType::kString,
+     "Password or access token for the registry; --password-stdin is safer"},
+    {"password-stdin", 0, FlagType::kBool, "Read the password or access token from stdin"},
+    {"username", 'u', FlagType::kString, "Username for the registry"},
 };
-constexpr Flag kPrune[] = {{"all", 'a', Kind::kSwitch, "Also remove tagged images that no container uses"}};
-constexpr Flag kBuilder[] = {
-    {"all", 'a', Kind::kSwitch, "Remove all build cache that no running build uses"},
-    {"keep-storage", 0, Kind::kBytes, "", {}, "reserved-space"},
-    {"reserved-space", 0, Kind::kBytes, "Amount of build cache to keep, such as 10g"},
-    {"max-used-space", 0, Kind::kBytes,
+constexpr Flag kPruneFlags[] = {
+    {"all", 'a', FlagType::kBool, "Also remove tagged images that no container uses"}};
+constexpr Flag kBuilderPruneFlags[] = {
+    {"all", 'a', FlagType::kBool, "Remove all build cache that no running build uses"},
+    {"keep-storage", 0, FlagType::kBytes, "", {}, "reserved-space"},
+    {"reserved-space", 0, FlagType::kBytes, "Amount of build cache to keep, such as 10g"},
+    {"max-used-space", 0, FlagType::kBytes,
      "Remove build cache until it uses at most this much disk space, such as 10g"},
-    {"min-free-space", 0, Kind::kBytes, "Remove build cache until this much disk space is free, such as 10g"},
+    {"min-free-space", 0, FlagType::kBytes,
+     "Remove build cache until this much disk space is free, such as 10g"},
 };
 
 }  // namespace
 
-Table image_commands() {
-  static const Command kAll[] = {
-      {"image ls", "images, image list", "[REPOSITORY[:TAG]]", "List images", {kList}, list_images},
+CommandTable image_commands() {
+  static const Command kCommands[] = {
+      {"image ls", "images, image list", "[REPOSITORY[:TAG]]", "List images", {kListFlags}, list_images},
       {"image build",
        "build, builder build, buildx build, buildx b",
        "PATH|URL|-",
        "Build an image by running a Dockerfile",
        {build_flags()},
        build_image},
-      {"image pull", "pull", "NAME[:TAG|@DIGEST]", "Pull an image from a registry", {kPull}, pull_images},
-      {"image push", "push", "NAME[:TAG]", "Push an image to a registry", {kPull}, push_images},
+      {"image pull",
+       "pull",
+       "NAME[:TAG|@DIGEST]",
+       "Pull an image from a registry",
+       {kTransferFlags},
+       pull_images},
+      {"image push", "push", "NAME[:TAG]", "Push an image to a registry", {kTransferFlags}, push_images},
       {"image tag",
        "tag",
        "SOURCE_IMAGE[:TAG] TARGET_IMAGE[:TAG]",
@@ -92,54 +104,54 @@ Table image_commands() {
        {},
        tag_image,
        true},
-      {"image rm", "rmi, image remove", "IMAGE [IMAGE...]", "Remove images", {kRemove}, remove_images},
+      {"image rm", "rmi, image remove", "IMAGE [IMAGE...]", "Remove images", {kRemoveFlags}, remove_images},
       {"image history",
        "history",
        "IMAGE",
        "List the layers of an image and the commands that created them",
-       {kHistory, kPlatform},
+       {kHistoryFlags, kPlatformFlags},
        show_history},
       {"image inspect",
        "",
        "IMAGE [IMAGE...]",
        "Show the configuration and metadata of images",
-       {kInspect, kPlatform},
+       {kInspectFlags, kPlatformFlags},
        inspect_images},
       {"image save",
        "save",
        "IMAGE [IMAGE...]",
        "Save images to a tar archive",
-       {kSave, kPlatform},
+       {kSaveFlags, kPlatformFlags},
        save_images},
       {"image load",
        "load",
        "",
        "Load images from an archive created by \"save\"",
-       {kLoad, kPlatform},
+       {kLoadFlags, kPlatformFlags},
        load_images},
       {"image import",
        "import",
        "FILE|URL|- [REPOSITORY[:TAG]]",
        "Create an image from a tar archive of a filesystem",
-       {kImport},
+       {kImportFlags},
        import_image},
       {"image prune",
        "",
        "",
        "Remove untagged images that no container uses",
-       {prune_flags(), kPrune},
+       {prune_flags(), kPruneFlags},
        prune_images},
-      {"search", "", "TERM", "Find images on Docker Hub", {kSearch}, search_images},
-      {"login", "", "[SERVER]", "Log in to a registry", {kLogin}, log_in},
+      {"search", "", "TERM", "Find images on Docker Hub", {kSearchFlags}, search_images},
+      {"login", "", "[SERVER]", "Log in to a registry", {kLoginFlags}, log_in},
       {"logout", "", "[SERVER]", "Log out of a registry", {}, log_out},
       {"builder prune",
        "buildx prune",
        "",
        "Remove unused build cache",
-       {prune_flags(), kBuilder},
-       prune_builds},
+       {prune_flags(), kBuilderPruneFlags},
+       prune_build_cache},
   };
-  return kAll;
+  return kCommands;
 }
 
 }  // namespace panal::cli

@@ -18,50 +18,52 @@
 
 namespace panal::cli {
 
-static std::string whole_name(const ImageName& name, bool all_tags) {
+static std::string format_qualified_name(const ImageReference& name, bool all_tags) {
   const std::string tag = !name.digest.empty() ? "@" + name.digest
                           : all_tags           ? ""
                                                : ":" + (name.tag.empty() ? "latest" : name.tag);
-  return whole_repository(name.repository) + tag;
+  return qualify_repository(name.repository) + tag;
 }
 
-Result<int> pull_images(Session& s) {
-  const std::string image = s.args.words[0];
-  const ImageName name = split_name(image);
-  const bool all = s.args.on("all-tags"), quiet = s.args.on("quiet");
-  if (all && (!name.tag.empty() || !name.digest.empty()))
+Result<int> pull_images(Session& session) {
+  const std::string image = session.args.positional[0];
+  const ImageReference name = split_reference(image);
+  const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
+  if (all_tags && (!name.tag.empty() || !name.digest.empty()))
     return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
-  if (!all && !quiet && name.tag.empty() && name.digest.empty()) std::puts("Using default tag: latest");
+  if (!all_tags && !quiet && name.tag.empty() && name.digest.empty()) std::puts("Using default tag: latest");
   std::fflush(stdout);
-  TRYV(pull_image(s.engine, s.config, image, platform_of(s.args), all, stdout, quiet));
-  std::puts(whole_name(name, all).c_str());
+  TRYV(pull_image(session.client, session.config, image, resolve_platform(session.args), all_tags, stdout,
+                  quiet));
+  std::puts(format_qualified_name(name, all_tags).c_str());
   return 0;
 }
 
-Result<int> push_images(Session& s) {
-  const ImageName name = split_name(s.args.words[0]);
-  const bool all = s.args.on("all-tags"), quiet = s.args.on("quiet");
-  if (all && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
-  if (!all && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
+Result<int> push_images(Session& session) {
+  const ImageReference name = split_reference(session.args.positional[0]);
+  const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
+  if (all_tags && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
+  if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
   std::fflush(stdout);
-  std::string query = "/push?" + (all ? "" : "tag=" + url_encode(name.tag.empty() ? "latest" : name.tag));
-  query += platform_query(s.args);
-  Headers auth = auth_for_image(s.config, name.repository);
+  std::string query =
+      "/push?" + (all_tags ? "" : "tag=" + url_encode(name.tag.empty() ? "latest" : name.tag));
+  query += make_platform_query(session.args);
+  Headers auth = auth_header_for_image(session.config, name.repository);
   if (auth.empty()) auth = {{"X-Registry-Auth", "e30="}};  // {}: the engine wants one
-  Progress progress(stdout, quiet);
-  TRYV(s.engine.stream(
-      "POST", image_path(name.repository, query), [&](std::string_view data) { return progress.take(data); },
+  JsonProgressPrinter progress(stdout, quiet);
+  TRYV(session.client.stream(
+      "POST", image_path(name.repository, query), [&](std::string_view data) { return progress.feed(data); },
       "", auth));
-  if (const auto done = progress.result(); !done) return fail(done.error());
-  if (quiet) std::puts(whole_name(name, all).c_str());
+  if (const auto result = progress.result(); !result) return fail(result.error());
+  if (quiet) std::puts(format_qualified_name(name, all_tags).c_str());
   return 0;
 }
 
-Result<int> save_images(Session& s) {
+Result<int> save_images(Session& session) {
   std::string query = "/images/get?";
-  for (const auto& name : s.args.words) query += "names=" + url_encode(name) + "&";
+  for (const auto& name : session.args.positional) query += "names=" + url_encode(name) + "&";
   query.pop_back();
-  return download(s, query + platform_query(s.args));
+  return download(session, query + make_platform_query(session.args));
 }
 
 static Result<Fd> open_input(const std::string& file) {
@@ -70,84 +72,92 @@ static Result<Fd> open_input(const std::string& file) {
   return fd;
 }
 
-Result<int> load_images(Session& s) {
-  const std::string file = s.args.get("input");
+Result<int> load_images(Session& session) {
+  const std::string file = session.args.get("input");
   if (file.empty() && ::isatty(0))
     return fail(Code::kInvalid, "requested load from stdin, but stdin is empty");
-  TRY(const Fd from, open_input(file));
-  TRYV(load_archive(s.engine, from.get(), s.args.on("quiet") || !::isatty(1), platform_query(s.args)));
+  TRY(const Fd input, open_input(file));
+  TRYV(load_archive(session.client, input.get(), session.args.get_bool("quiet") || !::isatty(1),
+                    make_platform_query(session.args)));
   return 0;
 }
 
-Result<int> import_image(Session& s) {
-  const std::string source = s.args.words[0];
-  const bool is_address = source.starts_with("http://") || source.starts_with("https://");
-  const ImageName name = split_name(s.args.words.size() > 1 ? s.args.words[1] : "");
-  std::string query = "/images/create?fromSrc=" + url_encode(is_address ? source : "-") +
+Result<int> import_image(Session& session) {
+  const std::string source = session.args.positional[0];
+  const bool is_url = source.starts_with("http://") || source.starts_with("https://");
+  const ImageReference name =
+      split_reference(session.args.positional.size() > 1 ? session.args.positional[1] : "");
+  std::string query = "/images/create?fromSrc=" + url_encode(is_url ? source : "-") +
                       "&repo=" + url_encode(name.repository) + "&tag=" + url_encode(name.tag) +
-                      "&message=" + url_encode(s.args.get("message"));
-  for (const auto& change : s.args.all("change")) query += "&changes=" + url_encode(change);
-  if (s.args.has("platform")) query += "&platform=" + url_encode(s.args.get("platform"));
-  Progress progress(stdout);
-  const Sink sink = [&](std::string_view data) { return progress.take(data); };
-  if (is_address) {
-    TRYV(s.engine.stream("POST", query, sink));
+                      "&message=" + url_encode(session.args.get("message"));
+  for (const auto& change : session.args.get_list("change")) query += "&changes=" + url_encode(change);
+  if (session.args.has("platform")) query += "&platform=" + url_encode(session.args.get("platform"));
+  JsonProgressPrinter progress(stdout);
+  const BodySink sink = [&](std::string_view data) { return progress.feed(data); };
+  if (is_url) {
+    TRYV(session.client.stream("POST", query, sink));
   } else {
-    TRY(const Fd from, open_input(source));
-    TRYV(s.engine.upload("POST", query, from.get(), sink, {{"Content-Type", "application/x-tar"}}));
+    TRY(const Fd input, open_input(source));
+    TRYV(session.client.upload("POST", query, input.get(), sink, {{"Content-Type", "application/x-tar"}}));
   }
-  if (const auto done = progress.result(); !done) return fail(done.error());
+  if (const auto result = progress.result(); !result) return fail(result.error());
   return 0;
 }
 
-static Result<Credentials> asked_credentials(const Session& s, const std::string& registry) {
-  const Args& args = s.args;
-  if (args.has("password") && args.on("password-stdin"))
+static Result<Credentials> collect_credentials(const Session& session, const std::string& registry) {
+  const Args& args = session.args;
+  if (args.has("password") && args.get_bool("password-stdin"))
     return fail(Code::kInvalid, "--password and --password-stdin are mutually exclusive");
-  Credentials who{args.get("username"), args.get("password"), ""};
+  Credentials credentials{args.get("username"), args.get("password"), ""};
   if (args.has("password"))
-    complain("WARNING! Using --password via the CLI is insecure. Use --password-stdin.");
-  if (args.on("password-stdin")) {
-    if (who.user.empty()) return fail(Code::kInvalid, "Must provide --username with --password-stdin");
-    TRY(who.password, read_all(0, 1 << 20));
-    while (who.password.ends_with('\n') || who.password.ends_with('\r')) who.password.pop_back();
+    print_error("WARNING! Using --password via the CLI is insecure. Use --password-stdin.");
+  if (args.get_bool("password-stdin")) {
+    if (credentials.user.empty())
+      return fail(Code::kInvalid, "Must provide --username with --password-stdin");
+    TRY(credentials.password, read_all(0, 1 << 20));
+    while (credentials.password.ends_with('\n') || credentials.password.ends_with('\r'))
+      credentials.password.pop_back();
   }
-  if (!who.user.empty() && !who.password.empty()) return who;
-  if (who.user.empty()) {
-    TRY(const Credentials known, credentials_of(s.config, registry));
-    if (!known.empty()) return known;
+  if (!credentials.user.empty() && !credentials.password.empty()) return credentials;
+  if (credentials.user.empty()) {
+    TRY(const Credentials stored, load_credentials(session.config, registry));
+    if (!stored.empty()) return stored;
   }
   if (!::isatty(0))
     return fail(Code::kInvalid, "Error: Cannot perform an interactive login from a non TTY device");
-  if (who.user.empty()) who.user = ask("Username: ", false);
-  if (who.password.empty()) who.password = ask("Password: ", true);
-  if (who.user.empty() || who.password.empty()) return fail(Code::kInvalid, "Error: Password Required");
-  return who;
+  if (credentials.user.empty()) credentials.user = prompt_line("Username: ", false);
+  if (credentials.password.empty()) credentials.password = prompt_line("Password: ", true);
+  if (credentials.user.empty() || credentials.password.empty())
+    return fail(Code::kInvalid, "Error: Password Required");
+  return credentials;
 }
 
-Result<int> log_in(Session& s) {
-  const std::string registry = registry_key(s.args.words.empty() ? "" : s.args.words[0]);
-  TRY(Credentials who, asked_credentials(s, registry));
-  JsonObject body{{"serveraddress", registry}, {"username", who.user}, {"password", who.password}};
-  if (!who.token.empty()) body["identitytoken"] = who.token;
-  TRY(const Json answer, s.engine.post("/auth", body));
-  if (const std::string token = text_at(answer, {"IdentityToken"}); !token.empty())
-    who = {who.user, "", token};
-  TRYV(store_credentials(s.config, registry, who));
-  if (stored_in_plain(s.config, registry))
-    complain("\nWARNING! Your credentials are stored unencrypted in '" + s.config.folder() +
-             "/config.json'.\nConfigure a credential helper to remove this warning. See\n"
-             "https://docs.docker.com/go/credential-store/\n");
-  std::puts(harmless(text_at(answer, {"Status"})).c_str());
+Result<int> log_in(Session& session) {
+  const std::string registry =
+      registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
+  TRY(Credentials credentials, collect_credentials(session, registry));
+  JsonObject body{
+      {"serveraddress", registry}, {"username", credentials.user}, {"password", credentials.password}};
+  if (!credentials.token.empty()) body["identitytoken"] = credentials.token;
+  TRY(const Json response, session.client.post("/auth", body));
+  if (const std::string token = string_at(response, {"IdentityToken"}); !token.empty())
+    credentials = {credentials.user, "", token};
+  TRYV(store_credentials(session.config, registry, credentials));
+  if (is_stored_unencrypted(session.config, registry))
+    print_error("\nWARNING! Your credentials are stored unencrypted in '" + session.config.dir() +
+                "/config.json'.\nConfigure a credential helper to remove this warning. See\n"
+                "https://docs.docker.com/go/credential-store/\n");
+  std::puts(escape_control_characters(string_at(response, {"Status"})).c_str());
   return 0;
 }
 
-Result<int> log_out(Session& s) {
-  const std::string registry = registry_key(s.args.words.empty() ? "" : s.args.words[0]);
+Result<int> log_out(Session& session) {
+  const std::string registry =
+      registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
   std::printf("Removing login credentials for %s\n", registry.c_str());
   std::fflush(stdout);
-  if (const auto done = erase_credentials(s.config, registry); !done)
-    complain("WARNING: could not erase credentials: " + done.error().message);
+  if (const auto result = erase_credentials(session.config, registry); !result)
+    print_error("WARNING: could not erase credentials: " + result.error().message);
   return 0;
 }
 

@@ -16,217 +16,229 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Flag kList[] = {
-    {"filter", 'f', Kind::kFilter, "Filter the list (KEY=VALUE), such as driver=overlay or name=web"},
-    {"format", 0, Kind::kText, "Output format: table, json or a Go template (default table)"},
-    {"no-trunc", 0, Kind::kSwitch, "Show full IDs instead of truncating them"},
-    {"quiet", 'q', Kind::kSwitch, "Print only IDs"},
+constexpr Flag kListFlags[] = {
+    {"filter", 'f', FlagType::kFilter, "Filter the list (KEY=VALUE), such as driver=overlay or name=web"},
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"},
+    {"no-trunc", 0, FlagType::kBool, "Show full IDs instead of truncating them"},
+    {"quiet", 'q', FlagType::kBool, "Print only IDs"},
 };
-constexpr Flag kCreate[] = {
-    {"attachable", 0, Kind::kSwitch,
+constexpr Flag kCreateFlags[] = {
+    {"attachable", 0, FlagType::kBool,
      "Allow standalone containers, not only services, to use this overlay network"},
-    {"aux-address", 0, Kind::kList, "Reserve an IP address so that no container gets it (NAME=IP)"},
-    {"config-from", 0, Kind::kText,
+    {"aux-address", 0, FlagType::kStringList, "Reserve an IP address so that no container gets it (NAME=IP)"},
+    {"config-from", 0, FlagType::kString,
      "Take the settings from this network, which was created with --config-only"},
-    {"config-only", 0, Kind::kSwitch, "Create a template for --config-from instead of a usable network"},
-    {"driver", 'd', Kind::kText, "Network driver: bridge, overlay, macvlan or ipvlan", "bridge"},
-    {"gateway", 0, Kind::kWords, "Gateway IP address of a subnet (default: the first address)"},
-    {"ingress", 0, Kind::kSwitch,
+    {"config-only", 0, FlagType::kBool, "Create a template for --config-from instead of a usable network"},
+    {"driver", 'd', FlagType::kString, "Network driver: bridge, overlay, macvlan or ipvlan", "bridge"},
+    {"gateway", 0, FlagType::kCommaList, "Gateway IP address of a subnet (default: the first address)"},
+    {"ingress", 0, FlagType::kBool,
      "Create the swarm's ingress network, which routes published ports to services"},
-    {"internal", 0, Kind::kSwitch, "Block traffic between this network and the outside"},
-    {"ip-range", 0, Kind::kWords,
+    {"internal", 0, FlagType::kBool, "Block traffic between this network and the outside"},
+    {"ip-range", 0, FlagType::kCommaList,
      "Assign container addresses only from this part of a subnet, such as 10.1.5.0/24"},
-    {"ipam-driver", 0, Kind::kText, "Driver that assigns IP addresses; only \"default\" is supported",
+    {"ipam-driver", 0, FlagType::kString, "Driver that assigns IP addresses; only \"default\" is supported",
      "default"},
-    {"ipam-opt", 0, Kind::kList, "Set an option of the IP address management driver (KEY=VALUE)"},
-    {"ipv4", 0, Kind::kSwitch, "Assign IPv4 addresses to containers", "true"},
-    {"ipv6", 0, Kind::kSwitch, "Assign IPv6 addresses to containers"},
-    {"label", 0, Kind::kList, "Add a label to the network (KEY=VALUE)"},
-    {"opt", 'o', Kind::kList, "Set a network driver option (KEY=VALUE)"},
-    {"scope", 0, Kind::kText,
+    {"ipam-opt", 0, FlagType::kStringList, "Set an option of the IP address management driver (KEY=VALUE)"},
+    {"ipv4", 0, FlagType::kBool, "Assign IPv4 addresses to containers", "true"},
+    {"ipv6", 0, FlagType::kBool, "Assign IPv6 addresses to containers"},
+    {"label", 0, FlagType::kStringList, "Add a label to the network (KEY=VALUE)"},
+    {"opt", 'o', FlagType::kStringList, "Set a network driver option (KEY=VALUE)"},
+    {"scope", 0, FlagType::kString,
      "Where the network is available: local or swarm (default: swarm for overlay, otherwise local)"},
-    {"subnet", 0, Kind::kWords, "Subnet in CIDR notation, such as 10.1.0.0/16 (default: a free subnet)"},
+    {"subnet", 0, FlagType::kCommaList,
+     "Subnet in CIDR notation, such as 10.1.0.0/16 (default: a free subnet)"},
 };
-constexpr Flag kConnect[] = {
-    {"alias", 0, Kind::kWords, "Add a DNS name for the container on this network"},
-    {"driver-opt", 0, Kind::kWords, "Set a network driver option (KEY=VALUE)"},
-    {"gw-priority", 0, Kind::kInteger,
+constexpr Flag kConnectFlags[] = {
+    {"alias", 0, FlagType::kCommaList, "Add a DNS name for the container on this network"},
+    {"driver-opt", 0, FlagType::kCommaList, "Set a network driver option (KEY=VALUE)"},
+    {"gw-priority", 0, FlagType::kInt,
      "Priority of this network's gateway; the highest provides the default route (default 0)"},
-    {"ip", 0, Kind::kText, "Static IPv4 address of the container on this network"},
-    {"ip6", 0, Kind::kText, "Static IPv6 address of the container on this network"},
-    {"link", 0, Kind::kList, "Make another container reachable by its name or an alias (NAME[:ALIAS])"},
-    {"link-local-ip", 0, Kind::kWords, "Add a link-local IPv4 or IPv6 address to the container"},
+    {"ip", 0, FlagType::kString, "Static IPv4 address of the container on this network"},
+    {"ip6", 0, FlagType::kString, "Static IPv6 address of the container on this network"},
+    {"link", 0, FlagType::kStringList,
+     "Make another container reachable by its name or an alias (NAME[:ALIAS])"},
+    {"link-local-ip", 0, FlagType::kCommaList, "Add a link-local IPv4 or IPv6 address to the container"},
 };
-constexpr Flag kRemove[] = {{"force", 'f', Kind::kSwitch, "Do not fail if a network does not exist"}};
-constexpr Flag kDisconnect[] = {
-    {"force", 'f', Kind::kSwitch, "Disconnect the container even if the network no longer exists"}};
-constexpr Flag kInspect[] = {
-    {"format", 'f', Kind::kText, "Output format: json or a Go template (default json)"},
-    {"verbose", 'v', Kind::kSwitch, "Include the services and tasks on an overlay network"},
+constexpr Flag kRemoveFlags[] = {{"force", 'f', FlagType::kBool, "Do not fail if a network does not exist"}};
+constexpr Flag kDisconnectFlags[] = {
+    {"force", 'f', FlagType::kBool, "Disconnect the container even if the network no longer exists"}};
+constexpr Flag kInspectFlags[] = {
+    {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
+    {"verbose", 'v', FlagType::kBool, "Include the services and tasks on an overlay network"},
 };
 
 std::string network_path(const std::string& name) { return "/networks/" + url_encode(name); }
 
-Result<int> list_networks(Session& s) {
-  const std::string filters = filters_of(s.args);
-  TRY(const Json answer, s.engine.get("/networks" + (filters.empty() ? "" : "?filters=" + filters)));
+Result<int> list_networks(Session& session) {
+  const std::string filters = encode_filters(session.args);
+  TRY(const Json response, session.client.get("/networks" + (filters.empty() ? "" : "?filters=" + filters)));
   std::vector<JsonObject> rows;
-  for (const auto& n : array_at(answer, {})) {
-    const std::string id = text_at(n, {"Id"});
-    rows.push_back({{"CreatedAt", go_time_text(text_at(n, {"Created"}))},
-                    {"Driver", text_at(n, {"Driver"})},
-                    {"ID", s.args.on("no-trunc") ? id : short_id(id)},
-                    {"IPv4", text_at(n, {"EnableIPv4"}) == "false" ? "false" : "true"},
-                    {"IPv6", text_at(n, {"EnableIPv6"}) == "true" ? "true" : "false"},
-                    {"Internal", text_at(n, {"Internal"})},
-                    {"Labels", labels_column(object_at(n, {"Labels"}))},
-                    {"Name", text_at(n, {"Name"})},
-                    {"Scope", text_at(n, {"Scope"})}});
+  for (const auto& network : array_at(response, {})) {
+    const std::string id = string_at(network, {"Id"});
+    rows.push_back({{"CreatedAt", rfc3339_to_go_time(string_at(network, {"Created"}))},
+                    {"Driver", string_at(network, {"Driver"})},
+                    {"ID", session.args.get_bool("no-trunc") ? id : short_id(id)},
+                    {"IPv4", string_at(network, {"EnableIPv4"}) == "false" ? "false" : "true"},
+                    {"IPv6", string_at(network, {"EnableIPv6"}) == "true" ? "true" : "false"},
+                    {"Internal", string_at(network, {"Internal"})},
+                    {"Labels", labels_column(object_at(network, {"Labels"}))},
+                    {"Name", string_at(network, {"Name"})},
+                    {"Scope", string_at(network, {"Scope"})}});
   }
   sort_rows(rows);
-  const ListForm form{
-      .setting = "networksFormat",
-      .type = "*network.networkContext",
+  const ListSpec list_spec{
+      .config_key = "networksFormat",
+      .go_type = "*network.networkContext",
       .columns = {{"NETWORK ID", "ID"}, {"NAME", "Name"}, {"DRIVER", "Driver"}, {"SCOPE", "Scope"}},
-      .more = {{"IPV4", "IPv4"}, {"IPV6", "IPv6"}, {"INTERNAL", "Internal"}, {"CREATED AT", "CreatedAt"}},
-      .raw = "network_id: {{.ID}}\nname: {{.Name}}\ndriver: {{.Driver}}\nscope: {{.Scope}}\n"};
-  return print_list(s, form, rows);
+      .extra_columns = {{"IPV4", "IPv4"},
+                        {"IPV6", "IPv6"},
+                        {"INTERNAL", "Internal"},
+                        {"CREATED AT", "CreatedAt"}},
+      .raw_template = "network_id: {{.ID}}\nname: {{.Name}}\ndriver: {{.Driver}}\nscope: {{.Scope}}\n"};
+  return print_list(session, list_spec, rows);
 }
 
-Result<JsonObject*> subnet_for(JsonArray& all, const std::string& kind, const std::string& address) {
-  for (Json& config : all)
-    if (subnet_contains(text_at(config, {"Subnet"}), address)) return &config.get_object();
+Result<JsonObject*> find_subnet(JsonArray& configs, const std::string& kind, const std::string& address) {
+  for (Json& config : configs)
+    if (subnet_contains(string_at(config, {"Subnet"}), address)) return &config.get_object();
   return fail(Code::kInvalid, "no matching subnet for " + kind + " " + address);
 }
 
 /// A gateway, range or auxiliary address belongs to the subnet that contains it, in any order of the flags.
-Result<JsonArray> subnets(const Args& args) {
-  const auto& nets = args.all("subnet");
-  if (nets.size() < args.all("ip-range").size() || nets.size() < args.all("gateway").size())
+Result<JsonArray> make_ipam_configs(const Args& args) {
+  const auto& subnets = args.get_list("subnet");
+  if (subnets.size() < args.get_list("ip-range").size() || subnets.size() < args.get_list("gateway").size())
     return fail(Code::kInvalid, "every ip-range or gateway must have a corresponding subnet");
   JsonArray out;
-  for (const std::string& subnet : nets) {
+  for (const std::string& subnet : subnets) {
     if (!is_subnet(subnet)) return fail(Code::kInvalid, "invalid subnet: invalid CIDR address: " + subnet);
     for (const Json& config : out)
-      if (const std::string other = text_at(config, {"Subnet"});
+      if (const std::string other = string_at(config, {"Subnet"});
           subnet_contains(subnet, other) || subnet_contains(other, subnet))
         return fail(Code::kInvalid, "multiple overlapping subnet configuration is not supported");
     out.push_back(JsonObject{{"Subnet", subnet}});
   }
   for (const auto& [flag, kind, key] :
        {std::tuple{"ip-range", "range", "IPRange"}, {"gateway", "gateway", "Gateway"}}) {
-    for (const std::string& address : args.all(flag)) {
-      TRY(JsonObject * config, subnet_for(out, kind, address));
+    for (const std::string& address : args.get_list(flag)) {
+      TRY(JsonObject * config, find_subnet(out, kind, address));
       if (!config->emplace(key, address).second)
         return fail(Code::kInvalid, "cannot configure multiple " + std::string(kind) +
                                         "s on the same subnet (" + str(config->at("Subnet")) + ")");
     }
   }
-  TRY(const JsonObject reserved, pairs(args, "aux-address"));
+  TRY(const JsonObject reserved, collect_key_values(args, "aux-address"));
   for (const auto& [name, address] : reserved) {
-    TRY(JsonObject * config, subnet_for(out, "aux-address", str(address)));
+    TRY(JsonObject * config, find_subnet(out, "aux-address", str(address)));
     config->emplace("AuxiliaryAddresses", JsonObject{}).first->value().get_object()[name] = address;
   }
   return out;
 }
 
-Result<int> create_network(Session& s) {
-  const Args& args = s.args;
-  JsonObject wish{{"Name", args.words[0]}, {"Driver", args.get("driver")}};
+Result<int> create_network(Session& session) {
+  const Args& args = session.args;
+  JsonObject request{{"Name", args.positional[0]}, {"Driver", args.get("driver")}};
   for (const auto& [flag, key] : {std::pair{"internal", "Internal"},
                                   {"attachable", "Attachable"},
                                   {"ingress", "Ingress"},
                                   {"config-only", "ConfigOnly"}})
-    if (args.on(flag)) wish[key] = true;
-  if (args.has("ipv4")) wish["EnableIPv4"] = args.on("ipv4");
-  if (args.has("ipv6")) wish["EnableIPv6"] = args.on("ipv6");
-  if (args.has("scope")) wish["Scope"] = args.get("scope");
-  if (args.has("config-from")) wish["ConfigFrom"] = JsonObject{{"Network", args.get("config-from")}};
-  TRY(const JsonArray nets, subnets(args));
-  TRY(const JsonObject ipam_options, pairs(args, "ipam-opt"));
-  wish["IPAM"] = JsonObject{{"Driver", args.get("ipam-driver")}, {"Options", ipam_options}, {"Config", nets}};
-  TRY(wish["Options"], pairs(args, "opt"));
-  TRY(wish["Labels"], pairs(args, "label"));
-  TRY(const Json made, s.engine.post("/networks/create", wish));
-  if (const std::string warning = text_at(made, {"Warning"}); !warning.empty())
-    complain("WARNING: " + warning);
-  std::puts(text_at(made, {"Id"}).c_str());
+    if (args.get_bool(flag)) request[key] = true;
+  if (args.has("ipv4")) request["EnableIPv4"] = args.get_bool("ipv4");
+  if (args.has("ipv6")) request["EnableIPv6"] = args.get_bool("ipv6");
+  if (args.has("scope")) request["Scope"] = args.get("scope");
+  if (args.has("config-from")) request["ConfigFrom"] = JsonObject{{"Network", args.get("config-from")}};
+  TRY(const JsonArray subnets, make_ipam_configs(args));
+  TRY(const JsonObject ipam_options, collect_key_values(args, "ipam-opt"));
+  request["IPAM"] =
+      JsonObject{{"Driver", args.get("ipam-driver")}, {"Options", ipam_options}, {"Config", subnets}};
+  TRY(request["Options"], collect_key_values(args, "opt"));
+  TRY(request["Labels"], collect_key_values(args, "label"));
+  TRY(const Json created, session.client.post("/networks/create", request));
+  if (const std::string warning = string_at(created, {"Warning"}); !warning.empty())
+    print_error("WARNING: " + warning);
+  std::puts(string_at(created, {"Id"}).c_str());
   return 0;
 }
 
 // One that is missing ends in "exit status 1", as Docker's client has it.
-Result<int> remove_networks(Session& s) {
+Result<int> remove_networks(Session& session) {
   bool failed = false;
-  for (const auto& name : s.args.words) {
-    const auto done = s.engine.remove(network_path(name));
-    if (done) {
+  for (const auto& name : session.args.positional) {
+    const auto result = session.client.remove(network_path(name));
+    if (result) {
       std::puts(name.c_str());
       std::fflush(stdout);
-    } else if (!s.args.on("force") || done.error().code != Code::kNotFound) {
-      complain(done.error().message);
+    } else if (!session.args.get_bool("force") || result.error().code != Code::kNotFound) {
+      print_error(result.error().message);
       failed = true;
     }
   }
-  if (failed) complain("exit status 1");
+  if (failed) print_error("exit status 1");
   return failed ? 1 : 0;
 }
 
-Result<int> connect_network(Session& s) {
-  const Args& args = s.args;
+Result<int> connect_network(Session& session) {
+  const Args& args = session.args;
   JsonObject endpoint, ipam;
   for (const auto& [flag, key] : {std::pair{"ip", "IPv4Address"}, {"ip6", "IPv6Address"}})
     if (args.has(flag)) ipam[key] = args.get(flag);
-  if (args.has("link-local-ip")) ipam["LinkLocalIPs"] = texts(args.all("link-local-ip"));
+  if (args.has("link-local-ip")) ipam["LinkLocalIPs"] = to_json_array(args.get_list("link-local-ip"));
   if (!ipam.empty()) endpoint["IPAMConfig"] = ipam;
-  if (args.has("alias")) endpoint["Aliases"] = texts(args.all("alias"));
-  if (args.has("link")) endpoint["Links"] = texts(args.all("link"));
-  if (args.has("gw-priority")) endpoint["GwPriority"] = args.number("gw-priority");
-  TRY(const JsonObject options, pairs(args, "driver-opt"));
+  if (args.has("alias")) endpoint["Aliases"] = to_json_array(args.get_list("alias"));
+  if (args.has("link")) endpoint["Links"] = to_json_array(args.get_list("link"));
+  if (args.has("gw-priority")) endpoint["GwPriority"] = args.get_int("gw-priority");
+  TRY(const JsonObject options, collect_key_values(args, "driver-opt"));
   if (!options.empty()) endpoint["DriverOpts"] = options;
-  TRYV(s.engine.post(network_path(args.words[0]) + "/connect",
-                     JsonObject{{"Container", args.words[1]}, {"EndpointConfig", endpoint}}));
+  TRYV(session.client.post(network_path(args.positional[0]) + "/connect",
+                           JsonObject{{"Container", args.positional[1]}, {"EndpointConfig", endpoint}}));
   return 0;
 }
 
-Result<int> disconnect_network(Session& s) {
-  const JsonObject body{{"Container", s.args.words[1]}, {"Force", s.args.on("force")}};
-  TRYV(s.engine.post(network_path(s.args.words[0]) + "/disconnect", body));
+Result<int> disconnect_network(Session& session) {
+  const JsonObject body{{"Container", session.args.positional[1]}, {"Force", session.args.get_bool("force")}};
+  TRYV(session.client.post(network_path(session.args.positional[0]) + "/disconnect", body));
   return 0;
 }
 
-Result<int> inspect_networks(Session& s) {
-  const std::string query = s.args.on("verbose") ? "?verbose=true" : "";
-  return inspect(s, [&](const std::string& name) { return s.engine.get(network_path(name) + query); });
+Result<int> inspect_networks(Session& session) {
+  const std::string query = session.args.get_bool("verbose") ? "?verbose=true" : "";
+  return run_inspect(session,
+                     [&](const std::string& name) { return session.client.get(network_path(name) + query); });
 }
 
 }  // namespace
 
-Table network_commands() {
-  static const Command kAll[] = {
-      {"network ls", "network list", "", "List networks", {kList}, list_networks},
-      {"network create", "", "NETWORK", "Create a network", {kCreate}, create_network},
-      {"network rm", "network remove", "NETWORK [NETWORK...]", "Remove networks", {kRemove}, remove_networks},
+CommandTable network_commands() {
+  static const Command kCommands[] = {
+      {"network ls", "network list", "", "List networks", {kListFlags}, list_networks},
+      {"network create", "", "NETWORK", "Create a network", {kCreateFlags}, create_network},
+      {"network rm",
+       "network remove",
+       "NETWORK [NETWORK...]",
+       "Remove networks",
+       {kRemoveFlags},
+       remove_networks},
       {"network connect",
        "",
        "NETWORK CONTAINER",
        "Add a container to a network",
-       {kConnect},
+       {kConnectFlags},
        connect_network},
       {"network disconnect",
        "",
        "NETWORK CONTAINER",
        "Remove a container from a network",
-       {kDisconnect},
+       {kDisconnectFlags},
        disconnect_network},
       {"network inspect",
        "",
        "NETWORK [NETWORK...]",
        "Show the configuration and containers of networks",
-       {kInspect},
+       {kInspectFlags},
        inspect_networks},
       {"network prune", "", "", "Remove networks that no container uses", {prune_flags()}, prune_networks},
   };
-  return kAll;
+  return kCommands;
 }
 
 }  // namespace panal::cli

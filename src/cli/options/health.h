@@ -6,6 +6,6 @@
 namespace panal::cli {
 
 /// Changes a Healthcheck by what is given; false: none is.
-Result<bool> change_health(const Args& args, JsonObject& health);
+Result<bool> apply_health_flags(const Args& args, JsonObject& health);
 
 }  // namespace panal::cli

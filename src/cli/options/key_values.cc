@@ -8,74 +8,75 @@
 
 namespace panal::cli {
 
-static void put(std::vector<std::string>& all, const std::string& entry) {
+static void set_variable(std::vector<std::string>& values, const std::string& entry) {
   const std::string name = entry.substr(0, entry.find('='));
-  std::erase_if(all, [&](const std::string& old) { return old.substr(0, old.find('=')) == name; });
-  all.push_back(entry);
+  std::erase_if(values, [&](const std::string& old) { return old.substr(0, old.find('=')) == name; });
+  values.push_back(entry);
 }
 
-static Result<std::vector<std::string>> lines_of(const std::string& file) {
+static Result<std::vector<std::string>> read_key_value_file(const std::string& file) {
   auto bytes = read_file(file);
   if (!bytes) return fail(bytes.error());
-  TRY(const std::string text, plain_text(*bytes));
+  TRY(const std::string text, decode_text_file(*bytes));
   std::vector<std::string> out;
-  size_t number = 0;
+  size_t line_number = 0;
   for (std::string line : split(text, '\n')) {
-    ++number;
+    ++line_number;
     if (line.ends_with('\r')) line.pop_back();
     line.erase(0, std::min(line.find_first_not_of(" \t\v\f"), line.size()));
     if (line.empty() || line[0] == '#') continue;
     const std::string name = line.substr(0, line.find('='));
     if (name.empty())
-      return fail(Code::kInvalid,
-                  file + ": line " + std::to_string(number) + ": no variable name on line '" + line + "'");
+      return fail(Code::kInvalid, file + ": line " + std::to_string(line_number) +
+                                      ": no variable name on line '" + line + "'");
     if (name.find_first_of(" \t") != name.npos)
-      return fail(Code::kInvalid, file + ": line " + std::to_string(number) + ": variable '" + name +
+      return fail(Code::kInvalid, file + ": line " + std::to_string(line_number) + ": variable '" + name +
                                       "' contains whitespaces");
     out.push_back(line);
   }
   return out;
 }
 
-Result<std::vector<std::string>> variables(const Args& args, std::string_view flag, bool unset) {
+Result<std::vector<std::string>> collect_env(const Args& args, std::string_view flag, bool keep_unset) {
   std::vector<std::string> out;
-  const auto here = [](const std::string& name) -> std::optional<std::string> {
+  const auto lookup_variable = [](const std::string& name) -> std::optional<std::string> {
     const char* value = std::getenv(name.c_str());
     return value ? std::optional(name + "=" + value) : std::nullopt;
   };
-  for (const auto& file : args.all("env-file")) {
-    TRY(const auto lines, lines_of(file));
+  for (const auto& file : args.get_list("env-file")) {
+    TRY(const auto lines, read_key_value_file(file));
     for (const auto& line : lines)
-      if (const auto entry = line.contains('=') ? std::optional(line) : here(line)) put(out, *entry);
+      if (const auto entry = line.contains('=') ? std::optional(line) : lookup_variable(line))
+        set_variable(out, *entry);
   }
-  for (const auto& text : args.all(flag)) {
+  for (const auto& text : args.get_list(flag)) {
     if (text.empty() || text[0] == '=')
       return fail(Code::kInvalid, "invalid argument \"" + text +
                                       "\" for \"-e, --env\" flag: invalid environment variable: " + text);
-    const auto entry = text.contains('=') ? std::optional(text) : here(text);
-    if (entry || unset) put(out, entry.value_or(text));
+    const auto entry = text.contains('=') ? std::optional(text) : lookup_variable(text);
+    if (entry || keep_unset) set_variable(out, entry.value_or(text));
   }
   return out;
 }
 
-Result<JsonObject> pairs(const Args& args, std::string_view flag, std::string_view file_flag) {
+Result<JsonObject> collect_key_values(const Args& args, std::string_view flag, std::string_view file_flag) {
   JsonObject out;
   const auto add = [&](const std::string& text) {
     const size_t equals = text.find('=');
     out[text.substr(0, equals)] = equals == text.npos ? "" : text.substr(equals + 1);
   };
   if (!file_flag.empty())
-    for (const auto& file : args.all(file_flag)) {
-      TRY(const auto lines, lines_of(file));
+    for (const auto& file : args.get_list(file_flag)) {
+      TRY(const auto lines, read_key_value_file(file));
       for (const auto& line : lines) add(line);
     }
-  for (const auto& text : args.all(flag)) add(text);
+  for (const auto& text : args.get_list(flag)) add(text);
   return out;
 }
 
-Json texts(const std::vector<std::string>& all) {
+Json to_json_array(const std::vector<std::string>& values) {
   JsonArray out;
-  for (const auto& text : all) out.push_back(Json(text));
+  for (const auto& text : values) out.push_back(Json(text));
   return out;
 }
 
@@ -98,12 +99,12 @@ Result<Json> parse_ulimit(const std::string& text) {
   return Json(JsonObject{{"Name", text.substr(0, equals)}, {"Hard", *hard}, {"Soft", *soft}});
 }
 
-std::string capability(const std::string& text) {
+std::string normalize_capability(const std::string& text) {
   const std::string name = upper(trim(text));
   return name == "ALL" || name == "RESET" || name.starts_with("CAP_") ? name : "CAP_" + name;
 }
 
-Result<std::vector<std::string>> shell_words(const std::string& text) {
+Result<std::vector<std::string>> split_shell_words(const std::string& text) {
   std::vector<std::string> out;
   bool in_word = false;
   char quote = 0;

@@ -9,132 +9,136 @@ namespace panal::cli {
 
 namespace {
 
-std::unexpected<Error> bad(const std::string& why) { return fail(Code::kInvalid, why); }
+std::unexpected<Error> invalid_mount(const std::string& message) { return fail(Code::kInvalid, message); }
 
-struct Setting {
+struct MountField {
   std::string key, value;
   bool has_value = false;
 };
 
-JsonObject& group(JsonObject& mount, std::string_view name) {
+JsonObject& option_group(JsonObject& mount, std::string_view name) {
   if (!mount.contains(name)) mount[name] = JsonObject{};
   return mount[name].get_object();
 }
 
-Result<bool> yes_or_no(const Setting& set) {
-  if (!set.has_value) return true;
-  const auto value = parse_bool(set.value);
-  if (!value) return bad("invalid value for " + set.key + ": " + set.value);
+Result<bool> parse_bool_option(const MountField& option) {
+  if (!option.has_value) return true;
+  const auto value = parse_bool(option.value);
+  if (!value) return invalid_mount("invalid value for " + option.key + ": " + option.value);
   return *value;
 }
 
-Result<> set_volume(const Setting& set, JsonObject& mount) {
-  JsonObject& options = group(mount, "VolumeOptions");
-  if (set.key == "volume-nocopy") {
-    TRY(options["NoCopy"], yes_or_no(set));
-  } else if (set.key == "volume-subpath") {
-    options["Subpath"] = set.value;
-  } else if (set.key == "volume-driver") {
-    group(options, "DriverConfig")["Name"] = set.value;
+Result<> set_volume_option(const MountField& option, JsonObject& mount) {
+  JsonObject& options = option_group(mount, "VolumeOptions");
+  if (option.key == "volume-nocopy") {
+    TRY(options["NoCopy"], parse_bool_option(option));
+  } else if (option.key == "volume-subpath") {
+    options["Subpath"] = option.value;
+  } else if (option.key == "volume-driver") {
+    option_group(options, "DriverConfig")["Name"] = option.value;
   } else {
-    const size_t equals = set.value.find('=');
-    JsonObject& into = set.key == "volume-label" ? group(options, "Labels")
-                                                 : group(group(options, "DriverConfig"), "Options");
-    into[set.value.substr(0, equals)] = equals == set.value.npos ? "" : set.value.substr(equals + 1);
+    const size_t equals = option.value.find('=');
+    JsonObject& map = option.key == "volume-label"
+                          ? option_group(options, "Labels")
+                          : option_group(option_group(options, "DriverConfig"), "Options");
+    map[option.value.substr(0, equals)] = equals == option.value.npos ? "" : option.value.substr(equals + 1);
   }
   return {};
 }
 
-Result<> set_bind(const Setting& set, JsonObject& mount) {
-  JsonObject& options = group(mount, "BindOptions");
-  if (set.key == "bind-propagation") {
-    options["Propagation"] = lower(set.value);
-  } else if (set.key == "bind-nonrecursive") {
-    TRY(options["NonRecursive"], yes_or_no(set));
-  } else if (set.key == "bind-create-src") {
-    TRY(options["CreateMountpoint"], yes_or_no(set));
-  } else if (set.value == "disabled") {
+Result<> set_bind_option(const MountField& option, JsonObject& mount) {
+  JsonObject& options = option_group(mount, "BindOptions");
+  if (option.key == "bind-propagation") {
+    options["Propagation"] = lower(option.value);
+  } else if (option.key == "bind-nonrecursive") {
+    TRY(options["NonRecursive"], parse_bool_option(option));
+  } else if (option.key == "bind-create-src") {
+    TRY(options["CreateMountpoint"], parse_bool_option(option));
+  } else if (option.value == "disabled") {
     options["NonRecursive"] = true;
-  } else if (set.value == "writable") {
+  } else if (option.value == "writable") {
     options["ReadOnlyNonRecursive"] = true;
-  } else if (set.value == "readonly") {
+  } else if (option.value == "readonly") {
     options["ReadOnlyForceRecursive"] = true;
-  } else if (set.value != "enabled") {
-    return bad("invalid value for bind-recursive: " + set.value +
-               " (must be \"enabled\", \"disabled\", \"writable\", or \"readonly\")");
+  } else if (option.value != "enabled") {
+    return invalid_mount("invalid value for bind-recursive: " + option.value +
+                         " (must be \"enabled\", \"disabled\", \"writable\", or \"readonly\")");
   }
   return {};
 }
 
-Result<> set_tmpfs(const Setting& set, JsonObject& mount) {
-  JsonObject& options = group(mount, "TmpfsOptions");
-  if (set.key == "tmpfs-size") {
-    const auto size = parse_bytes(set.value);
-    if (!size) return bad("invalid value for tmpfs-size: " + set.value);
+Result<> set_tmpfs_option(const MountField& option, JsonObject& mount) {
+  JsonObject& options = option_group(mount, "TmpfsOptions");
+  if (option.key == "tmpfs-size") {
+    const auto size = parse_bytes(option.value);
+    if (!size) return invalid_mount("invalid value for tmpfs-size: " + option.value);
     options["SizeBytes"] = *size;
     return {};
   }
   char* end = nullptr;
-  const long mode = std::strtol(set.value.c_str(), &end, 8);
-  if (set.value.empty() || *end != '\0') return bad("invalid value for tmpfs-mode: " + set.value);
+  const long mode = std::strtol(option.value.c_str(), &end, 8);
+  if (option.value.empty() || *end != '\0')
+    return invalid_mount("invalid value for tmpfs-mode: " + option.value);
   options["Mode"] = static_cast<int64_t>(mode);
   return {};
 }
 
-Result<> apply(const Setting& set, JsonObject& mount) {
-  const std::string& key = set.key;
-  constexpr std::string_view kSwitches[] = {"readonly", "ro", "volume-nocopy", "bind-nonrecursive",
+Result<> apply_mount_option(const MountField& option, JsonObject& mount) {
+  const std::string& key = option.key;
+  constexpr std::string_view kBoolKeys[] = {"readonly", "ro", "volume-nocopy", "bind-nonrecursive",
                                             "bind-create-src"};
-  if (!set.has_value && std::ranges::find(kSwitches, key) == std::end(kSwitches))
-    return bad("invalid field '" + key + "' must be a key=value pair");
+  if (!option.has_value && std::ranges::find(kBoolKeys, key) == std::end(kBoolKeys))
+    return invalid_mount("invalid field '" + key + "' must be a key=value pair");
   if (key == "type") {
-    mount["Type"] = lower(set.value);
+    mount["Type"] = lower(option.value);
   } else if (key == "source" || key == "src") {
-    mount["Source"] = absolute_source(set.value);
+    mount["Source"] = resolve_relative_source(option.value);
   } else if (key == "target" || key == "dst" || key == "destination") {
-    mount["Target"] = set.value;
+    mount["Target"] = option.value;
   } else if (key == "readonly" || key == "ro") {
-    TRY(mount["ReadOnly"], yes_or_no(set));
+    TRY(mount["ReadOnly"], parse_bool_option(option));
   } else if (key == "consistency") {
-    mount["Consistency"] = lower(set.value);
+    mount["Consistency"] = lower(option.value);
   } else if (key == "image-subpath") {
-    group(mount, "ImageOptions")["Subpath"] = set.value;
+    option_group(mount, "ImageOptions")["Subpath"] = option.value;
   } else if (key == "bind-propagation" || key == "bind-nonrecursive" || key == "bind-recursive" ||
              key == "bind-create-src") {
-    return set_bind(set, mount);
+    return set_bind_option(option, mount);
   } else if (key == "tmpfs-size" || key == "tmpfs-mode") {
-    return set_tmpfs(set, mount);
+    return set_tmpfs_option(option, mount);
   } else if (key.starts_with("volume-")) {
-    constexpr std::string_view kKnown[] = {"volume-nocopy", "volume-subpath", "volume-driver", "volume-label",
-                                           "volume-opt"};
-    if (std::ranges::find(kKnown, key) == std::end(kKnown))
-      return bad("unexpected key '" + key + "' in mount");
-    return set_volume(set, mount);
+    constexpr std::string_view kVolumeKeys[] = {"volume-nocopy", "volume-subpath", "volume-driver",
+                                                "volume-label", "volume-opt"};
+    if (std::ranges::find(kVolumeKeys, key) == std::end(kVolumeKeys))
+      return invalid_mount("unexpected key '" + key + "' in mount");
+    return set_volume_option(option, mount);
   } else {
-    return bad("unexpected key '" + key + "' in '" + key + (set.has_value ? "=" + set.value : "") + "'");
+    return invalid_mount("unexpected key '" + key + "' in '" + key +
+                         (option.has_value ? "=" + option.value : "") + "'");
   }
   return {};
 }
 
-Result<> check(JsonObject& mount) {
+Result<> validate_mount(JsonObject& mount) {
   if (!mount.contains("Type")) mount["Type"] = "volume";
   const std::string type = str(mount["Type"]);
-  if (!mount.contains("Target") || str(mount["Target"]).empty()) return bad("target is required");
-  for (const auto& [options, own, keys] : {std::tuple{"VolumeOptions", "volume", "volume-*"},
-                                           {"BindOptions", "bind", "bind-*"},
-                                           {"TmpfsOptions", "tmpfs", "tmpfs-*"},
-                                           {"ImageOptions", "image", "image-*"}})
-    if (mount.contains(options) && type != own)
-      return bad("cannot mix '" + std::string(keys) + "' options with mount type '" + type + "'");
-  const Json whole = mount;
-  const bool read_only = text_at(whole, {"ReadOnly"}) == "true";
-  const bool forces = text_at(whole, {"BindOptions", "ReadOnlyForceRecursive"}) == "true";
-  const bool keeps = text_at(whole, {"BindOptions", "ReadOnlyNonRecursive"}) == "true";
-  if ((forces || keeps) && !read_only)
-    return bad(std::string("option 'bind-recursive=") + (forces ? "readonly" : "writable") +
-               "' requires 'readonly' to be specified in conjunction");
-  if (forces && text_at(whole, {"BindOptions", "Propagation"}) != "rprivate")
-    return bad(
+  if (!mount.contains("Target") || str(mount["Target"]).empty()) return invalid_mount("target is required");
+  for (const auto& [options, required_type, keys] : {std::tuple{"VolumeOptions", "volume", "volume-*"},
+                                                     {"BindOptions", "bind", "bind-*"},
+                                                     {"TmpfsOptions", "tmpfs", "tmpfs-*"},
+                                                     {"ImageOptions", "image", "image-*"}})
+    if (mount.contains(options) && type != required_type)
+      return invalid_mount("cannot mix '" + std::string(keys) + "' options with mount type '" + type + "'");
+  const Json value = mount;
+  const bool read_only = string_at(value, {"ReadOnly"}) == "true";
+  const bool forces_recursive = string_at(value, {"BindOptions", "ReadOnlyForceRecursive"}) == "true";
+  const bool keeps_submounts_writable = string_at(value, {"BindOptions", "ReadOnlyNonRecursive"}) == "true";
+  if ((forces_recursive || keeps_submounts_writable) && !read_only)
+    return invalid_mount(std::string("option 'bind-recursive=") +
+                         (forces_recursive ? "readonly" : "writable") +
+                         "' requires 'readonly' to be specified in conjunction");
+  if (forces_recursive && string_at(value, {"BindOptions", "Propagation"}) != "rprivate")
+    return invalid_mount(
         "option 'bind-recursive=readonly' requires 'bind-propagation=rprivate' to be specified in "
         "conjunction");
   return {};
@@ -142,7 +146,7 @@ Result<> check(JsonObject& mount) {
 
 }  // namespace
 
-Result<std::vector<std::string>> comma_fields(const std::string& text) {
+Result<std::vector<std::string>> split_csv_fields(const std::string& text) {
   std::vector<std::string> out(1);
   bool quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -155,11 +159,11 @@ Result<std::vector<std::string>> comma_fields(const std::string& text) {
     else
       out.back() += text[i];
   }
-  if (quoted) return bad("parse error: unterminated quote in '" + text + "'");
+  if (quoted) return invalid_mount("parse error: unterminated quote in '" + text + "'");
   return out;
 }
 
-std::string absolute_source(const std::string& source) {
+std::string resolve_relative_source(const std::string& source) {
   if (!source.starts_with('.')) return source;
   std::error_code error;
   std::string path = std::filesystem::absolute(source, error).lexically_normal();
@@ -168,15 +172,15 @@ std::string absolute_source(const std::string& source) {
 }
 
 Result<Json> parse_mount(const std::string& text) {
-  TRY(const auto fields, comma_fields(std::string(trim(text))));
+  TRY(const auto fields, split_csv_fields(std::string(trim(text))));
   JsonObject mount;
   for (const auto& field : fields) {
     const size_t equals = field.find('=');
-    Setting set{lower(field.substr(0, equals)), "", equals != field.npos};
-    if (set.has_value) set.value = field.substr(equals + 1);
-    TRYV(apply(set, mount));
+    MountField option{lower(field.substr(0, equals)), "", equals != field.npos};
+    if (option.has_value) option.value = field.substr(equals + 1);
+    TRYV(apply_mount_option(option, mount));
   }
-  TRYV(check(mount));
+  TRYV(validate_mount(mount));
   return Json(mount);
 }
 

@@ -7,14 +7,14 @@
 
 namespace panal::cli {
 
-struct NetworkWish {
+struct NetworkAttachmentOptions {
   std::string name, ip, ip6, mac;
-  std::vector<std::string> aliases, link_local;
-  JsonObject options;
+  std::vector<std::string> aliases, link_local_ips;
+  JsonObject driver_options;
   int64_t gateway_priority = 0;
 };
 
 /// "red", or "name=red,alias=a,ip=10.0.0.9".
-Result<NetworkWish> parse_network(const std::string& text);
+Result<NetworkAttachmentOptions> parse_network(const std::string& text);
 
 }  // namespace panal::cli

@@ -4,7 +4,7 @@
 
 namespace panal::cli {
 
-std::optional<PortRange> parse_range(std::string_view text) {
+std::optional<PortRange> parse_port_range(std::string_view text) {
   const size_t dash = text.find('-');
   const auto first = parse_int(text.substr(0, dash));
   const auto last = dash == text.npos ? first : parse_int(text.substr(dash + 1));
@@ -24,7 +24,7 @@ static Result<std::string> take_protocol(std::string& text) {
 }
 
 // "published=7,target=8,protocol=udp" is the same as "7:8/udp"; its other keys have no meaning here.
-static std::string short_form(const std::string& text) {
+static std::string to_short_syntax(const std::string& text) {
   std::string target, published, protocol = "tcp";
   for (const auto& field : split(text, ',')) {
     const size_t equals = std::min(field.find('='), field.size());
@@ -36,31 +36,32 @@ static std::string short_form(const std::string& text) {
   return (published.empty() ? "" : published + ":") + target + "/" + protocol;
 }
 
-Result<> publish(const std::string& given, JsonObject& bindings, JsonObject& exposed) {
-  std::string text = given.contains('=') ? short_form(given) : given;
+Result<> add_published_port(const std::string& spec, JsonObject& bindings, JsonObject& exposed) {
+  std::string text = spec.contains('=') ? to_short_syntax(spec) : spec;
   TRY(const std::string protocol, take_protocol(text));
-  const size_t last = text.rfind(':');
-  const std::string inside = last == text.npos ? text : text.substr(last + 1);
-  std::string outside = last == text.npos ? "" : text.substr(0, last), ip;
-  if (const size_t colon = outside.rfind(':'); colon != outside.npos) {
-    ip = outside.substr(0, colon);
-    outside.erase(0, colon + 1);
+  const size_t last_colon = text.rfind(':');
+  const std::string container_ports = last_colon == text.npos ? text : text.substr(last_colon + 1);
+  std::string host_ports = last_colon == text.npos ? "" : text.substr(0, last_colon), ip;
+  if (const size_t colon = host_ports.rfind(':'); colon != host_ports.npos) {
+    ip = host_ports.substr(0, colon);
+    host_ports.erase(0, colon + 1);
     if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
     if (!ip.empty() && !is_ip(ip)) return fail(Code::kInvalid, "invalid IP address: " + ip);
   }
-  if (inside.empty()) return fail(Code::kInvalid, "no port specified: " + given + "<empty>");
-  const auto to = parse_range(inside);
-  if (!to) return fail(Code::kInvalid, "Invalid containerPort: " + inside);
-  const auto from = outside.empty() ? std::optional(PortRange{}) : parse_range(outside);
-  if (!from) return fail(Code::kInvalid, "Invalid hostPort: " + outside);
-  const bool is_choice = to->size() == 1 && from->size() > 1;  // one of these
-  if (!outside.empty() && !is_choice && from->size() != to->size())
-    return fail(Code::kInvalid,
-                "invalid ranges specified for container and host Ports: " + inside + " and " + outside);
-  for (int64_t port = to->first; port <= to->last; ++port) {
+  if (container_ports.empty()) return fail(Code::kInvalid, "no port specified: " + spec + "<empty>");
+  const auto container_range = parse_port_range(container_ports);
+  if (!container_range) return fail(Code::kInvalid, "Invalid containerPort: " + container_ports);
+  const auto host_range = host_ports.empty() ? std::optional(PortRange{}) : parse_port_range(host_ports);
+  if (!host_range) return fail(Code::kInvalid, "Invalid hostPort: " + host_ports);
+  const bool is_dynamic_range = container_range->size() == 1 && host_range->size() > 1;  // one of these
+  if (!host_ports.empty() && !is_dynamic_range && host_range->size() != container_range->size())
+    return fail(Code::kInvalid, "invalid ranges specified for container and host Ports: " + container_ports +
+                                    " and " + host_ports);
+  for (int64_t port = container_range->first; port <= container_range->last; ++port) {
     const std::string key = std::to_string(port) + "/" + protocol;
-    std::string host = outside;
-    if (!outside.empty() && !is_choice) host = std::to_string(from->first + port - to->first);
+    std::string host = host_ports;
+    if (!host_ports.empty() && !is_dynamic_range)
+      host = std::to_string(host_range->first + port - container_range->first);
     exposed[key] = JsonObject{};
     if (!bindings.contains(key)) bindings[key] = JsonArray{};
     bindings[key].get_array().push_back(JsonObject{{"HostIp", ip}, {"HostPort", host}});
@@ -68,12 +69,12 @@ Result<> publish(const std::string& given, JsonObject& bindings, JsonObject& exp
   return {};
 }
 
-Result<> expose(const std::string& given, JsonObject& exposed) {
-  std::string text = given;
-  if (text.contains(':')) return fail(Code::kInvalid, "invalid port format for --expose: " + given);
+Result<> add_exposed_port(const std::string& spec, JsonObject& exposed) {
+  std::string text = spec;
+  if (text.contains(':')) return fail(Code::kInvalid, "invalid port format for --expose: " + spec);
   TRY(const std::string protocol, take_protocol(text));
-  const auto range = parse_range(text);
-  if (!range) return fail(Code::kInvalid, "invalid range format for --expose: " + given);
+  const auto range = parse_port_range(text);
+  if (!range) return fail(Code::kInvalid, "invalid range format for --expose: " + spec);
   for (int64_t port = range->first; port <= range->last; ++port)
     exposed[std::to_string(port) + "/" + protocol] = JsonObject{};
   return {};

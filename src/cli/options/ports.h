@@ -9,10 +9,10 @@ struct PortRange {
   size_t size() const { return static_cast<size_t>(last - first + 1); }
 };
 /// "80" or "80-90".
-std::optional<PortRange> parse_range(std::string_view text);
+std::optional<PortRange> parse_port_range(std::string_view text);
 
 /// Adds to PortBindings and ExposedPorts what "[IP:][OUTSIDE:]INSIDE[/PROTOCOL]" asks for.
-Result<> publish(const std::string& text, JsonObject& bindings, JsonObject& exposed);
-Result<> expose(const std::string& text, JsonObject& exposed);
+Result<> add_published_port(const std::string& text, JsonObject& bindings, JsonObject& exposed);
+Result<> add_exposed_port(const std::string& text, JsonObject& exposed);
 
 }  // namespace panal::cli

@@ -5,10 +5,12 @@
 
 namespace panal::cli {
 
-int64_t bytes_of(const std::string& text) { return text == "-1" ? -1 : parse_bytes(text).value_or(0); }
-int64_t nanoseconds_of(const std::string& text) { return parse_duration(text).value_or(Duration{}).count(); }
+int64_t flag_bytes(const std::string& text) { return text == "-1" ? -1 : parse_bytes(text).value_or(0); }
+int64_t flag_nanoseconds(const std::string& text) {
+  return parse_duration(text).value_or(Duration{}).count();
+}
 
-Result<Json> restart_policy(const std::string& text) {
+Result<Json> parse_restart_policy(const std::string& text) {
   const size_t colon = text.find(':');
   JsonObject out{{"Name", text.substr(0, colon)}, {"MaximumRetryCount", 0}};
   if (text.empty()) out["Name"] = "no";
@@ -23,7 +25,7 @@ Result<Json> restart_policy(const std::string& text) {
 }
 
 Result<> add_resources(const Args& args, JsonObject& host) {
-  constexpr std::pair<const char*, const char*> kNumbers[] = {
+  constexpr std::pair<const char*, const char*> kIntegerFlags[] = {
       {"blkio-weight", "BlkioWeight"},
       {"cpu-period", "CpuPeriod"},
       {"cpu-quota", "CpuQuota"},
@@ -32,15 +34,15 @@ Result<> add_resources(const Args& args, JsonObject& host) {
       {"cpu-shares", "CpuShares"},
       {"pids-limit", "PidsLimit"},
   };
-  for (const auto& [flag, key] : kNumbers)
-    if (args.has(flag)) host[key] = args.number(flag);
+  for (const auto& [flag, key] : kIntegerFlags)
+    if (args.has(flag)) host[key] = args.get_int(flag);
   for (const auto& [flag, key] : {std::pair{"cpuset-cpus", "CpusetCpus"}, {"cpuset-mems", "CpusetMems"}})
     if (args.has(flag)) host[key] = args.get(flag);
   for (const auto& [flag, key] : {std::pair{"memory", "Memory"},
                                   {"memory-reservation", "MemoryReservation"},
                                   {"memory-swap", "MemorySwap"},
                                   {"kernel-memory", "KernelMemory"}})
-    if (args.has(flag)) host[key] = bytes_of(args.get(flag));
+    if (args.has(flag)) host[key] = flag_bytes(args.get(flag));
   if (args.has("cpus")) host["NanoCpus"] = parse_cpus(args.get("cpus")).value_or(0);
   return {};
 }

@@ -8,10 +8,10 @@ namespace panal::cli {
 /// What `run` and `update` share; only what is given.
 Result<> add_resources(const Args& args, JsonObject& host);
 /// "on-failure:3".
-Result<Json> restart_policy(const std::string& text);
+Result<Json> parse_restart_policy(const std::string& text);
 
 /// Of flags whose values the parser has checked.
-int64_t bytes_of(const std::string& text);
-int64_t nanoseconds_of(const std::string& text);
+int64_t flag_bytes(const std::string& text);
+int64_t flag_nanoseconds(const std::string& text);
 
 }  // namespace panal::cli

@@ -9,16 +9,17 @@
 
 namespace panal::cli {
 
-static Json port_of(int64_t target, int64_t published, const std::string& protocol, const std::string& mode) {
+static Json make_port_config(int64_t target, int64_t published, const std::string& protocol,
+                             const std::string& mode) {
   JsonObject out{{"Protocol", protocol}, {"TargetPort", target}, {"PublishMode", mode}};
   if (published) out["PublishedPort"] = published;
   return out;
 }
 
-static Result<JsonArray> long_form(const std::string& text) {
+static Result<JsonArray> parse_long_syntax(const std::string& text) {
   std::string protocol = "tcp", mode = "ingress";
   PortRange target, published;
-  TRY(const auto fields, comma_fields(text));
+  TRY(const auto fields, split_csv_fields(text));
   for (const auto& field : fields) {
     const size_t equals = field.find('=');
     if (equals == field.npos) return fail(Code::kInvalid, "invalid field: " + field);
@@ -33,7 +34,7 @@ static Result<JsonArray> long_form(const std::string& text) {
                     "invalid publish mode value (" + value + "): must be either 'ingress' or 'host'");
       mode = value;
     } else if (key == "target" || key == "published") {
-      const auto range = parse_range(value);
+      const auto range = parse_port_range(value);
       if (!range || range->size() > 1)
         return fail(Code::kInvalid, "invalid " + key + " port (" + value + "): value must be an integer");
       (key == "target" ? target : published) = *range;
@@ -42,65 +43,65 @@ static Result<JsonArray> long_form(const std::string& text) {
     }
   }
   if (target.first == 0) return fail(Code::kInvalid, "missing mandatory field '" + text + "'");
-  return JsonArray{port_of(target.first, published.first, protocol, mode)};
+  return JsonArray{make_port_config(target.first, published.first, protocol, mode)};
 }
 
 Result<JsonArray> parse_service_port(const std::string& text) {
-  if (text.contains('=')) return long_form(text);
+  if (text.contains('=')) return parse_long_syntax(text);
   JsonObject bindings, exposed;
-  TRYV(publish(text, bindings, exposed));
+  TRYV(add_published_port(text, bindings, exposed));
   JsonArray out;
-  for (const auto& [key, all] : bindings)
-    for (const auto& binding : all.get_array()) {
-      const std::string port(key), outside = text_at(binding, {"HostPort"});
-      if (!text_at(binding, {"HostIp"}).empty()) return fail(Code::kInvalid, "hostip is not supported");
+  for (const auto& [key, port_bindings] : bindings)
+    for (const auto& binding : port_bindings.get_array()) {
+      const std::string port(key), host_port = string_at(binding, {"HostPort"});
+      if (!string_at(binding, {"HostIp"}).empty()) return fail(Code::kInvalid, "hostip is not supported");
       const size_t slash = port.find('/');
-      const auto range = outside.empty() ? std::optional(PortRange{}) : parse_range(outside);
+      const auto range = host_port.empty() ? std::optional(PortRange{}) : parse_port_range(host_port);
       for (int64_t published = range->first; published <= range->last; ++published)
-        out.push_back(
-            port_of(*parse_int(port.substr(0, slash)), published, port.substr(slash + 1), "ingress"));
+        out.push_back(make_port_config(*parse_int(port.substr(0, slash)), published, port.substr(slash + 1),
+                                       "ingress"));
     }
   return out;
 }
 
 Result<> remove_port(const std::string& text, JsonArray& ports) {
-  TRY(const JsonArray wanted, parse_service_port(text));
-  const auto is_wanted = [&](const Json& port) {
-    return std::ranges::any_of(wanted, [&](const Json& gone) {
-      return text_at(port, {"TargetPort"}) == text_at(gone, {"TargetPort"}) &&
-             text_at(port, {"Protocol"}) == text_at(gone, {"Protocol"}) &&
-             text_at(port, {"PublishMode"}) == text_at(gone, {"PublishMode"});
+  TRY(const JsonArray to_remove, parse_service_port(text));
+  const auto should_remove = [&](const Json& port) {
+    return std::ranges::any_of(to_remove, [&](const Json& candidate) {
+      return string_at(port, {"TargetPort"}) == string_at(candidate, {"TargetPort"}) &&
+             string_at(port, {"Protocol"}) == string_at(candidate, {"Protocol"}) &&
+             string_at(port, {"PublishMode"}) == string_at(candidate, {"PublishMode"});
     });
   };
-  ports.erase(std::remove_if(ports.begin(), ports.end(), is_wanted), ports.end());
+  ports.erase(std::remove_if(ports.begin(), ports.end(), should_remove), ports.end());
   return {};
 }
 
-std::string service_ports_text(const JsonArray& given) {
+std::string format_service_ports(const JsonArray& ports) {
   struct Row {
-    int64_t outside, inside;
+    int64_t published, target;
     std::string protocol;
   };
   std::vector<Row> rows;
-  for (const auto& port : given)
-    if (text_at(port, {"PublishMode"}) != "host")
+  for (const auto& port : ports)
+    if (string_at(port, {"PublishMode"}) != "host")
       rows.push_back(
-          {number_at(port, {"PublishedPort"}), number_at(port, {"TargetPort"}), text_at(port, {"Protocol"})});
+          {int_at(port, {"PublishedPort"}), int_at(port, {"TargetPort"}), string_at(port, {"Protocol"})});
   std::ranges::sort(rows, {},
-                    [](const Row& row) { return std::tuple(row.protocol, row.inside, row.outside); });
+                    [](const Row& row) { return std::tuple(row.protocol, row.target, row.published); });
   std::vector<std::string> out;
   for (size_t i = 0, end; i < rows.size(); i = end) {
     for (end = i + 1; end < rows.size(); ++end) {
       const int64_t step = static_cast<int64_t>(end - i);
-      if (rows[end].protocol != rows[i].protocol || rows[end].inside != rows[i].inside + step ||
-          rows[end].outside != rows[i].outside + step)
+      if (rows[end].protocol != rows[i].protocol || rows[end].target != rows[i].target + step ||
+          rows[end].published != rows[i].published + step)
         break;
     }
     const auto range = [](int64_t first, int64_t last) {
       return first == last ? std::to_string(first) : std::to_string(first) + "-" + std::to_string(last);
     };
-    out.push_back("*:" + range(rows[i].outside, rows[end - 1].outside) + "->" +
-                  range(rows[i].inside, rows[end - 1].inside) + "/" + rows[i].protocol);
+    out.push_back("*:" + range(rows[i].published, rows[end - 1].published) + "->" +
+                  range(rows[i].target, rows[end - 1].target) + "/" + rows[i].protocol);
   }
   return join(out, ", ");
 }

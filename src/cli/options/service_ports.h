@@ -9,6 +9,6 @@ Result<JsonArray> parse_service_port(const std::string& text);
 /// Takes what "80[/udp]" names, or the long form with its mode.
 Result<> remove_port(const std::string& text, JsonArray& ports);
 /// "*:8080->80/tcp" of those that the whole swarm publishes.
-std::string service_ports_text(const JsonArray& ports);
+std::string format_service_ports(const JsonArray& ports);
 
 }  // namespace panal::cli

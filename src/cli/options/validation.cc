@@ -20,33 +20,33 @@ Result<> require(bool condition, const std::string& message) {
 }
 
 template <auto kParse>
-Result<> parses(const std::string& value) {
+Result<> check_parses(const std::string& value) {
   TRYV(kParse(value));
   return {};
 }
 
-Result<> ip_address(const std::string& value) {
+Result<> check_ip_address(const std::string& value) {
   return require(is_ip(value), "IP address is not correctly formatted: " + value);
 }
 
-Result<> label(const std::string& value) {
+Result<> check_label(const std::string& value) {
   return require(!trim(value.substr(0, value.find('='))).empty(),
                  "invalid label '" + value + "': empty name");
 }
 
-Result<> variable(const std::string& value) {
+Result<> check_env(const std::string& value) {
   return require(!value.empty() && value[0] != '=', "invalid environment variable: " + value);
 }
 
-Result<> key_and_value(const std::string& value) {
+Result<> check_key_value(const std::string& value) {
   return require(value.contains('=') && value[0] != '=', "expected NAME=VALUE");
 }
 
-Result<> link(const std::string& value) {
+Result<> check_link(const std::string& value) {
   return require(!value.empty() && std::ranges::count(value, ':') < 2, "bad format for links: " + value);
 }
 
-Result<> namespaced_sysctl(const std::string& value) {
+Result<> check_sysctl(const std::string& value) {
   constexpr std::string_view kPrefixes[] = {"net.",       "fs.mqueue.",        "kernel.msg", "kernel.sem",
                                             "kernel.shm", "kernel.domainname", "user."};
   std::string name = value.substr(0, value.find('='));
@@ -56,24 +56,24 @@ Result<> namespaced_sysctl(const std::string& value) {
                  "sysctl '" + value + "' is not allowed");
 }
 
-Result<> device_rule(const std::string& value) {
+Result<> check_device_rule(const std::string& value) {
   const std::vector<std::string> fields = split(value, ' ');
   return require(fields.size() == 3 && fields[0].size() == 1 && fields[1].contains(':'),
                  "invalid device cgroup format '" + value + "'");
 }
 
-Result<> placement_preference(const std::string& value) {
+Result<> check_placement_preference(const std::string& value) {
   return require(value.starts_with("spread="), "expected spread=LABEL, such as spread=node.labels.zone");
 }
 
-Result<> duration(const std::string& value) {
-  return require(nanoseconds_of(value) >= 0, "duration cannot be negative");
+Result<> check_non_negative_duration(const std::string& value) {
+  return require(flag_nanoseconds(value) >= 0, "duration cannot be negative");
 }
 
-Result<> file_reference(const std::string& value) {
+Result<> check_file_reference(const std::string& value) {
   constexpr std::string_view kKeys[] = {"source", "src", "target", "uid", "gid", "mode"};
   if (!value.contains('=')) return {};
-  TRY(const auto fields, comma_fields(value));
+  TRY(const auto fields, split_csv_fields(value));
   bool has_source = false;
   for (const std::string& field : fields) {
     const std::string key = lower(field.substr(0, field.find('=')));
@@ -90,37 +90,38 @@ struct Rule {
 };
 
 constexpr Rule kRules[] = {
-    {"container", "dns", ip_address},
-    {"container", "label", label},
-    {"container", "env", variable},
-    {"container", "link", link},
-    {"container", "sysctl", namespaced_sysctl},
-    {"container", "device-cgroup-rule", device_rule},
-    {"container", "add-host", parses<parse_extra_host>},
-    {"container", "ulimit", parses<parse_ulimit>},
-    {"network", "label", label},
-    {"network", "link", link},
-    {"volume", "label", label},
-    {"secret", "label", label},
-    {"config", "label", label},
-    {"service", "label label-add container-label container-label-add", label},
-    {"service", "env env-add", variable},
-    {"service", "dns dns-add", ip_address},
-    {"service", "host host-add", parses<parse_extra_host>},
-    {"service", "mount mount-add", parses<parse_mount>},
-    {"service", "network network-add", parses<parse_network>},
-    {"service", "publish publish-add publish-rm", parses<parse_service_port>},
-    {"service", "ulimit ulimit-add", parses<parse_ulimit>},
-    {"service", "secret secret-add config config-add", file_reference},
-    {"service", "generic-resource generic-resource-add", key_and_value},
-    {"service", "placement-pref placement-pref-add placement-pref-rm", placement_preference},
-    {"service", "health-interval health-timeout health-start-period health-start-interval", duration},
+    {"container", "dns", check_ip_address},
+    {"container", "label", check_label},
+    {"container", "env", check_env},
+    {"container", "link", check_link},
+    {"container", "sysctl", check_sysctl},
+    {"container", "device-cgroup-rule", check_device_rule},
+    {"container", "add-host", check_parses<parse_extra_host>},
+    {"container", "ulimit", check_parses<parse_ulimit>},
+    {"network", "label", check_label},
+    {"network", "link", check_link},
+    {"volume", "label", check_label},
+    {"secret", "label", check_label},
+    {"config", "label", check_label},
+    {"service", "label label-add container-label container-label-add", check_label},
+    {"service", "env env-add", check_env},
+    {"service", "dns dns-add", check_ip_address},
+    {"service", "host host-add", check_parses<parse_extra_host>},
+    {"service", "mount mount-add", check_parses<parse_mount>},
+    {"service", "network network-add", check_parses<parse_network>},
+    {"service", "publish publish-add publish-rm", check_parses<parse_service_port>},
+    {"service", "ulimit ulimit-add", check_parses<parse_ulimit>},
+    {"service", "secret secret-add config config-add", check_file_reference},
+    {"service", "generic-resource generic-resource-add", check_key_value},
+    {"service", "placement-pref placement-pref-add placement-pref-rm", check_placement_preference},
+    {"service", "health-interval health-timeout health-start-period health-start-interval",
+     check_non_negative_duration},
 };
 
 std::string display_name(const Command& command, const std::string& name) {
-  for (const Flags& table : command.flags)
-    for (const Flag& flag : table)
-      if (flag.name == name && flag.letter) return "-" + std::string(1, flag.letter) + ", --" + name;
+  for (const Flags& flag_set : command.flags)
+    for (const Flag& flag : flag_set)
+      if (flag.name == name && flag.shorthand) return "-" + std::string(1, flag.shorthand) + ", --" + name;
   return "--" + name;
 }
 
@@ -131,7 +132,7 @@ Result<> validate_flags(const Command& command, const Args& args) {
   for (const Rule& rule : kRules) {
     if (rule.group != group) continue;
     for (const std::string& flag : split(rule.flags, ' '))
-      for (const std::string& value : args.all(flag))
+      for (const std::string& value : args.get_list(flag))
         if (const auto valid = rule.check(value); !valid)
           return fail(Code::kInvalid, "invalid argument \"" + value + "\" for \"" +
                                           display_name(command, flag) + "\" flag: " + valid.error().message);

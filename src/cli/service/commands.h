@@ -5,27 +5,27 @@
 namespace panal::cli {
 
 // change.cc
-Result<int> create_service(Session& s);
-Result<int> update_service(Session& s);
-Result<int> roll_back_service(Session& s);
-Result<int> scale_services(Session& s);
-Result<int> remove_services(Session& s);
+Result<int> create_service(Session& session);
+Result<int> update_service(Session& session);
+Result<int> roll_back_service(Session& session);
+Result<int> scale_services(Session& session);
+Result<int> remove_services(Session& session);
 // list.cc
-Result<int> list_services(Session& s);
+Result<int> list_services(Session& session);
 /// Of the services that /services answers, with their status.
-Result<int> print_services(Session& s, const Json& services);
+Result<int> print_services(Session& session, const Json& services);
 // tasks.cc
-Result<int> list_service_tasks(Session& s);
+Result<int> list_service_tasks(Session& session);
 // logs.cc
-Result<int> show_service_logs(Session& s);
+Result<int> show_service_logs(Session& session);
 // pretty.cc
-Result<int> inspect_services(Session& s);
+Result<int> inspect_services(Session& session);
 
 // flags.cc
 Flags service_flags();
 Flags service_create_flags();
 Flags service_update_flags();
 
-std::string service_path(const std::string& name, std::string_view rest = {});
+std::string service_path(const std::string& name, std::string_view suffix = {});
 
 }  // namespace panal::cli

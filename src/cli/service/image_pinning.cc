@@ -5,47 +5,49 @@
 
 namespace panal::cli {
 
-static void pin(const Json& known, std::string& image, JsonObject& task) {
-  image += "@" + text_at(known, {"Descriptor", "digest"});
+static void pin_digest(const Json& distribution, std::string& image, JsonObject& task) {
+  image += "@" + string_at(distribution, {"Descriptor", "digest"});
   JsonArray platforms;
-  for (const auto& platform : array_at(known, {"Platforms"})) {
-    std::string machine = text_at(platform, {"architecture"});
-    platforms.push_back(JsonObject{{"Architecture", machine}, {"OS", text_at(platform, {"os"})}});
+  for (const auto& platform : array_at(distribution, {"Platforms"})) {
+    std::string architecture = string_at(platform, {"architecture"});
+    platforms.push_back(JsonObject{{"Architecture", architecture}, {"OS", string_at(platform, {"os"})}});
   }
-  if (!platforms.empty()) inner_object(task, "Placement")["Platforms"] = platforms;
+  if (!platforms.empty()) ensure_object(task, "Placement")["Platforms"] = platforms;
 }
 
-Result<> set_image(const ImageLook& look, const std::string& given, JsonObject& spec,
+Result<> set_image(const ImageResolveOptions& options, const std::string& reference, JsonObject& spec,
                    const std::function<void(const std::string&)>& warn) {
-  ImageName name = split_name(given);
+  ImageReference name = split_reference(reference);
   if (name.tag.empty() && name.digest.empty()) name.tag = "latest";
   // The spec holds the short name of a Docker Hub image, so that both spellings give the same spec.
   for (const std::string_view prefix : {"docker.io/", "index.docker.io/"})
     if (name.repository.starts_with(prefix)) name.repository.erase(0, prefix.size());
   if (name.repository.starts_with("library/") && name.repository.find('/', 8) == std::string::npos)
     name.repository.erase(0, 8);
-  std::string image = name.text();
-  JsonObject& task = inner_object(spec, "TaskTemplate");
-  if (look.asks && name.digest.empty()) {
+  std::string image = name.to_string();
+  JsonObject& task = ensure_object(spec, "TaskTemplate");
+  if (options.query_registry && name.digest.empty()) {
     Headers auth;
-    if (look.shows_login) auth = auth_for_image(look.config, name.repository);
-    const auto answer = look.engine.call("GET", "/distribution/" + image + "/json", "", auth);
-    const auto known = answer ? parse_json(*answer) : Result<Json>(fail(answer.error()));
-    if (known)
-      pin(*known, image, task);
+    if (options.send_credentials) auth = auth_header_for_image(options.config, name.repository);
+    const auto response = options.client.call("GET", "/distribution/" + image + "/json", "", auth);
+    const auto distribution = response ? parse_json(*response) : Result<Json>(fail(response.error()));
+    if (distribution)
+      pin_digest(*distribution, image, task);
     else
       warn(
           "image " + image +
           " could not be accessed on a registry to record\nits digest. Each node will access " + image +
           " independently,\npossibly leading to different nodes running different\nversions of the image.\n");
   }
-  inner_object(task, "ContainerSpec")["Image"] = image;
+  ensure_object(task, "ContainerSpec")["Image"] = image;
   return {};
 }
 
-Result<> set_image(Session& s, const std::string& image, JsonObject& spec) {
-  const ImageLook look{s.engine, s.config, !s.args.on("no-resolve-image"), s.args.on("with-registry-auth")};
-  return set_image(look, image, spec, complain);
+Result<> set_image(Session& session, const std::string& image, JsonObject& spec) {
+  const ImageResolveOptions options{session.client, session.config,
+                                    !session.args.get_bool("no-resolve-image"),
+                                    session.args.get_bool("with-registry-auth")};
+  return set_image(options, image, spec, print_error);
 }
 
 }  // namespace panal::cli

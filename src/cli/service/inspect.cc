@@ -13,211 +13,217 @@ namespace {
 
 using Path = std::initializer_list<std::string_view>;
 
-class Page {
+class ServiceSummary {
  public:
-  explicit Page(const Json& service) : service_(service) {}
+  explicit ServiceSummary(const Json& service) : service_(service) {}
 
-  std::string text() {
+  std::string render() {
     out_ = "\n";
-    add("ID:\t\t" + at({"ID"}));
-    add("Name:\t\t" + at({"Spec", "Name"}));
-    labels();
-    mode();
-    update_status();
-    placement();
-    rollout({"Spec", "UpdateConfig"}, "UpdateConfig:", "Update order:      ");
-    rollout({"Spec", "RollbackConfig"}, "RollbackConfig:", "Rollback order:    ");
-    container();
-    resources();
-    networks();
-    endpoint();
+    add_line("ID:\t\t" + get({"ID"}));
+    add_line("Name:\t\t" + get({"Spec", "Name"}));
+    add_labels();
+    add_mode();
+    add_update_status();
+    add_placement();
+    add_update_config({"Spec", "UpdateConfig"}, "UpdateConfig:", "Update order:      ");
+    add_update_config({"Spec", "RollbackConfig"}, "RollbackConfig:", "Rollback order:    ");
+    add_container_spec();
+    add_resource_limits();
+    add_networks();
+    add_endpoint();
     return out_ + "\n";
   }
 
  private:
-  std::string at(Path path) const { return text_at(service_, path); }
-  void add(const std::string& line) { out_ += line + "\n"; }
-  static std::string words(const JsonArray& all) {
+  std::string get(Path path) const { return string_at(service_, path); }
+  void add_line(const std::string& line) { out_ += line + "\n"; }
+  static std::string join_with_spaces(const JsonArray& items) {
     std::string out;
-    for (const auto& word : all) out += str(word) + " ";
+    for (const auto& item : items) out += str(item) + " ";
     return out;
   }
-  static std::string in_brackets(const JsonArray& all) {
-    std::string out = words(all);
+  static std::string format_list(const JsonArray& items) {
+    std::string out = join_with_spaces(items);
     if (!out.empty()) out.pop_back();
     return "[" + out + "]";
   }
 
-  void labels() {
-    const auto& all = object_at(service_, {"Spec", "Labels"});
-    if (all.empty()) return;
-    add("Labels:");
-    for (const auto& label : split(labels_text(all), ',')) add(" " + label);
+  void add_labels() {
+    const auto& items = object_at(service_, {"Spec", "Labels"});
+    if (items.empty()) return;
+    add_line("Labels:");
+    for (const auto& label : split(format_labels(items), ',')) add_line(" " + label);
   }
 
-  void mode() {
+  void add_mode() {
     const Json* replicated = find_at(service_, {"Spec", "Mode", "Replicated"});
     const bool global = find_at(service_, {"Spec", "Mode", "Global"}) != nullptr;
-    add("Service Mode:" + std::string(global ? "\tGlobal" : replicated ? "\tReplicated" : ""));
-    if (replicated) add(" Replicas:\t" + text_at(*replicated, {"Replicas"}));
+    add_line("Service Mode:" + std::string(global ? "\tGlobal" : replicated ? "\tReplicated" : ""));
+    if (replicated) add_line(" Replicas:\t" + string_at(*replicated, {"Replicas"}));
   }
 
-  void update_status() {
-    if (at({"UpdateStatus", "State"}).empty()) return;
-    add("UpdateStatus:\n State:\t\t" + at({"UpdateStatus", "State"}));
-    if (const std::string time = at({"UpdateStatus", "StartedAt"}); !time.empty())
-      add(" Started:\t" + lower(since(time)) + " ago");
-    if (const std::string time = at({"UpdateStatus", "CompletedAt"}); !time.empty())
-      add(" Completed:\t" + lower(since(time)) + " ago");
-    add(" Message:\t" + at({"UpdateStatus", "Message"}));
+  void add_update_status() {
+    if (get({"UpdateStatus", "State"}).empty()) return;
+    add_line("UpdateStatus:\n State:\t\t" + get({"UpdateStatus", "State"}));
+    if (const std::string time = get({"UpdateStatus", "StartedAt"}); !time.empty())
+      add_line(" Started:\t" + lower(format_time_since(time)) + " ago");
+    if (const std::string time = get({"UpdateStatus", "CompletedAt"}); !time.empty())
+      add_line(" Completed:\t" + lower(format_time_since(time)) + " ago");
+    add_line(" Message:\t" + get({"UpdateStatus", "Message"}));
   }
 
-  void placement() {
-    add("Placement:");
+  void add_placement() {
+    add_line("Placement:");
     const Json* found = find_at(service_, {"Spec", "TaskTemplate", "Placement"});
     if (!found) return;
-    if (const auto& all = array_at(*found, {"Constraints"}); !all.empty())
-      add(" Constraints:\t" + in_brackets(all));
+    if (const auto& items = array_at(*found, {"Constraints"}); !items.empty())
+      add_line(" Constraints:\t" + format_list(items));
     JsonArray spreads;
-    for (const auto& wish : array_at(*found, {"Preferences"}))
-      spreads.push_back(Json("spread=" + text_at(wish, {"Spread", "SpreadDescriptor"})));
-    if (!spreads.empty()) add(" Preferences:   " + in_brackets(spreads));
-    if (const int64_t most = number_at(*found, {"MaxReplicas"}))
-      add(" Max Replicas Per Node:   " + std::to_string(most));
+    for (const auto& preference : array_at(*found, {"Preferences"}))
+      spreads.push_back(Json("spread=" + string_at(preference, {"Spread", "SpreadDescriptor"})));
+    if (!spreads.empty()) add_line(" Preferences:   " + format_list(spreads));
+    if (const int64_t max_per_node = int_at(*found, {"MaxReplicas"}))
+      add_line(" Max Replicas Per Node:   " + std::to_string(max_per_node));
   }
 
-  void rollout(Path path, const char* title, const char* order) {
-    const Json* block = find_at(service_, path);
-    if (!block || !block->is_object()) return;
-    add(std::string(title) + "\n Parallelism:\t" + std::to_string(number_at(*block, {"Parallelism"})));
-    if (const int64_t delay = number_at(*block, {"Delay"})) add(" Delay:\t\t" + go_duration(Duration(delay)));
-    add(" On failure:\t" + text_at(*block, {"FailureAction"}));
-    if (const int64_t monitor = number_at(*block, {"Monitor"}))
-      add(" Monitoring Period: " + go_duration(Duration(monitor)));
-    const std::string ratio = text_at(*block, {"MaxFailureRatio"});
-    add(" Max failure ratio: " + (ratio.empty() || ratio == "0E0" ? "0" : ratio));
-    add(" " + std::string(order) + text_at(*block, {"Order"}));
+  void add_update_config(Path path, const char* title, const char* order) {
+    const Json* config = find_at(service_, path);
+    if (!config || !config->is_object()) return;
+    add_line(std::string(title) + "\n Parallelism:\t" + std::to_string(int_at(*config, {"Parallelism"})));
+    if (const int64_t delay = int_at(*config, {"Delay"}))
+      add_line(" Delay:\t\t" + format_go_duration(Duration(delay)));
+    add_line(" On failure:\t" + string_at(*config, {"FailureAction"}));
+    if (const int64_t monitor = int_at(*config, {"Monitor"}))
+      add_line(" Monitoring Period: " + format_go_duration(Duration(monitor)));
+    const std::string ratio = string_at(*config, {"MaxFailureRatio"});
+    add_line(" Max failure ratio: " + (ratio.empty() || ratio == "0E0" ? "0" : ratio));
+    add_line(" " + std::string(order) + string_at(*config, {"Order"}));
   }
 
-  void container() {
+  void add_container_spec() {
     const Json* found = find_at(service_, {"Spec", "TaskTemplate", "ContainerSpec"});
     if (!found) return;
-    const Json& c = *found;
-    add("ContainerSpec:\n Image:\t\t" + text_at(c, {"Image"}));
+    const Json& container_spec = *found;
+    add_line("ContainerSpec:\n Image:\t\t" + string_at(container_spec, {"Image"}));
     for (const auto& [key, title] : {std::pair{"Args", " Args:\t\t"}, {"Env", " Env:\t\t"}})
-      if (const auto& all = array_at(c, {key}); !all.empty()) add(title + words(all));
-    if (const std::string dir = text_at(c, {"Dir"}); !dir.empty()) add(" Dir:\t\t" + dir);
-    const std::string init = text_at(c, {"Init"});
-    add(" Init:\t\t" + (init.empty() ? "false" : init));
-    if (const std::string user = text_at(c, {"User"}); !user.empty()) add(" User: " + user);
-    capabilities(c);
-    if (const auto& all = object_at(c, {"Sysctls"}); !all.empty()) {
-      add("SysCtls:");
-      for (const auto& [key, value] : all) add(" " + std::string(key) + ": " + str(value));
+      if (const auto& items = array_at(container_spec, {key}); !items.empty())
+        add_line(title + join_with_spaces(items));
+    if (const std::string dir = string_at(container_spec, {"Dir"}); !dir.empty()) add_line(" Dir:\t\t" + dir);
+    const std::string init = string_at(container_spec, {"Init"});
+    add_line(" Init:\t\t" + (init.empty() ? "false" : init));
+    if (const std::string user = string_at(container_spec, {"User"}); !user.empty())
+      add_line(" User: " + user);
+    add_capabilities(container_spec);
+    if (const auto& items = object_at(container_spec, {"Sysctls"}); !items.empty()) {
+      add_line("SysCtls:");
+      for (const auto& [key, value] : items) add_line(" " + std::string(key) + ": " + str(value));
     }
-    if (const auto& all = array_at(c, {"Ulimits"}); !all.empty()) {
-      add("Ulimits:");
-      for (const auto& limit : all)
-        add(" " + text_at(limit, {"Name"}) + ": " + text_at(limit, {"Soft"}) + ":" +
-            text_at(limit, {"Hard"}));
+    if (const auto& items = array_at(container_spec, {"Ulimits"}); !items.empty()) {
+      add_line("Ulimits:");
+      for (const auto& limit : items)
+        add_line(" " + string_at(limit, {"Name"}) + ": " + string_at(limit, {"Soft"}) + ":" +
+                 string_at(limit, {"Hard"}));
     }
-    files(c);
-    log_driver();
+    add_mounts_and_files(container_spec);
+    add_log_driver();
   }
 
-  void capabilities(const Json& c) {
-    const auto &more = array_at(c, {"CapabilityAdd"}), &less = array_at(c, {"CapabilityDrop"});
-    if (more.empty() && less.empty()) return;
-    const auto list = [](const JsonArray& all) {
+  void add_capabilities(const Json& container_spec) {
+    const auto &added = array_at(container_spec, {"CapabilityAdd"}),
+               &dropped = array_at(container_spec, {"CapabilityDrop"});
+    if (added.empty() && dropped.empty()) return;
+    const auto list = [](const JsonArray& items) {
       std::vector<std::string> names;
-      for (const auto& name : all) names.push_back(str(name));
+      for (const auto& name : items) names.push_back(str(name));
       return join(names, ", ");
     };
-    add("Capabilities:");
-    if (!more.empty()) add(" Add: " + list(more));
-    if (!less.empty()) add(" Drop: " + list(less));
+    add_line("Capabilities:");
+    if (!added.empty()) add_line(" Add: " + list(added));
+    if (!dropped.empty()) add_line(" Drop: " + list(dropped));
   }
 
-  void files(const Json& c) {
-    if (const auto& mounts = array_at(c, {"Mounts"}); !mounts.empty()) {
-      add("Mounts:");
-      for (const auto& m : mounts) {
-        const std::string read_only = text_at(m, {"ReadOnly"});
-        add(" Target:\t" + text_at(m, {"Target"}) + "\n  Source:\t" + text_at(m, {"Source"}) +
-            "\n  ReadOnly:\t" + (read_only.empty() ? "false" : read_only) + "\n  Type:\t\t" +
-            text_at(m, {"Type"}));
+  void add_mounts_and_files(const Json& container_spec) {
+    if (const auto& mounts = array_at(container_spec, {"Mounts"}); !mounts.empty()) {
+      add_line("Mounts:");
+      for (const auto& mount : mounts) {
+        const std::string read_only = string_at(mount, {"ReadOnly"});
+        add_line(" Target:\t" + string_at(mount, {"Target"}) + "\n  Source:\t" +
+                 string_at(mount, {"Source"}) + "\n  ReadOnly:\t" +
+                 (read_only.empty() ? "false" : read_only) + "\n  Type:\t\t" + string_at(mount, {"Type"}));
       }
     }
     for (const auto& [key, name] : {std::pair{"Configs", "ConfigName"}, {"Secrets", "SecretName"}})
-      if (const auto& all = array_at(c, {key}); !all.empty()) {
-        add(std::string(key) + ":");
-        for (const auto& file : all)
-          add(" Target:\t" + text_at(file, {"File", "Name"}) + "\n  Source:\t" + text_at(file, {name}));
+      if (const auto& items = array_at(container_spec, {key}); !items.empty()) {
+        add_line(std::string(key) + ":");
+        for (const auto& file : items)
+          add_line(" Target:\t" + string_at(file, {"File", "Name"}) + "\n  Source:\t" +
+                   string_at(file, {name}));
       }
   }
 
-  void log_driver() {
+  void add_log_driver() {
     const Json* driver = find_at(service_, {"Spec", "TaskTemplate", "LogDriver"});
     if (!driver || !driver->is_object()) return;
-    add("Log Driver:\n Name:\t\t" + text_at(*driver, {"Name"}));
+    add_line("Log Driver:\n Name:\t\t" + string_at(*driver, {"Name"}));
     const auto& options = object_at(*driver, {"Options"});
-    if (!options.empty()) add(" LogOpts:");
-    for (const auto& [key, value] : options) add("  " + std::string(key) + ":       " + str(value));
-    add("");
+    if (!options.empty()) add_line(" LogOpts:");
+    for (const auto& [key, value] : options) add_line("  " + std::string(key) + ":       " + str(value));
+    add_line("");
   }
 
-  void resources() {
-    add("Resources:");
+  void add_resource_limits() {
+    add_line("Resources:");
     for (const auto& [key, title] : {std::pair{"Reservations", " Reservations:"}, {"Limits", " Limits:"}}) {
-      const Json* part = find_at(service_, {"Spec", "TaskTemplate", "Resources", key});
-      if (!part || !part->is_object() || part->get_object().empty()) continue;
-      add(title);
+      const Json* section = find_at(service_, {"Spec", "TaskTemplate", "Resources", key});
+      if (!section || !section->is_object() || section->get_object().empty()) continue;
+      add_line(title);
       char cpus[32];
-      std::snprintf(cpus, sizeof cpus, "%g", static_cast<double>(number_at(*part, {"NanoCPUs"})) / 1e9);
-      if (number_at(*part, {"NanoCPUs"})) add("  CPU:\t\t" + std::string(cpus));
-      if (const int64_t bytes = number_at(*part, {"MemoryBytes"}))
-        add("  Memory:\t" + memory_text(static_cast<double>(bytes)));
-      if (const int64_t pids = number_at(*part, {"Pids"})) add("  PIDs:\t\t" + std::to_string(pids));
+      std::snprintf(cpus, sizeof cpus, "%g", static_cast<double>(int_at(*section, {"NanoCPUs"})) / 1e9);
+      if (int_at(*section, {"NanoCPUs"})) add_line("  CPU:\t\t" + std::string(cpus));
+      if (const int64_t bytes = int_at(*section, {"MemoryBytes"}))
+        add_line("  Memory:\t" + format_binary_size(static_cast<double>(bytes)));
+      if (const int64_t pids = int_at(*section, {"Pids"})) add_line("  PIDs:\t\t" + std::to_string(pids));
     }
   }
 
-  void networks() {
-    const auto& all = array_at(service_, {"Spec", "TaskTemplate", "Networks"});
-    if (all.empty()) return;
+  void add_networks() {
+    const auto& items = array_at(service_, {"Spec", "TaskTemplate", "Networks"});
+    if (items.empty()) return;
     out_ += "Networks:";
-    for (const auto& network : all) out_ += " " + text_at(network, {"Target"});
-    add(" ");
+    for (const auto& network : items) out_ += " " + string_at(network, {"Target"});
+    add_line(" ");
   }
 
-  void endpoint() {
-    const std::string mode = at({"Spec", "EndpointSpec", "Mode"});
-    add("Endpoint Mode:\t" + mode);
+  void add_endpoint() {
+    const std::string mode = get({"Spec", "EndpointSpec", "Mode"});
+    add_line("Endpoint Mode:\t" + mode);
     const auto& ports = array_at(service_, {"Endpoint", "Ports"});
-    if (!ports.empty()) add("Ports:");
+    if (!ports.empty()) add_line("Ports:");
     for (const auto& port : ports)
-      add(" PublishedPort = " + std::to_string(number_at(port, {"PublishedPort"})) + "\n  Protocol = " +
-          text_at(port, {"Protocol"}) + "\n  TargetPort = " + text_at(port, {"TargetPort"}) +
-          "\n  PublishMode = " + text_at(port, {"PublishMode"}));
+      add_line(" PublishedPort = " + std::to_string(int_at(port, {"PublishedPort"})) + "\n  Protocol = " +
+               string_at(port, {"Protocol"}) + "\n  TargetPort = " + string_at(port, {"TargetPort"}) +
+               "\n  PublishMode = " + string_at(port, {"PublishMode"}));
     if (!ports.empty()) out_.insert(out_.size() - 1, " ");
-    health();
+    add_health_check();
   }
 
-  void health() {
+  void add_health_check() {
     const Json* check = find_at(service_, {"Spec", "TaskTemplate", "ContainerSpec", "Healthcheck"});
     if (!check || !check->is_object()) return;
-    add(" Healthcheck:");
+    add_line(" Healthcheck:");
     for (const auto& [key, title] : {std::pair{"Interval", "Interval"},
                                      {"Retries", "Retries"},
                                      {"StartPeriod", "StartPeriod"},
                                      {"Timeout", "Timeout"}}) {
-      const int64_t value = number_at(*check, {key});
+      const int64_t value = int_at(*check, {key});
       if (value)
-        add("  " + std::string(title) + " = " +
-            (std::string_view(key) == "Retries" ? std::to_string(value) : go_duration(Duration(value))));
+        add_line("  " + std::string(title) + " = " +
+                 (std::string_view(key) == "Retries" ? std::to_string(value)
+                                                     : format_go_duration(Duration(value))));
     }
     const auto& test = array_at(*check, {"Test"});
-    if (!test.empty()) add("  Tests:");
-    for (const auto& word : test) add("\t Test = " + str(word));
+    if (!test.empty()) add_line("  Tests:");
+    for (const auto& item : test) add_line("\t Test = " + str(item));
   }
 
   const Json& service_;
@@ -225,32 +231,32 @@ class Page {
 };
 
 // Networks by their names, which the spec has as ids.
-void name_networks(Session& s, Json& service) {
-  JsonObject& task = inner_object(inner_object(service.as_object(), "Spec"), "TaskTemplate");
+void resolve_network_names(Session& session, Json& service) {
+  JsonObject& task = ensure_object(ensure_object(service.as_object(), "Spec"), "TaskTemplate");
   JsonArray networks = array_at(task, {"Networks"});
   for (Json& network : networks) {
-    const auto found = s.engine.get("/networks/" + text_at(network, {"Target"}));
-    if (found) network.as_object()["Target"] = text_at(*found, {"Name"});
+    const auto found = session.client.get("/networks/" + string_at(network, {"Target"}));
+    if (found) network.as_object()["Target"] = string_at(*found, {"Name"});
   }
   task["Networks"] = std::move(networks);
 }
 
 }  // namespace
 
-Result<int> inspect_services(Session& s) {
+Result<int> inspect_services(Session& session) {
   const auto lookup = [&](const std::string& name) -> Result<Json> {
-    auto service = s.engine.get(service_path(name, "?insertDefaults=true"));
+    auto service = session.client.get(service_path(name, "?insertDefaults=true"));
     if (!service && service.error().code == Code::kNotFound)
       return fail(Code::kNotFound, "Error: no such service: " + name);
     return service;
   };
-  if (!s.args.on("pretty")) return inspect(s, lookup, SecondTry::kNo);
-  if (s.args.has("format"))
+  if (!session.args.get_bool("pretty")) return run_inspect(session, lookup, RawFallback::kNo);
+  if (session.args.has("format"))
     return fail(Code::kInvalid, "--format is incompatible with human friendly format");
-  for (const auto& name : s.args.words) {
+  for (const auto& name : session.args.positional) {
     TRY(Json service, lookup(name));
-    name_networks(s, service);
-    std::fputs(harmless(Page(service).text()).c_str(), stdout);
+    resolve_network_names(session, service);
+    std::fputs(escape_control_characters(ServiceSummary(service).render()).c_str(), stdout);
   }
   return 0;
 }

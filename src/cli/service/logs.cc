@@ -14,12 +14,12 @@ namespace panal::cli {
 namespace {
 
 /// The details that the engine puts before each line: "com.docker.swarm.node.id=x,...task.id=y ".
-struct Details {
+struct LogDetails {
   std::string node, service, task, others;
 };
 
-Details read_details(const std::string& text) {
-  Details out;
+LogDetails parse_details(const std::string& text) {
+  LogDetails out;
   std::vector<std::string> others;
   for (const auto& pair : split(text, ',')) {
     const size_t equals = std::min(pair.find('='), pair.size());
@@ -38,109 +38,113 @@ Details read_details(const std::string& text) {
   return out;
 }
 
-class Prefixes {
+class PrefixCache {
  public:
-  Prefixes(Session& s, size_t slots) : s_(s), names_(s.engine), width_(std::to_string(slots).size()) {}
+  PrefixCache(Session& session, size_t slots)
+      : session_(session), names_(session.client), slot_width_(std::to_string(slots).size()) {}
 
   /// "web.1.abcdef123456@node1    | ".
-  const std::string& of(const Details& from) {
-    std::string& known = known_[from.task];
-    if (!known.empty()) return known;
-    const bool resolve = !s_.args.on("no-resolve");
-    const auto task = s_.engine.get("/tasks/" + from.task);
-    std::string name = from.service, padding(width_, ' ');
+  const std::string& prefix_for(const LogDetails& origin) {
+    std::string& prefix = prefixes_[origin.task];
+    if (!prefix.empty()) return prefix;
+    const bool resolve = !session_.args.get_bool("no-resolve");
+    const auto task = session_.client.get("/tasks/" + origin.task);
+    std::string name = origin.service, padding(slot_width_, ' ');
     if (task) {
-      name = names_.task(*task, resolve);
-      const std::string slot = text_at(*task, {"Slot"});
-      padding.resize(slot.size() < width_ ? width_ - slot.size() : 0);
+      name = names_.task_name(*task, resolve);
+      const std::string slot = string_at(*task, {"Slot"});
+      padding.resize(slot.size() < slot_width_ ? slot_width_ - slot.size() : 0);
     }
-    if (!s_.args.on("no-task-ids")) name += "." + (s_.args.on("no-trunc") ? from.task : short_id(from.task));
-    known = name + "@" + (resolve ? names_.node(from.node) : from.node) + padding + "    | ";
-    return known;
+    if (!session_.args.get_bool("no-task-ids"))
+      name += "." + (session_.args.get_bool("no-trunc") ? origin.task : short_id(origin.task));
+    prefix = name + "@" + (resolve ? names_.node_name(origin.node) : origin.node) + padding + "    | ";
+    return prefix;
   }
 
  private:
-  Session& s_;
-  SwarmNames names_;
-  size_t width_;
-  std::map<std::string, std::string> known_;
+  Session& session_;
+  NameResolver names_;
+  size_t slot_width_;
+  std::map<std::string, std::string> prefixes_;
 };
 
 /// Lines out of frames.
-class Lines {
+class LogPrinter {
  public:
-  Lines(Session& s, Prefixes& prefixes) : s_(s), prefixes_(prefixes) {}
+  LogPrinter(Session& session, PrefixCache& prefixes) : session_(session), prefixes_(prefixes) {}
 
-  bool take(std::string_view data) {
-    rest_ += data;
+  bool feed(std::string_view data) {
+    buffer_ += data;
     for (;;) {
-      if (rest_.size() < 8) return true;
+      if (buffer_.size() < 8) return true;
       size_t size = 0;
-      for (size_t i = 4; i < 8; ++i) size = size << 8 | static_cast<uint8_t>(rest_[i]);
-      if (rest_.size() < 8 + size) return true;
-      if (!line(rest_[0], rest_.substr(8, size))) return false;
-      rest_.erase(0, 8 + size);
+      for (size_t i = 4; i < 8; ++i) size = size << 8 | static_cast<uint8_t>(buffer_[i]);
+      if (buffer_.size() < 8 + size) return true;
+      if (!print_line(buffer_[0], buffer_.substr(8, size))) return false;
+      buffer_.erase(0, 8 + size);
     }
   }
   const std::string& error() const { return error_; }
 
  private:
-  bool line(char stream, std::string text) {
+  bool print_line(char stream, std::string text) {
     if (stream == 3) {
       error_ = text;
       return false;
     }
     std::string time;
-    if (s_.args.on("timestamps")) time = take_word(text) + " ";
-    const Details from = read_details(take_word(text));
-    const std::string details = s_.args.on("details") && !from.others.empty() ? from.others + " " : "";
-    const std::string whole = time + prefixes_.of(from) + details + text;
-    write_or_exit(stream == 2 ? 2 : 1, whole);
+    if (session_.args.get_bool("timestamps")) time = take_field(text) + " ";
+    const LogDetails origin = parse_details(take_field(text));
+    const std::string details =
+        session_.args.get_bool("details") && !origin.others.empty() ? origin.others + " " : "";
+    const std::string line = time + prefixes_.prefix_for(origin) + details + text;
+    write_or_exit(stream == 2 ? 2 : 1, line);
     return true;
   }
-  static std::string take_word(std::string& text) {
+  static std::string take_field(std::string& text) {
     const size_t space = std::min(text.find(' '), text.size());
-    const std::string word = text.substr(0, space);
+    const std::string field = text.substr(0, space);
     text.erase(0, space + 1);
-    return word;
+    return field;
   }
 
-  Session& s_;
-  Prefixes& prefixes_;
-  std::string rest_, error_;
+  Session& session_;
+  PrefixCache& prefixes_;
+  std::string buffer_, error_;
 };
 
 }  // namespace
 
-Result<int> show_service_logs(Session& s) {
-  const std::string name = s.args.words[0];
+Result<int> show_service_logs(Session& session) {
+  const std::string name = session.args.positional[0];
   std::string path = "/services/", id = name;
-  bool is_terminal = false;
+  bool has_tty = false;
   size_t slots = 1;
-  if (const auto service = s.engine.get(service_path(name))) {
-    id = text_at(*service, {"ID"});
-    is_terminal = text_at(*service, {"Spec", "TaskTemplate", "ContainerSpec", "TTY"}) == "true";
-    slots = static_cast<size_t>(number_at(*service, {"Spec", "Mode", "Replicated", "Replicas"}));
-  } else if (const auto task = s.engine.get("/tasks/" + url_encode(name))) {
+  if (const auto service = session.client.get(service_path(name))) {
+    id = string_at(*service, {"ID"});
+    has_tty = string_at(*service, {"Spec", "TaskTemplate", "ContainerSpec", "TTY"}) == "true";
+    slots = static_cast<size_t>(int_at(*service, {"Spec", "Mode", "Replicated", "Replicas"}));
+  } else if (const auto task = session.client.get("/tasks/" + url_encode(name))) {
     path = "/tasks/";
-    is_terminal = text_at(*task, {"Spec", "ContainerSpec", "TTY"}) == "true";
-    slots = static_cast<size_t>(number_at(*task, {"Slot"}));
+    has_tty = string_at(*task, {"Spec", "ContainerSpec", "TTY"}) == "true";
+    slots = static_cast<size_t>(int_at(*task, {"Slot"}));
   } else {
     return fail(Code::kNotFound, service.error().code == Code::kNotFound ? "no such task or service: " + name
                                                                          : service.error().message);
   }
-  const bool raw = s.args.on("raw") || is_terminal;
-  TRY(const std::string times, time_query(s.args));
-  std::string query = path + id + "/logs?stdout=1&stderr=1&tail=" + url_encode(s.args.get("tail")) + times;
-  if (!raw || s.args.on("details")) query += "&details=1";
+  const bool raw = session.args.get_bool("raw") || has_tty;
+  TRY(const std::string time_range, make_time_query(session.args));
+  std::string query =
+      path + id + "/logs?stdout=1&stderr=1&tail=" + url_encode(session.args.get("tail")) + time_range;
+  if (!raw || session.args.get_bool("details")) query += "&details=1";
   for (const char* flag : {"follow", "timestamps"})
-    if (s.args.on(flag)) query += "&" + std::string(flag) + "=1";
-  Prefixes prefixes(s, slots);
-  Lines lines(s, prefixes);
-  Frames frames(!is_terminal);
-  TRYV(s.engine.stream("GET", query,
-                       [&](std::string_view data) { return raw ? frames.take(data) : lines.take(data); }));
-  const std::string error = raw ? frames.error() : lines.error();
+    if (session.args.get_bool(flag)) query += "&" + std::string(flag) + "=1";
+  PrefixCache prefixes(session, slots);
+  LogPrinter printer(session, prefixes);
+  StreamCopier copier(!has_tty);
+  TRYV(session.client.stream(
+      "GET", query, [&](std::string_view data) { return raw ? copier.feed(data) : printer.feed(data); }));
+  const std::string error = raw ? copier.error() : printer.error();
   if (!error.empty()) return fail(Code::kInternal, error);
   return 0;
 }

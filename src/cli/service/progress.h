@@ -6,15 +6,15 @@
 
 namespace panal::cli {
 
-struct WaitWish {
+struct ServiceWaitOptions {
   bool quiet = false;
-  bool truthful = false;  // 2 for what was rolled back, and no further trust in tasks that will not run
-  bool back = false;      // a rollback is what was asked for
+  bool strict = false;  // 2 for what was rolled back, and no further trust in tasks that will not run
+  bool expects_rollback = false;  // a rollback is what was asked for
   /// What else is waited for, once all tasks run: how far that is; empty: it is over.
-  std::function<Result<std::string>(const Json& service)> further = nullptr;
+  std::function<Result<std::string>(const Json& service)> extra_condition = nullptr;
 };
 
 /// 0: all tasks run. 1: it was paused, or rolled back.
-Result<int> wait_for_service(Engine& engine, const std::string& id, const WaitWish& wish);
+Result<int> wait_for_service(Client& client, const std::string& id, const ServiceWaitOptions& options);
 
 }  // namespace panal::cli

@@ -5,10 +5,10 @@
 namespace panal::cli {
 
 /// Does any of the flags change the service itself?
-bool changes_spec(const Args& args);
+bool has_spec_flags(const Args& args);
 /// The service's id.
-Result<std::string> begin_to_spread(Session& s, const std::string& service);
+Result<std::string> start_rebalance(Session& session, const std::string& service);
 /// How far that is; empty: it is over.
-Result<std::string> spread_so_far(const Json& service);
+Result<std::string> describe_rebalance(const Json& service);
 
 }  // namespace panal::cli

@@ -8,70 +8,72 @@
 
 namespace panal::cli {
 
-JsonObject& inner_object(JsonObject& parent, std::string_view key) {
+JsonObject& ensure_object(JsonObject& parent, std::string_view key) {
   parent.reserve(64);
   if (!parent.contains(key) || !parent[key].is_object()) parent[key] = JsonObject{};
   return parent[key].get_object();
 }
-JsonArray& inner_array(JsonObject& parent, std::string_view key) {
+JsonArray& ensure_array(JsonObject& parent, std::string_view key) {
   parent.reserve(64);
   if (!parent.contains(key) || !parent[key].is_array()) parent[key] = JsonArray{};
   return parent[key].get_array();
 }
 
-static bool any_with(const Args& args, std::initializer_list<std::string> flags) {
+static bool has_any_flag(const Args& args, std::initializer_list<std::string> flags) {
   for (const auto& flag : flags)
     if (args.has(flag)) return true;
   return false;
 }
 
 // One flag of the group makes the whole block with its defaults.
-static void set_rollout(const Args& args, const std::string& prefix, const char* key, JsonObject& spec) {
+static void set_update_config(const Args& args, const std::string& prefix, const char* key,
+                              JsonObject& spec) {
   const auto flag = [&](const char* name) { return prefix + "-" + name; };
-  if (!any_with(args, {flag("parallelism"), flag("delay"), flag("monitor"), flag("failure-action"),
-                       flag("max-failure-ratio"), flag("order")}))
+  if (!has_any_flag(args, {flag("parallelism"), flag("delay"), flag("monitor"), flag("failure-action"),
+                           flag("max-failure-ratio"), flag("order")}))
     return;
-  JsonObject& block = inner_object(spec, key);
-  if (block.empty())
-    block = {{"Parallelism", 1},
-             {"Monitor", 5'000'000'000},
-             {"FailureAction", "pause"},
-             {"Order", "stop-first"},
-             {"MaxFailureRatio", 0}};
-  if (args.has(flag("parallelism"))) block["Parallelism"] = args.number(flag("parallelism"));
-  if (args.has(flag("delay"))) block["Delay"] = nanoseconds_of(args.get(flag("delay")));
-  if (args.has(flag("monitor"))) block["Monitor"] = nanoseconds_of(args.get(flag("monitor")));
-  if (args.has(flag("failure-action"))) block["FailureAction"] = args.get(flag("failure-action"));
-  if (args.has(flag("order"))) block["Order"] = args.get(flag("order"));
+  JsonObject& config = ensure_object(spec, key);
+  if (config.empty())
+    config = {{"Parallelism", 1},
+              {"Monitor", 5'000'000'000},
+              {"FailureAction", "pause"},
+              {"Order", "stop-first"},
+              {"MaxFailureRatio", 0}};
+  if (args.has(flag("parallelism"))) config["Parallelism"] = args.get_int(flag("parallelism"));
+  if (args.has(flag("delay"))) config["Delay"] = flag_nanoseconds(args.get(flag("delay")));
+  if (args.has(flag("monitor"))) config["Monitor"] = flag_nanoseconds(args.get(flag("monitor")));
+  if (args.has(flag("failure-action"))) config["FailureAction"] = args.get(flag("failure-action"));
+  if (args.has(flag("order"))) config["Order"] = args.get(flag("order"));
   if (args.has(flag("max-failure-ratio")))
-    block["MaxFailureRatio"] = std::strtod(args.get(flag("max-failure-ratio")).c_str(), nullptr);
+    config["MaxFailureRatio"] = std::strtod(args.get(flag("max-failure-ratio")).c_str(), nullptr);
 }
 
-static void set_restart(const Args& args, JsonObject& task) {
-  if (!any_with(args, {"restart-condition", "restart-delay", "restart-max-attempts", "restart-window"}))
+static void set_restart_policy(const Args& args, JsonObject& task) {
+  if (!has_any_flag(args, {"restart-condition", "restart-delay", "restart-max-attempts", "restart-window"}))
     return;
-  JsonObject& policy = inner_object(task, "RestartPolicy");
+  JsonObject& policy = ensure_object(task, "RestartPolicy");
   if (policy.empty()) policy = {{"Condition", "any"}, {"Delay", 5'000'000'000}};
   if (args.has("restart-condition")) policy["Condition"] = args.get("restart-condition");
-  if (args.has("restart-max-attempts")) policy["MaxAttempts"] = args.number("restart-max-attempts");
-  if (args.has("restart-delay")) policy["Delay"] = nanoseconds_of(args.get("restart-delay"));
-  if (args.has("restart-window")) policy["Window"] = nanoseconds_of(args.get("restart-window"));
+  if (args.has("restart-max-attempts")) policy["MaxAttempts"] = args.get_int("restart-max-attempts");
+  if (args.has("restart-delay")) policy["Delay"] = flag_nanoseconds(args.get("restart-delay"));
+  if (args.has("restart-window")) policy["Window"] = flag_nanoseconds(args.get("restart-window"));
 }
 
-static void set_limits(const Args& args, JsonObject& task) {
-  for (const auto& [kind, part] : {std::pair{std::string("limit"), "Limits"}, {"reserve", "Reservations"}}) {
+static void set_resources(const Args& args, JsonObject& task) {
+  for (const auto& [kind, section] :
+       {std::pair{std::string("limit"), "Limits"}, {"reserve", "Reservations"}}) {
     if (args.has(kind + "-cpu"))
-      inner_object(inner_object(task, "Resources"), part)["NanoCPUs"] =
+      ensure_object(ensure_object(task, "Resources"), section)["NanoCPUs"] =
           parse_cpus(args.get(kind + "-cpu")).value_or(0);
     if (args.has(kind + "-memory"))
-      inner_object(inner_object(task, "Resources"), part)["MemoryBytes"] =
-          bytes_of(args.get(kind + "-memory"));
+      ensure_object(ensure_object(task, "Resources"), section)["MemoryBytes"] =
+          flag_bytes(args.get(kind + "-memory"));
   }
   if (args.has("limit-pids"))
-    inner_object(inner_object(task, "Resources"), "Limits")["Pids"] = args.number("limit-pids");
+    ensure_object(ensure_object(task, "Resources"), "Limits")["Pids"] = args.get_int("limit-pids");
 }
 
-static Result<> set_container(const Args& args, JsonObject& container) {
+static Result<> set_container_spec(const Args& args, JsonObject& container) {
   for (const auto& [flag, key] : {std::pair{"user", "User"},
                                   {"workdir", "Dir"},
                                   {"hostname", "Hostname"},
@@ -79,69 +81,69 @@ static Result<> set_container(const Args& args, JsonObject& container) {
                                   {"isolation", "Isolation"}})
     if (args.has(flag)) container[key] = args.get(flag);
   for (const auto& [flag, key] : {std::pair{"tty", "TTY"}, {"read-only", "ReadOnly"}, {"init", "Init"}})
-    if (args.has(flag)) container[key] = args.on(flag);
+    if (args.has(flag)) container[key] = args.get_bool(flag);
   for (const auto& [flag, key] : {std::pair{"entrypoint", "Command"}, {"args", "Args"}}) {
     if (!args.has(flag)) continue;
-    TRY(const auto words, shell_words(args.get(flag)));
-    container[key] = texts(words);
+    TRY(const auto command, split_shell_words(args.get(flag)));
+    container[key] = to_json_array(command);
   }
   if (args.has("stop-grace-period"))
-    container["StopGracePeriod"] = nanoseconds_of(args.get("stop-grace-period"));
-  if (args.has("oom-score-adj")) container["OomScoreAdj"] = args.number("oom-score-adj");
+    container["StopGracePeriod"] = flag_nanoseconds(args.get("stop-grace-period"));
+  if (args.has("oom-score-adj")) container["OomScoreAdj"] = args.get_int("oom-score-adj");
   if (args.has("credential-spec")) {
     const std::string text = args.get("credential-spec");
-    const size_t sign = text.find("://");
-    const std::string kind = text.substr(0, sign);
-    if (sign == text.npos || (kind != "config" && kind != "file" && kind != "registry"))
+    const size_t separator = text.find("://");
+    const std::string kind = text.substr(0, separator);
+    if (separator == text.npos || (kind != "config" && kind != "file" && kind != "registry"))
       return fail(Code::kInvalid,
                   "invalid credential spec: value must be prefixed with \"config://\", \"file://\", or "
                   "\"registry://\"");
-    inner_object(container, "Privileges")["CredentialSpec"] =
-        JsonObject{{capital(kind), text.substr(sign + 3)}};
+    ensure_object(container, "Privileges")["CredentialSpec"] =
+        JsonObject{{capitalize(kind), text.substr(separator + 3)}};
   }
   JsonObject health = container.contains("Healthcheck") && container["Healthcheck"].is_object()
                           ? container["Healthcheck"].get_object()
                           : JsonObject{};
-  TRY(const bool checks, change_health(args, health));
-  if (checks) container["Healthcheck"] = health;
+  TRY(const bool has_health_flags, apply_health_flags(args, health));
+  if (has_health_flags) container["Healthcheck"] = health;
   return {};
 }
 
 static Result<> set_mode(const Args& args, JsonObject& spec) {
-  JsonObject& mode = inner_object(spec, "Mode");
+  JsonObject& mode = ensure_object(spec, "Mode");
   if (args.has("replicas")) {
     if (mode.contains("Global") || mode.contains("GlobalJob"))
       return fail(Code::kInvalid, "replicas can only be used with replicated or replicated-job mode");
     if (mode.contains("ReplicatedJob"))
-      inner_object(mode, "ReplicatedJob")["TotalCompletions"] = args.number("replicas");
+      ensure_object(mode, "ReplicatedJob")["TotalCompletions"] = args.get_int("replicas");
     else
-      inner_object(mode, "Replicated")["Replicas"] = args.number("replicas");
+      ensure_object(mode, "Replicated")["Replicas"] = args.get_int("replicas");
   }
   if (args.has("max-concurrent")) {
     if (!mode.contains("ReplicatedJob"))
       return fail(Code::kInvalid, "max-concurrent can only be used with replicated-job mode");
-    inner_object(mode, "ReplicatedJob")["MaxConcurrent"] = args.number("max-concurrent");
+    ensure_object(mode, "ReplicatedJob")["MaxConcurrent"] = args.get_int("max-concurrent");
   }
   if (mode.empty()) spec.erase("Mode");
   return {};
 }
 
-Result<> set_values(const Args& args, JsonObject& spec) {
-  JsonObject& task = inner_object(spec, "TaskTemplate");
-  TRYV(set_container(args, inner_object(task, "ContainerSpec")));
-  set_limits(args, task);
-  set_restart(args, task);
-  set_rollout(args, "update", "UpdateConfig", spec);
-  set_rollout(args, "rollback", "RollbackConfig", spec);
+Result<> apply_scalar_flags(const Args& args, JsonObject& spec) {
+  JsonObject& task = ensure_object(spec, "TaskTemplate");
+  TRYV(set_container_spec(args, ensure_object(task, "ContainerSpec")));
+  set_resources(args, task);
+  set_restart_policy(args, task);
+  set_update_config(args, "update", "UpdateConfig", spec);
+  set_update_config(args, "rollback", "RollbackConfig", spec);
   if (args.has("replicas-max-per-node"))
-    inner_object(task, "Placement")["MaxReplicas"] = args.number("replicas-max-per-node");
+    ensure_object(task, "Placement")["MaxReplicas"] = args.get_int("replicas-max-per-node");
   if (args.has("endpoint-mode"))
-    inner_object(spec, "EndpointSpec")["Mode"] = lower(args.get("endpoint-mode"));
+    ensure_object(spec, "EndpointSpec")["Mode"] = lower(args.get("endpoint-mode"));
   if (args.has("log-driver") || args.has("log-opt")) {
-    TRY(const JsonObject options, pairs(args, "log-opt"));
+    TRY(const JsonObject options, collect_key_values(args, "log-opt"));
     task["LogDriver"] = JsonObject{{"Name", args.get("log-driver")}, {"Options", options}};
   }
-  if (args.on("force")) task["ForceUpdate"] = number_at(Json(task), {"ForceUpdate"}) + 1;
+  if (args.get_bool("force")) task["ForceUpdate"] = int_at(Json(task), {"ForceUpdate"}) + 1;
   return set_mode(args, spec);
 }
 

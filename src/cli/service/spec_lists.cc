@@ -13,45 +13,45 @@ namespace panal::cli {
 
 namespace {
 
-using Key = std::function<std::string(const Json&)>;
+using KeyFunction = std::function<std::string(const Json&)>;
 
 /// `--env` of create or `--env-add` of update.
-const std::vector<std::string>& added(const Args& args, const std::string& flag) {
-  return args.has(flag + "-add") ? args.all(flag + "-add") : args.all(flag);
+const std::vector<std::string>& values_to_add(const Args& args, const std::string& flag) {
+  return args.has(flag + "-add") ? args.get_list(flag + "-add") : args.get_list(flag);
 }
 
-void remove(JsonArray& list, const Key& key, const std::string& wanted) {
-  list.erase(std::remove_if(list.begin(), list.end(), [&](const Json& item) { return key(item) == wanted; }),
+void remove_by_key(JsonArray& list, const KeyFunction& key, const std::string& value) {
+  list.erase(std::remove_if(list.begin(), list.end(), [&](const Json& item) { return key(item) == value; }),
              list.end());
 }
-void replace(JsonArray& list, const Key& key, Json item) {
-  remove(list, key, key(item));
+void replace_by_key(JsonArray& list, const KeyFunction& key, Json item) {
+  remove_by_key(list, key, key(item));
   list.push_back(std::move(item));
 }
 
-std::string itself(const Json& item) { return str(item); }
-std::string before_equals(const Json& item) { return str(item).substr(0, str(item).find('=')); }
-Key field(std::string name) {
-  return [name](const Json& item) { return text_at(item, {name}); };
+std::string identity_key(const Json& item) { return str(item); }
+std::string name_key(const Json& item) { return str(item).substr(0, str(item).find('=')); }
+KeyFunction field_key(std::string name) {
+  return [name](const Json& item) { return string_at(item, {name}); };
 }
 
-void change_texts(const Args& args, const std::string& flag, JsonObject& parent, const char* name,
-                  const Key& key = itself) {
-  const auto& more = added(args, flag);
-  const auto& less = args.all(flag + "-rm");
-  if (more.empty() && less.empty()) return;
-  JsonArray& list = inner_array(parent, name);
-  for (const auto& text : less) remove(list, key, text);
-  for (const auto& text : more) replace(list, key, Json(text));
+void update_strings(const Args& args, const std::string& flag, JsonObject& parent, const char* name,
+                    const KeyFunction& key = identity_key) {
+  const auto& to_add = values_to_add(args, flag);
+  const auto& to_remove = args.get_list(flag + "-rm");
+  if (to_add.empty() && to_remove.empty()) return;
+  JsonArray& list = ensure_array(parent, name);
+  for (const auto& text : to_remove) remove_by_key(list, key, text);
+  for (const auto& text : to_add) replace_by_key(list, key, Json(text));
 }
 
-void change_pairs(const Args& args, const std::string& flag, JsonObject& parent, const char* name) {
-  const auto& more = added(args, flag);
-  const auto& less = args.all(flag + "-rm");
-  if (more.empty() && less.empty()) return;
-  JsonObject& map = inner_object(parent, name);
-  for (const auto& key : less) map.erase(flag == "sysctl" ? key.substr(0, key.find('=')) : key);
-  for (const auto& text : more) {
+void update_map(const Args& args, const std::string& flag, JsonObject& parent, const char* name) {
+  const auto& to_add = values_to_add(args, flag);
+  const auto& to_remove = args.get_list(flag + "-rm");
+  if (to_add.empty() && to_remove.empty()) return;
+  JsonObject& map = ensure_object(parent, name);
+  for (const auto& key : to_remove) map.erase(flag == "sysctl" ? key.substr(0, key.find('=')) : key);
+  for (const auto& text : to_add) {
     const size_t equals = text.find('=');
     map[text.substr(0, equals)] = equals == text.npos ? "" : text.substr(equals + 1);
   }
@@ -59,22 +59,22 @@ void change_pairs(const Args& args, const std::string& flag, JsonObject& parent,
 
 using Capabilities = std::set<std::string>;
 
-Capabilities capabilities_of(const Json& names) {
+Capabilities normalize_capabilities(const Json& names) {
   Capabilities out;
-  for (const Json& name : array_at(names, {})) out.insert(capability(str(name)));
+  for (const Json& name : array_at(names, {})) out.insert(normalize_capability(str(name)));
   return out;
 }
 
 // Adding a capability that the spec drops only takes back the drop, and the other way round. If both flags
 // name one, adding wins. RESET empties the list, and ALL replaces its other entries.
-void change_capabilities(const Session& s, JsonObject& container) {
-  const Args& args = s.args;
+void update_capabilities(const Session& session, JsonObject& container) {
+  const Args& args = session.args;
   if (!args.has("cap-add") && !args.has("cap-drop")) return;
-  Capabilities added = capabilities_of(inner_array(container, "CapabilityAdd"));
-  Capabilities dropped = capabilities_of(inner_array(container, "CapabilityDrop"));
-  Capabilities to_add = capabilities_of(texts(args.all("cap-add")));
-  Capabilities to_drop = capabilities_of(texts(args.all("cap-drop")));
-  if (s.command.name == "service create") {
+  Capabilities added = normalize_capabilities(ensure_array(container, "CapabilityAdd"));
+  Capabilities dropped = normalize_capabilities(ensure_array(container, "CapabilityDrop"));
+  Capabilities to_add = normalize_capabilities(to_json_array(args.get_list("cap-add")));
+  Capabilities to_drop = normalize_capabilities(to_json_array(args.get_list("cap-drop")));
+  if (session.command.name == "service create") {
     if (to_add.contains("ALL")) to_add = {"ALL"};
     if (to_drop.contains("ALL")) to_drop = {"ALL"};
   }
@@ -85,30 +85,31 @@ void change_capabilities(const Session& s, JsonObject& container) {
   for (const std::string& name : to_add)
     if (dropped.erase(name) == 0) added.insert(name);
   for (const auto& [key, names] : {std::pair{"CapabilityAdd", added}, {"CapabilityDrop", dropped}})
-    container[key] = names.contains("ALL") ? Json(JsonArray{"ALL"}) : texts({names.begin(), names.end()});
+    container[key] =
+        names.contains("ALL") ? Json(JsonArray{"ALL"}) : to_json_array({names.begin(), names.end()});
 }
 
 /// Removes NAME, or NAME:ADDRESS, from lines of the form "ADDRESS NAME...". Other names on a line stay.
 JsonArray without_host(const JsonArray& lines, const std::string& text) {
-  const size_t sign = text.find_first_of("=:");
-  const std::string address = sign == text.npos ? "" : text.substr(sign + 1);
+  const size_t separator = text.find_first_of("=:");
+  const std::string address = separator == text.npos ? "" : text.substr(separator + 1);
   JsonArray out;
   for (const Json& line : lines) {
     std::vector<std::string> fields = split(str(line), ' ');
     std::erase(fields, "");
     if (!fields.empty() && (address.empty() || fields[0] == address))
-      fields.erase(std::remove(fields.begin() + 1, fields.end(), text.substr(0, sign)), fields.end());
+      fields.erase(std::remove(fields.begin() + 1, fields.end(), text.substr(0, separator)), fields.end());
     if (fields.size() > 1) out.emplace_back(join(fields, " "));
   }
   return out;
 }
 
-Result<> change_hosts(const Args& args, JsonObject& container) {
-  const auto& more = added(args, "host");
-  if (more.empty() && !args.has("host-rm")) return {};
-  JsonArray& lines = inner_array(container, "Hosts");
-  for (const auto& text : args.all("host-rm")) lines = without_host(lines, text);
-  for (const auto& text : more) {
+Result<> update_hosts(const Args& args, JsonObject& container) {
+  const auto& to_add = values_to_add(args, "host");
+  if (to_add.empty() && !args.has("host-rm")) return {};
+  JsonArray& lines = ensure_array(container, "Hosts");
+  for (const auto& text : args.get_list("host-rm")) lines = without_host(lines, text);
+  for (const auto& text : to_add) {
     TRY(const ExtraHost host, parse_extra_host(text));
     const Json line(host.address + " " + host.name);
     if (std::ranges::find(lines, line) == lines.end()) lines.push_back(line);
@@ -116,139 +117,139 @@ Result<> change_hosts(const Args& args, JsonObject& container) {
   return {};
 }
 
-Result<> change_ports(const Args& args, JsonObject& spec) {
-  const auto& more = added(args, "publish");
-  if (more.empty() && !args.has("publish-rm")) return {};
-  JsonArray& ports = inner_array(inner_object(spec, "EndpointSpec"), "Ports");
-  for (const auto& text : args.all("publish-rm")) TRYV(remove_port(text, ports));
-  for (const auto& text : more) {
-    TRY(const JsonArray given, parse_service_port(text));
-    for (const auto& port : given)
-      replace(
+Result<> update_ports(const Args& args, JsonObject& spec) {
+  const auto& to_add = values_to_add(args, "publish");
+  if (to_add.empty() && !args.has("publish-rm")) return {};
+  JsonArray& ports = ensure_array(ensure_object(spec, "EndpointSpec"), "Ports");
+  for (const auto& text : args.get_list("publish-rm")) TRYV(remove_port(text, ports));
+  for (const auto& text : to_add) {
+    TRY(const JsonArray parsed, parse_service_port(text));
+    for (const auto& port : parsed)
+      replace_by_key(
           ports,
-          [](const Json& p) {
-            return text_at(p, {"TargetPort"}) + "/" + text_at(p, {"Protocol"}) + "/" +
-                   text_at(p, {"PublishMode"}) + "/" + text_at(p, {"PublishedPort"});
+          [](const Json& entry) {
+            return string_at(entry, {"TargetPort"}) + "/" + string_at(entry, {"Protocol"}) + "/" +
+                   string_at(entry, {"PublishMode"}) + "/" + string_at(entry, {"PublishedPort"});
           },
           port);
   }
   return {};
 }
 
-Result<> change_mounts(const Args& args, JsonObject& container) {
-  const auto& more = added(args, "mount");
-  if (more.empty() && !args.has("mount-rm")) return {};
-  JsonArray& mounts = inner_array(container, "Mounts");
-  for (const auto& target : args.all("mount-rm")) remove(mounts, field("Target"), target);
-  for (const auto& text : more) {
+Result<> update_mounts(const Args& args, JsonObject& container) {
+  const auto& to_add = values_to_add(args, "mount");
+  if (to_add.empty() && !args.has("mount-rm")) return {};
+  JsonArray& mounts = ensure_array(container, "Mounts");
+  for (const auto& target : args.get_list("mount-rm")) remove_by_key(mounts, field_key("Target"), target);
+  for (const auto& text : to_add) {
     auto mount = parse_mount(text);
     if (!mount)
       return fail(Code::kInvalid,
                   "invalid argument \"" + text + "\" for \"--mount\" flag: " + mount.error().message);
-    replace(mounts, field("Target"), std::move(*mount));
+    replace_by_key(mounts, field_key("Target"), std::move(*mount));
   }
   return {};
 }
 
-Result<> change_ulimits(const Args& args, JsonObject& container) {
-  const auto& more = added(args, "ulimit");
-  if (more.empty() && !args.has("ulimit-rm")) return {};
-  JsonArray& limits = inner_array(container, "Ulimits");
-  for (const auto& name : args.all("ulimit-rm"))
-    remove(limits, field("Name"), name.substr(0, name.find('=')));
-  for (const auto& text : more) {
-    TRY(Json limit, parse_ulimit(text));
-    replace(limits, field("Name"), std::move(limit));
+Result<> update_ulimits(const Args& args, JsonObject& container) {
+  const auto& to_add = values_to_add(args, "ulimit");
+  if (to_add.empty() && !args.has("ulimit-rm")) return {};
+  JsonArray& ulimits = ensure_array(container, "Ulimits");
+  for (const auto& name : args.get_list("ulimit-rm"))
+    remove_by_key(ulimits, field_key("Name"), name.substr(0, name.find('=')));
+  for (const auto& text : to_add) {
+    TRY(Json ulimit, parse_ulimit(text));
+    replace_by_key(ulimits, field_key("Name"), std::move(ulimit));
   }
   return {};
 }
 
-Result<> change_placement(const Args& args, JsonObject& task) {
-  for (const auto& text : added(args, "constraint"))
+Result<> update_placement(const Args& args, JsonObject& task) {
+  for (const auto& text : values_to_add(args, "constraint"))
     if (text.find("==") == text.npos && text.find("!=") == text.npos)
       return fail(Code::kInvalid,
                   "constraint \"" + text + "\" must contain the operator == or !=" +
                       (text.contains('=')
                            ? ": did you mean \"" + std::string(text).replace(text.find('='), 1, "==") + "\"?"
                            : ""));
-  const auto& more = added(args, "placement-pref");
+  const auto& to_add = values_to_add(args, "placement-pref");
   if (args.has("constraint") || args.has("constraint-add") || args.has("constraint-rm"))
-    change_texts(args, "constraint", inner_object(task, "Placement"), "Constraints");
-  if (more.empty() && !args.has("placement-pref-rm")) return {};
-  JsonArray& wishes = inner_array(inner_object(task, "Placement"), "Preferences");
-  const auto preference = [](const std::string& text) -> Result<Json> {
+    update_strings(args, "constraint", ensure_object(task, "Placement"), "Constraints");
+  if (to_add.empty() && !args.has("placement-pref-rm")) return {};
+  JsonArray& preferences = ensure_array(ensure_object(task, "Placement"), "Preferences");
+  const auto parse_preference = [](const std::string& text) -> Result<Json> {
     if (!text.starts_with("spread="))
       return fail(Code::kInvalid, "invalid placement preference \"" + text +
                                       "\": expected spread=LABEL, such as spread=node.labels.zone");
     return Json(JsonObject{{"Spread", JsonObject{{"SpreadDescriptor", text.substr(7)}}}});
   };
-  const Key key = [](const Json& item) { return text_at(item, {"Spread", "SpreadDescriptor"}); };
-  for (const auto& text : args.all("placement-pref-rm")) {
-    TRY(const Json gone, preference(text));
-    remove(wishes, key, key(gone));
+  const KeyFunction key = [](const Json& item) { return string_at(item, {"Spread", "SpreadDescriptor"}); };
+  for (const auto& text : args.get_list("placement-pref-rm")) {
+    TRY(const Json removed, parse_preference(text));
+    remove_by_key(preferences, key, key(removed));
   }
-  for (const auto& text : more) {
-    TRY(Json wish, preference(text));
-    replace(wishes, key, std::move(wish));
+  for (const auto& text : to_add) {
+    TRY(Json preference, parse_preference(text));
+    replace_by_key(preferences, key, std::move(preference));
   }
   return {};
 }
 
-Result<> change_generic(const Args& args, JsonObject& task) {
-  const auto& more = added(args, "generic-resource");
-  if (more.empty() && !args.has("generic-resource-rm")) return {};
-  JsonArray& all =
-      inner_array(inner_object(inner_object(task, "Resources"), "Reservations"), "GenericResources");
-  const Key key = [](const Json& item) {
-    return text_at(item, {"DiscreteResourceSpec", "Kind"}) + text_at(item, {"NamedResourceSpec", "Kind"});
+Result<> update_generic_resources(const Args& args, JsonObject& task) {
+  const auto& to_add = values_to_add(args, "generic-resource");
+  if (to_add.empty() && !args.has("generic-resource-rm")) return {};
+  JsonArray& resources =
+      ensure_array(ensure_object(ensure_object(task, "Resources"), "Reservations"), "GenericResources");
+  const KeyFunction key = [](const Json& item) {
+    return string_at(item, {"DiscreteResourceSpec", "Kind"}) + string_at(item, {"NamedResourceSpec", "Kind"});
   };
-  for (const auto& kind : args.all("generic-resource-rm")) remove(all, key, kind);
-  for (const auto& text : more) {
+  for (const auto& kind : args.get_list("generic-resource-rm")) remove_by_key(resources, key, kind);
+  for (const auto& text : to_add) {
     const size_t equals = text.find('=');
     const auto count = equals == text.npos ? std::nullopt : parse_int(text.substr(equals + 1));
     if (!count)
       return fail(Code::kInvalid,
                   "invalid generic-resource request `" + text +
                       "`, Named Generic Resources is not supported for service create or update");
-    replace(all, key,
-            JsonObject{
-                {"DiscreteResourceSpec", JsonObject{{"Kind", text.substr(0, equals)}, {"Value", *count}}}});
+    replace_by_key(resources, key,
+                   JsonObject{{"DiscreteResourceSpec",
+                               JsonObject{{"Kind", text.substr(0, equals)}, {"Value", *count}}}});
   }
   return {};
 }
 
-Result<> change_variables(const Args& args, JsonObject& container) {
-  TRY(const auto more, variables(args, args.has("env-add") ? "env-add" : "env", true));
-  if (more.empty() && !args.has("env-rm")) return {};
-  JsonArray& env = inner_array(container, "Env");
-  for (const auto& name : args.all("env-rm")) remove(env, before_equals, name);
-  for (const auto& text : more) replace(env, before_equals, Json(text));
+Result<> update_env(const Args& args, JsonObject& container) {
+  TRY(const auto to_add, collect_env(args, args.has("env-add") ? "env-add" : "env", true));
+  if (to_add.empty() && !args.has("env-rm")) return {};
+  JsonArray& env = ensure_array(container, "Env");
+  for (const auto& name : args.get_list("env-rm")) remove_by_key(env, name_key, name);
+  for (const auto& text : to_add) replace_by_key(env, name_key, Json(text));
   return {};
 }
 
 }  // namespace
 
-Result<> change_lists(Session& s, JsonObject& spec) {
-  const Args& args = s.args;
-  JsonObject& task = inner_object(spec, "TaskTemplate");
-  JsonObject& container = inner_object(task, "ContainerSpec");
-  TRYV(change_variables(args, container));
-  TRYV(change_hosts(args, container));
-  TRYV(change_mounts(args, container));
-  TRYV(change_ulimits(args, container));
-  TRYV(change_placement(args, task));
-  TRYV(change_generic(args, task));
-  TRYV(change_ports(args, spec));
-  change_capabilities(s, container);
-  change_texts(args, "group", container, "Groups");
-  change_pairs(args, "label", spec, "Labels");
-  change_pairs(args, "container-label", container, "Labels");
-  change_pairs(args, "sysctl", container, "Sysctls");
+Result<> apply_list_flags(Session& session, JsonObject& spec) {
+  const Args& args = session.args;
+  JsonObject& task = ensure_object(spec, "TaskTemplate");
+  JsonObject& container = ensure_object(task, "ContainerSpec");
+  TRYV(update_env(args, container));
+  TRYV(update_hosts(args, container));
+  TRYV(update_mounts(args, container));
+  TRYV(update_ulimits(args, container));
+  TRYV(update_placement(args, task));
+  TRYV(update_generic_resources(args, task));
+  TRYV(update_ports(args, spec));
+  update_capabilities(session, container);
+  update_strings(args, "group", container, "Groups");
+  update_map(args, "label", spec, "Labels");
+  update_map(args, "container-label", container, "Labels");
+  update_map(args, "sysctl", container, "Sysctls");
   for (const auto& [flag, key] :
        {std::pair{"dns", "Nameservers"}, {"dns-search", "Search"}, {"dns-option", "Options"}}) {
     const std::string name = flag;
     if (args.has(name) || args.has(name + "-add") || args.has(name + "-rm"))
-      change_texts(args, name, inner_object(container, "DNSConfig"), key);
+      update_strings(args, name, ensure_object(container, "DNSConfig"), key);
   }
   return {};
 }

@@ -10,19 +10,19 @@ namespace panal::cli {
 
 namespace {
 
-struct Noun {
-  const char *flag, *path, *list, *id, *name, *word;
+struct ReferenceKind {
+  const char *flag, *path, *list_key, *id_key, *name_key, *label;
 };
-constexpr Noun kSecrets = {"secret", "/secrets", "Secrets", "SecretID", "SecretName", "secret"};
-constexpr Noun kConfigs = {"config", "/configs", "Configs", "ConfigID", "ConfigName", "config"};
+constexpr ReferenceKind kSecrets = {"secret", "/secrets", "Secrets", "SecretID", "SecretName", "secret"};
+constexpr ReferenceKind kConfigs = {"config", "/configs", "Configs", "ConfigID", "ConfigName", "config"};
 
 /// "NAME" or "source=NAME,target=FILE,uid=0,gid=0,mode=0444", without the id.
-Result<Json> parse_file(const std::string& text, const Noun& noun) {
+Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& kind) {
   std::string source = text, target = text;
   JsonObject file{{"UID", "0"}, {"GID", "0"}, {"Mode", 0444}};
   if (text.contains('=') || text.contains(',')) {
     source = target = "";
-    TRY(const auto fields, comma_fields(text));
+    TRY(const auto fields, split_csv_fields(text));
     for (const auto& field : fields) {
       const size_t equals = field.find('=');
       if (equals == field.npos)
@@ -40,65 +40,68 @@ Result<Json> parse_file(const std::string& text, const Noun& noun) {
         if (value.empty() || *end != '\0') return fail(Code::kInvalid, "invalid mode specified: " + value);
         file["Mode"] = static_cast<int64_t>(mode);
       } else {
-        return fail(Code::kInvalid, "invalid field in " + std::string(noun.word) + " request: " + key);
+        return fail(Code::kInvalid, "invalid field in " + std::string(kind.label) + " request: " + key);
       }
     }
   }
   if (source.empty()) return fail(Code::kInvalid, "source is required");
   file["Name"] = target.empty() ? source : target;
-  return Json(JsonObject{{noun.name, source}, {"File", file}});
+  return Json(JsonObject{{kind.name_key, source}, {"File", file}});
 }
 
-Result<std::string> find_id(Session& s, const Noun& noun, const std::string& name) {
-  TRY(const Json found, s.engine.get(std::string(noun.path) + "?filters=" + filter_query("name", name)));
+Result<std::string> find_id(Session& session, const ReferenceKind& kind, const std::string& name) {
+  TRY(const Json found,
+      session.client.get(std::string(kind.path) + "?filters=" + encode_filter("name", name)));
   for (const auto& object : array_at(found, {}))
-    if (text_at(object, {"Spec", "Name"}) == name) return text_at(object, {"ID"});
-  return fail(Code::kNotFound, std::string(noun.word) + " not found: " + name);
+    if (string_at(object, {"Spec", "Name"}) == name) return string_at(object, {"ID"});
+  return fail(Code::kNotFound, std::string(kind.label) + " not found: " + name);
 }
 
-Result<> change_files(Session& s, const Noun& noun, JsonObject& container) {
-  const std::string flag = noun.flag;
-  const auto& more = s.args.has(flag + "-add") ? s.args.all(flag + "-add") : s.args.all(flag);
-  const auto& less = s.args.all(flag + "-rm");
-  if (more.empty() && less.empty()) return {};
-  JsonArray& list = inner_array(container, noun.list);
-  for (const auto& name : less)
+Result<> update_file_references(Session& session, const ReferenceKind& kind, JsonObject& container) {
+  const std::string flag = kind.flag;
+  const auto& to_add =
+      session.args.has(flag + "-add") ? session.args.get_list(flag + "-add") : session.args.get_list(flag);
+  const auto& to_remove = session.args.get_list(flag + "-rm");
+  if (to_add.empty() && to_remove.empty()) return {};
+  JsonArray& list = ensure_array(container, kind.list_key);
+  for (const auto& name : to_remove)
     list.erase(std::remove_if(list.begin(), list.end(),
-                              [&](const Json& item) { return text_at(item, {noun.name}) == name; }),
+                              [&](const Json& item) { return string_at(item, {kind.name_key}) == name; }),
                list.end());
-  for (const auto& text : more) {
-    TRY(Json item, parse_file(text, noun));
-    TRY(item.get_object()[noun.id], find_id(s, noun, text_at(item, {noun.name})));
+  for (const auto& text : to_add) {
+    TRY(Json item, parse_file_reference(text, kind));
+    TRY(item.get_object()[kind.id_key], find_id(session, kind, string_at(item, {kind.name_key})));
     list.push_back(std::move(item));
   }
   return {};
 }
 
-Result<> change_networks(Session& s, JsonObject& task) {
-  const auto& more = s.args.has("network-add") ? s.args.all("network-add") : s.args.all("network");
-  const auto& less = s.args.all("network-rm");
-  if (more.empty() && less.empty()) return {};
-  const auto id_of = [&](const std::string& name) -> Result<std::string> {
-    TRY(const Json network, s.engine.get("/networks/" + url_encode(name) + "?scope=swarm"));
-    return text_at(network, {"Id"});
+Result<> update_networks(Session& session, JsonObject& task) {
+  const auto& to_add = session.args.has("network-add") ? session.args.get_list("network-add")
+                                                       : session.args.get_list("network");
+  const auto& to_remove = session.args.get_list("network-rm");
+  if (to_add.empty() && to_remove.empty()) return {};
+  const auto resolve_network_id = [&](const std::string& name) -> Result<std::string> {
+    TRY(const Json network, session.client.get("/networks/" + url_encode(name) + "?scope=swarm"));
+    return string_at(network, {"Id"});
   };
-  JsonArray& list = inner_array(task, "Networks");
+  JsonArray& list = ensure_array(task, "Networks");
   const auto remove = [&](const std::string& id) {
     list.erase(std::remove_if(list.begin(), list.end(),
-                              [&](const Json& item) { return text_at(item, {"Target"}) == id; }),
+                              [&](const Json& item) { return string_at(item, {"Target"}) == id; }),
                list.end());
   };
-  for (const auto& name : less) {
-    TRY(const std::string id, id_of(name));
+  for (const auto& name : to_remove) {
+    TRY(const std::string id, resolve_network_id(name));
     remove(id);
   }
-  for (const auto& text : more) {
-    TRY(const NetworkWish wish, parse_network(text));
-    TRY(const std::string id, id_of(wish.name));
+  for (const auto& text : to_add) {
+    TRY(const NetworkAttachmentOptions attachment, parse_network(text));
+    TRY(const std::string id, resolve_network_id(attachment.name));
     remove(id);
     JsonObject item{{"Target", id}};
-    if (!wish.aliases.empty()) item["Aliases"] = texts(wish.aliases);
-    if (!wish.options.empty()) item["DriverOpts"] = wish.options;
+    if (!attachment.aliases.empty()) item["Aliases"] = to_json_array(attachment.aliases);
+    if (!attachment.driver_options.empty()) item["DriverOpts"] = attachment.driver_options;
     list.push_back(std::move(item));
   }
   return {};
@@ -106,12 +109,12 @@ Result<> change_networks(Session& s, JsonObject& task) {
 
 }  // namespace
 
-Result<> change_references(Session& s, JsonObject& spec) {
-  JsonObject& task = inner_object(spec, "TaskTemplate");
-  JsonObject& container = inner_object(task, "ContainerSpec");
-  TRYV(change_networks(s, task));
-  TRYV(change_files(s, kSecrets, container));
-  return change_files(s, kConfigs, container);
+Result<> apply_reference_flags(Session& session, JsonObject& spec) {
+  JsonObject& task = ensure_object(spec, "TaskTemplate");
+  JsonObject& container = ensure_object(task, "ContainerSpec");
+  TRYV(update_networks(session, task));
+  TRYV(update_file_references(session, kSecrets, container));
+  return update_file_references(session, kConfigs, container);
 }
 
 }  // namespace panal::cli

@@ -7,69 +7,76 @@
 
 namespace panal::cli {
 
-static constexpr size_t kFailures = 3;                // since the wait began: its tasks will not run
-static constexpr int64_t kMonitor = 5'000'000'000;    // nanoseconds; of a service without one of its own
-static constexpr int64_t kStopping = 10'000'000'000;  // the same: time that a task has to end
+static constexpr size_t kMaxNewFailures = 3;  // since the wait began: its tasks will not run
+static constexpr int64_t kDefaultMonitorNs =
+    5'000'000'000;  // nanoseconds; of a service without one of its own
+static constexpr int64_t kDefaultStopGraceNs = 10'000'000'000;  // the same: time that a task has to end
 
 namespace {
 
-struct Signs {
+struct TaskSummary {
   std::set<std::string> failed;
-  std::string failure;   // of one of these
-  std::string homeless;  // why no node takes a task
-  bool comes = false;    // a task is on its way
+  std::string last_error;          // of one of these
+  std::string scheduling_error;    // why no node takes a task
+  bool has_starting_task = false;  // a task is on its way
 };
 
 }  // namespace
 
-static Signs signs_in(const Json& tasks, bool is_job) {
-  Signs out;
+static TaskSummary summarize_tasks(const Json& tasks, bool is_job) {
+  TaskSummary out;
   for (const auto& task : array_at(tasks, {})) {
-    const std::string state = text_at(task, {"Status", "State"}), wish = text_at(task, {"DesiredState"}),
-                      error = text_at(task, {"Status", "Err"});
+    const std::string state = string_at(task, {"Status", "State"}),
+                      desired_state = string_at(task, {"DesiredState"}),
+                      error = string_at(task, {"Status", "Err"});
     if (state == "failed" || state == "rejected") {
-      out.failed.insert(text_at(task, {"ID"}));
-      out.failure = error;
+      out.failed.insert(string_at(task, {"ID"}));
+      out.last_error = error;
     }
-    const bool wanted = wish == "running" || wish == "ready" || wish == "complete";
-    const bool over = state == "complete" || state == "shutdown" || state == "failed" ||
-                      state == "rejected" || state == "remove" || state == "orphaned";
-    if (!wanted || over || (state == "running" && !is_job)) continue;
+    const bool should_run =
+        desired_state == "running" || desired_state == "ready" || desired_state == "complete";
+    const bool is_terminal = state == "complete" || state == "shutdown" || state == "failed" ||
+                             state == "rejected" || state == "remove" || state == "orphaned";
+    if (!should_run || is_terminal || (state == "running" && !is_job)) continue;
     if (state == "pending" && error.starts_with("no suitable node"))
-      out.homeless = error;
+      out.scheduling_error = error;
     else
-      out.comes = true;
+      out.has_starting_task = true;
   }
   return out;
 }
 
 // A task before it may still have to end, and an update's turn to come.
-static Duration patience(const Json& service) {
-  const int64_t monitor = number_at(service, {"Spec", "UpdateConfig", "Monitor"});
-  const Json* stopping = find_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "StopGracePeriod"});
-  return Duration(monitor ? monitor : kMonitor) + Duration(stopping ? number_at(*stopping, {}) : kStopping);
+static Duration stall_timeout(const Json& service) {
+  const int64_t monitor = int_at(service, {"Spec", "UpdateConfig", "Monitor"});
+  const Json* stop_grace = find_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "StopGracePeriod"});
+  return Duration(monitor ? monitor : kDefaultMonitorNs) +
+         Duration(stop_grace ? int_at(*stop_grace, {}) : kDefaultStopGraceNs);
 }
 
-std::string Verdict::hear(const Json& service, const Json& tasks, bool complete) {
+std::string StallDetector::observe(const Json& service, const Json& tasks, bool is_complete) {
   const bool is_job = find_at(service, {"JobStatus"}) != nullptr;
-  const Signs now = signs_in(tasks, is_job);
-  if (!failed_before_) failed_before_ = now.failed;
-  const std::string state = text_at(service, {"UpdateStatus", "State"});
-  const bool rolls = state == "updating" || state == "rollback_started";  // it counts failures itself
-  const auto is_new = [this](const std::string& id) { return !failed_before_->contains(id); };
-  const std::string why = now.failure.empty()
-                              ? "its tasks did not start; use `panal service ps` to see their state"
-                              : now.failure;
-  if (!complete && !rolls && static_cast<size_t>(std::ranges::count_if(now.failed, is_new)) >= kFailures)
-    return why;
-  const bool still = !complete && (!now.homeless.empty() || (!rolls && !now.comes));
-  if (!still) {
-    still_since_.reset();
+  const TaskSummary summary = summarize_tasks(tasks, is_job);
+  if (!initial_failures_) initial_failures_ = summary.failed;
+  const std::string state = string_at(service, {"UpdateStatus", "State"});
+  const bool is_rolling_out =
+      state == "updating" || state == "rollback_started";  // it counts failures itself
+  const auto is_new = [this](const std::string& id) { return !initial_failures_->contains(id); };
+  const std::string reason = summary.last_error.empty()
+                                 ? "its tasks did not start; use `panal service ps` to see their state"
+                                 : summary.last_error;
+  if (!is_complete && !is_rolling_out &&
+      static_cast<size_t>(std::ranges::count_if(summary.failed, is_new)) >= kMaxNewFailures)
+    return reason;
+  const bool is_stalled =
+      !is_complete && (!summary.scheduling_error.empty() || (!is_rolling_out && !summary.has_starting_task));
+  if (!is_stalled) {
+    stalled_since_.reset();
     return {};
   }
-  if (!still_since_) still_since_ = cli::now();
-  if (cli::now() - *still_since_ < patience(service)) return {};
-  return now.homeless.empty() ? why : now.homeless;
+  if (!stalled_since_) stalled_since_ = cli::wall_time_now();
+  if (cli::wall_time_now() - *stalled_since_ < stall_timeout(service)) return {};
+  return summary.scheduling_error.empty() ? reason : summary.scheduling_error;
 }
 
 }  // namespace panal::cli

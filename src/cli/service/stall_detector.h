@@ -10,15 +10,15 @@
 
 namespace panal::cli {
 
-class Verdict {
+class StallDetector {
  public:
   /// After each look at a service and its tasks of today's spec. Why they will not run; empty: they may.
   /// `complete`: they do.
-  std::string hear(const Json& service, const Json& tasks, bool complete);
+  std::string observe(const Json& service, const Json& tasks, bool is_complete);
 
  private:
-  std::optional<std::set<std::string>> failed_before_;  // tasks that had failed when the wait began
-  std::optional<WallTime> still_since_;                 // nothing comes that could change anything
+  std::optional<std::set<std::string>> initial_failures_;  // tasks that had failed when the wait began
+  std::optional<WallTime> stalled_since_;                  // nothing comes that could change anything
 };
 
 }  // namespace panal::cli

@@ -5,20 +5,20 @@
 namespace panal::cli {
 
 /// Names of services and nodes by their ids, asked for once.
-class SwarmNames {
+class NameResolver {
  public:
-  explicit SwarmNames(Engine& engine) : engine_(engine) {}
-  std::string service(const std::string& id);
-  std::string node(const std::string& id);
+  explicit NameResolver(Client& client) : client_(client) {}
+  std::string service_name(const std::string& id);
+  std::string node_name(const std::string& id);
   /// "web.1", or "web.NODEID" of a global service.
-  std::string task(const Json& task, bool resolve);
+  std::string task_name(const Json& task, bool resolve);
 
  private:
-  Engine& engine_;
+  Client& client_;
   std::map<std::string, std::string> services_, nodes_;
 };
 
-enum class TaskIds { kWhole, kShort };  // what -q shows
-Result<int> print_tasks(Session& s, std::vector<Json> tasks, TaskIds quiet);
+enum class TaskIdFormat { kFull, kShort };  // what -q shows
+Result<int> print_tasks(Session& session, std::vector<Json> tasks, TaskIdFormat quiet_format);
 
 }  // namespace panal::cli

@@ -6,14 +6,15 @@
 namespace panal::cli {
 
 /// The words behind "compose".
-int run_compose(Engine& engine, const Config& config, const std::vector<std::string>& words,
-                const compose::Origin& origin);
-Result<int> deploy_stack(Session& s);
+int run_compose(Client& engine, const Config& config, const std::vector<std::string>& args,
+                const compose::ParentCli& parent_cli);
+Result<int> deploy_stack(Session& session);
 /// A project that has been read, by the flags of `stack deploy` in the session.
-Result<int> deploy_project(Session& s, const compose::Project& project, const compose::StackWish& wish);
+Result<int> deploy_project(Session& session, const compose::Project& project,
+                           const compose::DeployOptions& options);
 /// The same as a rehearsal: `change` answers what would change something, the engine the rest.
-Result<int> rehearse_project(Session& s, const compose::Project& project, compose::StackWish wish,
-                             const compose::Api::Call& change);
-Result<int> show_stack_config(Session& s);
+Result<int> dry_run_project(Session& session, const compose::Project& project, compose::DeployOptions options,
+                            const compose::Api::CallFn& on_mutation);
+Result<int> show_stack_config(Session& session);
 
 }  // namespace panal::cli

@@ -8,40 +8,40 @@ namespace panal::cli {
 
 namespace {
 
-struct StackPart {
+struct StackResourceKind {
   const char *title, *path;
 };
 // Services first: the others are in use until these are gone.
-constexpr StackPart kParts[] = {
+constexpr StackResourceKind kRemovalOrder[] = {
     {"service", "/services"}, {"secret", "/secrets"}, {"config", "/configs"}, {"network", "/networks"}};
 
 }  // namespace
 
-Result<bool> remove_stack(Engine& engine, const std::string& stack, const compose::Tell& tell,
-                          const compose::Tell& warn) {
-  const std::string own = "?filters=" + filter_query("label", compose::kStackLabel + "=" + stack);
-  bool any = false, failed = false;
-  for (const StackPart& part : kParts) {
-    TRY(const Json found, engine.get(part.path + own));
-    std::vector<std::pair<std::string, std::string>> all;
+Result<bool> remove_stack(Client& engine, const std::string& stack, const compose::MessageSink& report,
+                          const compose::MessageSink& warn) {
+  const std::string query = "?filters=" + encode_filter("label", compose::kStackLabel + "=" + stack);
+  bool found_any = false, failed = false;
+  for (const StackResourceKind& kind : kRemovalOrder) {
+    TRY(const Json found, engine.get(kind.path + query));
+    std::vector<std::pair<std::string, std::string>> objects;
     for (const auto& item : array_at(found, {})) {
-      const std::string id = text_at(item, {"ID"}), name = text_at(item, {"Spec", "Name"});
-      all.emplace_back(name.empty() ? text_at(item, {"Name"}) : name,
-                       id.empty() ? text_at(item, {"Id"}) : id);
+      const std::string id = string_at(item, {"ID"}), name = string_at(item, {"Spec", "Name"});
+      objects.emplace_back(name.empty() ? string_at(item, {"Name"}) : name,
+                           id.empty() ? string_at(item, {"Id"}) : id);
     }
-    std::ranges::sort(all);
-    for (const auto& [name, id] : all) {
-      any = true;
-      tell("Removing " + std::string(part.title) + " " + harmless(name));
-      if (const auto done = engine.remove(std::string(part.path) + "/" + id); !done) {
-        warn("Failed to remove " + std::string(part.title) + " " + name + ": " + done.error().message);
+    std::ranges::sort(objects);
+    for (const auto& [name, id] : objects) {
+      found_any = true;
+      report("Removing " + std::string(kind.title) + " " + escape_control_characters(name));
+      if (const auto result = engine.remove(std::string(kind.path) + "/" + id); !result) {
+        warn("Failed to remove " + std::string(kind.title) + " " + name + ": " + result.error().message);
         failed = true;
       }
     }
   }
-  if (!any) warn("Nothing found in stack: " + stack);
+  if (!found_any) warn("Nothing found in stack: " + stack);
   if (failed) return fail(Code::kInternal, "Failed to remove some resources from stack: " + stack);
-  return any;
+  return found_any;
 }
 
 }  // namespace panal::cli

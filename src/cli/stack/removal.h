@@ -6,7 +6,7 @@
 namespace panal::cli {
 
 /// False: there was nothing. What cannot be removed is told, and the rest goes all the same.
-Result<bool> remove_stack(Engine& engine, const std::string& stack, const compose::Tell& tell,
-                          const compose::Tell& warn);
+Result<bool> remove_stack(Client& engine, const std::string& stack, const compose::MessageSink& report,
+                          const compose::MessageSink& warn);
 
 }  // namespace panal::cli

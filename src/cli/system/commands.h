@@ -5,16 +5,16 @@
 namespace panal::cli {
 
 // inspect.cc
-Result<int> inspect_anything(Session& s);
+Result<int> inspect_any_object(Session& session);
 // info.cc, version.cc
-Result<int> show_info(Session& s);
-Result<int> show_version(Session& s);
+Result<int> show_info(Session& session);
+Result<int> show_version(Session& session);
 // usage.cc
-Result<int> show_usage(Session& s);
+Result<int> show_disk_usage(Session& session);
 // events.cc
-Result<int> show_events(Session& s);
-Result<int> carry_stdio(Session& s);
+Result<int> show_events(Session& session);
+Result<int> dial_stdio(Session& session);
 // line/shells.cc
-Result<int> print_completion(Session& s);
+Result<int> print_completion(Session& session);
 
 }  // namespace panal::cli

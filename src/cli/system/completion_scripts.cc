@@ -36,14 +36,15 @@ complete -c panal -a '(panal __complete (commandline -opc)[2..-1] "$(commandline
 
 }  // namespace
 
-Result<int> print_completion(Session& s) {
-  const std::string& shell = s.args.words[0];
+Result<int> print_completion(Session& session) {
+  const std::string& shell = session.args.positional[0];
   std::string text(shell == "bash" ? kBash : shell == "zsh" ? kZsh : shell == "fish" ? kFish : "");
   if (text.empty())
     return fail(Code::kInvalid, "completion is available for bash, zsh and fish, but not for " + shell);
-  constexpr std::string_view kOwn = "panal";
-  for (size_t at = 0; (at = text.find(kOwn, at)) != text.npos; at += s.program.size())
-    text.replace(at, kOwn.size(), s.program);
+  constexpr std::string_view kProgramPlaceholder = "panal";
+  for (size_t position = 0; (position = text.find(kProgramPlaceholder, position)) != text.npos;
+       position += session.program.size())
+    text.replace(position, kProgramPlaceholder.size(), session.program);
   std::fputs(text.c_str(), stdout);
   return 0;
 }

@@ -16,34 +16,34 @@ namespace {
 constexpr int kPingTimeoutMs = 10'000;
 constexpr std::string_view kDefaultSocket = "/var/run/panal.sock";
 
-bool is_local(const Session& s) { return s.engine.address().host.starts_with("unix://"); }
+bool is_local(const Session& session) { return session.client.address().host.starts_with("unix://"); }
 
 // With socket activation, a connection succeeds although the daemon fails to start. A request would hang.
-Result<> ping(const Session& s) {
-  if (!is_local(s)) return {};
-  TRY(const Fd fd, s.engine.connect());
+Result<> ping(const Session& session) {
+  if (!is_local(session)) return {};
+  TRY(const Fd fd, session.client.connect());
   TRYV(write_all(fd.get(), "GET /_ping HTTP/1.1\r\nHost: docker\r\nConnection: close\r\n\r\n"));
   pollfd response{fd.get(), POLLIN, 0};
   if (::poll(&response, 1, kPingTimeoutMs) == 0) return fail(Code::kTimeout, "no response");
   return {};
 }
 
-std::string command_to_select_default(const Session& s) {
-  if (!s.choice.host.empty() || !s.choice.context.empty()) return "panal doctor";
-  if (!environment("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
-  if (!environment("DOCKER_CONTEXT").empty()) return "unset DOCKER_CONTEXT";
-  if (current_context(s.config, s.choice) != "default") return "panal context use default";
+std::string command_to_select_default(const Session& session) {
+  if (!session.connection.host.empty() || !session.connection.context.empty()) return "panal doctor";
+  if (!get_env("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
+  if (!get_env("DOCKER_CONTEXT").empty()) return "unset DOCKER_CONTEXT";
+  if (current_context(session.config, session.connection) != "default") return "panal context use default";
   return "systemctl start panal";
 }
 
-Problem connection_problem(const Session& s, const Error& error) {
-  const std::string& host = s.engine.address().host;
+Problem connection_problem(const Session& session, const Error& error) {
+  const std::string& host = session.client.address().host;
   if (error.code == Code::kForbidden)
     return {"permission",
             "This user may not use the daemon's socket " + host + ".",
             "Use sudo, or join the docker group and log in again. Its members have root access.",
             {"sudo usermod -aG docker \"$USER\""}};
-  if (!is_local(s))
+  if (!is_local(session))
     return {"daemon",
             "The request to the daemon at " + host + " failed: " + error.message,
             "Check the address and the network, and run this on that host.",
@@ -53,7 +53,7 @@ Problem connection_problem(const Session& s, const Error& error) {
             "The daemon at " + host + " is not running, but there is a socket at " +
                 std::string(kDefaultSocket) + ".",
             "Select the local daemon.",
-            {command_to_select_default(s)}};
+            {command_to_select_default(session)}};
   return {
       "daemon",
       "The daemon at " + host + (error.code == Code::kTimeout ? " does not respond." : " is not running."),
@@ -61,10 +61,10 @@ Problem connection_problem(const Session& s, const Error& error) {
       {"systemctl restart panal", "journalctl -u panal -n 20"}};
 }
 
-Problem foreign_daemon_problem(Session& s) {
-  const std::string& host = s.engine.address().host;
-  const auto version = s.engine.get("/version");
-  if (version && text_at(*version, {"Platform", "Name"}).starts_with("Panal"))
+Problem foreign_daemon_problem(Session& session) {
+  const std::string& host = session.client.address().host;
+  const auto version = session.client.get("/version");
+  if (version && string_at(*version, {"Platform", "Name"}).starts_with("Panal"))
     return {"upgrade",
             "The daemon at " + host + " runs an older release of Panal, which has no checks.",
             "Upgrade the package on that host, and restart the daemon.",
@@ -72,47 +72,49 @@ Problem foreign_daemon_problem(Session& s) {
   return {"daemon",
           "The daemon at " + host + " is not Panal.",
           "Start Panal's daemon and select it.",
-          {command_to_select_default(s)}};
+          {command_to_select_default(session)}};
 }
 
 // panald knows the settings and the checks, so it examines the host when no daemon runs.
-Result<DoctorReport> diagnose_without_daemon(const Session& s) {
+Result<DoctorReport> diagnose_without_daemon(const Session& session) {
   TRY(auto pipe, make_pipe());
-  Spawn program{.argv = {s.folder + "/panald", "--diagnose"}, .fds = {{pipe.second.get(), 1}}};
-  if (s.args.has("config-file"))
-    program.argv.insert(program.argv.end(), {"--config-file", s.args.get("config-file")});
+  SpawnOptions program{.argv = {session.bin_dir + "/panald", "--diagnose"}, .fds = {{pipe.second.get(), 1}}};
+  if (session.args.has("config-file"))
+    program.argv.insert(program.argv.end(), {"--config-file", session.args.get("config-file")});
   TRY(const int pid, spawn(program));
   pipe.second.reset();
   const auto output = read_all(pipe.first.get());
   ::waitpid(pid, nullptr, 0);
   TRYV(output);
-  return from_text<DoctorReport>(*output);
+  return decode_json<DoctorReport>(*output);
 }
 
-Result<DoctorReport> diagnose(Session& s) {
-  const auto reachable = ping(s);
-  const auto response = reachable ? s.engine.get("/panal/doctor") : Result<Json>(fail(reachable.error()));
+Result<DoctorReport> diagnose(Session& session) {
+  const auto reachable = ping(session);
+  const auto response =
+      reachable ? session.client.get("/panal/doctor") : Result<Json>(fail(reachable.error()));
   if (response) return from_json<DoctorReport>(*response);
-  if (reachable && response.error().code == Code::kNotFound) return DoctorReport{{foreign_daemon_problem(s)}};
+  if (reachable && response.error().code == Code::kNotFound)
+    return DoctorReport{{foreign_daemon_problem(session)}};
   // A daemon that responds to the ping is running, so its error is not a finding about the connection.
-  if (reachable && is_local(s)) return fail(response.error());
+  if (reachable && is_local(session)) return fail(response.error());
 
   DoctorReport report;
-  if (is_local(s) && response.error().code != Code::kForbidden) {
-    auto host = diagnose_without_daemon(s);
+  if (is_local(session) && response.error().code != Code::kForbidden) {
+    auto host = diagnose_without_daemon(session);
     if (host)
       report = std::move(*host);
     else
       report.notes.push_back("The host was not checked: " + host.error().message + ".");
   }
-  report.problems.insert(report.problems.begin(), connection_problem(s, response.error()));
+  report.problems.insert(report.problems.begin(), connection_problem(session, response.error()));
   return report;
 }
 
 // Text from other nodes and from tasks must not be able to fake a line, such as a command.
 std::string single_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
-  return harmless(text);
+  return escape_control_characters(text);
 }
 
 void print_report(const DoctorReport& report) {
@@ -132,27 +134,27 @@ void print_report(const DoctorReport& report) {
     std::fprintf(stderr, "Found %zu %s.\n", count, count == 1 ? "problem" : "problems");
 }
 
-Result<int> run_doctor(Session& s) {
-  const std::string format = s.args.get("format");
+Result<int> run_doctor(Session& session) {
+  const std::string format = session.args.get("format");
   if (format != "text" && format != "json")
     return fail(Code::kInvalid, "invalid format \"" + format + "\": use text or json");
-  TRY(const DoctorReport report, diagnose(s));
+  TRY(const DoctorReport report, diagnose(session));
   if (format == "json")
-    std::puts(to_text(report).c_str());
+    std::puts(encode_json(report).c_str());
   else
     print_report(report);
   return report.problems.empty() ? 0 : 1;
 }
 
 constexpr Flag kDoctorFlags[] = {
-    {"config-file", 0, Kind::kText,
+    {"config-file", 0, FlagType::kString,
      "Daemon configuration file to check if the daemon is not running, instead of /etc/panal/daemon.json"},
-    {"format", 0, Kind::kText, "Output format: text or json", "text"},
+    {"format", 0, FlagType::kString, "Output format: text or json", "text"},
 };
 
 }  // namespace
 
-Table doctor_commands() {
+CommandTable doctor_commands() {
   static const Command kCommands[] = {
       {"doctor",
        "",

@@ -16,16 +16,16 @@
 
 namespace panal::cli {
 
-static std::string event_line(const Json& event) {
-  const int64_t nano = number_at(event, {"timeNano"});
-  const WallTime time{Duration(nano ? nano : number_at(event, {"time"}) * 1'000'000'000)};
+static std::string format_event(const Json& event) {
+  const int64_t nano = int_at(event, {"timeNano"});
+  const WallTime time{Duration(nano ? nano : int_at(event, {"time"}) * 1'000'000'000)};
   char decimals[16];
   std::snprintf(decimals, sizeof decimals, ".%09lld",
                 static_cast<long long>(time.time_since_epoch().count() % 1'000'000'000));
-  std::string out = local_rfc3339(time);
+  std::string out = format_local_rfc3339(time);
   out.insert(19, decimals);
-  out += " " + text_at(event, {"Type"}) + " " + text_at(event, {"Action"}) + " " +
-         text_at(event, {"Actor", "ID"});
+  out += " " + string_at(event, {"Type"}) + " " + string_at(event, {"Action"}) + " " +
+         string_at(event, {"Actor", "ID"});
   std::vector<std::string> attributes;
   for (const auto& [key, value] : object_at(event, {"Actor", "Attributes"}))
     attributes.push_back(std::string(key) + "=" + str(value));
@@ -33,57 +33,58 @@ static std::string event_line(const Json& event) {
   return attributes.empty() ? out : out + " (" + join(attributes, ", ") + ")";
 }
 
-Result<int> show_events(Session& s) {
-  const std::string format = s.args.get("format");
-  const auto shape = Template::parse("", format == "json" ? "" : format, value_functions(false));
-  if (!shape) {
-    complain("Error parsing format: " + shape.error().message);
+Result<int> show_events(Session& session) {
+  const std::string format = session.args.get("format");
+  const auto parsed_template = Template::parse("", format == "json" ? "" : format, value_functions(false));
+  if (!parsed_template) {
+    print_error("Error parsing format: " + parsed_template.error().message);
     return 64;
   }
-  TRY(std::string query, time_query(s.args));
-  if (const std::string filters = filters_of(s.args); !filters.empty()) query += "&filters=" + filters;
-  std::string rest;
-  Result<> shown;
-  const auto show = [&](const Json& event) -> Result<> {
+  TRY(std::string query, make_time_query(session.args));
+  if (const std::string filters = encode_filters(session.args); !filters.empty())
+    query += "&filters=" + filters;
+  std::string buffer;
+  Result<> printed;
+  const auto print_event = [&](const Json& event) -> Result<> {
     std::string line;
     if (format.empty()) {
-      line = event_line(event);
+      line = format_event(event);
     } else if (format == "json") {
       line = dump(event);
     } else {
-      TRY(line, inspect_text(*shape, event, SecondTry::kNo));
+      TRY(line, render_inspect_template(*parsed_template, event, RawFallback::kNo));
     }
-    write_or_exit(1, (::isatty(1) ? harmless(line) : line) + "\n");
+    write_or_exit(1, (::isatty(1) ? escape_control_characters(line) : line) + "\n");
     return {};
   };
-  TRYV(s.engine.stream(
+  TRYV(session.client.stream(
       "GET", "/events" + (query.empty() ? "" : "?" + query.substr(1)), [&](std::string_view data) {
-        rest += data;
-        for (size_t end; shown && (end = rest.find('\n')) != rest.npos; rest.erase(0, end + 1))
-          if (const auto event = parse_json(rest.substr(0, end))) shown = show(*event);
-        return shown.has_value();
+        buffer += data;
+        for (size_t end; printed && (end = buffer.find('\n')) != buffer.npos; buffer.erase(0, end + 1))
+          if (const auto event = parse_json(buffer.substr(0, end))) printed = print_event(*event);
+        return printed.has_value();
       }));
-  if (!shown) return fail(shown.error());
+  if (!printed) return fail(printed.error());
   return 0;
 }
 
 // The end of stdin closes one half; the engine may still have something to say.
-Result<int> carry_stdio(Session& s) {
-  TRY(const Fd engine, s.engine.connect());
+Result<int> dial_stdio(Session& session) {
+  TRY(const Fd connection, session.client.connect());
   std::string data(65536, '\0');
-  pollfd waits[] = {{0, POLLIN, 0}, {engine.get(), POLLIN, 0}};
+  pollfd poll_fds[] = {{0, POLLIN, 0}, {connection.get(), POLLIN, 0}};
   for (;;) {
-    if (::poll(waits, 2, -1) < 0) continue;
-    if (waits[0].fd >= 0 && waits[0].revents) {
+    if (::poll(poll_fds, 2, -1) < 0) continue;
+    if (poll_fds[0].fd >= 0 && poll_fds[0].revents) {
       const ssize_t n = ::read(0, data.data(), data.size());
-      if (n > 0) TRYV(write_all(engine.get(), {data.data(), static_cast<size_t>(n)}));
+      if (n > 0) TRYV(write_all(connection.get(), {data.data(), static_cast<size_t>(n)}));
       if (n <= 0) {
-        ::shutdown(engine.get(), SHUT_WR);
-        waits[0].fd = -1;
+        ::shutdown(connection.get(), SHUT_WR);
+        poll_fds[0].fd = -1;
       }
     }
-    if (waits[1].revents) {
-      const ssize_t n = ::read(engine.get(), data.data(), data.size());
+    if (poll_fds[1].revents) {
+      const ssize_t n = ::read(connection.get(), data.data(), data.size());
       if (n <= 0) return 0;
       write_or_exit(1, {data.data(), static_cast<size_t>(n)});
     }

@@ -14,34 +14,34 @@ namespace {
 
 using Path = std::initializer_list<std::string_view>;
 
-void line(const std::string& text) { std::puts(harmless(text).c_str()); }
+void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
 
-std::string words(const JsonArray& all, const char* between = " ") {
+std::string join_strings(const JsonArray& items, const char* separator = " ") {
   std::vector<std::string> out;
-  for (const auto& word : all) out.push_back(str(word));
-  return join(out, between);
+  for (const auto& item : items) out.push_back(str(item));
+  return join(out, separator);
 }
 
-void if_there(const Json& info, const std::string& name, Path path) {
-  if (const std::string value = text_at(info, path); !value.empty()) line(" " + name + ": " + value);
+void print_if_set(const Json& info, const std::string& name, Path path) {
+  if (const std::string value = string_at(info, path); !value.empty()) print_line(" " + name + ": " + value);
 }
 
 void print_storage(const Json& info) {
-  line(" Server Version: " + text_at(info, {"ServerVersion"}));
-  line(" Storage Driver: " + text_at(info, {"Driver"}));
+  print_line(" Server Version: " + string_at(info, {"ServerVersion"}));
+  print_line(" Storage Driver: " + string_at(info, {"Driver"}));
   for (const auto& pair : array_at(info, {"DriverStatus"}))
     if (pair.is_array() && pair.get_array().size() == 2)
-      line("  " + str(pair.get_array()[0]) + ": " + str(pair.get_array()[1]));
-  if_there(info, "Logging Driver", {"LoggingDriver"});
-  if_there(info, "Cgroup Driver", {"CgroupDriver"});
-  if_there(info, "Cgroup Version", {"CgroupVersion"});
-  line(" Plugins:");
+      print_line("  " + str(pair.get_array()[0]) + ": " + str(pair.get_array()[1]));
+  print_if_set(info, "Logging Driver", {"LoggingDriver"});
+  print_if_set(info, "Cgroup Driver", {"CgroupDriver"});
+  print_if_set(info, "Cgroup Version", {"CgroupVersion"});
+  print_line(" Plugins:");
   for (const char* kind : {"Volume", "Network", "Authorization", "Log"})
-    if (const auto& all = array_at(info, {"Plugins", kind}); !all.empty())
-      line("  " + std::string(kind) + ": " + words(all));
-  if (const auto& folders = array_at(info, {"CDISpecDirs"}); !folders.empty()) {
-    line(" CDI spec directories:");
-    for (const auto& folder : folders) line("  " + str(folder));
+    if (const auto& items = array_at(info, {"Plugins", kind}); !items.empty())
+      print_line("  " + std::string(kind) + ": " + join_strings(items));
+  if (const auto& dirs = array_at(info, {"CDISpecDirs"}); !dirs.empty()) {
+    print_line(" CDI spec directories:");
+    for (const auto& dir : dirs) print_line("  " + str(dir));
   }
 }
 
@@ -49,150 +49,153 @@ void print_cluster(const Json& swarm) {
   const Json* found = find_at(swarm, {"Cluster"});
   if (!found) return;
   const Json& cluster = *found;
-  const auto number = [&](Path path) { return std::to_string(number_at(cluster, path)); };
-  line("  ClusterID: " + text_at(cluster, {"ID"}));
-  line("  Managers: " + text_at(swarm, {"Managers"}));
-  line("  Nodes: " + text_at(swarm, {"Nodes"}));
+  const auto number = [&](Path path) { return std::to_string(int_at(cluster, path)); };
+  print_line("  ClusterID: " + string_at(cluster, {"ID"}));
+  print_line("  Managers: " + string_at(swarm, {"Managers"}));
+  print_line("  Nodes: " + string_at(swarm, {"Nodes"}));
   if (const auto& pools = array_at(cluster, {"DefaultAddrPool"}); !pools.empty()) {
-    line("  Default Address Pool: " + words(pools, "  ") + "  ");
-    line("  SubnetSize: " + number({"SubnetSize"}));
+    print_line("  Default Address Pool: " + join_strings(pools, "  ") + "  ");
+    print_line("  SubnetSize: " + number({"SubnetSize"}));
   }
-  line("  Data Path Port: " + number({"DataPathPort"}));
-  line("  Orchestration:\n   Task History Retention Limit: " +
-       number({"Spec", "Orchestration", "TaskHistoryRetentionLimit"}));
-  line("  Raft:\n   Snapshot Interval: " + number({"Spec", "Raft", "SnapshotInterval"}));
-  line("   Number of Old Snapshots to Retain: " + number({"Spec", "Raft", "KeepOldSnapshots"}));
-  line("   Heartbeat Tick: " + number({"Spec", "Raft", "HeartbeatTick"}));
-  line("   Election Tick: " + number({"Spec", "Raft", "ElectionTick"}));
-  const auto lasts = [&](Path path) { return lower(human_duration(Duration(number_at(cluster, path)))); };
-  line("  Dispatcher:\n   Heartbeat Period: " + lasts({"Spec", "Dispatcher", "HeartbeatPeriod"}));
-  line("  CA Configuration:\n   Expiry Duration: " + lasts({"Spec", "CAConfig", "NodeCertExpiry"}));
-  line("   Force Rotate: " + number({"Spec", "CAConfig", "ForceRotate"}));
-  line("  Autolock Managers: " + text_at(cluster, {"Spec", "EncryptionConfig", "AutoLockManagers"}));
-  line("  Root Rotation In Progress: " + text_at(cluster, {"RootRotationInProgress"}));
+  print_line("  Data Path Port: " + number({"DataPathPort"}));
+  print_line("  Orchestration:\n   Task History Retention Limit: " +
+             number({"Spec", "Orchestration", "TaskHistoryRetentionLimit"}));
+  print_line("  Raft:\n   Snapshot Interval: " + number({"Spec", "Raft", "SnapshotInterval"}));
+  print_line("   Number of Old Snapshots to Retain: " + number({"Spec", "Raft", "KeepOldSnapshots"}));
+  print_line("   Heartbeat Tick: " + number({"Spec", "Raft", "HeartbeatTick"}));
+  print_line("   Election Tick: " + number({"Spec", "Raft", "ElectionTick"}));
+  const auto duration_at = [&](Path path) { return lower(human_duration(Duration(int_at(cluster, path)))); };
+  print_line("  Dispatcher:\n   Heartbeat Period: " + duration_at({"Spec", "Dispatcher", "HeartbeatPeriod"}));
+  print_line("  CA Configuration:\n   Expiry Duration: " +
+             duration_at({"Spec", "CAConfig", "NodeCertExpiry"}));
+  print_line("   Force Rotate: " + number({"Spec", "CAConfig", "ForceRotate"}));
+  print_line("  Autolock Managers: " + string_at(cluster, {"Spec", "EncryptionConfig", "AutoLockManagers"}));
+  print_line("  Root Rotation In Progress: " + string_at(cluster, {"RootRotationInProgress"}));
 }
 
 void print_swarm(const Json& info) {
   const Json* found = find_at(info, {"Swarm"});
   if (!found) return;
   const Json& swarm = *found;
-  const std::string state = text_at(swarm, {"LocalNodeState"});
-  line(" Swarm: " + state);
+  const std::string state = string_at(swarm, {"LocalNodeState"});
+  print_line(" Swarm: " + state);
   if (state == "inactive" || state == "locked") return;
-  line("  NodeID: " + text_at(swarm, {"NodeID"}));
-  if (const std::string error = text_at(swarm, {"Error"}); !error.empty()) line("  Error: " + error);
-  const bool is_manager = text_at(swarm, {"ControlAvailable"}) == "true";
-  line("  Is Manager: " + std::string(is_manager ? "true" : "false"));
-  if (is_manager && text_at(swarm, {"Error"}).empty()) print_cluster(swarm);
-  line("  Node Address: " + text_at(swarm, {"NodeAddr"}));
+  print_line("  NodeID: " + string_at(swarm, {"NodeID"}));
+  if (const std::string error = string_at(swarm, {"Error"}); !error.empty()) print_line("  Error: " + error);
+  const bool is_manager = string_at(swarm, {"ControlAvailable"}) == "true";
+  print_line("  Is Manager: " + std::string(is_manager ? "true" : "false"));
+  if (is_manager && string_at(swarm, {"Error"}).empty()) print_cluster(swarm);
+  print_line("  Node Address: " + string_at(swarm, {"NodeAddr"}));
   std::vector<std::string> managers;
   for (const auto& manager : array_at(swarm, {"RemoteManagers"}))
-    managers.push_back(text_at(manager, {"Addr"}));
+    managers.push_back(string_at(manager, {"Addr"}));
   std::ranges::sort(managers);
-  if (!managers.empty()) line("  Manager Addresses:");
-  for (const auto& manager : managers) line("   " + manager);
+  if (!managers.empty()) print_line("  Manager Addresses:");
+  for (const auto& manager : managers) print_line("   " + manager);
 }
 
 void print_runtimes(const Json& info) {
   std::vector<std::string> names;
   for (const auto& [name, runtime] : object_at(info, {"Runtimes"})) names.emplace_back(name);
   std::ranges::sort(names);
-  line(" Runtimes: " + join(names, " "));
-  line(" Default Runtime: " + text_at(info, {"DefaultRuntime"}));
-  line(" Init Binary: " + text_at(info, {"InitBinary"}));
+  print_line(" Runtimes: " + join(names, " "));
+  print_line(" Default Runtime: " + string_at(info, {"DefaultRuntime"}));
+  print_line(" Init Binary: " + string_at(info, {"InitBinary"}));
   for (const auto& [name, key] :
        {std::pair{"containerd", "ContainerdCommit"}, {"runc", "RuncCommit"}, {"init", "InitCommit"}})
-    line(" " + std::string(name) + " version: " + text_at(info, {key, "ID"}));
+    print_line(" " + std::string(name) + " version: " + string_at(info, {key, "ID"}));
   const auto& options = array_at(info, {"SecurityOptions"});
-  if (!options.empty()) line(" Security Options:");
+  if (!options.empty()) print_line(" Security Options:");
   for (const auto& option : options) {  // "name=seccomp,profile=builtin"
     for (const auto& field : split(str(option), ',')) {
       const std::string key = field.substr(0, field.find('=')),
                         value = field.contains('=') ? field.substr(field.find('=') + 1) : "";
-      line(key == "name" ? "  " + value : "   " + capital(key) + ": " + value);
+      print_line(key == "name" ? "  " + value : "   " + capitalize(key) + ": " + value);
     }
   }
 }
 
-void print_machine(const Json& info) {
-  if_there(info, "Kernel Version", {"KernelVersion"});
-  if_there(info, "Operating System", {"OperatingSystem"});
-  if_there(info, "OSType", {"OSType"});
-  if_there(info, "Architecture", {"Architecture"});
-  line(" CPUs: " + text_at(info, {"NCPU"}));
-  line(" Total Memory: " + memory_text(static_cast<double>(number_at(info, {"MemTotal"}))));
-  if_there(info, "Name", {"Name"});
-  if_there(info, "ID", {"ID"});
-  line(" Docker Root Dir: " + text_at(info, {"DockerRootDir"}));
-  line(" Debug Mode: " + text_at(info, {"Debug"}));
-  if_there(info, "HTTP Proxy", {"HttpProxy"});
-  if_there(info, "HTTPS Proxy", {"HttpsProxy"});
-  if_there(info, "No Proxy", {"NoProxy"});
+void print_host(const Json& info) {
+  print_if_set(info, "Kernel Version", {"KernelVersion"});
+  print_if_set(info, "Operating System", {"OperatingSystem"});
+  print_if_set(info, "OSType", {"OSType"});
+  print_if_set(info, "Architecture", {"Architecture"});
+  print_line(" CPUs: " + string_at(info, {"NCPU"}));
+  print_line(" Total Memory: " + format_binary_size(static_cast<double>(int_at(info, {"MemTotal"}))));
+  print_if_set(info, "Name", {"Name"});
+  print_if_set(info, "ID", {"ID"});
+  print_line(" Docker Root Dir: " + string_at(info, {"DockerRootDir"}));
+  print_line(" Debug Mode: " + string_at(info, {"Debug"}));
+  print_if_set(info, "HTTP Proxy", {"HttpProxy"});
+  print_if_set(info, "HTTPS Proxy", {"HttpsProxy"});
+  print_if_set(info, "No Proxy", {"NoProxy"});
   if (const auto& labels = array_at(info, {"Labels"}); !labels.empty()) {
-    line(" Labels:");
-    for (const auto& label : labels) line("  " + str(label));
+    print_line(" Labels:");
+    for (const auto& label : labels) print_line("  " + str(label));
   }
-  line(" Experimental: " + text_at(info, {"ExperimentalBuild"}));
-  line(" Insecure Registries:");
+  print_line(" Experimental: " + string_at(info, {"ExperimentalBuild"}));
+  print_line(" Insecure Registries:");
   for (const auto& [name, index] : object_at(info, {"RegistryConfig", "IndexConfigs"}))
-    if (text_at(index, {"Secure"}) == "false") line("  " + std::string(name));
-  for (const auto& net : array_at(info, {"RegistryConfig", "InsecureRegistryCIDRs"})) line("  " + str(net));
+    if (string_at(index, {"Secure"}) == "false") print_line("  " + std::string(name));
+  for (const auto& subnet : array_at(info, {"RegistryConfig", "InsecureRegistryCIDRs"}))
+    print_line("  " + str(subnet));
   if (const auto& mirrors = array_at(info, {"RegistryConfig", "Mirrors"}); !mirrors.empty()) {
-    line(" Registry Mirrors:");
-    for (const auto& mirror : mirrors) line("  " + str(mirror));
+    print_line(" Registry Mirrors:");
+    for (const auto& mirror : mirrors) print_line("  " + str(mirror));
   }
-  line(" Live Restore Enabled: " + text_at(info, {"LiveRestoreEnabled"}));
-  if_there(info, "Product License", {"ProductLicense"});
+  print_line(" Live Restore Enabled: " + string_at(info, {"LiveRestoreEnabled"}));
+  print_if_set(info, "Product License", {"ProductLicense"});
   std::puts("");
 }
 
 }  // namespace
 
-Result<int> show_info(Session& s) {
-  const std::string format = s.args.get("format"), context = current_context(s.config, s.choice);
+Result<int> show_info(Session& session) {
+  const std::string format = session.args.get("format"),
+                    context = current_context(session.config, session.connection);
   const JsonObject client{{"Debug", false},
                           {"Version", kVersion},
                           {"Context", context},
                           {"Plugins", JsonArray{}},
                           {"Warnings", nullptr}};
-  const auto info = s.engine.get("/info");
+  const auto info = session.client.get("/info");
   if (!format.empty()) {
-    JsonObject all =
+    JsonObject document =
         info ? info->as_object() : JsonObject{{"ServerErrors", JsonArray{Json(info.error().message)}}};
-    all["ClientInfo"] = client;
+    document["ClientInfo"] = client;
     if (format == "json") {
-      std::puts(dump(all).c_str());
+      std::puts(dump(document).c_str());
       return info ? 0 : 1;
     }
     const auto parsed = Template::parse("", format, value_functions(false));
     if (!parsed) {
-      complain("template parsing error: " + parsed.error().message);
+      print_error("template parsing error: " + parsed.error().message);
       return 64;
     }
     if (!info) return fail(info.error());
-    TRY(const std::string text, inspect_text(*parsed, all, SecondTry::kNo));
+    TRY(const std::string text, render_inspect_template(*parsed, document, RawFallback::kNo));
     std::puts(text.c_str());
     return 0;
   }
-  line("Client: Panal\n Version:    " + std::string(kVersion) + "\n Context:    " + context +
-       "\n Debug Mode: false\n\nServer:");
+  print_line("Client: Panal\n Version:    " + std::string(kVersion) + "\n Context:    " + context +
+             "\n Debug Mode: false\n\nServer:");
   std::fflush(stdout);
   if (!info) {
-    complain("ERROR: " + info.error().message + "\nerrors pretty printing info");
+    print_error("ERROR: " + info.error().message + "\nerrors pretty printing info");
     return 1;
   }
-  line(" Containers: " + text_at(*info, {"Containers"}));
+  print_line(" Containers: " + string_at(*info, {"Containers"}));
   for (const auto& [name, key] : {std::pair{"Running", "ContainersRunning"},
                                   {"Paused", "ContainersPaused"},
                                   {"Stopped", "ContainersStopped"}})
-    line("  " + std::string(name) + ": " + text_at(*info, {key}));
-  line(" Images: " + text_at(*info, {"Images"}));
+    print_line("  " + std::string(name) + ": " + string_at(*info, {key}));
+  print_line(" Images: " + string_at(*info, {"Images"}));
   print_storage(*info);
   print_swarm(*info);
   print_runtimes(*info);
-  print_machine(*info);
+  print_host(*info);
   std::fflush(stdout);
-  for (const auto& warning : array_at(*info, {"Warnings"})) complain(str(warning));
+  for (const auto& warning : array_at(*info, {"Warnings"})) print_error(str(warning));
   return 0;
 }
 

@@ -25,7 +25,7 @@ constexpr ObjectKind kKinds[] = {
 
 // Whether the search continues with the next object type. A name can be invalid for one type, as "Data" is
 // for an image, and a node that is not a manager has no swarm objects.
-bool is_elsewhere(const ObjectKind& kind, const Error& error) {
+bool should_try_next_kind(const ObjectKind& kind, const Error& error) {
   return error.code == Code::kNotFound || error.code == Code::kUnsupported ||
          (kind.type == "image" && error.code != Code::kUnavailable) ||
          (kind.needs_swarm && error.code == Code::kUnavailable) ||
@@ -34,20 +34,20 @@ bool is_elsewhere(const ObjectKind& kind, const Error& error) {
 
 }  // namespace
 
-Result<int> inspect_anything(Session& s) {
-  const std::string type = s.args.get("type");
-  bool known = type.empty();
-  for (const ObjectKind& kind : kKinds) known |= kind.type == type;
-  if (!known) return fail(Code::kInvalid, "\"" + type + "\" is not a valid value for --type");
-  if (s.args.on("size") && !type.empty() && type != "container")
-    complain("WARNING: --size ignored for " + type + "s");
-  return inspect(s, [&](const std::string& name) -> Result<Json> {
+Result<int> inspect_any_object(Session& session) {
+  const std::string type = session.args.get("type");
+  bool is_valid_type = type.empty();
+  for (const ObjectKind& kind : kKinds) is_valid_type |= kind.type == type;
+  if (!is_valid_type) return fail(Code::kInvalid, "\"" + type + "\" is not a valid value for --type");
+  if (session.args.get_bool("size") && !type.empty() && type != "container")
+    print_error("WARNING: --size ignored for " + type + "s");
+  return run_inspect(session, [&](const std::string& name) -> Result<Json> {
     for (const ObjectKind& kind : kKinds) {
       if (!type.empty() && type != kind.type) continue;
-      const bool with_size = s.args.on("size") && kind.type == "container";
-      auto found = s.engine.get(std::string(kind.path) + url_encode(name) + std::string(kind.suffix) +
-                                (with_size ? "?size=1" : ""));
-      if (found || !type.empty() || !is_elsewhere(kind, found.error())) return found;
+      const bool with_size = session.args.get_bool("size") && kind.type == "container";
+      auto found = session.client.get(std::string(kind.path) + url_encode(name) + std::string(kind.suffix) +
+                                      (with_size ? "?size=1" : ""));
+      if (found || !type.empty() || !should_try_next_kind(kind, found.error())) return found;
     }
     return fail(Code::kNotFound, "Error: No such " + (type.empty() ? "object" : type) + ": " + name);
   });

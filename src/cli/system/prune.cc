@@ -9,46 +9,48 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Flag kFlags[] = {
-    {"filter", 0, Kind::kFilter,
+constexpr Flag kPruneFlags[] = {
+    {"filter", 0, FlagType::kFilter,
      "Remove only objects that match this filter (KEY=VALUE), such as label=env=test"},
-    {"force", 'f', Kind::kSwitch, "Skip the confirmation prompt"},
+    {"force", 'f', FlagType::kBool, "Skip the confirmation prompt"},
 };
 
 struct PruneKind {
-  const char *path, *title, *deleted;
+  const char *path, *title, *deleted_key;
 };
 
 /// With the filters of --filter and those of the settings.
-std::string filter_part(const Session& s, std::initializer_list<std::pair<const char*, const char*>> more) {
-  Args args = s.args;
-  const Flag filter{"filter", 0, Kind::kFilter, ""};
-  for (const auto& setting : array_at(s.config.values(), {"pruneFilters"})) args.add(filter, str(setting));
-  for (const auto& [key, value] : more) args.add(filter, std::string(key) + "=" + value);
-  const std::string filters = filters_of(args);
+std::string make_filter_query(const Session& session,
+                              std::initializer_list<std::pair<const char*, const char*>> extra_filters) {
+  Args args = session.args;
+  const Flag filter{"filter", 0, FlagType::kFilter, ""};
+  for (const auto& setting : array_at(session.config.values(), {"pruneFilters"}))
+    args.add(filter, str(setting));
+  for (const auto& [key, value] : extra_filters) args.add(filter, std::string(key) + "=" + value);
+  const std::string filters = encode_filters(args);
   return filters.empty() ? "" : "?filters=" + filters;
 }
 
-void print_deleted(const Json& answer, const PruneKind& kind) {
-  const auto& deleted = array_at(answer, {kind.deleted});
+void print_deleted(const Json& response, const PruneKind& kind) {
+  const auto& deleted = array_at(response, {kind.deleted_key});
   if (deleted.empty()) return;
   std::printf("%s\n", kind.title);
   for (const auto& item : deleted) {
-    const std::string untagged = text_at(item, {"Untagged"}), gone = text_at(item, {"Deleted"});
-    const std::string text = !untagged.empty() ? "untagged: " + untagged
-                             : !gone.empty()   ? "deleted: " + gone
-                                               : str(item);
-    std::printf("%s\n", harmless(text).c_str());
+    const std::string untagged = string_at(item, {"Untagged"}), deleted_id = string_at(item, {"Deleted"});
+    const std::string text = !untagged.empty()     ? "untagged: " + untagged
+                             : !deleted_id.empty() ? "deleted: " + deleted_id
+                                                   : str(item);
+    std::printf("%s\n", escape_control_characters(text).c_str());
   }
   std::puts("");
 }
 
 /// Bytes that are free again.
-Result<int64_t> prune(Session& s, const PruneKind& kind,
+Result<int64_t> prune(Session& session, const PruneKind& kind,
                       std::initializer_list<std::pair<const char*, const char*>> filters) {
-  TRY(const Json answer, s.engine.post(kind.path + filter_part(s, filters)));
-  print_deleted(answer, kind);
-  return number_at(answer, {"SpaceReclaimed"});
+  TRY(const Json response, session.client.post(kind.path + make_filter_query(session, filters)));
+  print_deleted(response, kind);
+  return int_at(response, {"SpaceReclaimed"});
 }
 
 constexpr PruneKind kContainers = {"/containers/prune", "Deleted Containers:", "ContainersDeleted"};
@@ -57,100 +59,105 @@ constexpr PruneKind kNetworks = {"/networks/prune", "Deleted Networks:", "Networ
 constexpr PruneKind kVolumes = {"/volumes/prune", "Deleted Volumes:", "VolumesDeleted"};
 constexpr PruneKind kBuilds = {"/build/prune", "Deleted build cache objects:", "CachesDeleted"};
 
-bool may(const Session& s, const std::string& warning) {
-  return s.args.on("force") || confirmed("WARNING! " + warning + "\nAre you sure you want to continue?");
+bool confirm_prune(const Session& session, const std::string& warning) {
+  return session.args.get_bool("force") ||
+         confirm("WARNING! " + warning + "\nAre you sure you want to continue?");
 }
 
-int say_space(int64_t bytes) {
-  std::printf("Total reclaimed space: %s\n", size_text(static_cast<double>(bytes), 4).c_str());
+int print_reclaimed_space(int64_t bytes) {
+  std::printf("Total reclaimed space: %s\n", format_size(static_cast<double>(bytes), 4).c_str());
   return 0;
 }
 
 }  // namespace
 
-Flags prune_flags() { return kFlags; }
+Flags prune_flags() { return kPruneFlags; }
 
-Result<int> prune_containers(Session& s) {
-  if (!may(s, "This will remove all stopped containers.")) return 0;
-  TRY(const int64_t bytes, prune(s, kContainers, {}));
-  return say_space(bytes);
+Result<int> prune_containers(Session& session) {
+  if (!confirm_prune(session, "This will remove all stopped containers.")) return 0;
+  TRY(const int64_t bytes, prune(session, kContainers, {}));
+  return print_reclaimed_space(bytes);
 }
 
-Result<int> prune_images(Session& s) {
-  const bool all = s.args.on("all");
-  if (!may(s, all ? "This will remove all images without at least one container associated to them."
-                  : "This will remove all dangling images."))
+Result<int> prune_images(Session& session) {
+  const bool all = session.args.get_bool("all");
+  if (!confirm_prune(session,
+                     all ? "This will remove all images without at least one container associated to them."
+                         : "This will remove all dangling images."))
     return 0;
-  TRY(const int64_t bytes, prune(s, kImages, {{"dangling", all ? "false" : "true"}}));
-  return say_space(bytes);
+  TRY(const int64_t bytes, prune(session, kImages, {{"dangling", all ? "false" : "true"}}));
+  return print_reclaimed_space(bytes);
 }
 
-Result<int> prune_networks(Session& s) {
-  if (!may(s, "This will remove all custom networks not used by at least one container.")) return 0;
-  TRYV(prune(s, kNetworks, {}));
+Result<int> prune_networks(Session& session) {
+  if (!confirm_prune(session, "This will remove all custom networks not used by at least one container."))
+    return 0;
+  TRYV(prune(session, kNetworks, {}));
   return 0;
 }
 
-Result<int> prune_volumes(Session& s) {
-  const bool all = s.args.on("all");
-  if (!may(s, all ? "This will remove all local volumes not used by at least one container."
-                  : "This will remove anonymous local volumes not used by at least one container."))
+Result<int> prune_volumes(Session& session) {
+  const bool all = session.args.get_bool("all");
+  if (!confirm_prune(session,
+                     all ? "This will remove all local volumes not used by at least one container."
+                         : "This will remove anonymous local volumes not used by at least one container."))
     return 0;
-  const auto bytes = all ? prune(s, kVolumes, {{"all", "true"}}) : prune(s, kVolumes, {});
+  const auto bytes = all ? prune(session, kVolumes, {{"all", "true"}}) : prune(session, kVolumes, {});
   if (!bytes) return fail(bytes.error());
-  return say_space(*bytes);
+  return print_reclaimed_space(*bytes);
 }
 
-Result<int> prune_builds(Session& s) {
-  if (!may(s, s.args.on("all") ? "This will remove all build cache."
-                               : "This will remove all dangling build cache."))
+Result<int> prune_build_cache(Session& session) {
+  if (!confirm_prune(session, session.args.get_bool("all") ? "This will remove all build cache."
+                                                           : "This will remove all dangling build cache."))
     return 0;
-  std::string query = s.args.on("all") ? "?all=1" : "?all=0";
-  if (const std::string filters = filters_of(s.args); !filters.empty()) query += "&filters=" + filters;
-  const auto limit = [&](const std::string& flag, const std::string& field) {
-    if (s.args.has(flag))
-      query += "&" + field + "=" + std::to_string(parse_bytes(s.args.get(flag)).value_or(0));
+  std::string query = session.args.get_bool("all") ? "?all=1" : "?all=0";
+  if (const std::string filters = encode_filters(session.args); !filters.empty())
+    query += "&filters=" + filters;
+  const auto add_limit = [&](const std::string& flag, const std::string& field) {
+    if (session.args.has(flag))
+      query += "&" + field + "=" + std::to_string(parse_bytes(session.args.get(flag)).value_or(0));
   };
-  limit("reserved-space", "reserved-space");
-  limit("reserved-space", "keep-storage");  // its name before API 1.48
-  limit("max-used-space", "max-used-space");
-  limit("min-free-space", "min-free-space");
-  TRY(const Json answer, s.engine.post("/build/prune" + query));
-  print_deleted(answer, kBuilds);
-  return say_space(number_at(answer, {"SpaceReclaimed"}));
+  add_limit("reserved-space", "reserved-space");
+  add_limit("reserved-space", "keep-storage");  // its name before API 1.48
+  add_limit("max-used-space", "max-used-space");
+  add_limit("min-free-space", "min-free-space");
+  TRY(const Json response, session.client.post("/build/prune" + query));
+  print_deleted(response, kBuilds);
+  return print_reclaimed_space(int_at(response, {"SpaceReclaimed"}));
 }
 
-Result<int> prune_all(Session& s) {
-  const bool all = s.args.on("all"), volumes = s.args.on("volumes");
+Result<int> prune_system(Session& session) {
+  const bool all = session.args.get_bool("all"), volumes = session.args.get_bool("volumes");
   std::string warning =
       "This will remove:\n  - all stopped containers\n  - all networks not used by at least one container\n";
   if (volumes) warning += "  - all anonymous volumes not used by at least one container\n";
   warning += all ? "  - all images without at least one container associated to them\n  - all build cache\n"
                  : "  - all dangling images\n  - unused build cache\n";
-  if (s.args.has("filter")) {
+  if (session.args.has("filter")) {
     warning += "\n  Items to be pruned will be filtered with:\n";
-    for (const auto& filter : s.args.all("filter")) warning += "  - " + filter + "\n";
+    for (const auto& filter : session.args.get_list("filter")) warning += "  - " + filter + "\n";
   }
-  if (!may(s, warning)) return 0;
-  TRY(int64_t bytes, prune(s, kContainers, {}));
-  TRYV(prune(s, kNetworks, {}));
+  if (!confirm_prune(session, warning)) return 0;
+  TRY(int64_t bytes, prune(session, kContainers, {}));
+  TRYV(prune(session, kNetworks, {}));
   if (volumes) {
-    TRY(const int64_t more, prune(s, kVolumes, {}));
-    bytes += more;
+    TRY(const int64_t volume_bytes, prune(session, kVolumes, {}));
+    bytes += volume_bytes;
   }
-  TRY(const int64_t images, prune(s, kImages, {{"dangling", all ? "false" : "true"}}));
-  bytes += images;
-  const std::string filters = filter_part(s, {});
-  const auto builds =
-      s.engine.post("/build/prune" + (filters.empty() ? "?" : filters + "&") + (all ? "all=1" : "all=0"));
+  TRY(const int64_t image_bytes, prune(session, kImages, {{"dangling", all ? "false" : "true"}}));
+  bytes += image_bytes;
+  const std::string filters = make_filter_query(session, {});
+  const auto builds = session.client.post("/build/prune" + (filters.empty() ? "?" : filters + "&") +
+                                          (all ? "all=1" : "all=0"));
   // A daemon without a builder has no cache to prune.
   if (!builds && builds.error().code != Code::kNotFound && builds.error().code != Code::kUnsupported)
     return fail(builds.error());
   if (builds) {
     print_deleted(*builds, kBuilds);
-    bytes += number_at(*builds, {"SpaceReclaimed"});
+    bytes += int_at(*builds, {"SpaceReclaimed"});
   }
-  return say_space(bytes);
+  return print_reclaimed_space(bytes);
 }
 
 }  // namespace panal::cli

@@ -5,11 +5,11 @@
 namespace panal::cli {
 
 Flags prune_flags();
-Result<int> prune_containers(Session& s);
-Result<int> prune_images(Session& s);
-Result<int> prune_networks(Session& s);
-Result<int> prune_volumes(Session& s);
-Result<int> prune_all(Session& s);
-Result<int> prune_builds(Session& s);
+Result<int> prune_containers(Session& session);
+Result<int> prune_images(Session& session);
+Result<int> prune_networks(Session& session);
+Result<int> prune_volumes(Session& session);
+Result<int> prune_system(Session& session);
+Result<int> prune_build_cache(Session& session);
 
 }  // namespace panal::cli

@@ -11,23 +11,23 @@
 namespace panal::cli {
 
 #if defined(__aarch64__)
-static constexpr const char* kMachine = "arm64";
+static constexpr const char* kArchitecture = "arm64";
 #else
-static constexpr const char* kMachine = "amd64";
+static constexpr const char* kArchitecture = "amd64";
 #endif
 
 static void print_line(const char* indent, const char* name, const std::string& value, int width) {
-  std::printf("%s%-*s %s\n", indent, width, name, harmless(value).c_str());
+  std::printf("%s%-*s %s\n", indent, width, name, escape_control_characters(value).c_str());
 }
 
 static void print_server(const Json& server) {
-  const std::string platform = text_at(server, {"Platform", "Name"});
-  std::printf("\nServer:%s\n", platform.empty() ? "" : (" " + harmless(platform)).c_str());
-  for (const auto& part : array_at(server, {"Components"})) {
-    std::printf(" %s:\n", harmless(text_at(part, {"Name"})).c_str());
-    const auto detail = [&](const char* name) { return text_at(part, {"Details", name}); };
-    print_line("  ", "Version:", text_at(part, {"Version"}), 17);
-    if (text_at(part, {"Name"}) != "Engine") {
+  const std::string platform = string_at(server, {"Platform", "Name"});
+  std::printf("\nServer:%s\n", platform.empty() ? "" : (" " + escape_control_characters(platform)).c_str());
+  for (const auto& component : array_at(server, {"Components"})) {
+    std::printf(" %s:\n", escape_control_characters(string_at(component, {"Name"})).c_str());
+    const auto detail = [&](const char* name) { return string_at(component, {"Details", name}); };
+    print_line("  ", "Version:", string_at(component, {"Version"}), 17);
+    if (string_at(component, {"Name"}) != "Engine") {
       print_line("  ", "GitCommit:", detail("GitCommit"), 17);
       continue;
     }
@@ -42,11 +42,12 @@ static void print_server(const Json& server) {
   }
 }
 
-Result<int> show_version(Session& s) {
-  const std::string format = s.args.get("format");
-  auto server = s.engine.get("/version");
-  const auto api = s.engine.settle_version();
-  const std::string context = current_context(s.config, s.choice), version = api ? *api : "1.51";
+Result<int> show_version(Session& session) {
+  const std::string format = session.args.get("format");
+  auto server = session.client.get("/version");
+  const auto api_version = session.client.negotiate_version();
+  const std::string context = current_context(session.config, session.connection),
+                    version = api_version ? *api_version : "1.51";
   const JsonObject client{{"Platform", JsonObject{{"Name", "Panal " + std::string(kVersion)}}},
                           {"Version", client_version()},
                           {"ApiVersion", version},
@@ -54,20 +55,20 @@ Result<int> show_version(Session& s) {
                           {"GitCommit", ""},
                           {"GoVersion", ""},
                           {"Os", "linux"},
-                          {"Arch", kMachine},
+                          {"Arch", kArchitecture},
                           {"BuildTime", ""},
                           {"Context", context}};
   if (!format.empty()) {
-    const JsonObject both{{"Client", client}, {"Server", server ? *server : Json()}};
+    const JsonObject document{{"Client", client}, {"Server", server ? *server : Json()}};
     if (format == "json") {
-      std::puts(dump(both).c_str());
+      std::puts(dump(document).c_str());
     } else {
       const auto parsed = Template::parse("", format, value_functions(false));
       if (!parsed) {
-        complain("template parsing error: " + parsed.error().message);
+        print_error("template parsing error: " + parsed.error().message);
         return 64;
       }
-      const auto text = inspect_text(*parsed, both, SecondTry::kNo);
+      const auto text = render_inspect_template(*parsed, document, RawFallback::kNo);
       if (!text && server) return fail(text.error());
       // Without a daemon, a template that reads .Server fails; the connection error below explains why.
       std::puts(text.value_or("").c_str());
@@ -76,12 +77,12 @@ Result<int> show_version(Session& s) {
     std::puts("Client: Panal");
     for (const auto& [name, key] : {std::pair{"Version:", "Version"}, {"API version:", "ApiVersion"}})
       print_line(" ", name, str(client.at(key)), 18);
-    print_line(" ", "OS/Arch:", std::string("linux/") + kMachine, 18);
+    print_line(" ", "OS/Arch:", std::string("linux/") + kArchitecture, 18);
     print_line(" ", "Context:", context, 18);
     if (server) print_server(*server);
   }
   std::fflush(stdout);
-  if (!server) complain(server.error().message);
+  if (!server) print_error(server.error().message);
   return server ? 0 : 1;
 }
 

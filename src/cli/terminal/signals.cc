@@ -10,47 +10,47 @@
 
 namespace panal::cli {
 
-static int ends[2] = {-1, -1};
+static int pipe_fds[2] = {-1, -1};
 
-static void note(int number) {
-  const int before = errno;
-  const char byte = static_cast<char>(number);
-  (void)!::write(ends[1], &byte, 1);
-  errno = before;
+static void write_signal(int signal_number) {
+  const int saved_errno = errno;
+  const char byte = static_cast<char>(signal_number);
+  (void)!::write(pipe_fds[1], &byte, 1);
+  errno = saved_errno;
 }
 
-Signals::Signals(Which which) {
-  if (ends[0] < 0 && ::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return;
+SignalPipe::SignalPipe(Set set) {
+  if (pipe_fds[0] < 0 && ::pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) != 0) return;
   // Those of faults, of children and of the terminal's jobs are this program's own affair.
-  constexpr std::array kOwn = {SIGKILL, SIGSTOP, SIGCHLD, SIGPIPE, SIGURG,  SIGSEGV, SIGBUS,
-                               SIGFPE,  SIGILL,  SIGTTIN, SIGTTOU, SIGTSTP, SIGCONT};
-  for (int number = 1; number < 32; ++number) {
-    const bool is_end = number == SIGINT || number == SIGTERM;
-    const bool is_other = std::ranges::find(kOwn, number) == kOwn.end();
-    const bool wanted =
-        number == SIGWINCH || (which == Which::kEnds ? is_end : which == Which::kAll && is_other);
-    if (!wanted) continue;
+  constexpr std::array kNeverForwarded = {SIGKILL, SIGSTOP, SIGCHLD, SIGPIPE, SIGURG,  SIGSEGV, SIGBUS,
+                                          SIGFPE,  SIGILL,  SIGTTIN, SIGTTOU, SIGTSTP, SIGCONT};
+  for (int signal_number = 1; signal_number < 32; ++signal_number) {
+    const bool is_interrupt = signal_number == SIGINT || signal_number == SIGTERM;
+    const bool is_forwardable = std::ranges::find(kNeverForwarded, signal_number) == kNeverForwarded.end();
+    const bool is_caught = signal_number == SIGWINCH ||
+                           (set == Set::kInterrupts ? is_interrupt : set == Set::kAll && is_forwardable);
+    if (!is_caught) continue;
     struct sigaction action{};
-    action.sa_handler = note;
+    action.sa_handler = write_signal;
     action.sa_flags = SA_RESTART;
-    if (::sigaction(number, &action, nullptr) == 0) caught_ += static_cast<char>(number);
+    if (::sigaction(signal_number, &action, nullptr) == 0) caught_ += static_cast<char>(signal_number);
   }
 }
 
-Signals::~Signals() {
-  for (const char number : caught_) ::signal(number, SIG_DFL);
+SignalPipe::~SignalPipe() {
+  for (const char signal_number : caught_) ::signal(signal_number, SIG_DFL);
 }
 
-int Signals::fd() const { return ends[0]; }
+int SignalPipe::fd() const { return pipe_fds[0]; }
 
-int Signals::next() {
-  char number = 0;
-  return ::read(ends[0], &number, 1) == 1 ? number : 0;
+int SignalPipe::next() {
+  char signal_number = 0;
+  return ::read(pipe_fds[0], &signal_number, 1) == 1 ? signal_number : 0;
 }
 
-std::string signal_name(int number) {
-  const char* name = ::sigabbrev_np(number);
-  return name ? name : std::to_string(number);
+std::string signal_name(int signal_number) {
+  const char* name = ::sigabbrev_np(signal_number);
+  return name ? name : std::to_string(signal_number);
 }
 
 }  // namespace panal::cli

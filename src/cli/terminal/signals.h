@@ -6,16 +6,16 @@
 namespace panal::cli {
 
 /// While it lives, the signals that end or resize a program come as bytes, their numbers, out of fd().
-class Signals {
+class SignalPipe {
  public:
-  enum class Which {
+  enum class Set {
     kAll,
-    kEnds,
-    kSize
+    kInterrupts,
+    kResize
   };  // kEnds: INT and TERM; the size of the terminal is always among them
-  explicit Signals(Which which);
-  ~Signals();
-  Signals(const Signals&) = delete;
+  explicit SignalPipe(Set set);
+  ~SignalPipe();
+  SignalPipe(const SignalPipe&) = delete;
   int fd() const;
   /// 0: none.
   int next();
@@ -25,6 +25,6 @@ class Signals {
 };
 
 /// "INT" of SIGINT.
-std::string signal_name(int number);
+std::string signal_name(int signal_number);
 
 }  // namespace panal::cli

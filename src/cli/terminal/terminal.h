@@ -13,37 +13,37 @@ namespace panal::cli {
 /// While it lives every key goes to the program as it is typed.
 class RawTerminal {
  public:
-  explicit RawTerminal(bool wanted);
+  explicit RawTerminal(bool enable);
   ~RawTerminal() { restore(); }
   RawTerminal(const RawTerminal&) = delete;
   void restore();
 
  private:
   bool changed_ = false;
-  termios before_{};
+  termios saved_{};
 };
 
 /// What is typed until the line ends; `hidden`: a terminal does not show it.
-std::string ask(const std::string& question, bool hidden);
+std::string prompt_line(const std::string& prompt, bool hide_input);
 
-struct ScreenSize {
+struct TerminalSize {
   int rows = 0, columns = 0;
 };
-ScreenSize screen_size();
+TerminalSize terminal_size();
 
 /// "ctrl-p,ctrl-q", "a", "DEL" as bytes.
-Result<std::string> parse_keys(const std::string& text);
+Result<std::string> parse_detach_keys(const std::string& text);
 
 /// Lets typed bytes through, but for a sequence that was agreed on.
-class DetachKeys {
+class DetachFilter {
  public:
-  explicit DetachKeys(std::string keys) : keys_(std::move(keys)) {}
+  explicit DetachFilter(std::string keys) : keys_(std::move(keys)) {}
   /// What is meant for the program; true in `detached` when the sequence is complete.
-  std::string filter(std::string_view typed, bool& detached);
+  std::string filter(std::string_view input, bool& detached);
 
  private:
   std::string keys_;
-  size_t seen_ = 0;
+  size_t matched_ = 0;
 };
 
 }  // namespace panal::cli

@@ -19,100 +19,101 @@ namespace panal::cli {
 
 namespace {
 
-constexpr std::chrono::milliseconds kPause(1000);      // between two looks
-constexpr const char* kOpen = "\x1b[?1049h\x1b[?25l";  // a screen of its own, without a cursor
-constexpr const char* kClose = "\x1b[?25h\x1b[?1049l";
+constexpr std::chrono::milliseconds kRefreshInterval(1000);  // between two looks
+constexpr const char* kEnterAlternateScreen =
+    "\x1b[?1049h\x1b[?25l";  // a screen of its own, without a cursor
+constexpr const char* kLeaveAlternateScreen = "\x1b[?25h\x1b[?1049l";
 
 /// Looks again and again beside the terminal, which must answer keys while nodes take their time.
-class Looker {
+class ViewPoller {
  public:
-  Looker(Engine engine, int told) : engine_(std::move(engine)), told_(told) {
-    std::thread([this] { work(); }).detach();
+  ViewPoller(Client engine, int wake_fd) : engine_(std::move(engine)), wake_fd_(wake_fd) {
+    std::thread([this] { poll_forever(); }).detach();
   }
-  Scene latest() {
+  TopView latest() {
     const std::lock_guard lock(mutex_);
-    return scene_;
+    return view_;
   }
 
  private:
-  void work() {
-    Loads loads(engine_);
-    for (;; std::this_thread::sleep_for(kPause)) {
-      auto scene = look_around(engine_, loads);
+  void poll_forever() {
+    UsageSampler sampler(engine_);
+    for (;; std::this_thread::sleep_for(kRefreshInterval)) {
+      auto view = collect_view(engine_, sampler);
       const std::lock_guard lock(mutex_);
-      if (scene)
-        scene_ = std::move(*scene);
+      if (view)
+        view_ = std::move(*view);
       else
-        scene_.error = scene.error().message;
-      (void)!::write(told_, "x", 1);
+        view_.error = view.error().message;
+      (void)!::write(wake_fd_, "x", 1);
     }
   }
 
-  Engine engine_;
-  int told_;
+  Client engine_;
+  int wake_fd_;
   std::mutex mutex_;
-  Scene scene_{.summary = "..."};
+  TopView view_{.summary = "..."};
 };
 
-std::string cut_line(const std::string& line, size_t columns) {
-  return screen_width(line) <= columns ? line : cut_text(line, columns);
+std::string truncate_line(const std::string& line, size_t columns) {
+  return display_width(line) <= columns ? line : ellipsize(line, columns);
 }
 
-void draw(const Scene& scene, Order order) {
-  const ScreenSize size = screen_size();
+void draw_view(const TopView& view, SortOrder order) {
+  const TerminalSize size = terminal_size();
   const auto rows = static_cast<size_t>(std::max(size.rows, 4)),
              columns = static_cast<size_t>(std::max(size.columns, 20));
-  const auto lines = split(harmless(scene_text(scene, order, rows - 1)), '\n');
+  const auto lines = split(escape_control_characters(render_view(view, order, rows - 1)), '\n');
   std::string out = "\x1b[H";
   for (size_t i = 0; i < std::min(lines.size(), rows - 1); ++i)
-    out += cut_line(lines[i], columns) + "\x1b[K\r\n";
+    out += truncate_line(lines[i], columns) + "\x1b[K\r\n";
   out += "\x1b[J\x1b[" + std::to_string(rows) + ";1H\x1b[2m" +
-         cut_line("sort by: n name, c CPU, m memory   q quit", columns) + "\x1b[0m";
+         truncate_line("sort by: n name, c CPU, m memory   q quit", columns) + "\x1b[0m";
   std::fputs(out.c_str(), stdout);
   std::fflush(stdout);
 }
 
 /// False: enough seen.
-bool take_key(Order& order) {
+bool handle_top_key(SortOrder& order) {
   char key = 0;
   if (::read(0, &key, 1) != 1 || key == 'q' || key == 3 || key == 4) return false;
-  if (key == 'n') order = Order::kName;
-  if (key == 'c') order = Order::kProcessors;
-  if (key == 'm') order = Order::kMemory;
+  if (key == 'n') order = SortOrder::kName;
+  if (key == 'c') order = SortOrder::kCpu;
+  if (key == 'm') order = SortOrder::kMemory;
   return true;
 }
 
-Result<int> show_once(Session& s) {
-  Loads loads(s.engine);
-  TRYV(look_around(s.engine, loads));  // what is used is known from the second look on
-  std::this_thread::sleep_for(kPause);
-  TRY(const Scene scene, look_around(s.engine, loads));
-  std::puts(scene_text(scene, Order::kName, 0).c_str());
+Result<int> print_view_once(Session& session) {
+  UsageSampler sampler(session.client);
+  TRYV(collect_view(session.client, sampler));  // what is used is known from the second look on
+  std::this_thread::sleep_for(kRefreshInterval);
+  TRY(const TopView view, collect_view(session.client, sampler));
+  std::puts(render_view(view, SortOrder::kName, 0).c_str());
   return 0;
 }
 
 }  // namespace
 
-Result<int> watch_cluster(Session& s) {
-  TRYV(s.engine.settle_version());
-  if (!::isatty(0) || !::isatty(1)) return show_once(s);
-  int news[2];
-  if (::pipe(news) != 0) return fail(sys_error(errno, "pipe"));
-  Looker looker(s.engine, news[1]);
-  const Signals signals(Signals::Which::kEnds);
+Result<int> run_cluster_top(Session& session) {
+  TRYV(session.client.negotiate_version());
+  if (!::isatty(0) || !::isatty(1)) return print_view_once(session);
+  int wake_pipe[2];
+  if (::pipe(wake_pipe) != 0) return fail(sys_error(errno, "pipe"));
+  ViewPoller poller(session.client, wake_pipe[1]);
+  const SignalPipe signals(SignalPipe::Set::kInterrupts);
   RawTerminal raw(true);
-  std::fputs(kOpen, stdout);
-  Order order = Order::kName;
-  for (bool goes_on = true; goes_on;) {
-    draw(looker.latest(), order);
-    pollfd waits[] = {{0, POLLIN, 0}, {signals.fd(), POLLIN, 0}, {news[0], POLLIN, 0}};
-    if (::poll(waits, 3, -1) < 0) continue;
+  std::fputs(kEnterAlternateScreen, stdout);
+  SortOrder order = SortOrder::kName;
+  for (bool keep_running = true; keep_running;) {
+    draw_view(poller.latest(), order);
+    pollfd fds[] = {{0, POLLIN, 0}, {signals.fd(), POLLIN, 0}, {wake_pipe[0], POLLIN, 0}};
+    if (::poll(fds, 3, -1) < 0) continue;
     char byte = 0;
-    if (waits[2].revents) (void)!::read(news[0], &byte, 1);
-    if (waits[1].revents && ::read(signals.fd(), &byte, 1) == 1) goes_on = byte == SIGWINCH;
-    if (goes_on && waits[0].revents) goes_on = take_key(order);
+    if (fds[2].revents) (void)!::read(wake_pipe[0], &byte, 1);
+    if (fds[1].revents && ::read(signals.fd(), &byte, 1) == 1) keep_running = byte == SIGWINCH;
+    if (keep_running && fds[0].revents) keep_running = handle_top_key(order);
   }
-  std::fputs(kClose, stdout);
+  std::fputs(kLeaveAlternateScreen, stdout);
   std::fflush(stdout);
   raw.restore();
   ::_exit(0);  // nobody waits for what nodes still have to say

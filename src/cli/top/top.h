@@ -5,6 +5,6 @@
 namespace panal::cli {
 
 /// On a terminal until a key or signal ends it; else once, as text.
-Result<int> watch_cluster(Session& s);
+Result<int> run_cluster_top(Session& session);
 
 }  // namespace panal::cli

@@ -9,47 +9,50 @@
 
 namespace panal::cli {
 
-static constexpr size_t kMostLooks = 200, kAtOnce = 16;
+static constexpr size_t kMaxSamplesPerRound = 200, kMaxParallelSamples = 16;
 
-Loads::Seen Loads::seen(const Json& stats, const Seen& before) {
-  Seen out;
-  out.used = static_cast<double>(number_at(stats, {"cpu_stats", "cpu_usage", "total_usage"})) / 1e9;
-  const auto read = parse_rfc3339(text_at(stats, {"read"}));
-  if (read) out.at = std::chrono::duration<double>(read->time_since_epoch()).count();
-  out.load.memory = memory_used(stats);
-  const bool is_growth = before.at > 0 && out.at > before.at && out.used >= before.used;
-  if (is_growth) out.load.processors = (out.used - before.used) / (out.at - before.at);
+UsageSampler::Sample UsageSampler::parse_sample(const Json& stats, const Sample& previous) {
+  Sample out;
+  out.cpu_seconds = static_cast<double>(int_at(stats, {"cpu_stats", "cpu_usage", "total_usage"})) / 1e9;
+  const auto read = parse_rfc3339(string_at(stats, {"read"}));
+  if (read) out.time_seconds = std::chrono::duration<double>(read->time_since_epoch()).count();
+  out.usage.memory = memory_usage_bytes(stats);
+  const bool is_later_sample = previous.time_seconds > 0 && out.time_seconds > previous.time_seconds &&
+                               out.cpu_seconds >= previous.cpu_seconds;
+  if (is_later_sample)
+    out.usage.cpus = (out.cpu_seconds - previous.cpu_seconds) / (out.time_seconds - previous.time_seconds);
   return out;
 }
 
-void Loads::look(const std::vector<std::string>& containers) {
-  const size_t count = std::min(containers.size(), kMostLooks), from = turn_;
-  turn_ = containers.size() > kMostLooks ? (from + count) % containers.size() : 0;
-  std::vector<Json> answers(count);
+void UsageSampler::sample(const std::vector<std::string>& containers) {
+  const size_t count = std::min(containers.size(), kMaxSamplesPerRound), first = next_index_;
+  next_index_ = containers.size() > kMaxSamplesPerRound ? (first + count) % containers.size() : 0;
+  std::vector<Json> responses(count);
   std::atomic<size_t> next = 0;
-  const auto work = [&] {
-    Engine engine = engine_;  // one request at a time
+  const auto worker = [&] {
+    Client engine = engine_;  // one request at a time
     for (size_t i = next++; i < count; i = next++) {
-      const std::string& id = containers[(from + i) % containers.size()];
-      if (auto answer = engine.get("/containers/" + url_encode(id) + "/stats?stream=0&one-shot=1"))
-        answers[i] = std::move(*answer);
+      const std::string& id = containers[(first + i) % containers.size()];
+      if (auto response = engine.get("/containers/" + url_encode(id) + "/stats?stream=0&one-shot=1"))
+        responses[i] = std::move(*response);
     }
   };
   {
     std::vector<std::jthread> threads;
-    for (size_t i = 0; i < std::min(count, kAtOnce); ++i) threads.emplace_back(work);
+    for (size_t i = 0; i < std::min(count, kMaxParallelSamples); ++i) threads.emplace_back(worker);
   }
   for (size_t i = 0; i < count; ++i) {
-    const std::string& id = containers[(from + i) % containers.size()];
-    if (answers[i].is_object()) seen_[id] = seen(answers[i], seen_[id]);
+    const std::string& id = containers[(first + i) % containers.size()];
+    if (responses[i].is_object()) samples_[id] = parse_sample(responses[i], samples_[id]);
   }
-  std::erase_if(
-      seen_, [&](const auto& one) { return std::ranges::find(containers, one.first) == containers.end(); });
+  std::erase_if(samples_, [&](const auto& entry) {
+    return std::ranges::find(containers, entry.first) == containers.end();
+  });
 }
 
-Load Loads::of(const std::string& container) const {
-  const auto found = seen_.find(container);
-  return found == seen_.end() ? Load{} : found->second.load;
+ResourceUsage UsageSampler::usage_of(const std::string& container) const {
+  const auto found = samples_.find(container);
+  return found == samples_.end() ? ResourceUsage{} : found->second.usage;
 }
 
 }  // namespace panal::cli

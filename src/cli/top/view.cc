@@ -11,168 +11,172 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMostTroubles = 10;
+constexpr size_t kMaxProblemTasks = 10;
 
-std::string count_text(size_t count, const std::string& noun) {
+std::string format_count(size_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
 /// Puts together what the swarm's lists say.
-class SwarmView {
+class SwarmViewBuilder {
  public:
-  SwarmView(const Json& nodes, const Json& services, const Json& tasks, const Loads& loads)
-      : nodes_(nodes), services_(services), tasks_(tasks), loads_(loads) {}
+  SwarmViewBuilder(const Json& nodes, const Json& services, const Json& tasks, const UsageSampler& sampler)
+      : nodes_(nodes), services_(services), tasks_(tasks), sampler_(sampler) {}
 
-  Scene scene() {
+  TopView build() {
     for (const auto& task : array_at(tasks_, {})) add_task(task);
-    Section nodes = node_section(), services = service_section();
-    Scene out;
+    TopSection nodes = node_section(), services = service_section();
+    TopView out;
     out.summary =
-        fmt::format("{} of {} ready, {} of {} running, {}", ready_, count_text(nodes.rows.size(), "node"),
-                    running_, count_text(wanted_, "task"), count_text(services.rows.size(), "service"));
+        fmt::format("{} of {} ready, {} of {} running, {}", ready_, format_count(nodes.rows.size(), "node"),
+                    running_, format_count(desired_, "task"), format_count(services.rows.size(), "service"));
     out.sections = {std::move(nodes), std::move(services)};
-    if (!troubles_.rows.empty()) out.sections.push_back(std::move(troubles_));
+    if (!problems_.rows.empty()) out.sections.push_back(std::move(problems_));
     return out;
   }
 
  private:
-  struct Sum {
-    Load load;
+  struct Totals {
+    ResourceUsage usage;
     size_t tasks = 0;
   };
 
   void add_task(const Json& task) {
-    const std::string state = text_at(task, {"Status", "State"}), node = text_at(task, {"NodeID"});
+    const std::string state = string_at(task, {"Status", "State"}), node = string_at(task, {"NodeID"});
     if (state != "running") {
-      if (troubles_.rows.size() < kMostTroubles) add_trouble(task, state, node);
+      if (problems_.rows.size() < kMaxProblemTasks) add_problem(task, state, node);
       return;
     }
-    const Load load = loads_.of(text_at(task, {"Status", "ContainerStatus", "ContainerID"}));
-    for (Sum* sum : {&by_node_[node], &by_service_[text_at(task, {"ServiceID"})]}) {
-      sum->load += load;
-      ++sum->tasks;
+    const ResourceUsage usage =
+        sampler_.usage_of(string_at(task, {"Status", "ContainerStatus", "ContainerID"}));
+    for (Totals* totals : {&by_node_[node], &by_service_[string_at(task, {"ServiceID"})]}) {
+      totals->usage += usage;
+      ++totals->tasks;
     }
   }
 
-  void add_trouble(const Json& task, const std::string& state, const std::string& node) {
-    const std::string why = text_at(task, {"Status", "Err"});
-    const std::string slot = text_at(task, {"Slot"});
-    troubles_.rows.push_back({name_of(services_, text_at(task, {"ServiceID"}), {"Spec", "Name"}) +
-                                  (slot.empty() ? "" : "." + slot),
-                              {name_of(nodes_, node, {"Description", "Hostname"}), state, cut_text(why, 60)},
-                              {}});
+  void add_problem(const Json& task, const std::string& state, const std::string& node) {
+    const std::string reason = string_at(task, {"Status", "Err"});
+    const std::string slot = string_at(task, {"Slot"});
+    problems_.rows.push_back(
+        {name_of(services_, string_at(task, {"ServiceID"}), {"Spec", "Name"}) +
+             (slot.empty() ? "" : "." + slot),
+         {name_of(nodes_, node, {"Description", "Hostname"}), state, ellipsize(reason, 60)},
+         {}});
   }
 
-  static std::string name_of(const Json& all, const std::string& id,
+  static std::string name_of(const Json& objects, const std::string& id,
                              std::initializer_list<std::string_view> field) {
-    const auto& list = array_at(all, {});
-    const auto found = std::ranges::find(list, id, [](const Json& one) { return text_at(one, {"ID"}); });
-    return found == list.end() ? short_id(id) : text_at(*found, field);
+    const auto& list = array_at(objects, {});
+    const auto found = std::ranges::find(list, id, [](const Json& item) { return string_at(item, {"ID"}); });
+    return found == list.end() ? short_id(id) : string_at(*found, field);
   }
 
-  Section node_section() {
-    Section out{"NODE", {"TASKS", "ROLE", "STATE"}, {}};
+  TopSection node_section() {
+    TopSection out{"NODE", {"TASKS", "ROLE", "STATE"}, {}};
     for (const auto& node : array_at(nodes_, {})) {
-      const std::string state = text_at(node, {"Status", "State"}),
-                        availability = text_at(node, {"Spec", "Availability"});
-      const bool leads = text_at(node, {"ManagerStatus", "Leader"}) == "true";
+      const std::string state = string_at(node, {"Status", "State"}),
+                        availability = string_at(node, {"Spec", "Availability"});
+      const bool is_leader = string_at(node, {"ManagerStatus", "Leader"}) == "true";
       ready_ += state == "ready";
-      const Sum& sum = by_node_[text_at(node, {"ID"})];
-      out.rows.push_back({text_at(node, {"Description", "Hostname"}),
-                          {std::to_string(sum.tasks), leads ? "leader" : text_at(node, {"Spec", "Role"}),
-                           state + (availability == "active" ? "" : ", " + availability)},
-                          sum.load});
+      const Totals& totals = by_node_[string_at(node, {"ID"})];
+      out.rows.push_back(
+          {string_at(node, {"Description", "Hostname"}),
+           {std::to_string(totals.tasks), is_leader ? "leader" : string_at(node, {"Spec", "Role"}),
+            state + (availability == "active" ? "" : ", " + availability)},
+           totals.usage});
     }
     return out;
   }
 
-  Section service_section() {
-    Section out{"SERVICE", {"TASKS", "IMAGE", "UPDATE"}, {}};
+  TopSection service_section() {
+    TopSection out{"SERVICE", {"TASKS", "IMAGE", "UPDATE"}, {}};
     for (const auto& service : array_at(services_, {})) {
-      const auto running = static_cast<size_t>(number_at(service, {"ServiceStatus", "RunningTasks"})),
-                 wanted = static_cast<size_t>(number_at(service, {"ServiceStatus", "DesiredTasks"}));
+      const auto running = static_cast<size_t>(int_at(service, {"ServiceStatus", "RunningTasks"})),
+                 desired = static_cast<size_t>(int_at(service, {"ServiceStatus", "DesiredTasks"}));
       running_ += running;
-      wanted_ += wanted;
-      const std::string image = text_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Image"});
-      out.rows.push_back({text_at(service, {"Spec", "Name"}),
-                          {fmt::format("{}/{}", running, wanted), image.substr(0, image.find('@')),
-                           text_at(service, {"UpdateStatus", "State"})},
-                          by_service_[text_at(service, {"ID"})].load});
+      desired_ += desired;
+      const std::string image = string_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Image"});
+      out.rows.push_back({string_at(service, {"Spec", "Name"}),
+                          {fmt::format("{}/{}", running, desired), image.substr(0, image.find('@')),
+                           string_at(service, {"UpdateStatus", "State"})},
+                          by_service_[string_at(service, {"ID"})].usage});
     }
     return out;
   }
 
   const Json &nodes_, &services_, &tasks_;
-  const Loads& loads_;
-  std::map<std::string, Sum> by_node_, by_service_;
-  Section troubles_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
-  size_t ready_ = 0, running_ = 0, wanted_ = 0;
+  const UsageSampler& sampler_;
+  std::map<std::string, Totals> by_node_, by_service_;
+  TopSection problems_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
+  size_t ready_ = 0, running_ = 0, desired_ = 0;
 };
 
-Result<Scene> look_at_swarm(Engine& engine, Loads& loads) {
+Result<TopView> collect_swarm_view(Client& engine, UsageSampler& sampler) {
   TRY(const Json nodes, engine.get("/nodes"));
   TRY(const Json services, engine.get("/services?status=true"));
-  TRY(const Json tasks, engine.get("/tasks?filters=" + filter_query("desired-state", "running")));
+  TRY(const Json tasks, engine.get("/tasks?filters=" + encode_filter("desired-state", "running")));
   std::vector<std::string> containers;
   for (const auto& task : array_at(tasks, {}))
-    if (text_at(task, {"Status", "State"}) == "running")
-      containers.push_back(text_at(task, {"Status", "ContainerStatus", "ContainerID"}));
-  loads.look(containers);
-  return SwarmView(nodes, services, tasks, loads).scene();
+    if (string_at(task, {"Status", "State"}) == "running")
+      containers.push_back(string_at(task, {"Status", "ContainerStatus", "ContainerID"}));
+  sampler.sample(containers);
+  return SwarmViewBuilder(nodes, services, tasks, sampler).build();
 }
 
-Result<Scene> look_at_node(Engine& engine, Loads& loads, const std::string& name) {
-  TRY(const Json all, engine.get("/containers/json"));
+Result<TopView> collect_node_view(Client& engine, UsageSampler& sampler, const std::string& name) {
+  TRY(const Json objects, engine.get("/containers/json"));
   std::vector<std::string> ids;
-  for (const auto& container : array_at(all, {})) ids.push_back(text_at(container, {"Id"}));
-  loads.look(ids);
-  Section out{"CONTAINER", {"IMAGE", "STATUS"}, {}};
-  for (const auto& container : array_at(all, {})) {
+  for (const auto& container : array_at(objects, {})) ids.push_back(string_at(container, {"Id"}));
+  sampler.sample(ids);
+  TopSection out{"CONTAINER", {"IMAGE", "STATUS"}, {}};
+  for (const auto& container : array_at(objects, {})) {
     const auto& names = array_at(container, {"Names"});
-    const std::string id = text_at(container, {"Id"}), own = names.empty() ? id : str(names.front());
-    out.rows.push_back({own.starts_with('/') ? own.substr(1) : own,
-                        {text_at(container, {"Image"}), text_at(container, {"Status"})},
-                        loads.of(id)});
+    const std::string id = string_at(container, {"Id"}),
+                      container_name = names.empty() ? id : str(names.front());
+    out.rows.push_back({container_name.starts_with('/') ? container_name.substr(1) : container_name,
+                        {string_at(container, {"Image"}), string_at(container, {"Status"})},
+                        sampler.usage_of(id)});
   }
-  Scene scene;
-  scene.summary =
-      name + ": " + count_text(out.rows.size(), "container") + " (this node is not part of a swarm)";
-  scene.sections = {std::move(out)};
-  return scene;
+  TopView view;
+  view.summary =
+      name + ": " + format_count(out.rows.size(), "container") + " (this node is not part of a swarm)";
+  view.sections = {std::move(out)};
+  return view;
 }
 
-void put_in_order(std::vector<SceneRow>& rows, Order order) {
-  std::ranges::stable_sort(rows, natural_less, &SceneRow::name);
-  if (order == Order::kProcessors)
-    std::ranges::stable_sort(rows, std::greater<>(), [](const SceneRow& row) { return row.load.processors; });
-  if (order == Order::kMemory)
-    std::ranges::stable_sort(rows, std::greater<>(), [](const SceneRow& row) { return row.load.memory; });
+void sort_top_rows(std::vector<TopRow>& rows, SortOrder order) {
+  std::ranges::stable_sort(rows, natural_less, &TopRow::name);
+  if (order == SortOrder::kCpu)
+    std::ranges::stable_sort(rows, std::greater<>(), [](const TopRow& row) { return row.usage.cpus; });
+  if (order == SortOrder::kMemory)
+    std::ranges::stable_sort(rows, std::greater<>(), [](const TopRow& row) { return row.usage.memory; });
 }
 
-std::string section_text(const Section& section, size_t most) {
-  std::string out = section.title + (section.has_load ? "\tCPU\tMEMORY" : "");
+std::string render_section(const TopSection& section, size_t max_rows) {
+  std::string out = section.title + (section.has_usage ? "\tCPU\tMEMORY" : "");
   for (const auto& heading : section.headings) out += "\t" + heading;
-  for (size_t i = 0; i < std::min(section.rows.size(), most); ++i) {
-    const SceneRow& row = section.rows[i];
+  for (size_t i = 0; i < std::min(section.rows.size(), max_rows); ++i) {
+    const TopRow& row = section.rows[i];
     out += "\n" + row.name;
-    if (section.has_load)
-      out += fmt::format("\t{:.1f}%\t{}", row.load.processors * 100, memory_text(row.load.memory));
+    if (section.has_usage)
+      out += fmt::format("\t{:.1f}%\t{}", row.usage.cpus * 100, format_binary_size(row.usage.memory));
     for (const auto& cell : row.cells) out += "\t" + cell;
   }
-  out = align(out);
-  if (section.rows.size() > most) out += fmt::format("\n... and {} more", section.rows.size() - most);
+  out = align_columns(out);
+  if (section.rows.size() > max_rows) out += fmt::format("\n... and {} more", section.rows.size() - max_rows);
   return out;
 }
 
 /// How many rows each section may show.
-std::vector<size_t> shares(const std::vector<Section>& sections, size_t lines) {
+std::vector<size_t> allocate_rows(const std::vector<TopSection>& sections, size_t max_lines) {
   std::vector<size_t> out;
   size_t used = 1;
-  for (const Section& section : sections) {
+  for (const TopSection& section : sections) {
     out.push_back(section.rows.size());
     used += section.rows.size() + 3;  // a blank line, the heading, and what is left out
   }
-  for (; used > lines && lines > 0; --used) {
+  for (; used > max_lines && max_lines > 0; --used) {
     const auto longest = std::ranges::max_element(out);
     if (longest == out.end() || *longest <= 1) break;
     --*longest;
@@ -182,25 +186,25 @@ std::vector<size_t> shares(const std::vector<Section>& sections, size_t lines) {
 
 }  // namespace
 
-Result<Scene> look_around(Engine& engine, Loads& loads) {
+Result<TopView> collect_view(Client& engine, UsageSampler& sampler) {
   TRY(const Json info, engine.get("/info"));
-  if (text_at(info, {"Swarm", "ControlAvailable"}) == "true") return look_at_swarm(engine, loads);
-  TRY(Scene out, look_at_node(engine, loads, text_at(info, {"Name"})));
-  if (text_at(info, {"Swarm", "LocalNodeState"}) == "active")
+  if (string_at(info, {"Swarm", "ControlAvailable"}) == "true") return collect_swarm_view(engine, sampler);
+  TRY(TopView out, collect_node_view(engine, sampler, string_at(info, {"Name"})));
+  if (string_at(info, {"Swarm", "LocalNodeState"}) == "active")
     out.summary =
-        text_at(info, {"Name"}) + " is a worker; run this command on a manager to see the whole swarm";
+        string_at(info, {"Name"}) + " is a worker; run this command on a manager to see the whole swarm";
   return out;
 }
 
-std::string scene_text(const Scene& scene, Order order, size_t lines) {
-  std::string out = scene.summary;
-  const auto most = shares(scene.sections, lines);
-  for (size_t i = 0; i < scene.sections.size(); ++i) {
-    Section section = scene.sections[i];
-    put_in_order(section.rows, section.has_load ? order : Order::kName);
-    out += "\n\n" + section_text(section, most[i]);
+std::string render_view(const TopView& view, SortOrder order, size_t max_lines) {
+  std::string out = view.summary;
+  const auto max_rows = allocate_rows(view.sections, max_lines);
+  for (size_t i = 0; i < view.sections.size(); ++i) {
+    TopSection section = view.sections[i];
+    sort_top_rows(section.rows, section.has_usage ? order : SortOrder::kName);
+    out += "\n\n" + render_section(section, max_rows[i]);
   }
-  if (!scene.error.empty()) out += "\n\n" + scene.error;
+  if (!view.error.empty()) out += "\n\n" + view.error;
   return out;
 }
 

@@ -9,61 +9,61 @@
 namespace panal::cli {
 
 /// Of a container, or of all that a node or service has.
-struct Load {
-  double processors = 0;  // 1: one of them all the time
-  double memory = 0;      // bytes
-  Load& operator+=(const Load& other) {
-    processors += other.processors;
+struct ResourceUsage {
+  double cpus = 0;    // 1: one of them all the time
+  double memory = 0;  // bytes
+  ResourceUsage& operator+=(const ResourceUsage& other) {
+    cpus += other.cpus;
     memory += other.memory;
     return *this;
   }
 };
 
-struct SceneRow {
+struct TopRow {
   std::string name;
   std::vector<std::string> cells;
-  Load load;
+  ResourceUsage usage;
 };
 
-struct Section {
+struct TopSection {
   std::string title;  // of the first column
   std::vector<std::string> headings;
-  std::vector<SceneRow> rows;
-  bool has_load = true;
+  std::vector<TopRow> rows;
+  bool has_usage = true;
 };
 
-struct Scene {
+struct TopView {
   std::string summary;
-  std::vector<Section> sections;
+  std::vector<TopSection> sections;
   std::string error;  // why there is nothing new
 };
 
 /// What containers use, reckoned from two looks at each. On a manager those of other nodes answer, too.
-class Loads {
+class UsageSampler {
  public:
-  explicit Loads(const Engine& engine) : engine_(engine) {}
+  explicit UsageSampler(const Client& engine) : engine_(engine) {}
   /// Several at once; of very many only some each time, in turn.
-  void look(const std::vector<std::string>& containers);
-  Load of(const std::string& container) const;
+  void sample(const std::vector<std::string>& containers);
+  ResourceUsage usage_of(const std::string& container) const;
 
  private:
-  struct Seen {
-    double used = 0;  // seconds of processors since its start
-    double at = 0;    // seconds, by the clock of its node
-    Load load;
+  struct Sample {
+    double cpu_seconds = 0;   // seconds of processors since its start
+    double time_seconds = 0;  // seconds, by the clock of its node
+    ResourceUsage usage;
   };
-  static Seen seen(const Json& stats, const Seen& before);
+  static Sample parse_sample(const Json& stats, const Sample& previous);
 
-  const Engine& engine_;
-  std::map<std::string, Seen> seen_;
-  size_t turn_ = 0;
+  const Client& engine_;
+  std::map<std::string, Sample> samples_;
+  size_t next_index_ = 0;
 };
 
 /// The swarm, or what this node has where it is in none.
-Result<Scene> look_around(Engine& engine, Loads& loads);
+Result<TopView> collect_view(Client& engine, UsageSampler& sampler);
 
-enum class Order { kName, kProcessors, kMemory };
+enum class SortOrder { kName, kCpu, kMemory };
 /// At most so many lines, by taking from the longest sections; 0: all.
-std::string scene_text(const Scene& scene, Order order, size_t lines);
+std::string render_view(const TopView& view, SortOrder order, size_t max_lines);
 
 }  // namespace panal::cli

@@ -15,7 +15,7 @@ static std::string random_bytes(size_t count) {
   return out;
 }
 
-bool is_same_secret(std::string_view secret, std::string_view given) {
+bool secrets_match(std::string_view secret, std::string_view given) {
   if (secret.empty() || secret.size() != given.size()) return false;
   unsigned char difference = 0;
   for (size_t i = 0; i < secret.size(); ++i)
@@ -23,52 +23,53 @@ bool is_same_secret(std::string_view secret, std::string_view given) {
   return difference == 0;
 }
 
-static constexpr std::string_view kSigns = "23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
-static_assert(kSigns.size() == 32);
+static constexpr std::string_view kKeyAlphabet = "23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
+static_assert(kKeyAlphabet.size() == 32);
 
-bool is_typed_key(std::string_view text, size_t length) {
-  return text.size() == length && text.find_first_not_of(kSigns) == text.npos;
+bool is_typable_key(std::string_view text, size_t length) {
+  return text.size() == length && text.find_first_not_of(kKeyAlphabet) == text.npos;
 }
 
-std::string typed_key(size_t length) {
+std::string random_typable_key(size_t length) {
   std::string out;
-  for (const char byte : random_bytes(length)) out += kSigns[static_cast<unsigned char>(byte) % 32];
+  for (const char byte : random_bytes(length)) out += kKeyAlphabet[static_cast<unsigned char>(byte) % 32];
   return out;
 }
 
-std::string Entrance::new_code() {
-  code_ = typed_key(8);
-  tries_ = kTries;
+std::string Authenticator::new_code() {
+  code_ = random_typable_key(8);
+  attempts_left_ = kMaxAttempts;
   return code_;
 }
 
-std::string Entrance::new_key() { return key_ = hex(random_bytes(32)); }
+std::string Authenticator::new_key() { return key_ = hex(random_bytes(32)); }
 
-std::string Entrance::new_token() {
+std::string Authenticator::new_token() {
   tokens_.push_back(hex(random_bytes(32)));
-  if (tokens_.size() > kSessions) tokens_.pop_front();
+  if (tokens_.size() > kMaxSessions) tokens_.pop_front();
   return tokens_.back();
 }
 
-std::optional<std::string> Entrance::enter_by_code(std::string_view typed) {
-  std::string plain = upper(typed);
-  std::erase_if(plain, [](char c) { return c == ' ' || c == '-'; });
-  if (is_same_secret(code_, plain)) {
+std::optional<std::string> Authenticator::log_in_with_code(std::string_view typed) {
+  std::string normalized = upper(typed);
+  std::erase_if(normalized, [](char c) { return c == ' ' || c == '-'; });
+  if (secrets_match(code_, normalized)) {
     code_.clear();
     return new_token();
   }
-  if (--tries_ <= 0) code_.clear();
+  if (--attempts_left_ <= 0) code_.clear();
   return std::nullopt;
 }
 
-std::optional<std::string> Entrance::enter_by_key(std::string_view key) {
-  if (!is_same_secret(key_, key)) return std::nullopt;
+std::optional<std::string> Authenticator::log_in_with_key(std::string_view key) {
+  if (!secrets_match(key_, key)) return std::nullopt;
   key_.clear();
   return new_token();
 }
 
-bool Entrance::knows(std::string_view token) const {
-  return std::ranges::any_of(tokens_, [&](const std::string& known) { return is_same_secret(known, token); });
+bool Authenticator::is_valid_token(std::string_view token) const {
+  return std::ranges::any_of(tokens_,
+                             [&](const std::string& issued) { return secrets_match(issued, token); });
 }
 
 }  // namespace panal::cli

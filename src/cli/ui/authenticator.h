@@ -9,15 +9,15 @@
 namespace panal::cli {
 
 /// Letters and digits for typing, 5 bits each; none looks like another.
-std::string typed_key(size_t length);
-bool is_typed_key(std::string_view text, size_t length);
+std::string random_typable_key(size_t length);
+bool is_typable_key(std::string_view text, size_t length);
 /// Takes as long for a text that is nearly right as for any other. Nothing is the same as an empty secret.
-bool is_same_secret(std::string_view secret, std::string_view given);
+bool secrets_match(std::string_view secret, std::string_view given);
 
-class Entrance {
+class Authenticator {
  public:
-  static constexpr int kTries = 5;         // a code of 40 bits is not found by guessing so often
-  static constexpr size_t kSessions = 32;  // more browsers than that: the oldest has to enter again
+  static constexpr int kMaxAttempts = 5;      // a code of 40 bits is not found by guessing so often
+  static constexpr size_t kMaxSessions = 32;  // more browsers than that: the oldest has to enter again
 
   /// 8 letters and digits, for typing. The one before no longer counts.
   std::string new_code();
@@ -25,17 +25,17 @@ class Entrance {
   std::string new_key();
 
   /// The token for a code in any letter case, with or without dashes and spaces.
-  std::optional<std::string> enter_by_code(std::string_view typed);
-  std::optional<std::string> enter_by_key(std::string_view key);
+  std::optional<std::string> log_in_with_code(std::string_view typed);
+  std::optional<std::string> log_in_with_key(std::string_view key);
   /// Whether there is one that nobody has used, or guessed at too often.
   bool has_code() const { return !code_.empty(); }
-  bool knows(std::string_view token) const;
+  bool is_valid_token(std::string_view token) const;
 
  private:
   std::string new_token();
 
   std::string code_, key_;
-  int tries_ = 0;
+  int attempts_left_ = 0;
   std::deque<std::string> tokens_;
 };
 

@@ -7,17 +7,17 @@
 
 namespace panal::cli {
 
-class BrowserFile {
+class BrowserLauncher {
  public:
-  BrowserFile() = default;
-  ~BrowserFile() { remove(); }
-  BrowserFile(const BrowserFile&) = delete;
+  BrowserLauncher() = default;
+  ~BrowserLauncher() { remove_login_file(); }
+  BrowserLauncher(const BrowserLauncher&) = delete;
 
   /// False where there is no screen to open it on.
-  static bool may_open();
+  static bool can_open();
   Result<> open(const std::string& address, const std::string& key);
   /// Once the key has been used, or nobody will.
-  void remove();
+  void remove_login_file();
 
  private:
   std::string path_;

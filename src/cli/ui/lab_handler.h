@@ -8,31 +8,31 @@
 
 namespace panal::cli {
 
-class Playground {
+class LabHandler {
  public:
-  virtual ~Playground() = default;
+  virtual ~LabHandler() = default;
   /// Answers a request whose path is "/lab" or below it. Whoever calls has checked that the page may ask.
-  virtual Task<void> answer(HttpExchange& http) = 0;
+  virtual Task<void> handle(HttpExchange& http) = 0;
   /// Ends streams and terminals, and waits for them; the playground's nodes go on.
-  virtual Task<void> end() = 0;
+  virtual Task<void> shut_down() = 0;
 };
 
-struct PlaygroundWish {
-  std::string name;    // --lab NAME
-  std::string folder;  // where Panal's programs are
-  std::string engine;  // whose cluster the page shows besides: it may be the playground's own
+struct LabHandlerOptions {
+  std::string name;         // --lab NAME
+  std::string bin_dir;      // where Panal's programs are
+  std::string daemon_host;  // whose cluster the page shows besides: it may be the playground's own
 };
-using OpenPlayground = std::unique_ptr<Playground> (*)(AsioLoop& loop, const PlaygroundWish& wish);
+using LabHandlerFactory = std::unique_ptr<LabHandler> (*)(AsioLoop& loop, const LabHandlerOptions& options);
 /// The address of an engine of the playground that is there; empty: there is none.
-using FindPlayground = std::string (*)(const std::string& name, const std::string& folder);
+using LabHostFinder = std::string (*)(const std::string& name, const std::string& bin_dir);
 
 }  // namespace panal::cli
 
 namespace panal {
 
-/// A cli::OpenPlayground, in src/lab/serve/.
-std::unique_ptr<cli::Playground> lab_playground(AsioLoop& loop, const cli::PlaygroundWish& wish);
-/// A cli::FindPlayground, beside it.
-std::string lab_engine(const std::string& name, const std::string& folder);
+/// A cli::LabHandlerFactory, in src/lab/serve/.
+std::unique_ptr<cli::LabHandler> make_lab_handler(AsioLoop& loop, const cli::LabHandlerOptions& options);
+/// A cli::LabHostFinder, beside it.
+std::string find_lab_host(const std::string& name, const std::string& dir);
 
 }  // namespace panal

@@ -9,16 +9,16 @@
 
 namespace panal::cli {
 
-Result<Listening> listen_at(const std::string& address, uint16_t port) {
-  Listening out;
+Result<ListeningSocket> listen_on(const std::string& address, uint16_t port) {
+  ListeningSocket out;
   TRY(out.socket, listen_tcp(address, port));
-  sockaddr_storage own{};
-  socklen_t size = sizeof own;
-  if (::getsockname(out.socket.get(), reinterpret_cast<sockaddr*>(&own), &size) != 0)
+  sockaddr_storage bound{};
+  socklen_t size = sizeof bound;
+  if (::getsockname(out.socket.get(), reinterpret_cast<sockaddr*>(&bound), &size) != 0)
     return fail(sys_error(errno, "getsockname"));
-  const bool is_v6 = own.ss_family == AF_INET6;
-  out.port = ntohs(is_v6 ? reinterpret_cast<const sockaddr_in6*>(&own)->sin6_port
-                         : reinterpret_cast<const sockaddr_in*>(&own)->sin_port);
+  const bool is_v6 = bound.ss_family == AF_INET6;
+  out.port = ntohs(is_v6 ? reinterpret_cast<const sockaddr_in6*>(&bound)->sin6_port
+                         : reinterpret_cast<const sockaddr_in*>(&bound)->sin_port);
   return out;
 }
 

@@ -6,11 +6,11 @@
 
 namespace panal::cli {
 
-struct Listening {
+struct ListeningSocket {
   Fd socket;
   uint16_t port = 0;
 };
 /// On an IP address of this machine; port 0: any that is free.
-Result<Listening> listen_at(const std::string& address, uint16_t port);
+Result<ListeningSocket> listen_on(const std::string& address, uint16_t port);
 
 }  // namespace panal::cli

@@ -5,25 +5,26 @@
 
 namespace panal::cli {
 
-std::optional<LoginWish> login_wish(const HttpRequest& request) {
-  constexpr std::string_view kBegin = "/engine/distribution/", kEnd = "/json";
-  const std::string asked = url_decode(request.header("x-panal-login"));
-  if (!asked.empty()) return LoginWish{asked, true};
+std::optional<CredentialRequest> find_credential_request(const HttpRequest& request) {
+  constexpr std::string_view kPrefix = "/engine/distribution/", kSuffix = "/json";
+  const std::string requested = url_decode(request.header("x-panal-login"));
+  if (!requested.empty()) return CredentialRequest{requested, true};
   const std::string pulled = request.path == "/engine/images/create" ? request.param("fromImage") : "";
-  if (!pulled.empty()) return LoginWish{pulled, false};
+  if (!pulled.empty()) return CredentialRequest{pulled, false};
   std::string_view path = request.path;
-  if (!path.starts_with(kBegin) || !path.ends_with(kEnd)) return std::nullopt;
-  path.remove_prefix(kBegin.size());
-  path.remove_suffix(std::min(kEnd.size(), path.size()));
-  return LoginWish{std::string(path), false};
+  if (!path.starts_with(kPrefix) || !path.ends_with(kSuffix)) return std::nullopt;
+  path.remove_prefix(kPrefix.size());
+  path.remove_suffix(std::min(kSuffix.size(), path.size()));
+  return CredentialRequest{std::string(path), false};
 }
 
-Result<Headers> login_for(const LoginWish& wish, const std::string& settings) {
-  Headers found = auth_for_image(Config::load(settings), wish.image);
-  if (wish.is_asked_for && found.empty()) {
-    const std::string registry = registry_of_image(wish.image);
-    const std::string at = registry == kDockerHub ? "" : " " + registry;
-    return fail(Code::kInvalid, "no credentials are stored for " + wish.image + ": run panal login" + at);
+Result<Headers> registry_auth_headers(const CredentialRequest& credentials, const std::string& config_dir) {
+  Headers found = auth_header_for_image(Config::load(config_dir), credentials.image);
+  if (credentials.is_required && found.empty()) {
+    const std::string registry = registry_for_image(credentials.image);
+    const std::string registry_arg = registry == kDockerHub ? "" : " " + registry;
+    return fail(Code::kInvalid,
+                "no credentials are stored for " + credentials.image + ": run panal login" + registry_arg);
   }
   return found;
 }

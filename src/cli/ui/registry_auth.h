@@ -10,16 +10,16 @@
 namespace panal::cli {
 
 /// For whose registry a request wants the login.
-struct LoginWish {
+struct CredentialRequest {
   std::string image;
-  bool is_asked_for = false;  // by the user, who must hear that there is none
+  bool is_required = false;  // by the user, who must hear that there is none
 };
 
 /// Clients log in whenever the engine asks a registry about an image. For a service the page says so, as
 /// `--with-registry-auth` does: `X-Panal-Login: IMAGE`, percent-encoded.
-std::optional<LoginWish> login_wish(const HttpRequest& request);
+std::optional<CredentialRequest> find_credential_request(const HttpRequest& request);
 
 /// X-Registry-Auth, from what `panal login` has stored by now in the user's `settings` folder. Runs programs.
-Result<Headers> login_for(const LoginWish& wish, const std::string& settings);
+Result<Headers> registry_auth_headers(const CredentialRequest& credentials, const std::string& config_dir);
 
 }  // namespace panal::cli

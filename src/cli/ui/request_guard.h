@@ -13,7 +13,7 @@
 namespace panal::cli {
 
 /// Of every answer: the page may load and ask nothing but this server, and nobody may embed or read it.
-inline constexpr std::array<std::pair<const char*, const char*>, 5> kProtection = {{
+inline constexpr std::array<std::pair<const char*, const char*>, 5> kSecurityHeaders = {{
     {"Content-Security-Policy",
      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
      "font-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"},
@@ -29,12 +29,13 @@ bool is_websocket(const HttpRequest& request);
 /// A key comes as a form, a code as JSON.
 bool is_form(const HttpRequest& request);
 /// The token, or the key, that a request carries.
-std::string token_of(const HttpRequest& request);
+std::string session_token(const HttpRequest& request);
 /// As browsers write a server in `Host`.
-std::vector<std::string> hosts_of(const std::string& address, uint16_t port);
+std::vector<std::string> host_header_values(const std::string& address, uint16_t port);
 /// Whether a request names this server, the first of `hosts`, and comes from its own page, if from any.
-std::optional<Error> refusal_of_others(const HttpRequest& request, const std::vector<std::string>& hosts);
+std::optional<Error> check_host_and_origin(const HttpRequest& request, const std::vector<std::string>& hosts);
 /// Why a request is refused; none: it may pass.
-std::optional<Error> refusal(const HttpRequest& request, uint16_t port, const Entrance& entrance);
+std::optional<Error> check_request(const HttpRequest& request, uint16_t port,
+                                   const Authenticator& authenticator);
 
 }  // namespace panal::cli

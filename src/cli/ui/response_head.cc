@@ -5,16 +5,17 @@
 namespace panal::cli {
 
 static bool has_bare_line_break(std::string_view head) {
-  for (size_t at = head.find_first_of("\r\n"); at != head.npos; at = head.find_first_of("\r\n", at + 2))
-    if (head.substr(at, 2) != "\r\n") return true;
+  for (size_t pos = head.find_first_of("\r\n"); pos != head.npos; pos = head.find_first_of("\r\n", pos + 2))
+    if (head.substr(pos, 2) != "\r\n") return true;
   return false;
 }
 
 Result<int> check_response_head(std::string_view head) {
-  constexpr size_t kStatusAt = 9, kStatusEnd = 12;
+  constexpr size_t kStatusBegin = 9, kStatusEnd = 12;
   const bool has_status = (head.starts_with("HTTP/1.1 ") || head.starts_with("HTTP/1.0 ")) &&
-                          head.find_first_not_of("0123456789", kStatusAt) == kStatusEnd;
-  const auto status = has_status ? parse_int(head.substr(kStatusAt, kStatusEnd - kStatusAt)) : std::nullopt;
+                          head.find_first_not_of("0123456789", kStatusBegin) == kStatusEnd;
+  const auto status =
+      has_status ? parse_int(head.substr(kStatusBegin, kStatusEnd - kStatusBegin)) : std::nullopt;
   if (!status || *status < 100 || has_bare_line_break(head))
     return fail(Code::kUnavailable, "sent an invalid HTTP response");
   if (*status / 100 == 3 && *status != 304)

@@ -11,108 +11,112 @@
 
 namespace panal::cli {
 
-static constexpr size_t kLongestForm = 4096;
+static constexpr size_t kMaxLoginBodyBytes = 4096;
 
-Task<void> PageServer::answer(HttpExchange& http) {
-  const HttpRequest& r = http.request();
-  for (const auto& [name, value] : kProtection) http.add_header(name, value);
-  const auto why = refusal(r, parts_.port, entrance_);
+Task<void> UiServer::handle(HttpExchange& http) {
+  const HttpRequest& request = http.request();
+  for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
+  const auto error = check_request(request, deps_.port, authenticator_);
   // A page sees nothing of a refused handshake. That its token has ended it must see.
-  const bool has_ended = why && why->code == Code::kUnauthorized;
-  if (why && !(has_ended && is_websocket(r))) co_return co_await refuse(http, *why);
-  if (r.path == "/session") co_return co_await enter(http);
-  if (!needs_token(r)) co_return co_await send_file(http);
-  if (is_websocket(r)) http.add_header("Sec-WebSocket-Protocol", "panal");
-  if (!has_ended && !wants_socket_of_answer(r)) co_return co_await answer_entered(http);
-  SocketExchange socket(parts_.loop, http);
-  if (has_ended)
-    co_await refuse(socket, *why);
+  const bool is_logged_out = error && error->code == Code::kUnauthorized;
+  if (error && !(is_logged_out && is_websocket(request))) co_return co_await reply_error(http, *error);
+  if (request.path == "/session") co_return co_await log_in(http);
+  if (!needs_token(request)) co_return co_await send_file(http);
+  if (is_websocket(request)) http.add_header("Sec-WebSocket-Protocol", "panal");
+  if (!is_logged_out && !wants_websocket_response(request)) co_return co_await route_authenticated(http);
+  WebSocketExchange socket(deps_.loop, http);
+  if (is_logged_out)
+    co_await reply_error(socket, *error);
   else
-    co_await answer_entered(socket);
-  co_await socket.leave();
+    co_await route_authenticated(socket);
+  co_await socket.close();
 }
 
-Task<void> PageServer::answer_entered(HttpExchange& http) {
-  const HttpRequest& r = http.request();
-  if (r.path.starts_with("/engine")) co_return co_await ask_engine(http);
-  if (r.path.starts_with("/stacks")) co_return co_await parts_.stacks->answer(http);
-  if (parts_.playground) co_return co_await parts_.playground->answer(http);
-  co_await refuse(http, {Code::kNotFound, "this client does not support labs"});
+Task<void> UiServer::route_authenticated(HttpExchange& http) {
+  const HttpRequest& request = http.request();
+  if (request.path.starts_with("/engine")) co_return co_await proxy_to_daemon(http);
+  if (request.path.starts_with("/stacks")) co_return co_await deps_.stacks->handle(http);
+  if (deps_.lab) co_return co_await deps_.lab->handle(http);
+  co_await reply_error(http, {Code::kNotFound, "this client does not support labs"});
 }
 
-Task<void> PageServer::ask_engine(HttpExchange& http) {
-  Headers login;
-  if (const auto wish = login_wish(http.request())) {
-    const std::function<Result<Headers>()> look = [&] { return login_for(*wish, parts_.settings); };
-    auto found = co_await blocking(parts_.loop, look, Lane::kRemote);
-    if (!found) co_return co_await refuse(http, found.error());
-    login = std::move(*found);
+Task<void> UiServer::proxy_to_daemon(HttpExchange& http) {
+  Headers auth_headers;
+  if (const auto credentials = find_credential_request(http.request())) {
+    const std::function<Result<Headers>()> lookup = [&] {
+      return registry_auth_headers(*credentials, deps_.config_dir);
+    };
+    auto found = co_await blocking(deps_.loop, lookup, Lane::kRemote);
+    if (!found) co_return co_await reply_error(http, found.error());
+    auth_headers = std::move(*found);
   }
-  const std::string target = engine_target(http.request(), "/engine");
-  co_await forward(parts_.loop, http, parts_.engine, target, std::move(login));
+  const std::string target = daemon_target(http.request(), "/engine");
+  co_await proxy_request(deps_.loop, http, deps_.daemon, target, std::move(auth_headers));
 }
 
 // The files come from this program, never from the daemon: the scripts hold the session token, which gives
 // access to the user's registry credentials and to the lab's terminals.
-Task<void> PageServer::send_file(HttpExchange& http) {
-  const HttpRequest& r = http.request();
-  if (r.method != "GET" && r.method != "HEAD")
-    co_return co_await refuse(http, {Code::kNotFound, "page not found"});
-  const auto sent = co_await send_page_file(
-      http, r.path == "/" ? "index.html" : r.path.substr(r.path.starts_with('/') ? 1 : 0));
-  if (!sent) co_await refuse(http, sent.error());
+Task<void> UiServer::send_file(HttpExchange& http) {
+  const HttpRequest& request = http.request();
+  if (request.method != "GET" && request.method != "HEAD")
+    co_return co_await reply_error(http, {Code::kNotFound, "page not found"});
+  const auto sent = co_await send_ui_file(
+      http, request.path == "/" ? "index.html" : request.path.substr(request.path.starts_with('/') ? 1 : 0));
+  if (!sent) co_await reply_error(http, sent.error());
 }
 
 // ---- entering
 
 /// 410: the right one would do no more, either.
-static Task<void> refuse_code(HttpExchange& http, const Entrance& entrance) {
-  if (entrance.has_code())
-    co_return co_await refuse(http,
-                              {Code::kForbidden, "wrong access code: enter the code that panal ui printed"});
-  const char* why = "the access code has expired: press Enter in the terminal of panal ui to get a new one";
-  co_await http.reply(410, dump(JsonObject{{"message", why}}) + "\n");
+static Task<void> reject_code(HttpExchange& http, const Authenticator& authenticator) {
+  if (authenticator.has_code())
+    co_return co_await reply_error(
+        http, {Code::kForbidden, "wrong access code: enter the code that panal ui printed"});
+  const char* message =
+      "the access code has expired: press Enter in the terminal of panal ui to get a new one";
+  co_await http.reply(410, dump(JsonObject{{"message", message}}) + "\n");
 }
 
-Task<void> PageServer::enter(HttpExchange& http) {
-  const HttpRequest& r = http.request();
-  if (r.method != "POST") co_return co_await refuse(http, {Code::kNotFound, "page not found"});
-  const auto body = co_await http.body(kLongestForm);
-  if (!body) co_return co_await refuse(http, body.error());
-  if (is_form(r)) co_return co_await enter_by_form(http, *body);
+Task<void> UiServer::log_in(HttpExchange& http) {
+  const HttpRequest& request = http.request();
+  if (request.method != "POST") co_return co_await reply_error(http, {Code::kNotFound, "page not found"});
+  const auto body = co_await http.body(kMaxLoginBodyBytes);
+  if (!body) co_return co_await reply_error(http, body.error());
+  if (is_form(request)) co_return co_await log_in_with_form(http, *body);
   const auto json = parse_json(*body);
-  if (!lower(r.header("content-type")).starts_with("application/json") || !json)
-    co_return co_await refuse(
+  if (!lower(request.header("content-type")).starts_with("application/json") || !json)
+    co_return co_await reply_error(
         http, {Code::kInvalid, "the request body must be JSON in the form {\"code\": \"...\"}"});
-  const bool counted = entrance_.has_code();
-  const auto token = entrance_.enter_by_code(text_at(*json, {"code"}));
+  const bool had_code = authenticator_.has_code();
+  const auto token = authenticator_.log_in_with_code(string_at(*json, {"code"}));
   if (token) {
-    parts_.tell("A browser logged in.");
+    deps_.print("A browser logged in.");
     co_return co_await http.reply(200, dump(JsonObject{{"token", *token}}) + "\n");
   }
-  if (counted && !entrance_.has_code())
-    parts_.tell("The access code expired after too many wrong attempts. Press Enter to get a new one.");
-  co_await refuse_code(http, entrance_);
+  if (had_code && !authenticator_.has_code())
+    deps_.print("The access code expired after too many wrong attempts. Press Enter to get a new one.");
+  co_await reject_code(http, authenticator_);
 }
 
 /// The value of "code=...".
-static std::string code_in(const std::string& form) {
+static std::string code_from_form(const std::string& form) {
   for (const auto& field : split(form, '&'))
     if (field.starts_with("code=")) return url_decode(std::string_view(field).substr(5), true);
   return "";
 }
 
 // From the private file that opens the browser. The answer is the page itself, with its token.
-Task<void> PageServer::enter_by_form(HttpExchange& http, const std::string& form) {
-  const auto token = entrance_.enter_by_key(code_in(form));
-  if (!token) co_return co_await refuse_code(http, entrance_);
-  parts_.on_key();
-  parts_.tell("The browser logged in.");
-  auto page = read_page_file("index.html");
-  if (!page) co_return co_await refuse(http, page.error());
-  constexpr std::string_view kPlace = "<meta name=\"session\" content=\"";
-  if (const size_t at = page->find(kPlace); at != page->npos) page->insert(at + kPlace.size(), *token);
-  co_await http.reply(200, std::move(*page), "text/html; charset=utf-8");
+Task<void> UiServer::log_in_with_form(HttpExchange& http, const std::string& form) {
+  const auto token = authenticator_.log_in_with_key(code_from_form(form));
+  if (!token) co_return co_await reject_code(http, authenticator_);
+  deps_.on_browser_login();
+  deps_.print("The browser logged in.");
+  auto html = read_ui_file("index.html");
+  if (!html) co_return co_await reply_error(http, html.error());
+  constexpr std::string_view kTokenMarker = "<meta name=\"session\" content=\"";
+  if (const size_t pos = html->find(kTokenMarker); pos != html->npos)
+    html->insert(pos + kTokenMarker.size(), *token);
+  co_await http.reply(200, std::move(*html), "text/html; charset=utf-8");
 }
 
 }  // namespace panal::cli

@@ -12,33 +12,33 @@
 
 namespace panal::cli {
 
-class PageServer {
+class UiServer {
  public:
-  struct Parts {
+  struct Deps {
     AsioLoop& loop;
-    Address engine;
-    uint16_t port = 0;                       // that it listens on
-    std::unique_ptr<Playground> playground;  // null: there is none
-    std::unique_ptr<Stacks> stacks;
-    std::string settings;                          // the user's folder, with the logins at registries
-    std::function<void(const std::string&)> tell;  // a line for the terminal
-    std::function<void()> on_key;                  // the browser that was opened has entered
+    Address daemon;
+    uint16_t port = 0;                // that it listens on
+    std::unique_ptr<LabHandler> lab;  // null: there is none
+    std::unique_ptr<StackHandler> stacks;
+    std::string config_dir;                         // the user's folder, with the logins at registries
+    std::function<void(const std::string&)> print;  // a line for the terminal
+    std::function<void()> on_browser_login;         // the browser that was opened has entered
   };
-  explicit PageServer(Parts parts) : parts_(std::move(parts)) {}
+  explicit UiServer(Deps deps) : deps_(std::move(deps)) {}
 
-  Task<void> answer(HttpExchange& http);
-  Entrance& entrance() { return entrance_; }
-  Playground* playground() { return parts_.playground.get(); }
+  Task<void> handle(HttpExchange& http);
+  Authenticator& authenticator() { return authenticator_; }
+  LabHandler* lab() { return deps_.lab.get(); }
 
  private:
-  Task<void> answer_entered(HttpExchange& http);
-  Task<void> ask_engine(HttpExchange& http);
-  Task<void> enter(HttpExchange& http);
-  Task<void> enter_by_form(HttpExchange& http, const std::string& form);
+  Task<void> route_authenticated(HttpExchange& http);
+  Task<void> proxy_to_daemon(HttpExchange& http);
+  Task<void> log_in(HttpExchange& http);
+  Task<void> log_in_with_form(HttpExchange& http, const std::string& form);
   Task<void> send_file(HttpExchange& http);
 
-  Parts parts_;
-  Entrance entrance_;
+  Deps deps_;
+  Authenticator authenticator_;
 };
 
 }  // namespace panal::cli

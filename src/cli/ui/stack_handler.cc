@@ -14,74 +14,79 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kLongestBody = 2 << 20;  // a file of 1 MB, with its quotes and line ends escaped
-constexpr Duration kPulse = 30s;          // an empty line, so that the page knows that the connection lives
+constexpr size_t kMaxBodyBytes = 2 << 20;  // a file of 1 MB, with its quotes and line ends escaped
+constexpr Duration kKeepAliveInterval =
+    30s;  // an empty line, so that the page knows that the connection lives
 
 struct StackRequest {
-  compose::SentFile sent;
-  bool prunes = false;
-  bool hands_login = false;
+  compose::UploadedFile upload;
+  bool prune = false;
+  bool with_registry_auth = false;
 };
 
-Result<StackRequest> request_in(const std::string& body) {
+Result<StackRequest> parse_stack_request(const std::string& body) {
   TRY(const Json json, parse_json(body));
   StackRequest out;
-  out.sent.stack = text_at(json, {"stack"});
-  out.sent.text = text_at(json, {"text"});
-  for (const auto& [name, value] : object_at(json, {"values"})) out.sent.values[name] = str(value);
-  out.prunes = text_at(json, {"prune"}) == "true";
-  out.hands_login = text_at(json, {"login"}) == "true";
-  if (out.sent.stack.empty()) return fail(Code::kInvalid, "a stack name is required");
+  out.upload.stack = string_at(json, {"stack"});
+  out.upload.text = string_at(json, {"text"});
+  for (const auto& [name, value] : object_at(json, {"values"})) out.upload.values[name] = str(value);
+  out.prune = string_at(json, {"prune"}) == "true";
+  out.with_registry_auth = string_at(json, {"login"}) == "true";
+  if (out.upload.stack.empty()) return fail(Code::kInvalid, "a stack name is required");
   return out;
 }
 
 /// As if `panal stack deploy` had been typed. A session of its own: its engine is used on another thread.
-Session deployment(const Session& page, const StackRequest& request) {
-  std::vector<std::string> words = {"stack", "deploy"};
-  const Command& command = *find_command(words);
+Session make_deploy_session(const Session& ui_session, const StackRequest& stack_request) {
+  std::vector<std::string> command_path = {"stack", "deploy"};
+  const Command& command = *find_command(command_path);
   Args args;
   args.set_defaults(command.flags);
-  args.words = {request.sent.stack};
-  if (request.hands_login) args.add({"with-registry-auth", 0, Kind::kSwitch, ""}, "true");
-  const Config config = Config::load(page.config.folder());  // with logins that came since
-  return {
-      page.program, "panal stack deploy",
-      page.folder,  command,
-      args,         config,
-      page.choice,  Engine(page.engine.address(), page.config.headers(), environment("DOCKER_API_VERSION"))};
+  args.positional = {stack_request.upload.stack};
+  if (stack_request.with_registry_auth) args.add({"with-registry-auth", 0, FlagType::kBool, ""}, "true");
+  const Config config = Config::load(ui_session.config.dir());  // with logins that came since
+  return {ui_session.program,
+          "panal stack deploy",
+          ui_session.bin_dir,
+          command,
+          args,
+          config,
+          ui_session.connection,
+          Client(ui_session.client.address(), ui_session.config.headers(), get_env("DOCKER_API_VERSION"))};
 }
 
-JsonObject fault_json(const Error& error) {
-  const compose::Fault fault = compose::fault_of(error.message);
-  JsonObject out{{"message", fault.message}};
-  if (fault.line) out["line"] = fault.line;
-  if (fault.line) out["column"] = fault.column;
+JsonObject diagnostic_json(const Error& error) {
+  const compose::Diagnostic diagnostic = compose::parse_diagnostic(error.message);
+  JsonObject out{{"message", diagnostic.message}};
+  if (diagnostic.line) out["line"] = diagnostic.line;
+  if (diagnostic.line) out["column"] = diagnostic.column;
   if (error.code == Code::kForbidden) out["needs_files"] = true;
   return out;
 }
 
-JsonArray variables_json(const compose::SentFile& sent) {
+JsonArray variables_json(const compose::UploadedFile& upload) {
   JsonArray out;
-  for (const compose::WantedVariable& one : compose::wanted_variables(sent)) {
-    JsonObject variable{{"name", one.name}, {"missing", one.is_missing}, {"secret", one.is_secret}};
-    if (one.fallback) variable["fallback"] = *one.fallback;
+  for (const compose::UploadVariable& entry : compose::list_upload_variables(upload)) {
+    JsonObject variable{{"name", entry.name}, {"missing", entry.is_missing}, {"secret", entry.is_secret}};
+    if (entry.default_value) variable["fallback"] = *entry.default_value;
     out.push_back(std::move(variable));
   }
   return out;
 }
 
-std::string look_at(Session session, const StackRequest& request) {
+std::string preview_stack(Session session, const StackRequest& stack_request) {
   JsonArray warnings;
   const auto warn = [&](const std::string& text) { warnings.push_back(Json(text)); };
-  JsonObject out{{"variables", variables_json(request.sent)}};
-  const auto project = compose::load_sent(request.sent);
+  JsonObject out{{"variables", variables_json(stack_request.upload)}};
+  const auto project = compose::load_upload(stack_request.upload);
   if (project)
     for (const std::string& warning : project->warnings) warn(warning);
-  auto plan = project ? planned_changes(session, *project, warn) : Result<JsonArray>(fail(project.error()));
+  auto plan =
+      project ? preview_deployment(session, *project, warn) : Result<JsonArray>(fail(project.error()));
   if (plan)
     out["plan"] = std::move(*plan);
   else
-    out["fault"] = fault_json(plan.error());
+    out["fault"] = diagnostic_json(plan.error());
   out["warnings"] = std::move(warnings);
   return dump(out) + "\n";
 }
@@ -89,94 +94,97 @@ std::string look_at(Session session, const StackRequest& request) {
 }  // namespace
 
 /// One deployment or removal: its thread writes lines, the loop sends them.
-struct Stacks::Course {
-  explicit Course(AsioLoop& loop) : loop(loop) {}
-  void say(const char* kind, Json what) {
-    loop.post([this, line = dump(JsonObject{{kind, std::move(what)}}) + "\n"] {
+struct StackHandler::Operation {
+  explicit Operation(AsioLoop& loop) : loop(loop) {}
+  void emit(const char* kind, Json value) {
+    loop.post([this, line = dump(JsonObject{{kind, std::move(value)}}) + "\n"] {
       lines.push_back(line);
-      news.notify(loop);
+      changed.notify(loop);
     });
   }
-  compose::Tell teller(const char* kind) {
-    return [this, kind](const std::string& text) { say(kind, Json(text)); };
+  compose::MessageSink sink_for(const char* kind) {
+    return [this, kind](const std::string& text) { emit(kind, Json(text)); };
   }
 
   AsioLoop& loop;
   std::deque<std::string> lines;
-  Event news;
-  std::atomic<bool> is_given_up = false;
-  bool has_ended = false;
+  Event changed;
+  std::atomic<bool> is_cancelled = false;
+  bool is_finished = false;
 };
 
-Task<void> Stacks::carry_out(std::shared_ptr<Course> course, Work work) {
-  const std::function<Result<>()> run = [&] { return work(*course); };
-  const auto done = co_await blocking(loop_, run, Lane::kLong);
-  course->say(done ? "done" : "fault", done ? Json(true) : Json(fault_json(done.error())));
+Task<void> StackHandler::run_operation(std::shared_ptr<Operation> operation, Work work) {
+  const std::function<Result<>()> run = [&] { return work(*operation); };
+  const auto result = co_await blocking(loop_, run, Lane::kLong);
+  operation->emit(result ? "done" : "fault", result ? Json(true) : Json(diagnostic_json(result.error())));
   co_await loop_.yield();  // behind the last line
-  course->has_ended = true;
-  course->news.notify(loop_);
+  operation->is_finished = true;
+  operation->changed.notify(loop_);
 }
 
 // A page that has gone stops what only waits; what is being changed is changed to its end.
-Task<Result<>> Stacks::follow(HttpExchange& http, Work work) {
-  const auto course = std::make_shared<Course>(loop_);
-  http.on_close([course] { course->is_given_up = true; });
-  CO_TRYV(co_await http.begin(200, "application/json"));
-  scope_.spawn(carry_out(course, std::move(work)));
-  while (!course->has_ended || !course->lines.empty()) {
+Task<Result<>> StackHandler::stream_operation(HttpExchange& http, Work work) {
+  const auto operation = std::make_shared<Operation>(loop_);
+  http.on_close([operation] { operation->is_cancelled = true; });
+  CO_TRYV(co_await http.begin_chunked(200, "application/json"));
+  scope_.spawn(run_operation(operation, std::move(work)));
+  while (!operation->is_finished || !operation->lines.empty()) {
     std::string line = "{}\n";
-    if (!course->lines.empty()) {
-      line = std::move(course->lines.front());
-      course->lines.pop_front();
-    } else if (co_await course->news.wait(loop_, kPulse)) {
+    if (!operation->lines.empty()) {
+      line = std::move(operation->lines.front());
+      operation->lines.pop_front();
+    } else if (co_await operation->changed.wait(loop_, kKeepAliveInterval)) {
       continue;
     }
     CO_TRYV(co_await http.write(line));
   }
-  co_return co_await http.end();
+  co_return co_await http.end_chunked();
 }
 
-Task<Result<>> Stacks::answer_known(HttpExchange& http) {
-  const HttpRequest& r = http.request();
-  const bool looks = r.path == "/stacks/look", removes = r.path == "/stacks/remove";
-  if (r.method != "POST" || !(looks || removes || r.path == "/stacks/deploy"))
+Task<Result<>> StackHandler::route(HttpExchange& http) {
+  const HttpRequest& request = http.request();
+  const bool is_preview = request.path == "/stacks/look", is_removal = request.path == "/stacks/remove";
+  if (request.method != "POST" || !(is_preview || is_removal || request.path == "/stacks/deploy"))
     co_return fail(Code::kNotFound, "page not found");
-  CO_TRY(const std::string body, co_await http.body(kLongestBody));
-  CO_TRY(const StackRequest request, request_in(body));
-  Session session = deployment(session_, request);
-  if (looks) {
-    const std::function<std::string()> look = [&] { return look_at(session, request); };
-    co_await http.reply(200, co_await blocking(loop_, look, Lane::kRemote));
+  CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
+  CO_TRY(const StackRequest stack_request, parse_stack_request(body));
+  Session session = make_deploy_session(session_, stack_request);
+  if (is_preview) {
+    const std::function<std::string()> preview = [&] { return preview_stack(session, stack_request); };
+    co_await http.reply(200, co_await blocking(loop_, preview, Lane::kRemote));
     co_return Result<>{};
   }
-  co_return co_await follow(http, [session, request, removes](Course& course) mutable -> Result<> {
-    const auto tell = course.teller("told"), warn = course.teller("warning");
-    if (removes) {
-      TRYV(remove_stack(session.engine, request.sent.stack, tell, warn));
-      return {};
-    }
-    TRY(const compose::Project project, compose::load_sent(request.sent));
-    compose::StackWish wish{.prunes = request.prunes};
-    wish.tell = tell;
-    wish.warn = warn;
-    wish.read = [](const std::string& path) -> Result<std::string> {
-      return fail(
-          Code::kForbidden,
-          path + ": a stack that is deployed from the web UI cannot refer to files; use panal stack deploy");
-    };
-    wish.is_given_up = [&course] { return course.is_given_up.load(); };
-    TRY(const int code, deploy_project(session, project, wish));
-    if (code != 0)
-      return fail(Code::kInternal, "the update of a service that other services depend on was rolled back");
-    return {};
-  });
+  co_return co_await stream_operation(
+      http, [session, stack_request, is_removal](Operation& operation) mutable -> Result<> {
+        const auto report = operation.sink_for("told"), warn = operation.sink_for("warning");
+        if (is_removal) {
+          TRYV(remove_stack(session.client, stack_request.upload.stack, report, warn));
+          return {};
+        }
+        TRY(const compose::Project project, compose::load_upload(stack_request.upload));
+        compose::DeployOptions options{.prune = stack_request.prune};
+        options.report = report;
+        options.warn = warn;
+        options.read = [](const std::string& path) -> Result<std::string> {
+          return fail(
+              Code::kForbidden,
+              path +
+                  ": a stack that is deployed from the web UI cannot refer to files; use panal stack deploy");
+        };
+        options.is_cancelled = [&operation] { return operation.is_cancelled.load(); };
+        TRY(const int code, deploy_project(session, project, options));
+        if (code != 0)
+          return fail(Code::kInternal,
+                      "the update of a service that other services depend on was rolled back");
+        return {};
+      });
 }
 
-Task<void> Stacks::answer(HttpExchange& http) {
-  const auto done = co_await answer_known(http);
-  if (done || http.started()) co_return;
-  co_await http.reply(http_status(done.error().code),
-                      dump(JsonObject{{"message", done.error().message}}) + "\n");
+Task<void> StackHandler::handle(HttpExchange& http) {
+  const auto result = co_await route(http);
+  if (result || http.has_started()) co_return;
+  co_await http.reply(http_status(result.error().code),
+                      dump(JsonObject{{"message", result.error().message}}) + "\n");
 }
 
 }  // namespace panal::cli

@@ -1,6 +1,6 @@
 // Stacks by clicks: what `panal ui` answers below /stacks. The text comes from the browser and is deployed by
 // the code of `panal stack deploy`, on the page's engine. Nothing of this machine gets into it: no file, no
-// variable (compose/sent/).
+// variable (compose/stack/).
 #pragma once
 #include "cli/command/session.h"
 #include "io/stream.h"
@@ -8,24 +8,24 @@
 
 namespace panal::cli {
 
-class Stacks {
+class StackHandler {
  public:
   /// `session`: of the command that serves the page; it must live longer.
-  Stacks(AsioLoop& loop, const Session& session) : loop_(loop), session_(session) {}
+  StackHandler(AsioLoop& loop, const Session& session) : loop_(loop), session_(session) {}
 
   /// Whoever calls has checked that the page may ask.
   ///   POST /stacks/look {stack, text, values}: what the text asks for, what is wrong with it, what it would
   ///     change
   ///   POST /stacks/deploy {stack, text, values, prune, login}, /stacks/remove {stack}: a line for each step
   ///     {told} or {warning}; the last one is {done} or {fault}
-  Task<void> answer(HttpExchange& http);
+  Task<void> handle(HttpExchange& http);
 
  private:
-  struct Course;
-  using Work = std::function<Result<>(Course& course)>;
-  Task<Result<>> answer_known(HttpExchange& http);
-  Task<Result<>> follow(HttpExchange& http, Work work);
-  Task<void> carry_out(std::shared_ptr<Course> course, Work work);
+  struct Operation;
+  using Work = std::function<Result<>(Operation& operation)>;
+  Task<Result<>> route(HttpExchange& http);
+  Task<Result<>> stream_operation(HttpExchange& http, Work work);
+  Task<void> run_operation(std::shared_ptr<Operation> operation, Work work);
 
   AsioLoop& loop_;
   const Session& session_;

@@ -8,7 +8,7 @@ namespace panal::cli {
 /// Objects {act, kind, name}, with the service's image, and `changes` {field, before, after} of an update.
 /// `act`: create, update, keep, remove (only if services are pruned), or stuck: a config whose content would
 /// change, which the engine refuses.
-Result<JsonArray> planned_changes(Session& s, const compose::Project& project,
-                                  const std::function<void(const std::string&)>& warn);
+Result<JsonArray> preview_deployment(Session& session, const compose::Project& project,
+                                     const std::function<void(const std::string&)>& warn);
 
 }  // namespace panal::cli

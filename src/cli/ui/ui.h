@@ -5,6 +5,6 @@
 namespace panal::cli {
 
 /// From the floor that has it, before any command runs.
-void offer_playground(OpenPlayground open, FindPlayground find);
+void register_lab(LabHandlerFactory factory, LabHostFinder finder);
 
 }  // namespace panal::cli

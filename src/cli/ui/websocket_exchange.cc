@@ -5,23 +5,23 @@
 
 namespace panal::cli {
 
-static constexpr int kClose = 8;
-static constexpr Duration kParting = 2s;       // in which a browser says goodbye, too
-static constexpr size_t kLongestReason = 123;  // RFC 6455, 5.5
+static constexpr int kCloseOpcode = 8;
+static constexpr Duration kCloseHandshakeTimeout = 2s;  // in which a browser says goodbye, too
+static constexpr size_t kMaxCloseReasonBytes = 123;     // RFC 6455, 5.5
 
-bool wants_socket_of_answer(const HttpRequest& r) {
-  return is_websocket(r) && !r.path.ends_with("/ws") && !r.path.ends_with("/terminal");
+bool wants_websocket_response(const HttpRequest& request) {
+  return is_websocket(request) && !request.path.ends_with("/ws") && !request.path.ends_with("/terminal");
 }
 
-Task<Result<>> SocketExchange::open() {
-  CO_TRY(bare_, co_await accept_websocket(inner_));
-  socket_ = std::make_unique<WebSocketStream>(*bare_);
-  scope_.spawn(listen());
+Task<Result<>> WebSocketExchange::open() {
+  CO_TRY(transport_, co_await accept_websocket(inner_));
+  socket_ = std::make_unique<WebSocketStream>(*transport_);
+  scope_.spawn(discard_input());
   co_return Result<>{};
 }
 
 // What the page sends is dropped; its end ends the answer.
-Task<void> SocketExchange::listen() {
+Task<void> WebSocketExchange::discard_input() {
   std::string chunk(4096, '\0');
   for (;;) {
     const auto n = co_await socket_->read(chunk);
@@ -31,63 +31,63 @@ Task<void> SocketExchange::listen() {
   if (on_close_) on_close_();
 }
 
-Task<void> SocketExchange::leave() {
+Task<void> WebSocketExchange::close() {
   on_close_ = nullptr;
   if (!socket_) co_return;
-  (void)co_await end();  // A write fails only when the browser has gone.
-  bare_->close_write();
-  const TimerId patience = loop_.call_after(kParting, [this] { bare_->close(); });
+  (void)co_await end_chunked();  // A write fails only when the browser has gone.
+  transport_->close_write();
+  const TimerId timeout = loop_.call_after(kCloseHandshakeTimeout, [this] { transport_->close(); });
   co_await scope_.join();
-  loop_.cancel(patience);
-  bare_->close();
+  loop_.cancel(timeout);
+  transport_->close();
 }
 
-Task<Result<std::string>> SocketExchange::read_body() { co_return std::string(); }
-Task<Result<std::string>> SocketExchange::body(size_t) { co_return std::string(); }
+Task<Result<std::string>> WebSocketExchange::read_body() { co_return std::string(); }
+Task<Result<std::string>> WebSocketExchange::body(size_t) { co_return std::string(); }
 
-void SocketExchange::add_header(std::string name, std::string value) {
+void WebSocketExchange::add_header(std::string name, std::string value) {
   inner_.add_header(std::move(name), std::move(value));
 }
 
-static std::string closing_frame(int status, const std::string& body) {
+static std::string close_frame(int status, const std::string& body) {
   const auto json = parse_json(body);
   const Json* message = json && json->is_object() ? json->get_object().if_contains("message") : nullptr;
-  std::string reason = to_utf8(message ? str(*message) : "").substr(0, kLongestReason);
+  std::string reason = to_utf8(message ? str(*message) : "").substr(0, kMaxCloseReasonBytes);
   while (to_utf8(reason) != reason) reason.pop_back();  // no half character at its end
   const int code = 4000 + status;
   const std::string number = {static_cast<char>(code >> 8), static_cast<char>(code & 0xff)};
-  return websocket_frame(kClose, number + reason);
+  return websocket_frame(kCloseOpcode, number + reason);
 }
 
-Task<void> SocketExchange::reply(int status, std::string body, std::string) {
+Task<void> WebSocketExchange::reply(int status, std::string body, std::string) {
   if (!co_await open()) co_return co_await inner_.reply(400, "");
   // These are the last writes, and they fail only when the browser has gone.
   if (status < 400) {
     (void)co_await write(body);
-    (void)co_await end();
+    (void)co_await end_chunked();
     co_return;
   }
   ended_ = true;
-  (void)co_await bare_->write(closing_frame(status, body));
+  (void)co_await transport_->write(close_frame(status, body));
 }
 
-Task<Result<>> SocketExchange::begin(int, std::string) { return open(); }
+Task<Result<>> WebSocketExchange::begin_chunked(int, std::string) { return open(); }
 
-Task<Result<>> SocketExchange::write(std::string_view data) {
+Task<Result<>> WebSocketExchange::write(std::string_view data) {
   if (data.empty()) co_return Result<>{};
   if (closed_) co_return fail(Code::kCancelled, "the client disconnected");
   co_return co_await socket_->write(data);
 }
 
-Task<Result<>> SocketExchange::end() {
-  if (!std::exchange(ended_, true) && !closed_) co_await socket_->finish();
+Task<Result<>> WebSocketExchange::end_chunked() {
+  if (!std::exchange(ended_, true) && !closed_) co_await socket_->send_close();
   co_return Result<>{};
 }
 
-Task<Result<panal::Stream*>> SocketExchange::hijack(std::string) {
+Task<Result<panal::Stream*>> WebSocketExchange::hijack(std::string) {
   co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }
-Task<Result<panal::Stream*>> SocketExchange::upgrade(std::string) {
+Task<Result<panal::Stream*>> WebSocketExchange::upgrade(std::string) {
   co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }
 

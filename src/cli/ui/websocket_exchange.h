@@ -11,36 +11,36 @@
 namespace panal::cli {
 
 /// Whether a WebSocket is wanted where there is an ordinary answer: terminals speak the protocol themselves.
-bool wants_socket_of_answer(const HttpRequest& request);
+bool wants_websocket_response(const HttpRequest& request);
 
-class SocketExchange final : public HttpExchange {
+class WebSocketExchange final : public HttpExchange {
  public:
-  SocketExchange(Loop& loop, HttpExchange& inner) : loop_(loop), inner_(inner) {}
+  WebSocketExchange(Loop& loop, HttpExchange& inner) : loop_(loop), inner_(inner) {}
   /// Must be waited for once the answer is given.
-  Task<void> leave();
+  Task<void> close();
 
   const HttpRequest& request() const override { return inner_.request(); }
   Task<Result<std::string>> read_body() override;
   Task<Result<std::string>> body(size_t limit_bytes) override;
   Task<void> reply(int status, std::string body, std::string content_type) override;
   void add_header(std::string name, std::string value) override;
-  Task<Result<>> begin(int status, std::string content_type) override;
+  Task<Result<>> begin_chunked(int status, std::string content_type) override;
   Task<Result<>> write(std::string_view data) override;
-  Task<Result<>> end() override;
+  Task<Result<>> end_chunked() override;
   Task<Result<panal::Stream*>> hijack(std::string content_type) override;
   Task<Result<panal::Stream*>> upgrade(std::string protocol) override;
-  panal::Stream* pass_on() override { return inner_.pass_on(); }
-  bool started() const override { return socket_ != nullptr; }
+  panal::Stream* take_connection() override { return inner_.take_connection(); }
+  bool has_started() const override { return socket_ != nullptr; }
   void on_close(std::function<void()> fn) override { on_close_ = std::move(fn); }
-  bool closed() const override { return closed_; }
+  bool is_closed() const override { return closed_; }
 
  private:
   Task<Result<>> open();
-  Task<void> listen();
+  Task<void> discard_input();
 
   Loop& loop_;
   HttpExchange& inner_;
-  panal::Stream* bare_ = nullptr;
+  panal::Stream* transport_ = nullptr;
   std::unique_ptr<WebSocketStream> socket_;
   std::function<void()> on_close_;
   bool closed_ = false, ended_ = false;

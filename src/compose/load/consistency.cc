@@ -10,97 +10,98 @@ namespace panal::compose {
 namespace {
 
 // A name of one or two letters is near to every other.
-std::string suggestion(const std::string& name, const std::vector<std::string>& names) {
+std::string suggest_name(const std::string& name, const std::vector<std::string>& names) {
   return name.size() > 2 ? did_you_mean(name, names) : "";
 }
 
-class Checks {
+class ConsistencyChecker {
  public:
-  Checks(const YamlNode& model, const YamlNode& disabled, Dialect dialect, const Sources& sources)
+  ConsistencyChecker(const YamlNode& model, const YamlNode& disabled, Dialect dialect,
+                     const SourceFiles& sources)
       : model_(model), disabled_(disabled), dialect_(dialect), sources_(sources) {}
 
-  Result<> all() const {
+  Result<> check_all() const {
     const YamlNode* services = model_.find("services");
     if (!services) return {};
     for (const YamlEntry& entry : services->entries) {
-      TRYV(image(entry));
-      if (dialect_ == Dialect::kCompose) TRYV(single_host(entry));
-      TRYV(dependencies(entry, *services));
-      TRYV(files(entry));
-      TRYV(networks(entry));
-      TRYV(volumes(entry));
+      TRYV(check_image(entry));
+      if (dialect_ == Dialect::kCompose) TRYV(check_single_host_fields(entry));
+      TRYV(check_dependencies(entry, *services));
+      TRYV(check_file_references(entry));
+      TRYV(check_networks(entry));
+      TRYV(check_volumes(entry));
     }
-    TRYV(contents("secrets", {"file", "environment"}));
-    TRYV(contents("configs", {"file", "environment", "content"}));
-    return cycles(*services);
+    TRYV(check_content_sources("secrets", {"file", "environment"}));
+    TRYV(check_content_sources("configs", {"file", "environment", "content"}));
+    return check_cycles(*services);
   }
 
  private:
-  std::unexpected<Error> bad(const YamlMark& at, const std::string& why) const {
-    return sources_.bad(at, why + ": invalid compose project");
+  std::unexpected<Error> invalid(const YamlMark& mark, const std::string& reason) const {
+    return sources_.invalid(mark, reason + ": invalid compose project");
   }
 
-  static std::vector<std::string> names_of(const YamlNode* map) {
+  static std::vector<std::string> keys_of(const YamlNode* map) {
     std::vector<std::string> out;
     if (!map) return out;
     for (const YamlEntry& entry : map->entries) out.push_back(entry.key);
     return out;
   }
 
-  Result<> image(const YamlEntry& entry) const {
+  Result<> check_image(const YamlEntry& entry) const {
     const YamlNode& service = entry.value;
     const std::string name = "service \"" + entry.key + "\" ";
     if (service.text_of("image").empty() && !service.find("build") && !service.find("provider"))
-      return bad(entry.mark, name + "has neither an image nor a build context specified");
+      return invalid(entry.mark, name + "has neither an image nor a build context specified");
     const YamlNode* build = service.find("build");
     if (build && !build->text_of("dockerfile").empty() && !build->text_of("dockerfile_inline").empty())
-      return bad(build->mark, name + "declares mutualy exclusive dockerfile and dockerfile_inline");
+      return invalid(build->mark, name + "declares mutualy exclusive dockerfile and dockerfile_inline");
     return {};
   }
 
   // Conflicts between fields that a stack ignores.
-  Result<> single_host(const YamlEntry& entry) const {
+  Result<> check_single_host_fields(const YamlEntry& entry) const {
     const YamlNode& service = entry.value;
     const YamlNode* networks = service.find("networks");
     if (!service.text_of("network_mode").empty() && networks && !networks->entries.empty())
-      return bad(networks->mark,
-                 "service " + entry.key + " declares mutually exclusive `network_mode` and `networks`");
+      return invalid(networks->mark,
+                     "service " + entry.key + " declares mutually exclusive `network_mode` and `networks`");
     const YamlNode* deploy = service.find("deploy");
     const std::string scale = service.find("scale") ? service.text_of("scale")
                               : deploy              ? deploy->text_of("replicas")
                                                     : "";
-    if (const YamlNode* own = service.find("container_name");
-        own && !own->text.empty() && parse_int(scale).value_or(1) > 1)
-      return bad(own->mark, "services." + entry.key + ": can't set container_name and " +
-                                (service.find("scale") ? "scale" : "deploy.replicas") +
-                                " as container name must be unique");
+    if (const YamlNode* container_name = service.find("container_name");
+        container_name && !container_name->text.empty() && parse_int(scale).value_or(1) > 1)
+      return invalid(container_name->mark, "services." + entry.key + ": can't set container_name and " +
+                                               (service.find("scale") ? "scale" : "deploy.replicas") +
+                                               " as container name must be unique");
     return {};
   }
 
-  Result<> dependencies(const YamlEntry& entry, const YamlNode& services) const {
-    const YamlNode* all = entry.value.find("depends_on");
-    if (!all) return {};
-    for (const YamlEntry& dependency : all->entries) {
+  Result<> check_dependencies(const YamlEntry& entry, const YamlNode& services) const {
+    const YamlNode* dependencies = entry.value.find("depends_on");
+    if (!dependencies) return {};
+    for (const YamlEntry& dependency : dependencies->entries) {
       const YamlNode* required = dependency.value.find("required");
       if (find_sorted(services, dependency.key) || (required && required->text == "false")) continue;
       // One that a profile switches off is missed where the service starts.
       if (find_sorted(disabled_, dependency.key)) continue;
-      return bad(dependency.mark.line ? dependency.mark : entry.mark,
-                 "service \"" + entry.key + "\" depends on undefined service \"" + dependency.key + "\"" +
-                     suggestion(dependency.key, names_of(&services)));
+      return invalid(dependency.mark.line ? dependency.mark : entry.mark,
+                     "service \"" + entry.key + "\" depends on undefined service \"" + dependency.key + "\"" +
+                         suggest_name(dependency.key, keys_of(&services)));
     }
     return {};
   }
 
-  Result<> must_exist(const YamlEntry& entry, const YamlMark& at, std::string_view section,
-                      const std::string& kind, const std::string& name) const {
-    const YamlNode* all = model_.find(section);
-    if (all && find_sorted(*all, name)) return {};
-    return bad(at, "service \"" + entry.key + "\" refers to undefined " + kind + " " + name +
-                       suggestion(name, names_of(all)));
+  Result<> check_reference(const YamlEntry& entry, const YamlMark& mark, std::string_view section,
+                           const std::string& kind, const std::string& name) const {
+    const YamlNode* definitions = model_.find(section);
+    if (definitions && find_sorted(*definitions, name)) return {};
+    return invalid(mark, "service \"" + entry.key + "\" refers to undefined " + kind + " " + name +
+                             suggest_name(name, keys_of(definitions)));
   }
 
-  Result<> files(const YamlEntry& entry) const {
+  Result<> check_file_references(const YamlEntry& entry) const {
     const YamlNode* build = entry.value.find("build");
     const std::pair<const YamlNode*, std::string> lists[] = {
         {entry.value.find("secrets"), "secret"},
@@ -109,74 +110,76 @@ class Checks {
     for (const auto& [list, kind] : lists) {
       if (!list) continue;
       for (const YamlNode& item : list->items)
-        TRYV(must_exist(entry, item.mark, kind + "s", kind, item.text_of("source")));
+        TRYV(check_reference(entry, item.mark, kind + "s", kind, item.text_of("source")));
     }
     return {};
   }
 
   // Where a secret's or config's content is from: one way, or another tool's.
-  Result<> contents(std::string_view section, const std::vector<std::string>& ways) const {
-    const YamlNode* all = model_.find(section);
-    if (!all) return {};
-    for (const YamlEntry& entry : all->entries) {
+  Result<> check_content_sources(std::string_view section,
+                                 const std::vector<std::string>& source_fields) const {
+    const YamlNode* definitions = model_.find(section);
+    if (!definitions) return {};
+    for (const YamlEntry& entry : definitions->entries) {
       if (entry.key.starts_with("x-") && !entry.value.is_map()) continue;
-      const auto given = std::ranges::count_if(ways, [&](const std::string& way) {
-        return way == "content" ? entry.value.find(way) != nullptr : !entry.value.text_of(way).empty();
+      const auto source_count = std::ranges::count_if(source_fields, [&](const std::string& field) {
+        return field == "content" ? entry.value.find(field) != nullptr : !entry.value.text_of(field).empty();
       });
       const std::string name = std::string(section) + "." + entry.key + ": ";
-      if (given > 1) return bad(entry.mark, name + join(ways, "|") + " attributes are mutually exclusive");
+      if (source_count > 1)
+        return invalid(entry.mark, name + join(source_fields, "|") + " attributes are mutually exclusive");
       const YamlNode* external = entry.value.find("external");
-      if (given == 0 && (!external || external->text == "false") && !entry.value.find("driver"))
-        return bad(entry.mark, name + "one of " + join(ways, "|") + " must be set");
+      if (source_count == 0 && (!external || external->text == "false") && !entry.value.find("driver"))
+        return invalid(entry.mark, name + "one of " + join(source_fields, "|") + " must be set");
     }
     return {};
   }
 
-  Result<> networks(const YamlEntry& entry) const {
-    const YamlNode* all = entry.value.find("networks");
-    if (!all) return {};
-    for (const YamlEntry& network : all->entries) {
-      const YamlMark& at = network.value.mark.line ? network.value.mark
-                           : network.mark.line     ? network.mark
-                                                   : entry.mark;
-      if (network.key != "default") TRYV(must_exist(entry, at, "networks", "network", network.key));
+  Result<> check_networks(const YamlEntry& entry) const {
+    const YamlNode* networks = entry.value.find("networks");
+    if (!networks) return {};
+    for (const YamlEntry& network : networks->entries) {
+      const YamlMark& mark = network.value.mark.line ? network.value.mark
+                             : network.mark.line     ? network.mark
+                                                     : entry.mark;
+      if (network.key != "default") TRYV(check_reference(entry, mark, "networks", "network", network.key));
     }
     return {};
   }
 
-  Result<> volumes(const YamlEntry& entry) const {
-    const YamlNode* all = entry.value.find("volumes");
-    if (!all) return {};
-    for (const YamlNode& volume : all->items) {
+  Result<> check_volumes(const YamlEntry& entry) const {
+    const YamlNode* mounts = entry.value.find("volumes");
+    if (!mounts) return {};
+    for (const YamlNode& volume : mounts->items) {
       const std::string source = volume.text_of("source");
       if (volume.text_of("type") == "bind" && source.empty())
-        return bad(volume.mark, "service \"" + entry.key + "\": a bind mount requires a source");
+        return invalid(volume.mark, "service \"" + entry.key + "\": a bind mount requires a source");
       if (volume.text_of("type") == "volume" && !source.empty())
-        TRYV(must_exist(entry, volume.mark, "volumes", "volume", source));
+        TRYV(check_reference(entry, volume.mark, "volumes", "volume", source));
     }
     return {};
   }
 
   // A stack may have a cycle as long as no service in it waits for a condition.
-  Result<> cycles(const YamlNode& services) const {
+  Result<> check_cycles(const YamlNode& services) const {
     const auto edges = dialect_ == Dialect::kStack ? DependencyEdges::kConditions : DependencyEdges::kAll;
     const std::vector<std::string> cycle = order_services(services, edges).cycle;
     if (cycle.empty()) return {};
     const auto first = std::ranges::find(services.entries, cycle.front(), &YamlEntry::key);
-    return bad(first->mark, "dependency cycle detected: " + join(cycle, " -> "));
+    return invalid(first->mark, "dependency cycle detected: " + join(cycle, " -> "));
   }
 
   const YamlNode& model_;
   const YamlNode& disabled_;
   Dialect dialect_;
-  const Sources& sources_;
+  const SourceFiles& sources_;
 };
 
 }  // namespace
 
 Result<> check_consistency(const YamlNode& model, const YamlNode& disabled, Dialect dialect,
-                           const Sources& sources) {
-  return Checks(model, disabled, dialect, sources).all();
+                           const SourceFiles& sources) {
+  return ConsistencyChecker(model, disabled, dialect, sources).check_all();
 }
 
 Result<> check_container_names(const YamlNode& services, const std::vector<std::string>& names) {

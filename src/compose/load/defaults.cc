@@ -11,17 +11,18 @@ namespace {
 constexpr std::string_view kSections[] = {"networks", "volumes", "secrets", "configs"};
 
 // A folder that a volume stands for, as `driver_opts: {o: bind, device: ./x}` has it.
-void place_device(YamlNode& volume, const Folders& folders) {
+void resolve_bind_device(YamlNode& volume, const PathContext& paths) {
   YamlNode* options = volume.find("driver_opts");
   const std::string driver = volume.text_of("driver");
   if (!options || (!driver.empty() && driver != "local")) return;
-  const std::vector<std::string> words = split(options->text_of("o"), ',');
-  const bool is_bind = std::ranges::find(words, "bind") != words.end();
+  const std::vector<std::string> mount_options = split(options->text_of("o"), ',');
+  const bool is_bind = std::ranges::find(mount_options, "bind") != mount_options.end();
   YamlNode* device = options->find("device");
-  if (is_bind && device && !device->text.empty()) device->text = folders.whole(device->text);
+  if (is_bind && device && !device->text.empty()) device->text = paths.resolve(device->text);
 }
 
-void name_resources(YamlNode& model, const std::string& project, const Folders& folders, Sources& sources) {
+void name_resources(YamlNode& model, const std::string& project, const PathContext& paths,
+                    SourceFiles& sources) {
   for (const std::string_view section : kSections) {
     YamlNode* resources = model.find(section);
     if (!resources) continue;
@@ -38,22 +39,23 @@ void name_resources(YamlNode& model, const std::string& project, const Folders& 
       }
       const bool is_external = resource.text_of("external") == "true";
       if (resource.text_of("name").empty())
-        resource.at("name") = YamlNode::of(is_external ? entry.key : project + "_" + entry.key, entry.mark);
-      if (section == "volumes") place_device(resource, folders);
+        resource.at("name") =
+            YamlNode::string(is_external ? entry.key : project + "_" + entry.key, entry.mark);
+      if (section == "volumes") resolve_bind_device(resource, paths);
     }
   }
 }
 
 // Who shares another's namespace, volumes or links starts after it.
-void add_dependency(YamlNode& service, const std::string& other, bool restarts) {
-  YamlNode& all = service.at("depends_on");
-  if (all.is_null()) all = YamlNode::map(service.mark);
-  if (all.find(other)) return;
-  YamlNode& made = all.at(other);
-  made = YamlNode::map(service.mark);
-  made.at("condition") = YamlNode::of("service_started");
-  if (restarts) made.at("restart") = YamlNode::boolean(true);
-  made.at("required") = YamlNode::boolean(true);
+void add_dependency(YamlNode& service, const std::string& other, bool restart) {
+  YamlNode& dependencies = service.at("depends_on");
+  if (dependencies.is_null()) dependencies = YamlNode::map(service.mark);
+  if (dependencies.find(other)) return;
+  YamlNode& dependency = dependencies.at(other);
+  dependency = YamlNode::map(service.mark);
+  dependency.at("condition") = YamlNode::string("service_started");
+  if (restart) dependency.at("restart") = YamlNode::boolean(true);
+  dependency.at("required") = YamlNode::boolean(true);
 }
 
 void add_dependencies(YamlNode& service) {
@@ -75,29 +77,30 @@ void add_dependencies(YamlNode& service) {
   }
 }
 
-const YamlNode* below(const YamlNode& node, const std::vector<std::string>& path) {
-  const YamlNode* there = &node;
+const YamlNode* find_nested(const YamlNode& node, const std::vector<std::string>& path) {
+  const YamlNode* current = &node;
   for (const std::string& name : path) {
-    if (there) there = there->find(name);
+    if (current) current = current->find(name);
   }
-  return there;
+  return current;
 }
 
 // Old and new names for the same thing must not disagree.
-Result<> check_twins(const std::string& name, YamlNode& service, Sources& sources) {
-  static const std::pair<std::string_view, std::vector<std::string>> kTwins[] = {
+Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceFiles& sources) {
+  static const std::pair<std::string_view, std::vector<std::string>> kLegacyFields[] = {
       {"scale", {"deploy", "replicas"}},
       {"mem_limit", {"deploy", "resources", "limits", "memory"}},
       {"mem_reservation", {"deploy", "resources", "reservations", "memory"}},
       {"pids_limit", {"deploy", "resources", "limits", "pids"}},
       {"cpus", {"deploy", "resources", "limits", "cpus"}}};
-  for (const auto& [old, path] : kTwins) {
-    const YamlNode* one = service.find(old);
-    const YamlNode* other = below(service, path);
-    if (one && other && one->text != other->text && (one->text != "0" || old == "scale"))
-      return sources.bad(one->mark, "services." + name + ": can't set distinct values on '" +
-                                        std::string(old) + "' and '" + join(path, ".") +
-                                        "': invalid compose project");
+  for (const auto& [legacy_field, path] : kLegacyFields) {
+    const YamlNode* legacy = service.find(legacy_field);
+    const YamlNode* current = find_nested(service, path);
+    if (legacy && current && legacy->text != current->text &&
+        (legacy->text != "0" || legacy_field == "scale"))
+      return sources.invalid(legacy->mark, "services." + name + ": can't set distinct values on '" +
+                                               std::string(legacy_field) + "' and '" + join(path, ".") +
+                                               "': invalid compose project");
   }
   const YamlNode* scale = service.find("scale");
   if (scale && service.find("deploy")) service.at("deploy").at("replicas") = YamlNode(*scale);
@@ -117,14 +120,14 @@ std::set<std::string> used_names(const YamlNode* services, std::string_view sect
   };
   for (const YamlEntry& entry : services->entries) {
     add(entry.value.find(section));
-    if (section == "secrets") add(below(entry.value, {"build", "secrets"}));
+    if (section == "secrets") add(find_nested(entry.value, {"build", "secrets"}));
   }
   return out;
 }
 
 }  // namespace
 
-void complete(YamlNode& model) {
+void fill_required_defaults(YamlNode& model) {
   for (const std::string_view section : kSections) {
     YamlNode* resources = model.find(section);
     if (!resources) continue;
@@ -135,34 +138,34 @@ void complete(YamlNode& model) {
   if (!services) return;
   for (YamlEntry& entry : services->entries) {
     YamlNode* build = entry.value.find("build");
-    if (build && !build->find("context")) build->at("context") = YamlNode::of(".", build->mark);
-    YamlNode* all = entry.value.find("depends_on");
-    if (!all) continue;
-    for (YamlEntry& dependency : all->entries) {
-      YamlNode& how = dependency.value;
-      if (!how.find("required")) how.at("required") = YamlNode::boolean(true);
-      if (!how.find("condition")) how.at("condition") = YamlNode::of("service_started");
+    if (build && !build->find("context")) build->at("context") = YamlNode::string(".", build->mark);
+    YamlNode* dependencies = entry.value.find("depends_on");
+    if (!dependencies) continue;
+    for (YamlEntry& dependency : dependencies->entries) {
+      YamlNode& settings = dependency.value;
+      if (!settings.find("required")) settings.at("required") = YamlNode::boolean(true);
+      if (!settings.find("condition")) settings.at("condition") = YamlNode::string("service_started");
     }
   }
 }
 
-Result<> fill_defaults(YamlNode& model, const std::string& project, const Folders& folders,
-                       Sources& sources) {
+Result<> fill_defaults(YamlNode& model, const std::string& project, const PathContext& paths,
+                       SourceFiles& sources) {
   YamlNode* services = model.find("services");
-  const bool is_stack = folders.dialect == Dialect::kStack;  // it ignores links and shared namespaces
+  const bool is_stack = paths.dialect == Dialect::kStack;  // it ignores links and shared namespaces
   bool needs_default = false;
   if (services) {
     for (YamlEntry& entry : services->entries) {
       YamlNode& service = entry.value;
       if (!is_stack) add_dependencies(service);
-      TRYV(check_twins(entry.key, service, sources));
+      TRYV(check_legacy_fields(entry.key, service, sources));
       if (YamlNode* build = service.find("build")) {
         if (build->text_of("dockerfile").empty() && build->text_of("dockerfile_inline").empty())
-          build->at("dockerfile") = YamlNode::of("Dockerfile", build->mark);
+          build->at("dockerfile") = YamlNode::string("Dockerfile", build->mark);
       }
       YamlNode* networks = service.find("networks");
-      const bool has_none = !networks || networks->entries.empty();
-      if (has_none && (is_stack || !service.find("network_mode")) && !service.find("provider")) {
+      const bool has_no_networks = !networks || networks->entries.empty();
+      if (has_no_networks && (is_stack || !service.find("network_mode")) && !service.find("provider")) {
         service.at("networks") = YamlNode::map(service.mark);
         service.at("networks").at("default");
       }
@@ -175,43 +178,45 @@ Result<> fill_defaults(YamlNode& model, const std::string& project, const Folder
     if (networks.is_null()) networks = YamlNode::map();
     networks.at("default");
   }
-  name_resources(model, project, folders, sources);
+  name_resources(model, project, paths, sources);
   return {};
 }
 
-Result<YamlNode> take_disabled(YamlNode& model, const std::vector<std::string>& profiles,
-                               const std::vector<std::string>& named) {
+Result<YamlNode> extract_disabled_services(YamlNode& model, const std::vector<std::string>& profiles,
+                                           const std::vector<std::string>& named_services) {
   YamlNode disabled = YamlNode::map();
   YamlNode* services = model.find("services");
   if (!services) return disabled;
-  std::set<std::string> on(profiles.begin(), profiles.end());
+  std::set<std::string> enabled(profiles.begin(), profiles.end());
   const auto has_profiles = [](const YamlNode& service) {
-    const YamlNode* own = service.find("profiles");
-    return own && !own->items.empty();
+    const YamlNode* service_profiles = service.find("profiles");
+    return service_profiles && !service_profiles->items.empty();
   };
-  for (const std::string& name : named) {
+  for (const std::string& name : named_services) {
     const YamlNode* service = find_sorted(*services, name);
     if (!service || !has_profiles(*service)) continue;
-    for (const YamlNode& profile : service->find("profiles")->items) on.insert(profile.text);
+    for (const YamlNode& profile : service->find("profiles")->items) enabled.insert(profile.text);
   }
-  const auto is_on = [&](const YamlNode& service) {
-    if (!has_profiles(service) || on.contains("*")) return true;
+  const auto is_service_enabled = [&](const YamlNode& service) {
+    if (!has_profiles(service) || enabled.contains("*")) return true;
     return std::ranges::any_of(service.find("profiles")->items,
-                               [&](const YamlNode& profile) { return on.contains(profile.text); });
+                               [&](const YamlNode& profile) { return enabled.contains(profile.text); });
   };
-  const auto off = std::ranges::stable_partition(services->entries, is_on, &YamlEntry::value);
-  disabled.entries.assign(std::make_move_iterator(off.begin()), std::make_move_iterator(off.end()));
-  services->entries.erase(off.begin(), off.end());
+  const auto disabled_range =
+      std::ranges::stable_partition(services->entries, is_service_enabled, &YamlEntry::value);
+  disabled.entries.assign(std::make_move_iterator(disabled_range.begin()),
+                          std::make_move_iterator(disabled_range.end()));
+  services->entries.erase(disabled_range.begin(), disabled_range.end());
   return disabled;
 }
 
-void drop_unknown_dependencies(YamlNode& model, Sources& sources) {
+void drop_unknown_dependencies(YamlNode& model, SourceFiles& sources) {
   YamlNode* services = model.find("services");
   if (!services) return;
   for (YamlEntry& service : services->entries) {
-    YamlNode* all = service.value.find("depends_on");
-    if (!all) continue;
-    std::erase_if(all->entries, [&](const YamlEntry& dependency) {
+    YamlNode* dependencies = service.value.find("depends_on");
+    if (!dependencies) continue;
+    std::erase_if(dependencies->entries, [&](const YamlEntry& dependency) {
       const bool is_plain = dependency.value.text_of("condition") == "service_started";
       if (!is_plain || find_sorted(*services, dependency.key)) return false;
       sources.warn("Ignoring services." + service.key + ".depends_on." + dependency.key +
@@ -223,15 +228,15 @@ void drop_unknown_dependencies(YamlNode& model, Sources& sources) {
 
 void drop_unused(YamlNode& model, Dialect dialect, const ReadFile& read) {
   for (const std::string_view section : kSections) {
-    YamlNode* all = model.find(section);
-    if (!all) continue;
+    YamlNode* resources = model.find(section);
+    if (!resources) continue;
     const std::set<std::string> used = used_names(model.find("services"), section);
-    std::erase_if(all->entries, [&](const YamlEntry& entry) {
+    std::erase_if(resources->entries, [&](const YamlEntry& entry) {
       if (used.contains(entry.key)) return false;
       const std::string file = entry.value.text_of("external") == "true" ? "" : entry.value.text_of("file");
       return dialect != Dialect::kStack || file.empty() || !read(file);
     });
-    if (all->entries.empty()) model.erase(section);
+    if (resources->entries.empty()) model.erase(section);
   }
 }
 

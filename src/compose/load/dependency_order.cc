@@ -7,9 +7,9 @@ namespace panal::compose {
 namespace {
 
 // A depth-first search with an explicit stack, because a chain of dependencies can be as long as the file.
-class Search {
+class DependencySearch {
  public:
-  Search(const YamlNode& services, DependencyEdges edges) : edges_(edges) {
+  DependencySearch(const YamlNode& services, DependencyEdges edges) : edges_(edges) {
     for (const YamlEntry& entry : services.entries) vertices_.emplace(entry.key, Vertex{&entry});
   }
 
@@ -17,20 +17,20 @@ class Search {
     enter(name);
     while (!path_.empty()) {
       Vertex& current = *path_.back();
-      const YamlNode* all = current.service->value.find("depends_on");
-      if (!all || current.next_dependency == all->entries.size()) {
+      const YamlNode* dependencies = current.service->value.find("depends_on");
+      if (!dependencies || current.next_dependency == dependencies->entries.size()) {
         current.state = State::kDone;
         order_.names.push_back(current.service->key);
         path_.pop_back();
         continue;
       }
-      const YamlEntry& dependency = all->entries[current.next_dependency++];
+      const YamlEntry& dependency = dependencies->entries[current.next_dependency++];
       if (edges_ == DependencyEdges::kAll || dependency.value.text_of("condition") != "service_started")
         enter(dependency.key);
     }
   }
 
-  ServiceOrder take() { return std::move(order_); }
+  ServiceOrder take_order() { return std::move(order_); }
 
  private:
   enum class State { kNew, kOnPath, kDone };
@@ -63,9 +63,9 @@ class Search {
 }  // namespace
 
 ServiceOrder order_services(const YamlNode& services, DependencyEdges edges) {
-  Search search(services, edges);
+  DependencySearch search(services, edges);
   for (const YamlEntry& entry : services.entries) search.visit(entry.key);
-  return search.take();
+  return search.take_order();
 }
 
 }  // namespace panal::compose

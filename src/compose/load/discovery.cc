@@ -11,145 +11,150 @@
 namespace panal::compose {
 namespace {
 
-constexpr std::string_view kNames[] = {"compose.yaml", "compose.yml", "docker-compose.yml",
-                                       "docker-compose.yaml"};
-constexpr std::string_view kOverrides[] = {"compose.override.yaml", "compose.override.yml",
-                                           "docker-compose.override.yml", "docker-compose.override.yaml"};
+constexpr std::string_view kDefaultFileNames[] = {"compose.yaml", "compose.yml", "docker-compose.yml",
+                                                  "docker-compose.yaml"};
+constexpr std::string_view kOverrideFileNames[] = {"compose.override.yaml", "compose.override.yml",
+                                                   "docker-compose.override.yml",
+                                                   "docker-compose.override.yaml"};
 
-std::string folder_of(const std::string& path) {
+std::string dir_name(const std::string& path) {
   const size_t slash = path.rfind('/');
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }
 
-class Finder {
+class FileFinder {
  public:
-  Finder(const Wish& wish, const ReadFile& read) : wish_(wish), read_(read) { out_.variables = wish.shell; }
+  FileFinder(const LoadOptions& options, const ReadFile& read) : options_(options), read_(read) {
+    out_.variables = options.environment;
+  }
 
-  Result<Surroundings> find() {
+  Result<ProjectFiles> find() {
     TRYV(read_named_env_files());
-    const bool uses_env = own_env_files_ && !is_on("COMPOSE_DISABLE_ENV_FILE");
-    if (uses_env && wish_.files.empty()) TRYV(add_dot_env(out_.variables, wish_.here, read_));
+    const bool reads_dot_env = uses_default_env_file_ && !is_variable_true("COMPOSE_DISABLE_ENV_FILE");
+    if (reads_dot_env && options_.files.empty())
+      TRYV(add_dot_env(out_.variables, options_.working_dir, read_));
     TRYV(find_files());
-    if (!wish_.folder.empty())
-      out_.folder = whole(wish_.folder);
+    if (!options_.project_dir.empty())
+      out_.dir = absolute_path(options_.project_dir);
     else
-      out_.folder = out_.files.empty() || out_.files[0] == "-" ? wish_.here : folder_of(out_.files[0]);
-    if (uses_env) TRYV(add_dot_env(out_.variables, out_.folder, read_));
+      out_.dir = out_.files.empty() || out_.files[0] == "-" ? options_.working_dir : dir_name(out_.files[0]);
+    if (reads_dot_env) TRYV(add_dot_env(out_.variables, out_.dir, read_));
     return std::move(out_);
   }
 
  private:
-  std::string whole(std::string_view path) const {
-    return "/" + clean_path(whole_path(wish_.here, path, home()));
+  std::string absolute_path(std::string_view path) const {
+    return "/" + clean_path(resolve_path(options_.working_dir, path, home()));
   }
   std::string home() const {
-    const auto home = wish_.shell.find("HOME");
-    return home == wish_.shell.end() ? "/" : home->second;
+    const auto home = options_.environment.find("HOME");
+    return home == options_.environment.end() ? "/" : home->second;
   }
   std::string variable(const std::string& name) const {
-    const auto there = out_.variables.find(name);
-    return there == out_.variables.end() ? "" : there->second;
+    const auto entry = out_.variables.find(name);
+    return entry == out_.variables.end() ? "" : entry->second;
   }
-  bool is_on(const std::string& name) const {
-    bool is_old = false;
-    return truth_of(variable(name), is_old).value_or(false);
+  bool is_variable_true(const std::string& name) const {
+    bool is_legacy = false;
+    return parse_yaml_bool(variable(name), is_legacy).value_or(false);
   }
 
   Result<> read_named_env_files() {
-    std::vector<std::string> names = wish_.env_files;
+    std::vector<std::string> names = options_.env_files;
     if (names.empty() && !variable("COMPOSE_ENV_FILES").empty())
       names = split(variable("COMPOSE_ENV_FILES"), ',');
-    own_env_files_ = names.empty();
-    for (const std::string& name : names) out_.env_files.push_back(whole(name));
+    uses_default_env_file_ = names.empty();
+    for (const std::string& name : names) out_.env_files.push_back(absolute_path(name));
     return add_env_files(out_.variables, out_.env_files, read_);
   }
 
   Result<> find_files() {
-    std::vector<std::string> names = wish_.files;
+    std::vector<std::string> names = options_.files;
     if (names.empty() && !variable("COMPOSE_FILE").empty()) {
       const std::string separator = variable("COMPOSE_PATH_SEPARATOR");
       names = split(variable("COMPOSE_FILE"), separator.empty() ? ':' : separator[0]);
     }
-    for (const std::string& name : names) out_.files.push_back(name == "-" ? name : whole(name));
+    for (const std::string& name : names) out_.files.push_back(name == "-" ? name : absolute_path(name));
     if (!names.empty()) return {};
-    for (std::string folder = wish_.folder.empty() ? wish_.here : whole(wish_.folder);;
-         folder = folder_of(folder)) {
-      if (take_from(folder)) return {};
-      if (folder == "/") break;
+    for (std::string dir = options_.project_dir.empty() ? options_.working_dir
+                                                        : absolute_path(options_.project_dir);
+         ; dir = dir_name(dir)) {
+      if (add_files_in(dir)) return {};
+      if (dir == "/") break;
     }
-    return fail(Code::kNotFound, "no configuration file provided: not found" + misnamed());
+    return fail(Code::kNotFound, "no configuration file provided: not found" + misnamed_file_hint());
   }
 
   // As editors of other systems name files: Docker-Compose.yml, compose.yaml.txt.
-  std::string misnamed() const {
-    for (const std::string_view name : kNames) {
-      std::string first(name), words(name), all(name);
+  std::string misnamed_file_hint() const {
+    for (const std::string_view name : kDefaultFileNames) {
+      std::string capitalized(name), title_case(name), upper_case(name);
       for (size_t i = 0; i < name.size(); ++i) {
-        const char large = static_cast<char>(std::toupper(static_cast<unsigned char>(name[i])));
-        all[i] = large;
-        if (i == 0) first[i] = large;
-        if (i == 0 || name[i - 1] == '-') words[i] = large;
+        const char upper_char = static_cast<char>(std::toupper(static_cast<unsigned char>(name[i])));
+        upper_case[i] = upper_char;
+        if (i == 0) capitalized[i] = upper_char;
+        if (i == 0 || name[i - 1] == '-') title_case[i] = upper_char;
       }
-      for (const std::string& other : {first, words, all, std::string(name) + ".txt"}) {
-        if (read_(wish_.here + "/" + other))
-          return "\n" + other + " exists, but is not a default file name: rename it to " + std::string(name) +
-                 ", or pass -f " + other;
+      for (const std::string& variant : {capitalized, title_case, upper_case, std::string(name) + ".txt"}) {
+        if (read_(options_.working_dir + "/" + variant))
+          return "\n" + variant + " exists, but is not a default file name: rename it to " +
+                 std::string(name) + ", or pass -f " + variant;
       }
     }
     return "";
   }
 
-  bool take_from(const std::string& folder) {
-    const std::vector<std::string> found = existing(folder, kNames);
+  bool add_files_in(const std::string& dir) {
+    const std::vector<std::string> found = existing_files(dir, kDefaultFileNames);
     if (found.empty()) return false;
     out_.files.push_back(found[0]);
     if (found.size() > 1) {
       out_.warnings.push_back("Found multiple config files with supported names: " + join(found, ", "));
       out_.warnings.push_back("Using " + found[0]);
     }
-    const std::vector<std::string> overrides = existing(folder, kOverrides);
+    const std::vector<std::string> overrides = existing_files(dir, kOverrideFileNames);
     if (!overrides.empty()) out_.files.push_back(overrides[0]);
     return true;
   }
 
-  std::vector<std::string> existing(const std::string& folder,
-                                    std::span<const std::string_view> names) const {
+  std::vector<std::string> existing_files(const std::string& dir,
+                                          std::span<const std::string_view> names) const {
     std::vector<std::string> out;
     for (const std::string_view name : names) {
-      const std::string path = (folder == "/" ? "" : folder) + "/" + std::string(name);
+      const std::string path = (dir == "/" ? "" : dir) + "/" + std::string(name);
       const auto text = read_(path);
       if (text || text.error().code != Code::kNotFound) out.push_back(path);
     }
     return out;
   }
 
-  const Wish& wish_;
+  const LoadOptions& options_;
   const ReadFile& read_;
-  Surroundings out_;
-  bool own_env_files_ = true;
+  ProjectFiles out_;
+  bool uses_default_env_file_ = true;
 };
 
 }  // namespace
 
-Result<Surroundings> find_surroundings(const Wish& wish, const ReadFile& read) {
-  return Finder(wish, read).find();
+Result<ProjectFiles> discover_project_files(const LoadOptions& options, const ReadFile& read) {
+  return FileFinder(options, read).find();
 }
 
 Result<> add_env_files(Variables& variables, const std::vector<std::string>& paths, const ReadFile& read) {
-  Lookup outside;
-  outside.value = [&](const std::string& name) -> std::optional<std::string> {
-    const auto there = variables.find(name);
-    return there == variables.end() ? std::nullopt : std::optional(there->second);
+  VariableLookup outer;
+  outer.value = [&](const std::string& name) -> std::optional<std::string> {
+    const auto entry = variables.find(name);
+    return entry == variables.end() ? std::nullopt : std::optional(entry->second);
   };
   Variables found;
   for (const std::string& path : paths) {
-    auto text = read_lines(read, path);
+    auto text = read_normalized_text(read, path);
     if (!text && text.error().code == Code::kNotFound)
       return fail(Code::kNotFound, "couldn't find env file: " + path);
     if (!text) return fail(text.error());
-    auto lines = env_lines(*text, outside, found);
+    auto lines = parse_env_file(*text, outer, found);
     if (!lines) return fail(Code::kInvalid, "failed to read " + path + ": " + lines.error().message);
-    for (EnvLine& line : *lines) found[line.name] = std::move(line.value);
+    for (EnvEntry& line : *lines) found[line.name] = std::move(line.value);
   }
   variables.merge(found);
   return {};
@@ -162,15 +167,15 @@ Result<> add_dot_env(Variables& variables, const std::string& directory, const R
   return is_absent ? Result<>() : added;
 }
 
-Result<std::string> given_project_name(const std::string& name) {
-  if (!name.empty() && fitting_project_name(name) == name) return name;
+Result<std::string> validate_project_name(const std::string& name) {
+  if (!name.empty() && normalize_project_name(name) == name) return name;
   return fail(Code::kInvalid, "invalid project name \"" + name +
                                   "\": must consist only of lowercase alphanumeric characters, hyphens, and "
                                   "underscores as well as start "
                                   "with a letter or number");
 }
 
-std::string fitting_project_name(std::string_view name) {
+std::string normalize_project_name(std::string_view name) {
   std::string out = lower(name);
   std::erase_if(
       out, [](unsigned char c) { return !(isdigit(c) || (c >= 'a' && c <= 'z') || c == '-' || c == '_'); });
@@ -178,23 +183,23 @@ std::string fitting_project_name(std::string_view name) {
   return out;
 }
 
-Result<std::string> read_text(const ReadFile& read, const std::string& path) {
-  TRY(std::string text, read_lines(read, path));
-  if (const std::string foreign = foreign_byte(text); !foreign.empty())
-    return fail(Code::kInvalid, path + ": " + foreign + " is not valid UTF-8: save the file as UTF-8");
+Result<std::string> read_utf8_text(const ReadFile& read, const std::string& path) {
+  TRY(std::string text, read_normalized_text(read, path));
+  if (const std::string invalid_byte = locate_invalid_utf8(text); !invalid_byte.empty())
+    return fail(Code::kInvalid, path + ": " + invalid_byte + " is not valid UTF-8: save the file as UTF-8");
   return text;
 }
 
-Result<std::string> read_lines(const ReadFile& read, const std::string& path) {
+Result<std::string> read_normalized_text(const ReadFile& read, const std::string& path) {
   TRY(const std::string bytes, read(path));
-  auto text = plain_text(bytes);
+  auto text = decode_text_file(bytes);
   if (!text) return fail(Code::kInvalid, path + ": " + text.error().message);
   if (!text->contains('\r')) return text;
   std::string out;
-  for (size_t at = 0; at < text->size(); ++at) {
-    if ((*text)[at] != '\r')
-      out += (*text)[at];
-    else if (at + 1 == text->size() || (*text)[at + 1] != '\n')
+  for (size_t pos = 0; pos < text->size(); ++pos) {
+    if ((*text)[pos] != '\r')
+      out += (*text)[pos];
+    else if (pos + 1 == text->size() || (*text)[pos + 1] != '\n')
       out += '\n';
   }
   return out;

@@ -9,7 +9,7 @@
 
 namespace panal::compose {
 
-struct EnvLine {
+struct EnvEntry {
   std::string name;
   std::string value;
 };
@@ -17,9 +17,9 @@ struct EnvLine {
 /// With quotes, comments and variables. Values may name variables of earlier lines; `outside` knows the
 /// others and counts before them. A name alone takes its value from there, or is left out. Errors begin with
 /// "line N: ". `earlier` has the variables of the files before this one, which its own lines override.
-Result<std::vector<EnvLine>> env_lines(std::string_view text, const Lookup& outside,
-                                       const Variables& earlier = {});
+Result<std::vector<EnvEntry>> parse_env_file(std::string_view text, const VariableLookup& outer,
+                                             const Variables& earlier = {});
 /// As `docker run --env-file`: all after the "=" is the value.
-Result<std::vector<EnvLine>> raw_env_lines(std::string_view text, const Lookup& outside);
+Result<std::vector<EnvEntry>> parse_raw_env_file(std::string_view text, const VariableLookup& outer);
 
 }  // namespace panal::compose

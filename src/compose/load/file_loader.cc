@@ -13,56 +13,60 @@
 namespace panal::compose {
 namespace {
 
-constexpr size_t kMostNested = 50;  // includes and extended services on one way
+constexpr size_t kMaxNestingDepth = 50;  // includes and extended services on one way
 
-std::string folder_of(const std::string& path) {
+std::string parent_dir(const std::string& path) {
   const size_t slash = path.rfind('/');
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }
 
-std::string home_of(const Variables& variables) {
+std::string home_dir(const Variables& variables) {
   const auto home = variables.find("HOME");
   return home == variables.end() ? "/" : home->second;
 }
 
 // Values only, never keys.
-Result<> fill_in(YamlNode& node, const std::string& path, const Lookup& lookup, Sources& sources) {
-  const auto below = [&](const std::string& name) { return path.empty() ? name : path + "." + name; };
-  for (YamlEntry& entry : node.entries) TRYV(fill_in(entry.value, below(entry.key), lookup, sources));
+Result<> interpolate_tree(YamlNode& node, const std::string& path, const VariableLookup& lookup,
+                          SourceFiles& sources) {
+  const auto child_path = [&](const std::string& name) { return path.empty() ? name : path + "." + name; };
+  for (YamlEntry& entry : node.entries)
+    TRYV(interpolate_tree(entry.value, child_path(entry.key), lookup, sources));
   for (size_t i = 0; i < node.items.size(); ++i)
-    TRYV(fill_in(node.items[i], below(std::to_string(i)), lookup, sources));
-  if (!node.is_text() || node.text.find('$') == std::string::npos) return {};
-  auto text = with_variables(node.text, lookup);
+    TRYV(interpolate_tree(node.items[i], child_path(std::to_string(i)), lookup, sources));
+  if (!node.is_string() || node.text.find('$') == std::string::npos) return {};
+  auto text = interpolate(node.text, lookup);
   if (text) {
     node.text = std::move(*text);
     return sources.charge(node.mark, node.text.size());
   }
   if (text.error().code != Code::kInvalid)
-    return sources.bad(node.mark, "error while interpolating " + path + ": " + text.error().message);
-  return sources.bad(node.mark, "invalid interpolation format for " + path +
-                                    ".\nYou may need to escape any $ with another $.\n" +
-                                    text.error().message);
+    return sources.invalid(node.mark, "error while interpolating " + path + ": " + text.error().message);
+  return sources.invalid(node.mark, "invalid interpolation format for " + path +
+                                        ".\nYou may need to escape any $ with another $.\n" +
+                                        text.error().message);
 }
 
-class Loader {
+class FileLoader {
  public:
-  Loader(const Scope& scope, const ReadFile& read, Sources& sources, std::vector<std::string> trail)
-      : scope_(scope), read_(read), sources_(sources), trail_(std::move(trail)) {}
+  FileLoader(const LoadScope& scope, const ReadFile& read, SourceFiles& sources,
+             std::vector<std::string> include_chain)
+      : scope_(scope), read_(read), sources_(sources), include_chain_(std::move(include_chain)) {}
 
-  Result<YamlNode> files(const std::vector<std::string>& paths) {
+  Result<YamlNode> load(const std::vector<std::string>& paths) {
     YamlNode model = YamlNode::map();
     bool is_empty = true;
     for (const std::string& path : paths) {
-      TRY(std::vector<YamlNode> documents, parsed(path));
+      TRY(std::vector<YamlNode> documents, parse_file(path));
       is_empty = is_empty && documents.empty();
       for (YamlNode& document : documents) {
-        TRYV(shape(document, scope_.folder));
-        TRYV(extend_all(document, model, path));
-        TRYV(include_all(document, path));
+        TRYV(normalize_document(document, scope_.dir));
+        TRYV(resolve_all_extends(document, model, path));
+        TRYV(resolve_includes(document, path));
         TRYV(merge(model, std::move(document)));
       }
     }
-    if (is_empty && trail_.empty()) return fail(Code::kInvalid, sources_.path_of(0) + ": empty compose file");
+    if (is_empty && include_chain_.empty())
+      return fail(Code::kInvalid, sources_.path_of(0) + ": empty compose file");
     return model;
   }
 
@@ -71,17 +75,17 @@ class Loader {
 
   Result<> merge(YamlNode& model, YamlNode document) {
     if (!is_stack()) {
-      merge_object(model, std::move(document), kFile);
+      merge_object(model, std::move(document), kFileSchema);
       return {};
     }
-    const Surrounding around{scope_.variables, scope_.folder, false, scope_.dialect};
-    if (!scope_.keeps_variables) TRYV(fill_stack_environment(document, around, read_, sources_));
+    const EnvContext env_context{scope_.variables, scope_.dir, false, scope_.dialect};
+    if (!scope_.skip_interpolation) TRYV(resolve_stack_environment(document, env_context, read_, sources_));
     merge_stack_files(model, std::move(document));
     return {};
   }
 
-  Result<std::vector<YamlNode>> parsed(const std::string& path) {
-    auto text = read_text(read_, path);
+  Result<std::vector<YamlNode>> parse_file(const std::string& path) {
+    auto text = read_utf8_text(read_, path);
     if (!text) {
       if (text.error().code != Code::kNotFound) return fail(text.error());
       return fail(Code::kNotFound, "open " + path + ": no such file or directory");
@@ -91,23 +95,23 @@ class Loader {
     if (!documents) return fail(Code::kInvalid, sources_.path_of(file) + ":" + documents.error().message);
     std::erase_if(*documents, &YamlNode::is_null);
     // Files that are reached through `extends` and `include` can be loaded any number of times.
-    if (!trail_.empty() || other_folders_.contains(path)) {
+    if (!include_chain_.empty() || extended_file_dirs_.contains(path)) {
       for (const YamlNode& document : *documents) TRYV(sources_.charge(document.mark, document));
     }
     return documents;
   }
 
-  Result<> shape(YamlNode& document, const std::string& folder) {
-    Lookup lookup = lookup_in(scope_.variables, sources_);
+  Result<> normalize_document(YamlNode& document, const std::string& dir) {
+    VariableLookup lookup = make_lookup(scope_.variables, sources_);
     lookup.has_literal_defaults = is_stack();
-    if (!scope_.keeps_variables) TRYV(fill_in(document, "", lookup, sources_));
-    const Folders folders{.here = folder,
-                          .home = home_of(scope_.variables),
-                          .keeps_variables = scope_.keeps_variables,
-                          .keeps_paths = scope_.keeps_paths && folder == scope_.folder,
-                          .dialect = scope_.dialect,
-                          .is_partial = true};
-    TRYV(shape_object(document, kFile, "", folders, sources_));
+    if (!scope_.skip_interpolation) TRYV(interpolate_tree(document, "", lookup, sources_));
+    const PathContext paths{.base_dir = dir,
+                            .home_dir = home_dir(scope_.variables),
+                            .skip_interpolation = scope_.skip_interpolation,
+                            .skip_path_resolution = scope_.skip_path_resolution && dir == scope_.dir,
+                            .dialect = scope_.dialect,
+                            .is_partial = true};
+    TRYV(normalize_object(document, kFileSchema, "", paths, sources_));
     if (document.find("version") && !is_stack())
       sources_.warn(
           sources_.path_of(document.mark.file) +
@@ -117,160 +121,164 @@ class Loader {
     return {};
   }
 
-  Result<> extend_all(YamlNode& document, const YamlNode& before, const std::string& path) {
+  Result<> resolve_all_extends(YamlNode& document, const YamlNode& earlier, const std::string& path) {
     YamlNode* services = document.find("services");
     const auto extends = [](const YamlEntry& entry) { return entry.value.find("extends") != nullptr; };
     if (!services || std::ranges::none_of(services->entries, extends)) return {};
     const YamlNode unextended = *services;
     for (YamlEntry& entry : services->entries) {
       if (!extends(entry)) continue;
-      TRY(entry.value, extended(entry.key, unextended, before.find("services"), path, {}));
+      TRY(entry.value, resolve_extends(entry.key, unextended, earlier.find("services"), path, {}));
     }
     return {};
   }
 
   // The service with all that it extends below it. `before`: services of earlier files, for names that
   // `services` lacks.
-  Result<YamlNode> extended(const std::string& name, const YamlNode& services, const YamlNode* before,
-                            const std::string& path, std::vector<std::string> way) {
-    const YamlNode* there = find_sorted(services, name);
-    if (!there && before) there = before->find(name);
-    if (!there) return fail(Code::kNotFound, "service \"" + name + "\" not found in " + path);
-    YamlNode service = *there;
+  Result<YamlNode> resolve_extends(const std::string& name, const YamlNode& services, const YamlNode* earlier,
+                                   const std::string& path, std::vector<std::string> chain) {
+    const YamlNode* found = find_sorted(services, name);
+    if (!found && earlier) found = earlier->find(name);
+    if (!found) return fail(Code::kNotFound, "service \"" + name + "\" not found in " + path);
+    YamlNode service = *found;
     const std::string step = name + " in " + path;
-    const bool is_circle = std::ranges::find(way, step) != way.end() || way.size() > kMostNested;
-    way.push_back(step);
-    if (is_circle) return sources_.bad(service.mark, "circular reference with extends: " + join(way, " -> "));
+    const bool is_cycle = std::ranges::find(chain, step) != chain.end() || chain.size() > kMaxNestingDepth;
+    chain.push_back(step);
+    if (is_cycle)
+      return sources_.invalid(service.mark, "circular reference with extends: " + join(chain, " -> "));
     const YamlNode* extends = service.find("extends");
     if (!extends || extends->tag == "!reset") return service;
-    const YamlMark at = extends->mark;
+    const YamlMark mark = extends->mark;
     const std::string file = extends->text_of("file");
     const std::string base_name = extends->text_of("service");
     service.erase("extends");
-    auto base = file.empty() ? extended(base_name, services, before, path, way)
-                             : extended_from(whole_path(folder_at(path), file, home_of(scope_.variables)),
-                                             base_name, way);
+    auto base = file.empty() ? resolve_extends(base_name, services, earlier, path, chain)
+                             : resolve_extends_from_file(
+                                   resolve_path(base_dir_of(path), file, home_dir(scope_.variables)),
+                                   base_name, chain);
     if (!base && base.error().code == Code::kNotFound)
-      return sources_.bad(at, "services." + name + ".extends: " + base.error().message);
+      return sources_.invalid(mark, "services." + name + ".extends: " + base.error().message);
     if (!base) return fail(base.error());
-    TRYV(sources_.charge(at, *base));
+    TRYV(sources_.charge(mark, *base));
     drop_resets(*base);
-    if (base->is_null()) *base = YamlNode::map(at);
-    merge_object(*base, std::move(service), kService);
+    if (base->is_null()) *base = YamlNode::map(mark);
+    merge_object(*base, std::move(service), kServiceSchema);
     return std::move(*base);
   }
 
   // Paths of a project's own files start at its folder, those of others at theirs.
-  std::string folder_at(const std::string& path) const {
-    const auto own = other_folders_.find(path);
-    return own == other_folders_.end() ? scope_.folder : own->second;
+  std::string base_dir_of(const std::string& path) const {
+    const auto found = extended_file_dirs_.find(path);
+    return found == extended_file_dirs_.end() ? scope_.dir : found->second;
   }
 
-  Result<YamlNode> extended_from(const std::string& path, const std::string& name,
-                                 const std::vector<std::string>& way) {
+  Result<YamlNode> resolve_extends_from_file(const std::string& path, const std::string& name,
+                                             const std::vector<std::string>& chain) {
     if (!extended_files_.contains(path)) {
-      TRY(YamlNode services, services_in(path));
+      TRY(YamlNode services, load_services(path));
       extended_files_.emplace(path, std::move(services));
     }
-    return extended(name, extended_files_.at(path), nullptr, path, way);
+    return resolve_extends(name, extended_files_.at(path), nullptr, path, chain);
   }
 
-  Result<YamlNode> services_in(const std::string& path) {
-    other_folders_[path] = folder_of(path);
-    TRY(std::vector<YamlNode> documents, parsed(path));
+  Result<YamlNode> load_services(const std::string& path) {
+    extended_file_dirs_[path] = parent_dir(path);
+    TRY(std::vector<YamlNode> documents, parse_file(path));
     YamlNode model = YamlNode::map();
     for (YamlNode& document : documents) {
-      TRYV(shape(document, folder_of(path)));
-      merge_object(model, std::move(document), kFile);
+      TRYV(normalize_document(document, parent_dir(path)));
+      merge_object(model, std::move(document), kFileSchema);
     }
     return std::move(model.at("services"));
   }
 
-  Result<> include_all(YamlNode& document, const std::string& path) {
+  Result<> resolve_includes(YamlNode& document, const std::string& path) {
     const YamlNode* includes = document.find("include");
     if (!includes) return {};
-    const YamlNode wanted = *includes;
+    const YamlNode include_list = *includes;
     document.erase("include");
-    for (const YamlNode& include : wanted.items) {
-      TRY(YamlNode model, included(include, path));
+    for (const YamlNode& include : include_list.items) {
+      TRY(YamlNode model, load_include(include, path));
       TRYV(check_conflicts(document, model, include.mark));
       for (const YamlEntry& section : document.entries) {
         for (const YamlEntry& entry : section.value.entries) {
-          if (YamlNode* other = model.find(section.key)) other->erase(entry.key);
+          if (YamlNode* included_section = model.find(section.key)) included_section->erase(entry.key);
         }
       }
-      merge_object(document, std::move(model), kFile);
+      merge_object(document, std::move(model), kFileSchema);
     }
     return {};
   }
 
-  Result<YamlNode> included(const YamlNode& include, const std::string& path) {
-    const std::string home = home_of(scope_.variables);
+  Result<YamlNode> load_include(const YamlNode& include, const std::string& path) {
+    const std::string home = home_dir(scope_.variables);
     std::vector<std::string> files;
-    if (!include.is_map()) return sources_.bad(include.mark, "include requires a path");
+    if (!include.is_map()) return sources_.invalid(include.mark, "include requires a path");
     for (const YamlNode& item : include.find("path")->items)
-      files.push_back("/" + clean_path(whole_path(scope_.folder, item.text, home)));
-    if (files.empty()) return sources_.bad(include.mark, "include requires a path");
-    std::vector<std::string> trail = trail_;
-    trail.push_back(path);
-    if (std::ranges::find(trail, files[0]) != trail.end() || trail.size() > kMostNested)
-      return sources_.bad(include.mark,
-                          "include cycle detected: " + join(trail, " includes ") + " includes " + files[0]);
-    const std::string folder = include.text_of("project_directory");
-    Scope inner = scope_;
-    inner.keeps_paths = false;
-    inner.folder = folder.empty() ? folder_of(files[0]) : whole_path(scope_.folder, folder, home);
+      files.push_back("/" + clean_path(resolve_path(scope_.dir, item.text, home)));
+    if (files.empty()) return sources_.invalid(include.mark, "include requires a path");
+    std::vector<std::string> include_chain = include_chain_;
+    include_chain.push_back(path);
+    if (std::ranges::find(include_chain, files[0]) != include_chain.end() ||
+        include_chain.size() > kMaxNestingDepth)
+      return sources_.invalid(include.mark, "include cycle detected: " + join(include_chain, " includes ") +
+                                                " includes " + files[0]);
+    const std::string dir = include.text_of("project_directory");
+    LoadScope include_scope = scope_;
+    include_scope.skip_path_resolution = false;
+    include_scope.dir = dir.empty() ? parent_dir(files[0]) : resolve_path(scope_.dir, dir, home);
     const YamlNode* env_files = include.find("env_file");
     if (env_files) {
       std::vector<std::string> paths;
       for (const YamlNode& item : env_files->items)
-        paths.push_back(whole_path(scope_.folder, item.text, home));
-      TRYV(add_env_files(inner.variables, paths, read_));
+        paths.push_back(resolve_path(scope_.dir, item.text, home));
+      TRYV(add_env_files(include_scope.variables, paths, read_));
     } else {
-      TRYV(add_dot_env(inner.variables, inner.folder, read_));
+      TRYV(add_dot_env(include_scope.variables, include_scope.dir, read_));
     }
-    TRY(YamlNode model, load_files(files, inner, read_, sources_, trail));
+    TRY(YamlNode model, load_files(files, include_scope, read_, sources_, include_chain));
     drop_resets(model);
     model.erase("name");
     return model;
   }
 
   // What both have must be the same; another file may still change it.
-  Result<> check_conflicts(const YamlNode& document, const YamlNode& model, const YamlMark& at) const {
+  Result<> check_conflicts(const YamlNode& document, const YamlNode& model, const YamlMark& mark) const {
     for (const YamlEntry& section : model.entries) {
-      const YamlNode* own = document.find(section.key);
-      if (!own || section.key.starts_with("x-")) continue;
+      const YamlNode* local_section = document.find(section.key);
+      if (!local_section || section.key.starts_with("x-")) continue;
       for (const YamlEntry& entry : section.value.entries) {
-        const YamlNode* there = own->find(entry.key);
-        if (there && !same_content(*there, entry.value))
-          return sources_.bad(at, section.key + "." + entry.key + " conflicts with imported resource");
+        const YamlNode* found = local_section->find(entry.key);
+        if (found && !has_same_content(*found, entry.value))
+          return sources_.invalid(mark, section.key + "." + entry.key + " conflicts with imported resource");
       }
     }
     return {};
   }
 
-  const Scope& scope_;
+  const LoadScope& scope_;
   const ReadFile& read_;
-  Sources& sources_;
-  std::vector<std::string> trail_;
-  Variables other_folders_;
+  SourceFiles& sources_;
+  std::vector<std::string> include_chain_;
+  Variables extended_file_dirs_;
   std::map<std::string, YamlNode> extended_files_;  // their services, by path
 };
 
 }  // namespace
 
-Result<YamlNode> load_files(const std::vector<std::string>& files, const Scope& scope, const ReadFile& read,
-                            Sources& sources, std::vector<std::string> trail) {
-  return Loader(scope, read, sources, std::move(trail)).files(files);
+Result<YamlNode> load_files(const std::vector<std::string>& files, const LoadScope& scope,
+                            const ReadFile& read, SourceFiles& sources,
+                            std::vector<std::string> include_chain) {
+  return FileLoader(scope, read, sources, std::move(include_chain)).load(files);
 }
 
-Lookup lookup_in(const Variables& variables, Sources& sources) {
-  Lookup out;
+VariableLookup make_lookup(const Variables& variables, SourceFiles& sources) {
+  VariableLookup out;
   out.value = [&](const std::string& name) -> std::optional<std::string> {
-    const auto there = variables.find(name);
-    return there == variables.end() ? std::nullopt : std::optional(there->second);
+    const auto found = variables.find(name);
+    return found == variables.end() ? std::nullopt : std::optional(found->second);
   };
-  out.missing = [&](const std::string& name) {
+  out.on_missing = [&](const std::string& name) {
     sources.warn("The \"" + name + "\" variable is not set. Defaulting to a blank string.");
   };
   return out;

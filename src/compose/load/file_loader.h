@@ -7,18 +7,19 @@
 namespace panal::compose {
 
 /// What holds for the files that are read together.
-struct Scope {
-  std::string folder;
+struct LoadScope {
+  std::string dir;
   Variables variables;
-  bool keeps_variables = false;
-  bool keeps_paths = false;  // those that begin at `folder`
+  bool skip_interpolation = false;
+  bool skip_path_resolution = false;  // those that begin at `folder`
   Dialect dialect = Dialect::kCompose;
 };
 
 /// `trail`: the files on the way here, so that a circle is found.
-Result<YamlNode> load_files(const std::vector<std::string>& files, const Scope& scope, const ReadFile& read,
-                            Sources& sources, std::vector<std::string> trail = {});
+Result<YamlNode> load_files(const std::vector<std::string>& files, const LoadScope& scope,
+                            const ReadFile& read, SourceFiles& sources,
+                            std::vector<std::string> include_chain = {});
 
-Lookup lookup_in(const Variables& variables, Sources& sources);
+VariableLookup make_lookup(const Variables& variables, SourceFiles& sources);
 
 }  // namespace panal::compose

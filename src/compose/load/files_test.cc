@@ -3,52 +3,53 @@
 
 namespace panal::compose {
 
-static const std::string kOne = "services: {s: {image: busybox}}\n";
+static const std::string kMinimalFile = "services: {s: {image: busybox}}\n";
 
 TEST_CASE("a project's name comes from -p, the surroundings, its file or its folder") {
-  const std::string named = "name: \"My App-${X:-1}\"\n" + kOne;
-  CHECK(project_of(named).value().name == "myapp-1");
-  CHECK(project_of(named, {{"X", "2"}}).value().name == "myapp-2");
-  CHECK(project_of(named, {{"COMPOSE_PROJECT_NAME", "other"}}).value().name == "other");
-  CHECK(project_of(kOne).value().name == "shop");
-  CHECK(project_of("services: {s: {image: \"$COMPOSE_PROJECT_NAME\"}}")
+  const std::string named = "name: \"My App-${X:-1}\"\n" + kMinimalFile;
+  CHECK(load_test_project(named).value().name == "myapp-1");
+  CHECK(load_test_project(named, {{"X", "2"}}).value().name == "myapp-2");
+  CHECK(load_test_project(named, {{"COMPOSE_PROJECT_NAME", "other"}}).value().name == "other");
+  CHECK(load_test_project(kMinimalFile).value().name == "shop");
+  CHECK(load_test_project("services: {s: {image: \"$COMPOSE_PROJECT_NAME\"}}")
             .value()
             .section("services")
             .find("s")
             ->text_of("image") == "shop");
-  Wish wish;
-  wish.name = "App";
-  CHECK(complaint(project_of(TestFiles{{"/p/shop/compose.yaml", kOne}}, wish))
+  LoadOptions options;
+  options.name = "App";
+  CHECK(load_error(load_test_project(TestFiles{{"/p/shop/compose.yaml", kMinimalFile}}, options))
             .starts_with("invalid project name \"App\": "));
-  wish.name = "app";
-  CHECK(project_of(TestFiles{{"/p/shop/compose.yaml", named}}, wish).value().name == "app");
+  options.name = "app";
+  CHECK(load_test_project(TestFiles{{"/p/shop/compose.yaml", named}}, options).value().name == "app");
 }
 
 TEST_CASE("without -f the file is looked for here and above, with an override beside it") {
-  const TestFiles files = {{"/p/compose.yml", kOne},
+  const TestFiles files = {{"/p/compose.yml", kMinimalFile},
                            {"/p/docker-compose.yml", "services: {old: {image: x}}"},
                            {"/p/compose.override.yaml", "services: {s: {tty: true}}"}};
-  const auto project = project_of(files);
-  CHECK(shown(project, "s") == "image: busybox\ntty: true\n");
-  CHECK(project->folder == "/p");
+  const auto project = load_test_project(files);
+  CHECK(service_yaml(project, "s") == "image: busybox\ntty: true\n");
+  CHECK(project->dir == "/p");
   CHECK(project->files == std::vector<std::string>{"/p/compose.yml", "/p/compose.override.yaml"});
   CHECK(project->warnings.front().starts_with("Found multiple config files"));
-  Wish wish;
-  wish.files = {"../compose.yml"};
-  CHECK(shown(project_of(files, wish), "s") == "image: busybox\n");
-  CHECK(complaint(project_of(TestFiles{})) == "no configuration file provided: not found");
-  CHECK(complaint(project_of(TestFiles{{"/p/shop/Docker-Compose.yml", kOne}}))
+  LoadOptions options;
+  options.files = {"../compose.yml"};
+  CHECK(service_yaml(load_test_project(files, options), "s") == "image: busybox\n");
+  CHECK(load_error(load_test_project(TestFiles{})) == "no configuration file provided: not found");
+  CHECK(load_error(load_test_project(TestFiles{{"/p/shop/Docker-Compose.yml", kMinimalFile}}))
             .ends_with("\nDocker-Compose.yml exists, but is not a default file name: rename it to "
                        "docker-compose.yml, or pass -f Docker-Compose.yml"));
 }
 
 TEST_CASE("paths of every file start at the project's folder") {
-  Wish wish;
-  wish.files = {"a/one.yaml", "b/two.yaml"};
-  const auto project = project_of(TestFiles{{"/p/shop/a/one.yaml", kOne},
-                                            {"/p/shop/b/two.yaml", "services: {s: {volumes: [\"./d:/d\"]}}"}},
-                                  wish);
-  CHECK(shown(project, "s").find("source: /p/shop/a/d\n") != std::string::npos);
+  LoadOptions options;
+  options.files = {"a/one.yaml", "b/two.yaml"};
+  const auto project =
+      load_test_project(TestFiles{{"/p/shop/a/one.yaml", kMinimalFile},
+                                  {"/p/shop/b/two.yaml", "services: {s: {volumes: [\"./d:/d\"]}}"}},
+                        options);
+  CHECK(service_yaml(project, "s").find("source: /p/shop/a/d\n") != std::string::npos);
 }
 
 TEST_CASE("COMPOSE_FILE and COMPOSE_PROFILES may stand in .env, and the shell wins") {
@@ -57,26 +58,26 @@ TEST_CASE("COMPOSE_FILE and COMPOSE_PROFILES may stand in .env, and the shell wi
        "COMPOSE_FILE=x.yaml,y.yaml\nCOMPOSE_PATH_SEPARATOR=,\nCOMPOSE_PROFILES=dbg\nTAG=env\n"},
       {"/p/shop/x.yaml", "services: {s: {image: \"b:$TAG\"}}"},
       {"/p/shop/y.yaml", "services: {d: {image: x, profiles: [dbg]}}"}};
-  CHECK(shown(project_of(files), "s") == "image: b:env\n");
-  CHECK(shown(project_of(files), "d").ends_with("image: x\n"));
-  Wish wish;
-  wish.shell = {{"TAG", "shell"}, {"COMPOSE_PROFILES", ""}};
-  CHECK(shown(project_of(files, wish), "s") == "image: b:shell\n");
-  CHECK(shown(project_of(files, wish), "d") == "no such service");
+  CHECK(service_yaml(load_test_project(files), "s") == "image: b:env\n");
+  CHECK(service_yaml(load_test_project(files), "d").ends_with("image: x\n"));
+  LoadOptions options;
+  options.environment = {{"TAG", "shell"}, {"COMPOSE_PROFILES", ""}};
+  CHECK(service_yaml(load_test_project(files, options), "s") == "image: b:shell\n");
+  CHECK(service_yaml(load_test_project(files, options), "d") == "no such service");
 }
 
 TEST_CASE("--env-file takes the place of .env, and of several the last wins") {
-  Wish wish;
-  wish.env_files = {"a.env", "b.env"};
+  LoadOptions options;
+  options.env_files = {"a.env", "b.env"};
   const TestFiles files = {{"/p/shop/compose.yaml", "services: {s: {image: \"$A$B$C\"}}"},
                            {"/p/shop/.env", "A=no\nC=no\n"},
                            {"/p/shop/a.env", "A=a\nB=a\n"},
                            {"/p/shop/b.env", "B=b"}};
-  const auto project = project_of(files, wish);
-  CHECK(shown(project, "s") == "image: ab\n");
+  const auto project = load_test_project(files, options);
+  CHECK(service_yaml(project, "s") == "image: ab\n");
   CHECK(project->env_files == std::vector<std::string>{"/p/shop/a.env", "/p/shop/b.env"});
-  wish.env_files = {"none"};
-  CHECK(complaint(project_of(files, wish)) == "couldn't find env file: /p/shop/none");
+  options.env_files = {"none"};
+  CHECK(load_error(load_test_project(files, options)) == "couldn't find env file: /p/shop/none");
 }
 
 static std::string utf16(std::string_view text, bool little) {
@@ -87,7 +88,7 @@ static std::string utf16(std::string_view text, bool little) {
 
 TEST_CASE("files of other editors give the same project") {
   const std::string text = "services:\n  s:\n    image: busybox\n    command: [a, b]\n";
-  const std::string same = shown(project_of(text), "s");
+  const std::string expected = service_yaml(load_test_project(text), "s");
   std::string windows;
   std::string old_mac;
   for (const char c : text) {
@@ -96,18 +97,19 @@ TEST_CASE("files of other editors give the same project") {
   }
   for (const std::string& other : {windows, old_mac, "\xef\xbb\xbf" + windows, utf16(text, true),
                                    utf16(windows, false), text + "\n\n# end", "---\n" + text + "...\n"})
-    CHECK(shown(project_of(other), "s") == same);
-  CHECK(shown(project_of("{\"services\": {\"s\": {\"image\": \"busybox\",\n\t\"command\": [\"a\", \"b\"]}}}"),
-              "s") == same);
+    CHECK(service_yaml(load_test_project(other), "s") == expected);
+  CHECK(service_yaml(load_test_project(
+                         "{\"services\": {\"s\": {\"image\": \"busybox\",\n\t\"command\": [\"a\", \"b\"]}}}"),
+                     "s") == expected);
 }
 
 TEST_CASE("what cannot be read says where and what helps") {
-  CHECK(complaint(project_of("services:\n  s: {image: b\xfcro}\n")) ==
+  CHECK(load_error(load_test_project("services:\n  s: {image: b\xfcro}\n")) ==
         "/p/shop/compose.yaml: line 2, column 15: byte 0xfc is not valid UTF-8: save the file as UTF-8");
-  CHECK(complaint(project_of("services:\n\ts:\n"))
+  CHECK(load_error(load_test_project("services:\n\ts:\n"))
             .starts_with("/p/shop/compose.yaml:2:1: found character that cannot start any token (indent "));
-  CHECK(complaint(project_of("\n")) == "/p/shop/compose.yaml: empty compose file");
-  CHECK(complaint(project_of("services:\n  s:\n    image: a\n    image: b\n")) ==
+  CHECK(load_error(load_test_project("\n")) == "/p/shop/compose.yaml: empty compose file");
+  CHECK(load_error(load_test_project("services:\n  s:\n    image: a\n    image: b\n")) ==
         "/p/shop/compose.yaml:4:5: mapping key \"image\" already defined at line 3");
 }
 
@@ -118,7 +120,7 @@ TEST_CASE("a small file of nested aliases takes no memory and is refused at once
     bomb += std::string("x-") + c + ": &" + c + " [" + before + ", " + before + ", " + before + ", " +
             before + ", " + before + ", " + before + ", " + before + ", " + before + "]\n";
   }
-  CHECK(complaint(project_of(bomb + kOne)).find("aliases expand to more than the limit") !=
+  CHECK(load_error(load_test_project(bomb + kMinimalFile)).find("aliases expand to more than the limit") !=
         std::string::npos);
 }
 

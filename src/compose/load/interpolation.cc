@@ -6,33 +6,33 @@ namespace panal::compose {
 namespace {
 
 // Each level is a call; nobody nests deeper by hand.
-constexpr int kMostDepth = 32;
+constexpr int kMaxInterpolationDepth = 32;
 constexpr size_t kMaxGrowthBytes = 1 << 20;
 
-bool begins_name(char c) { return isalpha(static_cast<unsigned char>(c)) || c == '_'; }
+bool is_name_start(char c) { return isalpha(static_cast<unsigned char>(c)) || c == '_'; }
 size_t name_length(std::string_view text) {
-  if (text.empty() || !begins_name(text[0])) return 0;
+  if (text.empty() || !is_name_start(text[0])) return 0;
   const auto end = std::ranges::find_if(
-      text, [](char c) { return !begins_name(c) && !isdigit(static_cast<unsigned char>(c)); });
+      text, [](char c) { return !is_name_start(c) && !isdigit(static_cast<unsigned char>(c)); });
   return static_cast<size_t>(end - text.begin());
 }
 
 /// Where the brace closes that opens at 0; npos: nowhere.
 size_t closing_brace(std::string_view text) {
-  int open = 0;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '{') ++open;
-    if (text[at] == '}' && --open == 0) return at;
+  int depth = 0;
+  for (size_t pos = 0; pos < text.size(); ++pos) {
+    if (text[pos] == '{') ++depth;
+    if (text[pos] == '}' && --depth == 0) return pos;
   }
   return std::string_view::npos;
 }
 
-class Expansion {
+class Interpolator {
  public:
-  Expansion(const Lookup& lookup, int depth) : lookup_(lookup), depth_(depth) {}
+  Interpolator(const VariableLookup& lookup, int depth) : lookup_(lookup), depth_(depth) {}
 
-  Result<std::string> of(std::string_view text) const {
-    if (depth_ > kMostDepth) return fail(Code::kInvalid, std::string(text));
+  Result<std::string> expand(std::string_view text) const {
+    if (depth_ > kMaxInterpolationDepth) return fail(Code::kInvalid, std::string(text));
     std::string out;
     const size_t max_size = text.size() + kMaxGrowthBytes;
     while (!text.empty()) {
@@ -44,12 +44,12 @@ class Expansion {
         out += '$';
         text.remove_prefix(1);
       } else if (const size_t length = name_length(text)) {
-        out += plain(std::string(text.substr(0, length)));
+        out += value_of(std::string(text.substr(0, length)));
         text.remove_prefix(length);
       } else if (text.starts_with('{')) {
         const size_t end = closing_brace(text);
         if (end == std::string_view::npos) return fail(Code::kInvalid, "$" + std::string(text));
-        TRY(const std::string value, braced(text.substr(1, end - 1)));
+        TRY(const std::string value, expand_braced(text.substr(1, end - 1)));
         out += value;
         text.remove_prefix(end + 1);
       } else {
@@ -62,81 +62,81 @@ class Expansion {
   }
 
  private:
-  std::string plain(const std::string& name) const {
+  std::string value_of(const std::string& name) const {
     const auto value = lookup_.value(name);
-    if (!value) lookup_.missing(name);
+    if (!value) lookup_.on_missing(name);
     return value.value_or("");
   }
 
   // NAME, or NAME, an operator and a word.
-  Result<std::string> braced(std::string_view inside) const {
-    const size_t length = name_length(inside);
-    const std::string name(inside.substr(0, length));
-    std::string_view rest = inside.substr(length);
-    if (length && rest.empty()) return plain(name);
-    const bool empty_counts = !rest.starts_with(':');
-    if (!empty_counts) rest.remove_prefix(1);
-    const char way = rest.empty() ? 0 : rest[0];
-    if (!length || (way != '-' && way != '+' && way != '?'))
-      return fail(Code::kInvalid, "${" + std::string(inside) + "}");
+  Result<std::string> expand_braced(std::string_view body) const {
+    const size_t length = name_length(body);
+    const std::string name(body.substr(0, length));
+    std::string_view rest = body.substr(length);
+    if (length && rest.empty()) return value_of(name);
+    const bool empty_is_set = !rest.starts_with(':');
+    if (!empty_is_set) rest.remove_prefix(1);
+    const char op = rest.empty() ? 0 : rest[0];
+    if (!length || (op != '-' && op != '+' && op != '?'))
+      return fail(Code::kInvalid, "${" + std::string(body) + "}");
     const auto value = lookup_.value(name);
-    const bool is_set = value && (empty_counts || !value->empty());
-    const Expansion inner(lookup_, depth_ + 1);
-    if (way == '+' && !is_set) lookup_.replaced(name, "");
-    if (way == '+') return is_set ? inner.of(rest.substr(1)) : std::string();
+    const bool is_set = value && (empty_is_set || !value->empty());
+    const Interpolator inner(lookup_, depth_ + 1);
+    if (op == '+' && !is_set) lookup_.on_default(name, "");
+    if (op == '+') return is_set ? inner.expand(rest.substr(1)) : std::string();
     if (is_set) return *value;
     const bool is_literal = lookup_.has_literal_defaults && !rest.contains("${");
-    TRY(std::string word, is_literal ? Result<std::string>(rest.substr(1)) : inner.of(rest.substr(1)));
-    if (way == '-') {
-      lookup_.replaced(name, word);
-      return word;
+    TRY(std::string operand, is_literal ? Result<std::string>(rest.substr(1)) : inner.expand(rest.substr(1)));
+    if (op == '-') {
+      lookup_.on_default(name, operand);
+      return operand;
     }
-    lookup_.missing(name);
-    return fail(Code::kNotFound,
-                "required variable " + name + " is missing a value" + (word.empty() ? "" : ": " + word));
+    lookup_.on_missing(name);
+    return fail(Code::kNotFound, "required variable " + name + " is missing a value" +
+                                     (operand.empty() ? "" : ": " + operand));
   }
 
-  const Lookup& lookup_;
+  const VariableLookup& lookup_;
   int depth_;
 };
 
-void add_asked(std::string_view text, int depth, std::vector<AskedVariable>& out) {
+void collect_references(std::string_view text, int depth, std::vector<VariableReference>& out) {
   size_t dollar = text.find('$');
-  for (; dollar != std::string_view::npos && depth <= kMostDepth; dollar = text.find('$')) {
+  for (; dollar != std::string_view::npos && depth <= kMaxInterpolationDepth; dollar = text.find('$')) {
     text.remove_prefix(dollar + 1);
     if (text.starts_with('$')) {
       text.remove_prefix(1);
       continue;
     }
     const size_t end = text.starts_with('{') ? closing_brace(text) : std::string_view::npos;
-    const std::string_view inside = end == std::string_view::npos ? text : text.substr(1, end - 1);
-    const size_t length = name_length(inside);
+    const std::string_view body = end == std::string_view::npos ? text : text.substr(1, end - 1);
+    const size_t length = name_length(body);
     if (!length) continue;
-    AskedVariable& one = out.emplace_back(std::string(inside.substr(0, length)));
+    VariableReference& reference = out.emplace_back(std::string(body.substr(0, length)));
     text.remove_prefix(end == std::string_view::npos ? length : end + 1);
     if (end == std::string_view::npos) continue;
-    std::string_view word = inside.substr(length);
-    if (word.starts_with(':')) word.remove_prefix(1);
-    if (word.empty()) continue;
-    const char way = word[0];
-    word.remove_prefix(1);
-    if (way == '-') one.fallback = word;
-    if (way == '+') one.instead = word;
-    one.is_needed = way == '?';
-    add_asked(word, depth + 1, out);
+    std::string_view operand = body.substr(length);
+    if (operand.starts_with(':')) operand.remove_prefix(1);
+    if (operand.empty()) continue;
+    const char op = operand[0];
+    operand.remove_prefix(1);
+    if (op == '-') reference.default_value = operand;
+    if (op == '+') reference.alternate_value = operand;
+    reference.is_required = op == '?';
+    collect_references(operand, depth + 1, out);
   }
 }
 
 }  // namespace
 
-std::vector<AskedVariable> asked_variables(std::string_view text) {
-  std::vector<AskedVariable> out;
-  add_asked(text, 0, out);
+std::vector<VariableReference> find_variable_references(std::string_view text) {
+  std::vector<VariableReference> out;
+  collect_references(text, 0, out);
   return out;
 }
 
-Result<std::string> with_variables(std::string_view text, const Lookup& lookup) {
-  return Expansion(lookup, 0).of(text);
+Result<std::string> interpolate(std::string_view text, const VariableLookup& lookup) {
+  return Interpolator(lookup, 0).expand(text);
 }
 
 }  // namespace panal::compose

@@ -6,91 +6,93 @@
 
 namespace panal::compose {
 
-static Lookup surroundings(std::vector<std::string>* missing = nullptr) {
-  Lookup out;
+static VariableLookup test_lookup(std::vector<std::string>* missing = nullptr) {
+  VariableLookup out;
   out.value = [](const std::string& name) -> std::optional<std::string> {
     if (name == "A") return "a";
     if (name == "EMPTY") return "";
     return std::nullopt;
   };
-  if (missing) out.missing = [missing](const std::string& name) { missing->push_back(name); };
+  if (missing) out.on_missing = [missing](const std::string& name) { missing->push_back(name); };
   return out;
 }
 
-static std::string filled(std::string_view text) {
-  const auto made = with_variables(text, surroundings());
-  return made ? *made : "ERROR " + made.error().message;
+static std::string interpolated(std::string_view text) {
+  const auto result = interpolate(text, test_lookup());
+  return result ? *result : "ERROR " + result.error().message;
 }
 
 TEST_CASE("variables in compose files take the forms that Docker Compose knows") {
-  CHECK(filled("$A ${A} $$A $${A} $ $1 $") == "a a $A ${A} $ $1 $");
-  CHECK(filled("${U-d} ${EMPTY-d} ${A-d}") == "d  a");
-  CHECK(filled("${U:-d} ${EMPTY:-d} ${A:-d}") == "d d a");
-  CHECK(filled("[${U+p}] [${EMPTY+p}] [${A+p}]") == "[] [p] [p]");
-  CHECK(filled("[${U:+p}] [${EMPTY:+p}] [${A:+p}]") == "[] [] [p]");
-  CHECK(filled("${U:-${EMPTY:-x$A}} ${U:-a:b-c?d} ${U:-}") == "xa a:b-c?d ");
-  CHECK(filled("$A-$Ab ${A}${U:-}}x") == "a- a}x");
+  CHECK(interpolated("$A ${A} $$A $${A} $ $1 $") == "a a $A ${A} $ $1 $");
+  CHECK(interpolated("${U-d} ${EMPTY-d} ${A-d}") == "d  a");
+  CHECK(interpolated("${U:-d} ${EMPTY:-d} ${A:-d}") == "d d a");
+  CHECK(interpolated("[${U+p}] [${EMPTY+p}] [${A+p}]") == "[] [p] [p]");
+  CHECK(interpolated("[${U:+p}] [${EMPTY:+p}] [${A:+p}]") == "[] [] [p]");
+  CHECK(interpolated("${U:-${EMPTY:-x$A}} ${U:-a:b-c?d} ${U:-}") == "xa a:b-c?d ");
+  CHECK(interpolated("$A-$Ab ${A}${U:-}}x") == "a- a}x");
 }
 
 TEST_CASE(
     "a variable that has no value is an empty text with a warning, or the error that the file asks for") {
   std::vector<std::string> missing;
-  CHECK(with_variables("$U ${V-} ${W}", surroundings(&missing)).value() == "  ");
+  CHECK(interpolate("$U ${V-} ${W}", test_lookup(&missing)).value() == "  ");
   CHECK(missing == std::vector<std::string>{"U", "W"});
-  CHECK(filled("${U?}") == "ERROR required variable U is missing a value");
-  CHECK(filled("${EMPTY:?need $A}") == "ERROR required variable EMPTY is missing a value: need a");
-  CHECK(filled("${EMPTY?no}").empty());
+  CHECK(interpolated("${U?}") == "ERROR required variable U is missing a value");
+  CHECK(interpolated("${EMPTY:?need $A}") == "ERROR required variable EMPTY is missing a value: need a");
+  CHECK(interpolated("${EMPTY?no}").empty());
 }
 
 TEST_CASE("forms of other shells are refused with the text that has them") {
   for (const std::string text : {"${}", "${A", "${A:=x}", "${A/x/y}", "${1}", "${A:}"})
-    CHECK(filled("b " + text).starts_with("ERROR ${"));
+    CHECK(interpolated("b " + text).starts_with("ERROR ${"));
   std::string deep = "x";
   for (int i = 0; i < 10'000; ++i) deep = "${U:-" + deep + "}";
-  CHECK(filled(deep).starts_with("ERROR"));
+  CHECK(interpolated(deep).starts_with("ERROR"));
 }
 
 TEST_CASE("which variables a text asks for, and what it has in their place") {
   std::string out;
-  for (const AskedVariable& one : asked_variables("$A $$B ${C:-c${D?why}} ${E+e} ${} $ ${F"))
-    out += one.name + "(" + one.fallback + "," + one.instead + (one.is_needed ? ",!)" : ")");
+  for (const VariableReference& reference :
+       find_variable_references("$A $$B ${C:-c${D?why}} ${E+e} ${} $ ${F"))
+    out += reference.name + "(" + reference.default_value + "," + reference.alternate_value +
+           (reference.is_required ? ",!)" : ")");
   CHECK(out == "A(,)C(c${D?why},)D(,,!)E(,e)");
 }
 
-static std::string lines(std::string_view text, bool is_raw = false) {
-  const auto made = is_raw ? raw_env_lines(text, surroundings()) : env_lines(text, surroundings());
-  if (!made) return made.error().message;
+static std::string parsed_env(std::string_view text, bool is_raw = false) {
+  const auto result = is_raw ? parse_raw_env_file(text, test_lookup()) : parse_env_file(text, test_lookup());
+  if (!result) return result.error().message;
   std::string out;
-  for (const EnvLine& line : *made) out += "<" + line.name + "=" + line.value + ">";
+  for (const EnvEntry& line : *result) out += "<" + line.name + "=" + line.value + ">";
   return out;
 }
 
 TEST_CASE(".env files: comments, spaces, export and both signs between name and value") {
-  CHECK(lines("# c\n\nP=a b  # cut\nH=a#b\nexport E=1\nC: yaml\nS = x\n  I=1") ==
+  CHECK(parsed_env("# c\n\nP=a b  # cut\nH=a#b\nexport E=1\nC: yaml\nS = x\n  I=1") ==
         "<P=a b><H=a#b><E=1><C=yaml><S=x><I=1>");
-  CHECK(lines("E=\nA\nU\nD=1\nD=2") == "<E=><A=a><D=1><D=2>");
+  CHECK(parsed_env("E=\nA\nU\nD=1\nD=2") == "<E=><A=a><D=1><D=2>");
 }
 
 TEST_CASE(".env files: quotes keep what stands in them, and double ones read escapes") {
-  CHECK(lines(R"(S='$A \n "q" \' ')") == R"(<S=$A \n "q" ' >)");
-  CHECK(lines("D=\"l1\nl2\\tT \\\"q\\\" $A \\$X ${NO:-d}\\041\" # c\nN=1") ==
+  CHECK(parsed_env(R"(S='$A \n "q" \' ')") == R"(<S=$A \n "q" ' >)");
+  CHECK(parsed_env("D=\"l1\nl2\\tT \\\"q\\\" $A \\$X ${NO:-d}\\041\" # c\nN=1") ==
         "<D=l1\nl2\tT \"q\" a $X d!><N=1>");
-  CHECK(lines("P=x\nDOLLAR=$$5 b$P\nBACK=a\\nb") == "<P=x><DOLLAR=$5 bx><BACK=a\\nb>");
+  CHECK(parsed_env("P=x\nDOLLAR=$$5 b$P\nBACK=a\\nb") == "<P=x><DOLLAR=$5 bx><BACK=a\\nb>");
 }
 
 TEST_CASE(".env files: what cannot be meant names its line") {
-  CHECK(lines("A=1\nA B=1") == "line 2: expected NAME=VALUE, but found \"A B=1\"");
-  CHECK(lines("\"A\"=1").starts_with("line 1: "));
-  CHECK(lines("A!=1").starts_with("line 1: "));
-  CHECK(lines("X=\"a\nb\"\nA='1") == "line 3: missing closing quote (')");
-  CHECK(lines("A=\"1\" 2") == "line 1: unexpected text after the closing quote: 2");
-  CHECK(lines("A=${X") == "line 1: invalid variable in ${X");
+  CHECK(parsed_env("A=1\nA B=1") == "line 2: expected NAME=VALUE, but found \"A B=1\"");
+  CHECK(parsed_env("\"A\"=1").starts_with("line 1: "));
+  CHECK(parsed_env("A!=1").starts_with("line 1: "));
+  CHECK(parsed_env("X=\"a\nb\"\nA='1") == "line 3: missing closing quote (')");
+  CHECK(parsed_env("A=\"1\" 2") == "line 1: unexpected text after the closing quote: 2");
+  CHECK(parsed_env("A=${X") == "line 1: invalid variable in ${X");
 }
 
 TEST_CASE("raw env files are read as by docker run: all after the sign is the value") {
-  CHECK(lines("B=file2\nC=\"x\"\n# c\nQ=\"a\nA\nU\nE=a # b\nV=$A\r\n", true) ==
+  CHECK(parsed_env("B=file2\nC=\"x\"\n# c\nQ=\"a\nA\nU\nE=a # b\nV=$A\r\n", true) ==
         "<B=file2><C=\"x\"><Q=\"a><A=a><E=a # b><V=$A>");
-  CHECK(lines("A B=1", true) == "line 1: variable 'A B' contains whitespaces");
+  CHECK(parsed_env("A B=1", true) == "line 1: variable 'A B' contains whitespaces");
 }
 
 }  // namespace panal::compose

@@ -3,58 +3,62 @@
 
 namespace panal::compose {
 
-static Result<Project> two(const std::string& below, const std::string& above) {
-  return project_of(TestFiles{{"/p/shop/compose.yaml", below}, {"/p/shop/compose.override.yaml", above}});
+static Result<Project> load_with_override(const std::string& base, const std::string& overlay) {
+  return load_test_project(
+      TestFiles{{"/p/shop/compose.yaml", base}, {"/p/shop/compose.override.yaml", overlay}});
 }
-static std::string service(const std::string& below, const std::string& above) {
-  return shown(two("services: {s: {image: b, " + below + "}}", "services: {s: {" + above + "}}"), "s");
+static std::string merged_service(const std::string& base, const std::string& overlay) {
+  return service_yaml(
+      load_with_override("services: {s: {image: b, " + base + "}}", "services: {s: {" + overlay + "}}"), "s");
 }
 
 TEST_CASE("an override file replaces single values and commands, and joins maps by key") {
-  CHECK(service("command: [one, two], tty: true", "command: three") ==
+  CHECK(merged_service("command: [one, two], tty: true", "command: three") ==
         "command:\n  - three\nimage: b\ntty: true\n");
-  CHECK(service("environment: {A: 1, B: 1}", "environment: [B=2, C]") ==
+  CHECK(merged_service("environment: {A: 1, B: 1}", "environment: [B=2, C]") ==
         "environment:\n  A: \"1\"\n  B: \"2\"\n  C: null\nimage: b\n");
-  CHECK(service("labels: [l=1]", "labels: {l: 2, m: }") == "image: b\nlabels:\n  l: \"2\"\n  m: \"\"\n");
-  CHECK(service("healthcheck: {test: [CMD, a], interval: 5s}", "healthcheck: {test: b}") ==
+  CHECK(merged_service("labels: [l=1]", "labels: {l: 2, m: }") ==
+        "image: b\nlabels:\n  l: \"2\"\n  m: \"\"\n");
+  CHECK(merged_service("healthcheck: {test: [CMD, a], interval: 5s}", "healthcheck: {test: b}") ==
         "healthcheck:\n  test:\n    - CMD-SHELL\n    - b\n  interval: 5s\nimage: b\n");
-  CHECK(service("ulimits: {nproc: {soft: 1, hard: 2}}", "ulimits: {nproc: 5}") ==
+  CHECK(merged_service("ulimits: {nproc: {soft: 1, hard: 2}}", "ulimits: {nproc: 5}") ==
         "image: b\nulimits:\n  nproc: 5\n");
-  CHECK(service("build: .", "build: {args: [X=1]}") ==
+  CHECK(merged_service("build: .", "build: {args: [X=1]}") ==
         "build:\n  context: /p/shop\n  dockerfile: Dockerfile\n  args:\n    X: \"1\"\nimage: b\n");
 }
 
 TEST_CASE("lists are appended, and what is the same thing is replaced") {
-  CHECK(service("cap_add: [A], dns: 1.1.1.1", "cap_add: [B, A], dns: [2.2.2.2]") ==
+  CHECK(merged_service("cap_add: [A], dns: 1.1.1.1", "cap_add: [B, A], dns: [2.2.2.2]") ==
         "cap_add:\n  - A\n  - B\ndns:\n  - 1.1.1.1\n  - 2.2.2.2\nimage: b\n");
-  CHECK(service("devices: [\"/dev/null:/dev/a\"]", "devices: [\"/dev/zero:/dev/a\"]") ==
+  CHECK(merged_service("devices: [\"/dev/null:/dev/a\"]", "devices: [\"/dev/zero:/dev/a\"]") ==
         "devices:\n  - source: /dev/zero\n    target: /dev/a\n    permissions: rwm\nimage: b\n");
-  const std::string ports = service("ports: [\"8080:80\", \"9090:90\"]",
-                                    "ports: [\"8081:80\", \"9090:90\", \"127.0.0.1:8080:80\"]");
+  const std::string ports = merged_service("ports: [\"8080:80\", \"9090:90\"]",
+                                           "ports: [\"8081:80\", \"9090:90\", \"127.0.0.1:8080:80\"]");
   size_t count = 0;
-  for (size_t at = ports.find("published"); at != std::string::npos; at = ports.find("published", at + 1))
+  for (size_t pos = ports.find("published"); pos != std::string::npos; pos = ports.find("published", pos + 1))
     ++count;
   CHECK(count == 4);
-  const auto volumes =
-      two("services: {s: {image: b, volumes: [\"vv:/data\", \"./x:/x\"]}}\nvolumes: {vv: , ww: }",
-          "services: {s: {volumes: [\"ww:/data:ro\"]}}");
-  CHECK(shown(volumes, "s")
+  const auto volumes = load_with_override(
+      "services: {s: {image: b, volumes: [\"vv:/data\", \"./x:/x\"]}}\nvolumes: {vv: , ww: }",
+      "services: {s: {volumes: [\"ww:/data:ro\"]}}");
+  CHECK(service_yaml(volumes, "s")
             .starts_with("image: b\nvolumes:\n  - type: volume\n    source: ww\n    target: /data\n    "
                          "read_only: true\n"));
   CHECK(volumes->section("volumes").entries.size() == 1);
 }
 
 TEST_CASE("options of a log driver do not go to another one") {
-  CHECK(service("logging: {driver: json-file, options: {max-size: 1m}}", "logging: {driver: syslog}") ==
-        "image: b\nlogging:\n  driver: syslog\n");
-  CHECK(service("logging: {driver: json-file, options: {a: 1}}", "logging: {options: {b: 2}}") ==
+  CHECK(merged_service("logging: {driver: json-file, options: {max-size: 1m}}",
+                       "logging: {driver: syslog}") == "image: b\nlogging:\n  driver: syslog\n");
+  CHECK(merged_service("logging: {driver: json-file, options: {a: 1}}", "logging: {options: {b: 2}}") ==
         "image: b\nlogging:\n  driver: json-file\n  options:\n    a: \"1\"\n    b: \"2\"\n");
 }
 
 TEST_CASE("!override replaces whole fields and !reset takes them away") {
-  CHECK(service("ports: [\"1:1\"], labels: {x: y}", "ports: !override [\"2:2\"], labels: !reset null") ==
-        "image: b\nports:\n  - mode: ingress\n    target: 2\n    published: \"2\"\n    protocol: tcp\n");
-  CHECK(service("environment: {A: 1, B: 2}", "environment: {A: !reset null}") ==
+  CHECK(
+      merged_service("ports: [\"1:1\"], labels: {x: y}", "ports: !override [\"2:2\"], labels: !reset null") ==
+      "image: b\nports:\n  - mode: ingress\n    target: 2\n    published: \"2\"\n    protocol: tcp\n");
+  CHECK(merged_service("environment: {A: 1, B: 2}", "environment: {A: !reset null}") ==
         "environment:\n  B: \"2\"\nimage: b\n");
 }
 
@@ -71,7 +75,7 @@ TEST_CASE("a service extends another: its paths start at the other's file") {
                             "\"named:/n\"]\n    depends_on: [other]\n"
                             "    networks: [front]\n    ports: [\"80\"]\n"},
                            {"/p/shop/base/c.env", "C=1"}};
-  const std::string text = shown(project_of(files), "s");
+  const std::string text = service_yaml(load_test_project(files), "s");
   CHECK(text.starts_with("build:\n  context: /p/shop/base/ctx\n"));
   CHECK(text.find("environment:\n  C: \"1\"\n  R: dotenv\n") != std::string::npos);
   CHECK(text.find("labels:\n  from: root\n  mine: \"1\"\n") != std::string::npos);
@@ -80,9 +84,9 @@ TEST_CASE("a service extends another: its paths start at the other's file") {
 }
 
 TEST_CASE("a circle of extended services, and one that is not there, are named") {
-  CHECK(complaint(project_of("services:\n  a: {extends: b}\n  b: {extends: a}\n"))
+  CHECK(load_error(load_test_project("services:\n  a: {extends: b}\n  b: {extends: a}\n"))
             .find("a in /p/shop/compose.yaml -> b in /p/shop/compose.yaml -> a in") != std::string::npos);
-  CHECK(complaint(project_of("services:\n  a: {extends: {file: x.yaml, service: b}}\n")) ==
+  CHECK(load_error(load_test_project("services:\n  a: {extends: {file: x.yaml, service: b}}\n")) ==
         "/p/shop/compose.yaml:2:16: services.a.extends: open /p/shop/x.yaml: no such file or directory");
 }
 
@@ -99,60 +103,62 @@ static const TestFiles kIncluding = {
     {"/p/shop/over.yaml", "services: {db: {hostname: \"h-$TAG\"}}"}};
 
 TEST_CASE("an included project keeps its own folder and variables") {
-  const auto project = project_of(kIncluding);
-  CHECK(shown(project, "app").find("image: b:main\n") != std::string::npos);
-  const std::string db = shown(project, "db");
+  const auto project = load_test_project(kIncluding);
+  CHECK(service_yaml(project, "app").find("image: b:main\n") != std::string::npos);
+  const std::string db = service_yaml(project, "db");
   CHECK(db.find("hostname: h-main2\nimage: b:main2\n") != std::string::npos);
   CHECK(db.find("source: /p/shop/db/data\n") != std::string::npos);
   CHECK(project->name == "shop");
   CHECK(project->section("networks").find("inner")->text_of("name") == "shop_inner");
   TestFiles files = kIncluding;
   files["/p/shop/compose.yaml"] = "include: [db/compose.yaml]";
-  CHECK(shown(project_of(files), "db").find("image: b:fromdb\n") != std::string::npos);
+  CHECK(service_yaml(load_test_project(files), "db").find("image: b:fromdb\n") != std::string::npos);
 }
 
 TEST_CASE("what is included may be changed by another file, not by the including one") {
   TestFiles files = kIncluding;
   files["/p/shop/compose.yaml"] += "  db: {tty: true}\n";
-  CHECK(complaint(project_of(files)) ==
+  CHECK(load_error(load_test_project(files)) ==
         "/p/shop/compose.yaml:1:11: services.db conflicts with imported resource");
   files = kIncluding;
   files["/p/shop/compose.override.yaml"] = "services: {db: {tty: true}}";
-  CHECK(shown(project_of(files), "db").find("tty: true\n") != std::string::npos);
+  CHECK(service_yaml(load_test_project(files), "db").find("tty: true\n") != std::string::npos);
   files = {{"/p/shop/compose.yaml", "include: [a.yaml]"}, {"/p/shop/a.yaml", "include: [compose.yaml]"}};
-  CHECK(complaint(project_of(files)).find("include cycle detected") != std::string::npos);
+  CHECK(load_error(load_test_project(files)).find("include cycle detected") != std::string::npos);
 }
 
-static std::string names(const std::vector<std::string>& profiles,
-                         const std::vector<std::string>& services = {}) {
-  Wish wish;
-  wish.profiles = profiles;
-  wish.services = services;
+static std::string enabled_services(const std::vector<std::string>& profiles,
+                                    const std::vector<std::string>& services = {}) {
+  LoadOptions options;
+  options.profiles = profiles;
+  options.services = services;
   const std::string text =
       "services:\n  a: {image: b}\n  dbg: {image: b, profiles: [debug], depends_on: [tool]}\n  tool: {image: "
       "b, profiles: [debug, tools]}\n"
       "  lone: {image: b, profiles: [lone], depends_on: [a]}\n";
-  const auto project = project_of(TestFiles{{"/p/shop/compose.yaml", text}}, wish);
+  const auto project = load_test_project(TestFiles{{"/p/shop/compose.yaml", text}}, options);
   if (!project) return project.error().message;
   std::string out;
-  for (const std::string& name : in_order(project->section("services"))) out += name + " ";
+  for (const std::string& name : dependency_order(project->section("services"))) out += name + " ";
   return out;
 }
 
 TEST_CASE("profiles switch services on, and so does naming one") {
-  CHECK(names({}) == "a ");
-  CHECK(names({"debug"}) == "a tool dbg ");
-  CHECK(names({"tools"}) == "a tool ");
-  CHECK(names({"*"}) == "a tool dbg lone ");
-  CHECK(names({}, {"lone"}) == "a lone ");
+  CHECK(enabled_services({}) == "a ");
+  CHECK(enabled_services({"debug"}) == "a tool dbg ");
+  CHECK(enabled_services({"tools"}) == "a tool ");
+  CHECK(enabled_services({"*"}) == "a tool dbg lone ");
+  CHECK(enabled_services({}, {"lone"}) == "a lone ");
 }
 
 TEST_CASE("services start after those that they share something with") {
-  const auto project = project_of(
+  const auto project = load_test_project(
       "services:\n  a: {image: b, network_mode: \"service:c\"}\n  b: {image: b, volumes_from: [\"a:ro\"]}\n  "
       "c: {image: b, links: [\"d:x\"]}\n  d: {image: b}\n");
-  CHECK(in_order(project.value().section("services")) == std::vector<std::string>{"d", "c", "a", "b"});
-  CHECK(complaint(project_of("services:\n  a: {image: b, depends_on: [c]}\n  c: {image: b, links: [a]}\n")) ==
+  CHECK(dependency_order(project.value().section("services")) ==
+        std::vector<std::string>{"d", "c", "a", "b"});
+  CHECK(load_error(load_test_project(
+            "services:\n  a: {image: b, depends_on: [c]}\n  c: {image: b, links: [a]}\n")) ==
         "/p/shop/compose.yaml:2:3: dependency cycle detected: a -> c -> a: invalid compose project");
 }
 

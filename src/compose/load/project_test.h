@@ -9,39 +9,39 @@ namespace panal::compose {
 
 using TestFiles = std::map<std::string, std::string>;
 
-inline ReadFile reader_of(const TestFiles& files) {
+inline ReadFile make_test_reader(const TestFiles& files) {
   return [files](const std::string& path) -> Result<std::string> {
-    const auto there = files.find(path);
-    if (there == files.end()) return fail(Code::kNotFound, "open " + path + ": no such file or directory");
-    return there->second;
+    const auto found = files.find(path);
+    if (found == files.end()) return fail(Code::kNotFound, "open " + path + ": no such file or directory");
+    return found->second;
   };
 }
 
-inline Result<Project> project_of(const TestFiles& files, Wish wish = {}) {
-  if (wish.here.empty()) wish.here = "/p/shop";
-  return load_project(wish, reader_of(files));
+inline Result<Project> load_test_project(const TestFiles& files, LoadOptions options = {}) {
+  if (options.working_dir.empty()) options.working_dir = "/p/shop";
+  return load_project(options, make_test_reader(files));
 }
 
 /// One file, in a folder named `shop`.
-inline Result<Project> project_of(const std::string& text, Variables shell = {}) {
-  Wish wish;
-  wish.shell = std::move(shell);
-  return project_of(TestFiles{{"/p/shop/compose.yaml", text}}, wish);
+inline Result<Project> load_test_project(const std::string& text, Variables environment = {}) {
+  LoadOptions options;
+  options.environment = std::move(environment);
+  return load_test_project(TestFiles{{"/p/shop/compose.yaml", text}}, options);
 }
 
 /// What `config` shows of one service: YAML without the network that every service has.
-inline std::string shown(const Result<Project>& project, const std::string& service) {
+inline std::string service_yaml(const Result<Project>& project, const std::string& service) {
   if (!project) return project.error().message;
-  const YamlNode* there = project->section("services").find(service);
-  if (!there) return "no such service";
-  YamlNode node = *there;
+  const YamlNode* found = project->section("services").find(service);
+  if (!found) return "no such service";
+  YamlNode node = *found;
   const YamlNode* networks = node.find("networks");
   if (networks && networks->entries.size() == 1 && networks->entries[0].key == "default")
     node.erase("networks");
-  return as_yaml(node);
+  return to_yaml(node);
 }
 
-inline std::string complaint(const Result<Project>& project) {
+inline std::string load_error(const Result<Project>& project) {
   return project ? "" : project.error().message;
 }
 

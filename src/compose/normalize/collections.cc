@@ -11,9 +11,9 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
-Result<> make_list(YamlNode& node, const Place& place) {
+Result<> wrap_in_list(YamlNode& node, const FieldContext& ctx) {
   if (node.is_list()) return {};
-  if (node.is_map() || node.is_null()) return place.bad(node, "must be a list");
+  if (node.is_map() || node.is_null()) return ctx.invalid(node, "must be a list");
   YamlNode list = YamlNode::list(node.mark);
   list.tag = std::exchange(node.tag, "");
   list.items.push_back(std::move(node));
@@ -21,98 +21,99 @@ Result<> make_list(YamlNode& node, const Place& place) {
   return {};
 }
 
-Result<> check_items(YamlNode& list, const Place& place) {
+Result<> check_string_items(YamlNode& list, const FieldContext& ctx) {
   for (YamlNode& item : list.items) {
-    if (item.is_text()) continue;
-    if (!item.is_single() || item.is_null()) return place.bad(item, "must contain only strings");
-    if (!place.field.takes_numbers)
-      return place.bad(item, "must contain only strings: put " + item.text + " in quotes");
-    item.kind = Kind::kText;
+    if (item.is_string()) continue;
+    if (!item.is_scalar() || item.is_null()) return ctx.invalid(item, "must contain only strings");
+    if (!ctx.field.accepts_numbers)
+      return ctx.invalid(item, "must contain only strings: put " + item.text + " in quotes");
+    item.kind = Kind::kString;
   }
   return {};
 }
 
-bool is_stack(const Place& place) { return place.folders.dialect == Dialect::kStack; }
+bool is_stack(const FieldContext& ctx) { return ctx.paths.dialect == Dialect::kStack; }
 
 // In `tmpfs`, "/run:size=2m" replaces "/run:size=1m": Compose compares the text before the equals sign.
-void drop_equal(YamlNode& list, const Field& field) {
+void drop_duplicates(YamlNode& list, const Field& field) {
   drop_replaced(list.items, [&](const YamlNode& item) {
     return field.name == "tmpfs" ? item.text.substr(0, item.text.find('=')) : item.text;
   });
 }
 
-Result<> split_command(YamlNode& node, const Place& place) {
-  auto words = is_stack(place) ? stack_words(node.text) : shell_words(node.text);
-  if (!words) return place.bad(node, "has an unterminated quote or an unquoted parenthesis: " + node.text);
+Result<> split_command(YamlNode& node, const FieldContext& ctx) {
+  auto args = is_stack(ctx) ? split_stack_command(node.text) : split_compose_command(node.text);
+  if (!args) return ctx.invalid(node, "has an unterminated quote or an unquoted parenthesis: " + node.text);
   YamlNode list = YamlNode::list(node.mark);
   list.tag = node.tag;
-  for (std::string& word : *words) list.items.push_back(YamlNode::of(std::move(word), node.mark));
+  for (std::string& arg : *args) list.items.push_back(YamlNode::string(std::move(arg), node.mark));
   node = std::move(list);
   return {};
 }
 
-Result<> as_command(YamlNode& node, const Place& place) {
+Result<> normalize_command(YamlNode& node, const FieldContext& ctx) {
   if (node.is_null()) return {};
-  if (node.is_text()) return split_command(node, place);
-  TRYV(make_list(node, place));
-  return check_items(node, place);
+  if (node.is_string()) return split_command(node, ctx);
+  TRYV(wrap_in_list(node, ctx));
+  return check_string_items(node, ctx);
 }
 
 // The health check's command: CMD and words, CMD-SHELL and a line, or NONE.
-Result<> as_test(YamlNode& node, const Place& place) {
-  if (node.is_text()) {
+Result<> normalize_health_test(YamlNode& node, const FieldContext& ctx) {
+  if (node.is_string()) {
     YamlNode list = YamlNode::list(node.mark);
     list.tag = std::exchange(node.tag, "");
-    list.items = {YamlNode::of("CMD-SHELL", node.mark), std::move(node)};
+    list.items = {YamlNode::string("CMD-SHELL", node.mark), std::move(node)};
     node = std::move(list);
   }
-  TRYV(make_list(node, place));
-  TRYV(check_items(node, place));
+  TRYV(wrap_in_list(node, ctx));
+  TRYV(check_string_items(node, ctx));
   const std::string first = node.items.empty() ? "NONE" : node.items[0].text;
-  if (is_stack(place) || first == "CMD" || first == "CMD-SHELL" || first == "NONE") return {};
-  return place.bad(node.items[0], "must start either by \"CMD\", \"CMD-SHELL\" or \"NONE\"");
+  if (is_stack(ctx) || first == "CMD" || first == "CMD-SHELL" || first == "NONE") return {};
+  return ctx.invalid(node.items[0], "must start either by \"CMD\", \"CMD-SHELL\" or \"NONE\"");
 }
 
 // "name:address", "name=address" or a map; the last so that it can be told apart from IPv6 addresses.
-Result<> as_hosts(YamlNode& node, const Place& place) {
+Result<> normalize_extra_hosts(YamlNode& node, const FieldContext& ctx) {
   YamlNode list = YamlNode::list(node.mark);
   list.tag = node.tag;
   const auto add = [&](const std::string& name, const YamlNode& address) {
-    std::string plain = address.text;
-    if (plain.starts_with('[') && plain.ends_with(']')) plain = plain.substr(1, plain.size() - 2);
-    list.items.push_back(YamlNode::of(name + "=" + plain, address.mark));
+    std::string bare_address = address.text;
+    if (bare_address.starts_with('[') && bare_address.ends_with(']'))
+      bare_address = bare_address.substr(1, bare_address.size() - 2);
+    list.items.push_back(YamlNode::string(name + "=" + bare_address, address.mark));
   };
   std::ranges::sort(node.entries, {}, [](const YamlEntry& entry) { return entry.key + ":"; });
   for (const YamlEntry& entry : node.entries) {
-    if (entry.value.is_null() && is_stack(place)) continue;
-    if (entry.value.is_single()) add(entry.key, entry.value);
+    if (entry.value.is_null() && is_stack(ctx)) continue;
+    if (entry.value.is_scalar()) add(entry.key, entry.value);
     for (const YamlNode& address : entry.value.items) add(entry.key, address);
   }
-  if (!node.is_map()) TRYV(make_list(node, place));
+  if (!node.is_map()) TRYV(wrap_in_list(node, ctx));
   for (YamlNode& item : node.items) {
-    const size_t mark = std::min(item.text.find('='), item.text.find(':'));
-    if (mark == std::string::npos || mark == 0)
-      return place.bad(item, "must have the form HOST:IP, not \"" + item.text + "\"");
-    const std::string addresses = item.text.substr(mark + 1);
+    const size_t separator = std::min(item.text.find('='), item.text.find(':'));
+    if (separator == std::string::npos || separator == 0)
+      return ctx.invalid(item, "must have the form HOST:IP, not \"" + item.text + "\"");
+    const std::string addresses = item.text.substr(separator + 1);
     for (const std::string& address : addresses.empty() ? std::vector{addresses} : split(addresses, ','))
-      add(item.text.substr(0, mark), YamlNode::of(address, item.mark));
+      add(item.text.substr(0, separator), YamlNode::string(address, item.mark));
   }
   // A stack keeps the order of the list, which becomes the order of the lines in /etc/hosts.
-  if (!is_stack(place)) std::ranges::sort(list.items, {}, &YamlNode::text);
+  if (!is_stack(ctx)) std::ranges::sort(list.items, {}, &YamlNode::text);
   node = std::move(list);
   return {};
 }
 
 // ssh: "default", "id=path", or a map of them.
-Result<> as_keys(YamlNode& node, const Place& place) {
+Result<> normalize_ssh_keys(YamlNode& node, const FieldContext& ctx) {
   if (!node.is_map()) {
-    TRYV(make_list(node, place));
-    return check_items(node, place);
+    TRYV(wrap_in_list(node, ctx));
+    return check_string_items(node, ctx);
   }
   YamlNode list = YamlNode::list(node.mark);
   for (const YamlEntry& entry : node.entries) {
     const std::string path = entry.value.text.empty() ? "" : "=" + entry.value.text;
-    list.items.push_back(YamlNode::of(entry.key + path, entry.mark));
+    list.items.push_back(YamlNode::string(entry.key + path, entry.mark));
   }
   node = std::move(list);
   return {};
@@ -120,48 +121,48 @@ Result<> as_keys(YamlNode& node, const Place& place) {
 
 }  // namespace
 
-Result<> shape_texts(YamlNode& node, const Place& place) {
-  const Form form = place.field.form;
-  if (form == Form::kCommand) return as_command(node, place);
-  if (form == Form::kTest) return as_test(node, place);
-  if (form == Form::kHosts) return as_hosts(node, place);
-  if (form == Form::kKeys) return as_keys(node, place);
-  TRYV(make_list(node, place));
-  TRYV(check_items(node, place));
-  if (form == Form::kList) return {};
+Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx) {
+  const FieldType form = ctx.field.type;
+  if (form == FieldType::kCommand) return normalize_command(node, ctx);
+  if (form == FieldType::kHealthTest) return normalize_health_test(node, ctx);
+  if (form == FieldType::kExtraHosts) return normalize_extra_hosts(node, ctx);
+  if (form == FieldType::kSshKeys) return normalize_ssh_keys(node, ctx);
+  TRYV(wrap_in_list(node, ctx));
+  TRYV(check_string_items(node, ctx));
+  if (form == FieldType::kStringList) return {};
   for (YamlNode& item : node.items) {
-    if (form == Form::kPaths) item.text = place.folders.whole(item.text);
+    if (form == FieldType::kPathList) item.text = ctx.paths.resolve(item.text);
   }
-  if (place.field.name == "dns")
+  if (ctx.field.name == "dns")
     std::erase_if(node.items, [](const YamlNode& item) { return item.text.empty(); });
-  if (!is_stack(place) && form != Form::kPaths) drop_equal(node, place.field);
+  if (!is_stack(ctx) && form != FieldType::kPathList) drop_duplicates(node, ctx.field);
   return {};
 }
 
-Result<> shape_pairs(YamlNode& node, const Place& place) {
-  if (!node.is_map() && !node.is_list()) return place.bad(node, "must be a mapping");
-  const bool keeps_nulls = place.field.form == Form::kVariables || place.folders.is_partial;
+Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx) {
+  if (!node.is_map() && !node.is_list()) return ctx.invalid(node, "must be a mapping");
+  const bool keeps_nulls = ctx.field.type == FieldType::kEnvMapping || ctx.paths.is_partial;
   YamlNode map = YamlNode::map(node.mark);
   map.tag = node.tag;
   MapIndex index(map);
   for (const YamlNode& item : node.items) {
-    if (!item.is_text()) return place.bad(item, "must contain strings such as \"name=value\"");
+    if (!item.is_string()) return ctx.invalid(item, "must contain strings such as \"name=value\"");
     const size_t equals = item.text.find('=');
     YamlNode& value = index.at(item.text.substr(0, equals));
-    value = equals == std::string::npos ? YamlNode() : YamlNode::of(item.text.substr(equals + 1));
+    value = equals == std::string::npos ? YamlNode() : YamlNode::string(item.text.substr(equals + 1));
     value.mark = item.mark;
   }
   for (YamlEntry& entry : node.entries) {
-    if (!entry.value.is_single())
-      return place.sources.bad(entry.mark,
-                               place.path + "." + entry.key + " must be a boolean, null, number or string");
+    if (!entry.value.is_scalar())
+      return ctx.sources.invalid(entry.mark,
+                                 ctx.path + "." + entry.key + " must be a boolean, null, number or string");
     map.entries.push_back(std::move(entry));
   }
   for (YamlEntry& entry : map.entries) {
     YamlNode& value = entry.value;
-    if (value.tag.empty() && place.field.form == Form::kContexts && !is_remote(value.text))
-      value.text = place.folders.whole(value.text);
-    if (!value.is_null() || (!keeps_nulls && value.tag.empty())) value.kind = Kind::kText;
+    if (value.tag.empty() && ctx.field.type == FieldType::kBuildContexts && !is_remote_context(value.text))
+      value.text = ctx.paths.resolve(value.text);
+    if (!value.is_null() || (!keeps_nulls && value.tag.empty())) value.kind = Kind::kString;
   }
   std::ranges::sort(map.entries, {}, &YamlEntry::key);
   node = std::move(map);

@@ -11,7 +11,7 @@
 namespace panal::compose {
 namespace {
 
-void merge_value(YamlNode& base, YamlNode over, const Field& field);
+void merge_value(YamlNode& base, YamlNode overlay, const Field& field);
 
 std::string identity(const YamlNode& node, const std::vector<std::string>& names) {
   std::string out =
@@ -27,103 +27,104 @@ std::string identity(const YamlNode& node, const std::vector<std::string>& names
   return out;
 }
 
-void merge_texts(YamlNode& base, YamlNode& over, bool may_repeat) {
+void merge_string_lists(YamlNode& base, YamlNode& overlay, bool allow_duplicates) {
   std::unordered_set<std::string> present;
   for (const YamlNode& item : base.items) present.insert(item.text);
-  for (YamlNode& item : over.items) {
-    if (may_repeat || !present.contains(item.text)) base.items.push_back(std::move(item));
+  for (YamlNode& item : overlay.items) {
+    if (allow_duplicates || !present.contains(item.text)) base.items.push_back(std::move(item));
   }
 }
 
 // The later file's subnets replace the earlier ones. A subnet that both files have keeps its other settings.
-void merge_subnets(YamlNode& base, YamlNode& over, const Field& field) {
+void merge_subnets(YamlNode& base, YamlNode& overlay, const Field& field) {
   std::unordered_map<std::string, YamlNode> earlier;
   for (const YamlNode& item : base.items) earlier.emplace(item.text_of("subnet"), item);
   base.items.clear();
-  for (YamlNode& item : over.items) {
-    auto same = earlier.extract(item.text_of("subnet"));
-    if (same) merge_object(same.mapped(), std::move(item), field.fields);
-    base.items.push_back(same ? std::move(same.mapped()) : std::move(item));
+  for (YamlNode& item : overlay.items) {
+    auto match = earlier.extract(item.text_of("subnet"));
+    if (match) merge_object(match.mapped(), std::move(item), field.fields);
+    base.items.push_back(match ? std::move(match.mapped()) : std::move(item));
   }
 }
 
 // A null option keeps the earlier value, but a null label or variable replaces it.
 bool ignores_null(const Field& field) {
-  return field.form == Form::kNamed || field.name == "options" || field.name == "driver_opts" ||
+  return field.type == FieldType::kObjectMap || field.name == "options" || field.name == "driver_opts" ||
          field.name == "storage_opt";
 }
 
-void merge_entries(YamlNode& base, YamlNode& over, const Field& field) {
+void merge_entries(YamlNode& base, YamlNode& overlay, const Field& field) {
   MapIndex index(base);
-  for (YamlEntry& entry : over.entries) {
-    YamlNode* there = index.find(entry.key);
-    if (!there) {
+  for (YamlEntry& entry : overlay.entries) {
+    YamlNode* found = index.find(entry.key);
+    if (!found) {
       index.at(entry.key) = std::move(entry.value);
       base.entries.back().mark = entry.mark;
-    } else if (field.form == Form::kNamed && there->is_map() && entry.value.is_map() &&
+    } else if (field.type == FieldType::kObjectMap && found->is_map() && entry.value.is_map() &&
                entry.value.tag.empty()) {
-      merge_object(*there, std::move(entry.value), field.fields);
+      merge_object(*found, std::move(entry.value), field.fields);
     } else if (!ignores_null(field) || !entry.value.is_null() || !entry.value.tag.empty()) {
-      *there = std::move(entry.value);
+      *found = std::move(entry.value);
     }
   }
 }
 
-void merge_any(YamlNode& base, YamlNode& over) {
-  static constexpr Field kAnything{.name = "x-", .form = Form::kAny};
-  if (base.is_list() && over.is_list()) return merge_texts(base, over, true);
-  if (!base.is_map() || !over.is_map()) {
-    base = std::move(over);
+void merge_any(YamlNode& base, YamlNode& overlay) {
+  static constexpr Field kUntypedField{.name = "x-", .type = FieldType::kAny};
+  if (base.is_list() && overlay.is_list()) return merge_string_lists(base, overlay, true);
+  if (!base.is_map() || !overlay.is_map()) {
+    base = std::move(overlay);
     return;
   }
   MapIndex index(base);
-  for (YamlEntry& entry : over.entries) merge_value(index.at(entry.key), std::move(entry.value), kAnything);
+  for (YamlEntry& entry : overlay.entries)
+    merge_value(index.at(entry.key), std::move(entry.value), kUntypedField);
 }
 
-void merge_value(YamlNode& base, YamlNode over, const Field& field) {
-  const bool is_replaced = !over.tag.empty() || base.is_null() || base.tag == "!reset";
+void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
+  const bool is_replaced = !overlay.tag.empty() || base.is_null() || base.tag == "!reset";
   // A log driver's options say nothing to another one.
-  const bool is_other_driver = field.name == "logging" && over.find("driver") && base.find("driver") &&
-                               over.text_of("driver") != base.text_of("driver");
-  if (is_replaced || is_other_driver || field.form == Form::kCommand) {
-    base = std::move(over);
+  const bool changes_driver = field.name == "logging" && overlay.find("driver") && base.find("driver") &&
+                              overlay.text_of("driver") != base.text_of("driver");
+  if (is_replaced || changes_driver || field.type == FieldType::kCommand) {
+    base = std::move(overlay);
     return;
   }
-  if (over.is_null()) return;
-  switch (field.form) {
-    case Form::kObject:
-      return merge_object(base, std::move(over), field.fields);
-    case Form::kObjects:
-      if (field.name == "config") return merge_subnets(base, over, field);
-      std::ranges::move(over.items, std::back_inserter(base.items));
+  if (overlay.is_null()) return;
+  switch (field.type) {
+    case FieldType::kObject:
+      return merge_object(base, std::move(overlay), field.fields);
+    case FieldType::kObjectList:
+      if (field.name == "config") return merge_subnets(base, overlay, field);
+      std::ranges::move(overlay.items, std::back_inserter(base.items));
       return drop_replaced(base.items, field);
-    case Form::kNamed:
-    case Form::kPairs:
-    case Form::kVariables:
-    case Form::kContexts:
-    case Form::kLimits:
-      return merge_entries(base, over, field);
-    case Form::kTexts:
-    case Form::kHosts:
-    case Form::kKeys:
-      return merge_texts(base, over, false);
-    case Form::kList:
-    case Form::kPaths:
-      return merge_texts(base, over, true);
-    case Form::kAny:
-      return merge_any(base, over);
+    case FieldType::kObjectMap:
+    case FieldType::kMapping:
+    case FieldType::kEnvMapping:
+    case FieldType::kBuildContexts:
+    case FieldType::kUlimits:
+      return merge_entries(base, overlay, field);
+    case FieldType::kStringSet:
+    case FieldType::kExtraHosts:
+    case FieldType::kSshKeys:
+      return merge_string_lists(base, overlay, false);
+    case FieldType::kStringList:
+    case FieldType::kPathList:
+      return merge_string_lists(base, overlay, true);
+    case FieldType::kAny:
+      return merge_any(base, overlay);
     default:
-      base = std::move(over);
+      base = std::move(overlay);
   }
 }
 
 }  // namespace
 
-void merge_object(YamlNode& base, YamlNode over, Fields fields) {
-  static constexpr Field kExtension{.name = "x-", .form = Form::kAny};
+void merge_object(YamlNode& base, YamlNode overlay, Fields fields) {
+  static constexpr Field kExtension{.name = "x-", .type = FieldType::kAny};
   MapIndex index(base);
-  for (YamlEntry& entry : over.entries) {
-    const Field* field = field_named(fields, entry.key);
+  for (YamlEntry& entry : overlay.entries) {
+    const Field* field = find_field(fields, entry.key);
     const bool is_new = !index.find(entry.key);
     merge_value(index.at(entry.key), std::move(entry.value), field ? *field : kExtension);
     if (is_new) base.entries.back().mark = entry.mark;
@@ -143,16 +144,16 @@ void drop_replaced(std::vector<YamlNode>& items,
 }
 
 void drop_replaced(std::vector<YamlNode>& items, const Field& field) {
-  if (field.same.empty()) return;
-  const std::vector<std::string> names = split(field.same, ' ');
+  if (field.merge_key.empty()) return;
+  const std::vector<std::string> names = split(field.merge_key, ' ');
   drop_replaced(items, [&](const YamlNode& item) { return identity(item, names); });
 }
 
-bool same_content(const YamlNode& a, const YamlNode& b) {
+bool has_same_content(const YamlNode& a, const YamlNode& b) {
   const auto is_same = [](const YamlEntry& x, const YamlEntry& y) {
-    return x.key == y.key && same_content(x.value, y.value);
+    return x.key == y.key && has_same_content(x.value, y.value);
   };
-  return a.kind == b.kind && a.text == b.text && std::ranges::equal(a.items, b.items, same_content) &&
+  return a.kind == b.kind && a.text == b.text && std::ranges::equal(a.items, b.items, has_same_content) &&
          std::ranges::equal(a.entries, b.entries, is_same);
 }
 

@@ -16,54 +16,54 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
-bool is_name(std::string_view key) {
+bool is_resource_name(std::string_view key) {
   return !key.empty() && std::ranges::all_of(key, [](unsigned char c) {
     return isalnum(c) || c == '.' || c == '_' || c == '-';
   });
 }
 
-class Shaper {
+class Normalizer {
  public:
-  Shaper(const Folders& folders, Sources& sources) : folders_(folders), sources_(sources) {}
+  Normalizer(const PathContext& paths, SourceFiles& sources) : paths_(paths), sources_(sources) {}
 
-  Result<> object(YamlNode& node, Fields fields, const std::string& path) {
+  Result<> normalize_fields(YamlNode& node, Fields fields, const std::string& path) {
     if (!node.is_map())
-      return sources_.bad(node.mark, (path.empty() ? "the file" : path) + " must be a mapping");
-    if (is_stack() && fields.data() == kService.data()) ignore_key(node, "cgroupns_mode", path);
+      return sources_.invalid(node.mark, (path.empty() ? "the file" : path) + " must be a mapping");
+    if (is_stack() && fields.data() == kServiceSchema.data()) ignore_key(node, "cgroupns_mode", path);
     std::erase_if(node.entries, [&](const YamlEntry& entry) { return is_absent(entry, fields); });
     bool is_sorted = true;
     const Field* previous = fields.data();
     for (YamlEntry& entry : node.entries) {
-      const Field* field = field_named(fields, entry.key);
+      const Field* field = find_field(fields, entry.key);
       is_sorted = is_sorted && field && field >= previous;
       previous = field;
       if (!field && entry.key.starts_with("x-")) continue;
-      if (!field) return unknown(entry, fields, path);
-      TRYV(value(entry.value, *field, path.empty() ? entry.key : path + "." + entry.key));
+      if (!field) return unknown_field_error(entry, fields, path);
+      TRYV(normalize_value(entry.value, *field, path.empty() ? entry.key : path + "." + entry.key));
     }
     for (const Field& field : fields) {
-      if (field.is_needed && !node.find(field.name))
-        return sources_.bad(node.mark, path + " needs " + std::string(field.name));
+      if (field.is_required && !node.find(field.name))
+        return sources_.invalid(node.mark, path + " needs " + std::string(field.name));
     }
     if (is_sorted) return {};
-    const auto place = [&](const YamlEntry& entry) {
-      const Field* field = field_named(fields, entry.key);
+    const auto position_of = [&](const YamlEntry& entry) {
+      const Field* field = find_field(fields, entry.key);
       return field ? field - fields.data() : std::ssize(fields);
     };
     std::ranges::stable_sort(node.entries, [&](const YamlEntry& a, const YamlEntry& b) {
-      const auto x = place(a);
-      const auto y = place(b);
+      const auto x = position_of(a);
+      const auto y = position_of(b);
       return x != y ? x < y : x == std::ssize(fields) && a.key < b.key;
     });
     return {};
   }
 
  private:
-  bool is_stack() const { return folders_.dialect == Dialect::kStack; }
+  bool is_stack() const { return paths_.dialect == Dialect::kStack; }
 
   static bool is_absent(const YamlEntry& entry, Fields fields) {
     if (!entry.value.is_null() || !entry.value.tag.empty()) return false;
-    const Field* field = field_named(fields, entry.key);
+    const Field* field = find_field(fields, entry.key);
     return field && field->is_nullable;
   }
 
@@ -74,137 +74,142 @@ class Shaper {
   }
 
   void ignore_unknown_keys(YamlNode& node, const Field& field, const std::string& path) {
-    if (!is_stack() || !field.is_open_in_stacks) return;
+    if (!is_stack() || !field.is_lenient_in_stacks) return;
     std::erase_if(node.entries, [&](const YamlEntry& entry) {
-      if (entry.key.starts_with("x-") || field_named(field.fields, entry.key)) return false;
+      if (entry.key.starts_with("x-") || find_field(field.fields, entry.key)) return false;
       sources_.warn("Ignoring unsupported option " + path + "." + entry.key);
       return true;
     });
   }
 
-  std::unexpected<Error> unknown(const YamlEntry& entry, Fields fields, const std::string& path) const {
-    std::vector<std::string> words;
-    for (const Field& field : fields) words.emplace_back(field.name);
-    return sources_.bad(entry.mark, path + (path.empty() ? "" : " ") + "additional properties '" + entry.key +
-                                        "' not allowed" + did_you_mean(entry.key, words));
+  std::unexpected<Error> unknown_field_error(const YamlEntry& entry, Fields fields,
+                                             const std::string& path) const {
+    std::vector<std::string> known_names;
+    for (const Field& field : fields) known_names.emplace_back(field.name);
+    return sources_.invalid(entry.mark, path + (path.empty() ? "" : " ") + "additional properties '" +
+                                            entry.key + "' not allowed" +
+                                            did_you_mean(entry.key, known_names));
   }
 
-  bool is_open(const YamlNode& node) const {
-    return folders_.keeps_variables && node.is_text() && node.text.contains('$');
+  bool has_unresolved_variable(const YamlNode& node) const {
+    return paths_.skip_interpolation && node.is_string() && node.text.contains('$');
   }
 
-  Result<> value(YamlNode& node, const Field& field, const std::string& path) {
-    if (node.tag == "!reset" || is_open(node)) return {};
-    if (folders_.is_partial && node.is_null()) return {};
-    const Place place{field, path, folders_, sources_};
-    switch (field.form) {
-      case Form::kTexts:
-      case Form::kList:
-      case Form::kPaths:
-      case Form::kKeys:
-      case Form::kHosts:
-      case Form::kTest:
-        return shape_texts(node, place);
-      case Form::kCommand:
-        return unless_replaceable(node, shape_texts(node, place));
-      case Form::kPairs:
-      case Form::kVariables:
-      case Form::kContexts:
-        return shape_pairs(node, place);
-      case Form::kLimits:
-        return limits(node, place);
-      case Form::kExternal:
-        return external(node, place);
-      case Form::kObject:
-        return single_object(node, place);
-      case Form::kObjects:
-        return objects(node, place);
-      case Form::kNamed:
-        return named(node, place);
-      case Form::kAny:
+  Result<> normalize_value(YamlNode& node, const Field& field, const std::string& path) {
+    if (node.tag == "!reset" || has_unresolved_variable(node)) return {};
+    if (paths_.is_partial && node.is_null()) return {};
+    const FieldContext ctx{field, path, paths_, sources_};
+    switch (field.type) {
+      case FieldType::kStringSet:
+      case FieldType::kStringList:
+      case FieldType::kPathList:
+      case FieldType::kSshKeys:
+      case FieldType::kExtraHosts:
+      case FieldType::kHealthTest:
+        return normalize_string_list(node, ctx);
+      case FieldType::kCommand:
+        return unless_replaceable(node, normalize_string_list(node, ctx));
+      case FieldType::kMapping:
+      case FieldType::kEnvMapping:
+      case FieldType::kBuildContexts:
+        return normalize_mapping(node, ctx);
+      case FieldType::kUlimits:
+        return normalize_ulimits(node, ctx);
+      case FieldType::kExternal:
+        return normalize_external(node, ctx);
+      case FieldType::kObject:
+        return normalize_single_object(node, ctx);
+      case FieldType::kObjectList:
+        return normalize_object_list(node, ctx);
+      case FieldType::kObjectMap:
+        return normalize_object_map(node, ctx);
+      case FieldType::kAny:
         return {};
       default:
-        return unless_replaceable(node, shape_single(node, place));
+        return unless_replaceable(node, normalize_scalar(node, ctx));
     }
   }
 
   // The merged model is shaped again, which reports an invalid value unless a later file has replaced it.
-  Result<> unless_replaceable(const YamlNode& node, const Result<>& shaped) const {
-    return folders_.is_partial && node.is_single() ? Result<>() : shaped;
+  Result<> unless_replaceable(const YamlNode& node, const Result<>& result) const {
+    return paths_.is_partial && node.is_scalar() ? Result<>() : result;
   }
 
-  Result<> limits(YamlNode& node, const Place& place) {
-    static constexpr Field kWholeLimit{.name = "limit", .form = Form::kWhole};
+  Result<> normalize_ulimits(YamlNode& node, const FieldContext& ctx) {
+    static constexpr Field kSingleLimit{.name = "limit", .type = FieldType::kInteger};
     static constexpr Field kLimit[] = {
-        {.name = "soft", .form = Form::kWhole, .kept = Kept::kAlways, .is_needed = true},
-        {.name = "hard", .form = Form::kWhole, .kept = Kept::kAlways, .is_needed = true}};
-    if (!node.is_map()) return place.bad(node, "must be a mapping");
+        {.name = "soft", .type = FieldType::kInteger, .emit = Emit::kAlways, .is_required = true},
+        {.name = "hard", .type = FieldType::kInteger, .emit = Emit::kAlways, .is_required = true}};
+    if (!node.is_map()) return ctx.invalid(node, "must be a mapping");
     for (YamlEntry& entry : node.entries) {
-      const std::string path = place.path + "." + entry.key;
-      TRYV(entry.value.is_map() ? object(entry.value, kLimit, path) : value(entry.value, kWholeLimit, path));
+      const std::string path = ctx.path + "." + entry.key;
+      TRYV(entry.value.is_map() ? normalize_fields(entry.value, kLimit, path)
+                                : normalize_value(entry.value, kSingleLimit, path));
     }
     std::ranges::sort(node.entries, {}, &YamlEntry::key);
     return {};
   }
 
-  static Result<> external(YamlNode& node, const Place& place) {
-    static constexpr Field kTruth{.name = "external", .form = Form::kBool};
-    if (!node.is_map()) return shape_single(node, {kTruth, place.path, place.folders, place.sources});
+  static Result<> normalize_external(YamlNode& node, const FieldContext& ctx) {
+    static constexpr Field kExternalFlag{.name = "external", .type = FieldType::kBool};
+    if (!node.is_map()) return normalize_scalar(node, {kExternalFlag, ctx.path, ctx.paths, ctx.sources});
     if (node.entries.size() != 1 || node.text_of("name").empty())
-      return place.bad(node, "must be true or false");
+      return ctx.invalid(node, "must be true or false");
     return {};
   }
 
-  Result<> single_object(YamlNode& node, const Place& place) {
-    const Short form = place.field.short_form;
-    if (node.is_text() && form != Short::kNone) {
-      TRY(const std::vector<YamlNode> made, long_forms(form, node));
+  Result<> normalize_single_object(YamlNode& node, const FieldContext& ctx) {
+    const ShortSyntax syntax = ctx.field.short_syntax;
+    if (node.is_string() && syntax != ShortSyntax::kNone) {
+      TRY(const std::vector<YamlNode> expanded, expand_short_syntax(syntax, node));
       const std::string tag = node.tag;
-      node = made[0];
+      node = expanded[0];
       node.tag = tag;
     }
-    ignore_unknown_keys(node, place.field, place.path);
-    return object(node, place.field.fields, place.path);
+    ignore_unknown_keys(node, ctx.field, ctx.path);
+    return normalize_fields(node, ctx.field.fields, ctx.path);
   }
 
-  Result<> objects(YamlNode& node, const Place& place) {
-    const Field& field = place.field;
-    if (node.is_text() && field.short_form != Short::kNone) {
+  Result<> normalize_object_list(YamlNode& node, const FieldContext& ctx) {
+    const Field& field = ctx.field;
+    if (node.is_string() && field.short_syntax != ShortSyntax::kNone) {
       YamlNode list = YamlNode::list(node.mark);
       list.tag = std::exchange(node.tag, "");
       list.items.push_back(std::move(node));
       node = std::move(list);
     }
-    if (!node.is_list()) return place.bad(node, "must be a list");
-    std::vector<YamlNode> all;
+    if (!node.is_list()) return ctx.invalid(node, "must be a list");
+    std::vector<YamlNode> items;
     for (YamlNode& item : node.items) {
-      if (item.is_map() || is_open(item)) {
-        all.push_back(std::move(item));
-      } else if (!item.is_single() || item.is_null() || field.short_form == Short::kNone) {
-        return place.bad(item, "must contain only mappings");
+      if (item.is_map() || has_unresolved_variable(item)) {
+        items.push_back(std::move(item));
+      } else if (!item.is_scalar() || item.is_null() || field.short_syntax == ShortSyntax::kNone) {
+        return ctx.invalid(item, "must contain only mappings");
       } else {
-        auto made = long_forms(field.short_form, item);
-        if (!made) return place.bad(item, "has an " + made.error().message);
-        if (made->size() > 1) TRYV(charge_range(*made, item.mark));
-        if (is_stack() && field.short_form == Short::kEnvFile)
-          made->front().at("format") = YamlNode::of("raw", item.mark);
-        std::ranges::move(*made, std::back_inserter(all));
+        auto expanded = expand_short_syntax(field.short_syntax, item);
+        if (!expanded) return ctx.invalid(item, "has an " + expanded.error().message);
+        if (expanded->size() > 1) TRYV(charge_range(*expanded, item.mark));
+        if (is_stack() && field.short_syntax == ShortSyntax::kEnvFile)
+          expanded->front().at("format") = YamlNode::string("raw", item.mark);
+        std::ranges::move(*expanded, std::back_inserter(items));
       }
     }
-    for (size_t i = 0; i < all.size(); ++i) {
-      if (!all[i].is_map()) continue;
-      const std::string path = place.path + "." + std::to_string(i);
-      ignore_unknown_keys(all[i], field, path);
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (!items[i].is_map()) continue;
+      const std::string path = ctx.path + "." + std::to_string(i);
+      ignore_unknown_keys(items[i], field, path);
       // For Compose, "a.env" and "./a.env" are two files, and the later one is read later.
-      if (field.short_form == Short::kEnvFile && all[i].text.empty()) all[i].text = all[i].text_of("path");
-      TRYV(object(all[i], field.fields, path));
-      const size_t size_before = all[i].entries.size();
-      TRYV(complete(all[i], field, path));
-      if (all[i].entries.size() != size_before) TRYV(object(all[i], field.fields, path));
+      if (field.short_syntax == ShortSyntax::kEnvFile && items[i].text.empty())
+        items[i].text = items[i].text_of("path");
+      TRYV(normalize_fields(items[i], field.fields, path));
+      const size_t size_before = items[i].entries.size();
+      TRYV(fill_item_defaults(items[i], field, path));
+      if (items[i].entries.size() != size_before) TRYV(normalize_fields(items[i], field.fields, path));
     }
-    node.items = std::move(all);
+    node.items = std::move(items);
     Field keyed = field;
-    if (is_stack() && field.short_form == Short::kPort) keyed.same = "mode host_ip published target protocol";
+    if (is_stack() && field.short_syntax == ShortSyntax::kPort)
+      keyed.merge_key = "mode host_ip published target protocol";
     drop_replaced(node.items, keyed);
     return {};
   }
@@ -215,23 +220,23 @@ class Shaper {
   }
 
   // What follows from the other fields of an object that is merged as a whole.
-  Result<> complete(YamlNode& node, const Field& field, const std::string& path) const {
+  Result<> fill_item_defaults(YamlNode& node, const Field& field, const std::string& path) const {
     const auto fill = [&](std::string_view name, const std::string& text) {
-      if (!node.find(name)) node.at(name) = YamlNode::of(text, node.mark);
+      if (!node.find(name)) node.at(name) = YamlNode::string(text, node.mark);
     };
-    if (field.short_form == Short::kPort) {
-      if (!node.find("target")) return sources_.bad(node.mark, path + " requires a target");
+    if (field.short_syntax == ShortSyntax::kPort) {
+      if (!node.find("target")) return sources_.invalid(node.mark, path + " requires a target");
       fill("mode", "ingress");
       fill("protocol", "tcp");
     }
-    if (field.short_form == Short::kSecret && !is_stack())
+    if (field.short_syntax == ShortSyntax::kSecret && !is_stack())
       fill("target", "/run/secrets/" + node.text_of("source"));
-    if (field.short_form == Short::kEnvFile && !node.find("required"))
+    if (field.short_syntax == ShortSyntax::kEnvFile && !node.find("required"))
       node.at("required") = YamlNode::boolean(true, node.mark);
     const bool is_device_request = field.fields.data() == std::data(kDeviceRequest);
     if (is_device_request && !node.find("count") && !node.find("device_ids"))
       node.at("count") = YamlNode::number("-1", node.mark);
-    if (field.short_form != Short::kVolume) return {};
+    if (field.short_syntax != ShortSyntax::kVolumeSchema) return {};
     if (YamlNode* target = node.find("target"); target && target->text.starts_with('/') && !is_stack())
       target->text = "/" + clean_path(target->text);
     if (YamlNode* source = node.find("source"); source && node.text_of("type") == "bind")
@@ -242,62 +247,63 @@ class Shaper {
   // `docker stack deploy` substitutes the home directory without cleaning the path.
   std::string bind_source(const std::string& path) const {
     if (path.empty()) return path;
-    const bool is_in_home = path.starts_with("~/") && !folders_.keeps_paths;
-    return is_stack() && is_in_home ? folders_.home + path.substr(1) : folders_.whole(path);
+    const bool is_in_home = path.starts_with("~/") && !paths_.skip_path_resolution;
+    return is_stack() && is_in_home ? paths_.home_dir + path.substr(1) : paths_.resolve(path);
   }
 
-  Result<> named(YamlNode& node, const Place& place) {
-    const Field& field = place.field;
-    if (node.is_list() && field.short_form != Short::kNone) {
+  Result<> normalize_object_map(YamlNode& node, const FieldContext& ctx) {
+    const Field& field = ctx.field;
+    if (node.is_list() && field.short_syntax != ShortSyntax::kNone) {
       YamlNode map = YamlNode::map(node.mark);
       map.tag = node.tag;
       MapIndex index(map);
       for (YamlNode& item : node.items) {
-        if (!item.is_text()) return place.bad(item, "must contain only names");
+        if (!item.is_string()) return ctx.invalid(item, "must contain only names");
         YamlNode& value = index.at(item.text);
-        if (field.short_form == Short::kDependency) value = long_forms(Short::kDependency, item).value()[0];
+        if (field.short_syntax == ShortSyntax::kDependency)
+          value = expand_short_syntax(ShortSyntax::kDependency, item).value()[0];
         value.mark = item.mark;
       }
       node = std::move(map);
     }
-    if (!node.is_map()) return place.bad(node, "must be a mapping");
+    if (!node.is_map()) return ctx.invalid(node, "must be a mapping");
     for (YamlEntry& entry : node.entries) {
-      if (is_extension(entry, place)) continue;
-      if (!is_name(entry.key))
-        return sources_.bad(
+      if (is_extension(entry, ctx)) continue;
+      if (!is_resource_name(entry.key))
+        return sources_.invalid(
             entry.mark,
-            place.path + " additional properties '" + entry.key +
+            ctx.path + " additional properties '" + entry.key +
                 "' not allowed: names may contain only letters, digits, dots, hyphens and underscores");
       const bool may_be_empty =
           entry.value.is_null() &&
-          (folders_.is_partial || (field.name != "services" && field.name != "depends_on"));
+          (paths_.is_partial || (field.name != "services" && field.name != "depends_on"));
       if (!may_be_empty && entry.value.tag != "!reset")
-        TRYV(object(entry.value, field.fields, place.path + "." + entry.key));
+        TRYV(normalize_fields(entry.value, field.fields, ctx.path + "." + entry.key));
     }
     std::ranges::sort(node.entries, {}, &YamlEntry::key);
     return {};
   }
 
   // In a map of names, `x-ui` is a name. Outside `services`, it is an extension if it is no valid definition.
-  bool is_extension(const YamlEntry& entry, const Place& place) {
-    if (!entry.key.starts_with("x-") || place.field.name == "services") return false;
+  bool is_extension(const YamlEntry& entry, const FieldContext& ctx) {
+    if (!entry.key.starts_with("x-") || ctx.field.name == "services") return false;
     YamlNode copy = entry.value;
-    return !object(copy, place.field.fields, place.path).has_value();
+    return !normalize_fields(copy, ctx.field.fields, ctx.path).has_value();
   }
 
-  const Folders& folders_;
-  Sources& sources_;
+  const PathContext& paths_;
+  SourceFiles& sources_;
 };
 
 }  // namespace
 
-std::string Folders::whole(std::string_view path) const {
-  return keeps_paths ? std::string(path) : whole_path(here, path, home);
+std::string PathContext::resolve(std::string_view path) const {
+  return skip_path_resolution ? std::string(path) : resolve_path(base_dir, path, home_dir);
 }
 
-Result<> shape_object(YamlNode& node, Fields fields, const std::string& path, const Folders& folders,
-                      Sources& sources) {
-  return Shaper(folders, sources).object(node, fields, path);
+Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path, const PathContext& paths,
+                          SourceFiles& sources) {
+  return Normalizer(paths, sources).normalize_fields(node, fields, path);
 }
 
 }  // namespace panal::compose

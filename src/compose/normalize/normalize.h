@@ -10,20 +10,20 @@
 namespace panal::compose {
 
 /// Where relative paths begin, and whose home "~" is.
-struct Folders {
-  std::string here;
-  std::string home;
-  bool keeps_variables = false;  // texts with a "$" may become anything
-  bool keeps_paths = false;      // relative ones stay so
+struct PathContext {
+  std::string base_dir;
+  std::string home_dir;
+  bool skip_interpolation = false;    // texts with a "$" may become anything
+  bool skip_path_resolution = false;  // relative ones stay so
   Dialect dialect = Dialect::kCompose;
   /// The file is not merged yet. Nulls and invalid scalars pass, because another file may replace them.
   bool is_partial = false;
 
-  std::string whole(std::string_view path) const;
+  std::string resolve(std::string_view path) const;
 };
 
 /// `path` names the value in messages: "services.web".
-Result<> shape_object(YamlNode& node, Fields fields, const std::string& path, const Folders& folders,
-                      Sources& sources);
+Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path, const PathContext& paths,
+                          SourceFiles& sources);
 
 }  // namespace panal::compose

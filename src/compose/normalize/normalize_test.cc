@@ -3,16 +3,17 @@
 
 namespace panal::compose {
 
-static std::string field(const std::string& text, const std::string& more = "") {
-  return shown(project_of("services: {s: {image: b, " + text + "}}\n" + more), "s").substr(0);
+static std::string field(const std::string& text, const std::string& extra_yaml = "") {
+  return service_yaml(load_test_project("services: {s: {image: b, " + text + "}}\n" + extra_yaml), "s")
+      .substr(0);
 }
-static std::string wrong(const std::string& text) {
-  return complaint(project_of("services:\n  web:\n    image: b\n    " + text + "\n"));
+static std::string service_error(const std::string& text) {
+  return load_error(load_test_project("services:\n  web:\n    image: b\n    " + text + "\n"));
 }
 
 TEST_CASE("ports in short form") {
   const auto port = [](const std::string& text) {
-    const auto project = project_of("services: {s: {image: b, ports: [\"" + text + "\"]}}");
+    const auto project = load_test_project("services: {s: {image: b, ports: [\"" + text + "\"]}}");
     if (!project) return project.error().message;
     std::string out;
     for (const YamlNode& port : project->section("services").find("s")->find("ports")->items)
@@ -32,20 +33,20 @@ TEST_CASE("ports in short form") {
 }
 
 TEST_CASE("short forms with variables in them stay as they are with --no-interpolate") {
-  Wish wish;
-  wish.keeps_variables = true;
+  LoadOptions options;
+  options.skip_interpolation = true;
   const std::string text =
       "image: b\nports:\n  - ${PORT:-80}:80\n  - ${PORT:-80}:81\nvolumes:\n  - ${DATA:-./d}:/data\n";
   const TestFiles files = {{"/p/shop/compose.yaml",
                             "services: {s: {image: b, ports: [\"${PORT:-80}:80\", \"${PORT:-80}:81\"], "
                             "volumes: [\"${DATA:-./d}:/data\"]}}"}};
-  CHECK(shown(project_of(files, wish), "s") == text);
+  CHECK(service_yaml(load_test_project(files, options), "s") == text);
 }
 
 TEST_CASE("a restart policy that does not exist") {
-  CHECK(wrong("restart: allways").find("compose.yaml:4:14: services.web.restart must be no, always, ") !=
-        std::string::npos);
-  CHECK(wrong("restart: \"on-failure:3\"").empty());
+  CHECK(service_error("restart: allways")
+            .find("compose.yaml:4:14: services.web.restart must be no, always, ") != std::string::npos);
+  CHECK(service_error("restart: \"on-failure:3\"").empty());
 }
 
 TEST_CASE("mounts in short form") {
@@ -64,18 +65,19 @@ TEST_CASE("mounts in short form") {
 }
 
 TEST_CASE("commands are split as by a shell, and nothing in them is expanded") {
-  const auto words = [](const std::string& text) {
-    const auto project = project_of("services:\n  s:\n    image: b\n    command: |-\n      " + text + "\n");
+  const auto known_names = [](const std::string& text) {
+    const auto project =
+        load_test_project("services:\n  s:\n    image: b\n    command: |-\n      " + text + "\n");
     if (!project) return project.error().message;
     std::string out;
     for (const YamlNode& word : project->section("services").find("s")->find("command")->items)
       out += "<" + word.text + ">";
     return out;
   };
-  CHECK(words(R"(a "b c" 'd\n' e\ f "" x''y $$X)") == R"(<a><b c><d\n><e f><><xy><$X>)");
-  CHECK(words("a `b c` $$(d)") == "<a><`b c`><$(d)>");
-  CHECK(words("a 2>&1 | b") == "<a>");
-  CHECK(words("a \"b").find("services.s.command has an unterminated quote") != std::string::npos);
+  CHECK(known_names(R"(a "b c" 'd\n' e\ f "" x''y $$X)") == R"(<a><b c><d\n><e f><><xy><$X>)");
+  CHECK(known_names("a `b c` $$(d)") == "<a><`b c`><$(d)>");
+  CHECK(known_names("a 2>&1 | b") == "<a>");
+  CHECK(known_names("a \"b").find("services.s.command has an unterminated quote") != std::string::npos);
 }
 
 TEST_CASE("numbers, sizes, times and modes have one form") {
@@ -94,45 +96,46 @@ TEST_CASE("numbers, sizes, times and modes have one form") {
 }
 
 TEST_CASE("mistakes are told with file, line, column and the nearest right word") {
-  CHECK(complaint(project_of("services:\n  web:\n    imge: x\n")) ==
+  CHECK(load_error(load_test_project("services:\n  web:\n    imge: x\n")) ==
         "/p/shop/compose.yaml:3:5: services.web additional properties 'imge' not allowed (did you mean "
         "image?)");
-  CHECK(complaint(project_of("servces: {}\n")) ==
+  CHECK(load_error(load_test_project("servces: {}\n")) ==
         "/p/shop/compose.yaml:1:1: additional properties 'servces' not allowed (did you mean services?)");
-  CHECK(wrong("user: 1000") ==
+  CHECK(service_error("user: 1000") ==
         "/p/shop/compose.yaml:4:11: services.web.user must be a string: put 1000 in quotes");
-  CHECK(wrong("stop_grace_period: 10") ==
+  CHECK(service_error("stop_grace_period: 10") ==
         "/p/shop/compose.yaml:4:24: services.web.stop_grace_period must be a string with a unit, such as "
         "\"10s\"");
-  CHECK(wrong("privileged: maybe") ==
+  CHECK(service_error("privileged: maybe") ==
         "/p/shop/compose.yaml:4:17: services.web.privileged must be true or false, not \"maybe\"");
-  CHECK(wrong("environment:") == "/p/shop/compose.yaml:4:17: services.web.environment must be a mapping");
-  CHECK(wrong("networks: [frnt]\nnetworks: {front: }") ==
+  CHECK(service_error("environment:") ==
+        "/p/shop/compose.yaml:4:17: services.web.environment must be a mapping");
+  CHECK(service_error("networks: [frnt]\nnetworks: {front: }") ==
         "/p/shop/compose.yaml:4:16: service \"web\" refers to undefined network frnt (did you mean front?): "
         "invalid compose project");
-  CHECK(wrong("depends_on: {wbe: {condition: service_started}}").find("(did you mean web?)") !=
+  CHECK(service_error("depends_on: {wbe: {condition: service_started}}").find("(did you mean web?)") !=
         std::string::npos);
-  CHECK(wrong("depends_on: {web: {condition: healthy}}")
+  CHECK(service_error("depends_on: {web: {condition: healthy}}")
             .find("must be one of service_started, service_healthy, ") != std::string::npos);
-  CHECK(wrong("hostname: \"${U?need it}\"") ==
+  CHECK(service_error("hostname: \"${U?need it}\"") ==
         "/p/shop/compose.yaml:4:15: error while interpolating services.web.hostname: required variable U is "
         "missing a value: need it");
-  CHECK(wrong("hostname: \"${U\"")
+  CHECK(service_error("hostname: \"${U\"")
             .ends_with("invalid interpolation format for services.web.hostname.\nYou may need to escape any "
                        "$ with another $.\n${U"));
 }
 
 TEST_CASE("what contradicts itself is refused") {
-  CHECK(wrong("network_mode: host\n    networks: [default]")
+  CHECK(service_error("network_mode: host\n    networks: [default]")
             .find("declares mutually exclusive `network_mode` and `networks`") != std::string::npos);
-  CHECK(wrong("scale: 1\n    deploy: {replicas: 2}")
+  CHECK(service_error("scale: 1\n    deploy: {replicas: 2}")
             .find("can't set distinct values on 'scale' and 'deploy.replicas'") != std::string::npos);
-  CHECK(wrong("container_name: own\n    scale: 2").find("container name must be unique") !=
+  CHECK(service_error("container_name: own\n    scale: 2").find("container name must be unique") !=
         std::string::npos);
-  CHECK(complaint(project_of("services:\n  web: {tty: true}\n"))
+  CHECK(load_error(load_test_project("services:\n  web: {tty: true}\n"))
             .find("has neither an image nor a build context") != std::string::npos);
-  CHECK(wrong("secrets: [s]\nsecrets: {s: {}}").find("secrets.s: one of file|environment must be set") !=
-        std::string::npos);
+  CHECK(service_error("secrets: [s]\nsecrets: {s: {}}")
+            .find("secrets.s: one of file|environment must be set") != std::string::npos);
 }
 
 }  // namespace panal::compose

@@ -13,16 +13,16 @@
 namespace panal::compose {
 namespace {
 
-void merge_fields(YamlNode& base, YamlNode& over, Fields fields);
+void merge_fields(YamlNode& base, YamlNode& overlay, Fields fields);
 
 // `!reset` and `!override` mean the same as in Compose.
-bool replaces(const YamlNode& base, const YamlNode& over) {
-  return !over.tag.empty() || base.is_null() || base.tag == "!reset";
+bool replaces(const YamlNode& base, const YamlNode& overlay) {
+  return !overlay.tag.empty() || base.is_null() || base.tag == "!reset";
 }
 
 bool is_zero(const YamlNode& value, const Field& field) {
-  if (field.form == Form::kText) return value.text.empty();
-  const bool is_optional_count = field.form == Form::kWhole && field.kept == Kept::kGiven;
+  if (field.type == FieldType::kString) return value.text.empty();
+  const bool is_optional_count = field.type == FieldType::kInteger && field.emit == Emit::kIfSet;
   if (is_optional_count || field.name == "cpus") return false;
   return value.text == "false" || value.text == "0" || value.text == "0s";
 }
@@ -45,14 +45,15 @@ void sort_keyed_lists(YamlNode& service, const std::vector<std::string>& fields)
     std::vector<YamlNode>& items = service.at(field).items;
     const auto key = [&](const YamlNode& item) { return item.text + item.text_of(list_key(field)); };
     drop_replaced(items, key);
-    drop_replaced(items, *field_named(kService, field));  // Docker would fail on two entries with one target
+    drop_replaced(items,
+                  *find_field(kServiceSchema, field));  // Docker would fail on two entries with one target
     std::ranges::sort(items, {}, key);
   }
 }
 
-void merge_entries(YamlNode& base, YamlNode& over, const Field& field) {
+void merge_entries(YamlNode& base, YamlNode& overlay, const Field& field) {
   MapIndex index(base);
-  for (YamlEntry& entry : over.entries) {
+  for (YamlEntry& entry : overlay.entries) {
     YamlNode& earlier = index.at(entry.key);
     YamlNode& later = entry.value;
     if (replaces(earlier, later)) {
@@ -61,56 +62,56 @@ void merge_entries(YamlNode& base, YamlNode& over, const Field& field) {
       if (later.is_null()) continue;
       earlier.erase("aliases");
       if (YamlNode* aliases = later.find("aliases")) earlier.at("aliases") = std::move(*aliases);
-    } else if (field.form == Form::kNamed) {
+    } else if (field.type == FieldType::kObjectMap) {
       merge_object(earlier, std::move(later), field.fields);
-    } else if (field.form != Form::kVariables || !later.text.empty() || earlier.text.empty()) {
+    } else if (field.type != FieldType::kEnvMapping || !later.text.empty() || earlier.text.empty()) {
       earlier = std::move(later);
     }
   }
 }
 
-bool changes_log_driver(const YamlNode& base, const YamlNode& over) {
+bool changes_log_driver(const YamlNode& base, const YamlNode& overlay) {
   const std::string earlier = base.text_of("driver");
-  const std::string later = over.text_of("driver");
+  const std::string later = overlay.text_of("driver");
   return !earlier.empty() && !later.empty() && earlier != later;
 }
 
-void merge_value(YamlNode& base, YamlNode& over, const Field& field) {
-  if (replaces(base, over) || (field.name == "logging" && changes_log_driver(base, over))) {
-    base = std::move(over);
-  } else if (over.is_null()) {
+void merge_value(YamlNode& base, YamlNode& overlay, const Field& field) {
+  if (replaces(base, overlay) || (field.name == "logging" && changes_log_driver(base, overlay))) {
+    base = std::move(overlay);
+  } else if (overlay.is_null()) {
     return;
-  } else if (field.form == Form::kObject && over.is_map()) {
-    merge_fields(base, over, field.fields);
-  } else if (field.form == Form::kCommand || field.form == Form::kTest) {
-    if (!over.items.empty() || over.is_text()) base = std::move(over);
-  } else if (over.is_list()) {
-    std::ranges::move(over.items, std::back_inserter(base.items));
-  } else if (over.is_map()) {
-    merge_entries(base, over, field);
-  } else if (!is_zero(over, field)) {
-    base = std::move(over);
+  } else if (field.type == FieldType::kObject && overlay.is_map()) {
+    merge_fields(base, overlay, field.fields);
+  } else if (field.type == FieldType::kCommand || field.type == FieldType::kHealthTest) {
+    if (!overlay.items.empty() || overlay.is_string()) base = std::move(overlay);
+  } else if (overlay.is_list()) {
+    std::ranges::move(overlay.items, std::back_inserter(base.items));
+  } else if (overlay.is_map()) {
+    merge_entries(base, overlay, field);
+  } else if (!is_zero(overlay, field)) {
+    base = std::move(overlay);
   }
 }
 
-void merge_fields(YamlNode& base, YamlNode& over, Fields fields) {
+void merge_fields(YamlNode& base, YamlNode& overlay, Fields fields) {
   MapIndex index(base);
-  for (YamlEntry& entry : over.entries) {
-    if (const Field* field = field_named(fields, entry.key))
+  for (YamlEntry& entry : overlay.entries) {
+    if (const Field* field = find_field(fields, entry.key))
       merge_value(index.at(entry.key), entry.value, *field);
     else
       index.at(entry.key) = std::move(entry.value);
   }
 }
 
-void merge_service(YamlNode& base, YamlNode& over) {
+void merge_service(YamlNode& base, YamlNode& overlay) {
   // Docker sorts these lists even if the later file does not mention them.
   std::vector<std::string> keyed;
   for (const YamlEntry& entry : base.entries) {
     if (!list_key(entry.key).empty() && entry.value.is_list()) keyed.push_back(entry.key);
   }
   const bool had_ports = base.find("ports") && base.find("ports")->is_list();
-  merge_fields(base, over, kService);
+  merge_fields(base, overlay, kServiceSchema);
   sort_keyed_lists(base, keyed);
   if (had_ports) drop_replaced(base.at("ports").items, port_identity);
 }
@@ -131,17 +132,17 @@ void merge_section(YamlNode& base, YamlEntry& section) {
 
 }  // namespace
 
-void merge_stack_files(YamlNode& base, YamlNode over) {
+void merge_stack_files(YamlNode& base, YamlNode overlay) {
   YamlNode rest = YamlNode::map();
-  for (YamlEntry& section : over.entries) {
-    const Field* field = field_named(kFile, section.key);
-    YamlNode* earlier = field && field->form == Form::kNamed ? base.find(section.key) : nullptr;
+  for (YamlEntry& section : overlay.entries) {
+    const Field* field = find_field(kFileSchema, section.key);
+    YamlNode* earlier = field && field->type == FieldType::kObjectMap ? base.find(section.key) : nullptr;
     if (earlier && !replaces(*earlier, section.value))
       merge_section(*earlier, section);
     else
       rest.entries.push_back(std::move(section));
   }
-  merge_object(base, std::move(rest), kFile);
+  merge_object(base, std::move(rest), kFileSchema);
 }
 
 }  // namespace panal::compose

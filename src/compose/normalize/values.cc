@@ -14,7 +14,7 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
-std::optional<double> number_of(std::string_view text) {
+std::optional<double> parse_finite_number(std::string_view text) {
   double number = 0;
   const char* end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, number);
@@ -26,7 +26,7 @@ bool is_pull_policy(const std::string& text) {
   static constexpr std::string_view kPolicies[] = {"always",  "never",   "build", "if_not_present",
                                                    "missing", "refresh", "daily", "weekly"};
   return std::ranges::find(kPolicies, text) != std::end(kPolicies) ||
-         (text.starts_with("every_") && duration_of(text.substr(6)));
+         (text.starts_with("every_") && parse_compose_duration(text.substr(6)));
 }
 
 bool is_restart_policy(const std::string& text) {
@@ -36,128 +36,130 @@ bool is_restart_policy(const std::string& text) {
          (text.starts_with(kCounted) && parse_int(text.substr(kCounted.size())));
 }
 
-Result<> as_text(YamlNode& node, const Place& place) {
-  const Field& field = place.field;
-  if (!node.is_text()) {
-    if (!field.takes_numbers || node.is_null()) {
+Result<> normalize_string(YamlNode& node, const FieldContext& ctx) {
+  const Field& field = ctx.field;
+  if (!node.is_string()) {
+    if (!field.accepts_numbers || node.is_null()) {
       const std::string hint = node.is_null() ? "" : ": put " + node.text + " in quotes";
-      return place.bad(node, "must be a string" + hint);
+      return ctx.invalid(node, "must be a string" + hint);
     }
-    node.kind = Kind::kText;
+    node.kind = Kind::kString;
   }
   if (field.name == "pull_policy" && !is_pull_policy(node.text))
-    return place.bad(node, "must be always, never, missing, build, daily, weekly or every_DURATION, not \"" +
-                               node.text + "\"");
+    return ctx.invalid(
+        node,
+        "must be always, never, missing, build, daily, weekly or every_DURATION, not \"" + node.text + "\"");
   if (field.name == "pull_policy" && node.text == "if_not_present") node.text = "missing";
   if (field.name == "restart" && !is_restart_policy(node.text))
-    return place.bad(node, "must be no, always, on-failure, on-failure:NUMBER or unless-stopped, not \"" +
-                               node.text + "\"");
-  if (field.words.empty()) return {};
-  const std::vector<std::string> words = split(field.words, ' ');
-  if (std::ranges::find(words, node.text) != words.end()) return {};
-  return place.bad(node, "must be one of " + join(words, ", ") + ", not \"" + node.text + "\"");
+    return ctx.invalid(node, "must be no, always, on-failure, on-failure:NUMBER or unless-stopped, not \"" +
+                                 node.text + "\"");
+  if (field.allowed_values.empty()) return {};
+  const std::vector<std::string> allowed = split(field.allowed_values, ' ');
+  if (std::ranges::find(allowed, node.text) != allowed.end()) return {};
+  return ctx.invalid(node, "must be one of " + join(allowed, ", ") + ", not \"" + node.text + "\"");
 }
 
-Result<> as_bool(YamlNode& node, const Place& place) {
-  bool is_old = false;
-  const auto truth = node.is_null() ? std::nullopt : truth_of(node.text, is_old);
-  if (!truth) return place.bad(node, "must be true or false, not \"" + node.text + "\"");
-  if (is_old && node.is_text())
-    place.sources.warn(
-        fmt::format("\"{}\" for boolean is not supported by YAML 1.2, please use `{}`", node.text, *truth));
+Result<> normalize_bool(YamlNode& node, const FieldContext& ctx) {
+  bool is_legacy = false;
+  const auto value = node.is_null() ? std::nullopt : parse_yaml_bool(node.text, is_legacy);
+  if (!value) return ctx.invalid(node, "must be true or false, not \"" + node.text + "\"");
+  if (is_legacy && node.is_string())
+    ctx.sources.warn(
+        fmt::format("\"{}\" for boolean is not supported by YAML 1.2, please use `{}`", node.text, *value));
   node.kind = Kind::kBool;
-  node.text = *truth ? "true" : "false";
+  node.text = *value ? "true" : "false";
   return {};
 }
 
-Result<> as_whole(YamlNode& node, const Place& place) {
-  if (place.field.form == Form::kCount && node.text == "all") node.text = "-1";
-  const auto number = node.is_null() ? std::nullopt : number_of(node.text);
+Result<> normalize_integer(YamlNode& node, const FieldContext& ctx) {
+  if (ctx.field.type == FieldType::kCount && node.text == "all") node.text = "-1";
+  const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
   if (!number || std::trunc(*number) != *number || std::abs(*number) > 9e18)
-    return place.bad(node, "must be an integer, not \"" + node.text + "\"");
+    return ctx.invalid(node, "must be an integer, not \"" + node.text + "\"");
   if (!parse_int(node.text)) node.text = std::to_string(static_cast<int64_t>(*number));
   node.kind = Kind::kInteger;
   return {};
 }
 
-Result<> as_number(YamlNode& node, const Place& place) {
-  const auto number = node.is_null() ? std::nullopt : number_of(node.text);
-  if (!number) return place.bad(node, "must be a number, not \"" + node.text + "\"");
+Result<> normalize_number(YamlNode& node, const FieldContext& ctx) {
+  const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
+  if (!number) return ctx.invalid(node, "must be a number, not \"" + node.text + "\"");
   std::string tag = std::move(node.tag);
-  node = YamlNode::number(go_number(static_cast<float>(*number)), node.mark);
+  node = YamlNode::number(format_go_number(static_cast<float>(*number)), node.mark);
   node.tag = std::move(tag);
   return {};
 }
 
-Result<> as_size(YamlNode& node, const Place& place) {
+Result<> normalize_size(YamlNode& node, const FieldContext& ctx) {
   const auto size = node.text == "-1" ? std::optional<int64_t>(-1) : parse_bytes(node.text);
-  if (!size || node.is_null()) return place.bad(node, "invalid size: '" + node.text + "'");
-  node.kind = Kind::kText;
+  if (!size || node.is_null()) return ctx.invalid(node, "invalid size: '" + node.text + "'");
+  node.kind = Kind::kString;
   node.text = std::to_string(*size);
   return {};
 }
 
-Result<> as_duration(YamlNode& node, const Place& place) {
-  if (!node.is_text()) return place.bad(node, "must be a string with a unit, such as \"" + node.text + "s\"");
-  const auto duration = duration_of(node.text);
+Result<> normalize_duration(YamlNode& node, const FieldContext& ctx) {
+  if (!node.is_string())
+    return ctx.invalid(node, "must be a string with a unit, such as \"" + node.text + "s\"");
+  const auto duration = parse_compose_duration(node.text);
   if (!duration)
-    return place.bad(node,
-                     "has an invalid duration \"" + node.text + "\": use numbers with units, such as 1m30s");
-  node.text = duration_text(*duration);
+    return ctx.invalid(
+        node, "has an invalid duration \"" + node.text + "\": use numbers with units, such as 1m30s");
+  node.text = format_compose_duration(*duration);
   return {};
 }
 
 // YAML has made a number of 0440; in quotes it is still octal.
-Result<> as_mode(YamlNode& node, const Place& place) {
-  const int base = node.is_text() ? 8 : 10;
+Result<> normalize_file_mode(YamlNode& node, const FieldContext& ctx) {
+  const int base = node.is_string() ? 8 : 10;
   uint32_t mode = 0;
   const char* end = node.text.data() + node.text.size();
   const auto [stop, error] = std::from_chars(node.text.data(), end, mode, base);
   if (node.text.empty() || error != std::errc() || stop != end)
-    return place.bad(node, "must be a file mode such as 0440, not \"" + node.text + "\"");
-  const bool is_number = place.field.form == Form::kModeNumber;
-  node.kind = is_number ? Kind::kInteger : Kind::kText;
+    return ctx.invalid(node, "must be a file mode such as 0440, not \"" + node.text + "\"");
+  const bool is_number = ctx.field.type == FieldType::kFileModeNumber;
+  node.kind = is_number ? Kind::kInteger : Kind::kString;
   node.text = is_number ? std::to_string(mode) : fmt::format("0{:o}", mode);
   return {};
 }
 
-Result<> as_path(YamlNode& node, const Place& place) {
-  const bool may_be_empty = place.field.form == Form::kContext || place.field.name == "file";
-  if (!node.is_text() || (node.text.empty() && !may_be_empty)) return place.bad(node, "must be a path");
-  if (node.text.empty() && place.field.form == Form::kPath) return {};
-  if (place.field.form == Form::kContext && is_remote(node.text)) return {};
-  node.text = place.folders.whole(node.text);
+Result<> normalize_path(YamlNode& node, const FieldContext& ctx) {
+  const bool may_be_empty = ctx.field.type == FieldType::kBuildContext || ctx.field.name == "file";
+  if (!node.is_string() || (node.text.empty() && !may_be_empty)) return ctx.invalid(node, "must be a path");
+  if (node.text.empty() && ctx.field.type == FieldType::kPath) return {};
+  if (ctx.field.type == FieldType::kBuildContext && is_remote_context(node.text)) return {};
+  node.text = ctx.paths.resolve(node.text);
   return {};
 }
 
 }  // namespace
 
-std::unexpected<Error> Place::bad(const YamlNode& node, const std::string& why) const {
-  return sources.bad(node.mark, path + " " + why);
+std::unexpected<Error> FieldContext::invalid(const YamlNode& node, const std::string& reason) const {
+  return sources.invalid(node.mark, path + " " + reason);
 }
 
-Result<> shape_single(YamlNode& node, const Place& place) {
-  if (!node.is_single()) return place.bad(node, "must be a single value");
-  switch (place.field.form) {
-    case Form::kPath:
-    case Form::kContext:
-      return as_path(node, place);
-    case Form::kBool:
-      return as_bool(node, place);
-    case Form::kWhole:
-    case Form::kCount:
-      return as_whole(node, place);
-    case Form::kNumber:
-      return as_number(node, place);
-    case Form::kSize:
-      return as_size(node, place);
-    case Form::kDuration:
-      return as_duration(node, place);
-    case Form::kMode:
-    case Form::kModeNumber:
-      return as_mode(node, place);
+Result<> normalize_scalar(YamlNode& node, const FieldContext& ctx) {
+  if (!node.is_scalar()) return ctx.invalid(node, "must be a single value");
+  switch (ctx.field.type) {
+    case FieldType::kPath:
+    case FieldType::kBuildContext:
+      return normalize_path(node, ctx);
+    case FieldType::kBool:
+      return normalize_bool(node, ctx);
+    case FieldType::kInteger:
+    case FieldType::kCount:
+      return normalize_integer(node, ctx);
+    case FieldType::kNumber:
+      return normalize_number(node, ctx);
+    case FieldType::kSize:
+      return normalize_size(node, ctx);
+    case FieldType::kDuration:
+      return normalize_duration(node, ctx);
+    case FieldType::kFileMode:
+    case FieldType::kFileModeNumber:
+      return normalize_file_mode(node, ctx);
     default:
-      return as_text(node, place);
+      return normalize_string(node, ctx);
   }
 }
 

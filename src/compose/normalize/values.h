@@ -4,19 +4,19 @@
 
 namespace panal::compose {
 
-struct Place {
+struct FieldContext {
   const Field& field;
   const std::string& path;
-  const Folders& folders;
-  Sources& sources;
+  const PathContext& paths;
+  SourceFiles& sources;
 
   /// "FILE:3:5: services.web.user must be a string".
-  std::unexpected<Error> bad(const YamlNode& node, const std::string& why) const;
+  std::unexpected<Error> invalid(const YamlNode& node, const std::string& reason) const;
 };
 
 /// A value whose form holds no further objects.
-Result<> shape_single(YamlNode& node, const Place& place);
-Result<> shape_texts(YamlNode& node, const Place& place);
-Result<> shape_pairs(YamlNode& node, const Place& place);
+Result<> normalize_scalar(YamlNode& node, const FieldContext& ctx);
+Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx);
+Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx);
 
 }  // namespace panal::compose

@@ -10,99 +10,102 @@ namespace panal::compose {
 namespace {
 
 // What Panal cannot do on one machine; ignored it would be a surprise.
-constexpr std::pair<std::string_view, std::string_view> kUnsupported[] = {
+constexpr std::pair<std::string_view, std::string_view> kUnsupportedServiceFields[] = {
     {"provider", "provider services are not supported"},
     {"models", "AI models are not supported"},
     {"use_api_socket", "this option is not supported; mount the API socket as a volume instead"}};
 
-std::string dependencies(const YamlNode& service) {
-  const YamlNode* all = service.find("depends_on");
-  if (!all) return "";
+std::string depends_on_label(const YamlNode& service) {
+  const YamlNode* dependencies = service.find("depends_on");
+  if (!dependencies) return "";
   std::vector<std::string> out;
-  for (const YamlEntry& entry : all->entries)
+  for (const YamlEntry& entry : dependencies->entries)
     out.push_back(entry.key + ":" + entry.value.text_of("condition") + ":" +
-                  (is_on(entry.value, "restart") ? "true" : "false"));
+                  (is_enabled(entry.value, "restart") ? "true" : "false"));
   return join(out, ",");
 }
 
-JsonObject labels(const Project& project, const YamlNode& service, const ContainerWish& wish) {
-  JsonObject out = pairs_of(service.find("labels"));
+JsonObject container_labels(const Project& project, const YamlNode& service, const ContainerParams& params) {
+  JsonObject out = to_string_map(service.find("labels"));
   out[label::kProject] = project.name;
-  out[label::kService] = wish.service;
-  out[label::kVersion] = label::kHashedAs;
-  out[label::kHash] = wish.hash;
-  out[label::kOneOff] = wish.slug.empty() ? "False" : "True";
-  out[label::kImage] = wish.image_id;
-  out[label::kDependsOn] = dependencies(service);
-  out[label::kFolder] = project.folder;
-  out[label::kFiles] = join(project.files, ",");
+  out[label::kService] = params.service;
+  out[label::kVersion] = label::kComposeVersion;
+  out[label::kConfigHash] = params.hash;
+  out[label::kOneOff] = params.slug.empty() ? "False" : "True";
+  out[label::kImage] = params.image_id;
+  out[label::kDependsOn] = depends_on_label(service);
+  out[label::kWorkingDir] = project.dir;
+  out[label::kConfigFiles] = join(project.files, ",");
   if (!project.env_files.empty()) out[label::kEnvFiles] = join(project.env_files, ",");
-  if (!wish.replaces.empty()) out[label::kReplaces] = wish.replaces;
-  if (wish.slug.empty())
-    out[label::kNumber] = std::to_string(wish.number);
+  if (!params.replaces.empty()) out[label::kReplaces] = params.replaces;
+  if (params.slug.empty())
+    out[label::kContainerNumber] = std::to_string(params.number);
   else
-    out[label::kSlug] = wish.slug;
+    out[label::kSlug] = params.slug;
   return out;
 }
 
-JsonArray environment(const Project& project, const YamlNode& service) {
-  const YamlNode* own = service.find("environment");
-  JsonArray out = variables_of(own);
+JsonArray container_env(const Project& project, const YamlNode& service) {
+  const YamlNode* declared = service.find("environment");
+  JsonArray out = to_env_list(declared);
   for (const auto& [name, value] : project.default_environment) {
-    if (!own || !own->find(name)) out.emplace_back(name + "=" + value);
+    if (!declared || !declared->find(name)) out.emplace_back(name + "=" + value);
   }
   return out;
 }
 
-JsonObject config(const Project& project, const YamlNode& service, const ContainerWish& wish) {
-  JsonObject out{{"Image", image_of(project, wish.service)},
+JsonObject container_config(const Project& project, const YamlNode& service, const ContainerParams& params) {
+  JsonObject out{{"Image", service_image(project, params.service)},
                  {"Hostname", service.text_of("hostname")},
                  {"Domainname", service.text_of("domainname")},
                  {"User", service.text_of("user")},
                  {"WorkingDir", service.text_of("working_dir")},
                  {"StopSignal", service.text_of("stop_signal")},
-                 {"Tty", is_on(service, "tty")},
-                 {"OpenStdin", is_on(service, "stdin_open")},
+                 {"Tty", is_enabled(service, "tty")},
+                 {"OpenStdin", is_enabled(service, "stdin_open")},
                  {"AttachStdout", true},
                  {"AttachStderr", true},
-                 {"Env", environment(project, service)},
-                 {"Labels", labels(project, service, wish)}};
+                 {"Env", container_env(project, service)},
+                 {"Labels", container_labels(project, service, params)}};
   for (const auto& [field, name] : {std::pair("command", "Cmd"), std::pair("entrypoint", "Entrypoint")}) {
-    if (const YamlNode* there = service.find(field); there && there->is_list()) out[name] = texts_of(there);
+    if (const YamlNode* value = service.find(field); value && value->is_list())
+      out[name] = to_string_array(value);
   }
-  if (const YamlNode* check = service.find("healthcheck")) out["Healthcheck"] = healthcheck(*check);
+  if (const YamlNode* check = service.find("healthcheck")) out["Healthcheck"] = to_healthcheck(*check);
   if (service.find("stop_grace_period"))
-    out["StopTimeout"] = nanoseconds_at(service, "stop_grace_period") / 1'000'000'000;
+    out["StopTimeout"] = nanoseconds_field(service, "stop_grace_period") / 1'000'000'000;
   return out;
 }
 
 // Networks by priority, then by name: the first is the container's own.
-std::vector<std::string> networks_of(const YamlNode& service) {
+std::vector<std::string> networks_by_priority(const YamlNode& service) {
   std::vector<std::string> out;
-  const YamlNode* all = service.find("networks");
-  if (!all) return out;
-  const auto priority = [&](const std::string& key) { return number_at(*all->find(key), "priority"); };
-  for (const YamlEntry& entry : all->entries) out.push_back(entry.key);
+  const YamlNode* networks = service.find("networks");
+  if (!networks) return out;
+  const auto priority = [&](const std::string& key) {
+    return integer_field(*networks->find(key), "priority");
+  };
+  for (const YamlEntry& entry : networks->entries) out.push_back(entry.key);
   std::ranges::stable_sort(
       out, [&](const std::string& a, const std::string& b) { return priority(a) > priority(b); });
   return out;
 }
 
 // "CONTAINER:ALIAS" for each link. Compose adds two numbered aliases, such as db-1 and shop-db-1.
-JsonArray links_of(const Project& project, const YamlNode& service, const ContainerWish& wish,
-                   const RunningServices& running) {
+JsonArray container_links(const Project& project, const YamlNode& service, const ContainerParams& params,
+                          const ContainerRefsByService& running) {
   JsonArray out;
-  for (const Json& link : texts_of(service.find("links"))) {
+  for (const Json& link : to_string_array(service.find("links"))) {
     const std::vector<std::string> parts = split(str(link), ':');
     const auto linked = running.find(parts.front());
     if (linked == running.end()) continue;
-    const std::string numbered = parts.front() + "-" + std::to_string(wish.number);
-    for (const Running& container : linked->second) {
+    const std::string numbered = parts.front() + "-" + std::to_string(params.number);
+    for (const ContainerRef& container : linked->second) {
       for (const std::string& alias : {parts.back(), numbered, project.name + "-" + numbered})
         out.emplace_back(container.name + ":" + alias);
     }
   }
-  for (const Json& link : texts_of(service.find("external_links"))) {
+  for (const Json& link : to_string_array(service.find("external_links"))) {
     const std::vector<std::string> parts = split(str(link), ':');
     out.emplace_back(parts.front() + ":" + parts.back());
   }
@@ -110,41 +113,42 @@ JsonArray links_of(const Project& project, const YamlNode& service, const Contai
 }
 
 // The EndpointSettings for one of the service's networks; `wanted` may be null.
-JsonObject endpoint_request(const YamlNode& wanted, const ContainerWish& wish) {
-  JsonArray aliases{Json(wish.name)};
-  if (wish.slug.empty() || wish.has_aliases) {
-    aliases.emplace_back(wish.service);
-    for (const Json& alias : texts_of(wanted.find("aliases"))) aliases.push_back(alias);
+JsonObject endpoint_request(const YamlNode& attachment, const ContainerParams& params) {
+  JsonArray aliases{Json(params.name)};
+  if (params.slug.empty() || params.use_aliases) {
+    aliases.emplace_back(params.service);
+    for (const Json& alias : to_string_array(attachment.find("aliases"))) aliases.push_back(alias);
   }
   JsonObject out{{"Aliases", std::move(aliases)}};
   JsonObject addresses;
-  if (wanted.find("ipv4_address")) addresses["IPv4Address"] = wanted.text_of("ipv4_address");
-  if (wanted.find("ipv6_address")) addresses["IPv6Address"] = wanted.text_of("ipv6_address");
-  if (wanted.find("link_local_ips")) addresses["LinkLocalIPs"] = texts_of(wanted.find("link_local_ips"));
+  if (attachment.find("ipv4_address")) addresses["IPv4Address"] = attachment.text_of("ipv4_address");
+  if (attachment.find("ipv6_address")) addresses["IPv6Address"] = attachment.text_of("ipv6_address");
+  if (attachment.find("link_local_ips"))
+    addresses["LinkLocalIPs"] = to_string_array(attachment.find("link_local_ips"));
   if (!addresses.empty()) out["IPAMConfig"] = std::move(addresses);
-  JsonObject options = pairs_of(wanted.find("driver_opts"));
-  if (wanted.find("interface_name"))
-    options["com.docker.network.endpoint.ifname"] = wanted.text_of("interface_name");
+  JsonObject options = to_string_map(attachment.find("driver_opts"));
+  if (attachment.find("interface_name"))
+    options["com.docker.network.endpoint.ifname"] = attachment.text_of("interface_name");
   if (!options.empty()) out["DriverOpts"] = std::move(options);
-  if (wanted.find("gw_priority")) out["GwPriority"] = number_at(wanted, "gw_priority");
-  if (wanted.find("mac_address")) out["MacAddress"] = wanted.text_of("mac_address");
+  if (attachment.find("gw_priority")) out["GwPriority"] = integer_field(attachment, "gw_priority");
+  if (attachment.find("mac_address")) out["MacAddress"] = attachment.text_of("mac_address");
   return out;
 }
 
 // Sets NetworkMode and Links in `host`, and returns the endpoints.
 JsonObject add_networks(JsonObject& host, const Project& project, const YamlNode& service,
-                        const ContainerWish& wish, const RunningServices& running) {
-  const JsonArray links = links_of(project, service, wish, running);
+                        const ContainerParams& params, const ContainerRefsByService& running) {
+  const JsonArray links = container_links(project, service, params, running);
   std::string mode = service.text_of("network_mode");
-  std::vector<std::string> keys = networks_of(service);
+  std::vector<std::string> keys = networks_by_priority(service);
   // With `network_mode: ""`, the service joins the default network only if the project has one.
   if (mode.empty() && keys.empty() && project.section("networks").find("default")) keys = {"default"};
   JsonObject endpoints;
   for (const std::string& key : keys) {
     const YamlNode* network = find_sorted(project.section("networks"), key);
-    const YamlNode* wanted = below(service, {"networks", key});
+    const YamlNode* attachment = find_path(service, {"networks", key});
     const std::string name = network ? network->text_of("name") : key;
-    JsonObject endpoint = endpoint_request(wanted ? *wanted : YamlNode(), wish);
+    JsonObject endpoint = endpoint_request(attachment ? *attachment : YamlNode(), params);
     if (!links.empty()) endpoint["Links"] = links;
     if (key == keys.front() && service.find("mac_address"))
       endpoint.emplace("MacAddress", service.text_of("mac_address"));
@@ -159,26 +163,29 @@ JsonObject add_networks(JsonObject& host, const Project& project, const YamlNode
 
 }  // namespace
 
-std::string image_of(const Project& project, const std::string& service) {
-  const YamlNode* there = find_sorted(project.section("services"), service);
-  const std::string image = there ? there->text_of("image") : "";
+std::string service_image(const Project& project, const std::string& service) {
+  const YamlNode* found = find_sorted(project.section("services"), service);
+  const std::string image = found ? found->text_of("image") : "";
   return image.empty() ? project.name + "-" + service : image;
 }
 
-std::string container_name(const Project& project, const std::string& service, int number) {
-  const YamlNode* there = find_sorted(project.section("services"), service);
-  const std::string own = there ? there->text_of("container_name") : "";
-  const auto old = project.variables.find("COMPOSE_COMPATIBILITY");
-  const std::string sign =
-      old != project.variables.end() && (old->second == "1" || old->second == "true") ? "_" : "-";
-  return own.empty() ? project.name + sign + service + sign + std::to_string(number) : own;
+std::string service_container_name(const Project& project, const std::string& service, int number) {
+  const YamlNode* found = find_sorted(project.section("services"), service);
+  const std::string explicit_name = found ? found->text_of("container_name") : "";
+  const auto compatibility = project.variables.find("COMPOSE_COMPATIBILITY");
+  const std::string separator = compatibility != project.variables.end() &&
+                                        (compatibility->second == "1" || compatibility->second == "true")
+                                    ? "_"
+                                    : "-";
+  return explicit_name.empty() ? project.name + separator + service + separator + std::to_string(number)
+                               : explicit_name;
 }
 
-YamlNode with_containers(const YamlNode& service, const RunningServices& running) {
+YamlNode resolve_container_references(const YamlNode& service, const ContainerRefsByService& running) {
   YamlNode out = service;
   const auto id_of = [&](const std::string& name) {
-    const auto there = running.find(name);
-    return there == running.end() || there->second.empty() ? "" : there->second[0].id;
+    const auto found = running.find(name);
+    return found == running.end() || found->second.empty() ? "" : found->second[0].id;
   };
   for (const std::string_view field : {"network_mode", "ipc", "pid"}) {
     YamlNode* mode = out.find(field);
@@ -198,22 +205,23 @@ YamlNode with_containers(const YamlNode& service, const RunningServices& running
   return out;
 }
 
-Result<JsonObject> container_request(const Project& project, const YamlNode& service,
-                                     const ContainerWish& wish, const RunningServices& running) {
-  for (const auto& [field, what] : kUnsupported) {
+Result<JsonObject> make_container_request(const Project& project, const YamlNode& service,
+                                          const ContainerParams& params,
+                                          const ContainerRefsByService& running) {
+  for (const auto& [field, reason] : kUnsupportedServiceFields) {
     if (service.find(field))
       return fail(Code::kUnsupported,
-                  "services." + wish.service + "." + std::string(field) + ": " + std::string(what));
+                  "services." + params.service + "." + std::string(field) + ": " + std::string(reason));
   }
-  JsonObject out = config(project, service, wish);
+  JsonObject out = container_config(project, service, params);
   JsonObject host;
   TRYV(add_host_fields(host, service));
   TRYV(add_security_options(host, project, service));
-  TRYV(add_mounts(host, project, service, wish));
+  TRYV(add_mounts(host, project, service, params));
   add_ports(out, host, service);
-  if (!wish.slug.empty()) host["RestartPolicy"] = JsonObject{{"Name", "no"}};
-  if (wish.removes_itself) host["AutoRemove"] = true;
-  JsonObject endpoints = add_networks(host, project, service, wish, running);
+  if (!params.slug.empty()) host["RestartPolicy"] = JsonObject{{"Name", "no"}};
+  if (params.auto_remove) host["AutoRemove"] = true;
+  JsonObject endpoints = add_networks(host, project, service, params, running);
   out["HostConfig"] = std::move(host);
   out["NetworkingConfig"] = JsonObject{{"EndpointsConfig", std::move(endpoints)}};
   return out;

@@ -8,30 +8,30 @@
 namespace panal::compose {
 namespace {
 
-std::string text_in(const JsonObject& object, std::string_view name) {
-  const Json* there = object.if_contains(name);
-  return there ? str(*there) : "";
+std::string string_member(const JsonObject& object, std::string_view name) {
+  const Json* found = object.if_contains(name);
+  return found ? str(*found) : "";
 }
 
-bool is_outdated(const Container& container, const Target& target) {
-  if (target.recreate != Recreate::kIfChanged) return target.recreate == Recreate::kAlways;
+bool is_outdated(const ProjectContainer& container, const DesiredService& desired) {
+  if (desired.recreate != RecreatePolicy::kIfChanged) return desired.recreate == RecreatePolicy::kAlways;
   // Some distributions build Compose without a version number.
-  const bool may_be_newer =
+  const bool may_be_compose5 =
       parse_int(container.version.substr(0, container.version.find('.'))).value_or(5) >= 5;
-  const bool is_current = container.hash == target.hash ||
-                          (may_be_newer && container.hash == target.hash_of_newer) ||
-                          (!target.hash_of_older.empty() && container.hash == target.hash_of_older);
-  return !is_current || container.image_id != target.image_id;
+  const bool is_current = container.hash == desired.hash ||
+                          (may_be_compose5 && container.hash == desired.compose5_hash) ||
+                          (!desired.panal05_hash.empty() && container.hash == desired.panal05_hash);
+  return !is_current || container.image_id != desired.image_id;
 }
 
 }  // namespace
 
-Container container_of(const Json& listed) {
-  Container out;
-  if (!listed.is_object()) return out;
-  const JsonObject& object = listed.get_object();
-  out.id = text_in(object, "Id");
-  out.state = text_in(object, "State");
+ProjectContainer parse_project_container(const Json& summary) {
+  ProjectContainer out;
+  if (!summary.is_object()) return out;
+  const JsonObject& object = summary.get_object();
+  out.id = string_member(object, "Id");
+  out.state = string_member(object, "State");
   const Json* names = object.if_contains("Names");
   if (names && names->is_array()) {
     // Others are names that links gave it: "/web/db".
@@ -41,32 +41,33 @@ Container container_of(const Json& listed) {
   }
   const Json* labels = object.if_contains("Labels");
   if (!labels || !labels->is_object()) return out;
-  const JsonObject& all = labels->get_object();
-  out.service = text_in(all, label::kService);
-  out.hash = text_in(all, label::kHash);
-  out.version = text_in(all, label::kVersion);
-  out.image_id = text_in(all, label::kImage);
-  out.is_one_off = text_in(all, label::kOneOff) == "True";
-  out.number = static_cast<int>(parse_int(text_in(all, label::kNumber)).value_or(0));
+  const JsonObject& label_map = labels->get_object();
+  out.service = string_member(label_map, label::kService);
+  out.hash = string_member(label_map, label::kConfigHash);
+  out.version = string_member(label_map, label::kVersion);
+  out.image_id = string_member(label_map, label::kImage);
+  out.is_one_off = string_member(label_map, label::kOneOff) == "True";
+  out.number = static_cast<int>(parse_int(string_member(label_map, label::kContainerNumber)).value_or(0));
   return out;
 }
 
-Changes changes_of(std::vector<Container> found, const Target& target) {
+ContainerChanges plan_container_changes(std::vector<ProjectContainer> existing,
+                                        const DesiredService& desired) {
   // First those that stay longest: what is up to date, then low numbers.
-  std::ranges::sort(found, [&](const Container& a, const Container& b) {
-    const bool a_is_old = is_outdated(a, target);
-    const bool b_is_old = is_outdated(b, target);
-    return a_is_old != b_is_old ? b_is_old : a.number < b.number;
+  std::ranges::sort(existing, [&](const ProjectContainer& a, const ProjectContainer& b) {
+    const bool a_is_outdated = is_outdated(a, desired);
+    const bool b_is_outdated = is_outdated(b, desired);
+    return a_is_outdated != b_is_outdated ? b_is_outdated : a.number < b.number;
   });
-  Changes out;
+  ContainerChanges out;
   int highest = 0;
-  for (Container& container : found) {
+  for (ProjectContainer& container : existing) {
     highest = std::max(highest, container.number);
-    const bool is_too_many = std::ssize(out.keep) + std::ssize(out.recreate) >= target.count;
-    auto& list = is_too_many ? out.remove : is_outdated(container, target) ? out.recreate : out.keep;
+    const bool is_surplus = std::ssize(out.keep) + std::ssize(out.recreate) >= desired.count;
+    auto& list = is_surplus ? out.remove : is_outdated(container, desired) ? out.recreate : out.keep;
     list.push_back(std::move(container));
   }
-  const int missing = target.count - static_cast<int>(out.keep.size() + out.recreate.size());
+  const int missing = desired.count - static_cast<int>(out.keep.size() + out.recreate.size());
   for (int i = 1; i <= missing; ++i) out.create.push_back(highest + i);
   return out;
 }

@@ -7,7 +7,7 @@
 
 namespace panal::compose {
 
-struct Container {
+struct ProjectContainer {
   std::string id;
   std::string name;
   std::string service;
@@ -19,25 +19,26 @@ struct Container {
   bool is_one_off = false;
 };
 /// An element of GET /containers/json.
-Container container_of(const Json& listed);
+ProjectContainer parse_project_container(const Json& summary);
 
-enum class Recreate { kIfChanged, kNever, kAlways };
+enum class RecreatePolicy { kIfChanged, kNever, kAlways };
 
-struct Target {
+struct DesiredService {
   int count = 1;
   std::string hash;           // as Docker Compose 2 makes it
-  std::string hash_of_newer;  // as Compose 5 does
+  std::string compose5_hash;  // as Compose 5 does
   std::string image_id;
-  Recreate recreate = Recreate::kIfChanged;
-  std::string hash_of_older = {};  // as Panal 0.5.0 made it
+  RecreatePolicy recreate = RecreatePolicy::kIfChanged;
+  std::string panal05_hash = {};  // as Panal 0.5.0 made it
 };
 
-struct Changes {
-  std::vector<Container> keep;
-  std::vector<Container> recreate;
-  std::vector<Container> remove;
+struct ContainerChanges {
+  std::vector<ProjectContainer> keep;
+  std::vector<ProjectContainer> recreate;
+  std::vector<ProjectContainer> remove;
   std::vector<int> create;  // numbers
 };
-Changes changes_of(std::vector<Container> found, const Target& target);
+ContainerChanges plan_container_changes(std::vector<ProjectContainer> existing,
+                                        const DesiredService& desired);
 
 }  // namespace panal::compose

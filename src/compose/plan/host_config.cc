@@ -10,99 +10,100 @@
 namespace panal::compose {
 namespace {
 
-enum class As { kText, kNumber, kTruth, kTexts, kPairs };
-struct Mapping {
+enum class ValueType { kString, kInteger, kBool, kStringList, kStringMap };
+struct HostConfigField {
   std::string_view field;
   std::string_view name;  // in HostConfig
-  As as = As::kText;
+  ValueType type = ValueType::kString;
 };
-constexpr Mapping kMappings[] = {
-    {"annotations", "Annotations", As::kPairs},
-    {"cap_add", "CapAdd", As::kTexts},
-    {"cap_drop", "CapDrop", As::kTexts},
+constexpr HostConfigField kHostConfigFields[] = {
+    {"annotations", "Annotations", ValueType::kStringMap},
+    {"cap_add", "CapAdd", ValueType::kStringList},
+    {"cap_drop", "CapDrop", ValueType::kStringList},
     {"cgroup_parent", "CgroupParent"},
     {"cgroup", "CgroupnsMode"},
-    {"cpu_count", "CpuCount", As::kNumber},
-    {"cpu_period", "CpuPeriod", As::kNumber},
-    {"cpu_quota", "CpuQuota", As::kNumber},
-    {"cpu_rt_period", "CpuRealtimePeriod", As::kNumber},
-    {"cpu_rt_runtime", "CpuRealtimeRuntime", As::kNumber},
-    {"cpu_shares", "CpuShares", As::kNumber},
+    {"cpu_count", "CpuCount", ValueType::kInteger},
+    {"cpu_period", "CpuPeriod", ValueType::kInteger},
+    {"cpu_quota", "CpuQuota", ValueType::kInteger},
+    {"cpu_rt_period", "CpuRealtimePeriod", ValueType::kInteger},
+    {"cpu_rt_runtime", "CpuRealtimeRuntime", ValueType::kInteger},
+    {"cpu_shares", "CpuShares", ValueType::kInteger},
     {"cpuset", "CpusetCpus"},
-    {"device_cgroup_rules", "DeviceCgroupRules", As::kTexts},
-    {"dns", "Dns", As::kTexts},
-    {"dns_opt", "DnsOptions", As::kTexts},
-    {"dns_search", "DnsSearch", As::kTexts},
-    {"group_add", "GroupAdd", As::kTexts},
-    {"init", "Init", As::kTruth},
+    {"device_cgroup_rules", "DeviceCgroupRules", ValueType::kStringList},
+    {"dns", "Dns", ValueType::kStringList},
+    {"dns_opt", "DnsOptions", ValueType::kStringList},
+    {"dns_search", "DnsSearch", ValueType::kStringList},
+    {"group_add", "GroupAdd", ValueType::kStringList},
+    {"init", "Init", ValueType::kBool},
     {"ipc", "IpcMode"},
     {"isolation", "Isolation"},
-    {"mem_limit", "Memory", As::kNumber},
-    {"mem_reservation", "MemoryReservation", As::kNumber},
-    {"mem_swappiness", "MemorySwappiness", As::kNumber},
-    {"memswap_limit", "MemorySwap", As::kNumber},
-    {"oom_kill_disable", "OomKillDisable", As::kTruth},
-    {"oom_score_adj", "OomScoreAdj", As::kNumber},
+    {"mem_limit", "Memory", ValueType::kInteger},
+    {"mem_reservation", "MemoryReservation", ValueType::kInteger},
+    {"mem_swappiness", "MemorySwappiness", ValueType::kInteger},
+    {"memswap_limit", "MemorySwap", ValueType::kInteger},
+    {"oom_kill_disable", "OomKillDisable", ValueType::kBool},
+    {"oom_score_adj", "OomScoreAdj", ValueType::kInteger},
     {"pid", "PidMode"},
-    {"pids_limit", "PidsLimit", As::kNumber},
-    {"privileged", "Privileged", As::kTruth},
-    {"read_only", "ReadonlyRootfs", As::kTruth},
+    {"pids_limit", "PidsLimit", ValueType::kInteger},
+    {"privileged", "Privileged", ValueType::kBool},
+    {"read_only", "ReadonlyRootfs", ValueType::kBool},
     {"runtime", "Runtime"},
-    {"shm_size", "ShmSize", As::kNumber},
-    {"storage_opt", "StorageOpt", As::kPairs},
-    {"sysctls", "Sysctls", As::kPairs},
+    {"shm_size", "ShmSize", ValueType::kInteger},
+    {"storage_opt", "StorageOpt", ValueType::kStringMap},
+    {"sysctls", "Sysctls", ValueType::kStringMap},
     {"userns_mode", "UsernsMode"},
     {"uts", "UTSMode"},
-    {"volumes_from", "VolumesFrom", As::kTexts},
+    {"volumes_from", "VolumesFrom", ValueType::kStringList},
 };
 
-Json converted(const YamlNode& node, As as) {
-  switch (as) {
-    case As::kText:
+Json convert_value(const YamlNode& node, ValueType type) {
+  switch (type) {
+    case ValueType::kString:
       return Json(node.text);
-    case As::kNumber:
-      return number_of(node);
-    case As::kTruth:
+    case ValueType::kInteger:
+      return to_integer(node);
+    case ValueType::kBool:
       return node.text == "true";
-    case As::kTexts:
-      return texts_of(&node);
-    case As::kPairs:
-      return pairs_of(&node);
+    case ValueType::kStringList:
+      return to_string_array(&node);
+    case ValueType::kStringMap:
+      return to_string_map(&node);
   }
   return nullptr;
 }
 
 // Docker Compose multiplies in single precision, so 2.1 CPUs are 2099999872 nanoseconds per second.
-int64_t scaled(const YamlNode& number, float factor) {
+int64_t scale_as_float(const YamlNode& number, float factor) {
   const float product = std::strtof(number.text.c_str(), nullptr) * factor;
   return std::abs(product) < 9e18f ? static_cast<int64_t>(product) : std::numeric_limits<int64_t>::max();
 }
 
 // What `deploy` says of one machine counts, too.
-void add_deploy(JsonObject& host, const YamlNode& service) {
-  if (const YamlNode* cpus = service.find("cpus")) host["NanoCpus"] = scaled(*cpus, 1e9f);
-  if (const YamlNode* percent = service.find("cpu_percent")) host["CpuPercent"] = scaled(*percent, 100);
-  if (const YamlNode* limits = below(service, {"deploy", "resources", "limits"})) {
-    if (const YamlNode* cpus = limits->find("cpus")) host["NanoCpus"] = scaled(*cpus, 1e9f);
-    if (limits->find("memory")) host["Memory"] = number_at(*limits, "memory");
-    if (number_at(*limits, "pids") > 0) host["PidsLimit"] = number_at(*limits, "pids");
+void add_resource_limits(JsonObject& host, const YamlNode& service) {
+  if (const YamlNode* cpus = service.find("cpus")) host["NanoCpus"] = scale_as_float(*cpus, 1e9f);
+  if (const YamlNode* percent = service.find("cpu_percent"))
+    host["CpuPercent"] = scale_as_float(*percent, 100);
+  if (const YamlNode* limits = find_path(service, {"deploy", "resources", "limits"})) {
+    if (const YamlNode* cpus = limits->find("cpus")) host["NanoCpus"] = scale_as_float(*cpus, 1e9f);
+    if (limits->find("memory")) host["Memory"] = integer_field(*limits, "memory");
+    if (integer_field(*limits, "pids") > 0) host["PidsLimit"] = integer_field(*limits, "pids");
   }
-  if (const YamlNode* memory = below(service, {"deploy", "resources", "reservations", "memory"}))
-    host["MemoryReservation"] = number_of(*memory);
+  if (const YamlNode* memory = find_path(service, {"deploy", "resources", "reservations", "memory"}))
+    host["MemoryReservation"] = to_integer(*memory);
 }
 
-void add_device_requests(JsonArray& all, const YamlNode* devices, bool are_gpus) {
+void add_device_requests(JsonArray& requests, const YamlNode* devices, bool are_gpus) {
   if (!devices) return;
   for (const YamlNode& device : devices->items) {
-    JsonArray capabilities = texts_of(device.find("capabilities"));
+    JsonArray capabilities = to_string_array(device.find("capabilities"));
     if (are_gpus) capabilities.emplace_back("gpu");
     JsonArray alternatives;  // the engine needs a driver that has all capabilities of any one inner list
     alternatives.emplace_back(std::move(capabilities));
-    all.push_back(JsonObject{{"Driver", device.text_of("driver")},
-                             {"Count", number_at(device, "count")},
-                             {"DeviceIDs", texts_of(device.find("device_ids"))},
-                             {"Capabilities", std::move(alternatives)},
-                             {"Options", pairs_of(device.find("options"))}});
+    requests.push_back(JsonObject{{"Driver", device.text_of("driver")},
+                                  {"Count", integer_field(device, "count")},
+                                  {"DeviceIDs", to_string_array(device.find("device_ids"))},
+                                  {"Capabilities", std::move(alternatives)},
+                                  {"Options", to_string_map(device.find("options"))}});
   }
 }
 
@@ -127,7 +128,8 @@ void add_devices(JsonObject& host, const YamlNode& service) {
           {"PathOnHost", source}, {"PathInContainer", target}, {"CgroupPermissions", permissions}});
   }
   JsonArray requests;
-  add_device_requests(requests, below(service, {"deploy", "resources", "reservations", "devices"}), false);
+  add_device_requests(requests, find_path(service, {"deploy", "resources", "reservations", "devices"}),
+                      false);
   if (!cdi_names.empty())
     requests.push_back(JsonObject{{"Driver", "cdi"}, {"DeviceIDs", std::move(cdi_names)}});
   add_device_requests(requests, service.find("gpus"), true);
@@ -138,7 +140,7 @@ void add_devices(JsonObject& host, const YamlNode& service) {
 void add_blkio(JsonObject& host, const YamlNode& service) {
   const YamlNode* blkio = service.find("blkio_config");
   if (!blkio) return;
-  if (blkio->find("weight")) host["BlkioWeight"] = number_at(*blkio, "weight");
+  if (blkio->find("weight")) host["BlkioWeight"] = integer_field(*blkio, "weight");
   constexpr std::pair<std::string_view, std::string_view> kLimits[] = {
       {"device_read_bps", "BlkioDeviceReadBps"},
       {"device_write_bps", "BlkioDeviceWriteBps"},
@@ -149,35 +151,35 @@ void add_blkio(JsonObject& host, const YamlNode& service) {
     const YamlNode* limits = blkio->find(field);
     if (!limits) continue;
     const bool is_weight = field == "weight_device";
-    JsonArray all;
+    JsonArray entries;
     for (const YamlNode& limit : limits->items)
-      all.push_back(
+      entries.push_back(
           JsonObject{{"Path", limit.text_of("path")},
-                     {is_weight ? "Weight" : "Rate", number_at(limit, is_weight ? "weight" : "rate")}});
-    host[name] = std::move(all);
+                     {is_weight ? "Weight" : "Rate", integer_field(limit, is_weight ? "weight" : "rate")}});
+    host[name] = std::move(entries);
   }
 }
 
-void add_lists(JsonObject& host, const YamlNode& service) {
-  if (const YamlNode* limits = service.find("ulimits")) host["Ulimits"] = ulimits(*limits);
+void add_ulimits_and_hosts(JsonObject& host, const YamlNode& service) {
+  if (const YamlNode* limits = service.find("ulimits")) host["Ulimits"] = to_ulimits(*limits);
   if (const YamlNode* hosts = service.find("extra_hosts")) {
-    JsonArray all;
+    JsonArray entries;
     for (const YamlNode& entry : hosts->items) {
       std::string text = entry.text;
       if (const size_t equals = text.find('='); equals != std::string::npos) text[equals] = ':';
-      all.emplace_back(text);
+      entries.emplace_back(text);
     }
-    host["ExtraHosts"] = std::move(all);
+    host["ExtraHosts"] = std::move(entries);
   }
 }
 
-Result<> add_restart(JsonObject& host, const YamlNode& service) {
+Result<> add_restart_policy(JsonObject& host, const YamlNode& service) {
   std::string name = service.text_of("restart");
   int64_t attempts = 0;
-  if (const YamlNode* policy = below(service, {"deploy", "restart_policy"})) {
+  if (const YamlNode* policy = find_path(service, {"deploy", "restart_policy"})) {
     const std::string condition = policy->text_of("condition");
     name = condition == "any" ? "always" : condition == "none" ? "no" : condition;
-    if (name == "on-failure") attempts = number_at(*policy, "max_attempts");
+    if (name == "on-failure") attempts = integer_field(*policy, "max_attempts");
   }
   if (const size_t colon = name.find(':'); colon != std::string::npos) {
     const auto number = parse_int(name.substr(colon + 1));
@@ -192,18 +194,18 @@ Result<> add_restart(JsonObject& host, const YamlNode& service) {
 }  // namespace
 
 Result<> add_host_fields(JsonObject& host, const YamlNode& service) {
-  for (const Mapping& mapping : kMappings) {
-    if (const YamlNode* there = service.find(mapping.field))
-      host[mapping.name] = converted(*there, mapping.as);
+  for (const HostConfigField& mapping : kHostConfigFields) {
+    if (const YamlNode* found = service.find(mapping.field))
+      host[mapping.name] = convert_value(*found, mapping.type);
   }
-  add_deploy(host, service);
+  add_resource_limits(host, service);
   add_devices(host, service);
   add_blkio(host, service);
-  add_lists(host, service);
+  add_ulimits_and_hosts(host, service);
   if (const YamlNode* logging = service.find("logging"))
     host["LogConfig"] =
-        JsonObject{{"Type", logging->text_of("driver")}, {"Config", pairs_of(logging->find("options"))}};
-  return add_restart(host, service);
+        JsonObject{{"Type", logging->text_of("driver")}, {"Config", to_string_map(logging->find("options"))}};
+  return add_restart_policy(host, service);
 }
 
 Result<std::string> seccomp_profile(const Project& project, const std::string& path) {
@@ -218,10 +220,10 @@ Result<std::string> seccomp_profile(const Project& project, const std::string& p
 }
 
 Result<> add_security_options(JsonObject& host, const Project& project, const YamlNode& service) {
-  const YamlNode* all = service.find("security_opt");
-  if (!all) return {};
+  const YamlNode* declared = service.find("security_opt");
+  if (!declared) return {};
   JsonArray options;
-  for (const YamlNode& item : all->items) {
+  for (const YamlNode& item : declared->items) {
     const SecurityOption option(item.text);
     if (option.name == "systempaths" && option.value == "unconfined") {
       host["MaskedPaths"] = JsonArray();
@@ -240,8 +242,8 @@ Result<> add_security_options(JsonObject& host, const Project& project, const Ya
 void add_ports(JsonObject& config, JsonObject& host, const YamlNode& service) {
   JsonObject exposed;
   JsonObject bindings;
-  if (const YamlNode* all = service.find("expose")) {
-    for (const YamlNode& port : all->items)
+  if (const YamlNode* expose = service.find("expose")) {
+    for (const YamlNode& port : expose->items)
       exposed[port.text.contains('/') ? port.text : port.text + "/tcp"] = JsonObject();
   }
   if (const YamlNode* ports = service.find("ports"); ports) {

@@ -8,7 +8,7 @@ namespace panal::compose {
 Result<> add_host_fields(JsonObject& host, const YamlNode& service);
 Result<> add_security_options(JsonObject& host, const Project& project, const YamlNode& service);
 Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& service,
-                    const ContainerWish& wish);
+                    const ContainerParams& params);
 void add_ports(JsonObject& config, JsonObject& host, const YamlNode& service);
 
 }  // namespace panal::compose

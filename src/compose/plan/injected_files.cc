@@ -8,55 +8,57 @@
 namespace panal::compose {
 namespace {
 
-constexpr size_t kBlock = 512;
-constexpr size_t kName = 100;  // what a header has room for
+constexpr size_t kTarBlockBytes = 512;
+constexpr size_t kTarNameBytes = 100;  // what a header has room for
 
-uint32_t whole(const std::string& text, int base, uint32_t otherwise) {
-  uint32_t out = otherwise;
+uint32_t parse_unsigned(const std::string& text, int base, uint32_t fallback) {
+  uint32_t out = fallback;
   std::from_chars(text.data(), text.data() + text.size(), out, base);
   return out;
 }
 
-void put(std::string& header, size_t at, const std::string& text) { header.replace(at, text.size(), text); }
+void put_field(std::string& header, size_t pos, const std::string& text) {
+  header.replace(pos, text.size(), text);
+}
 
 // ustar: name, mode, owner, group, size, time, checksum, kind, each as octal text at its place.
-std::string header_of(const PlacedFile& file, const std::string& name, size_t size, char kind) {
-  std::string out(kBlock, '\0');
-  put(out, 0, name);
-  put(out, 100, fmt::format("{:07o}", file.mode));
-  put(out, 108, fmt::format("{:07o}", file.user & 07777777));
-  put(out, 116, fmt::format("{:07o}", file.group & 07777777));
-  put(out, 124, fmt::format("{:011o}", size));
-  put(out, 136, fmt::format("{:011o}", std::max<int64_t>(0, file.time)));
-  put(out, 148, std::string(8, ' '));
+std::string tar_header(const InjectedFile& file, const std::string& name, size_t size, char kind) {
+  std::string out(kTarBlockBytes, '\0');
+  put_field(out, 0, name);
+  put_field(out, 100, fmt::format("{:07o}", file.mode));
+  put_field(out, 108, fmt::format("{:07o}", file.uid & 07777777));
+  put_field(out, 116, fmt::format("{:07o}", file.gid & 07777777));
+  put_field(out, 124, fmt::format("{:011o}", size));
+  put_field(out, 136, fmt::format("{:011o}", std::max<int64_t>(0, file.mtime)));
+  put_field(out, 148, std::string(8, ' '));
   out[156] = kind;
-  put(out, 257, std::string("ustar\00000", 8));
+  put_field(out, 257, std::string("ustar\00000", 8));
   unsigned sum = 0;
   for (const unsigned char c : out) sum += c;
-  put(out, 148, fmt::format("{:06o}", sum) + std::string("\0 ", 2));
+  put_field(out, 148, fmt::format("{:06o}", sum) + std::string("\0 ", 2));
   return out;
 }
 
-void add(std::string& archive, const std::string& header, std::string_view content) {
+void append_tar_entry(std::string& archive, const std::string& header, std::string_view content) {
   archive += header;
   archive += content;
-  archive.resize((archive.size() + kBlock - 1) / kBlock * kBlock);
+  archive.resize((archive.size() + kTarBlockBytes - 1) / kTarBlockBytes * kTarBlockBytes);
 }
 
 }  // namespace
 
-Result<std::vector<PlacedFile>> placed_files(const Project& project, const YamlNode& service) {
-  std::vector<PlacedFile> out;
+Result<std::vector<InjectedFile>> injected_files(const Project& project, const YamlNode& service) {
+  std::vector<InjectedFile> out;
   for (const std::string_view section : {"secrets", "configs"}) {
-    const YamlNode* uses = service.find(section);
-    if (!uses) continue;
-    for (const YamlNode& use : uses->items) {
-      const std::string source = use.text_of("source");
-      const YamlNode* there = project.section(section).find(source);
-      if (!there || (!there->find("environment") && !there->find("content"))) continue;
-      PlacedFile file;
-      file.content = there->text_of("content");
-      if (const YamlNode* name = there->find("environment")) {
+    const YamlNode* references = service.find(section);
+    if (!references) continue;
+    for (const YamlNode& reference : references->items) {
+      const std::string source = reference.text_of("source");
+      const YamlNode* definition = project.section(section).find(source);
+      if (!definition || (!definition->find("environment") && !definition->find("content"))) continue;
+      InjectedFile file;
+      file.content = definition->text_of("content");
+      if (const YamlNode* name = definition->find("environment")) {
         const auto value = project.variables.find(name->text);
         if (value == project.variables.end())
           return fail(Code::kInvalid, "environment variable \"" + name->text + "\" required by " +
@@ -64,11 +66,11 @@ Result<std::vector<PlacedFile>> placed_files(const Project& project, const YamlN
                                           source + "\" is not set");
         file.content = value->second;
       }
-      file.path = use.find("target") ? use.text_of("target") : source;
+      file.path = reference.find("target") ? reference.text_of("target") : source;
       if (!file.path.starts_with('/')) file.path = (section == "secrets" ? "/run/secrets/" : "/") + file.path;
-      file.mode = whole(use.text_of("mode"), 8, 0444);
-      file.user = whole(use.text_of("uid"), 10, 0);
-      file.group = whole(use.text_of("gid"), 10, 0);
+      file.mode = parse_unsigned(reference.text_of("mode"), 8, 0444);
+      file.uid = parse_unsigned(reference.text_of("uid"), 10, 0);
+      file.gid = parse_unsigned(reference.text_of("gid"), 10, 0);
       out.push_back(std::move(file));
     }
   }
@@ -79,15 +81,17 @@ Result<std::vector<PlacedFile>> placed_files(const Project& project, const YamlN
   return out;
 }
 
-std::string archive_of(const std::vector<PlacedFile>& files) {
+std::string make_tar_archive(const std::vector<InjectedFile>& files) {
   std::string out;
-  for (const PlacedFile& file : files) {
+  for (const InjectedFile& file : files) {
     const std::string name = file.path.substr(1);
     // A longer one stands in an entry of its own before, as GNU tar has it.
-    if (name.size() > kName) add(out, header_of(file, "././@LongLink", name.size() + 1, 'L'), name + '\0');
-    add(out, header_of(file, name.substr(0, kName), file.content.size(), '0'), file.content);
+    if (name.size() > kTarNameBytes)
+      append_tar_entry(out, tar_header(file, "././@LongLink", name.size() + 1, 'L'), name + '\0');
+    append_tar_entry(out, tar_header(file, name.substr(0, kTarNameBytes), file.content.size(), '0'),
+                     file.content);
   }
-  return out + std::string(2 * kBlock, '\0');
+  return out + std::string(2 * kTarBlockBytes, '\0');
 }
 
 }  // namespace panal::compose

@@ -9,13 +9,13 @@ inline const std::string kPrefix = "com.docker.compose.";
 inline const std::string kProject = kPrefix + "project";
 inline const std::string kService = kPrefix + "service";
 inline const std::string kVersion = kPrefix + "version";
-inline const std::string kHash = kPrefix + "config-hash";
-inline const std::string kNumber = kPrefix + "container-number";
+inline const std::string kConfigHash = kPrefix + "config-hash";
+inline const std::string kContainerNumber = kPrefix + "container-number";
 inline const std::string kOneOff = kPrefix + "oneoff";
 inline const std::string kImage = kPrefix + "image";
 inline const std::string kDependsOn = kPrefix + "depends_on";
-inline const std::string kFolder = kPrefix + "project.working_dir";
-inline const std::string kFiles = kPrefix + "project.config_files";
+inline const std::string kWorkingDir = kPrefix + "project.working_dir";
+inline const std::string kConfigFiles = kPrefix + "project.config_files";
 inline const std::string kEnvFiles = kPrefix + "project.environment_file";
 inline const std::string kReplaces = kPrefix + "replace";
 inline const std::string kSlug = kPrefix + "slug";
@@ -23,6 +23,6 @@ inline const std::string kNetwork = kPrefix + "network";
 inline const std::string kVolume = kPrefix + "volume";
 
 /// Whose rules the hashes follow.
-inline const std::string kHashedAs = "2.40.3";
+inline const std::string kComposeVersion = "2.40.3";
 
 }  // namespace panal::compose::label

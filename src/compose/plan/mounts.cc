@@ -8,19 +8,19 @@
 namespace panal::compose {
 namespace {
 
-class Mounts {
+class MountBuilder {
  public:
-  Mounts(const Project& project, const ContainerWish& wish) : project_(project), wish_(wish) {}
+  MountBuilder(const Project& project, const ContainerParams& params) : project_(project), params_(params) {}
 
   Result<> add(const YamlNode& mount) {
     const std::string type = mount.text_of("type");
     targets_.insert(mount.text_of("target"));
     if (type == "bind") {
-      bind(mount);
+      add_bind(mount);
     } else if (type == "volume") {
-      volume(mount);
+      add_volume(mount);
     } else if (type == "tmpfs" || type == "image") {
-      other(mount, type);
+      add_tmpfs_or_image(mount, type);
     } else {
       return fail(Code::kUnsupported, "mounts of type " + type + " are not supported");
     }
@@ -28,25 +28,25 @@ class Mounts {
   }
 
   // Of the replaced container, also those that only its image asks for.
-  void keep_anonymous() {
-    for (const auto& [target, name] : wish_.anonymous_volumes) {
+  void keep_anonymous_volumes() {
+    for (const auto& [target, name] : params_.anonymous_volumes) {
       if (!targets_.contains(target)) binds.emplace_back(name + ":" + target + ":rw");
     }
   }
 
   // A secret or config with a file.
-  Result<> add_file(const YamlNode& use, std::string_view section) {
-    const std::string source = use.text_of("source");
-    const YamlNode* there = find_sorted(project_.section(section), source);
-    if (!there) return {};
+  Result<> add_file(const YamlNode& reference, std::string_view section) {
+    const std::string source = reference.text_of("source");
+    const YamlNode* definition = find_sorted(project_.section(section), source);
+    if (!definition) return {};
     const std::string kind(section.substr(0, section.size() - 1));
-    if (there->text_of("external") == "true")
+    if (definition->text_of("external") == "true")
       return fail(Code::kUnsupported,
                   "unsupported external " + kind + " " + source +
                       ": external secrets and configs require a swarm; use \"file\", or deploy with --swarm");
-    const std::string file = there->text_of("file");
+    const std::string file = definition->text_of("file");
     if (file.empty()) return {};
-    std::string target = use.find("target") ? use.text_of("target") : source;
+    std::string target = reference.find("target") ? reference.text_of("target") : source;
     if (!target.starts_with('/')) target = (section == "secrets" ? "/run/secrets/" : "/") + target;
     if (!targets_.insert(target).second) return {};
     mounts.push_back(JsonObject{{"Type", "bind"}, {"Source", file}, {"Target", target}, {"ReadOnly", true}});
@@ -59,26 +59,29 @@ class Mounts {
  private:
   // The engine creates a missing source for "SOURCE:TARGET:OPTIONS", but not for a mount. Docker Compose uses
   // that notation also for the long syntax without `bind`.
-  void bind(const YamlNode& mount) {
-    const YamlNode* own = mount.find("bind");
+  void add_bind(const YamlNode& mount) {
+    const YamlNode* type_options = mount.find("bind");
     const std::string source = mount.text_of("source");
     const std::string target = mount.text_of("target");
-    const std::string recursive = own ? own->text_of("recursive") : "";
-    const bool makes_folder = !own || is_on(*own, "create_host_path");
-    std::vector<std::string> options = {is_on(mount, "read_only") ? "ro" : "rw"};
+    const std::string recursive = type_options ? type_options->text_of("recursive") : "";
+    const bool creates_source = !type_options || is_enabled(*type_options, "create_host_path");
+    std::vector<std::string> options = {is_enabled(mount, "read_only") ? "ro" : "rw"};
     for (const std::string_view name : {"selinux", "propagation"}) {
-      if (own && !own->text_of(name).empty()) options.push_back(own->text_of(name));
+      if (type_options && !type_options->text_of(name).empty())
+        options.push_back(type_options->text_of(name));
     }
-    if (makes_folder && recursive.empty() && !source.contains(':') && !target.contains(':')) {
+    if (creates_source && recursive.empty() && !source.contains(':') && !target.contains(':')) {
       binds.emplace_back(source + ":" + target + ":" + join(options, ","));
       return;
     }
-    JsonObject out{
-        {"Type", "bind"}, {"Source", source}, {"Target", target}, {"ReadOnly", is_on(mount, "read_only")}};
+    JsonObject out{{"Type", "bind"},
+                   {"Source", source},
+                   {"Target", target},
+                   {"ReadOnly", is_enabled(mount, "read_only")}};
     JsonObject bind_options;
-    if (own && !own->text_of("propagation").empty())
-      bind_options["Propagation"] = own->text_of("propagation");
-    if (makes_folder) bind_options["CreateMountpoint"] = true;
+    if (type_options && !type_options->text_of("propagation").empty())
+      bind_options["Propagation"] = type_options->text_of("propagation");
+    if (creates_source) bind_options["CreateMountpoint"] = true;
     if (recursive == "disabled") bind_options["NonRecursive"] = true;
     if (recursive == "writable") bind_options["ReadOnlyNonRecursive"] = true;
     if (recursive == "readonly") bind_options["ReadOnlyForceRecursive"] = true;
@@ -86,75 +89,81 @@ class Mounts {
     mounts.push_back(std::move(out));
   }
 
-  void volume(const YamlNode& mount) {
-    const YamlNode* own = mount.find("volume");
+  void add_volume(const YamlNode& mount) {
+    const YamlNode* type_options = mount.find("volume");
     const std::string target = mount.text_of("target");
     const std::string key = mount.text_of("source");
-    const YamlNode* there = find_sorted(project_.section("volumes"), key);
-    std::string name = there ? there->text_of("name") : key;
-    const auto earlier = wish_.anonymous_volumes.find(target);
-    if (name.empty() && earlier != wish_.anonymous_volumes.end()) name = earlier->second;
-    const bool is_plain = !own || (!own->find("subpath") && !own->find("labels"));
+    const YamlNode* definition = find_sorted(project_.section("volumes"), key);
+    std::string name = definition ? definition->text_of("name") : key;
+    const auto inherited = params_.anonymous_volumes.find(target);
+    if (name.empty() && inherited != params_.anonymous_volumes.end()) name = inherited->second;
+    const bool is_plain = !type_options || (!type_options->find("subpath") && !type_options->find("labels"));
     if (!name.empty() && is_plain) {
-      std::vector<std::string> options = {is_on(mount, "read_only") ? "ro" : "rw"};
-      if (const YamlNode* label = below(mount, {"bind", "selinux"})) options.push_back(label->text);
-      if (own && is_on(*own, "nocopy")) options.emplace_back("nocopy");
+      std::vector<std::string> options = {is_enabled(mount, "read_only") ? "ro" : "rw"};
+      if (const YamlNode* label = find_path(mount, {"bind", "selinux"})) options.push_back(label->text);
+      if (type_options && is_enabled(*type_options, "nocopy")) options.emplace_back("nocopy");
       binds.emplace_back(name + ":" + target + ":" + join(options, ","));
       return;
     }
-    JsonObject out{
-        {"Type", "volume"}, {"Source", name}, {"Target", target}, {"ReadOnly", is_on(mount, "read_only")}};
+    JsonObject out{{"Type", "volume"},
+                   {"Source", name},
+                   {"Target", target},
+                   {"ReadOnly", is_enabled(mount, "read_only")}};
     JsonObject options;
-    if (own && own->find("labels")) options["Labels"] = pairs_of(own->find("labels"));
-    if (own && is_on(*own, "nocopy")) options["NoCopy"] = true;
-    if (own && own->find("subpath")) options["Subpath"] = own->text_of("subpath");
+    if (type_options && type_options->find("labels"))
+      options["Labels"] = to_string_map(type_options->find("labels"));
+    if (type_options && is_enabled(*type_options, "nocopy")) options["NoCopy"] = true;
+    if (type_options && type_options->find("subpath")) options["Subpath"] = type_options->text_of("subpath");
     if (!options.empty()) out["VolumeOptions"] = std::move(options);
     mounts.push_back(std::move(out));
   }
 
-  void other(const YamlNode& mount, const std::string& type) {
-    const YamlNode* own = mount.find(type);
+  void add_tmpfs_or_image(const YamlNode& mount, const std::string& type) {
+    const YamlNode* type_options = mount.find(type);
     JsonObject out{{"Type", type},
                    {"Source", mount.text_of("source")},
                    {"Target", mount.text_of("target")},
-                   {"ReadOnly", is_on(mount, "read_only")}};
-    if (own && type == "tmpfs")
-      out["TmpfsOptions"] =
-          JsonObject{{"SizeBytes", number_at(*own, "size")}, {"Mode", number_at(*own, "mode")}};
-    if (own && type == "image") out["ImageOptions"] = JsonObject{{"Subpath", own->text_of("subpath")}};
+                   {"ReadOnly", is_enabled(mount, "read_only")}};
+    if (type_options && type == "tmpfs")
+      out["TmpfsOptions"] = JsonObject{{"SizeBytes", integer_field(*type_options, "size")},
+                                       {"Mode", integer_field(*type_options, "mode")}};
+    if (type_options && type == "image")
+      out["ImageOptions"] = JsonObject{{"Subpath", type_options->text_of("subpath")}};
     mounts.push_back(std::move(out));
   }
 
   const Project& project_;
-  const ContainerWish& wish_;
+  const ContainerParams& params_;
   std::set<std::string> targets_;
 };
 
 }  // namespace
 
 Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& service,
-                    const ContainerWish& wish) {
-  Mounts all(project, wish);
-  const auto each = [&](std::string_view field, const auto& add) -> Result<> {
+                    const ContainerParams& params) {
+  MountBuilder builder(project, params);
+  const auto for_each_item = [&](std::string_view field, const auto& add) -> Result<> {
     const YamlNode* list = service.find(field);
     if (!list) return {};
     for (const YamlNode& item : list->items) TRYV(add(item));
     return {};
   };
-  TRYV(each("volumes", [&](const YamlNode& mount) { return all.add(mount); }));
-  all.keep_anonymous();
-  TRYV(each("secrets", [&](const YamlNode& use) { return all.add_file(use, "secrets"); }));
-  TRYV(each("configs", [&](const YamlNode& use) { return all.add_file(use, "configs"); }));
-  host["Binds"] = std::move(all.binds);
-  host["Mounts"] = std::move(all.mounts);
+  TRYV(for_each_item("volumes", [&](const YamlNode& mount) { return builder.add(mount); }));
+  builder.keep_anonymous_volumes();
+  TRYV(for_each_item("secrets",
+                     [&](const YamlNode& reference) { return builder.add_file(reference, "secrets"); }));
+  TRYV(for_each_item("configs",
+                     [&](const YamlNode& reference) { return builder.add_file(reference, "configs"); }));
+  host["Binds"] = std::move(builder.binds);
+  host["Mounts"] = std::move(builder.mounts);
   const YamlNode* tmpfs = service.find("tmpfs");
   if (!tmpfs) return {};
-  JsonObject folders;
+  JsonObject tmpfs_mounts;
   for (const YamlNode& item : tmpfs->items) {
     const size_t colon = item.text.find(':');
-    folders[item.text.substr(0, colon)] = colon == std::string::npos ? "" : item.text.substr(colon + 1);
+    tmpfs_mounts[item.text.substr(0, colon)] = colon == std::string::npos ? "" : item.text.substr(colon + 1);
   }
-  host["Tmpfs"] = std::move(folders);
+  host["Tmpfs"] = std::move(tmpfs_mounts);
   return {};
 }
 

@@ -11,13 +11,13 @@ namespace panal::compose {
 /// SHA-256 in hex.
 using Digest = std::function<std::string(std::string_view)>;
 
-struct ContainerWish {
+struct ContainerParams {
   std::string service;
   int number = 1;
   std::string name;
   std::string slug;          // of `run`: 64 hex digits; empty: one of the service's own
-  bool has_aliases = false;  // of `run`: reachable by the service's names, too
-  bool removes_itself = false;
+  bool use_aliases = false;  // of `run`: reachable by the service's names, too
+  bool auto_remove = false;
   std::string image_id;
   std::string hash;
   std::string replaces;  // the container in whose place it comes
@@ -26,24 +26,25 @@ struct ContainerWish {
 };
 
 /// Containers that others refer to, by service.
-struct Running {
+struct ContainerRef {
   std::string id;
   std::string name;
 };
-using RunningServices = std::map<std::string, std::vector<Running>>;
+using ContainerRefsByService = std::map<std::string, std::vector<ContainerRef>>;
 
-std::string image_of(const Project& project, const std::string& service);
-std::string container_name(const Project& project, const std::string& service, int number);
+std::string service_image(const Project& project, const std::string& service);
+std::string service_container_name(const Project& project, const std::string& service, int number);
 
 /// The service with its references to others' namespaces and volumes made ones to containers: what is hashed.
-YamlNode with_containers(const YamlNode& service, const RunningServices& running);
+YamlNode resolve_container_references(const YamlNode& service, const ContainerRefsByService& running);
 
-/// Of POST /containers/create. `service` has gone through with_containers().
-Result<JsonObject> container_request(const Project& project, const YamlNode& service,
-                                     const ContainerWish& wish, const RunningServices& running);
+/// Of POST /containers/create. `service` has gone through resolve_container_references().
+Result<JsonObject> make_container_request(const Project& project, const YamlNode& service,
+                                          const ContainerParams& params,
+                                          const ContainerRefsByService& running);
 /// Of POST /networks/create and /volumes/create; `key`: the name in the file.
-JsonObject network_request(const Project& project, const std::string& key, const Digest& digest);
-JsonObject volume_request(const Project& project, const std::string& key, const Digest& digest);
+JsonObject make_network_request(const Project& project, const std::string& key, const Digest& digest);
+JsonObject make_volume_request(const Project& project, const std::string& key, const Digest& digest);
 /// Whether a network with this config hash label matches the file, whichever version of Compose created it.
 bool is_current_network(const Project& project, const std::string& key, const std::string& hash,
                         const Digest& digest);
@@ -52,16 +53,16 @@ Result<std::string> seccomp_profile(const Project& project, const std::string& p
 
 /// A file that is put into a container: secrets and configs whose content is in the project, before it
 /// starts.
-struct PlacedFile {
+struct InjectedFile {
   std::string path;
   std::string content;
   uint32_t mode = 0444;
-  uint32_t user = 0;
-  uint32_t group = 0;
-  int64_t time = 0;  // of its last change, in seconds since 1970
+  uint32_t uid = 0;
+  uint32_t gid = 0;
+  int64_t mtime = 0;  // of its last change, in seconds since 1970
 };
-Result<std::vector<PlacedFile>> placed_files(const Project& project, const YamlNode& service);
+Result<std::vector<InjectedFile>> injected_files(const Project& project, const YamlNode& service);
 /// A tar archive of them.
-std::string archive_of(const std::vector<PlacedFile>& files);
+std::string make_tar_archive(const std::vector<InjectedFile>& files);
 
 }  // namespace panal::compose

@@ -11,7 +11,7 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
-bool says_nothing(const YamlNode& node) {
+bool is_zero_value(const YamlNode& node) {
   switch (node.kind) {
     case Kind::kNull:
       return true;
@@ -20,7 +20,7 @@ bool says_nothing(const YamlNode& node) {
     case Kind::kInteger:
     case Kind::kFloat:
       return node.text == "0";
-    case Kind::kText:
+    case Kind::kString:
       return node.text.empty();
     case Kind::kList:
       return node.items.empty();
@@ -31,29 +31,30 @@ bool says_nothing(const YamlNode& node) {
 }
 
 // What has no fields of its own: maps by key.
-std::string any(const YamlNode& node) {
+std::string write_untyped(const YamlNode& node) {
   std::string out;
   const auto add = [&](const std::string& text) { out += (out.empty() ? "" : ",") + text; };
   switch (node.kind) {
     case Kind::kNull:
       return "null";
-    case Kind::kText:
-      return go_json_text(node.text);
+    case Kind::kString:
+      return go_json_string(node.text);
     case Kind::kList:
-      for (const YamlNode& item : node.items) add(any(item));
+      for (const YamlNode& item : node.items) add(write_untyped(item));
       return "[" + out + "]";
     case Kind::kMap:
-      for (const YamlEntry& entry : node.entries) add(go_json_text(entry.key) + ":" + any(entry.value));
+      for (const YamlEntry& entry : node.entries)
+        add(go_json_string(entry.key) + ":" + write_untyped(entry.value));
       return "{" + out + "}";
     default:
       return node.text;
   }
 }
 
-std::string zero_value(Form form) {
-  if (form == Form::kText) return R"("")";
-  if (form == Form::kSize) return R"("0")";
-  return form == Form::kWhole ? "0" : "null";
+std::string zero_value(FieldType form) {
+  if (form == FieldType::kString) return R"("")";
+  if (form == FieldType::kSize) return R"("0")";
+  return form == FieldType::kInteger ? "0" : "null";
 }
 
 // Compose omits a limit of zero: `core: 0` is written as {}.
@@ -65,63 +66,63 @@ YamlNode without_zero_limits(YamlNode limits) {
   return limits;
 }
 
-class Writer {
+class HashInputWriter {
  public:
-  explicit Writer(HashedAs way) : way_(way) {}
+  explicit HashInputWriter(HashVariant variant) : variant_(variant) {}
 
-  std::string object(const YamlNode& node, Fields fields) const {
+  std::string write_object(const YamlNode& node, Fields fields) const {
     std::string out;
     for (const Field& field : fields) {
-      const YamlNode* there = node.find(field.name);
-      if (!is_written(there, field)) continue;
-      const std::string_view name = field.written.empty() ? field.name : field.written;
-      out += (out.empty() ? "" : ",") + go_json_text(name) + ":" + value(there, field);
+      const YamlNode* member = node.find(field.name);
+      if (!should_write(member, field)) continue;
+      const std::string_view name = field.hash_name.empty() ? field.name : field.hash_name;
+      out += (out.empty() ? "" : ",") + go_json_string(name) + ":" + write_value(member, field);
     }
     return "{" + out + "}";
   }
 
  private:
-  bool is_written(const YamlNode* there, const Field& field) const {
-    const bool is_compose5 = way_ == HashedAs::kCompose5;
+  bool should_write(const YamlNode* member, const Field& field) const {
+    const bool is_compose5 = variant_ == HashVariant::kCompose5;
     if (!field.is_hashed && !(is_compose5 && field.name == "options")) return false;
-    if (field.name == "create_host_path") return there && there->text == (is_compose5 ? "false" : "true");
-    if (field.kept == Kept::kAlways) return true;
-    if (!there) return false;
-    return field.kept == Kept::kGiven || (field.form == Form::kObject && there->is_map()) ||
-           !says_nothing(*there);
+    if (field.name == "create_host_path") return member && member->text == (is_compose5 ? "false" : "true");
+    if (field.emit == Emit::kAlways) return true;
+    if (!member) return false;
+    return field.emit == Emit::kIfSet || (field.type == FieldType::kObject && member->is_map()) ||
+           !is_zero_value(*member);
   }
 
-  std::string value(const YamlNode* node, const Field& field) const {
-    if (field.form == Form::kObject) return object(node ? *node : YamlNode::map(), field.fields);
-    if (!node) return zero_value(field.form);
-    const bool is_list =
-        field.form == Form::kPaths || field.form == Form::kList || field.form == Form::kObjects;
-    if (is_list) return list(*node, field);
-    if (field.form == Form::kLimits) return any(without_zero_limits(*node));
+  std::string write_value(const YamlNode* node, const Field& field) const {
+    if (field.type == FieldType::kObject) return write_object(node ? *node : YamlNode::map(), field.fields);
+    if (!node) return zero_value(field.type);
+    const bool is_list = field.type == FieldType::kPathList || field.type == FieldType::kStringList ||
+                         field.type == FieldType::kObjectList;
+    if (is_list) return write_list(*node, field);
+    if (field.type == FieldType::kUlimits) return write_untyped(without_zero_limits(*node));
     std::string out;
     const auto add = [&](const std::string& text) { out += (out.empty() ? "" : ",") + text; };
-    if (field.form != Form::kNamed) return any(*node);
+    if (field.type != FieldType::kObjectMap) return write_untyped(*node);
     for (const YamlEntry& entry : node->entries)
-      add(go_json_text(entry.key) + ":" +
-          (entry.value.is_null() ? "null" : object(entry.value, field.fields)));
+      add(go_json_string(entry.key) + ":" +
+          (entry.value.is_null() ? "null" : write_object(entry.value, field.fields)));
     return "{" + out + "}";
   }
 
   // When Compose 5 merges files, it drops the items that a list already has.
-  std::string list(const YamlNode& node, const Field& field) const {
+  std::string write_list(const YamlNode& node, const Field& field) const {
     std::string out;
     std::unordered_set<std::string> written;
     for (const YamlNode& item : node.items) {
-      std::string text = item.is_map() ? object(item, field.fields) : any(item);
+      std::string text = item.is_map() ? write_object(item, field.fields) : write_untyped(item);
       if (field.name == "env_file" && item.text_of("required") == "true")
-        text = go_json_text(item.text_of("path"));
-      if (way_ == HashedAs::kCompose5 && !written.insert(text).second) continue;
+        text = go_json_string(item.text_of("path"));
+      if (variant_ == HashVariant::kCompose5 && !written.insert(text).second) continue;
       out += (out.empty() ? "" : ",") + text;
     }
     return "[" + out + "]";
   }
 
-  HashedAs way_;
+  HashVariant variant_;
 };
 
 YamlNode with_normalized_mounts(YamlNode service) {
@@ -138,20 +139,21 @@ YamlNode with_normalized_mounts(YamlNode service) {
 
 }  // namespace
 
-std::string hashed_service(const YamlNode& service, HashedAs way) {
-  if (way == HashedAs::kPanal05) return Writer(way).object(with_normalized_mounts(service), kService);
-  return Writer(way).object(service, kService);
+std::string service_hash_input(const YamlNode& service, HashVariant variant) {
+  if (variant == HashVariant::kPanal05)
+    return HashInputWriter(variant).write_object(with_normalized_mounts(service), kServiceSchema);
+  return HashInputWriter(variant).write_object(service, kServiceSchema);
 }
-std::string hashed_network(const YamlNode& network, HashedAs way) {
-  return Writer(way).object(network, kNetwork);
+std::string network_hash_input(const YamlNode& network, HashVariant variant) {
+  return HashInputWriter(variant).write_object(network, kNetworkSchema);
 }
-std::string hashed_volume(const YamlNode& volume) {
-  YamlNode whole = volume;
-  if (!whole.find("driver")) whole.at("driver") = YamlNode::of("local");
-  return Writer(HashedAs::kCompose2).object(whole, kVolume);
+std::string volume_hash_input(const YamlNode& volume) {
+  YamlNode with_driver = volume;
+  if (!with_driver.find("driver")) with_driver.at("driver") = YamlNode::string("local");
+  return HashInputWriter(HashVariant::kCompose2).write_object(with_driver, kVolumeSchema);
 }
 
-std::string go_json_text(std::string_view text) {
+std::string go_json_string(std::string_view text) {
   static constexpr std::pair<std::string_view, std::string_view> kEscaped[] = {
       {"<", "\\u003c"}, {">", "\\u003e"}, {"&", "\\u0026"}, {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}};
   const std::string json = dump(Json(text));

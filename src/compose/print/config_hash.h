@@ -8,17 +8,17 @@
 
 namespace panal::compose {
 
-enum class HashedAs {
+enum class HashVariant {
   kCompose2,  // writes `create_host_path` when it is true
   kCompose5,  // writes it when it is false, and includes `ipam.options`
   kPanal05,   // Panal up to 0.5.0 cleaned bind sources and dropped the mount options that did not apply
 };
 
-std::string hashed_service(const YamlNode& service, HashedAs way = HashedAs::kCompose2);
-std::string hashed_network(const YamlNode& network, HashedAs way = HashedAs::kCompose2);
-std::string hashed_volume(const YamlNode& volume);
+std::string service_hash_input(const YamlNode& service, HashVariant variant = HashVariant::kCompose2);
+std::string network_hash_input(const YamlNode& network, HashVariant variant = HashVariant::kCompose2);
+std::string volume_hash_input(const YamlNode& volume);
 
 /// A JSON string as Go writes it.
-std::string go_json_text(std::string_view text);
+std::string go_json_string(std::string_view text);
 
 }  // namespace panal::compose

@@ -17,23 +17,24 @@ bool is_printable(std::string_view text) {
 }
 
 bool is_keyword(std::string_view lower_case) {
-  static constexpr std::string_view kWords[] = {"",    "~",  "null", "true", "false", "y",   "n",
-                                                "yes", "no", "on",   "off",  ".nan",  ".inf"};
-  return lower_case.size() <= 5 && std::ranges::find(kWords, lower_case) != std::end(kWords);
+  static constexpr std::string_view kKeywords[] = {"",    "~",  "null", "true", "false", "y",   "n",
+                                                   "yes", "no", "on",   "off",  ".nan",  ".inf"};
+  return lower_case.size() <= 5 && std::ranges::find(kKeywords, lower_case) != std::end(kKeywords);
 }
 
 /// Whether a plain word would be another value, in today's YAML or in that of 2005.
-bool is_other_value(const std::string& text) {
+bool is_ambiguous_scalar(const std::string& text) {
   if (is_keyword(lower(text))) return true;
-  const auto read = parse_yaml_tree(text);
-  if (read && read->size() == 1 && (*read)[0].is_single() && !(*read)[0].is_text() && !(*read)[0].is_null())
+  const auto parsed = parse_yaml_tree(text);
+  if (parsed && parsed->size() == 1 && (*parsed)[0].is_scalar() && !(*parsed)[0].is_string() &&
+      !(*parsed)[0].is_null())
     return true;
   // Numbers to the base of 60, and dates.
-  const std::vector<std::string> sixties = split(text, ':');
+  const std::vector<std::string> base60_parts = split(text, ':');
   const auto is_number = [](std::string_view part) {
     return !part.empty() && part.find_first_not_of("0123456789") == std::string_view::npos;
   };
-  if (sixties.size() > 1 && std::ranges::all_of(sixties, is_number)) return true;
+  if (base60_parts.size() > 1 && std::ranges::all_of(base60_parts, is_number)) return true;
   const std::vector<std::string> date = split(text.substr(0, 10), '-');
   return date.size() == 3 && date[0].size() == 4 && std::ranges::all_of(date, is_number);
 }
@@ -61,20 +62,21 @@ std::string in_single_quotes(std::string_view text) {
 }
 
 // In double quotes what would be another value, in single ones what would be no text at all.
-std::string word(const std::string& text) {
+std::string format_scalar(const std::string& text) {
   // Most keys and values are decided without the parser.
   if (text.find_first_not_of("0123456789") == std::string::npos) return '"' + text + '"';
   if (text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") == std::string::npos)
     return is_keyword(text) ? '"' + text + '"' : text;
   if (!is_printable(text) || text.find('\n') != std::string::npos) return in_double_quotes(text);
-  if (is_other_value(text)) return in_double_quotes(text);
-  const auto read = parse_yaml_tree(text);
-  const bool is_itself = read && read->size() == 1 && (*read)[0].is_text() && (*read)[0].text == text;
-  return is_itself ? text : in_single_quotes(text);
+  if (is_ambiguous_scalar(text)) return in_double_quotes(text);
+  const auto parsed = parse_yaml_tree(text);
+  const bool round_trips =
+      parsed && parsed->size() == 1 && (*parsed)[0].is_string() && (*parsed)[0].text == text;
+  return round_trips ? text : in_single_quotes(text);
 }
 
 // Text of several lines stands below its key, as it is.
-std::string block(const std::string& text, const std::string& margin) {
+std::string format_block_scalar(const std::string& text, const std::string& indent) {
   const bool is_plain = is_printable(text) && text.find_first_not_of('\n') != std::string::npos &&
                         text.find(" \n") == std::string::npos && !text.ends_with(' ');
   if (!is_plain) return " " + in_double_quotes(text);
@@ -86,7 +88,7 @@ std::string block(const std::string& text, const std::string& margin) {
     out += "+";
   std::vector<std::string> lines = split(text, '\n');
   if (text.ends_with('\n')) lines.pop_back();
-  for (const std::string& line : lines) out += "\n" + (line.empty() ? "" : margin + line);
+  for (const std::string& line : lines) out += "\n" + (line.empty() ? "" : indent + line);
   return out;
 }
 
@@ -95,71 +97,71 @@ class YamlWriter {
   std::string out;
 
   // After a key or a dash: on the same line what is single or empty, below it the rest.
-  void value(const YamlNode& node, const std::string& margin, bool in_list) {
+  void write_value(const YamlNode& node, const std::string& indent, bool in_list) {
     if (node.is_map() && !node.entries.empty()) {
-      map(node, margin, in_list);
+      write_map(node, indent, in_list);
     } else if (node.is_list() && !node.items.empty()) {
-      list(node, margin, in_list);
+      write_list(node, indent, in_list);
     } else if (node.is_map() || node.is_list()) {
       out += node.is_map() ? " {}\n" : " []\n";
-    } else if (node.is_text() && node.text.find('\n') != std::string::npos) {
-      out += block(node.text, margin) + "\n";
+    } else if (node.is_string() && node.text.find('\n') != std::string::npos) {
+      out += format_block_scalar(node.text, indent) + "\n";
     } else {
-      out += " " + (node.is_null() ? "null" : node.is_text() ? word(node.text) : node.text) + "\n";
+      out += " " + (node.is_null() ? "null" : node.is_string() ? format_scalar(node.text) : node.text) + "\n";
     }
   }
 
-  void map(const YamlNode& node, const std::string& margin, bool in_list) {
+  void write_map(const YamlNode& node, const std::string& indent, bool in_list) {
     bool follows_dash = in_list;
     if (!in_list && !out.empty()) out += "\n";
     for (const YamlEntry& entry : node.entries) {
-      out += (follows_dash ? " " : margin) + word(entry.key) + ":";
+      out += (follows_dash ? " " : indent) + format_scalar(entry.key) + ":";
       follows_dash = false;
-      value(entry.value, margin + "  ", false);
+      write_value(entry.value, indent + "  ", false);
     }
   }
 
-  void list(const YamlNode& node, const std::string& margin, bool in_list) {
+  void write_list(const YamlNode& node, const std::string& indent, bool in_list) {
     bool follows_dash = in_list;
     if (!in_list) out += "\n";
     for (const YamlNode& item : node.items) {
-      out += (follows_dash ? " " : margin) + "-";
+      out += (follows_dash ? " " : indent) + "-";
       follows_dash = false;
-      value(item, margin + "  ", true);
+      write_value(item, indent + "  ", true);
     }
   }
 };
 
-void write_json(const YamlNode& node, const std::string& margin, std::string& out) {
-  const std::string inner = margin + "  ";
+void write_json(const YamlNode& node, const std::string& indent, std::string& out) {
+  const std::string inner_indent = indent + "  ";
   const bool is_map = node.is_map();
-  if (node.is_single()) {
-    out += node.is_null() ? "null" : node.is_text() ? go_json_text(node.text) : node.text;
+  if (node.is_scalar()) {
+    out += node.is_null() ? "null" : node.is_string() ? go_json_string(node.text) : node.text;
     return;
   }
   const size_t count = is_map ? node.entries.size() : node.items.size();
   out += is_map ? "{" : "[";
   for (size_t i = 0; i < count; ++i) {
-    out += (i ? ",\n" : "\n") + inner;
-    if (is_map) out += go_json_text(node.entries[i].key) + ": ";
-    write_json(is_map ? node.entries[i].value : node.items[i], inner, out);
+    out += (i ? ",\n" : "\n") + inner_indent;
+    if (is_map) out += go_json_string(node.entries[i].key) + ": ";
+    write_json(is_map ? node.entries[i].value : node.items[i], inner_indent, out);
   }
-  if (count) out += "\n" + margin;
+  if (count) out += "\n" + indent;
   out += is_map ? "}" : "]";
 }
 
 }  // namespace
 
-std::string as_yaml(const YamlNode& node) {
+std::string to_yaml(const YamlNode& node) {
   YamlWriter writer;
   if (node.is_map() && !node.entries.empty())
-    writer.map(node, "", false);
+    writer.write_map(node, "", false);
   else
-    writer.value(node, "", false);
+    writer.write_value(node, "", false);
   return writer.out;
 }
 
-std::string as_json(const YamlNode& node) {
+std::string to_indented_json(const YamlNode& node) {
   std::string out;
   write_json(node, "", out);
   return out + "\n";

@@ -3,8 +3,8 @@
 
 namespace panal::compose {
 
-static std::string model_text(const Result<Project>& project) {
-  return project ? as_yaml(shown_model(project->model, ShownAs::kYaml)) : project.error().message;
+static std::string config_output(const Result<Project>& project) {
+  return project ? to_yaml(printable_model(project->model, OutputFormat::kYaml)) : project.error().message;
 }
 
 TEST_CASE("config shows the whole project, in a form that gives the same project again") {
@@ -13,8 +13,8 @@ TEST_CASE("config shows the whole project, in a form that gives the same project
       "'@x', '']\n "
       "   labels: {l: \"two\\nlines\\n\", m: \" x\", t: \"2:30\"}\n"
       "    volumes: [data:/d]\nvolumes: {data: , unused: }\nx-own: {b: 1, a: [2]}\n";
-  const std::string once = model_text(project_of(text));
-  CHECK(once ==
+  const std::string first_output = config_output(load_test_project(text));
+  CHECK(first_output ==
         "name: demo\nservices:\n  web:\n    command:\n      - echo\n      - $$HOME\n      - 'a: b'\n      - "
         "'- c'\n      - \"12\"\n      - \"yes\"\n      - '@x'\n"
         "      - \"\"\n    image: b\n    labels:\n      l: |\n        two\n        lines\n      m: ' x'\n    "
@@ -22,24 +22,24 @@ TEST_CASE("config shows the whole project, in a form that gives the same project
         "    volumes:\n      - type: volume\n        source: data\n        target: /d\n        volume: "
         "{}\nnetworks:\n  default:\n    name: demo_default\n"
         "volumes:\n  data:\n    name: demo_data\nx-own:\n  a:\n    - 2\n  b: 1\n");
-  CHECK(model_text(project_of(once)) == once);
-  const auto json = as_json(shown_model(project_of(text)->model, ShownAs::kJson));
-  CHECK(model_text(project_of(json)) == once);
+  CHECK(config_output(load_test_project(first_output)) == first_output);
+  const auto json = to_indented_json(printable_model(load_test_project(text)->model, OutputFormat::kJson));
+  CHECK(config_output(load_test_project(json)) == first_output);
 }
 
-static std::string hashed(const std::string& text, HashedAs way = HashedAs::kCompose2) {
-  return hashed_service(*project_of("services: {s: {" + text + "}}\n").value().section("services").find("s"),
-                        way);
+static std::string hash_input(const std::string& text, HashVariant variant = HashVariant::kCompose2) {
+  return service_hash_input(
+      *load_test_project("services: {s: {" + text + "}}\n").value().section("services").find("s"), variant);
 }
 
 TEST_CASE("a service's hash is made of the text that Docker Compose hashes") {
-  CHECK(hashed("image: busybox, tty: true, x-note: y, profiles: []") ==
+  CHECK(hash_input("image: busybox, tty: true, x-note: y, profiles: []") ==
         R"({"command":null,"entrypoint":null,"image":"busybox","networks":{"default":null},"tty":true})");
   CHECK(
-      hashed("image: b, build: ., scale: 2, pull_policy: never, depends_on: [], deploy: {replicas: 2}") ==
+      hash_input("image: b, build: ., scale: 2, pull_policy: never, depends_on: [], deploy: {replicas: 2}") ==
       R"({"command":null,"deploy":{"resources":{},"placement":{}},"entrypoint":null,"image":"b","networks":{"default":null}})");
   CHECK(
-      hashed(
+      hash_input(
           "image: b, init: false, stop_grace_period: 0s, environment: [U, \"H=<&>é\"], network_mode: none, "
           "blkio_config: {device_read_bps: [{path: /dev/null, rate: 1mb}]}") ==
       R"({"blkio_config":{"device_read_bps":[{"Path":"/dev/null","Rate":"1048576"}]},"command":null,"entrypoint":null,)"
@@ -48,26 +48,27 @@ TEST_CASE("a service's hash is made of the text that Docker Compose hashes") {
 
 TEST_CASE("Compose 5 hashes the folder that a bind mount may make the other way round") {
   const std::string mount = "image: b, network_mode: none, volumes: [\"/a:/b\"]";
-  CHECK(hashed(mount).find(R"("bind":{"create_host_path":true})") != std::string::npos);
-  CHECK(hashed(mount, HashedAs::kCompose5).find(R"("bind":{})") != std::string::npos);
+  CHECK(hash_input(mount).find(R"("bind":{"create_host_path":true})") != std::string::npos);
+  CHECK(hash_input(mount, HashVariant::kCompose5).find(R"("bind":{})") != std::string::npos);
 }
 
 TEST_CASE("a bind source is hashed as written, and the hash of Panal 0.5.0 is still known") {
   const std::string mount = "image: b, network_mode: none, volumes: [\"/a/:/b\"]";
-  CHECK(hashed(mount).contains(R"("source":"/a/")"));
-  CHECK(hashed(mount, HashedAs::kPanal05) == hashed("image: b, network_mode: none, volumes: [\"/a:/b\"]"));
+  CHECK(hash_input(mount).contains(R"("source":"/a/")"));
+  CHECK(hash_input(mount, HashVariant::kPanal05) ==
+        hash_input("image: b, network_mode: none, volumes: [\"/a:/b\"]"));
 }
 
 TEST_CASE("networks and volumes have hashes, too") {
-  const auto project = project_of(
+  const auto project = load_test_project(
       "services: {s: {image: b, networks: [default, back], volumes: [\"data:/d\"]}}\nvolumes: {data: }\n"
       "networks: {back: {driver: bridge, ipam: {config: [{subnet: 10.77.0.0/24}]}, labels: [l=1]}}\n");
-  CHECK(hashed_network(*project.value().section("networks").find("default")) ==
+  CHECK(network_hash_input(*project.value().section("networks").find("default")) ==
         R"({"name":"shop_default","ipam":{}})");
   CHECK(
-      hashed_network(*project->section("networks").find("back")) ==
+      network_hash_input(*project->section("networks").find("back")) ==
       R"({"name":"shop_back","driver":"bridge","ipam":{"config":[{"subnet":"10.77.0.0/24"}]},"labels":{"l":"1"}})");
-  CHECK(hashed_volume(*project->section("volumes").find("data")) ==
+  CHECK(volume_hash_input(*project->section("volumes").find("data")) ==
         R"({"name":"shop_data","driver":"local"})");
 }
 

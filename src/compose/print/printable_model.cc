@@ -6,10 +6,10 @@
 namespace panal::compose {
 namespace {
 
-void escape(YamlNode& node) {
-  for (YamlNode& item : node.items) escape(item);
-  for (YamlEntry& entry : node.entries) escape(entry.value);
-  if (!node.is_text() || !node.text.contains('$')) return;
+void escape_dollars(YamlNode& node) {
+  for (YamlNode& item : node.items) escape_dollars(item);
+  for (YamlEntry& entry : node.entries) escape_dollars(entry.value);
+  if (!node.is_string() || !node.text.contains('$')) return;
   std::string escaped;
   for (const char c : node.text) escaped.append(c == '$' ? 2 : 1, c);
   node.text = std::move(escaped);
@@ -32,46 +32,48 @@ void sort_keys(YamlNode& node) {
 }
 
 // JSON has the fields that are always there, too.
-void fill_always(YamlNode& node, Fields fields) {
+void add_always_emitted_fields(YamlNode& node, Fields fields) {
   for (const Field& field : fields) {
-    YamlNode* there = node.find(field.name);
-    if (!there && field.kept == Kept::kAlways && field.is_hashed) {
-      there = &node.at(field.name);
-      if (field.form == Form::kObject) *there = YamlNode::map();
-      if (field.form == Form::kText) *there = YamlNode::of("");
-      if (field.form == Form::kWhole || field.form == Form::kSize) *there = YamlNode::number("0");
+    YamlNode* member = node.find(field.name);
+    if (!member && field.emit == Emit::kAlways && field.is_hashed) {
+      member = &node.at(field.name);
+      if (field.type == FieldType::kObject) *member = YamlNode::map();
+      if (field.type == FieldType::kString) *member = YamlNode::string("");
+      if (field.type == FieldType::kInteger || field.type == FieldType::kSize)
+        *member = YamlNode::number("0");
     }
-    if (!there) continue;
-    if (field.form == Form::kObject) fill_always(*there, field.fields);
-    for (YamlNode& item : there->items) {
-      if (field.form == Form::kObjects) fill_always(item, field.fields);
+    if (!member) continue;
+    if (field.type == FieldType::kObject) add_always_emitted_fields(*member, field.fields);
+    for (YamlNode& item : member->items) {
+      if (field.type == FieldType::kObjectList) add_always_emitted_fields(item, field.fields);
     }
-    for (YamlEntry& entry : there->entries) {
-      if (field.form == Form::kNamed && entry.value.is_map()) fill_always(entry.value, field.fields);
+    for (YamlEntry& entry : member->entries) {
+      if (field.type == FieldType::kObjectMap && entry.value.is_map())
+        add_always_emitted_fields(entry.value, field.fields);
     }
   }
   std::ranges::stable_sort(node.entries, {}, [&](const YamlEntry& entry) {
-    const Field* field = field_named(fields, entry.key);
+    const Field* field = find_field(fields, entry.key);
     return field ? field - fields.data() : std::ssize(fields);
   });
 }
 
 }  // namespace
 
-YamlNode shown_model(const YamlNode& model, ShownAs form, Filling filling) {
+YamlNode printable_model(const YamlNode& model, OutputFormat format, Interpolation interpolation) {
   YamlNode out = model;
   for (YamlEntry& section : out.entries) {
     // What label files say stands in the labels already.
     for (YamlEntry& entry : section.value.entries)
-      if (filling == Filling::kDone) entry.value.erase("label_file");
+      if (interpolation == Interpolation::kApplied) entry.value.erase("label_file");
     if (section.key == "services") {
       for (YamlEntry& entry : section.value.entries) drop_default_bind_options(entry.value);
     }
     if (section.key.starts_with("x-")) sort_keys(section.value);
   }
-  if (filling == Filling::kDone) escape(out);
-  if (form == ShownAs::kYaml) return out;
-  fill_always(out, kFile);
+  if (interpolation == Interpolation::kApplied) escape_dollars(out);
+  if (format == OutputFormat::kYaml) return out;
+  add_always_emitted_fields(out, kFileSchema);
   std::ranges::sort(out.entries, {}, &YamlEntry::key);
   return out;
 }

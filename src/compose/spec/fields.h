@@ -9,41 +9,41 @@
 namespace panal::compose {
 
 /// What a value may be, and what it becomes.
-enum class Form : uint8_t {
-  kText,
-  kPath,     // text; a whole path afterwards
-  kContext,  // a path, or where a repository is
+enum class FieldType : uint8_t {
+  kString,
+  kPath,          // text; a whole path afterwards
+  kBuildContext,  // a path, or where a repository is
   kBool,
-  kWhole,  // a whole number
+  kInteger,  // a whole number
   kNumber,
-  kCount,       // a whole number, or "all", which is -1
-  kSize,        // "1m", 1048576 -> "1048576"
-  kDuration,    // "90s" -> "1m30s"
-  kMode,        // 0440 -> "0440"
-  kModeNumber,  // 0440 -> 288
-  kTexts,       // one text or a list; of equal ones the first stays
-  kList,        // a list whose texts may repeat
-  kPaths,       // as kTexts
-  kPairs,       // a map, or a list of "a=b"
-  kVariables,   // the same; a name alone has no value yet
-  kKeys,        // the same, written as a list
-  kContexts,    // a map of names to kContext
-  kHosts,       // a map, or a list of "name:address", written as a sorted list
-  kLimits,      // a map of names to a number or {soft, hard}
-  kCommand,     // a list, or one text that is split as by a shell
-  kTest,        // a list, or one text for the container's shell
-  kExternal,    // a boolean, or {name}
+  kCount,           // a whole number, or "all", which is -1
+  kSize,            // "1m", 1048576 -> "1048576"
+  kDuration,        // "90s" -> "1m30s"
+  kFileMode,        // 0440 -> "0440"
+  kFileModeNumber,  // 0440 -> 288
+  kStringSet,       // one text or a list; of equal ones the first stays
+  kStringList,      // a list whose texts may repeat
+  kPathList,        // as kTexts
+  kMapping,         // a map, or a list of "a=b"
+  kEnvMapping,      // the same; a name alone has no value yet
+  kSshKeys,         // the same, written as a list
+  kBuildContexts,   // a map of names to kBuildContext
+  kExtraHosts,      // a map, or a list of "name:address", written as a sorted list
+  kUlimits,         // a map of names to a number or {soft, hard}
+  kCommand,         // a list, or one text that is split as by a shell
+  kHealthTest,      // a list, or one text for the container's shell
+  kExternal,        // a boolean, or {name}
   kObject,
-  kObjects,  // a list of objects
-  kNamed,    // a map of names to objects
+  kObjectList,  // a list of objects
+  kObjectMap,   // a map of names to objects
   kAny,
 };
 
 /// When a value that says nothing (null, false, 0, "", empty) is written.
-enum class Kept : uint8_t { kFilled, kGiven, kAlways };
+enum class Emit : uint8_t { kIfNonEmpty, kIfSet, kAlways };
 
 /// What one text stands for in place of an object.
-enum class Short : uint8_t {
+enum class ShortSyntax : uint8_t {
   kNone,
   kBuild,
   kDependency,  // in a list of names
@@ -55,32 +55,32 @@ enum class Short : uint8_t {
   kName,  // {source: NAME}; in a list for a map, the map's keys
   kPort,
   kSecret,
-  kVolume,
+  kVolumeSchema,
 };
 
 struct Field {
   std::string_view name;
-  Form form = Form::kText;
+  FieldType type = FieldType::kString;
   std::span<const Field> fields = {};  // of objects
-  Short short_form = Short::kNone;
+  ShortSyntax short_syntax = ShortSyntax::kNone;
   /// Of objects in a list: a later one that is the same in these replaces an earlier one. None: all stay.
-  std::string_view same = {};
-  std::string_view words = {};    // the only ones allowed
-  std::string_view written = {};  // its name in the hash, where it has another
-  Kept kept = Kept::kFilled;
-  bool is_needed = false;
+  std::string_view merge_key = {};
+  std::string_view allowed_values = {};  // the only ones allowed
+  std::string_view hash_name = {};       // its name in the hash, where it has another
+  Emit emit = Emit::kIfNonEmpty;
+  bool is_required = false;
   bool is_hashed = true;
-  bool takes_numbers = false;      // where text is wanted
-  bool is_nullable = false;        // null means that the field is absent
-  bool is_open_in_stacks = false;  // `docker stack deploy` ignores unknown keys in this object
+  bool accepts_numbers = false;       // where text is wanted
+  bool is_nullable = false;           // null means that the field is absent
+  bool is_lenient_in_stacks = false;  // `docker stack deploy` ignores unknown keys in this object
 };
 using Fields = std::span<const Field>;
 
-extern const Fields kFile;  // a whole file
-extern const Fields kService;
-extern const Fields kNetwork;
-extern const Fields kVolume;
+extern const Fields kFileSchema;  // a whole file
+extern const Fields kServiceSchema;
+extern const Fields kNetworkSchema;
+extern const Fields kVolumeSchema;
 
-const Field* field_named(Fields fields, std::string_view name);
+const Field* find_field(Fields fields, std::string_view name);
 
 }  // namespace panal::compose

@@ -4,86 +4,89 @@
 namespace panal::compose {
 namespace {
 
-constexpr Field kAddresses[] = {
+constexpr Field kIpamConfig[] = {
     {.name = "subnet"},
     {.name = "gateway"},
     {.name = "ip_range"},
-    {.name = "aux_addresses", .form = Form::kPairs},
+    {.name = "aux_addresses", .type = FieldType::kMapping},
 };
 constexpr Field kIpam[] = {
     {.name = "driver"},
-    {.name = "config", .form = Form::kObjects, .fields = kAddresses},
-    {.name = "options", .form = Form::kPairs, .is_hashed = false},
+    {.name = "config", .type = FieldType::kObjectList, .fields = kIpamConfig},
+    {.name = "options", .type = FieldType::kMapping, .is_hashed = false},
 };
 constexpr Field kNetworkFields[] = {
     {.name = "name"},
     {.name = "driver"},
-    {.name = "driver_opts", .form = Form::kPairs},
-    {.name = "ipam", .form = Form::kObject, .fields = kIpam, .kept = Kept::kAlways},
-    {.name = "external", .form = Form::kExternal},
-    {.name = "internal", .form = Form::kBool},
-    {.name = "attachable", .form = Form::kBool},
-    {.name = "labels", .form = Form::kPairs},
-    {.name = "enable_ipv4", .form = Form::kBool, .kept = Kept::kGiven},
-    {.name = "enable_ipv6", .form = Form::kBool, .kept = Kept::kGiven},
+    {.name = "driver_opts", .type = FieldType::kMapping},
+    {.name = "ipam", .type = FieldType::kObject, .fields = kIpam, .emit = Emit::kAlways},
+    {.name = "external", .type = FieldType::kExternal},
+    {.name = "internal", .type = FieldType::kBool},
+    {.name = "attachable", .type = FieldType::kBool},
+    {.name = "labels", .type = FieldType::kMapping},
+    {.name = "enable_ipv4", .type = FieldType::kBool, .emit = Emit::kIfSet},
+    {.name = "enable_ipv6", .type = FieldType::kBool, .emit = Emit::kIfSet},
 };
 constexpr Field kVolumeFields[] = {
     {.name = "name"},
     {.name = "driver"},
-    {.name = "driver_opts", .form = Form::kPairs},
-    {.name = "external", .form = Form::kExternal},
-    {.name = "labels", .form = Form::kPairs},
+    {.name = "driver_opts", .type = FieldType::kMapping},
+    {.name = "external", .type = FieldType::kExternal},
+    {.name = "labels", .type = FieldType::kMapping},
 };
 constexpr Field kSecretFields[] = {
     {.name = "name"},
-    {.name = "file", .form = Form::kPath},
+    {.name = "file", .type = FieldType::kPath},
     {.name = "environment"},
-    {.name = "external", .form = Form::kExternal},
-    {.name = "labels", .form = Form::kPairs},
+    {.name = "external", .type = FieldType::kExternal},
+    {.name = "labels", .type = FieldType::kMapping},
     {.name = "driver"},
-    {.name = "driver_opts", .form = Form::kPairs},
+    {.name = "driver_opts", .type = FieldType::kMapping},
     {.name = "template_driver"},
 };
 constexpr Field kConfigFields[] = {
     {.name = "name"},
-    {.name = "file", .form = Form::kPath},
+    {.name = "file", .type = FieldType::kPath},
     {.name = "environment"},
     {.name = "content"},
-    {.name = "external", .form = Form::kExternal},
-    {.name = "labels", .form = Form::kPairs},
+    {.name = "external", .type = FieldType::kExternal},
+    {.name = "labels", .type = FieldType::kMapping},
     {.name = "template_driver"},
 };
 constexpr Field kModelFields[] = {
     {.name = "name"},
-    {.name = "model", .is_needed = true},
-    {.name = "context_size", .form = Form::kWhole},
-    {.name = "runtime_flags", .form = Form::kList},
+    {.name = "model", .is_required = true},
+    {.name = "context_size", .type = FieldType::kInteger},
+    {.name = "runtime_flags", .type = FieldType::kStringList},
 };
 constexpr Field kIncludeFields[] = {
-    {.name = "path", .form = Form::kTexts, .is_needed = true},
+    {.name = "path", .type = FieldType::kStringSet, .is_required = true},
     {.name = "project_directory"},
-    {.name = "env_file", .form = Form::kTexts},
+    {.name = "env_file", .type = FieldType::kStringSet},
 };
 constexpr Field kFileFields[] = {
     {.name = "version"},
     {.name = "name"},
-    {.name = "include", .form = Form::kObjects, .fields = kIncludeFields, .short_form = Short::kInclude},
-    {.name = "services", .form = Form::kNamed, .fields = kServiceFields},
-    {.name = "networks", .form = Form::kNamed, .fields = kNetworkFields},
-    {.name = "volumes", .form = Form::kNamed, .fields = kVolumeFields},
-    {.name = "secrets", .form = Form::kNamed, .fields = kSecretFields},
-    {.name = "configs", .form = Form::kNamed, .fields = kConfigFields},
-    {.name = "models", .form = Form::kNamed, .fields = kModelFields},
+    {.name = "include",
+     .type = FieldType::kObjectList,
+     .fields = kIncludeFields,
+     .short_syntax = ShortSyntax::kInclude},
+    {.name = "services", .type = FieldType::kObjectMap, .fields = kServiceFields},
+    {.name = "networks", .type = FieldType::kObjectMap, .fields = kNetworkFields},
+    {.name = "volumes", .type = FieldType::kObjectMap, .fields = kVolumeFields},
+    {.name = "secrets", .type = FieldType::kObjectMap, .fields = kSecretFields},
+    {.name = "configs", .type = FieldType::kObjectMap, .fields = kConfigFields},
+    {.name = "models", .type = FieldType::kObjectMap, .fields = kModelFields},
 };
 
 }  // namespace
 
-constinit const Fields kService = kServiceFields;
-constinit const Fields kNetwork = kNetworkFields;
-constinit const Fields kVolume = kVolumeFields;
-constinit const Fields kFile = kFileFields;
+constinit const Fields kServiceSchema = kServiceFields;
+constinit const Fields kNetworkSchema = kNetworkFields;
+constinit const Fields kVolumeSchema = kVolumeFields;
+constinit const Fields kFileSchema = kFileFields;
 
-const Field* field_named(Fields fields, std::string_view name) {
+const Field* find_field(Fields fields, std::string_view name) {
   for (const Field& field : fields) {
     if (field.name.size() == name.size() && field.name == name) return &field;
   }

@@ -26,7 +26,7 @@ std::string with_fraction(int64_t amount, int64_t unit) {
 
 }  // namespace
 
-std::optional<Duration> duration_of(std::string_view text) {
+std::optional<Duration> parse_compose_duration(std::string_view text) {
   if (text == "0") return Duration(0);
   if (text.empty()) return std::nullopt;
   int64_t total = 0;
@@ -39,14 +39,14 @@ std::optional<Duration> duration_of(std::string_view text) {
     const auto unit = std::ranges::find_if(kUnits, [&](const Unit& u) { return text.starts_with(u.name); });
     if (unit == std::end(kUnits)) return std::nullopt;
     text.remove_prefix(unit->name.size());
-    const double more = amount * unit->nanoseconds;
-    if (more + static_cast<double>(total) > 9e18) return std::nullopt;
-    total += static_cast<int64_t>(more + 0.5);
+    const double nanos = amount * unit->nanoseconds;
+    if (nanos + static_cast<double>(total) > 9e18) return std::nullopt;
+    total += static_cast<int64_t>(nanos + 0.5);
   }
   return Duration(total);
 }
 
-std::string duration_text(Duration duration) {
+std::string format_compose_duration(Duration duration) {
   const int64_t n = duration.count();
   if (n == 0) return "0s";
   if (n < 1'000) return std::to_string(n) + "ns";
@@ -59,22 +59,22 @@ std::string duration_text(Duration duration) {
   return minutes < 60 ? rest : std::to_string(minutes / 60) + "h" + rest;
 }
 
-std::optional<bool> truth_of(std::string_view text, bool& is_old) {
+std::optional<bool> parse_yaml_bool(std::string_view text, bool& is_legacy) {
   const std::string word = lower(text);
-  const auto is = [&](std::initializer_list<std::string_view> words) {
-    return std::ranges::find(words, word) != words.end();
+  const auto is_one_of = [&](std::initializer_list<std::string_view> candidates) {
+    return std::ranges::find(candidates, word) != candidates.end();
   };
-  is_old = word != "true" && word != "false";
-  if (is({"true", "1", "t", "y", "yes", "on"})) return true;
-  if (is({"false", "0", "f", "n", "no", "off"})) return false;
+  is_legacy = word != "true" && word != "false";
+  if (is_one_of({"true", "1", "t", "y", "yes", "on"})) return true;
+  if (is_one_of({"false", "0", "f", "n", "no", "off"})) return false;
   return std::nullopt;
 }
 
-std::string whole_path(std::string_view folder, std::string_view path, std::string_view home) {
+std::string resolve_path(std::string_view base_dir, std::string_view path, std::string_view home_dir) {
   if (is_windows_path(path) || path.starts_with('/')) return std::string(path);
   if (path == "~" || path.starts_with("~/"))
-    return "/" + clean_path(std::string(home) + std::string(path.substr(1)));
-  return "/" + clean_path(std::string(folder) + "/" + std::string(path));
+    return "/" + clean_path(std::string(home_dir) + std::string(path.substr(1)));
+  return "/" + clean_path(std::string(base_dir) + "/" + std::string(path));
 }
 
 bool is_windows_path(std::string_view path) {
@@ -83,7 +83,7 @@ bool is_windows_path(std::string_view path) {
          (path[2] == '\\' || path[2] == '/');
 }
 
-bool is_remote(std::string_view context) {
+bool is_remote_context(std::string_view context) {
   return context.find("://") != std::string_view::npos || context.starts_with("git@") ||
          context.starts_with("github.com/") || context.starts_with("service:") ||
          context.starts_with("target:");

@@ -10,55 +10,56 @@ namespace {
 
 using Nodes = std::vector<YamlNode>;
 
-YamlNode object(const YamlMark& mark, std::initializer_list<std::pair<std::string_view, std::string>> texts) {
+YamlNode make_string_map(const YamlMark& mark,
+                         std::initializer_list<std::pair<std::string_view, std::string>> members) {
   YamlNode out = YamlNode::map(mark);
-  for (const auto& [name, text] : texts) {
-    if (!text.empty()) out.at(name) = YamlNode::of(text, mark);
+  for (const auto& [name, text] : members) {
+    if (!text.empty()) out.at(name) = YamlNode::string(text, mark);
   }
   return out;
 }
 
-struct Range {
+struct ShortPortRange {
   int first = 0;
   int last = 0;
   int size() const { return last - first + 1; }
 };
 
-std::optional<Range> range_of(std::string_view text) {
+std::optional<ShortPortRange> parse_short_port_range(std::string_view text) {
   const size_t dash = text.find('-');
   const auto first = parse_int(text.substr(0, dash));
   const auto last = dash == std::string_view::npos ? first : parse_int(text.substr(dash + 1));
   if (!first || !last || *first < 0 || *last > 65535 || *first > *last) return std::nullopt;
-  return Range{static_cast<int>(*first), static_cast<int>(*last)};
+  return ShortPortRange{static_cast<int>(*first), static_cast<int>(*last)};
 }
 
-YamlNode port(const YamlMark& mark, const std::string& host, int target, const std::string& published,
-              const std::string& protocol) {
-  YamlNode out = object(mark, {{"mode", "ingress"}, {"host_ip", host}});
+YamlNode make_port(const YamlMark& mark, const std::string& host, int target, const std::string& published,
+                   const std::string& protocol) {
+  YamlNode out = make_string_map(mark, {{"mode", "ingress"}, {"host_ip", host}});
   out.at("target") = YamlNode::number(std::to_string(target), mark);
-  if (!published.empty()) out.at("published") = YamlNode::of(published, mark);
-  out.at("protocol") = YamlNode::of(protocol, mark);
+  if (!published.empty()) out.at("published") = YamlNode::string(published, mark);
+  out.at("protocol") = YamlNode::string(protocol, mark);
   return out;
 }
 
 // [HOST:][PUBLISHED:]TARGET[/PROTOCOL], where HOST may be an address in brackets.
-Result<Nodes> ports(const YamlNode& node) {
+Result<Nodes> expand_ports(const YamlNode& node) {
   std::string_view text = node.text;
-  const auto bad = [&](const std::string& why) {
-    return fail(Code::kInvalid, "invalid port \"" + node.text + "\": " + why);
+  const auto invalid = [&](const std::string& reason) {
+    return fail(Code::kInvalid, "invalid port \"" + node.text + "\": " + reason);
   };
   const size_t slash = text.find('/');
   const bool has_protocol = slash != std::string_view::npos && slash + 1 < text.size();
   const std::string protocol = has_protocol ? lower(text.substr(slash + 1)) : "tcp";
   if (protocol != "tcp" && protocol != "udp" && protocol != "sctp")
-    return bad("the protocol must be tcp, udp or sctp, not " + protocol);
+    return invalid("the protocol must be tcp, udp or sctp, not " + protocol);
   text = text.substr(0, slash);
 
   const size_t before_target = text.rfind(':');
   const auto target =
-      range_of(before_target == std::string_view::npos ? text : text.substr(before_target + 1));
+      parse_short_port_range(before_target == std::string_view::npos ? text : text.substr(before_target + 1));
   if (!target || target->first == 0)
-    return bad("the container port must be a number from 1 to 65535, or a range");
+    return invalid("the container port must be a number from 1 to 65535, or a range");
   text = before_target == std::string_view::npos ? "" : text.substr(0, before_target);
   const size_t before_published = text.rfind(':');
   const std::string published(
@@ -67,55 +68,57 @@ Result<Nodes> ports(const YamlNode& node) {
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
   else if (host.find(':') != std::string::npos)
-    return bad("an IPv6 address must be enclosed in brackets");
+    return invalid("an IPv6 address must be enclosed in brackets");
 
-  const auto outside = range_of(published);
-  if (!published.empty() && !outside)
-    return bad("the published port must be a number up to 65535, or a range");
-  if (outside && target->size() == 1 && outside->size() > 1)
-    return Nodes{port(node.mark, host, target->first, published, protocol)};
-  if (outside && outside->size() != target->size())
-    return bad("the published and container port ranges must have the same length");
+  const auto published_range = parse_short_port_range(published);
+  if (!published.empty() && !published_range)
+    return invalid("the published port must be a number up to 65535, or a range");
+  if (published_range && target->size() == 1 && published_range->size() > 1)
+    return Nodes{make_port(node.mark, host, target->first, published, protocol)};
+  if (published_range && published_range->size() != target->size())
+    return invalid("the published and container port ranges must have the same length");
   Nodes out;
   for (int i = 0; i < target->size(); ++i) {
-    const std::string one = outside ? std::to_string(outside->first + i) : "";
-    out.push_back(port(node.mark, host, target->first + i, one, protocol));
+    const std::string published_port = published_range ? std::to_string(published_range->first + i) : "";
+    out.push_back(make_port(node.mark, host, target->first + i, published_port, protocol));
   }
   // Docker orders a range as text (100, 101, 99), and the order is part of the config hash.
-  const bool has_one_length = std::to_string(target->first).size() == std::to_string(target->last).size();
-  if (!has_one_length) std::ranges::sort(out, {}, [](const YamlNode& one) { return one.text_of("target"); });
+  const bool has_equal_digits = std::to_string(target->first).size() == std::to_string(target->last).size();
+  if (!has_equal_digits)
+    std::ranges::sort(out, {},
+                      [](const YamlNode& published_port) { return published_port.text_of("target"); });
   return out;
 }
 
-void take_mount_options(YamlNode& out, const std::string& options) {
+void apply_mount_options(YamlNode& out, const std::string& options) {
   const auto group = [&](std::string_view name) -> YamlNode& {
     YamlNode& found = out.at(name);
     if (found.is_null()) found = YamlNode::map(out.mark);
     return found;
   };
   for (const std::string& option : split(options, ',')) {
-    const auto is = [&](std::initializer_list<std::string_view> words) {
-      return std::ranges::find(words, option) != words.end();
+    const auto is_one_of = [&](std::initializer_list<std::string_view> candidates) {
+      return std::ranges::find(candidates, option) != candidates.end();
     };
     if (option == "ro") out.at("read_only") = YamlNode::boolean(true, out.mark);
     if (option == "rw") out.erase("read_only");
     if (option == "nocopy") group("volume").at("nocopy") = YamlNode::boolean(true, out.mark);
-    if (is({"z", "Z"})) group("bind").at("selinux") = YamlNode::of(option, out.mark);
-    if (is({"shared", "rshared", "slave", "rslave", "private", "rprivate"}))
-      group("bind").at("propagation") = YamlNode::of(option, out.mark);
+    if (is_one_of({"z", "Z"})) group("bind").at("selinux") = YamlNode::string(option, out.mark);
+    if (is_one_of({"shared", "rshared", "slave", "rslave", "private", "rprivate"}))
+      group("bind").at("propagation") = YamlNode::string(option, out.mark);
   }
 }
 
 // SOURCE:TARGET[:OPTIONS], or TARGET. A letter and a colon before a path may be a drive of Windows; where
 // only one more path follows it is a volume with a short name.
-Result<Nodes> volumes(const YamlNode& node) {
+Result<Nodes> expand_volume(const YamlNode& node) {
   const std::string& text = node.text;
   if (text.empty()) return fail(Code::kInvalid, "invalid empty volume spec");
   const bool has_drive =
       is_windows_path(text) && (text[2] == '\\' || text.find(":/", 2) != std::string::npos);
   const size_t after_source = text.find(':', has_drive ? 2 : 0);
   if (after_source == std::string::npos) {
-    YamlNode out = object(node.mark, {{"type", "volume"}, {"target", text}});
+    YamlNode out = make_string_map(node.mark, {{"type", "volume"}, {"target", text}});
     // Docker Compose leaves the options out of its shortest targets, and so out of their hash.
     if (text.size() > 2) out.at("volume") = YamlNode::map(node.mark);
     return Nodes{out};
@@ -127,15 +130,15 @@ Result<Nodes> volumes(const YamlNode& node) {
     return fail(Code::kInvalid, "invalid spec: " + text + ": empty section between colons");
   const bool is_bind =
       has_drive || source[0] == '.' || source[0] == '/' || source[0] == '~' || source[0] == '\\';
-  YamlNode out =
-      object(node.mark, {{"type", is_bind ? "bind" : "volume"}, {"source", source}, {"target", target}});
+  YamlNode out = make_string_map(
+      node.mark, {{"type", is_bind ? "bind" : "volume"}, {"source", source}, {"target", target}});
   out.at(is_bind ? "bind" : "volume") = YamlNode::map(node.mark);
   if (is_bind) out.at("bind").at("create_host_path") = YamlNode::boolean(true, node.mark);
-  if (after_target != std::string::npos) take_mount_options(out, text.substr(after_target + 1));
+  if (after_target != std::string::npos) apply_mount_options(out, text.substr(after_target + 1));
   return Nodes{out};
 }
 
-Result<Nodes> devices(const YamlNode& node) {
+Result<Nodes> expand_device(const YamlNode& node) {
   const std::vector<std::string> parts = split(node.text, ':');
   if (parts.size() > 3 || parts[0].empty())
     return fail(Code::kInvalid, "invalid device mapping: " + node.text);
@@ -143,10 +146,11 @@ Result<Nodes> devices(const YamlNode& node) {
       parts.size() == 2 && !parts[1].empty() && parts[1].find_first_not_of("rwm") == std::string::npos;
   const std::string target = parts.size() > 1 && !is_mode && !parts[1].empty() ? parts[1] : parts[0];
   const std::string permissions = is_mode ? parts[1] : parts.size() > 2 ? parts[2] : "rwm";
-  return Nodes{object(node.mark, {{"source", parts[0]}, {"target", target}, {"permissions", permissions}})};
+  return Nodes{
+      make_string_map(node.mark, {{"source", parts[0]}, {"target", target}, {"permissions", permissions}})};
 }
 
-Result<Nodes> gpus(const YamlNode& node) {
+Result<Nodes> expand_gpus(const YamlNode& node) {
   if (node.text != "all") return fail(Code::kInvalid, "must be \"all\" or a list, not " + node.text);
   YamlNode out = YamlNode::map(node.mark);
   out.at("count") = YamlNode::number("-1", node.mark);
@@ -155,31 +159,31 @@ Result<Nodes> gpus(const YamlNode& node) {
 
 }  // namespace
 
-Result<Nodes> long_forms(Short form, const YamlNode& text) {
+Result<Nodes> expand_short_syntax(ShortSyntax syntax, const YamlNode& text) {
   const YamlMark& mark = text.mark;
-  switch (form) {
-    case Short::kBuild:
-      return Nodes{object(mark, {{"context", text.text}})};
-    case Short::kDependency:
-      return Nodes{object(mark, {{"condition", "service_started"}})};
-    case Short::kDevice:
-      return devices(text);
-    case Short::kEnvFile:
-      return Nodes{object(mark, {{"path", text.text}})};
-    case Short::kExtends:
-      return Nodes{object(mark, {{"service", text.text}})};
-    case Short::kGpus:
-      return gpus(text);
-    case Short::kInclude:
-      return Nodes{object(mark, {{"path", text.text}})};
-    case Short::kName:
-    case Short::kSecret:
-      return Nodes{object(mark, {{"source", text.text}})};
-    case Short::kPort:
-      return ports(text);
-    case Short::kVolume:
-      return volumes(text);
-    case Short::kNone:
+  switch (syntax) {
+    case ShortSyntax::kBuild:
+      return Nodes{make_string_map(mark, {{"context", text.text}})};
+    case ShortSyntax::kDependency:
+      return Nodes{make_string_map(mark, {{"condition", "service_started"}})};
+    case ShortSyntax::kDevice:
+      return expand_device(text);
+    case ShortSyntax::kEnvFile:
+      return Nodes{make_string_map(mark, {{"path", text.text}})};
+    case ShortSyntax::kExtends:
+      return Nodes{make_string_map(mark, {{"service", text.text}})};
+    case ShortSyntax::kGpus:
+      return expand_gpus(text);
+    case ShortSyntax::kInclude:
+      return Nodes{make_string_map(mark, {{"path", text.text}})};
+    case ShortSyntax::kName:
+    case ShortSyntax::kSecret:
+      return Nodes{make_string_map(mark, {{"source", text.text}})};
+    case ShortSyntax::kPort:
+      return expand_ports(text);
+    case ShortSyntax::kVolumeSchema:
+      return expand_volume(text);
+    case ShortSyntax::kNone:
       break;
   }
   return fail(Code::kInvalid, "must be a mapping");

@@ -9,6 +9,6 @@
 namespace panal::compose {
 
 /// The objects that `text` stands for. The message of an error says what is wrong with it, not where it is.
-Result<std::vector<YamlNode>> long_forms(Short form, const YamlNode& text);
+Result<std::vector<YamlNode>> expand_short_syntax(ShortSyntax syntax, const YamlNode& text);
 
 }  // namespace panal::compose

@@ -8,16 +8,16 @@
 
 namespace panal::compose {
 
-class Sources {
+class SourceFiles {
  public:
   /// The number that marks in this file carry.
   int add(std::string path);
   /// "FILE:LINE:COLUMN: "; empty for what was made and not read.
-  std::string where(const YamlMark& mark) const;
+  std::string format_position(const YamlMark& mark) const;
   const std::string& path_of(int file) const { return paths_[file]; }
 
-  std::unexpected<Error> bad(const YamlMark& mark, const std::string& why) const {
-    return fail(Code::kInvalid, where(mark) + why);
+  std::unexpected<Error> invalid(const YamlMark& mark, const std::string& reason) const {
+    return fail(Code::kInvalid, format_position(mark) + reason);
   }
   void warn(std::string text);
   const std::vector<std::string>& warnings() const { return warnings_; }

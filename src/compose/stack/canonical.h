@@ -10,6 +10,6 @@ Json canonical_spec(Json spec);
 
 /// Copies the task template and the endpoint spec of `current` to `request` if they differ only in notation,
 /// because the swarm would replace the tasks. Both must refer to networks by name.
-void keep_notation(const Json& current, JsonObject& request);
+void preserve_notation(const Json& current, JsonObject& request);
 
 }  // namespace panal::compose

@@ -7,12 +7,12 @@
 namespace panal::compose {
 namespace {
 
-struct Limit {
+struct FieldRestriction {
   std::string_view field;
-  std::string_view why;
+  std::string_view reason;
 };
 
-constexpr Limit kRefused[] = {
+constexpr FieldRestriction kRejectedFields[] = {
     {"blkio_config", "tasks cannot have block I/O limits"},
     {"cgroup", "each task has its own cgroup"},
     {"cgroup_parent", "each task has its own cgroup"},
@@ -46,7 +46,7 @@ constexpr Limit kRefused[] = {
 };
 
 // `docker stack deploy` deploys the service without these.
-constexpr Limit kUnsupportedInStacks[] = {
+constexpr FieldRestriction kUnsupportedInStacks[] = {
     {"cgroup_parent", "each task has its own cgroup"},
     {"devices", "tasks cannot use devices; see deploy.resources.reservations.generic_resources"},
     {"external_links", "attach both services to the same network"},
@@ -63,7 +63,7 @@ constexpr Limit kUnsupportedInStacks[] = {
     {"userns_mode", "tasks follow the userns-remap setting of their node"},
 };
 
-constexpr std::string_view kIgnored[] = {
+constexpr std::string_view kIgnoredFields[] = {
     "annotations", "attach",         "container_name", "credential_spec", "domainname",        "expose",
     "links",       "mem_swappiness", "memswap_limit",  "pull_policy",     "pull_refresh_after"};
 constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_name", "ipv4_address",
@@ -71,72 +71,75 @@ constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_na
 
 constexpr size_t kMaxListedPorts = 10;  // of one service, in the warning about addresses
 
-bool is_shared(const YamlNode& service) {
+bool shares_network_namespace(const YamlNode& service) {
   const std::string mode = service.text_of("network_mode");
   return !mode.empty() && mode != "host" && mode != "none";
 }
 
 bool is_ignored_by_dialect(const Project& project, std::string_view field) {
   return project.dialect == Dialect::kStack &&
-         std::ranges::find(kUnsupportedInStacks, field, &Limit::field) != std::end(kUnsupportedInStacks);
+         std::ranges::find(kUnsupportedInStacks, field, &FieldRestriction::field) !=
+             std::end(kUnsupportedInStacks);
 }
 
 }  // namespace
 
-std::vector<std::string> unsupported_in_stack(const Project& project) {
+std::vector<std::string> unsupported_stack_field_warnings(const Project& project) {
   std::vector<std::string> out;
   if (project.dialect != Dialect::kStack) return out;
   for (const YamlEntry& service : project.section("services").entries) {
-    const auto note = [&](std::string_view field, std::string_view advice) {
+    const auto report = [&](std::string_view field, std::string_view advice) {
       out.push_back("Ignoring unsupported option services." + service.key + "." + std::string(field) + ": " +
                     std::string(advice));
     };
-    for (const Limit& limit : kUnsupportedInStacks) {
-      if (service.value.find(limit.field)) note(limit.field, limit.why);
+    for (const FieldRestriction& restriction : kUnsupportedInStacks) {
+      if (service.value.find(restriction.field)) report(restriction.field, restriction.reason);
     }
-    if (service.value.text_of("restart") == "no" && !below(service.value, {"deploy", "restart_policy"}) &&
-        !project.awaited.contains(service.key))
-      note("restart", "tasks are restarted unless deploy.restart_policy.condition is none");
+    if (service.value.text_of("restart") == "no" && !find_path(service.value, {"deploy", "restart_policy"}) &&
+        !project.awaited_services.contains(service.key))
+      report("restart", "tasks are restarted unless deploy.restart_policy.condition is none");
     const YamlNode* mounts = service.value.find("volumes");
-    const auto has_mode = [](const YamlNode& mount) { return below(mount, {"tmpfs", "mode"}) != nullptr; };
+    const auto has_mode = [](const YamlNode& mount) {
+      return find_path(mount, {"tmpfs", "mode"}) != nullptr;
+    };
     if (mounts && std::ranges::any_of(mounts->items, has_mode))
-      note("volumes.tmpfs.mode", "deploy with `panal compose up --swarm` to apply it");
+      report("volumes.tmpfs.mode", "deploy with `panal compose up --swarm` to apply it");
   }
   return out;
 }
 
-std::vector<std::string> refused_in_stack(const Project& project) {
+std::vector<std::string> rejected_stack_fields(const Project& project) {
   std::vector<std::string> out;
   for (const YamlEntry& service : project.section("services").entries) {
     const std::string path = "services." + service.key + ".";
-    for (const Limit& limit : kRefused) {
-      if (service.value.find(limit.field) && !is_ignored_by_dialect(project, limit.field))
-        out.push_back(path + std::string(limit.field) + ": " + std::string(limit.why));
+    for (const FieldRestriction& restriction : kRejectedFields) {
+      if (service.value.find(restriction.field) && !is_ignored_by_dialect(project, restriction.field))
+        out.push_back(path + std::string(restriction.field) + ": " + std::string(restriction.reason));
     }
     if (project.dialect == Dialect::kStack) continue;
     if (const auto privileges = stack_privileges(project, service.value); !privileges)
       out.push_back(path + "security_opt: " + privileges.error().message);
-    if (is_shared(service.value))
+    if (shares_network_namespace(service.value))
       out.push_back(path +
                     "network_mode: tasks cannot share namespaces; only \"host\" and \"none\" are supported");
   }
   return out;
 }
 
-std::vector<std::string> ignored_in_stack(const Project& project) {
+std::vector<std::string> ignored_stack_fields(const Project& project) {
   std::vector<std::string> out;
   for (const YamlEntry& service : project.section("services").entries) {
-    const auto note = [&](const YamlNode& there, std::string_view field, const std::string& path = "") {
-      if (there.find(field)) out.push_back("services." + service.key + "." + path + std::string(field));
+    const auto report = [&](const YamlNode& node, std::string_view field, const std::string& path = "") {
+      if (node.find(field)) out.push_back("services." + service.key + "." + path + std::string(field));
     };
-    for (const std::string_view field : kIgnored) note(service.value, field);
-    if (service.value.text_of("isolation") != "default") note(service.value, "isolation");
-    if (const YamlNode* reservations = below(service.value, {"deploy", "resources", "reservations"}))
-      note(*reservations, "devices", "deploy.resources.reservations.");
+    for (const std::string_view field : kIgnoredFields) report(service.value, field);
+    if (service.value.text_of("isolation") != "default") report(service.value, "isolation");
+    if (const YamlNode* reservations = find_path(service.value, {"deploy", "resources", "reservations"}))
+      report(*reservations, "devices", "deploy.resources.reservations.");
     const YamlNode* networks = service.value.find("networks");
     for (const YamlEntry& network : networks ? networks->entries : std::vector<YamlEntry>()) {
       for (const std::string_view field : kIgnoredInNetworks)
-        note(network.value, field, "networks." + network.key + ".");
+        report(network.value, field, "networks." + network.key + ".");
     }
     const YamlNode* ports = service.value.find("ports");
     size_t bound_count = 0;

@@ -53,14 +53,14 @@ constexpr SpecField kSpecFields[] = {
     {"TaskTemplate.ContainerSpec.Privileges", "security_opt"},
 };
 // The image stands in a label as it was asked for, the rest is what a registry made of it.
-constexpr std::string_view kNotOfFiles[] = {"Name",
-                                            "TaskTemplate.ForceUpdate",
-                                            "TaskTemplate.Runtime",
-                                            "TaskTemplate.ContainerSpec.Image",
-                                            "TaskTemplate.ContainerSpec.Isolation",
-                                            "TaskTemplate.Placement.Platforms"};
+constexpr std::string_view kIgnoredSpecPaths[] = {"Name",
+                                                  "TaskTemplate.ForceUpdate",
+                                                  "TaskTemplate.Runtime",
+                                                  "TaskTemplate.ContainerSpec.Image",
+                                                  "TaskTemplate.ContainerSpec.Isolation",
+                                                  "TaskTemplate.Placement.Platforms"};
 
-bool says_nothing(const Json& value) {
+bool is_zero_json(const Json& value) {
   if (value.is_null()) return true;
   if (value.is_string()) return value.get_string().empty();
   if (value.is_bool()) return !value.get_bool();
@@ -70,7 +70,7 @@ bool says_nothing(const Json& value) {
 }
 
 // What the swarm puts in for what a file does not say.
-constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
+constexpr std::pair<std::string_view, std::string_view> kSwarmDefaults[] = {
     {"EndpointSpec.Mode", "vip"},
     {"UpdateConfig.FailureAction", "pause"},
     {"UpdateConfig.Monitor", "5000000000"},
@@ -83,68 +83,70 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
 };
 
 /// The same text for the same content: without what says nothing, and sorted by names.
-std::string text_of(const Json& value) {
+std::string comparable_text(const Json& value) {
   if (value.is_string()) return std::string(value.get_string());
   std::string out;
   if (value.is_array()) {
-    for (const Json& item : value.get_array()) out += text_of(item) + "\n";
+    for (const Json& item : value.get_array()) out += comparable_text(item) + "\n";
     return out;
   }
   if (!value.is_object()) return dump(value);
   std::map<std::string, std::string> members;
   for (const auto& [key, member] : value.get_object())
-    if (!says_nothing(member)) members[std::string(key)] = text_of(member);
+    if (!is_zero_json(member)) members[std::string(key)] = comparable_text(member);
   for (const auto& [key, text] : members) out += key + ": " + text + "\n";
   return out;
 }
 
-using Values = std::map<std::string, std::string>;  // by their paths
+using ValuesByPath = std::map<std::string, std::string>;  // by their paths
 
 // Lists are one value each: what is before and after in them matters.
-void collect(const Json& value, const std::string& path, Values& out) {
-  if (says_nothing(value) || std::ranges::find(kNotOfFiles, path) != std::end(kNotOfFiles)) return;
+void collect_values(const Json& value, const std::string& path, ValuesByPath& out) {
+  if (is_zero_json(value) || std::ranges::find(kIgnoredSpecPaths, path) != std::end(kIgnoredSpecPaths))
+    return;
   if (!value.is_object()) {
-    const std::string text = text_of(value);
-    const std::pair<std::string_view, std::string_view> one{path, text};
-    if (std::ranges::find(kDefaults, one) == std::end(kDefaults)) out[path] = text;
+    const std::string text = comparable_text(value);
+    const std::pair<std::string_view, std::string_view> entry{path, text};
+    if (std::ranges::find(kSwarmDefaults, entry) == std::end(kSwarmDefaults)) out[path] = text;
     return;
   }
   for (const auto& [key, inner] : value.get_object())
-    collect(inner, (path.empty() ? "" : path + ".") + std::string(key), out);
+    collect_values(inner, (path.empty() ? "" : path + ".") + std::string(key), out);
 }
 
-std::string field_of(const std::string& path) {
+std::string compose_field_of(const std::string& path) {
   if (path == "Mode.Replicated.Replicas") return "deploy.replicas";
-  for (const SpecField& known : kSpecFields)
-    if (path == known.path || path.starts_with(std::string(known.path) + "."))
-      return std::string(known.field);
+  for (const SpecField& mapping : kSpecFields)
+    if (path == mapping.path || path.starts_with(std::string(mapping.path) + "."))
+      return std::string(mapping.field);
   return path;
 }
 
-std::string at(const Values& values, const std::string& path) {
-  const auto there = values.find(path);
-  return there == values.end() ? "" : there->second;
+std::string value_at(const ValuesByPath& values, const std::string& path) {
+  const auto found = values.find(path);
+  return found == values.end() ? "" : found->second;
 }
 
 }  // namespace
 
-std::vector<Difference> differences(const Json& before, const Json& after) {
-  Values old_values, new_values;
-  collect(canonical_spec(before), "", old_values);
-  collect(canonical_spec(after), "", new_values);
-  Values paths = old_values;
+std::vector<FieldChange> diff_service_specs(const Json& before, const Json& after) {
+  ValuesByPath old_values, new_values;
+  collect_values(canonical_spec(before), "", old_values);
+  collect_values(canonical_spec(after), "", new_values);
+  ValuesByPath paths = old_values;
   paths.insert(new_values.begin(), new_values.end());
-  std::vector<Difference> out;
+  std::vector<FieldChange> out;
   for (const auto& [path, ignored] : paths) {
-    Difference found{field_of(path), at(old_values, path), at(new_values, path)};
-    if (found.before == found.after) continue;
-    if (found.field != "image" && found.field != "deploy.replicas") found.before = found.after = "";
-    const bool is_new = std::ranges::find(out, found.field, &Difference::field) == out.end();
-    if (is_new) out.push_back(std::move(found));
+    FieldChange change{compose_field_of(path), value_at(old_values, path), value_at(new_values, path)};
+    if (change.before == change.after) continue;
+    if (change.field != "image" && change.field != "deploy.replicas") change.before = change.after = "";
+    const bool is_new = std::ranges::find(out, change.field, &FieldChange::field) == out.end();
+    if (is_new) out.push_back(std::move(change));
   }
   // What people look for first.
-  std::ranges::stable_partition(
-      out, [](const Difference& one) { return one.field == "image" || one.field == "deploy.replicas"; });
+  std::ranges::stable_partition(out, [](const FieldChange& entry) {
+    return entry.field == "image" || entry.field == "deploy.replicas";
+  });
   return out;
 }
 

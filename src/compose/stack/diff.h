@@ -4,12 +4,12 @@
 
 namespace panal::compose {
 
-struct Difference {
+struct FieldChange {
   std::string field;          // "deploy.replicas"
   std::string before, after;  // of single values; else empty
 };
 
 /// Both are specs of Docker's API: `before` without defaults that somebody filled in.
-std::vector<Difference> differences(const Json& before, const Json& after);
+std::vector<FieldChange> diff_service_specs(const Json& before, const Json& after);
 
 }  // namespace panal::compose

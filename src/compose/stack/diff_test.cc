@@ -5,35 +5,36 @@
 namespace panal::compose {
 namespace {
 
-std::string between(const char* before, const char* after) {
+std::string describe_diff(const char* before, const char* after) {
   std::string out;
-  for (const Difference& one : differences(*parse_json(before), *parse_json(after)))
-    out += one.field + "(" + one.before + ">" + one.after + ") ";
+  for (const FieldChange& entry : diff_service_specs(*parse_json(before), *parse_json(after)))
+    out += entry.field + "(" + entry.before + ">" + entry.after + ") ";
   return out;
 }
 
 }  // namespace
 
 TEST_CASE("what a stack's file changes: image and replicas with their values, the rest by name") {
-  CHECK(between(R"({"Labels": {"com.docker.stack.image": "a:1"}, "Mode": {"Replicated": {"Replicas": 1}}})",
-                R"({"Labels": {"com.docker.stack.image": "a:2"}, "Mode": {"Replicated": {"Replicas": 3}},
+  CHECK(describe_diff(
+            R"({"Labels": {"com.docker.stack.image": "a:1"}, "Mode": {"Replicated": {"Replicas": 1}}})",
+            R"({"Labels": {"com.docker.stack.image": "a:2"}, "Mode": {"Replicated": {"Replicas": 3}},
                     "TaskTemplate": {"ContainerSpec": {"Env": ["PASSWORD=secret"], "Args": ["x"]}}})") ==
         "image(a:1>a:2) deploy.replicas(1>3) command(>) environment(>) ");
 }
 
 TEST_CASE("what a stack's file changes: not what is empty, forced, or made of an image's name") {
-  CHECK(between(R"({"Name": "shop_web", "TaskTemplate": {"ForceUpdate": 2, "ContainerSpec":
+  CHECK(describe_diff(R"({"Name": "shop_web", "TaskTemplate": {"ForceUpdate": 2, "ContainerSpec":
                     {"Image": "a:1@sha256:00", "Init": false}, "Placement": {"Platforms": [{"OS": "linux"}]}}})",
-                R"({"Name": "shop_web", "TaskTemplate": {"ContainerSpec": {"Image": "a:1", "Env": [],
+                      R"({"Name": "shop_web", "TaskTemplate": {"ContainerSpec": {"Image": "a:1", "Env": [],
                     "DNSConfig": {"Search": []}}}})") == "");
-  CHECK(between(R"({"EndpointSpec": {"Mode": "vip"}, "TaskTemplate": {"ContainerSpec": {"Secrets":
+  CHECK(describe_diff(R"({"EndpointSpec": {"Mode": "vip"}, "TaskTemplate": {"ContainerSpec": {"Secrets":
                     [{"SecretID": "1", "File": {"Name": "s", "UID": "0"}}]}}})",
-                R"({"TaskTemplate": {"ContainerSpec": {"Secrets":
+                      R"({"TaskTemplate": {"ContainerSpec": {"Secrets":
                     [{"File": {"UID": "0", "Name": "s"}, "SecretID": "1"}]}}})") == "");
 }
 
 TEST_CASE("what a stack's file changes: what it no longer says") {
-  CHECK(between(R"({"EndpointSpec": {"Ports": [{"TargetPort": 80}]}})", "{}") == "ports(>) ");
+  CHECK(describe_diff(R"({"EndpointSpec": {"Ports": [{"TargetPort": 80}]}})", "{}") == "ports(>) ");
 }
 
 }  // namespace panal::compose

@@ -15,11 +15,11 @@ namespace {
 
 constexpr size_t kMaxListedNames = 10;
 
-std::string listed(std::vector<std::string> names) {
+std::string format_name_list(std::vector<std::string> names) {
   if (names.size() <= kMaxListedNames) return join(names, ", ");
-  const size_t more = names.size() - kMaxListedNames;
+  const size_t omitted = names.size() - kMaxListedNames;
   names.resize(kMaxListedNames);
-  return join(names, ", ") + " and " + std::to_string(more) + " more";
+  return join(names, ", ") + " and " + std::to_string(omitted) + " more";
 }
 
 StackIds placeholder_ids(const Project& project) {
@@ -34,7 +34,7 @@ StackIds placeholder_ids(const Project& project) {
 std::set<std::string> differing_variables(const YamlNode& a, const YamlNode& b) {
   std::map<std::string, int> counts;
   for (const YamlNode* service : {&a, &b}) {
-    for (const Json& variable : variables_of(service->find("environment"))) ++counts[str(variable)];
+    for (const Json& variable : to_env_list(service->find("environment"))) ++counts[str(variable)];
   }
   std::set<std::string> names;
   for (const auto& [variable, count] : counts) {
@@ -47,19 +47,20 @@ void compare_services(const Project& stack, const Project& other, std::vector<st
   const StackIds stack_ids = placeholder_ids(stack);
   const StackIds other_ids = placeholder_ids(other);
   for (const YamlEntry& service : stack.section("services").entries) {
-    const YamlNode* twin = find_sorted(other.section("services"), service.key);
-    if (!twin || same_content(*twin, service.value)) continue;
-    const auto a =
-        stack_service_request(stack, stack.name, service.key, image_of(stack, service.key), stack_ids);
-    const auto b =
-        stack_service_request(other, stack.name, service.key, image_of(other, service.key), other_ids);
+    const YamlNode* counterpart = find_sorted(other.section("services"), service.key);
+    if (!counterpart || has_same_content(*counterpart, service.value)) continue;
+    const auto a = make_stack_service_request(stack, stack.name, service.key,
+                                              service_image(stack, service.key), stack_ids);
+    const auto b = make_stack_service_request(other, stack.name, service.key,
+                                              service_image(other, service.key), other_ids);
     if (!a || !b) continue;  // the deployment reports it
     const std::string prefix = "services." + service.key + ".";
-    for (const Difference& difference : differences(*a, *b)) {
+    for (const FieldChange& difference : diff_service_specs(*a, *b)) {
       if (difference.field == "environment") {
-        for (const std::string& name : differing_variables(service.value, *twin))
+        for (const std::string& name : differing_variables(service.value, *counterpart))
           paths.push_back(prefix + "environment." + name);
-      } else if (difference.field != "networks" || !twin->find("network_mode")) {  // that has its own warning
+      } else if (difference.field != "networks" ||
+                 !counterpart->find("network_mode")) {  // that has its own warning
         paths.push_back(prefix + difference.field);
       }
     }
@@ -73,39 +74,40 @@ std::vector<std::string> differing_fields(const Project& stack, Project other) {
   compare_services(stack, other, paths);
   for (const std::string section : {"networks", "volumes", "secrets", "configs"}) {
     for (const YamlEntry& entry : stack.section(section).entries) {
-      const YamlNode* twin = find_sorted(other.section(section), entry.key);
-      if (twin && !same_content(*twin, entry.value)) paths.push_back(section + "." + entry.key);
+      const YamlNode* counterpart = find_sorted(other.section(section), entry.key);
+      if (counterpart && !has_same_content(*counterpart, entry.value))
+        paths.push_back(section + "." + entry.key);
     }
   }
   return paths;
 }
 
-void warn_about_dot_env(Project& stack, Wish wish, const ReadFile& read) {
+void warn_about_dot_env(Project& stack, LoadOptions options, const ReadFile& read) {
   const auto is_from_file = [&](const auto& variable) {
-    return variable.first != "COMPOSE_PROJECT_NAME" && !wish.shell.contains(variable.first);
+    return variable.first != "COMPOSE_PROJECT_NAME" && !options.environment.contains(variable.first);
   };
   if (!stack.env_files.empty() || std::ranges::none_of(stack.variables, is_from_file)) return;
-  wish.shell["COMPOSE_DISABLE_ENV_FILE"] = "true";
-  auto without = load_project(wish, read);
+  options.environment["COMPOSE_DISABLE_ENV_FILE"] = "true";
+  auto without = load_project(options, read);
   if (!without) return;
   const std::vector<std::string> paths = differing_fields(stack, std::move(*without));
   if (paths.empty()) return;
   stack.warnings.push_back("Using values from .env, which docker stack deploy does not read, for " +
-                           listed(paths) +
+                           format_name_list(paths) +
                            ". Pass --env-file .env to confirm this, or set COMPOSE_DISABLE_ENV_FILE=1");
 }
 
 }  // namespace
 
-Result<Project> load_stack(Wish wish, const ReadFile& read) {
+Result<Project> load_stack(LoadOptions options, const ReadFile& read) {
   const ReadFile read_once = with_cache(read);
-  wish.names_stack = true;
-  Wish compose_wish = wish;
-  compose_wish.dialect = Dialect::kCompose;
-  wish.dialect = Dialect::kStack;
-  auto stack = load_project(wish, read_once);
+  options.is_stack_name = true;
+  LoadOptions compose_options = options;
+  compose_options.dialect = Dialect::kCompose;
+  options.dialect = Dialect::kStack;
+  auto stack = load_project(options, read_once);
   if (!stack && stack.error().code == Code::kTooLarge) return stack;
-  auto compose = load_project(compose_wish, read_once);
+  auto compose = load_project(compose_options, read_once);
   if (!stack && !compose) return stack;
   if (!stack) {
     compose->warnings.push_back(
@@ -113,12 +115,13 @@ Result<Project> load_stack(Wish wish, const ReadFile& read) {
         stack.error().message);
     return compose;
   }
-  if (wish.keeps_variables || wish.keeps_gaps) return stack;
+  if (options.skip_interpolation || options.skip_normalization) return stack;
   const auto paths = compose ? differing_fields(*stack, std::move(*compose)) : std::vector<std::string>();
   if (!paths.empty())
     stack->warnings.push_back(
-        "Using the rules of docker stack deploy; Compose's rules give different values for " + listed(paths));
-  warn_about_dot_env(*stack, wish, read_once);
+        "Using the rules of docker stack deploy; Compose's rules give different values for " +
+        format_name_list(paths));
+  warn_about_dot_env(*stack, options, read_once);
   return stack;
 }
 

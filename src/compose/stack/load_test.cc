@@ -6,26 +6,26 @@
 namespace panal::compose {
 namespace {
 
-Result<Project> stack_of(TestFiles files, Variables shell = {}) {
-  Wish wish;
-  wish.here = "/p";
-  wish.name = "Shop";
-  wish.shell = std::move(shell);
-  wish.files = {"a.yaml"};
-  if (files.contains("/p/b.yaml")) wish.files.emplace_back("b.yaml");
-  return load_stack(wish, reader_of(files));
+Result<Project> load_test_stack(TestFiles files, Variables shell = {}) {
+  LoadOptions options;
+  options.working_dir = "/p";
+  options.name = "Shop";
+  options.environment = std::move(shell);
+  options.files = {"a.yaml"};
+  if (files.contains("/p/b.yaml")) options.files.emplace_back("b.yaml");
+  return load_stack(options, make_test_reader(files));
 }
 
-Result<Project> stack_with(const std::string& fields, TestFiles more = {}) {
-  more["/p/a.yaml"] = "version: '3.8'\nservices:\n  s:\n    image: b\n    " + fields + "\n";
-  return stack_of(std::move(more));
+Result<Project> stack_with(const std::string& fields, TestFiles extra_files = {}) {
+  extra_files["/p/a.yaml"] = "version: '3.8'\nservices:\n  s:\n    image: b\n    " + fields + "\n";
+  return load_test_stack(std::move(extra_files));
 }
 
 JsonObject spec_of(const Result<Project>& project) {
-  REQUIRE_MESSAGE(project, complaint(project));
-  REQUIRE(refused_in_stack(*project).empty());
+  REQUIRE_MESSAGE(project, load_error(project));
+  REQUIRE(rejected_stack_fields(*project).empty());
   const StackIds ids{{{"Shop_user", "U"}, {"Shop_pass", "P"}}, {}};
-  return stack_service_request(*project, "Shop", "s", "b", ids).value();
+  return make_stack_service_request(*project, "Shop", "s", "b", ids).value();
 }
 
 std::string task_field(const Result<Project>& project, std::string_view name) {
@@ -73,7 +73,7 @@ TEST_CASE("stack dialect: options for a single host are ignored with a warning")
   CHECK(task_field(project, "RestartPolicy") == "absent");
   CHECK(task_field(project, "Networks") == R"([{"Target":"Shop_default","Aliases":["s"]}])");
   CHECK(task_field(project, "Privileges") == "{}");
-  const std::string warnings = join(unsupported_in_stack(*project), "\n");
+  const std::string warnings = join(unsupported_stack_field_warnings(*project), "\n");
   for (const std::string field : {"restart", "network_mode", "privileged", "security_opt"})
     CHECK(warnings.contains("services.s." + field + ": "));
 }
@@ -118,7 +118,7 @@ TEST_CASE(
 
 TEST_CASE("stack dialect: a cycle is an error only if its services wait for conditions") {
   CHECK(stack_with("depends_on: [s, elsewhere]"));
-  CHECK(complaint(stack_with("depends_on: {s: {condition: service_healthy}}"))
+  CHECK(load_error(stack_with("depends_on: {s: {condition: service_healthy}}"))
             .contains("dependency cycle detected: s -> s"));
 }
 
@@ -127,10 +127,10 @@ TEST_CASE("a service keeps the notation of its spec unless the meaning changes")
       R"({"TaskTemplate": {"RestartPolicy": {"Condition": "any"}, "ContainerSpec": {"Image": "b:latest",
       "CapabilityAdd": ["net_admin"], "Labels": {"com.docker.stack.namespace": "Shop"}, "DNSConfig": {}},
       "Networks": [{"Target": "Shop_default", "Aliases": ["s", "x"]}]}, "EndpointSpec": {"Mode": "vip"}})");
-  const auto aliases_after = [&](const std::string& more) {
+  const auto aliases_after = [&](const std::string& omitted) {
     JsonObject request =
-        spec_of(stack_with("cap_add: [NET_ADMIN]\n    networks: {default: {aliases: [x]}}\n    " + more));
-    keep_notation(current, request);
+        spec_of(stack_with("cap_add: [NET_ADMIN]\n    networks: {default: {aliases: [x]}}\n    " + omitted));
+    preserve_notation(current, request);
     CHECK(request.at("TaskTemplate").at("ContainerSpec").at("Image") == "b");
     return dump(request.at("TaskTemplate").at("Networks").at(0).at("Aliases"));
   };

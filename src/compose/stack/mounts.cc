@@ -8,7 +8,7 @@ namespace panal::compose {
 namespace {
 
 // "/directory:size=1m,mode=700"
-Result<JsonObject> short_tmpfs(const std::string& text) {
+Result<JsonObject> convert_short_tmpfs(const std::string& text) {
   const size_t colon = text.find(':');
   const auto invalid = [&](const std::string& option, const std::string& expected) {
     return fail(Code::kInvalid, "invalid option \"" + option + "\" for tmpfs " + text.substr(0, colon) +
@@ -32,40 +32,41 @@ Result<JsonObject> short_tmpfs(const std::string& text) {
   return out;
 }
 
-JsonObject volume_options(const YamlNode* own, const YamlNode& volume, const std::string& stack) {
+JsonObject volume_options(const YamlNode* type_options, const YamlNode& volume, const std::string& stack) {
   JsonObject out;
-  if (own && is_on(*own, "nocopy")) out["NoCopy"] = true;
-  if (own && own->find("subpath")) out["Subpath"] = own->text_of("subpath");
-  if (is_on(volume, "external")) return out;
-  JsonObject labels = pairs_of(volume.find("labels"));
+  if (type_options && is_enabled(*type_options, "nocopy")) out["NoCopy"] = true;
+  if (type_options && type_options->find("subpath")) out["Subpath"] = type_options->text_of("subpath");
+  if (is_enabled(volume, "external")) return out;
+  JsonObject labels = to_string_map(volume.find("labels"));
   labels[kStackLabel] = stack;
   out["Labels"] = std::move(labels);
   if (volume.find("driver") || volume.find("driver_opts"))
-    out["DriverConfig"] =
-        JsonObject{{"Name", volume.text_of("driver")}, {"Options", pairs_of(volume.find("driver_opts"))}};
+    out["DriverConfig"] = JsonObject{{"Name", volume.text_of("driver")},
+                                     {"Options", to_string_map(volume.find("driver_opts"))}};
   return out;
 }
 
-Result<JsonObject> mount_of(const Project& project, const std::string& stack, const YamlNode& mount) {
+Result<JsonObject> convert_mount(const Project& project, const std::string& stack, const YamlNode& mount) {
   const std::string type = mount.text_of("type");
   if (type == "npipe" || type == "cluster")
     return fail(Code::kUnsupported, "swarm services do not support mounts of type " + type);
   JsonObject out{
-      {"Type", type}, {"Target", mount.text_of("target")}, {"ReadOnly", is_on(mount, "read_only")}};
+      {"Type", type}, {"Target", mount.text_of("target")}, {"ReadOnly", is_enabled(mount, "read_only")}};
   if (mount.find("consistency")) out["Consistency"] = mount.text_of("consistency");
   if (type == "bind" || type == "image") out["Source"] = mount.text_of("source");
-  const YamlNode* own = mount.find(type);
-  if (type == "bind" && own && own->find("propagation"))
-    out["BindOptions"] = JsonObject{{"Propagation", own->text_of("propagation")}};
-  if (type == "image" && own) out["ImageOptions"] = JsonObject{{"Subpath", own->text_of("subpath")}};
-  if (type == "tmpfs" && own) {
-    const int64_t mode = project.dialect == Dialect::kStack ? 0 : number_at(*own, "mode");
-    out["TmpfsOptions"] = JsonObject{{"SizeBytes", number_at(*own, "size")}, {"Mode", mode}};
+  const YamlNode* type_options = mount.find(type);
+  if (type == "bind" && type_options && type_options->find("propagation"))
+    out["BindOptions"] = JsonObject{{"Propagation", type_options->text_of("propagation")}};
+  if (type == "image" && type_options)
+    out["ImageOptions"] = JsonObject{{"Subpath", type_options->text_of("subpath")}};
+  if (type == "tmpfs" && type_options) {
+    const int64_t mode = project.dialect == Dialect::kStack ? 0 : integer_field(*type_options, "mode");
+    out["TmpfsOptions"] = JsonObject{{"SizeBytes", integer_field(*type_options, "size")}, {"Mode", mode}};
   }
   if (type != "volume" || !mount.find("source")) return out;
   if (const YamlNode* volume = find_sorted(project.section("volumes"), mount.text_of("source"))) {
     out["Source"] = volume->text_of("name");
-    out["VolumeOptions"] = volume_options(own, *volume, stack);
+    out["VolumeOptions"] = volume_options(type_options, *volume, stack);
   }
   return out;
 }
@@ -74,22 +75,22 @@ Result<JsonObject> mount_of(const Project& project, const std::string& stack, co
 
 Result<JsonArray> stack_mounts(const Project& project, const std::string& stack, const YamlNode& service) {
   JsonArray out;
-  if (const YamlNode* all = service.find("volumes")) {
-    for (const YamlNode& mount : all->items) {
-      TRY(JsonObject made, mount_of(project, stack, mount));
-      out.push_back(std::move(made));
+  if (const YamlNode* mounts = service.find("volumes")) {
+    for (const YamlNode& mount : mounts->items) {
+      TRY(JsonObject converted, convert_mount(project, stack, mount));
+      out.push_back(std::move(converted));
     }
   }
   if (project.dialect == Dialect::kStack) return out;
   if (const YamlNode* directories = service.find("tmpfs")) {
     for (const YamlNode& directory : directories->items) {
-      TRY(JsonObject made, short_tmpfs(directory.text));
-      out.push_back(std::move(made));
+      TRY(JsonObject converted, convert_short_tmpfs(directory.text));
+      out.push_back(std::move(converted));
     }
   }
   if (service.find("shm_size")) {
-    TRY(JsonObject made, short_tmpfs("/dev/shm:size=" + service.text_of("shm_size")));
-    out.push_back(std::move(made));
+    TRY(JsonObject converted, convert_short_tmpfs("/dev/shm:size=" + service.text_of("shm_size")));
+    out.push_back(std::move(converted));
   }
   return out;
 }

@@ -8,13 +8,13 @@
 namespace panal::compose {
 
 /// Of a task's status; empty: it has a node, or waits for something else.
-std::string why_no_node(const std::string& state, const std::string& error);
+std::string placement_failure(const std::string& state, const std::string& error);
 
-class NodeWait {
+class PlacementWait {
  public:
-  /// To be called now and then. `reason`: from why_no_node(). True: it will stay
+  /// To be called now and then. `reason`: from placement_failure(). True: it will stay
   /// so.
-  bool is_in_vain(const std::string& reason, MonoTime now);
+  bool has_timed_out(const std::string& reason, MonoTime now);
 
  private:
   std::string reason_;

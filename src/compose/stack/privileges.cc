@@ -10,8 +10,8 @@ namespace {
 
 std::set<std::string> capability_set(const JsonArray& names) {
   std::set<std::string> out;
-  for (const Json& given : names) {
-    const std::string name = upper(trim(str(given)));
+  for (const Json& entry : names) {
+    const std::string name = upper(trim(str(entry)));
     if (name == "ALL") return {name};
     if (name != "RESET") out.insert(name.starts_with("CAP_") ? name : "CAP_" + name);
   }
@@ -24,7 +24,7 @@ Result<> add_option(JsonObject& out, const Project& project, const std::string& 
     out["NoNewPrivileges"] = parse_bool(option.value).value_or(true);
   } else if (option.names_seccomp_file()) {
     TRY(const std::string profile, seccomp_profile(project, option.value));
-    out["Seccomp"] = JsonObject{{"Mode", "custom"}, {"Profile", base64(profile)}};
+    out["Seccomp"] = JsonObject{{"Mode", "custom"}, {"Profile", base64_encode(profile)}};
   } else if (option.name == "seccomp" && (option.value == "unconfined" || option.value == "builtin")) {
     out["Seccomp"] = JsonObject{{"Mode", option.value == "builtin" ? "default" : "unconfined"}};
   } else if (option.name == "apparmor" &&
@@ -44,9 +44,9 @@ Result<> add_option(JsonObject& out, const Project& project, const std::string& 
 
 Result<JsonObject> stack_privileges(const Project& project, const YamlNode& service) {
   JsonObject out;
-  const YamlNode* all = service.find("security_opt");
-  if (!all) return out;
-  for (const YamlNode& item : all->items) TRYV(add_option(out, project, item.text));
+  const YamlNode* options = service.find("security_opt");
+  if (!options) return out;
+  for (const YamlNode& item : options->items) TRYV(add_option(out, project, item.text));
   return out;
 }
 

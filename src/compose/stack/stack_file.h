@@ -6,6 +6,6 @@ namespace panal::compose {
 
 /// Rewrites a model in the types and forms that the schema of `docker stack deploy` requires, so that either
 /// client can deploy the result under any name. Fields that only Compose has stay as they are.
-YamlNode as_stack_file(YamlNode model);
+YamlNode to_stack_file(YamlNode model);
 
 }  // namespace panal::compose

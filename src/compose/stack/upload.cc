@@ -10,100 +10,101 @@ namespace panal::compose {
 namespace {
 
 // Where a relative path would begin. Deep enough that no "../.." leads out of it.
-constexpr std::string_view kNowhere = "/no folder/0/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15";
-constexpr std::string_view kAnyNowhere = "/no folder/";
-constexpr std::string_view kName = "(standard input)";
+constexpr std::string_view kVirtualDir = "/no folder/0/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15";
+constexpr std::string_view kVirtualDirPrefix = "/no folder/";
+constexpr std::string_view kStdinName = "(standard input)";
 
-std::unexpected<Error> names_a_file(const YamlMark& at, const std::string& path) {
-  const std::string place =
-      at.line ? std::to_string(at.line) + ":" + std::to_string(at.column) + ": " : std::string();
-  return fail(Code::kForbidden, place + path +
+std::unexpected<Error> file_reference_error(const YamlMark& mark, const std::string& path) {
+  const std::string position =
+      mark.line ? std::to_string(mark.line) + ":" + std::to_string(mark.column) + ": " : std::string();
+  return fail(Code::kForbidden, position + path +
                                     ": the web UI cannot read files that a Compose file refers to. Run "
                                     "\"panal stack deploy\" in the directory that contains them");
 }
 
 // They read files while the text is loaded or deployed.
-Result<> check_services(const YamlNode& services) {
-  constexpr std::array<std::string_view, 3> kFiles = {"build", "env_file", "label_file"};
+Result<> check_service_file_references(const YamlNode& services) {
+  constexpr std::array<std::string_view, 3> kFileFieldNames = {"build", "env_file", "label_file"};
   for (const YamlEntry& service : services.entries) {
     const std::string path = "services." + service.key + ".";
     for (const YamlEntry& field : service.value.entries) {
-      if (std::ranges::find(kFiles, field.key) != kFiles.end())
-        return names_a_file(field.mark, path + field.key);
+      if (std::ranges::find(kFileFieldNames, field.key) != kFileFieldNames.end())
+        return file_reference_error(field.mark, path + field.key);
       if (field.key == "extends" && field.value.find("file"))
-        return names_a_file(field.value.find("file")->mark, path + "extends.file");
+        return file_reference_error(field.value.find("file")->mark, path + "extends.file");
     }
   }
   return {};
 }
 
-Result<> check_alone(const std::string& text) {
+Result<> check_file_references(const std::string& text) {
   const auto documents = parse_yaml_tree(text);
   if (!documents) return {};  // said when it is loaded
   for (const YamlNode& document : *documents) {
-    if (const YamlNode* include = document.find("include")) return names_a_file(include->mark, "include");
-    if (const YamlNode* services = document.find("services")) TRYV(check_services(*services));
+    if (const YamlNode* include = document.find("include"))
+      return file_reference_error(include->mark, "include");
+    if (const YamlNode* services = document.find("services")) TRYV(check_service_file_references(*services));
     for (const std::string section : {"secrets", "configs"}) {
-      const YamlNode* all = document.find(section);
-      if (!all) continue;
-      for (const YamlEntry& entry : all->entries)
+      const YamlNode* definitions = document.find(section);
+      if (!definitions) continue;
+      for (const YamlEntry& entry : definitions->entries)
         if (const YamlNode* file = entry.value.find("file"))
-          return names_a_file(file->mark, section + "." + entry.key + ".file");
+          return file_reference_error(file->mark, section + "." + entry.key + ".file");
     }
   }
   return {};
 }
 
 // Folders of nodes have whole paths. Variables may hide others until they are filled in.
-Result<> check_folders(const Project& project) {
+Result<> check_host_paths(const Project& project) {
   for (const YamlEntry& service : project.section("services").entries) {
     const YamlNode* mounts = service.value.find("volumes");
     if (!mounts) continue;
     for (const YamlNode& mount : mounts->items)
-      if (mount.text_of("source").starts_with(kAnyNowhere))
-        return names_a_file(mount.mark, "services." + service.key + ".volumes");
+      if (mount.text_of("source").starts_with(kVirtualDirPrefix))
+        return file_reference_error(mount.mark, "services." + service.key + ".volumes");
   }
   for (const YamlEntry& volume : project.section("volumes").entries) {
     const YamlNode* options = volume.value.find("driver_opts");
-    if (options && options->text_of("device").starts_with(kAnyNowhere))
-      return names_a_file(options->mark, "volumes." + volume.key + ".driver_opts.device");
+    if (options && options->text_of("device").starts_with(kVirtualDirPrefix))
+      return file_reference_error(options->mark, "volumes." + volume.key + ".driver_opts.device");
   }
   return {};
 }
 
 }  // namespace
 
-Result<Project> load_sent(const SentFile& sent) {
-  TRYV(check_alone(sent.text));
-  Wish wish;
-  wish.files = {"-"};
-  wish.name = sent.stack;
-  wish.here = kNowhere;
-  wish.shell = sent.values;
+Result<Project> load_upload(const UploadedFile& upload) {
+  TRYV(check_file_references(upload.text));
+  LoadOptions options;
+  options.files = {"-"};
+  options.name = upload.stack;
+  options.working_dir = kVirtualDir;
+  options.environment = upload.values;
   std::vector<std::string> missing;
   bool has_home = false;
-  for (const WantedVariable& one : wanted_variables(sent)) {
-    if (one.is_missing) missing.push_back(one.name);
-    has_home |= one.name == "HOME";
+  for (const UploadVariable& variable : list_upload_variables(upload)) {
+    if (variable.is_missing) missing.push_back(variable.name);
+    has_home |= variable.name == "HOME";
   }
-  if (!has_home) wish.shell["HOME"] = kNowhere;
-  const std::string own_variables = wish.here + "/.env";
+  if (!has_home) options.environment["HOME"] = kVirtualDir;
+  const std::string dot_env_path = options.working_dir + "/.env";
   const ReadFile read = [&](const std::string& path) -> Result<std::string> {
-    if (path == "-") return sent.text;
-    if (path == own_variables) return fail(Code::kNotFound, path);
-    return names_a_file({}, path);
+    if (path == "-") return upload.text;
+    if (path == dot_env_path) return fail(Code::kNotFound, path);
+    return file_reference_error({}, path);
   };
   // A typo is said first: what is wrong whatever the values are.
-  wish.keeps_variables = !missing.empty();
-  TRY(Project project, load_stack(wish, read));
+  options.skip_interpolation = !missing.empty();
+  TRY(Project project, load_stack(options, read));
   if (!missing.empty()) return fail(Code::kInvalid, "required variables are not set: " + join(missing, ", "));
-  TRYV(check_folders(project));
+  TRYV(check_host_paths(project));
   return project;
 }
 
-Fault fault_of(const std::string& message) {
+Diagnostic parse_diagnostic(const std::string& message) {
   std::string_view rest = message;
-  if (rest.starts_with(kName)) rest.remove_prefix(std::min(rest.size(), kName.size() + 1));
+  if (rest.starts_with(kStdinName)) rest.remove_prefix(std::min(rest.size(), kStdinName.size() + 1));
   const size_t first = rest.find(':'), second = rest.find(':', first + 1);
   if (first == rest.npos || second == rest.npos) return {std::string(rest), 0, 0};
   const auto line = parse_int(std::string(rest.substr(0, first)));

@@ -7,31 +7,31 @@
 
 namespace panal::compose {
 
-struct SentFile {
+struct UploadedFile {
   std::string text;
   std::string stack;  // its name
   Variables values;   // that the sender gives
 };
 
 /// A variable that the text wants, "${NAME}" or "environment: [NAME]".
-struct WantedVariable {
+struct UploadVariable {
   std::string name;
-  std::optional<std::string> fallback;  // what the text has in its place; none: it needs a value
-  bool is_missing = false;              // it needs one, and none was given
-  bool is_secret = false;               // the content of a secret
+  std::optional<std::string> default_value;  // what the text has in its place; none: it needs a value
+  bool is_missing = false;                   // it needs one, and none was given
+  bool is_secret = false;                    // the content of a secret
 };
 
 /// In the order of the text. None if it is no YAML: loading it says why.
-std::vector<WantedVariable> wanted_variables(const SentFile& sent);
+std::vector<UploadVariable> list_upload_variables(const UploadedFile& upload);
 
 /// `kForbidden`: the text names a file, which only a command on its own machine can find.
-Result<Project> load_sent(const SentFile& sent);
+Result<Project> load_upload(const UploadedFile& upload);
 
 /// What is said about a place in the text.
-struct Fault {
+struct Diagnostic {
   std::string message;
   int line = 0, column = 0;  // 0: about no place
 };
-Fault fault_of(const std::string& message);
+Diagnostic parse_diagnostic(const std::string& message);
 
 }  // namespace panal::compose

@@ -7,94 +7,95 @@
 namespace panal::compose {
 namespace {
 
-constexpr std::string_view kOfTheStack = "COMPOSE_PROJECT_NAME";
+constexpr std::string_view kProjectNameVariable = "COMPOSE_PROJECT_NAME";
 
-class Wanted {
+class VariableCollector {
  public:
-  explicit Wanted(const Variables& values) : values_(values) {}
+  explicit VariableCollector(const Variables& values) : values_(values) {}
 
-  void look_at(const YamlNode& document) {
-    fill_in(document);
+  void scan(const YamlNode& document) {
+    scan_references(document);
     for (const std::string_view section : {"secrets", "configs"}) {
-      const YamlNode* all = document.find(section);
-      if (!all) continue;
-      for (const YamlEntry& entry : all->entries)
+      const YamlNode* definitions = document.find(section);
+      if (!definitions) continue;
+      for (const YamlEntry& entry : definitions->entries)
         if (const std::string name = entry.value.text_of("environment"); !name.empty())
-          need(name).is_secret = section == "secrets";
+          require(name).is_secret = section == "secrets";
     }
     const YamlNode* services = document.find("services");
     if (!services) return;
     for (const YamlEntry& service : services->entries)
-      if (const YamlNode* own = service.value.find("environment")) take_names(*own);
+      if (const YamlNode* environment = service.value.find("environment")) add_bare_names(*environment);
   }
 
-  std::vector<WantedVariable> done() {
+  std::vector<UploadVariable> take_variables() {
     // "~" in a path is the same home, so a default is not enough.
-    for (WantedVariable& one : all_)
-      if (one.name == "HOME") need("HOME");
-    return std::move(all_);
+    for (UploadVariable& variable : variables_)
+      if (variable.name == "HOME") require("HOME");
+    return std::move(variables_);
   }
 
  private:
-  WantedVariable& note(const std::string& name) {
-    const auto there = std::ranges::find(all_, name, &WantedVariable::name);
-    if (there != all_.end()) return *there;
-    return all_.emplace_back(WantedVariable{name, "", false, false});
+  UploadVariable& find_or_add(const std::string& name) {
+    const auto found = std::ranges::find(variables_, name, &UploadVariable::name);
+    if (found != variables_.end()) return *found;
+    return variables_.emplace_back(UploadVariable{name, "", false, false});
   }
-  WantedVariable& need(const std::string& name) {
-    WantedVariable& one = note(name);
-    one.fallback.reset();
-    one.is_missing = !values_.contains(name);
-    return one;
+  UploadVariable& require(const std::string& name) {
+    UploadVariable& variable = find_or_add(name);
+    variable.default_value.reset();
+    variable.is_missing = !values_.contains(name);
+    return variable;
   }
 
-  void fill_in(const YamlNode& node) {
-    for (const YamlEntry& entry : node.entries) fill_in(entry.value);
-    for (const YamlNode& item : node.items) fill_in(item);
-    if (!node.is_text() || !node.text.contains('$')) return;
-    Lookup plain;
-    plain.has_literal_defaults = true;
-    plain.value = [&](const std::string& name) -> std::optional<std::string> {
-      if (name == kOfTheStack) return "";
-      note(name);
+  void scan_references(const YamlNode& node) {
+    for (const YamlEntry& entry : node.entries) scan_references(entry.value);
+    for (const YamlNode& item : node.items) scan_references(item);
+    if (!node.is_string() || !node.text.contains('$')) return;
+    VariableLookup without_values;
+    without_values.has_literal_defaults = true;
+    without_values.value = [&](const std::string& name) -> std::optional<std::string> {
+      if (name == kProjectNameVariable) return "";
+      find_or_add(name);
       return std::nullopt;
     };
-    plain.missing = [&](const std::string& name) { note(name).fallback.reset(); };
-    plain.replaced = [&](const std::string& name, const std::string& word) {
-      if (auto& known = note(name).fallback; known && known->empty()) known = word;
+    without_values.on_missing = [&](const std::string& name) { find_or_add(name).default_value.reset(); };
+    without_values.on_default = [&](const std::string& name, const std::string& default_value) {
+      if (auto& recorded = find_or_add(name).default_value; recorded && recorded->empty())
+        recorded = default_value;
     };
-    (void)with_variables(node.text, plain);
+    (void)interpolate(node.text, without_values);
     // A value that is given may make others needless, or needed.
-    Lookup given;
-    given.has_literal_defaults = true;
-    given.value = [&](const std::string& name) -> std::optional<std::string> {
-      const auto there = values_.find(name);
-      return there == values_.end() ? plain.value(name) : std::optional(there->second);
+    VariableLookup with_values;
+    with_values.has_literal_defaults = true;
+    with_values.value = [&](const std::string& name) -> std::optional<std::string> {
+      const auto found = values_.find(name);
+      return found == values_.end() ? without_values.value(name) : std::optional(found->second);
     };
-    given.missing = [&](const std::string& name) { note(name).is_missing = true; };
-    (void)with_variables(node.text, given);
+    with_values.on_missing = [&](const std::string& name) { find_or_add(name).is_missing = true; };
+    (void)interpolate(node.text, with_values);
   }
 
   // A name alone takes what the surroundings have; without that it stays unset.
-  void take_names(const YamlNode& environment) {
+  void add_bare_names(const YamlNode& environment) {
     for (const YamlNode& item : environment.items)
-      if (item.is_text() && !item.text.contains('=') && !item.text.contains('$')) note(item.text);
+      if (item.is_string() && !item.text.contains('=') && !item.text.contains('$')) find_or_add(item.text);
     for (const YamlEntry& entry : environment.entries)
-      if (entry.value.is_null()) note(entry.key);
+      if (entry.value.is_null()) find_or_add(entry.key);
   }
 
   const Variables& values_;
-  std::vector<WantedVariable> all_;
+  std::vector<UploadVariable> variables_;
 };
 
 }  // namespace
 
-std::vector<WantedVariable> wanted_variables(const SentFile& sent) {
-  const auto documents = parse_yaml_tree(sent.text);
+std::vector<UploadVariable> list_upload_variables(const UploadedFile& upload) {
+  const auto documents = parse_yaml_tree(upload.text);
   if (!documents) return {};
-  Wanted wanted(sent.values);
-  for (const YamlNode& document : *documents) wanted.look_at(document);
-  return wanted.done();
+  VariableCollector collector(upload.values);
+  for (const YamlNode& document : *documents) collector.scan(document);
+  return collector.take_variables();
 }
 
 }  // namespace panal::compose

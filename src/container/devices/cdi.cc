@@ -20,14 +20,14 @@ struct CdiDevice {
   std::map<std::string, std::string> annotations;
   Edits edits;
 };
-struct File {
+struct SpecFile {
   std::string version, kind;
   std::map<std::string, std::string> annotations;
   std::vector<CdiDevice> devices;
   Edits edits;
 };
 
-// All fields are always written, too: unknown_field() compares.
+// All fields are always written, too: find_unknown_field() compares.
 template <class A>
 void fields(A& a, Edits& e) {
   a("env", e.edits.env), a("deviceNodes", e.edits.nodes), a("mounts", e.edits.mounts),
@@ -39,7 +39,7 @@ void fields(A& a, CdiDevice& d) {
   a("name", d.name), a("annotations", d.annotations), a("containerEdits", d.edits);
 }
 template <class A>
-void fields(A& a, File& f) {
+void fields(A& a, SpecFile& f) {
   a("cdiVersion", f.version), a("kind", f.kind), a("annotations", f.annotations), a("devices", f.devices),
       a("containerEdits", f.edits);
 }
@@ -57,89 +57,91 @@ void fields(A& a, OciMount& m) {
 }
 template <class A>
 void fields(A& a, OciHook& h) {
-  a("hookName", h.when), a("path", h.path), a("args", h.args), a("env", h.env),
+  a("hookName", h.stage), a("path", h.path), a("args", h.args), a("env", h.env),
       a("timeout", h.timeout_seconds);
 }
 
 namespace {
 
-std::unexpected<Error> bad(const std::string& why) { return fail(Code::kInvalid, why); }
+std::unexpected<Error> invalid(const std::string& reason) { return fail(Code::kInvalid, reason); }
 
 /// A key of what was read that is not in what was understood; empty: none.
-std::string unknown_field(const Json& read, const Json& understood) {
+std::string find_unknown_field(const Json& input, const Json& known_fields) {
   std::string found;
-  if (read.is_object() && understood.is_object())
-    for (const auto& [key, value] : read.get_object()) {
-      const Json* known = understood.get_object().if_contains(key);
-      found = known ? unknown_field(value, *known) : std::string(key);
+  if (input.is_object() && known_fields.is_object())
+    for (const auto& [key, value] : input.get_object()) {
+      const Json* known = known_fields.get_object().if_contains(key);
+      found = known ? find_unknown_field(value, *known) : std::string(key);
       if (!found.empty()) return found;
     }
-  else if (read.is_array() && understood.is_array())
-    for (size_t i = 0; i < std::min(read.get_array().size(), understood.get_array().size()) && found.empty();
-         ++i)
-      found = unknown_field(read.get_array()[i], understood.get_array()[i]);
+  else if (input.is_array() && known_fields.is_array())
+    for (size_t i = 0;
+         i < std::min(input.get_array().size(), known_fields.get_array().size()) && found.empty(); ++i)
+      found = find_unknown_field(input.get_array()[i], known_fields.get_array()[i]);
   return found;
 }
 
-bool letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool digit(char c) { return c >= '0' && c <= '9'; }
+bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 /// Letters, digits and some more, none of these at either end.
-bool valid_name(std::string_view name, std::string_view between, bool digit_first) {
-  if (name.empty() || name.size() > 253 || !(letter(name[0]) || (digit_first && digit(name[0]))))
+bool is_valid_cdi_name(std::string_view name, std::string_view punctuation, bool allow_leading_digit) {
+  if (name.empty() || name.size() > 253 ||
+      !(is_letter(name[0]) || (allow_leading_digit && is_digit(name[0]))))
     return false;
-  if (!letter(name.back()) && !digit(name.back())) return false;
-  return std::ranges::all_of(name, [&](char c) { return letter(c) || digit(c) || between.contains(c); });
+  if (!is_letter(name.back()) && !is_digit(name.back())) return false;
+  return std::ranges::all_of(name,
+                             [&](char c) { return is_letter(c) || is_digit(c) || punctuation.contains(c); });
 }
 
 Result<> check_env(const std::vector<std::string>& env) {
   for (const auto& e : env)
     if (e.find('=') == std::string::npos || e[0] == '=')
-      return bad("invalid environment variable \"" + e.substr(0, 256) + "\"");
+      return invalid("invalid environment variable \"" + e.substr(0, 256) + "\"");
   return {};
 }
 
-Result<> check(const OciEdits& e) {
+Result<> check_edits(const OciEdits& e) {
   TRYV(check_env(e.env));
   for (const auto& n : e.nodes) {
-    if (n.path.empty()) return bad("invalid (empty) device path");
-    if (n.path[0] != '/') return bad("device \"" + n.path + "\": the path must be absolute");
+    if (n.path.empty()) return invalid("invalid (empty) device path");
+    if (n.path[0] != '/') return invalid("device \"" + n.path + "\": the path must be absolute");
     if (n.type.size() > 1 || !std::string_view("bcup").contains(n.type))
-      return bad("device \"" + n.path + "\": invalid type \"" + n.type + "\"");
+      return invalid("device \"" + n.path + "\": invalid type \"" + n.type + "\"");
     if (n.permissions != "none" && n.permissions.find_first_not_of("rwm") != std::string::npos)
-      return bad("device \"" + n.path + "\": invalid permissions \"" + n.permissions + "\"");
+      return invalid("device \"" + n.path + "\": invalid permissions \"" + n.permissions + "\"");
   }
   for (const auto& h : e.hooks) {
     if (std::ranges::none_of(
             std::initializer_list<const char*>{"prestart", "createRuntime", "createContainer",
                                                "startContainer", "poststart", "poststop"},
-            [&](const char* known) { return h.when == known; }))
-      return bad("invalid hook name \"" + h.when + "\"");
+            [&](const char* known) { return h.stage == known; }))
+      return invalid("invalid hook name \"" + h.stage + "\"");
     if (h.path.empty() || h.path[0] != '/')
-      return bad("invalid hook \"" + h.when + "\": the path must be absolute");
+      return invalid("invalid hook \"" + h.stage + "\": the path must be absolute");
     if (h.timeout_seconds && *h.timeout_seconds <= 0)
-      return bad("invalid hook \"" + h.when + "\": the timeout must be positive");
+      return invalid("invalid hook \"" + h.stage + "\": the timeout must be positive");
     TRYV(check_env(h.env));
   }
   for (const auto& m : e.mounts) {
-    if (m.source.empty()) return bad("invalid mount, empty host path");
-    if (m.target.empty()) return bad("invalid mount, empty container path");
+    if (m.source.empty()) return invalid("invalid mount, empty host path");
+    if (m.target.empty()) return invalid("invalid mount, empty container path");
     if (m.target[0] != '/' || (m.target + "/").contains("/../"))
-      return bad("invalid mount, the container path " + m.target + " must be absolute");
+      return invalid("invalid mount, the container path " + m.target + " must be absolute");
   }
   return {};
 }
 
-bool empty(const Edits& e) {
+bool is_empty(const Edits& e) {
   return e.edits.env.empty() && e.edits.nodes.empty() && e.edits.mounts.empty() && e.edits.hooks.empty() &&
          e.edits.gids.empty() && !e.net_devices && !e.intel_rdt;
 }
 
 /// As parsed, with what Panal does not do by name.
-OciEdits finished(Edits& e) {
+OciEdits normalize_edits(Edits& e) {
   for (auto& m : e.edits.mounts) m.target = "/" + clean_path(m.target);
-  if (e.net_devices && !is_blank(*e.net_devices)) e.edits.refused = "netDevices";
-  if (e.intel_rdt) e.edits.refused = "intelRdt";
+  if (e.net_devices && !is_blank(*e.net_devices)) e.edits.unsupported_field = "netDevices";
+  if (e.intel_rdt) e.edits.unsupported_field = "intelRdt";
   return std::move(e.edits);
 }
 
@@ -147,84 +149,90 @@ constexpr const char* kVersions[] = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"
                                      "0.6.0", "0.7.0", "0.8.0", "1.0.0", "1.1.0"};
 
 /// The first version that knows all that the file uses.
-std::string_view needed_version(const File& f, std::string_view device_class) {
-  bool four = false, five = false, six = !f.annotations.empty() || device_class.contains('.'), seven = false,
-       eleven = false;
-  const auto look = [&](const Edits& e) {
-    seven |= e.intel_rdt || !e.edits.gids.empty(), eleven |= e.net_devices.has_value();
-    four |= std::ranges::any_of(e.edits.mounts, [](const OciMount& m) { return !m.type.empty(); });
-    five |= std::ranges::any_of(e.edits.nodes, [](const CdiNode& n) { return !n.host_path.empty(); });
+std::string_view required_version(const SpecFile& f, std::string_view device_class) {
+  bool needs_v04 = false, needs_v05 = false, needs_v06 = !f.annotations.empty() || device_class.contains('.'),
+       needs_v07 = false, needs_v11 = false;
+  const auto inspect_edits = [&](const Edits& e) {
+    needs_v07 |= e.intel_rdt || !e.edits.gids.empty(), needs_v11 |= e.net_devices.has_value();
+    needs_v04 |= std::ranges::any_of(e.edits.mounts, [](const OciMount& m) { return !m.type.empty(); });
+    needs_v05 |= std::ranges::any_of(e.edits.nodes, [](const CdiNode& n) { return !n.host_path.empty(); });
   };
-  look(f.edits);
-  for (const auto& d : f.devices) look(d.edits), six |= !d.annotations.empty(), five |= digit(d.name[0]);
-  return eleven ? "1.1.0" : seven ? "0.7.0" : six ? "0.6.0" : five ? "0.5.0" : four ? "0.4.0" : "0.3.0";
+  inspect_edits(f.edits);
+  for (const auto& d : f.devices)
+    inspect_edits(d.edits), needs_v06 |= !d.annotations.empty(), needs_v05 |= is_digit(d.name[0]);
+  return needs_v11   ? "1.1.0"
+         : needs_v07 ? "0.7.0"
+         : needs_v06 ? "0.6.0"
+         : needs_v05 ? "0.5.0"
+         : needs_v04 ? "0.4.0"
+                     : "0.3.0";
 }
 
-Result<> check_version(const File& f, std::string_view device_class) {
+Result<> check_version(const SpecFile& f, std::string_view device_class) {
   const auto at = [](std::string_view version) { return std::ranges::find(kVersions, version); };
-  const auto named = at(f.version.starts_with('v') ? f.version.substr(1) : f.version);
-  if (named == std::end(kVersions)) return bad("invalid version \"" + f.version.substr(0, 64) + "\"");
-  const auto needed = needed_version(f, device_class);
-  if (named < at(needed)) return bad("the spec version must be at least v" + std::string(needed));
+  const auto declared = at(f.version.starts_with('v') ? f.version.substr(1) : f.version);
+  if (declared == std::end(kVersions)) return invalid("invalid version \"" + f.version.substr(0, 64) + "\"");
+  const auto required = required_version(f, device_class);
+  if (declared < at(required)) return invalid("the spec version must be at least v" + std::string(required));
   return {};
 }
 
-Result<File> read(const std::string& text) {
+Result<SpecFile> parse_spec_file(const std::string& text) {
   const size_t first = text.find_first_not_of(" \t\r\n");
   const bool json = first != std::string::npos && text[first] == '{';
   TRY(Json parsed, json ? parse_json(text) : parse_yaml(text));
-  if (!parsed.is_object()) return bad("no Spec data");
+  if (!parsed.is_object()) return invalid("no Spec data");
   if (Json* devices = parsed.get_object().if_contains("devices"); devices && devices->is_array())
     for (auto& d : devices->get_array())  // a plain 0 in YAML
       if (Json* name = d.is_object() ? d.get_object().if_contains("name") : nullptr; name && name->is_int64())
         *name = std::to_string(name->get_int64());
-  TRY(File file, from_json<File>(parsed));
-  if (const auto unknown = unknown_field(parsed, to_json(file)); !unknown.empty())
-    return bad("unknown field \"" + unknown.substr(0, 64) + "\"");
+  TRY(SpecFile file, from_json<SpecFile>(parsed));
+  if (const auto unknown = find_unknown_field(parsed, to_json(file)); !unknown.empty())
+    return invalid("unknown field \"" + unknown.substr(0, 64) + "\"");
   return file;
 }
 
 }  // namespace
 
-void OciEdits::append(const OciEdits& more) {
+void OciEdits::append(const OciEdits& other) {
   const auto add = [](auto& to, const auto& from) { to.insert(to.end(), from.begin(), from.end()); };
-  add(env, more.env), add(nodes, more.nodes), add(mounts, more.mounts), add(hooks, more.hooks),
-      add(gids, more.gids);
-  if (refused.empty()) refused = more.refused;
+  add(env, other.env), add(nodes, other.nodes), add(mounts, other.mounts), add(hooks, other.hooks),
+      add(gids, other.gids);
+  if (unsupported_field.empty()) unsupported_field = other.unsupported_field;
 }
 
 Result<CdiSpec> parse_cdi(const std::string& text) {
-  TRY(File f, read(text));
+  TRY(SpecFile f, parse_spec_file(text));
   const size_t slash = f.kind.find('/');
   const std::string vendor = f.kind.substr(0, slash),
                     device_class = slash == std::string::npos ? "" : f.kind.substr(slash + 1);
-  if (!valid_name(vendor, "-_.", false))
-    return bad("invalid vendor in kind \"" + f.kind.substr(0, 256) + "\"");
-  if (!valid_name(device_class, "-_.", false))
-    return bad("invalid class in kind \"" + f.kind.substr(0, 256) + "\"");
-  if (f.devices.empty()) return bad("invalid spec, no devices");
+  if (!is_valid_cdi_name(vendor, "-_.", false))
+    return invalid("invalid vendor in kind \"" + f.kind.substr(0, 256) + "\"");
+  if (!is_valid_cdi_name(device_class, "-_.", false))
+    return invalid("invalid class in kind \"" + f.kind.substr(0, 256) + "\"");
+  if (f.devices.empty()) return invalid("invalid spec, no devices");
   for (const auto& d : f.devices)
-    if (!valid_name(d.name, "-_.:", true))
-      return bad("invalid device name \"" + d.name.substr(0, 256) + "\"");
+    if (!is_valid_cdi_name(d.name, "-_.:", true))
+      return invalid("invalid device name \"" + d.name.substr(0, 256) + "\"");
   TRYV(check_version(f, device_class));
-  TRYV(check(f.edits.edits));
+  TRYV(check_edits(f.edits.edits));
   CdiSpec out;
   out.kind = f.kind;
   for (auto& d : f.devices) {
-    if (empty(d.edits)) return bad("invalid device \"" + d.name + "\", empty device edits");
-    if (auto good = check(d.edits.edits); !good)
-      return fail(wrap("invalid device \"" + d.name + "\"", good.error()));
-    if (!out.devices.emplace(d.name, finished(d.edits)).second)
-      return bad("invalid spec, multiple device \"" + d.name + "\"");
+    if (is_empty(d.edits)) return invalid("invalid device \"" + d.name + "\", empty device edits");
+    if (auto valid = check_edits(d.edits.edits); !valid)
+      return fail(wrap("invalid device \"" + d.name + "\"", valid.error()));
+    if (!out.devices.emplace(d.name, normalize_edits(d.edits)).second)
+      return invalid("invalid spec, multiple device \"" + d.name + "\"");
   }
-  out.edits = finished(f.edits);
+  out.edits = normalize_edits(f.edits);
   return out;
 }
 
 void CdiDevices::add(const std::string& file, int priority, const Result<std::string>& text) {
   auto spec = text ? parse_cdi(*text) : std::unexpected(text.error());
   if (!spec)
-    return problems[file].push_back("failed to load CDI Spec \"" + file + "\": " + spec.error().message);
+    return errors[file].push_back("failed to load CDI Spec \"" + file + "\": " + spec.error().message);
   spec->file = file, spec->priority = priority;
   specs.push_back(std::move(*spec));
 }
@@ -232,13 +240,13 @@ void CdiDevices::add(const std::string& file, int priority, const Result<std::st
 std::map<std::string, const CdiSpec*> CdiDevices::by_name(
     std::map<std::string, std::vector<std::string>>* conflicts) const {
   std::map<std::string, const CdiSpec*> out;
-  std::map<std::string, int> torn;  // name -> priority at which it is not to be told whose it is
+  std::map<std::string, int> conflicting;  // name -> priority at which it is not to be told whose it is
   for (const auto& spec : specs)
     for (const auto& [device, edits] : spec.devices) {
       const std::string name = spec.kind + "=" + device;
       const CdiSpec*& known = out[name];
       if (known && known->priority == spec.priority) {
-        torn[name] = spec.priority;
+        conflicting[name] = spec.priority;
         if (conflicts)
           for (const auto& file : {known->file, spec.file})
             (*conflicts)[file].push_back("conflicting device \"" + name + "\" (specs \"" + known->file +
@@ -248,8 +256,8 @@ std::map<std::string, const CdiSpec*> CdiDevices::by_name(
       }
     }
   std::erase_if(out, [&](const auto& entry) {
-    const auto it = torn.find(entry.first);
-    return it != torn.end() && it->second == entry.second->priority;
+    const auto it = conflicting.find(entry.first);
+    return it != conflicting.end() && it->second == entry.second->priority;
   });
   return out;
 }
@@ -272,8 +280,9 @@ Result<OciEdits> CdiDevices::edits(const std::vector<std::string>& names) const 
   if (!missing.empty())
     return fail(Code::kInternal,
                 "CDI device injection failed: unresolvable CDI devices " + join(missing, ", "));
-  if (!out.refused.empty())
-    return fail(Code::kUnsupported, "CDI device injection failed: " + out.refused + " is not supported");
+  if (!out.unsupported_field.empty())
+    return fail(Code::kUnsupported,
+                "CDI device injection failed: " + out.unsupported_field + " is not supported");
   return out;
 }
 

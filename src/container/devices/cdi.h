@@ -23,7 +23,7 @@ struct OciMount {
   std::vector<std::string> options;
 };
 struct OciHook {
-  std::string when, path;  // when: prestart, createRuntime ...
+  std::string stage, path;  // when: prestart, createRuntime ...
   std::vector<std::string> args, env;
   std::optional<int> timeout_seconds;
 };
@@ -34,8 +34,8 @@ struct OciEdits {
   std::vector<OciMount> mounts;
   std::vector<OciHook> hooks;
   std::vector<uint32_t> gids;
-  std::string refused;  // names what it asks for and Panal does not do
-  void append(const OciEdits& more);
+  std::string unsupported_field;  // names what it asks for and Panal does not do
+  void append(const OciEdits& other);
 };
 
 struct CdiSpec {
@@ -50,7 +50,7 @@ Result<CdiSpec> parse_cdi(const std::string& text);
 
 struct CdiDevices {
   std::vector<CdiSpec> specs;
-  std::map<std::string, std::vector<std::string>> problems;  // file -> what is wrong with it
+  std::map<std::string, std::vector<std::string>> errors;  // file -> what is wrong with it
 
   void add(const std::string& file, int priority, const Result<std::string>& text);
   /// Qualified names, "vendor.com/class=name". A name that two files of one priority give is nobody's: a

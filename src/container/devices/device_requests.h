@@ -14,7 +14,7 @@ struct DeviceDrivers {
 };
 
 /// `cdi`: the devices in the folders of `drivers`. Docker's errors.
-Result<OciEdits> requested_devices(const std::vector<DeviceRequest>& requests, const DeviceDrivers& drivers,
-                                   const CdiDevices& cdi);
+Result<OciEdits> resolve_device_requests(const std::vector<DeviceRequest>& requests,
+                                         const DeviceDrivers& drivers, const CdiDevices& cdi);
 
 }  // namespace panal

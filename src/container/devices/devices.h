@@ -28,6 +28,6 @@ struct DeviceRule {
 /// "c 1:3 mr", "a *:* rwm".
 Result<DeviceRule> parse_device_rule(const std::string& text);
 /// Some of r, w and m, each once.
-bool valid_device_access(const std::string& text);
+bool is_valid_device_access(const std::string& text);
 
 }  // namespace panal

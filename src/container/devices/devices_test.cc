@@ -23,9 +23,9 @@ TEST_CASE("device rules") {
 TEST_CASE("links and their variables") {
   CHECK(parse_link("db:store").value().alias == "store");
   CHECK(parse_link("db").value().alias == "db");
-  const Link shown = parse_link("/db:/web/store").value();
-  CHECK(shown.target == "db");
-  CHECK(shown.alias == "store");
+  const Link from_inspect = parse_link("/db:/web/store").value();
+  CHECK(from_inspect.target == "db");
+  CHECK(from_inspect.alias == "store");
   for (const auto* text : {"", "a:b:c", ":x", "x:", "a/b"})
     CHECK_MESSAGE(!parse_link(text), std::string(text));
   ContainerConfig c;

@@ -8,18 +8,18 @@
 
 namespace panal {
 
-static std::string option(const Container& c, const char* key) {
+static std::string log_option(const Container& c, const char* key) {
   const auto it = c.host.log_config.config.find(key);
   return it == c.host.log_config.config.end() ? "" : it->second;
 }
 
-static std::string tag_of(const Container& c) {
-  const std::string text = option(c, "tag");
-  return log_tag(text.empty() ? "{{.ID}}" : text, c).value_or(c.id.substr(0, 12));
+static std::string log_tag_of(const Container& c) {
+  const std::string text = log_option(c, "tag");
+  return expand_log_tag(text.empty() ? "{{.ID}}" : text, c).value_or(c.id.substr(0, 12));
 }
 
 // Upper case, digits and underscores, none of these first.
-static std::string field_name(const std::string& text) {
+static std::string journal_field_name(const std::string& text) {
   std::string out;
   for (char ch : text) {
     if (ch >= 'a' && ch <= 'z')
@@ -34,8 +34,8 @@ static std::string field_name(const std::string& text) {
 std::map<std::string, std::string> journal_fields(const Container& c) {
   std::map<std::string, std::string> out;
   for (const auto& [key, value] : log_attributes(c))
-    if (key != "tag" && !field_name(key).empty()) out[field_name(key)] = value;
-  const std::string tag = tag_of(c);
+    if (key != "tag" && !journal_field_name(key).empty()) out[journal_field_name(key)] = value;
+  const std::string tag = log_tag_of(c);
   for (const auto& [key, value] : {std::pair<const char*, const std::string&>{"CONTAINER_ID_FULL", c.id},
                                    {"CONTAINER_NAME", c.name},
                                    {"CONTAINER_TAG", tag},
@@ -46,7 +46,7 @@ std::map<std::string, std::string> journal_fields(const Container& c) {
   return out;
 }
 
-static void put_field(std::string& out, const std::string& key, const std::string& value) {
+static void append_field(std::string& out, const std::string& key, const std::string& value) {
   if (value.find('\n') == std::string::npos) {
     out += key + "=" + value + "\n";
     return;
@@ -58,45 +58,45 @@ static void put_field(std::string& out, const std::string& key, const std::strin
 
 std::string journal_record(const std::map<std::string, std::string>& fields, const LogEntry& entry) {
   std::string out;
-  put_field(out, "MESSAGE", entry.text);
-  put_field(out, "PRIORITY", entry.is_error ? "3" : "6");
-  put_field(out, "SYSLOG_TIMESTAMP", rfc3339_nano(entry.time));
-  if (entry.partial) put_field(out, "CONTAINER_PARTIAL_MESSAGE", "true");
-  for (const auto& [key, value] : fields) put_field(out, key, value);
+  append_field(out, "MESSAGE", entry.text);
+  append_field(out, "PRIORITY", entry.is_stderr ? "3" : "6");
+  append_field(out, "SYSLOG_TIMESTAMP", rfc3339_nano(entry.time));
+  if (entry.partial) append_field(out, "CONTAINER_PARTIAL_MESSAGE", "true");
+  for (const auto& [key, value] : fields) append_field(out, key, value);
   return out;
 }
 
-SyslogStyle syslog_style(const Container& c, const std::string& hostname, int pid) {
-  return {option(c, "syslog-format"), parse_syslog_facility(option(c, "syslog-facility")).value_or(3), pid,
-          tag_of(c), hostname};
+SyslogOptions syslog_options(const Container& c, const std::string& hostname, int pid) {
+  return {log_option(c, "syslog-format"), parse_syslog_facility(log_option(c, "syslog-facility")).value_or(3),
+          pid, log_tag_of(c), hostname};
 }
 
-std::string syslog_record(const SyslogStyle& s, const LogEntry& entry) {
+std::string syslog_record(const SyslogOptions& options, const LogEntry& entry) {
   const auto ns = entry.time.time_since_epoch().count();
   const std::time_t seconds = static_cast<std::time_t>(ns / 1'000'000'000);
   std::tm local{};
   ::localtime_r(&seconds, &local);
-  const auto stamp = [&local](const char* format) {
+  const auto format_time = [&local](const char* format) {
     char text[64];
     return std::string(text, std::strftime(text, sizeof text, format, &local));
   };
-  std::string zone = stamp("%z");
+  std::string zone = format_time("%z");
   if (zone.size() == 5) zone.insert(3, ":");
-  const std::string head = "<" + std::to_string(s.facility * 8 + (entry.is_error ? 3 : 6)) + ">",
-                    pid = std::to_string(s.pid);
-  if (s.format.starts_with("rfc5424")) {
+  const std::string head = "<" + std::to_string(options.facility * 8 + (entry.is_stderr ? 3 : 6)) + ">",
+                    pid = std::to_string(options.pid);
+  if (options.format.starts_with("rfc5424")) {
     char micro[16] = "";
-    if (s.format == "rfc5424micro")
+    if (options.format == "rfc5424micro")
       std::snprintf(micro, sizeof micro, ".%06d", static_cast<int>(ns % 1'000'000'000 / 1000));
-    return head + "1 " + stamp("%Y-%m-%dT%H:%M:%S") + micro + zone + " " + s.hostname + " " + s.tag + " " +
-           pid + " " + s.tag + " - " + entry.text;
+    return head + "1 " + format_time("%Y-%m-%dT%H:%M:%S") + micro + zone + " " + options.hostname + " " +
+           options.tag + " " + pid + " " + options.tag + " - " + entry.text;
   }
-  const std::string host = s.format == "rfc3164" ? " " + s.hostname : "";
-  return head + stamp("%b %e %H:%M:%S") + host + " " + s.tag + "[" + pid + "]: " + entry.text;
+  const std::string host = options.format == "rfc3164" ? " " + options.hostname : "";
+  return head + format_time("%b %e %H:%M:%S") + host + " " + options.tag + "[" + pid + "]: " + entry.text;
 }
 
 std::string gelf_fields(const Container& c, const std::string& hostname) {
-  const auto tag = [&c](const char* text) { return log_tag(text, c).value_or(""); };
+  const auto tag = [&c](const char* text) { return expand_log_tag(text, c).value_or(""); };
   JsonObject out{{"version", "1.1"},
                  {"host", to_utf8(hostname)},
                  {"_container_id", c.id},
@@ -107,7 +107,7 @@ std::string gelf_fields(const Container& c, const std::string& hostname) {
                  {"_created", rfc3339(c.created)}};
   for (const auto& [key, value] : log_attributes(c))
     out[key.starts_with('_') ? key : "_" + to_utf8(key)] = to_utf8(value);
-  out["_tag"] = to_utf8(tag_of(c));
+  out["_tag"] = to_utf8(log_tag_of(c));
   std::string text = dump(out);
   text.pop_back();
   return text;
@@ -119,73 +119,74 @@ std::string gelf_record(const std::string& fields, const LogEntry& entry) {
   std::snprintf(time, sizeof time, "%lld.%03d", static_cast<long long>(ms / 1000),
                 static_cast<int>(ms % 1000));
   return fields + ",\"short_message\":" + dump(Json(to_utf8(entry.text))) + ",\"timestamp\":" + time +
-         ",\"level\":" + (entry.is_error ? "3}" : "6}");
+         ",\"level\":" + (entry.is_stderr ? "3}" : "6}");
 }
 
 FluentdSource fluentd_source(const Container& c) {
-  FluentdSource out{tag_of(c), {{"container_id", c.id}, {"container_name", "/" + c.name}}};
+  FluentdSource out{log_tag_of(c), {{"container_id", c.id}, {"container_name", "/" + c.name}}};
   for (const auto& [key, value] : log_attributes(c)) out.fields[key] = value;
   return out;
 }
 
 // ---- MessagePack (github.com/msgpack/msgpack, spec.md)
 
-static void put_number(std::string& out, uint64_t value, int bytes) {
+static void append_number(std::string& out, uint64_t value, int bytes) {
   while (bytes-- > 0) out += static_cast<char>(value >> (8 * bytes));
 }
-static void put_text(std::string& out, const std::string& text) {
+static void append_string(std::string& out, const std::string& text) {
   if (text.size() < 32) {
     out += static_cast<char>(0xa0 | text.size());
   } else if (text.size() < 256) {
     out += '\xd9';
-    put_number(out, text.size(), 1);
+    append_number(out, text.size(), 1);
   } else if (text.size() < 65536) {
     out += '\xda';
-    put_number(out, text.size(), 2);
+    append_number(out, text.size(), 2);
   } else {
     out += '\xdb';
-    put_number(out, text.size(), 4);
+    append_number(out, text.size(), 4);
   }
   out += text;
 }
-static void put_map(std::string& out, const std::map<std::string, std::string>& map) {
+static void append_map(std::string& out, const std::map<std::string, std::string>& map) {
   if (map.size() < 16) {
     out += static_cast<char>(0x80 | map.size());
   } else {
     out += '\xde';
-    put_number(out, map.size(), 2);
+    append_number(out, map.size(), 2);
   }
   for (const auto& [key, value] : map) {
-    put_text(out, key);
-    put_text(out, value);
+    append_string(out, key);
+    append_string(out, value);
   }
 }
 
 std::string fluentd_record(const FluentdSource& source, const LogEntry& entry,
-                           const std::optional<LinePart>& part, bool nanoseconds, const std::string& chunk) {
+                           const std::optional<PartialMessage>& partial, bool nanoseconds,
+                           const std::string& chunk) {
   auto fields = source.fields;
-  fields["source"] = entry.is_error ? "stderr" : "stdout";
+  fields["source"] = entry.is_stderr ? "stderr" : "stdout";
   fields["log"] = entry.text;
-  if (part) {
+  if (partial) {
     fields["partial_message"] = "true";
-    fields["partial_id"] = part->id;
-    fields["partial_ordinal"] = std::to_string(part->number);
-    fields["partial_last"] = part->last ? "true" : "false";
+    fields["partial_id"] = partial->id;
+    fields["partial_ordinal"] = std::to_string(partial->number);
+    fields["partial_last"] = partial->last ? "true" : "false";
   }
   const auto ns = static_cast<uint64_t>(std::max<int64_t>(entry.time.time_since_epoch().count(), 0));
   std::string out(1, chunk.empty() ? '\x93' : '\x94');
-  put_text(out, source.tag);
+  append_string(out, source.tag);
   if (nanoseconds) {
     out += "\xd7";  // 8 bytes of type 0: Fluentd's EventTime
     out += '\0';
-    put_number(out, ns / 1'000'000'000, 4);
-    put_number(out, ns % 1'000'000'000, 4);
+    append_number(out, ns / 1'000'000'000, 4);
+    append_number(out, ns % 1'000'000'000, 4);
   } else {
     out += '\xce';
-    put_number(out, ns / 1'000'000'000, 4);
+    append_number(out, ns / 1'000'000'000, 4);
   }
-  put_map(out, fields);
-  if (!chunk.empty()) put_map(out, {{"chunk", chunk}});
+  append_map(out, fields);
+  if (!chunk.empty()) append_map(out, {{"chunk", chunk}});
   return out;
 }
 

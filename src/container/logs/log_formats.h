@@ -11,8 +11,8 @@ namespace panal {
 
 struct LogEntry {
   WallTime time;
-  bool is_error = false, partial = false;  // partial: the line goes on in the next entry
-  std::string text;                        // without its newline
+  bool is_stderr = false, partial = false;  // partial: the line goes on in the next entry
+  std::string text;                         // without its newline
 };
 
 /// What every entry of a container's journal has.
@@ -20,13 +20,13 @@ std::map<std::string, std::string> journal_fields(const Container& c);
 /// An entry in journald's native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL).
 std::string journal_record(const std::map<std::string, std::string>& fields, const LogEntry& entry);
 
-struct SyslogStyle {
+struct SyslogOptions {
   std::string format;  // "", rfc3164, rfc5424, rfc5424micro
   int facility = 3, pid = 0;
   std::string tag, hostname;
 };
-SyslogStyle syslog_style(const Container& c, const std::string& hostname, int pid);
-std::string syslog_record(const SyslogStyle& style, const LogEntry& entry);
+SyslogOptions syslog_options(const Container& c, const std::string& hostname, int pid);
+std::string syslog_record(const SyslogOptions& options, const LogEntry& entry);
 
 /// What every entry of a container has, as the begin of a JSON object.
 std::string gelf_fields(const Container& c, const std::string& hostname);
@@ -39,7 +39,7 @@ struct FluentdSource {
 };
 FluentdSource fluentd_source(const Container& c);
 /// One piece of a line that is longer than an entry; they have the id in common.
-struct LinePart {
+struct PartialMessage {
   std::string id;
   int number = 0;  // from 1
   bool last = false;
@@ -47,6 +47,7 @@ struct LinePart {
 /// An event of Fluentd's forward protocol, in MessagePack. Fluentd answers an event with a `chunk` by naming
 /// it.
 std::string fluentd_record(const FluentdSource& source, const LogEntry& entry,
-                           const std::optional<LinePart>& part, bool nanoseconds, const std::string& chunk);
+                           const std::optional<PartialMessage>& partial, bool nanoseconds,
+                           const std::string& chunk);
 
 }  // namespace panal

@@ -40,7 +40,7 @@ TEST_CASE("syslog: the formats") {
   ::setenv("TZ", "UTC", 1);
   const auto record = [](const char* format) {
     return syslog_record(
-        syslog_style(container({{"syslog-format", format}, {"syslog-facility", "local0"}}), "host", 7),
+        syslog_options(container({{"syslog-format", format}, {"syslog-facility", "local0"}}), "host", 7),
         kEntry);
   };
   CHECK(record("") == "<131>Nov 14 22:13:20 aaaaaaaaaaaa[7]: it broke");
@@ -77,7 +77,7 @@ TEST_CASE("fluentd: an event of the forward protocol") {
                     from = "\xa6source\xa6stdout";
   CHECK(fluentd_record(source, entry, {}, false, "") ==
         "\x93" + head + "\xce\x65\x53\xf1\x00"s + "\x83" + id + log + from);
-  const std::string precise = fluentd_record(source, entry, LinePart{"p", 2, true}, true, "c1");
+  const std::string precise = fluentd_record(source, entry, PartialMessage{"p", 2, true}, true, "c1");
   CHECK(precise.starts_with("\x94" + head + "\xd7\x00\x65\x53\xf1\x00\x07\x5b\xcd\x15"s + "\x87"));
   CHECK(
       precise.contains("\xafpartial_ordinal\xa1"

@@ -13,21 +13,21 @@ namespace panal {
 
 namespace {
 
-constexpr std::array<const char*, 5> kCommon = {"env", "env-regex", "labels", "labels-regex", "tag"};
-constexpr size_t kMaxPattern = 256;
-constexpr int kMostTexts = 1000;  // the daemon removes them when it has moved them
+constexpr std::array<const char*, 5> kCommonOptions = {"env", "env-regex", "labels", "labels-regex", "tag"};
+constexpr size_t kMaxPatternLength = 256;
+constexpr int kMaxRawFiles = 1000;  // the daemon removes them when it has moved them
 
 // regcomp(3) copies what `+`, `?` and {n,m} repeat, once more for each level: "a++++..." would fill the
 // memory. What they could make of the expression together is limited; two of them in a row are no expression
 // in Go either.
 bool is_bounded(const std::string& text) {
   size_t copies = 1;
-  bool repeated = false;
+  bool after_quantifier = false;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    const bool repeats = c == '*' || c == '+' || c == '?' || c == '{';
-    if (repeats && repeated) return false;
-    repeated = repeats;
+    const bool is_quantifier = c == '*' || c == '+' || c == '?' || c == '{';
+    if (is_quantifier && after_quantifier) return false;
+    after_quantifier = is_quantifier;
     if (c == '\\')
       ++i;
     else if (c == '+' || c == '?')
@@ -47,21 +47,21 @@ bool is_bounded(const std::string& text) {
 class Pattern {
  public:
   explicit Pattern(const std::string& text)
-      : good_(text.size() <= kMaxPattern && is_bounded(text) &&
-              ::regcomp(&compiled_, text.c_str(), REG_EXTENDED | REG_NOSUB) == 0) {}
+      : valid_(text.size() <= kMaxPatternLength && is_bounded(text) &&
+               ::regcomp(&compiled_, text.c_str(), REG_EXTENDED | REG_NOSUB) == 0) {}
   Pattern(const Pattern&) = delete;
   Pattern& operator=(const Pattern&) = delete;
   ~Pattern() {
-    if (good_) ::regfree(&compiled_);
+    if (valid_) ::regfree(&compiled_);
   }
-  bool good() const { return good_; }
+  bool is_valid() const { return valid_; }
   bool matches(const std::string& text) const {
-    return good_ && ::regexec(&compiled_, text.c_str(), 0, nullptr, 0) == 0;
+    return valid_ && ::regexec(&compiled_, text.c_str(), 0, nullptr, 0) == 0;
   }
 
  private:
   regex_t compiled_{};
-  bool good_;
+  bool valid_;
 };
 
 // Sizes of logs are powers of 1000, unlike those of memory.
@@ -92,24 +92,24 @@ Result<int64_t> parse_size(const std::string& text) {
   return static_cast<int64_t>(value * scale);
 }
 
-const std::string* option(const std::map<std::string, std::string>& options, const std::string& key) {
+const std::string* find_option(const std::map<std::string, std::string>& options, const std::string& key) {
   const auto it = options.find(key);
   return it == options.end() ? nullptr : &it->second;
 }
 
-Result<LogLimits> read_limits(const std::string& driver, const std::map<std::string, std::string>& o,
-                              const char* prefix) {
+Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::string, std::string>& options,
+                               const char* prefix) {
   LogLimits limits;
   if (driver == "json-file") limits = {0, 1, false};
   limits.compress = driver != "json-file";
-  const std::string head = prefix;
-  if (const auto* text = option(o, head + "max-size"); text && *text != "-1") {
+  const std::string key_prefix = prefix;
+  if (const auto* text = find_option(options, key_prefix + "max-size"); text && *text != "-1") {
     TRY(limits.max_size_bytes, parse_size(*text));
     if (limits.max_size_bytes <= 0) return fail(Code::kInvalid, "max-size must be a positive number");
   } else if (text) {
     limits.max_size_bytes = 0, limits.compress = false;
   }
-  if (const auto* text = option(o, head + "max-file")) {
+  if (const auto* text = find_option(options, key_prefix + "max-file")) {
     const auto n = parse_int(*text);
     if (!n) return fail(Code::kInvalid, "strconv.Atoi: parsing \"" + *text + "\": invalid syntax");
     if (*n < 1 || *n > 1000)
@@ -118,9 +118,9 @@ Result<LogLimits> read_limits(const std::string& driver, const std::map<std::str
     limits.max_files = static_cast<int>(*n);
   }
   const bool rotated = limits.max_files > 1 && limits.max_size_bytes > 0;
-  if (const auto* text = option(o, head + "compress")) {
-    TRY(limits.compress, parse_flag(*text));
-    if (limits.compress && (!rotated || (driver == "json-file" && !option(o, "max-size"))))
+  if (const auto* text = find_option(options, key_prefix + "compress")) {
+    TRY(limits.compress, parse_bool_option(*text));
+    if (limits.compress && (!rotated || (driver == "json-file" && !find_option(options, "max-size"))))
       return fail(Code::kInvalid,
                   driver == "json-file"
                       ? "compress cannot be true when max-file is less than 2 or max-size is not set"
@@ -133,78 +133,79 @@ Result<LogLimits> read_limits(const std::string& driver, const std::map<std::str
 // What the monitor may write while no daemon takes it away: as much as the user keeps, and at least what a
 // busy program says while a daemon is replaced. It begins a new file when one is full, and two of them are
 // safe from that.
-LogLimits text_limits(const LogLimits& json) {
-  constexpr int64_t kLeast = 64'000'000;
-  if (json.max_size_bytes == 0) return {0, kMostTexts, false};
-  const int64_t all =
+LogLimits raw_log_limits(const LogLimits& json) {
+  constexpr int64_t kMinRawBytes = 64'000'000;
+  if (json.max_size_bytes == 0) return {0, kMaxRawFiles, false};
+  const int64_t total_bytes =
       json.max_size_bytes > INT64_MAX / json.max_files ? INT64_MAX : json.max_size_bytes * json.max_files;
-  return {std::max(all, kLeast), kMostTexts, false};
+  return {std::max(total_bytes, kMinRawBytes), kMaxRawFiles, false};
 }
 
-Result<> check_common(const LogConfig& config) {
+Result<> check_common_options(const LogConfig& config) {
   for (const char* key : {"labels-regex", "env-regex"})
-    if (const auto* text = option(config.config, key); text && !text->empty() && !Pattern(*text).good())
-      return fail(Code::kInvalid,
-                  "log opt " + std::string(key) +
-                      ": the regular expression is invalid or too long: " + text->substr(0, kMaxPattern));
-  if (const auto* tag = option(config.config, "tag")) TRYV(log_tag(*tag, Container{}));
+    if (const auto* text = find_option(config.config, key);
+        text && !text->empty() && !Pattern(*text).is_valid())
+      return fail(Code::kInvalid, "log opt " + std::string(key) +
+                                      ": the regular expression is invalid or too long: " +
+                                      text->substr(0, kMaxPatternLength));
+  if (const auto* tag = find_option(config.config, "tag")) TRYV(expand_log_tag(*tag, Container{}));
   return {};
 }
 
 }  // namespace
 
-Result<LogPlan> log_plan(const LogConfig& config) {
+Result<LogPlan> make_log_plan(const LogConfig& config) {
   LogPlan plan;
   const std::string& driver = config.type;
   if (driver == "none") {
-    plan.kept = false;
+    plan.stored = false;
     return plan;
   }
-  const auto* mode = option(config.config, "mode");
+  const auto* mode = find_option(config.config, "mode");
   if (mode && !mode->empty() && *mode != "blocking" && *mode != "non-blocking")
     return fail(Code::kInvalid, "logger: logging mode not supported: " + *mode);
-  if (const auto* buffer = option(config.config, "max-buffer-size")) {
+  if (const auto* buffer = find_option(config.config, "max-buffer-size")) {
     if (!mode || *mode != "non-blocking")
       return fail(Code::kInvalid,
                   "logger: max-buffer-size option is only supported with 'mode=non-blocking'");
     if (!parse_bytes(*buffer))
       return fail(Code::kInvalid, "error parsing option max-buffer-size: invalid size: '" + *buffer + "'");
   }
-  std::set<std::string> known(kCommon.begin(), kCommon.end());
+  std::set<std::string> known(kCommonOptions.begin(), kCommonOptions.end());
   known.insert({"mode", "max-buffer-size"});
-  std::string unknown_of = "for " + driver + " log driver";
+  std::string error_suffix = "for " + driver + " log driver";
   if (driver == "json-file" || driver == "local") {
     known.insert({"max-size", "max-file", "compress"});
-    if (driver == "local") unknown_of = "for log driver local";
-  } else if (const auto* own = options_of_target(driver)) {
+    if (driver == "local") error_suffix = "for log driver local";
+  } else if (const auto* driver_options = forwarding_driver_options(driver)) {
     known.insert({"cache-disabled", "cache-max-size", "cache-max-file", "cache-compress"});
-    known.insert(own->begin(), own->end());
-    plan.forward = driver;
+    known.insert(driver_options->begin(), driver_options->end());
+    plan.forward_driver = driver;
   } else {
     return fail(Code::kInvalid, "logger: no log driver named '" + driver + "' is registered");
   }
   for (const auto& [key, value] : config.config) {
-    if (!known.contains(key)) return fail(Code::kInvalid, "unknown log opt '" + key + "' " + unknown_of);
+    if (!known.contains(key)) return fail(Code::kInvalid, "unknown log opt '" + key + "' " + error_suffix);
   }
   if (driver == "syslog") {
     const auto value = [&](const char* key) {
-      return option(config.config, key) ? *option(config.config, key) : std::string();
+      return find_option(config.config, key) ? *find_option(config.config, key) : std::string();
     };
     TRYV(parse_syslog_facility(value("syslog-facility")));
     const std::string format = value("syslog-format");
     if (!format.empty() && format != "rfc3164" && format != "rfc5424" && format != "rfc5424micro")
       return fail(Code::kInvalid, "Invalid syslog format");
   }
-  if (!plan.forward.empty()) TRYV(log_target(driver, config.config));
-  TRYV(check_common(config));
-  if (const auto* off = option(config.config, "cache-disabled"))
-    if (*off != "false" && *off != "0")
+  if (!plan.forward_driver.empty()) TRYV(parse_log_target(driver, config.config));
+  TRYV(check_common_options(config));
+  if (const auto* cache_disabled = find_option(config.config, "cache-disabled"))
+    if (*cache_disabled != "false" && *cache_disabled != "0")
       return fail(Code::kUnsupported,
                   "log opt cache-disabled is not supported: Panal forwards log entries from the local cache");
-  TRY(plan.limits, read_limits(driver, config.config, plan.forward.empty() ? "" : "cache-"));
+  TRY(plan.limits, parse_limits(driver, config.config, plan.forward_driver.empty() ? "" : "cache-"));
   if (driver == "json-file") {
     plan.json = plan.limits;
-    plan.limits = text_limits(*plan.json);
+    plan.limits = raw_log_limits(*plan.json);
   }
   return plan;
 }
@@ -234,7 +235,7 @@ Result<LogAddress> parse_syslog_address(const std::string& text) {
 
 Result<LogAddress> syslog_address(const std::map<std::string, std::string>& options) {
   const auto value = [&](const char* key) {
-    return option(options, key) ? *option(options, key) : std::string();
+    return find_option(options, key) ? *find_option(options, key) : std::string();
   };
   TRY(LogAddress out, parse_syslog_address(value("syslog-address")));
   for (const auto& [key, text] : options)
@@ -245,10 +246,10 @@ Result<LogAddress> syslog_address(const std::map<std::string, std::string>& opti
   out.key_file = value("syslog-tls-key");
   if (out.certificate_file.empty() != out.key_file.empty())
     return fail(Code::kInvalid, "log opts syslog-tls-cert and syslog-tls-key must be set together");
-  if (const auto* skip = option(options, "syslog-tls-skip-verify")) {
-    TRY(out.skip_verify, skip->empty() ? true : parse_flag(*skip));
+  if (const auto* skip = find_option(options, "syslog-tls-skip-verify")) {
+    TRY(out.skip_verify, skip->empty() ? true : parse_bool_option(*skip));
   }
-  out.counted = out.scheme == "tcp+tls" && value("syslog-format").starts_with("rfc5424");
+  out.octet_counting = out.scheme == "tcp+tls" && value("syslog-format").starts_with("rfc5424");
   return out;
 }
 
@@ -264,7 +265,7 @@ Result<int> parse_syslog_facility(const std::string& text) {
   return fail(Code::kInvalid, "invalid syslog facility");
 }
 
-Result<std::string> log_tag(const std::string& text, const Container& c) {
+Result<std::string> expand_log_tag(const std::string& text, const Container& c) {
   if (text.size() > 1024)
     return fail(Code::kInvalid, "log opt tag: the value exceeds the limit of 1024 bytes");
   const std::string image = c.image_id.starts_with("sha256:") ? c.image_id.substr(7) : c.image_id;
@@ -279,9 +280,10 @@ Result<std::string> log_tag(const std::string& text, const Container& c) {
                                                      {".Command", command},
                                                      {".DaemonName", "docker"}};
   std::string out;
-  for (size_t at = 0;;) {
-    const size_t open = text.find("{{", at), close = open == std::string::npos ? open : text.find("}}", open);
-    out += text.substr(at, open == std::string::npos ? open : open - at);
+  for (size_t position = 0;;) {
+    const size_t open = text.find("{{", position),
+                 close = open == std::string::npos ? open : text.find("}}", open);
+    out += text.substr(position, open == std::string::npos ? open : open - position);
     if (open == std::string::npos) return out;
     if (close == std::string::npos)
       return fail(Code::kInvalid, "log opt tag: missing closing braces in template '" + text + "'");
@@ -292,7 +294,7 @@ Result<std::string> log_tag(const std::string& text, const Container& c) {
                                           "}} is not supported: use .ID, .FullID, .Name, .ImageID, "
                                           ".ImageFullID, .ImageName, .Command or .DaemonName");
     out += value->second;
-    at = close + 2;
+    position = close + 2;
   }
 }
 
@@ -302,24 +304,25 @@ std::map<std::string, std::string> log_attributes(const Container& c) {
     if (const size_t equals = e.find('='); equals != std::string::npos)
       env[e.substr(0, equals)] = e.substr(equals + 1);
   const auto& options = c.host.log_config.config;
-  const auto choose = [&](const char* key, const std::map<std::string, std::string>& from) {
-    if (const auto* names = option(options, key))
+  const auto select = [&](const char* key, const std::map<std::string, std::string>& source) {
+    if (const auto* names = find_option(options, key))
       for (const auto& name : split(*names, ','))
-        if (const auto* value = option(from, name)) out[name] = *value;
-    if (const auto* pattern = option(options, std::string(key) + "-regex"); pattern && !pattern->empty()) {
-      const Pattern wanted(*pattern);
-      for (const auto& [name, value] : from)
-        if (wanted.matches(name)) out[name] = value;
+        if (const auto* value = find_option(source, name)) out[name] = *value;
+    if (const auto* pattern = find_option(options, std::string(key) + "-regex");
+        pattern && !pattern->empty()) {
+      const Pattern matcher(*pattern);
+      for (const auto& [name, value] : source)
+        if (matcher.matches(name)) out[name] = value;
     }
   };
-  choose("labels", c.config.labels);
-  choose("env", env);
-  if (const auto* tag = option(options, "tag"); tag && !tag->empty())
-    out["tag"] = log_tag(*tag, c).value_or("");
+  select("labels", c.config.labels);
+  select("env", env);
+  if (const auto* tag = find_option(options, "tag"); tag && !tag->empty())
+    out["tag"] = expand_log_tag(*tag, c).value_or("");
   return out;
 }
 
-std::string details_text(const std::map<std::string, std::string>& attributes) {
+std::string format_log_details(const std::map<std::string, std::string>& attributes) {
   const auto escaped = [](const std::string& text) {  // as in a query: a space is a plus
     std::string out;
     for (const auto& word : split(text, ' ')) out += "+" + url_encode(word);

@@ -22,13 +22,13 @@ struct LogLimits {
 };
 
 struct LogPlan {
-  bool kept = true;               // false: driver "none"
+  bool stored = true;             // false: driver "none"
   LogLimits limits;               // of the monitor's files
   std::optional<LogLimits> json;  // of those that json-file makes of them
-  std::string forward;            // a driver that hands entries on, or ""
+  std::string forward_driver;     // a driver that hands entries on, or ""
 };
 
-Result<LogPlan> log_plan(const LogConfig& config);
+Result<LogPlan> make_log_plan(const LogConfig& config);
 
 /// Of `syslog-address` alone: scheme and target.
 Result<LogAddress> parse_syslog_address(const std::string& text);
@@ -40,8 +40,8 @@ Result<int> parse_syslog_facility(const std::string& text);
 /// The attributes that labels, env, labels-regex, env-regex and tag of the log's options choose.
 std::map<std::string, std::string> log_attributes(const Container& c);
 /// The tag option's template filled in. Unknown fields are an error that names them.
-Result<std::string> log_tag(const std::string& text, const Container& c);
+Result<std::string> expand_log_tag(const std::string& text, const Container& c);
 /// As `docker logs --details` shows attributes: "key=value,key=value", escaped.
-std::string details_text(const std::map<std::string, std::string>& attributes);
+std::string format_log_details(const std::map<std::string, std::string>& attributes);
 
 }  // namespace panal

@@ -8,12 +8,12 @@ namespace panal {
 namespace {
 
 using Options = std::map<std::string, std::string>;
-std::string refusal(const std::string& driver, Options options) {
-  const auto plan = log_plan({driver, std::move(options)});
+std::string error_of(const std::string& driver, Options options) {
+  const auto plan = make_log_plan({driver, std::move(options)});
   return plan ? "" : plan.error().message;
 }
 LogLimits limits(const std::string& driver, Options options) {
-  const LogPlan plan = log_plan({driver, std::move(options)}).value();
+  const LogPlan plan = make_log_plan({driver, std::move(options)}).value();
   return plan.json.value_or(plan.limits);
 }
 
@@ -24,12 +24,12 @@ TEST_CASE("log options: json-file keeps everything unless told otherwise, as in 
     CHECK_MESSAGE((limits(driver, {}) == LogLimits{20'000'000, 5, true}), std::string(driver));
   CHECK(limits("json-file", {}) == LogLimits{0, 1, false});
   CHECK(limits("json-file", {{"max-size", "-1"}}).max_size_bytes == 0);
-  CHECK(log_plan({"json-file", {}})->limits.max_size_bytes == 0);
-  CHECK(log_plan({"json-file", {{"max-size", "1m"}, {"max-file", "3"}}})->limits.max_size_bytes ==
+  CHECK(make_log_plan({"json-file", {}})->limits.max_size_bytes == 0);
+  CHECK(make_log_plan({"json-file", {{"max-size", "1m"}, {"max-file", "3"}}})->limits.max_size_bytes ==
         64'000'000);
-  CHECK(log_plan({"json-file", {{"max-size", "1g"}, {"max-file", "3"}}})->limits.max_size_bytes ==
+  CHECK(make_log_plan({"json-file", {{"max-size", "1g"}, {"max-file", "3"}}})->limits.max_size_bytes ==
         3'000'000'000);
-  CHECK(!log_plan({"none", {{"whatever", "x"}}})->kept);
+  CHECK(!make_log_plan({"none", {{"whatever", "x"}}})->stored);
 }
 
 TEST_CASE("log options: sizes are decimal, as Docker's for logs") {
@@ -42,88 +42,87 @@ TEST_CASE("log options: sizes are decimal, as Docker's for logs") {
   CHECK(limits("json-file", {{"max-size", "1m"}, {"max-file", "3"}, {"compress", "true"}}).compress);
   CHECK(limits("journald", {{"cache-max-size", "1m"}, {"cache-max-file", "2"}}).max_size_bytes == 1'000'000);
   for (const auto* text : {"", "x", "1x", "m", "1mm", "1 2"})
-    CHECK_MESSAGE(refusal("json-file", {{"max-size", text}}) == "invalid size: '" + std::string(text) + "'",
+    CHECK_MESSAGE(error_of("json-file", {{"max-size", text}}) == "invalid size: '" + std::string(text) + "'",
                   std::string(text));
 }
 
 TEST_CASE("log options: refused with Docker's words") {
-  CHECK(refusal("nosuch", {}) == "logger: no log driver named 'nosuch' is registered");
-  CHECK(refusal("json-file", {{"nonsense", "1"}}) == "unknown log opt 'nonsense' for json-file log driver");
-  CHECK(refusal("local", {{"nonsense", "1"}}) == "unknown log opt 'nonsense' for log driver local");
-  CHECK(refusal("syslog", {{"max-size", "1m"}}) == "unknown log opt 'max-size' for syslog log driver");
-  CHECK(refusal("json-file", {{"max-size", "0"}}) == "max-size must be a positive number");
-  CHECK(refusal("json-file", {{"max-file", "0"}}) == "max-file cannot be less than 1");
-  CHECK(refusal("json-file", {{"max-file", "x"}}) == "strconv.Atoi: parsing \"x\": invalid syntax");
-  CHECK(refusal("json-file", {{"compress", "true"}}) ==
+  CHECK(error_of("nosuch", {}) == "logger: no log driver named 'nosuch' is registered");
+  CHECK(error_of("json-file", {{"nonsense", "1"}}) == "unknown log opt 'nonsense' for json-file log driver");
+  CHECK(error_of("local", {{"nonsense", "1"}}) == "unknown log opt 'nonsense' for log driver local");
+  CHECK(error_of("syslog", {{"max-size", "1m"}}) == "unknown log opt 'max-size' for syslog log driver");
+  CHECK(error_of("json-file", {{"max-size", "0"}}) == "max-size must be a positive number");
+  CHECK(error_of("json-file", {{"max-file", "0"}}) == "max-file cannot be less than 1");
+  CHECK(error_of("json-file", {{"max-file", "x"}}) == "strconv.Atoi: parsing \"x\": invalid syntax");
+  CHECK(error_of("json-file", {{"compress", "true"}}) ==
         "compress cannot be true when max-file is less than 2 or max-size is not set");
-  CHECK(refusal("json-file", {{"compress", "maybe"}}) ==
+  CHECK(error_of("json-file", {{"compress", "maybe"}}) ==
         "strconv.ParseBool: parsing \"maybe\": invalid syntax");
-  CHECK(refusal("json-file", {{"mode", "sometimes"}}) == "logger: logging mode not supported: sometimes");
-  CHECK(refusal("json-file", {{"max-buffer-size", "1m"}}) ==
+  CHECK(error_of("json-file", {{"mode", "sometimes"}}) == "logger: logging mode not supported: sometimes");
+  CHECK(error_of("json-file", {{"max-buffer-size", "1m"}}) ==
         "logger: max-buffer-size option is only supported with 'mode=non-blocking'");
-  CHECK(refusal("json-file", {{"mode", "non-blocking"}, {"max-buffer-size", "1m"}}) == "");
-  CHECK(refusal("syslog", {{"syslog-address", "http://x"}}) == "unsupported scheme: 'http'");
-  CHECK(refusal("syslog", {{"syslog-facility", "nope"}}) == "invalid syslog facility");
-  CHECK(refusal("syslog", {{"syslog-format", "nope"}}) == "Invalid syslog format");
+  CHECK(error_of("json-file", {{"mode", "non-blocking"}, {"max-buffer-size", "1m"}}) == "");
+  CHECK(error_of("syslog", {{"syslog-address", "http://x"}}) == "unsupported scheme: 'http'");
+  CHECK(error_of("syslog", {{"syslog-facility", "nope"}}) == "invalid syslog facility");
+  CHECK(error_of("syslog", {{"syslog-format", "nope"}}) == "Invalid syslog format");
   for (const char* bad : {"(", "a++", "a+++++++++++++++++++++++++++++++",
                           "((((((((((((((a+)+)+)+)+)+)+)+)+)+)+)+)+)+", "(a{1000}){1000}", "a{,5000}"})
-    CHECK_MESSAGE(refusal("json-file", {{"labels-regex", bad}})
+    CHECK_MESSAGE(error_of("json-file", {{"labels-regex", bad}})
                       .starts_with("log opt labels-regex: the regular expression is invalid"),
                   std::string(bad));
-  CHECK(refusal("json-file", {{"labels-regex", "^(prod|test)[a-z]+-[0-9]{1,3}\\.?.*$"}}) == "");
-  CHECK(refusal("json-file", {{"tag", "{{.Nope}}"}}).starts_with("log opt tag: {{.Nope}} is not supported"));
+  CHECK(error_of("json-file", {{"labels-regex", "^(prod|test)[a-z]+-[0-9]{1,3}\\.?.*$"}}) == "");
+  CHECK(error_of("json-file", {{"tag", "{{.Nope}}"}}).starts_with("log opt tag: {{.Nope}} is not supported"));
 }
 
 TEST_CASE("gelf and fluentd: options, and refusals with Docker's words") {
   const std::pair<const char*, const char*> udp{"gelf-address", "udp://logs:12201"},
       tcp{"gelf-address", "tcp://logs:1"};
-  CHECK(refusal("gelf", {udp, {"gelf-compression-type", "zlib"}, {"gelf-compression-level", "-1"}}) == "");
-  CHECK(refusal("gelf", {}) == "gelf-address is a required parameter");
-  CHECK(refusal("gelf", {{"gelf-address", "http://x:1"}}) == "gelf: endpoint needs to be TCP or UDP");
-  CHECK(refusal("gelf", {{"gelf-address", "udp://x"}}) ==
+  CHECK(error_of("gelf", {udp, {"gelf-compression-type", "zlib"}, {"gelf-compression-level", "-1"}}) == "");
+  CHECK(error_of("gelf", {}) == "gelf-address is a required parameter");
+  CHECK(error_of("gelf", {{"gelf-address", "http://x:1"}}) == "gelf: endpoint needs to be TCP or UDP");
+  CHECK(error_of("gelf", {{"gelf-address", "udp://x"}}) ==
         "gelf: please provide gelf-address as proto://host:port");
-  CHECK(refusal("gelf", {udp, {"gelf-compression-type", "xz"}}) ==
+  CHECK(error_of("gelf", {udp, {"gelf-compression-type", "xz"}}) ==
         "unknown value \"xz\" for log opt \"gelf-compression-type\" for gelf log driver");
-  CHECK(refusal("gelf", {udp, {"gelf-compression-level", "10"}}) ==
+  CHECK(error_of("gelf", {udp, {"gelf-compression-level", "10"}}) ==
         "unknown value \"10\" for log opt \"gelf-compression-level\" for gelf log driver");
-  CHECK(refusal("gelf", {tcp, {"gelf-compression-type", "gzip"}}) == "compression is only supported on UDP");
-  CHECK(refusal("gelf", {udp, {"gelf-tcp-max-reconnect", "1"}}) ==
+  CHECK(error_of("gelf", {tcp, {"gelf-compression-type", "gzip"}}) == "compression is only supported on UDP");
+  CHECK(error_of("gelf", {udp, {"gelf-tcp-max-reconnect", "1"}}) ==
         "\"gelf-tcp-max-reconnect\" is only valid for TCP");
-  CHECK(refusal("gelf", {tcp, {"gelf-tcp-reconnect-delay", "x"}}) ==
+  CHECK(error_of("gelf", {tcp, {"gelf-tcp-reconnect-delay", "x"}}) ==
         "\"gelf-tcp-reconnect-delay\" must be a positive integer");
-  CHECK(
-      log_target("gelf", {tcp, {"gelf-tcp-reconnect-delay", "3"}, {"gelf-tcp-max-reconnect", "2"}})->pause ==
-      3s);
+  CHECK(parse_log_target("gelf", {tcp, {"gelf-tcp-reconnect-delay", "3"}, {"gelf-tcp-max-reconnect", "2"}})
+            ->retry_delay == 3s);
 
-  const auto fluentd = [](Options options) { return log_target("fluentd", options).value(); };
+  const auto fluentd = [](Options options) { return parse_log_target("fluentd", options).value(); };
   CHECK(fluentd({}).address.target == "127.0.0.1:24224");
   CHECK(fluentd({{"fluentd-address", "logs"}}).address.target == "logs:24224");
   CHECK(fluentd({{"fluentd-address", "tls://[::1]"}}).address.target == "[::1]:24224");
   CHECK(fluentd({{"fluentd-address", "tls://[::1]"}}).address.scheme == "tcp+tls");
   CHECK(fluentd({{"fluentd-address", "unix:///run/f.sock"}}).address.target == "/run/f.sock");
-  CHECK(fluentd({}).must_answer);
-  CHECK(!fluentd({{"fluentd-async", "true"}}).must_answer);
-  CHECK(fluentd({{"fluentd-retry-wait", "2s"}, {"fluentd-max-retries", "3"}}).pause == 2s);
-  CHECK(refusal("fluentd", {{"fluentd-buffer-limit", "8MB"}, {"fluentd-request-ack", "true"}}) == "");
-  CHECK(refusal("fluentd", {{"fluentd-address", "udp://x"}}) == "invalid fluentd-address udp://x");
-  CHECK(refusal("fluentd", {{"fluentd-async", "perhaps"}}) ==
+  CHECK(fluentd({}).required_at_start);
+  CHECK(!fluentd({{"fluentd-async", "true"}}).required_at_start);
+  CHECK(fluentd({{"fluentd-retry-wait", "2s"}, {"fluentd-max-retries", "3"}}).retry_delay == 2s);
+  CHECK(error_of("fluentd", {{"fluentd-buffer-limit", "8MB"}, {"fluentd-request-ack", "true"}}) == "");
+  CHECK(error_of("fluentd", {{"fluentd-address", "udp://x"}}) == "invalid fluentd-address udp://x");
+  CHECK(error_of("fluentd", {{"fluentd-async", "perhaps"}}) ==
         "strconv.ParseBool: parsing \"perhaps\": invalid syntax");
-  CHECK(refusal("fluentd", {{"fluentd-retry-wait", "soon"}}) ==
+  CHECK(error_of("fluentd", {{"fluentd-retry-wait", "soon"}}) ==
         "invalid value for fluentd-retry-wait: time: invalid duration \"soon\"");
-  CHECK(refusal("fluentd", {{"fluentd-nothing", ""}}) ==
+  CHECK(error_of("fluentd", {{"fluentd-nothing", ""}}) ==
         "unknown log opt 'fluentd-nothing' for fluentd log driver");
 }
 
 TEST_CASE("syslog over TLS") {
-  const std::string at = "tcp+tls://logs.example:6514";
-  CHECK(refusal("syslog", {{"syslog-address", at}}) == "");
-  CHECK(refusal("syslog", {{"syslog-address", "tcp://x"}, {"syslog-tls-ca-cert", "/ca"}}) ==
+  const std::string position = "tcp+tls://logs.example:6514";
+  CHECK(error_of("syslog", {{"syslog-address", position}}) == "");
+  CHECK(error_of("syslog", {{"syslog-address", "tcp://x"}, {"syslog-tls-ca-cert", "/ca"}}) ==
         "log opt syslog-tls-ca-cert requires a syslog-address that begins with tcp+tls://");
-  CHECK(refusal("syslog", {{"syslog-address", at}, {"syslog-tls-cert", "/c"}}) ==
+  CHECK(error_of("syslog", {{"syslog-address", position}, {"syslog-tls-cert", "/c"}}) ==
         "log opts syslog-tls-cert and syslog-tls-key must be set together");
-  CHECK(refusal("syslog", {{"syslog-address", at}, {"syslog-tls-skip-verify", "perhaps"}}) ==
+  CHECK(error_of("syslog", {{"syslog-address", position}, {"syslog-tls-skip-verify", "perhaps"}}) ==
         "strconv.ParseBool: parsing \"perhaps\": invalid syntax");
-  CHECK(refusal("syslog", {{"syslog-address", at}, {"syslog-tls-nothing", ""}}) ==
+  CHECK(error_of("syslog", {{"syslog-address", position}, {"syslog-tls-nothing", ""}}) ==
         "unknown log opt 'syslog-tls-nothing' for syslog log driver");
   const auto address = syslog_address({{"syslog-address", "tcp+tls://[::1]"},
                                        {"syslog-tls-ca-cert", "/ca"},
@@ -135,9 +134,9 @@ TEST_CASE("syslog over TLS") {
   CHECK(address->target == "[::1]:514");
   CHECK(address->ca_file + address->certificate_file + address->key_file == "/ca/c/k");
   CHECK(address->skip_verify);
-  CHECK(address->counted);
-  CHECK(!syslog_address({{"syslog-address", at}, {"syslog-tls-skip-verify", "false"}})->skip_verify);
-  CHECK(!syslog_address({{"syslog-address", at}})->counted);
+  CHECK(address->octet_counting);
+  CHECK(!syslog_address({{"syslog-address", position}, {"syslog-tls-skip-verify", "false"}})->skip_verify);
+  CHECK(!syslog_address({{"syslog-address", position}})->octet_counting);
 }
 
 TEST_CASE("syslog addresses and facilities") {
@@ -171,10 +170,10 @@ TEST_CASE("attributes of a log: what labels, env, their expressions and tag choo
                                      {"OS", "x y"},
                                      {"LANG", "C"},
                                      {"tag", "web/nginx/aaaaaaaaaaaa"}});
-  CHECK(details_text({{"a", "x y"}, {"b/c", "1"}}) == "a=x+y,b%2fc=1");
-  CHECK(log_tag("{{.FullID}}-{{.ImageID}} {{.Command}} {{.DaemonName}}", c).value() ==
+  CHECK(format_log_details({{"a", "x y"}, {"b/c", "1"}}) == "a=x+y,b%2fc=1");
+  CHECK(expand_log_tag("{{.FullID}}-{{.ImageID}} {{.Command}} {{.DaemonName}}", c).value() ==
         c.id + "-bbbbbbbbbbbb sh -c x docker");
-  CHECK(!log_tag("{{.ID", c));
+  CHECK(!expand_log_tag("{{.ID", c));
 }
 
 }  // namespace panal

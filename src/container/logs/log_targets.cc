@@ -7,12 +7,12 @@ namespace panal {
 
 using Options = std::map<std::string, std::string>;
 
-static std::string value_of(const Options& options, const char* key) {
+static std::string string_option(const Options& options, const char* key) {
   const auto it = options.find(key);
   return it == options.end() ? "" : it->second;
 }
 
-const std::set<std::string>* options_of_target(const std::string& driver) {
+const std::set<std::string>* forwarding_driver_options(const std::string& driver) {
   static const std::map<std::string, std::set<std::string>> kOptions = {
       {"journald", {}},
       {"syslog",
@@ -30,14 +30,14 @@ const std::set<std::string>* options_of_target(const std::string& driver) {
   return it == kOptions.end() ? nullptr : &it->second;
 }
 
-Result<bool> parse_flag(const std::string& text) {
+Result<bool> parse_bool_option(const std::string& text) {
   if (const auto value = parse_bool(text)) return *value;
   return fail(Code::kInvalid, "strconv.ParseBool: parsing \"" + text + "\": invalid syntax");
 }
 
-static Result<bool> flag_of(const Options& options, const char* key) {
-  const std::string text = value_of(options, key);
-  return text.empty() ? Result<bool>(false) : parse_flag(text);
+static Result<bool> bool_option(const Options& options, const char* key) {
+  const std::string text = string_option(options, key);
+  return text.empty() ? Result<bool>(false) : parse_bool_option(text);
 }
 
 // "host:port" with a port that is one.
@@ -51,48 +51,48 @@ static bool has_port(const std::string& target) {
 // ---- GELF
 
 static Result<LogTarget> gelf_target(const Options& options) {
-  const std::string address = value_of(options, "gelf-address");
+  const std::string address = string_option(options, "gelf-address");
   if (address.empty()) return fail(Code::kInvalid, "gelf-address is a required parameter");
   const bool udp = address.starts_with("udp://"), tcp = address.starts_with("tcp://");
   if (!udp && !tcp) return fail(Code::kInvalid, "gelf: endpoint needs to be TCP or UDP");
   LogTarget out;
   out.address.scheme = udp ? "udp" : "tcp";
   out.address.target = address.substr(6);
-  out.address.end = std::string(1, '\0');
+  out.address.delimiter = std::string(1, '\0');
   if (!has_port(out.address.target))
     return fail(Code::kInvalid, "gelf: please provide gelf-address as proto://host:port");
   for (const char* key : {"gelf-tcp-max-reconnect", "gelf-tcp-reconnect-delay"}) {
     if (!options.contains(key)) continue;
     if (udp) return fail(Code::kInvalid, "\"" + std::string(key) + "\" is only valid for TCP");
-    const auto n = parse_int(value_of(options, key));
+    const auto n = parse_int(string_option(options, key));
     if (!n || *n < 0 || *n > 1'000'000)
       return fail(Code::kInvalid, "\"" + std::string(key) + "\" must be a positive integer");
     if (std::string_view(key).ends_with("delay"))
-      out.pause = std::chrono::seconds(*n);
+      out.retry_delay = std::chrono::seconds(*n);
     else
-      out.most_retries = *n;
+      out.max_retries = *n;
   }
-  TRYV(gelf_style(options));
+  TRYV(parse_gelf_options(options));
   return out;
 }
 
-Result<GelfStyle> gelf_style(const Options& options) {
-  GelfStyle out;
-  out.datagrams = value_of(options, "gelf-address").starts_with("udp:");
-  if (!out.datagrams) out.packing = GelfStyle::Packing::kNone;
+Result<GelfOptions> parse_gelf_options(const Options& options) {
+  GelfOptions out;
+  out.udp = string_option(options, "gelf-address").starts_with("udp:");
+  if (!out.udp) out.compression = GelfOptions::Compression::kNone;
   for (const char* key : {"gelf-compression-type", "gelf-compression-level"}) {
     if (!options.contains(key)) continue;
-    if (!out.datagrams) return fail(Code::kInvalid, "compression is only supported on UDP");
-    const std::string text = value_of(options, key);
+    if (!out.udp) return fail(Code::kInvalid, "compression is only supported on UDP");
+    const std::string text = string_option(options, key);
     const auto level = parse_int(text);
     if (std::string_view(key).ends_with("level") && level && *level >= -1 && *level <= 9)
       out.level = static_cast<int>(*level);
     else if (text == "gzip" && std::string_view(key).ends_with("type"))
-      out.packing = GelfStyle::Packing::kGzip;
+      out.compression = GelfOptions::Compression::kGzip;
     else if (text == "zlib" && std::string_view(key).ends_with("type"))
-      out.packing = GelfStyle::Packing::kZlib;
+      out.compression = GelfOptions::Compression::kZlib;
     else if (text == "none" && std::string_view(key).ends_with("type"))
-      out.packing = GelfStyle::Packing::kNone;
+      out.compression = GelfOptions::Compression::kNone;
     else
       return fail(Code::kInvalid,
                   "unknown value \"" + text + "\" for log opt \"" + key + "\" for gelf log driver");
@@ -103,29 +103,29 @@ Result<GelfStyle> gelf_style(const Options& options) {
 // ---- Fluentd
 
 static Result<LogAddress> fluentd_address(const std::string& text) {
-  const auto wrong = [&text] { return fail(Code::kInvalid, "invalid fluentd-address " + text); };
+  const auto invalid = [&text] { return fail(Code::kInvalid, "invalid fluentd-address " + text); };
   LogAddress out;
-  out.end = "";
+  out.delimiter = "";
   const size_t colon = text.find("://");
   const std::string scheme = colon == std::string::npos ? "tcp" : text.substr(0, colon);
   out.scheme = scheme == "tls" ? "tcp+tls" : scheme;
   out.target = colon == std::string::npos ? text : text.substr(colon + 3);
   if (scheme == "unix") {
-    if (!out.target.starts_with('/') || out.target.size() > 100) return wrong();
+    if (!out.target.starts_with('/') || out.target.size() > 100) return invalid();
     return out;
   }
-  if (scheme != "tcp" && scheme != "tls") return wrong();
-  if (out.target.empty() && colon != std::string::npos) return wrong();
+  if (scheme != "tcp" && scheme != "tls") return invalid();
+  if (out.target.empty() && colon != std::string::npos) return invalid();
   if (out.target.empty()) out.target = "127.0.0.1";
   if (out.target.find(':') == std::string::npos || out.target.ends_with(']')) out.target += ":24224";
-  if (!has_port(out.target)) return wrong();
+  if (!has_port(out.target)) return invalid();
   return out;
 }
 
 // A number alone is nothing in Go, but 0.
-static Result<Duration> duration_of(const Options& options, const char* key, Duration otherwise) {
-  const std::string text = value_of(options, key);
-  if (text.empty()) return otherwise;
+static Result<Duration> duration_option(const Options& options, const char* key, Duration fallback) {
+  const std::string text = string_option(options, key);
+  if (text.empty()) return fallback;
   const auto out = parse_duration(text);
   if (!out || *out < Duration{0} || *out > 24h)
     return fail(Code::kInvalid,
@@ -135,45 +135,48 @@ static Result<Duration> duration_of(const Options& options, const char* key, Dur
 
 static Result<LogTarget> fluentd_target(const Options& options) {
   LogTarget out;
-  TRY(out.address, fluentd_address(value_of(options, "fluentd-address")));
-  if (!value_of(options, "fluentd-async").empty() && !value_of(options, "fluentd-async-connect").empty())
+  TRY(out.address, fluentd_address(string_option(options, "fluentd-address")));
+  if (!string_option(options, "fluentd-async").empty() &&
+      !string_option(options, "fluentd-async-connect").empty())
     return fail(Code::kInvalid,
                 "conflicting options: cannot specify both 'fluentd-async' and 'fluentd-async-connect'");
   for (const char* key : {"fluentd-async", "fluentd-async-connect"}) {
-    TRY(const bool later, flag_of(options, key));
-    if (later) out.must_answer = false;
+    TRY(const bool is_async, bool_option(options, key));
+    if (is_async) out.required_at_start = false;
   }
-  TRY(out.pause, duration_of(options, "fluentd-retry-wait", 1s));
+  TRY(out.retry_delay, duration_option(options, "fluentd-retry-wait", 1s));
   for (const char* key : {"fluentd-write-timeout", "fluentd-read-timeout"}) {
-    TRY(const Duration patience, duration_of(options, key, Duration{0}));
-    if (patience > Duration{0}) out.address.patience = patience;
+    TRY(const Duration timeout, duration_option(options, key, Duration{0}));
+    if (timeout > Duration{0}) out.address.timeout = timeout;
   }
-  TRY(out.renewed_after, duration_of(options, "fluentd-async-reconnect-interval", Duration{0}));
-  if (out.renewed_after > Duration{0} && (out.renewed_after < 100ms || out.renewed_after > 10s))
+  TRY(out.reconnect_interval, duration_option(options, "fluentd-async-reconnect-interval", Duration{0}));
+  if (out.reconnect_interval > Duration{0} &&
+      (out.reconnect_interval < 100ms || out.reconnect_interval > 10s))
     return fail(Code::kInvalid, "invalid value for fluentd-async-reconnect-interval: value (" +
-                                    value_of(options, "fluentd-async-reconnect-interval") +
+                                    string_option(options, "fluentd-async-reconnect-interval") +
                                     ") must be between 100ms and 10s");
-  if (const std::string text = value_of(options, "fluentd-max-retries"); !text.empty()) {
+  if (const std::string text = string_option(options, "fluentd-max-retries"); !text.empty()) {
     const auto n = parse_int(text);
     if (!n || *n < 0)
       return fail(Code::kInvalid, "strconv.ParseUint: parsing \"" + text + "\": invalid syntax");
-    out.most_retries = *n;
+    out.max_retries = *n;
   }
   // What waits is in the log's own files.
-  if (const std::string text = value_of(options, "fluentd-buffer-limit"); !text.empty() && !parse_bytes(text))
+  if (const std::string text = string_option(options, "fluentd-buffer-limit");
+      !text.empty() && !parse_bytes(text))
     return fail(Code::kInvalid, "invalid size: '" + text + "'");
-  TRYV(fluentd_style(options));
+  TRYV(parse_fluentd_options(options));
   return out;
 }
 
-Result<FluentdStyle> fluentd_style(const Options& options) {
-  FluentdStyle out;
-  TRY(out.nanoseconds, flag_of(options, "fluentd-sub-second-precision"));
-  TRY(out.answered, flag_of(options, "fluentd-request-ack"));
+Result<FluentdOptions> parse_fluentd_options(const Options& options) {
+  FluentdOptions out;
+  TRY(out.nanoseconds, bool_option(options, "fluentd-sub-second-precision"));
+  TRY(out.request_ack, bool_option(options, "fluentd-request-ack"));
   return out;
 }
 
-Result<LogTarget> log_target(const std::string& driver, const Options& options) {
+Result<LogTarget> parse_log_target(const std::string& driver, const Options& options) {
   if (driver == "gelf") return gelf_target(options);
   if (driver == "fluentd") return fluentd_target(options);
   LogTarget out;

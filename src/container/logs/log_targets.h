@@ -13,29 +13,30 @@ namespace panal {
 
 struct LogTarget {
   LogAddress address;
-  bool must_answer = true;              // the container does not start without it
-  Duration pause = 1s;                  // before it is tried again; doubles, up to a minute
-  std::optional<int64_t> most_retries;  // then an entry is given up; nullopt: never
-  Duration renewed_after{0};  // a connection is opened anew, so that others get their share; 0: never
+  bool required_at_start = true;       // the container does not start without it
+  Duration retry_delay = 1s;           // before it is tried again; doubles, up to a minute
+  std::optional<int64_t> max_retries;  // then an entry is given up; nullopt: never
+  Duration reconnect_interval{0};  // a connection is opened anew, so that others get their share; 0: never
 };
 
 /// What `--log-opt` may name for this driver; nullptr: it hands nothing on.
-const std::set<std::string>* options_of_target(const std::string& driver);
-Result<LogTarget> log_target(const std::string& driver, const std::map<std::string, std::string>& options);
+const std::set<std::string>* forwarding_driver_options(const std::string& driver);
+Result<LogTarget> parse_log_target(const std::string& driver,
+                                   const std::map<std::string, std::string>& options);
 
-struct GelfStyle {
-  enum class Packing { kGzip, kZlib, kNone } packing = Packing::kGzip;
+struct GelfOptions {
+  enum class Compression { kGzip, kZlib, kNone } compression = Compression::kGzip;
   int level = 1;
-  bool datagrams = true;
+  bool udp = true;
 };
-Result<GelfStyle> gelf_style(const std::map<std::string, std::string>& options);
+Result<GelfOptions> parse_gelf_options(const std::map<std::string, std::string>& options);
 
-struct FluentdStyle {
-  bool nanoseconds = false, answered = false;
+struct FluentdOptions {
+  bool nanoseconds = false, request_ack = false;
 };
-Result<FluentdStyle> fluentd_style(const std::map<std::string, std::string>& options);
+Result<FluentdOptions> parse_fluentd_options(const std::map<std::string, std::string>& options);
 
 /// Go's strconv.ParseBool, with its error.
-Result<bool> parse_flag(const std::string& text);
+Result<bool> parse_bool_option(const std::string& text);
 
 }  // namespace panal

@@ -9,165 +9,169 @@
 
 namespace panal {
 template <class A>
-void fields(A& a, AddressPool& p) {
-  a("base", p.base);
-  a("size", p.size);
+void fields(A& a, AddressPool& pool) {
+  a("base", pool.base);
+  a("size", pool.size);
 }
 template <class A>
-void fields(A& a, RuntimeOptions& o) {
-  a("BinaryName", o.binary_name);
-  a("Root", o.root);
-  a("SystemdCgroup", o.systemd_cgroup);
+void fields(A& a, RuntimeOptions& options) {
+  a("BinaryName", options.binary_name);
+  a("Root", options.root);
+  a("SystemdCgroup", options.systemd_cgroup);
 }
 template <class A>
-void fields(A& a, RuntimeSetting& r) {
-  a("path", r.path);
-  a("runtimeArgs", r.args);
-  a("args", r.own_args);
-  a("runtimeType", r.type);
-  a("options", r.options);
+void fields(A& a, RuntimeSetting& runtime) {
+  a("path", runtime.path);
+  a("runtimeArgs", runtime.args);
+  a("args", runtime.nvidia_args);
+  a("runtimeType", runtime.type);
+  a("options", runtime.options);
 }
 template <class A>
-static void network_fields(A& a, DaemonOptions& o) {
-  a("bridge", o.bridge);
-  a("bip", o.bip);
-  a("bip6", o.bip6);
-  a("fixed-cidr", o.fixed_cidr);
-  a("mtu", o.mtu);
-  a("icc", o.icc);
-  a("ip", o.ip);
-  a("ip-masq", o.ip_masq);
-  a("iptables", o.iptables);
-  a("ip6tables", o.ip6tables);
-  a("ip-forward", o.ip_forward);
-  a("ip-forward-no-drop", o.ip_forward_no_drop);
-  a("default-address-pools", o.default_address_pools);
-  a("ipv6", o.ipv6);
-  a("fixed-cidr-v6", o.fixed_cidr_v6);
-  a("default-network-opts", o.default_network_opts);
-  a("host-gateway-ips", o.host_gateway_ips);
+static void network_fields(A& a, DaemonOptions& options) {
+  a("bridge", options.bridge);
+  a("bip", options.bip);
+  a("bip6", options.bip6);
+  a("fixed-cidr", options.fixed_cidr);
+  a("mtu", options.mtu);
+  a("icc", options.icc);
+  a("ip", options.ip);
+  a("ip-masq", options.ip_masq);
+  a("iptables", options.iptables);
+  a("ip6tables", options.ip6tables);
+  a("ip-forward", options.ip_forward);
+  a("ip-forward-no-drop", options.ip_forward_no_drop);
+  a("default-address-pools", options.default_address_pools);
+  a("ipv6", options.ipv6);
+  a("fixed-cidr-v6", options.fixed_cidr_v6);
+  a("default-network-opts", options.default_network_opts);
+  a("host-gateway-ips", options.host_gateway_ips);
 }
 template <class A>
-static void registry_fields(A& a, DaemonOptions& o) {
-  a("registry-mirrors", o.registry_mirrors);
-  a("insecure-registries", o.insecure_registries);
-  a("max-concurrent-downloads", o.max_concurrent_downloads);
-  a("max-concurrent-uploads", o.max_concurrent_uploads);
-  a("max-download-attempts", o.max_download_attempts);
-  a("http-proxy", o.http_proxy);
-  a("https-proxy", o.https_proxy);
-  a("no-proxy", o.no_proxy);
+static void registry_fields(A& a, DaemonOptions& options) {
+  a("registry-mirrors", options.registry_mirrors);
+  a("insecure-registries", options.insecure_registries);
+  a("max-concurrent-downloads", options.max_concurrent_downloads);
+  a("max-concurrent-uploads", options.max_concurrent_uploads);
+  a("max-download-attempts", options.max_download_attempts);
+  a("http-proxy", options.http_proxy);
+  a("https-proxy", options.https_proxy);
+  a("no-proxy", options.no_proxy);
 }
 template <class A>
-void fields(A& a, DaemonOptions& o) {
-  a("hosts", o.hosts);
-  a("group", o.group);
-  a("tls", o.tls);
-  a("tlsverify", o.tlsverify);
-  a("allow-plain-tcp", o.allow_plain_tcp);
-  a("tlscacert", o.tlscacert);
-  a("tlscert", o.tlscert);
-  a("tlskey", o.tlskey);
-  a("data-root", o.data_root);
-  a("docker-mounts", o.docker_mounts);
-  a("exec-root", o.exec_root);
-  a("pidfile", o.pidfile);
-  a("node-name", o.node_name);
-  a("labels", o.labels);
-  a("node-generic-resources", o.node_generic_resources);
-  a("debug", o.debug);
-  a("experimental", o.experimental);
-  a("log-level", o.log_level);
-  a("log-format", o.log_format);
-  a("metrics-addr", o.metrics_addr);
-  a("live-restore", o.live_restore);
-  a("shutdown-timeout", o.shutdown_timeout_seconds);
-  a("disk-watermark", o.disk_watermark_percent);
-  a("log-driver", o.log_driver);
-  a("log-opts", o.log_opts);
-  a("dns", o.dns);
-  a("dns-opts", o.dns_opts);
-  a("dns-search", o.dns_search);
-  a("default-ulimits", o.default_ulimits);
-  a("runtimes", o.runtimes);
-  a("default-runtime", o.default_runtime);
-  a("default-ipc-mode", o.default_ipc_mode);
-  a("default-cgroupns-mode", o.default_cgroupns_mode);
-  a("init", o.init);
-  a("userns-remap", o.userns_remap);
-  a("cdi-spec-dirs", o.cdi_spec_dirs);
-  a("seccomp-profile", o.seccomp_profile);
-  a("no-new-privileges", o.no_new_privileges);
-  a("features", o.features);
-  a("default-shm-size", o.default_shm_size);
-  a("cgroup-parent", o.cgroup_parent);
-  network_fields(a, o);
-  registry_fields(a, o);
+void fields(A& a, DaemonOptions& options) {
+  a("hosts", options.hosts);
+  a("group", options.group);
+  a("tls", options.tls);
+  a("tlsverify", options.tlsverify);
+  a("allow-plain-tcp", options.allow_plain_tcp);
+  a("tlscacert", options.tlscacert);
+  a("tlscert", options.tlscert);
+  a("tlskey", options.tlskey);
+  a("data-root", options.data_root);
+  a("docker-mounts", options.docker_mounts);
+  a("exec-root", options.exec_root);
+  a("pidfile", options.pidfile);
+  a("node-name", options.node_name);
+  a("labels", options.labels);
+  a("node-generic-resources", options.node_generic_resources);
+  a("debug", options.debug);
+  a("experimental", options.experimental);
+  a("log-level", options.log_level);
+  a("log-format", options.log_format);
+  a("metrics-addr", options.metrics_addr);
+  a("live-restore", options.live_restore);
+  a("shutdown-timeout", options.shutdown_timeout_seconds);
+  a("disk-watermark", options.disk_watermark_percent);
+  a("log-driver", options.log_driver);
+  a("log-opts", options.log_opts);
+  a("dns", options.dns);
+  a("dns-opts", options.dns_opts);
+  a("dns-search", options.dns_search);
+  a("default-ulimits", options.default_ulimits);
+  a("runtimes", options.runtimes);
+  a("default-runtime", options.default_runtime);
+  a("default-ipc-mode", options.default_ipc_mode);
+  a("default-cgroupns-mode", options.default_cgroupns_mode);
+  a("init", options.init);
+  a("userns-remap", options.userns_remap);
+  a("cdi-spec-dirs", options.cdi_spec_dirs);
+  a("seccomp-profile", options.seccomp_profile);
+  a("no-new-privileges", options.no_new_privileges);
+  a("features", options.features);
+  a("default-shm-size", options.default_shm_size);
+  a("cgroup-parent", options.cgroup_parent);
+  network_fields(a, options);
+  registry_fields(a, options);
 }
 
 namespace {
 
-std::unexpected<Error> bad_argument(const std::string& value, const Setting& n, const std::string& why) {
-  const std::string name = (n.letter ? std::string("-") + n.letter + ", " : "") + "--" + n.flag;
-  return fail(Code::kInvalid, "invalid argument \"" + value + "\" for \"" + name + "\" flag: " + why);
+std::unexpected<Error> bad_argument(const std::string& value, const Setting& setting,
+                                    const std::string& reason) {
+  const std::string name =
+      (setting.shorthand ? std::string("-") + setting.shorthand + ", " : "") + "--" + setting.flag;
+  return fail(Code::kInvalid, "invalid argument \"" + value + "\" for \"" + name + "\" flag: " + reason);
 }
 
-Result<std::pair<std::string, std::string>> key_and_value(const std::string& text, const Setting& n) {
+Result<std::pair<std::string, std::string>> split_key_value(const std::string& text, const Setting& setting) {
   const size_t equals = text.find('=');
   if (equals == std::string::npos || equals == 0)
-    return bad_argument(text, n, "invalid syntax: " + text + ": missing \"=\"");
+    return bad_argument(text, setting, "invalid syntax: " + text + ": missing \"=\"");
   return std::pair{text.substr(0, equals), text.substr(equals + 1)};
 }
 
-Result<bool> parse_switch(const std::string& text, const Setting& n) {
-  const std::string word = lower(text);
-  if (word == "true" || word == "1" || word == "t") return true;
-  if (word == "false" || word == "0" || word == "f") return false;
-  return bad_argument(text, n, "strconv.ParseBool: parsing \"" + text + "\": invalid syntax");
+Result<bool> parse_bool_flag(const std::string& text, const Setting& setting) {
+  const std::string lowered = lower(text);
+  if (lowered == "true" || lowered == "1" || lowered == "t") return true;
+  if (lowered == "false" || lowered == "0" || lowered == "f") return false;
+  return bad_argument(text, setting, "strconv.ParseBool: parsing \"" + text + "\": invalid syntax");
 }
 
 // "NAME" or "NAME=false".
-Result<> take_named_switch(JsonObject& values, const Setting& n, const std::string& text) {
+Result<> add_named_bool(JsonObject& values, const Setting& setting, const std::string& text) {
   const size_t equals = text.find('=');
-  TRY(const bool on, parse_switch(equals == std::string::npos ? "true" : text.substr(equals + 1), n));
-  if (!values.contains(n.key)) values[n.key] = JsonObject{};
-  values[n.key].get_object()[text.substr(0, equals)] = on;
+  TRY(const bool enabled,
+      parse_bool_flag(equals == std::string::npos ? "true" : text.substr(equals + 1), setting));
+  if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
+  values[setting.key].get_object()[text.substr(0, equals)] = enabled;
   return {};
 }
 
 /// A flag's value, added to what the same flag has said before.
-Result<> take_flag(JsonObject& values, const Setting& n, const std::string& text) {
-  switch (n.kind) {
-    case SettingKind::kSwitch: {
-      TRY(values[n.key], parse_switch(text, n));
+Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::string& text) {
+  switch (setting.kind) {
+    case SettingKind::kBool: {
+      TRY(values[setting.key], parse_bool_flag(text, setting));
       return {};
     }
-    case SettingKind::kSwitches:
-      return take_named_switch(values, n, text);
+    case SettingKind::kBoolMap:
+      return add_named_bool(values, setting, text);
     case SettingKind::kNumber: {
       const auto number = parse_int(text);
-      if (!number) return bad_argument(text, n, "strconv.ParseInt: parsing \"" + text + "\": invalid syntax");
-      values[n.key] = *number;
+      if (!number)
+        return bad_argument(text, setting, "strconv.ParseInt: parsing \"" + text + "\": invalid syntax");
+      values[setting.key] = *number;
       return {};
     }
-    case SettingKind::kText:
-      values[n.key] = text;
+    case SettingKind::kString:
+      values[setting.key] = text;
       return {};
     case SettingKind::kList:
-      if (!values.contains(n.key)) values[n.key] = JsonArray{};
-      values[n.key].get_array().push_back(Json(text));
+      if (!values.contains(setting.key)) values[setting.key] = JsonArray{};
+      values[setting.key].get_array().push_back(Json(text));
       return {};
     case SettingKind::kMap: {
-      TRY(auto pair, key_and_value(text, n));
-      if (!values.contains(n.key)) values[n.key] = JsonObject{};
-      values[n.key].get_object()[pair.first] = pair.second;
+      TRY(auto pair, split_key_value(text, setting));
+      if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
+      values[setting.key].get_object()[pair.first] = pair.second;
       return {};
     }
     case SettingKind::kDriverOptions: {
-      TRY(const auto driver, key_and_value(text, n));
-      TRY(const auto option, key_and_value(driver.second, n));
-      if (!values.contains(n.key)) values[n.key] = JsonObject{};
-      JsonObject& drivers = values[n.key].get_object();
+      TRY(const auto driver, split_key_value(text, setting));
+      TRY(const auto option, split_key_value(driver.second, setting));
+      if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
+      JsonObject& drivers = values[setting.key].get_object();
       if (!drivers.contains(driver.first)) drivers[driver.first] = JsonObject{};
       drivers[driver.first].get_object()[option.first] = option.second;
       return {};
@@ -175,27 +179,27 @@ Result<> take_flag(JsonObject& values, const Setting& n, const std::string& text
     case SettingKind::kPools: {
       JsonObject pool;
       for (const auto& part : split(text, ',')) {
-        TRY(auto pair, key_and_value(part, n));
+        TRY(auto pair, split_key_value(part, setting));
         const auto size = parse_int(pair.second);
         if (pair.first == "base")
           pool["base"] = pair.second;
         else if (pair.first == "size" && size)
           pool["size"] = *size;
         else
-          return bad_argument(text, n, "unexpected key '" + pair.first + "' in '" + part + "'");
+          return bad_argument(text, setting, "unexpected key '" + pair.first + "' in '" + part + "'");
       }
-      if (!values.contains(n.key)) values[n.key] = JsonArray{};
-      values[n.key].get_array().push_back(pool);
+      if (!values.contains(setting.key)) values[setting.key] = JsonArray{};
+      values[setting.key].get_array().push_back(pool);
       return {};
     }
     case SettingKind::kUlimits: {
-      TRY(auto pair, key_and_value(text, n));
+      TRY(auto pair, split_key_value(text, setting));
       const auto numbers = split(pair.second, ':');
       const auto soft = parse_int(numbers[0]), hard = parse_int(numbers.back());
       if (!soft || !hard || numbers.size() > 2)
-        return bad_argument(text, n, "invalid ulimit argument: " + text);
-      if (!values.contains(n.key)) values[n.key] = JsonObject{};
-      values[n.key].get_object()[pair.first] =
+        return bad_argument(text, setting, "invalid ulimit argument: " + text);
+      if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
+      values[setting.key].get_object()[pair.first] =
           JsonObject{{"Name", pair.first}, {"Soft", *soft}, {"Hard", *hard}};
       return {};
     }
@@ -221,22 +225,22 @@ Flag split_flag(const std::string& arg) {
   if (!arg.starts_with('-') || arg.size() <= 2) return {arg};
   const std::string name = arg.substr(0, 2);
   if (arg[2] == '=') return {name, arg.substr(3)};
-  const auto setting = setting_of_flag(name);
-  if (setting && setting->kind != SettingKind::kSwitch) return {name, arg.substr(2)};
+  const auto setting = find_setting_by_flag(name);
+  if (setting && setting->kind != SettingKind::kBool) return {name, arg.substr(2)};
   return {name, std::nullopt, "-" + arg.substr(2)};
 }
 
 // Returns the member for a flag that selects an action instead of a setting, or null.
-bool* action_flag(const std::string& name, DaemonOptions& o) {
-  if (name == "--help" || name == "-h") return &o.help;
-  if (name == "--version" || name == "-v") return &o.version;
-  if (name == "--validate") return &o.validate;
-  if (name == "--remove-firewall-rules") return &o.remove_firewall_rules;
+bool* action_flag(const std::string& name, DaemonOptions& options) {
+  if (name == "--help" || name == "-h") return &options.help;
+  if (name == "--version" || name == "-v") return &options.version;
+  if (name == "--validate") return &options.validate;
+  if (name == "--remove-firewall-rules") return &options.remove_firewall_rules;
   return nullptr;
 }
 
 /// Fills `values` with settings, `o` with what concerns this call only.
-Result<> read_flags(std::vector<std::string> args, JsonObject& values, DaemonOptions& o) {
+Result<> parse_flags(std::vector<std::string> args, JsonObject& values, DaemonOptions& options) {
   for (const auto& arg : args)
     if (to_utf8(arg) != arg) return fail(Code::kInvalid, "argument is not valid UTF-8: " + to_utf8(arg));
   for (size_t i = 0; i < args.size();) {
@@ -245,50 +249,50 @@ Result<> read_flags(std::vector<std::string> args, JsonObject& values, DaemonOpt
       ++i;
     else
       args[i] = flag.rest;
-    if (bool* const action = action_flag(flag.name, o)) {
+    if (bool* const action = action_flag(flag.name, options)) {
       *action = true;
       continue;
     }
-    const bool file = flag.name == "--config-file";
-    const auto setting = file ? std::nullopt : setting_of_flag(flag.name);
-    if (!file && !setting) {
+    const bool is_config_file = flag.name == "--config-file";
+    const auto setting = is_config_file ? std::nullopt : find_setting_by_flag(flag.name);
+    if (!is_config_file && !setting) {
       if (flag.name.starts_with('-')) return fail(Code::kInvalid, "unknown flag: " + flag.name);
       return fail(Code::kInvalid, "\"panal daemon\" accepts no arguments");
     }
-    if (!flag.value && setting && setting->kind == SettingKind::kSwitch) flag.value = "true";
+    if (!flag.value && setting && setting->kind == SettingKind::kBool) flag.value = "true";
     if (!flag.value && i >= args.size()) return fail(Code::kInvalid, "flag needs an argument: " + flag.name);
     if (!flag.value) flag.value = args[i++];
-    if (file) {
-      o.config_file = *flag.value;
-      o.config_file_named = true;
+    if (is_config_file) {
+      options.config_file = *flag.value;
+      options.is_config_file_explicit = true;
     } else {
-      TRYV(take_flag(values, *setting, *flag.value));
+      TRYV(add_flag_value(values, *setting, *flag.value));
     }
   }
   return {};
 }
 
-Result<JsonObject> read_config(const DaemonOptions& o, const JsonObject& flags) {
-  auto text = read_file(o.config_file, 1 << 20);
+Result<JsonObject> read_config(const DaemonOptions& options, const JsonObject& flags) {
+  auto text = read_file(options.config_file, 1 << 20);
   if (!text) {
-    if (text.error().code == Code::kNotFound && !o.config_file_named) return JsonObject{};
+    if (text.error().code == Code::kNotFound && !options.is_config_file_explicit) return JsonObject{};
     return std::unexpected(text.error());
   }
-  TRY(const std::string plain, plain_text(*text));
-  const std::string_view body = trim(plain);
+  TRY(const std::string decoded, decode_text_file(*text));
+  const std::string_view body = trim(decoded);
   if (body.empty()) return JsonObject{};
-  if (const std::string place = foreign_byte(plain); !place.empty())
-    return fail(Code::kInvalid, place + " is not valid UTF-8: save the file with UTF-8 encoding");
+  if (const std::string location = locate_invalid_utf8(decoded); !location.empty())
+    return fail(Code::kInvalid, location + " is not valid UTF-8: save the file with UTF-8 encoding");
   TRY(Json json, parse_json(body));
   if (!json.is_object()) return fail(Code::kInvalid, "the configuration must be a JSON object");
   std::vector<std::string> unknown, conflicts;
   for (const auto& [key, value] : json.get_object()) {
-    const auto setting = setting_of_key(sv(boost::json::string(key)));
+    const auto setting = find_setting_by_key(sv(boost::json::string(key)));
     if (!setting)
       unknown.emplace_back(key);
     else if (flags.contains(key))
-      conflicts.push_back(std::string(key) + ": (from flag: " + go_text(flags.at(key)) +
-                          ", from file: " + go_text(value) + ")");
+      conflicts.push_back(std::string(key) + ": (from flag: " + format_setting_value(flags.at(key)) +
+                          ", from file: " + format_setting_value(value) + ")");
   }
   if (!unknown.empty())
     return fail(Code::kInvalid,
@@ -301,36 +305,37 @@ Result<JsonObject> read_config(const DaemonOptions& o, const JsonObject& flags) 
 }
 
 // --add-runtime NAME=PATH.
-void name_programs(JsonObject& values) {
+void expand_runtime_paths(JsonObject& values) {
   Json* runtimes = values.if_contains("runtimes");
   if (!runtimes || !runtimes->is_object()) return;
   for (auto& [name, runtime] : runtimes->get_object())
     if (runtime.is_string()) runtime = JsonObject{{"path", str(runtime)}};
 }
 
-Result<DaemonOptions> with_file(const DaemonOptions& call, JsonObject flags) {
+Result<DaemonOptions> merge_with_config_file(const DaemonOptions& invocation, JsonObject flags) {
   JsonObject values;
-  auto file = read_config(call, flags);
+  auto file = read_config(invocation, flags);
   if (!file)
-    return fail(wrap("unable to configure the Panal daemon with file " + call.config_file, file.error()));
+    return fail(
+        wrap("unable to configure the Panal daemon with file " + invocation.config_file, file.error()));
   values = std::move(*file);
   for (const auto& [key, value] : flags) values[key] = value;
-  TRY(std::vector<std::string> warnings, settle_foreign_settings(values));
-  name_programs(values);
+  TRY(std::vector<std::string> warnings, filter_unsupported_settings(values));
+  expand_runtime_paths(values);
   if (Json* size = values.if_contains("default-shm-size"); size && size->is_string()) {
     const auto bytes = parse_bytes(str(*size));
     if (!bytes) return fail(Code::kInvalid, "invalid size: '" + str(*size) + "'");
     *size = *bytes;
   }
-  TRY(DaemonOptions o, from_json<DaemonOptions>(values));
-  o.config_file = call.config_file;
-  o.config_file_named = call.config_file_named;
-  o.validate = call.validate;
-  o.remove_firewall_rules = call.remove_firewall_rules;
-  o.flags = dump(flags);
-  o.warnings = std::move(warnings);
-  TRYV(check_options(o));
-  return o;
+  TRY(DaemonOptions options, from_json<DaemonOptions>(values));
+  options.config_file = invocation.config_file;
+  options.is_config_file_explicit = invocation.is_config_file_explicit;
+  options.validate = invocation.validate;
+  options.remove_firewall_rules = invocation.remove_firewall_rules;
+  options.flags_json = dump(flags);
+  options.warnings = std::move(warnings);
+  TRYV(validate_options(options));
+  return options;
 }
 
 }  // namespace
@@ -343,16 +348,16 @@ log::Level DaemonOptions::level() const {
 }
 
 Result<DaemonOptions> parse_options(const std::vector<std::string>& args) {
-  DaemonOptions call;
+  DaemonOptions invocation;
   JsonObject flags;
-  TRYV(read_flags(args, flags, call));
-  if (call.help || call.version) return call;
-  return with_file(call, std::move(flags));
+  TRYV(parse_flags(args, flags, invocation));
+  if (invocation.help || invocation.version) return invocation;
+  return merge_with_config_file(invocation, std::move(flags));
 }
 
-Result<DaemonOptions> reread_options(const DaemonOptions& now) {
-  TRY(Json flags, parse_json(now.flags));
-  return with_file(now, flags.get_object());
+Result<DaemonOptions> reread_options(const DaemonOptions& current) {
+  TRY(Json flags, parse_json(current.flags_json));
+  return merge_with_config_file(current, flags.get_object());
 }
 
 }  // namespace panal

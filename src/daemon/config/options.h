@@ -46,7 +46,7 @@ struct DaemonOptions {
   std::map<std::string, Ulimit> default_ulimits;
   int64_t default_shm_size = 64 << 20;
   std::map<std::string, RuntimeSetting> runtimes;
-  RuntimePrograms runtime_programs;  // which of them can run containers
+  NamedRuntimes runtime_programs;  // which of them can run containers
   std::string default_runtime = "runc", seccomp_profile = "builtin", default_ipc_mode = "private",
               default_cgroupns_mode;
   bool init = false, no_new_privileges = false;
@@ -68,9 +68,9 @@ struct DaemonOptions {
 
   // of this call
   std::string config_file = "/etc/panal/daemon.json";
-  bool config_file_named = false, validate = false, help = false, version = false;
+  bool is_config_file_explicit = false, validate = false, help = false, version = false;
   bool remove_firewall_rules = false;
-  std::string flags;  // what was given as flags, as JSON: a reload reads the file again beside them
+  std::string flags_json;  // what was given as flags, as JSON: a reload reads the file again beside them
   std::map<std::string, bool> features;
   std::vector<std::string> warnings;  // what of Docker's settings has no effect
 
@@ -79,8 +79,8 @@ struct DaemonOptions {
 
 Result<DaemonOptions> parse_options(const std::vector<std::string>& args);
 /// The same flags with the file as it is now; the caller takes what may change while the daemon runs.
-Result<DaemonOptions> reread_options(const DaemonOptions& now);
+Result<DaemonOptions> reread_options(const DaemonOptions& current);
 /// Refuses what cannot be and fills in what follows from the rest.
-Result<> check_options(DaemonOptions& o);
+Result<> validate_options(DaemonOptions& options);
 
 }  // namespace panal

@@ -5,8 +5,8 @@
 namespace panal {
 
 /// Takes Docker's reloadable settings over; the rest waits for the next start.
-void take_reloadable(DaemonOptions& now, const DaemonOptions& fresh);
+void apply_reloadable_options(DaemonOptions& current, const DaemonOptions& reloaded);
 /// The settings as the event "reload" tells them.
-std::map<std::string, std::string> reload_attributes(const DaemonOptions& o);
+std::map<std::string, std::string> reload_attributes(const DaemonOptions& options);
 
 }  // namespace panal

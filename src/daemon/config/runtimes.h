@@ -17,12 +17,12 @@ struct RuntimeOptions {
 };
 struct RuntimeSetting {
   std::string path;
-  std::vector<std::string> args, own_args;  // "runtimeArgs"; "args", which nvidia-ctk writes
-  std::string type;                         // a containerd shim's
+  std::vector<std::string> args, nvidia_args;  // "runtimeArgs"; "args", which nvidia-ctk writes
+  std::string type;                            // a containerd shim's
   RuntimeOptions options;
 };
 
 /// Checks the runtimes, and finds the programs that can run containers.
-Result<> settle_runtimes(DaemonOptions& o);
+Result<> resolve_runtimes(DaemonOptions& options);
 
 }  // namespace panal

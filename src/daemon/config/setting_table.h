@@ -8,9 +8,9 @@
 namespace panal {
 
 enum class SettingKind {
-  kSwitch,
-  kSwitches,
-  kText,
+  kBool,
+  kBoolMap,
+  kString,
   kNumber,
   kList,
   kMap,
@@ -22,13 +22,13 @@ enum class SettingKind {
 
 struct Setting {
   const char *key, *flag;  // in the file; on the command line ("" where dockerd has none)
-  char letter;
+  char shorthand;
   SettingKind kind;
 };
 /// One of Panal's own or one that only Docker has (foreign.h).
-std::optional<Setting> setting_of_key(std::string_view key);
+std::optional<Setting> find_setting_by_key(std::string_view key);
 /// "--host" or "-H".
-std::optional<Setting> setting_of_flag(std::string_view flag);
+std::optional<Setting> find_setting_by_flag(std::string_view flag);
 
 std::string options_help();
 

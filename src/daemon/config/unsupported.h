@@ -12,20 +12,20 @@
 
 namespace panal {
 
-struct ForeignSetting {
+struct UnsupportedSetting {
   const char *key, *flag;
   SettingKind kind;
-  const char* only;  // as JSON: the value that says what is so anyway; "": none does
-  enum class Otherwise { kNoEffect, kRefused } otherwise;
-  const char* why;
-  char letter = 0;  // of the short flag
+  const char* accepted_value;  // as JSON: the value that says what is so anyway; "": none does
+  enum class Action { kWarn, kReject } action;
+  const char* reason;
+  char shorthand = 0;  // of the short flag
 };
-std::span<const ForeignSetting> foreign_settings();
+std::span<const UnsupportedSetting> unsupported_settings();
 
 /// Takes out of `values` what Panal goes on without, and says so.
-Result<std::vector<std::string>> settle_foreign_settings(JsonObject& values);
+Result<std::vector<std::string>> filter_unsupported_settings(JsonObject& values);
 
 /// As Go prints a value of the configuration.
-std::string go_text(const Json& value);
+std::string format_setting_value(const Json& value);
 
 }  // namespace panal

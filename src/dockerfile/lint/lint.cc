@@ -5,22 +5,22 @@
 
 namespace panal {
 
-static bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
+static bool is_upper_case(char c) { return c >= 'A' && c <= 'Z'; }
 
 // StageNameCasing -> stage-name-casing; JSONArgsRecommended -> json-args-recommended
 std::string LintWarning::url() const {
   if (rule == "InvalidBaseImagePlatform") return "";
   std::string out = "https://docs.docker.com/go/dockerfile/rule/";
   for (size_t i = 0; i < rule.size(); ++i) {
-    const bool before = i > 0 && is_capital(rule[i - 1]);
-    const bool after = i + 1 < rule.size() && !is_capital(rule[i + 1]);
-    if (is_capital(rule[i]) && i > 0 && (!before || after)) out += '-';
+    const bool follows_upper = i > 0 && is_upper_case(rule[i - 1]);
+    const bool precedes_lower = i + 1 < rule.size() && !is_upper_case(rule[i + 1]);
+    if (is_upper_case(rule[i]) && i > 0 && (!follows_upper || precedes_lower)) out += '-';
     out += lower(rule.substr(i, 1));
   }
   return out + "/";
 }
 
-Result<LintOptions> read_lint_options(std::string_view text) {
+Result<LintOptions> parse_lint_options(std::string_view text) {
   LintOptions out;
   if (trim(text).empty()) return out;
   for (const auto& field : split(trim(text), ';')) {
@@ -42,33 +42,34 @@ Result<LintOptions> read_lint_options(std::string_view text) {
   return out;
 }
 
-std::string_view check_directive(std::string_view comment) {
+std::string_view check_directive_value(std::string_view comment) {
   const size_t equals = comment.find('=');
   if (equals == std::string_view::npos || lower(trim(comment.substr(0, equals))) != "check") return {};
   const std::string_view value = trim(comment.substr(equals + 1));
   return value.substr(0, value.find(' '));  // what follows is said to people
 }
 
-Result<LintOptions> lint_options(std::string_view dockerfile, std::string_view argument) {
-  if (!argument.empty()) return read_lint_options(argument);
+Result<LintOptions> resolve_lint_options(std::string_view dockerfile, std::string_view argument) {
+  if (!argument.empty()) return parse_lint_options(argument);
   size_t line_number = 0;
   for (const auto& line : split(dockerfile, '\n')) {  // directives stand before everything else
     std::string_view text = trim(line);
     if (line_number++ == 0 && text.starts_with("#!")) continue;
     if (!text.starts_with('#') || !text.contains('=')) break;
-    if (const auto value = check_directive(text.substr(1)); !value.empty()) return read_lint_options(value);
+    if (const auto value = check_directive_value(text.substr(1)); !value.empty())
+      return parse_lint_options(value);
   }
   return LintOptions{};
 }
 
 std::vector<LintWarning> lint_dockerfile(const Dockerfile& file, std::string_view text,
-                                         const LintOptions& options, const LintFacts& facts) {
+                                         const LintOptions& options, const LintContext& context) {
   const auto source = read_dockerfile(text, "Dockerfile");
   if (!source) return {};
   LintWarnings out(*source, options);
   check_text(file, *source, out);
-  check_bases(file, facts, out);
-  check_steps(file, facts, out);
+  check_bases(file, context, out);
+  check_steps(file, context, out);
   return out.take();
 }
 

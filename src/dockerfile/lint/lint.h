@@ -23,7 +23,7 @@ struct LintOptions {
   bool error = false;                  // a warning ends the build
 };
 /// `argument` stands instead of what the file says, unless it is empty.
-Result<LintOptions> lint_options(std::string_view dockerfile, std::string_view argument);
+Result<LintOptions> resolve_lint_options(std::string_view dockerfile, std::string_view argument);
 
 /// What a base image brings to the stages that begin with it.
 struct LintImage {
@@ -34,9 +34,9 @@ struct LintImage {
 };
 
 /// What a Dockerfile does not say itself. Where something is not known, no warning needs it.
-struct LintFacts {
+struct LintContext {
   Variables globals;                // what FROM may name, as plan_build has it; empty: what the file says
-  Variables given;                  // --build-arg
+  Variables build_args;             // --build-arg
   const BuildPlan* plan = nullptr;  // stages that it leaves out are not checked line by line; null: all are
   std::map<std::string, LintImage> images;  // by the name in FROM, variables expanded
   std::vector<std::string> ignore;          // lines of .dockerignore
@@ -44,6 +44,6 @@ struct LintFacts {
 
 /// In the order of the lines. `text` is what `file` was parsed from.
 std::vector<LintWarning> lint_dockerfile(const Dockerfile& file, std::string_view text,
-                                         const LintOptions& options, const LintFacts& facts = {});
+                                         const LintOptions& options, const LintContext& context = {});
 
 }  // namespace panal

@@ -12,7 +12,7 @@ namespace panal {
 namespace {
 
 // A name of which one word, between underscores, is a secret's.
-bool names_a_secret(const std::string& name) {
+bool is_secret_name(const std::string& name) {
   static const std::set<std::string> kSecret = {"apikey",   "auth",  "credential", "credentials", "key",
                                                 "password", "pword", "passwd",     "secret",      "token"};
   static const std::set<std::string> kHarmless = {"public", "file", "version"};
@@ -24,82 +24,83 @@ bool names_a_secret(const std::string& name) {
 }
 
 /// What an instruction sees of those before it.
-struct Scope {
+struct StageScope {
   bool complete = false;  // `variables` has all that the base brought
   std::map<std::string, std::string> variables;
   std::set<std::string> arguments;  // ARG, also without a value
-  bool has_shell = false, has_folder = false;
+  bool has_shell = false, has_workdir = false;
 };
 
 class StepChecks {
  public:
-  StepChecks(const Dockerfile& file, const LintFacts& facts, LintWarnings& out)
+  StepChecks(const Dockerfile& file, const LintContext& context, LintWarnings& warnings)
       : file_(file),
-        facts_(facts),
-        out_(out),
-        globals_(lint_globals(file, facts)),
+        context_(context),
+        warnings_(warnings),
+        globals_(lint_globals(file, context)),
         scopes_(file.stages.size()) {}
   void run();
 
  private:
-  void begin(size_t at);
-  void begin_with(const Stage& stage, const std::string& base);
-  void trigger(const SourceLine& line);
+  void enter_stage(size_t stage_index);
+  void enter_base_image(const Stage& stage, const std::string& base);
+  void apply_trigger(const SourceLine& line);
   void check_image(const Stage& stage, const std::string& name, const std::string& platform);
-  void step(const Instruction& in);
-  void take_environment(const Instruction& in);
-  void take_arguments(const Instruction& in);
-  void check_program(const Instruction& in);
-  void check_folder(const Instruction& in);
-  void check_ports(const Instruction& in);
-  void check_copy(const Instruction& in);
+  void check_instruction(const Instruction& instruction);
+  void check_key_values(const Instruction& instruction);
+  void check_arguments(const Instruction& instruction);
+  void check_command(const Instruction& instruction);
+  void check_workdir(const Instruction& instruction);
+  void check_ports(const Instruction& instruction);
+  void check_copy(const Instruction& instruction);
   void read_ignore();
-  void check_source(const Instruction& in, const std::string& source);
-  void check_format(const Instruction& in);
+  void check_source(const Instruction& instruction, const std::string& source);
+  void check_format(const Instruction& instruction);
   /// "" when it is not to be had; variables that are missing are told.
-  std::string expand(const Instruction& in, const std::string& text, bool is_content = false);
-  void add(std::string_view rule, const Instruction& in, std::string text, int shown = 0) {
-    if (!triggered_) out_.add(rule, in.line, std::move(text), shown);
+  std::string expand(const Instruction& instruction, const std::string& text, bool is_heredoc = false);
+  void add(std::string_view rule, const Instruction& instruction, std::string text, int reported_line = 0) {
+    if (!in_trigger_) warnings_.add(rule, instruction.line, std::move(text), reported_line);
   }
 
   const Dockerfile& file_;
-  const LintFacts& facts_;
-  LintWarnings& out_;
+  const LintContext& context_;
+  LintWarnings& warnings_;
   const Variables globals_;
-  std::vector<Scope> scopes_;
-  Scope scope_;
-  std::map<Word, int> once_;  // the line of the last one
-  PathPatterns ignore_;       // empty: nothing is said of it
+  std::vector<StageScope> scopes_;
+  StageScope scope_;
+  std::map<Keyword, int> last_lines_;  // the line of the last one
+  PathPatterns ignore_;                // empty: nothing is said of it
   bool ignores_all_ = false;
-  bool triggered_ = false;  // an instruction that stands in another file or stage
+  bool in_trigger_ = false;  // an instruction that stands in another file or stage
 };
 
-std::string StepChecks::expand(const Instruction& in, const std::string& text, bool is_content) {
+std::string StepChecks::expand(const Instruction& instruction, const std::string& text, bool is_heredoc) {
   std::set<std::string> missing;
-  const Variables look = [&](const std::string& name) -> std::optional<std::string> {
+  const Variables lookup = [&](const std::string& name) -> std::optional<std::string> {
     const auto it = scope_.variables.find(name);
     if (it != scope_.variables.end()) return it->second;
     missing.insert(name);
     return std::nullopt;
   };
-  const auto out = is_content ? expand_text(text, look) : expand_word(text, file_.escape, look);
+  const auto expanded = is_heredoc ? expand_text(text, lookup) : expand_word(text, file_.escape, lookup);
   std::vector<std::string> known;
   for (const auto& name : missing) {
     if (!scope_.complete || scope_.arguments.contains(name)) continue;
-    if (known.empty() && out_.suggests())
+    if (known.empty() && warnings_.can_suggest())
       for (const auto& [other, value] : scope_.variables) known.push_back(other);
-    const std::string meant = out_.meant(name, known);
-    add("UndefinedVar", in,
+    const std::string suggestion = warnings_.suggest_name(name, known);
+    add("UndefinedVar", instruction,
         "Usage of undefined variable '$" + name + "'" +
-            (meant.empty() ? "" : " (did you mean $" + meant + "?)"));
+            (suggestion.empty() ? "" : " (did you mean $" + suggestion + "?)"));
   }
-  return out.value_or("");
+  return expanded.value_or("");
 }
 
 void StepChecks::check_image(const Stage& stage, const std::string& name, const std::string& platform) {
-  const auto wanted = expand_word(stage.from.flag("platform"), file_.escape, globals_);
-  const auto expected = parse_platform(
-      wanted && !wanted->empty() ? *wanted : globals_("TARGETPLATFORM").value_or(host_platform().text()));
+  const auto flag_platform = expand_word(stage.from.flag("platform"), file_.escape, globals_);
+  const auto expected = parse_platform(flag_platform && !flag_platform->empty()
+                                           ? *flag_platform
+                                           : globals_("TARGETPLATFORM").value_or(host_platform().text()));
   const auto actual = parse_platform(platform);
   if (platform.empty() || !expected || !actual ||
       (expected->os == actual->os && expected->architecture == actual->architecture))
@@ -110,18 +111,18 @@ void StepChecks::check_image(const Stage& stage, const std::string& name, const 
 }
 
 // What a base left for those who begin with it: its variables count, its style is not this stage's.
-void StepChecks::trigger(const SourceLine& line) {
-  const auto in = parse_instruction(line, file_.escape, "ONBUILD");
-  triggered_ = true;
-  if (in) step(*in);
-  triggered_ = false;
+void StepChecks::apply_trigger(const SourceLine& line) {
+  const auto instruction = parse_instruction(line, file_.escape, "ONBUILD");
+  in_trigger_ = true;
+  if (instruction) check_instruction(*instruction);
+  in_trigger_ = false;
 }
 
-void StepChecks::begin_with(const Stage& stage, const std::string& base) {
-  const auto image = facts_.images.find(base);
-  scope_.complete = base == "scratch" || image != facts_.images.end();
+void StepChecks::enter_base_image(const Stage& stage, const std::string& base) {
+  const auto image = context_.images.find(base);
+  scope_.complete = base == "scratch" || image != context_.images.end();
   scope_.variables["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  if (image == facts_.images.end()) return;
+  if (image == context_.images.end()) return;
   for (const auto& variable : image->second.env) {
     const size_t equals = variable.find('=');
     scope_.variables[variable.substr(0, equals)] =
@@ -131,186 +132,190 @@ void StepChecks::begin_with(const Stage& stage, const std::string& base) {
   check_image(stage, base, image->second.platform);
   for (const auto& text : image->second.on_build)
     if (const auto source = read_dockerfile(text, "ONBUILD"))
-      for (const auto& line : source->lines) trigger(line);
+      for (const auto& line : source->lines) apply_trigger(line);
 }
 
-void StepChecks::begin(size_t at) {
-  const Stage& stage = file_.stages[at];
+void StepChecks::enter_stage(size_t stage_index) {
+  const Stage& stage = file_.stages[stage_index];
   const std::string base = expand_word(stage.base, file_.escape, globals_).value_or("");
   scope_ = {};
-  once_.clear();
-  const auto other = base.empty() ? std::nullopt : stage_of_base(file_, base, at);
-  if (!other) return begin_with(stage, base);
-  scope_ = scopes_[*other];
-  for (const auto& step : file_.stages[*other].steps)
-    if (step.word == Word::kOnbuild) trigger({step.line, step.rest, step.heredocs});
+  last_lines_.clear();
+  const auto base_stage = base.empty() ? std::nullopt : find_base_stage(file_, base, stage_index);
+  if (!base_stage) return enter_base_image(stage, base);
+  scope_ = scopes_[*base_stage];
+  for (const auto& step : file_.stages[*base_stage].steps)
+    if (step.keyword == Keyword::kOnbuild) apply_trigger({step.line, step.rest, step.heredocs});
 }
 
 void StepChecks::run() {
   // Variables of all stages: a file made to be large is not checked whole.
-  static constexpr size_t kMostHeld = 1'000'000;
+  static constexpr size_t kMaxTrackedVariables = 1'000'000;
   read_ignore();
-  size_t held = 0;
-  for (size_t at = 0; at < file_.stages.size() && held < kMostHeld; ++at) {
-    if (facts_.plan && !facts_.plan->stages[at].wanted) continue;
-    begin(at);
-    for (const auto& in : file_.stages[at].steps) step(in);
-    held += scope_.variables.size();
-    scopes_[at] = scope_;
+  size_t variable_count = 0;
+  for (size_t stage_index = 0; stage_index < file_.stages.size() && variable_count < kMaxTrackedVariables;
+       ++stage_index) {
+    if (context_.plan && !context_.plan->stages[stage_index].needed) continue;
+    enter_stage(stage_index);
+    for (const auto& instruction : file_.stages[stage_index].steps) check_instruction(instruction);
+    variable_count += scope_.variables.size();
+    scopes_[stage_index] = scope_;
   }
 }
 
-void StepChecks::step(const Instruction& in) {
-  switch (in.word) {
-    case Word::kEnv:
-    case Word::kLabel:
-      return take_environment(in);
-    case Word::kArg:
-      return take_arguments(in);
-    case Word::kCmd:
-    case Word::kEntrypoint:
-    case Word::kHealthcheck:
-      return check_program(in);
-    case Word::kShell:
+void StepChecks::check_instruction(const Instruction& instruction) {
+  switch (instruction.keyword) {
+    case Keyword::kEnv:
+    case Keyword::kLabel:
+      return check_key_values(instruction);
+    case Keyword::kArg:
+      return check_arguments(instruction);
+    case Keyword::kCmd:
+    case Keyword::kEntrypoint:
+    case Keyword::kHealthcheck:
+      return check_command(instruction);
+    case Keyword::kShell:
       scope_.has_shell = true;
       return;
-    case Word::kWorkdir:
-      return check_folder(in);
-    case Word::kExpose:
-      return check_ports(in);
-    case Word::kAdd:
-    case Word::kCopy:
-      return check_copy(in);
-    case Word::kRun:
-      for (const auto& [flag, value] : in.flags) (void)expand(in, value);
+    case Keyword::kWorkdir:
+      return check_workdir(instruction);
+    case Keyword::kExpose:
+      return check_ports(instruction);
+    case Keyword::kAdd:
+    case Keyword::kCopy:
+      return check_copy(instruction);
+    case Keyword::kRun:
+      for (const auto& [flag, value] : instruction.flags) (void)expand(instruction, value);
       return;
-    case Word::kUser:
-    case Word::kStopsignal:
-      (void)expand(in, in.rest);
+    case Keyword::kUser:
+    case Keyword::kStopsignal:
+      (void)expand(instruction, instruction.rest);
       return;
-    case Word::kVolume:
-      for (const auto& path : in.args) (void)expand(in, path);
+    case Keyword::kVolume:
+      for (const auto& path : instruction.args) (void)expand(instruction, path);
       return;
     default:
       return;
   }
 }
 
-void StepChecks::check_format(const Instruction& in) {
-  const auto words = dockerfile_words(in.rest, file_.escape);
+void StepChecks::check_format(const Instruction& instruction) {
+  const auto words = split_dockerfile_words(instruction.rest, file_.escape);
   if (words.empty() || words[0].contains('=')) return;
-  const std::string word = out_.written(in.line);
-  add("LegacyKeyValueFormat", in,
-      "\"" + word + " key=value\" should be used instead of legacy \"" + word + " key value\" format");
+  const std::string keyword = warnings_.written_keyword(instruction.line);
+  add("LegacyKeyValueFormat", instruction,
+      "\"" + keyword + " key=value\" should be used instead of legacy \"" + keyword + " key value\" format");
 }
 
-void StepChecks::take_environment(const Instruction& in) {
+void StepChecks::check_key_values(const Instruction& instruction) {
   std::vector<std::pair<std::string, std::string>> values;  // each sees what was before this instruction
-  for (const auto& [name, value] : in.pairs) {
-    std::string key = expand(in, name);
-    values.emplace_back(std::move(key), expand(in, value));
+  for (const auto& [name, value] : instruction.pairs) {
+    std::string key = expand(instruction, name);
+    values.emplace_back(std::move(key), expand(instruction, value));
   }
-  if (!in.rest.empty()) check_format(in);
-  if (in.word != Word::kEnv) return;
+  if (!instruction.rest.empty()) check_format(instruction);
+  if (instruction.keyword != Keyword::kEnv) return;
   for (auto& [name, value] : values) {
-    if (names_a_secret(name))
-      add("SecretsUsedInArgOrEnv", in,
+    if (is_secret_name(name))
+      add("SecretsUsedInArgOrEnv", instruction,
           "Do not use ARG or ENV instructions for sensitive data (ENV \"" + name + "\")");
     scope_.variables[name] = std::move(value);
   }
 }
 
-void StepChecks::take_arguments(const Instruction& in) {
-  for (size_t i = 0; i < in.pairs.size(); ++i) {
-    const auto& [name, text] = in.pairs[i];
-    if (names_a_secret(name))
-      add("SecretsUsedInArgOrEnv", in,
+void StepChecks::check_arguments(const Instruction& instruction) {
+  for (size_t i = 0; i < instruction.pairs.size(); ++i) {
+    const auto& [name, text] = instruction.pairs[i];
+    if (is_secret_name(name))
+      add("SecretsUsedInArgOrEnv", instruction,
           "Do not use ARG or ENV instructions for sensitive data (ARG \"" + name + "\")");
-    auto value = facts_.given ? facts_.given(name) : std::nullopt;
-    if (!value) value = in.has_value[i] ? std::optional(expand(in, text)) : globals_(name);
+    auto value = context_.build_args ? context_.build_args(name) : std::nullopt;
+    if (!value) value = instruction.has_value[i] ? std::optional(expand(instruction, text)) : globals_(name);
     if (value) scope_.variables[name] = *value;
     scope_.arguments.insert(name);
   }
 }
 
-void StepChecks::check_program(const Instruction& in) {
-  const std::string word = out_.written(in.line);
-  if (in.word != Word::kHealthcheck && !in.exec_form && !scope_.has_shell)
-    add("JSONArgsRecommended", in,
-        "JSON arguments recommended for " + word + " to prevent unintended behavior related to OS signals");
-  if (triggered_) return;
-  const auto [earlier, first] = once_.try_emplace(in.word, in.line);
+void StepChecks::check_command(const Instruction& instruction) {
+  const std::string keyword = warnings_.written_keyword(instruction.line);
+  if (instruction.keyword != Keyword::kHealthcheck && !instruction.exec_form && !scope_.has_shell)
+    add("JSONArgsRecommended", instruction,
+        "JSON arguments recommended for " + keyword +
+            " to prevent unintended behavior related to OS signals");
+  if (in_trigger_) return;
+  const auto [earlier, first] = last_lines_.try_emplace(instruction.keyword, instruction.line);
   if (!first)  // the earlier one has no effect
-    add("MultipleInstructionsDisallowed", in,
-        "Multiple " + word +
+    add("MultipleInstructionsDisallowed", instruction,
+        "Multiple " + keyword +
             " instructions should not be used in the same stage because only the last one will be used",
         earlier->second);
-  earlier->second = in.line;
+  earlier->second = instruction.line;
 }
 
-void StepChecks::check_folder(const Instruction& in) {
-  const std::string path = expand(in, in.rest);
-  if (!scope_.has_folder && !path.starts_with('/'))
-    add("WorkdirRelativePath", in,
+void StepChecks::check_workdir(const Instruction& instruction) {
+  const std::string path = expand(instruction, instruction.rest);
+  if (!scope_.has_workdir && !path.starts_with('/'))
+    add("WorkdirRelativePath", instruction,
         "Relative workdir \"" + path + "\" can have unexpected results if the base image changes");
-  scope_.has_folder = true;
+  scope_.has_workdir = true;
 }
 
-void StepChecks::check_ports(const Instruction& in) {
-  const Variables look = [this](const std::string& name) {
+void StepChecks::check_ports(const Instruction& instruction) {
+  const Variables lookup = [this](const std::string& name) {
     const auto it = scope_.variables.find(name);
     return it == scope_.variables.end() ? std::nullopt : std::optional(it->second);
   };
-  for (const auto& word : in.args) {
-    const auto ports = expand_words(word, file_.escape, look);
+  for (const auto& word : instruction.args) {
+    const auto ports = expand_words(word, file_.escape, lookup);
     if (!ports) continue;
     for (const auto& text : *ports) {
-      const ExposedPort port = split_exposed(text);
+      const ExposedPort port = split_exposed_port(text);
       if (port.protocol != lower(port.protocol))
-        add("ExposeProtoCasing", in,
+        add("ExposeProtoCasing", instruction,
             "Defined protocol '" + text + "' in EXPOSE instruction should be lowercase");
       if (!port.address.empty() || !port.host.empty())
-        add("ExposeInvalidFormat", in,
+        add("ExposeInvalidFormat", instruction,
             "EXPOSE instruction should not define an IP address or host-port mapping, found '" + text + "'");
     }
   }
 }
 
-void StepChecks::check_copy(const Instruction& in) {
-  for (const auto& [flag, value] : in.flags)
-    if (flag != "from") (void)expand(in, value);
-  for (const auto& doc : in.heredocs)
-    if (doc.expand) (void)expand(in, doc.content, true);
-  for (const auto& word : in.args) {
-    if (std::ranges::find(in.heredocs, word, &Heredoc::word) != in.heredocs.end()) continue;
-    const std::string path = expand(in, word);
-    if (&word != &in.args.back() && in.flag("from").empty()) check_source(in, path);
+void StepChecks::check_copy(const Instruction& instruction) {
+  for (const auto& [flag, value] : instruction.flags)
+    if (flag != "from") (void)expand(instruction, value);
+  for (const auto& heredoc : instruction.heredocs)
+    if (heredoc.expand) (void)expand(instruction, heredoc.content, true);
+  for (const auto& word : instruction.args) {
+    if (std::ranges::find(instruction.heredocs, word, &Heredoc::token) != instruction.heredocs.end())
+      continue;
+    const std::string path = expand(instruction, word);
+    if (&word != &instruction.args.back() && instruction.flag("from").empty())
+      check_source(instruction, path);
   }
 }
 
 // With an exception in .dockerignore nothing is said: a folder may be left out, and something in it not.
 void StepChecks::read_ignore() {
-  for (const auto& line : facts_.ignore) {
+  for (const auto& line : context_.ignore) {
     const auto pattern = trim(line);
     if (pattern.starts_with('!')) return;
     ignores_all_ |= pattern == "*" || pattern == "**" || pattern == "**/*";
   }
-  if (auto patterns = PathPatterns::parse(join(facts_.ignore, "\n"))) ignore_ = std::move(*patterns);
+  if (auto patterns = PathPatterns::parse(join(context_.ignore, "\n"))) ignore_ = std::move(*patterns);
 }
 
-void StepChecks::check_source(const Instruction& in, const std::string& source) {
+void StepChecks::check_source(const Instruction& instruction, const std::string& source) {
   if (ignore_.empty() || source.empty() || source.contains("://") || source.starts_with("git@")) return;
   const std::string path = clean_path(source);
-  if (path.empty() ? ignores_all_ : ignore_.match(path))
-    add("CopyIgnoredFile", in,
-        "Attempting to " + std::string(in.word == Word::kAdd ? "Add" : "Copy") + " file \"" +
+  if (path.empty() ? ignores_all_ : ignore_.matches(path))
+    add("CopyIgnoredFile", instruction,
+        "Attempting to " + std::string(instruction.keyword == Keyword::kAdd ? "Add" : "Copy") + " file \"" +
             (path.empty() ? "." : path) + "\" that is excluded by .dockerignore");
 }
 
 }  // namespace
 
-void check_steps(const Dockerfile& file, const LintFacts& facts, LintWarnings& out) {
-  StepChecks(file, facts, out).run();
+void check_steps(const Dockerfile& file, const LintContext& context, LintWarnings& warnings) {
+  StepChecks(file, context, warnings).run();
 }
 
 }  // namespace panal

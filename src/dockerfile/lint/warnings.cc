@@ -9,13 +9,13 @@ namespace panal {
 
 namespace {
 
-struct Rule {
+struct LintRule {
   std::string_view name, description;
-  bool of_the_file = false;   // a comment above one instruction does not turn it off
+  bool file_scoped = false;   // a comment above one instruction does not turn it off
   bool experimental = false;  // off unless it is asked for
 };
 
-constexpr std::array<Rule, 22> kRules{{
+constexpr std::array<LintRule, 22> kLintRules{{
     {"StageNameCasing", "Stage names should be lowercase"},
     {"FromAsCasing", "The 'as' keyword should match the case of the 'from' keyword"},
     {"NoEmptyContinuation", "Empty continuation lines will become errors in a future release", true},
@@ -54,7 +54,7 @@ constexpr std::array<Rule, 22> kRules{{
      "in a future release"},
 }};
 
-bool names(const std::set<std::string>& list, std::string_view rule) {
+bool includes_rule(const std::set<std::string>& list, std::string_view rule) {
   return list.contains("all") || list.contains(std::string(rule));
 }
 
@@ -62,42 +62,46 @@ bool names(const std::set<std::string>& list, std::string_view rule) {
 
 LintWarnings::LintWarnings(const DockerfileSource& source, const LintOptions& options) : options_(options) {
   for (const auto& line : source.lines) {
-    const auto words = dockerfile_words(line.text, source.escape);
-    written_[line.line] = words.empty() ? "" : words[0];
+    const auto words = split_dockerfile_words(line.text, source.escape);
+    written_keywords_[line.line] = words.empty() ? "" : words[0];
     for (const auto& comment : line.comments) {
-      const auto value = check_directive(comment);
+      const auto value = check_directive_value(comment);
       if (value.empty()) continue;
-      if (auto own = read_lint_options(value)) beside_[line.line] = std::move(*own);
+      if (auto line_options = parse_lint_options(value)) line_options_[line.line] = std::move(*line_options);
       break;
     }
   }
 }
 
-std::string LintWarnings::meant(const std::string& name, const std::vector<std::string>& known) {
-  if (!suggests()) return "";
-  ++suggestions_;
-  return nearest_word(name, known);
+std::string LintWarnings::suggest_name(const std::string& name, const std::vector<std::string>& known) {
+  if (!can_suggest()) return "";
+  ++suggestion_count_;
+  return closest_match(name, known);
 }
 
-std::string LintWarnings::written(int line) const {
-  const auto it = written_.find(line);
-  return it == written_.end() ? "" : it->second;
+std::string LintWarnings::written_keyword(int line) const {
+  const auto it = written_keywords_.find(line);
+  return it == written_keywords_.end() ? "" : it->second;
 }
 
-void LintWarnings::add(std::string_view rule, int line, std::string text, int shown) {
-  const Rule& known = *std::ranges::find(kRules, rule, &Rule::name);
-  static const LintOptions kNothing;
-  const auto beside = beside_.find(line);
-  const LintOptions& own = known.of_the_file || beside == beside_.end() ? kNothing : beside->second;
-  const bool wanted = known.experimental ? names(options_.experimental, rule) || names(own.experimental, rule)
-                                         : !names(options_.skip, rule) && !names(own.skip, rule);
-  if (!wanted) return;
-  out_.push_back({std::string(rule), std::move(text), std::string(known.description), shown ? shown : line});
+void LintWarnings::add(std::string_view rule, int line, std::string text, int reported_line) {
+  const LintRule& definition = *std::ranges::find(kLintRules, rule, &LintRule::name);
+  static const LintOptions kNoOptions;
+  const auto it = line_options_.find(line);
+  const LintOptions& line_options =
+      definition.file_scoped || it == line_options_.end() ? kNoOptions : it->second;
+  const bool enabled =
+      definition.experimental
+          ? includes_rule(options_.experimental, rule) || includes_rule(line_options.experimental, rule)
+          : !includes_rule(options_.skip, rule) && !includes_rule(line_options.skip, rule);
+  if (!enabled) return;
+  warnings_.push_back({std::string(rule), std::move(text), std::string(definition.description),
+                       reported_line ? reported_line : line});
 }
 
 std::vector<LintWarning> LintWarnings::take() {
-  std::ranges::stable_sort(out_, {}, &LintWarning::line);
-  return std::move(out_);
+  std::ranges::stable_sort(warnings_, {}, &LintWarning::line);
+  return std::move(warnings_);
 }
 
 }  // namespace panal

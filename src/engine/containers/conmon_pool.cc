@@ -5,177 +5,179 @@
 
 namespace panal {
 
-Result<MonitorKind> kind_of(const Container& c, bool mapped, const RuntimePrograms& runtimes) {
-  MonitorKind out{.tty = c.config.tty,
-                  .open_stdin = c.config.open_stdin,
-                  .stdin_once = c.config.stdin_once,
-                  .mapped_users = mapped};
-  const LogPlan logging = log_plan(c.host.log_config).value_or(LogPlan{});
-  if (logging.kept) out.kept = logging.limits;
+Result<ConmonKind> conmon_kind(const Container& c, bool mapped, const NamedRuntimes& runtimes) {
+  ConmonKind out{.tty = c.config.tty,
+                 .open_stdin = c.config.open_stdin,
+                 .stdin_once = c.config.stdin_once,
+                 .mapped_users = mapped};
+  const LogPlan plan = make_log_plan(c.host.log_config).value_or(LogPlan{});
+  if (plan.stored) out.log_limits = plan.limits;
   TRY(out.program, find_runtime(c.host.runtime, runtimes));
   return out;
 }
 
-Result<std::unique_ptr<Monitor>> EarlyMonitors::begin(const std::string& id, const MonitorKind& kind) {
-  MonitorStart start;
+Result<std::unique_ptr<Conmon>> ConmonPool::launch(const std::string& id, const ConmonKind& kind) {
+  ConmonOptions start;
   start.id = id, start.bundle = dir(id), start.tty = kind.tty, start.open_stdin = kind.open_stdin,
-  start.stdin_once = kind.stdin_once, start.mapped_users = kind.mapped_users;
+  start.stdin_once = kind.stdin_once, start.has_user_namespace = kind.mapped_users;
   start.program = kind.program;
-  if (kind.kept) {
-    start.log_path = log_in(dir(id)), start.log_max_bytes = kind.kept->max_size_bytes;
-    TRYV(prepare_log(start.log_path, *kind.kept));
+  if (kind.log_limits) {
+    start.log_path = raw_log_path(dir(id)), start.log_max_bytes = kind.log_limits->max_size_bytes;
+    TRYV(prepare_log(start.log_path, *kind.log_limits));
   }
-  return runtime_.begin(std::move(start));
+  return runtime_.start_conmon(std::move(start));
 }
 
-std::string EarlyMonitors::new_id(const MonitorKind& kind) {
+std::string ConmonPool::new_container_id(const ConmonKind& kind) {
   if (!spare_ || spare_->kind != kind) return entropy_.hex_id();
   const std::string id = std::exchange(spare_, std::nullopt)->id;
-  loop_.cancel(waiting_.at(id).end);
+  loop_.cancel(idle_.at(id).expiry);
   return id;
 }
 
-void EarlyMonitors::created(const std::string& id, const MonitorKind& kind) {
+void ConmonPool::on_container_created(const std::string& id, const ConmonKind& kind) {
   if (stopping_) return;
-  auto it = waiting_.find(id);
-  if (it == waiting_.end()) {
-    if (waiting_.size() >= kMost) return;
-    auto monitor = begin(id, kind);
-    if (!monitor) return;
-    it = waiting_.emplace(id, Waiting{std::move(*monitor), {}}).first;
+  auto it = idle_.find(id);
+  if (it == idle_.end()) {
+    if (idle_.size() >= kMaxIdle) return;
+    auto conmon = launch(id, kind);
+    if (!conmon) return;
+    it = idle_.emplace(id, IdleConmon{std::move(*conmon), {}}).first;
   }
-  it->second.end = loop_.call_after(kEarlyFor, [this, id] { waiting_.erase(id); });
+  it->second.expiry = loop_.call_after(kCreatedIdleTimeout, [this, id] { idle_.erase(id); });
 }
 
-Result<std::unique_ptr<Monitor>> EarlyMonitors::take(const std::string& id, const MonitorKind& kind) {
-  const auto it = waiting_.find(id);
-  if (it == waiting_.end()) return begin(id, kind);
-  auto monitor = std::move(it->second.monitor);
-  (void)give_up(id);
-  if (monitor->waits()) return monitor;
-  monitor.reset();  // somebody has ended it
-  return begin(id, kind);
+Result<std::unique_ptr<Conmon>> ConmonPool::acquire(const std::string& id, const ConmonKind& kind) {
+  const auto it = idle_.find(id);
+  if (it == idle_.end()) return launch(id, kind);
+  auto conmon = std::move(it->second.conmon);
+  (void)release(id);
+  if (conmon->is_waiting()) return conmon;
+  conmon.reset();  // somebody has ended it
+  return launch(id, kind);
 }
 
-bool EarlyMonitors::give_up(const std::string& id) {
-  const auto it = waiting_.find(id);
-  if (it == waiting_.end()) return false;
-  loop_.cancel(it->second.end);
-  waiting_.erase(it);
+bool ConmonPool::release(const std::string& id) {
+  const auto it = idle_.find(id);
+  if (it == idle_.end()) return false;
+  loop_.cancel(it->second.expiry);
+  idle_.erase(it);
   return true;
 }
 
-void EarlyMonitors::started(const MonitorKind& kind) {
+void ConmonPool::on_container_started(const ConmonKind& kind) {
   if (stopping_ || kind.program) return;  // other programs load when they have their configuration
-  if (soon_) loop_.cancel(*soon_);
-  soon_ = loop_.call_after(kSpareAfter, [this, kind] {
-    soon_.reset();
-    make_spare(kind);
+  if (spare_timer_) loop_.cancel(*spare_timer_);
+  spare_timer_ = loop_.call_after(kSpareDelay, [this, kind] {
+    spare_timer_.reset();
+    launch_spare(kind);
   });
 }
 
-void EarlyMonitors::make_spare(const MonitorKind& kind) {
+void ConmonPool::launch_spare(const ConmonKind& kind) {
   drop_spare();
-  if (waiting_.size() >= kMost) return;
+  if (idle_.size() >= kMaxIdle) return;
   const std::string id = entropy_.hex_id();
   if (!make_dirs(dir(id), 0710)) return;
-  auto monitor = begin(id, kind);
-  if (!monitor) {
+  auto conmon = launch(id, kind);
+  if (!conmon) {
     (void)remove_tree(dir(id));
     return;
   }
-  waiting_[id] = {std::move(*monitor), loop_.call_after(kSpareFor, [this] { drop_spare(); })};
+  idle_[id] = {std::move(*conmon), loop_.call_after(kSpareIdleTimeout, [this] { drop_spare(); })};
   spare_ = {id, kind};
 }
 
-void EarlyMonitors::drop_spare() {
+void ConmonPool::drop_spare() {
   if (!spare_) return;
   const std::string id = std::exchange(spare_, std::nullopt)->id;
-  (void)give_up(id);
-  scope_.spawn(clear_away(id));
+  (void)release(id);
+  scope_.spawn(clean_up_spare(id));
 }
 
-Task<void> EarlyMonitors::clear_away(std::string id) {
-  co_await runtime_.gone(id);
+Task<void> ConmonPool::clean_up_spare(std::string id) {
+  co_await runtime_.wait_for_conmon_exit(id);
   (void)remove_tree(dir(id));
 }
 
-std::string EarlyMonitors::new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach) {
-  if (!spare_exec_ || spare_exec_->has_session) return entropy_.hex_id();
-  const ExecStart& s = spare_exec_->start;
-  if (s.container_id != container || s.tty != tty || s.open_stdin != open_stdin || s.attach != attach)
+std::string ConmonPool::new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach) {
+  if (!spare_exec_ || spare_exec_->claimed) return entropy_.hex_id();
+  const RuntimeExecOptions& spare = spare_exec_->start;
+  if (spare.container_id != container || spare.tty != tty || spare.open_stdin != open_stdin ||
+      spare.attach != attach)
     return entropy_.hex_id();
-  spare_exec_->has_session = true;
-  return s.exec_id;
+  spare_exec_->claimed = true;
+  return spare.exec_id;
 }
 
 // Whose user is root decides about the streams that it gets.
-static bool alike(const ExecStart& a, const ExecStart& b) {
+static bool is_compatible(const RuntimeExecOptions& a, const RuntimeExecOptions& b) {
   return a.exec_id == b.exec_id && a.tty == b.tty && a.open_stdin == b.open_stdin && a.attach == b.attach &&
          (a.uid == 0) == (b.uid == 0) && a.root_uid == b.root_uid && a.root_gid == b.root_gid;
 }
 
-Task<Result<std::unique_ptr<Monitor>>> EarlyMonitors::take_exec(ExecStart start) {
+Task<Result<std::unique_ptr<Conmon>>> ConmonPool::acquire_for_exec(RuntimeExecOptions start) {
   if (spare_exec_ && spare_exec_->start.exec_id == start.exec_id) {
-    if (alike(spare_exec_->start, start) && spare_exec_->monitor->waits()) {
-      loop_.cancel(spare_exec_->end);
-      co_return std::move(std::exchange(spare_exec_, std::nullopt)->monitor);
+    if (is_compatible(spare_exec_->start, start) && spare_exec_->conmon->is_waiting()) {
+      loop_.cancel(spare_exec_->expiry);
+      co_return std::move(std::exchange(spare_exec_, std::nullopt)->conmon);
     }
     drop_spare_exec();
   }
-  while (clearing_.contains(start.exec_id)) co_await cleared_.wait(loop_);
-  co_return runtime_.begin_exec(start);
+  while (cleaning_up_.contains(start.exec_id)) co_await cleaned_up_.wait(loop_);
+  co_return runtime_.start_exec_conmon(start);
 }
 
-void EarlyMonitors::exec_started(const ExecStart& like) {
+void ConmonPool::on_exec_started(const RuntimeExecOptions& model) {
   if (stopping_) return;
-  if (exec_soon_) loop_.cancel(*exec_soon_);
-  soon_in_ = like.container_id;
-  exec_soon_ = loop_.call_after(kSpareAfter, [this, like] {
-    exec_soon_.reset();
-    make_spare_exec(like);
+  if (spare_exec_timer_) loop_.cancel(*spare_exec_timer_);
+  spare_exec_container_ = model.container_id;
+  spare_exec_timer_ = loop_.call_after(kSpareDelay, [this, model] {
+    spare_exec_timer_.reset();
+    launch_spare_exec(model);
   });
 }
 
-void EarlyMonitors::make_spare_exec(ExecStart like) {
+void ConmonPool::launch_spare_exec(RuntimeExecOptions model) {
   drop_spare_exec();
-  like.exec_id = entropy_.hex_id(), like.dir = exec_dir(like.exec_id);
-  auto monitor = runtime_.begin_exec(like);
-  if (!monitor) {
-    (void)remove_tree(like.dir);
+  model.exec_id = entropy_.hex_id(), model.dir = exec_dir(model.exec_id);
+  auto conmon = runtime_.start_exec_conmon(model);
+  if (!conmon) {
+    (void)remove_tree(model.dir);
     return;
   }
-  const TimerId end = loop_.call_after(kSpareFor, [this] { drop_spare_exec(); });
-  spare_exec_.emplace(SpareExec{std::move(like), std::move(*monitor), end});
+  const TimerId expiry = loop_.call_after(kSpareIdleTimeout, [this] { drop_spare_exec(); });
+  spare_exec_.emplace(SpareExec{std::move(model), std::move(*conmon), expiry});
 }
 
-void EarlyMonitors::drop_spare_exec() {
+void ConmonPool::drop_spare_exec() {
   if (!spare_exec_) return;
-  loop_.cancel(spare_exec_->end);
+  loop_.cancel(spare_exec_->expiry);
   const std::string id = std::exchange(spare_exec_, std::nullopt)->start.exec_id;
-  clearing_.insert(id);
-  scope_.spawn(clear_exec_away(id));
+  cleaning_up_.insert(id);
+  scope_.spawn(clean_up_exec(id));
 }
 
-Task<void> EarlyMonitors::clear_exec_away(std::string id) {
-  co_await runtime_.gone(id);
+Task<void> ConmonPool::clean_up_exec(std::string id) {
+  co_await runtime_.wait_for_conmon_exit(id);
   (void)remove_tree(exec_dir(id));
-  clearing_.erase(id);
-  cleared_.notify(loop_);
+  cleaning_up_.erase(id);
+  cleaned_up_.notify(loop_);
 }
 
-void EarlyMonitors::container_ended(const std::string& container) {
+void ConmonPool::on_container_exited(const std::string& container) {
   if (spare_exec_ && spare_exec_->start.container_id == container) drop_spare_exec();
-  if (exec_soon_ && soon_in_ == container) loop_.cancel(*std::exchange(exec_soon_, std::nullopt));
+  if (spare_exec_timer_ && spare_exec_container_ == container)
+    loop_.cancel(*std::exchange(spare_exec_timer_, std::nullopt));
 }
 
-void EarlyMonitors::shutdown() {
+void ConmonPool::shutdown() {
   stopping_ = true;
-  for (auto* timer : {&soon_, &exec_soon_})
+  for (auto* timer : {&spare_timer_, &spare_exec_timer_})
     if (*timer) loop_.cancel(*std::exchange(*timer, std::nullopt));
   drop_spare();
   drop_spare_exec();
-  while (!waiting_.empty()) (void)give_up(waiting_.begin()->first);
+  while (!idle_.empty()) (void)release(idle_.begin()->first);
 }
 
 }  // namespace panal

@@ -11,9 +11,9 @@
 
 namespace panal {
 
-Containers::Containers(Loop& loop, Entropy& entropy, Runtime& runtime, Layers& layers, Files& files,
+Containers::Containers(Loop& loop, Entropy& entropy, Runtime& runtime, LayerStore& layers, RootfsFiles& files,
                        Database& db, Events& events, Images& images, Networks& networks, Volumes& volumes,
-                       ContainerPaths paths)
+                       ContainerSettings settings)
     : loop_(loop),
       entropy_(entropy),
       runtime_(runtime),
@@ -24,30 +24,30 @@ Containers::Containers(Loop& loop, Entropy& entropy, Runtime& runtime, Layers& l
       images_(images),
       networks_(networks),
       volumes_(volumes),
-      paths_(std::move(paths)),
-      early_(loop, entropy, runtime, paths_.data, paths_.execs),
-      logs_(loop, paths_.log, paths_.data, paths_.boot) {
-  runtime_.on_exit([this](std::string id, int code) { scope_.spawn(ended(std::move(id), code)); });
-  runtime_.on_oom([this](std::string id) { scope_.spawn(out_of_memory(std::move(id))); });
-  runtime_.on_log_turn([this](std::string id) {
-    if (const auto it = containers_.find(id); it != containers_.end()) logs_.turned(it->second);
+      settings_(std::move(settings)),
+      conmon_pool_(loop, entropy, runtime, settings_.containers_dir, settings_.execs_dir),
+      logs_(loop, settings_.log, settings_.containers_dir, settings_.boot_id) {
+  runtime_.on_exit([this](std::string id, int code) { scope_.spawn(on_process_exit(std::move(id), code)); });
+  runtime_.on_oom([this](std::string id) { scope_.spawn(on_oom_kill(std::move(id))); });
+  runtime_.on_log_rotation([this](std::string id) {
+    if (const auto it = containers_.find(id); it != containers_.end()) logs_.on_rotated(it->second);
   });
   networks_.linked_addresses = [this](auto& id, auto& name) { return linked_addresses(id, name); };
-  tell_fixed_places();
+  register_fixed_reservations();
 }
 Containers::~Containers() = default;
 
 Result<> Containers::load() {
-  TRYV(make_dirs(paths_.data, 0710));
-  TRYV(make_dirs(paths_.execs, 0700));
-  TRY(const auto found, records_.load(damaged_));
+  TRYV(make_dirs(settings_.containers_dir, 0710));
+  TRYV(make_dirs(settings_.execs_dir, 0700));
+  TRY(const auto found, records_.load(has_unreadable_records_));
   for (const auto& live : found) {
     // A crash of the machine may have kept the row and not its folder, in which then nothing was that lasts.
-    if (!exists(dir(live->c))) (void)make_dirs(dir(live->c), 0710);
-    (void)ensure_mount_id(dir(live->c), live->c.id);  // a full disk must not stop the load
-    live->layers = std::make_unique<Images::Pin>(images_, all_layers(live->c));
-    names_[live->c.name] = live->c.id;
-    containers_[live->c.id] = live;
+    if (!exists(dir(live->record))) (void)make_dirs(dir(live->record), 0710);
+    (void)ensure_mount_id(dir(live->record), live->record.id);  // a full disk must not stop the load
+    live->layer_pin = std::make_unique<Images::Pin>(images_, all_layers(live->record));
+    names_[live->record.name] = live->record.id;
+    containers_[live->record.id] = live;
   }
   return {};
 }
@@ -60,12 +60,13 @@ std::string Containers::cgroup(const Container& c) const {
   return (parent.empty() ? "/panal" : parent.starts_with('/') ? parent : "/" + parent) + "/" + c.id;
 }
 
-void Containers::changed(LivePtr live) {
+void Containers::notify_changed(LivePtr live) {
   live->changed.notify(loop_);
-  if (on_change) on_change(live->c);
+  if (on_change) on_change(live->record);
 }
 
-void Containers::event(const Container& c, std::string action, std::map<std::string, std::string> extra) {
+void Containers::emit_event(const Container& c, std::string action,
+                            std::map<std::string, std::string> extra) {
   extra.insert({{"name", c.name}, {"image", c.image_ref}});
   for (const auto& [key, value] : c.config.labels) extra.try_emplace(key, value);
   if (action.size() > 4096)
@@ -73,8 +74,8 @@ void Containers::event(const Container& c, std::string action, std::map<std::str
   events_.publish("container", std::move(action), c.id, std::move(extra));
 }
 
-Result<LivePtr> Containers::find(const std::string& wanted) const {
-  const std::string name = wanted.starts_with('/') ? wanted.substr(1) : wanted;
+Result<LivePtr> Containers::find(const std::string& reference) const {
+  const std::string name = reference.starts_with('/') ? reference.substr(1) : reference;
   if (auto it = containers_.find(name); it != containers_.end()) return it->second;
   if (auto it = names_.find(name); it != names_.end())
     if (auto found = containers_.find(it->second); found != containers_.end()) return found->second;
@@ -88,12 +89,12 @@ Result<LivePtr> Containers::find(const std::string& wanted) const {
     }
   }
   if (name.contains('/')) return find_linked(name);
-  return fail(Code::kNotFound, "No such container: " + wanted);
+  return fail(Code::kNotFound, "No such container: " + reference);
 }
 
 // The pid may be another process by now: its start time tells.
 Result<> Containers::send_signal(const Container& c, int signal) {
-  if (c.state.pid <= 0 || runtime_.process_start(c.state.pid) != c.state.pid_start)
+  if (c.state.pid <= 0 || runtime_.process_start_time(c.state.pid) != c.state.pid_start)
     return {};  // it has ended, news are on their way
   return runtime_.signal(c.state.pid, signal);
 }
@@ -101,107 +102,111 @@ Result<> Containers::send_signal(const Container& c, int signal) {
 // With the mutex held at entry; it is given up while the container ends and stays so. `wish` is on record
 // before the signal; nothing: this end is not asked for by anybody.
 Task<Result<>> Containers::stop_locked(LivePtr live, std::optional<int> timeout_seconds,
-                                       std::string signal_name, std::optional<Wish> wish,
-                                       AsyncMutex::Held& held) {
-  const Container& c = live->c;
+                                       std::string signal_name, std::optional<DesiredState> desired_state,
+                                       AsyncMutex::Guard& lock) {
+  const Container& c = live->record;
   if (live->restart_timer) loop_.cancel(*std::exchange(live->restart_timer, std::nullopt));
   if (c.state.phase == Phase::kRestarting) {
-    records_.note(live, [wish](Container& r) {
-      r.state.phase = Phase::kExited;
-      r.wish = wish.value_or(r.wish);
+    records_.update_best_effort(live, [desired_state](Container& record) {
+      record.state.phase = Phase::kExited;
+      record.desired_state = desired_state.value_or(record.desired_state);
     });
-    changed(live);
-    co_return co_await records_.settle(live);
+    notify_changed(live);
+    co_return co_await records_.sync(live);
   }
   if (!is_up(c.state.phase)) co_return fail(Code::kNotModified, "container already stopped");
   if (signal_name.empty()) signal_name = c.config.stop_signal.empty() ? "SIGTERM" : c.config.stop_signal;
   CO_TRY(const int signal, parse_signal(signal_name));
-  const int grace = timeout_seconds.value_or(c.config.stop_timeout.value_or(10));
-  const Database::Written asked = wish ? records_.ask(live, *wish) : 0;
+  const int timeout = timeout_seconds.value_or(c.config.stop_timeout.value_or(10));
+  const Database::WriteSequence pending_sync =
+      desired_state ? records_.set_desired_state(live, *desired_state) : 0;
   if (c.state.phase == Phase::kPaused) {
     (void)co_await runtime_.resume(c.id);
-    records_.note(live, [](Container& r) { r.state.phase = Phase::kRunning; });
+    records_.update_best_effort(live, [](Container& record) { record.state.phase = Phase::kRunning; });
   }
-  const uint64_t life = live->exits;
-  co_await loop_.sleep(first_moment_left(c, loop_.wall_now()));
+  const uint64_t run = live->exit_count;
+  co_await loop_.sleep(startup_grace_left(c, loop_.wall_now()));
   (void)send_signal(c, signal);
-  event(c, "kill", {{"signal", std::to_string(signal)}});
-  held.release();
-  const MonoTime deadline = loop_.now() + std::chrono::seconds(std::max(grace, 0));
+  emit_event(c, "kill", {{"signal", std::to_string(signal)}});
+  lock.release();
+  const MonoTime deadline = loop_.now() + std::chrono::seconds(std::max(timeout, 0));
   bool killed = false;
-  while (live->exits == life && !live->removed) {
-    std::optional<Duration> left;
+  while (live->exit_count == run && !live->removed) {
+    std::optional<Duration> remaining;
     if (killed)
-      left = 10s;
-    else if (grace >= 0)
-      left = std::max<Duration>(deadline - loop_.now(), Duration{0});
-    const bool woken = left && *left == Duration{0} ? false : co_await live->changed.wait(loop_, left);
-    if (woken || live->exits != life) continue;
+      remaining = 10s;
+    else if (timeout >= 0)
+      remaining = std::max<Duration>(deadline - loop_.now(), Duration{0});
+    const bool woken =
+        remaining && *remaining == Duration{0} ? false : co_await live->changed.wait(loop_, remaining);
+    if (woken || live->exit_count != run) continue;
     if (killed)
       co_return fail(Code::kTimeout, "cannot stop container: " + c.id +
                                          ": tried to kill container, but did not receive an exit event");
     killed = true;
     (void)send_signal(c, 9);
     if (c.state.phase == Phase::kPaused) (void)co_await runtime_.resume(c.id);  // paused since
-    event(c, "kill", {{"signal", "9"}});
+    emit_event(c, "kill", {{"signal", "9"}});
   }
-  event(c, "stop");
-  co_return co_await records_.synced(asked);
+  emit_event(c, "stop");
+  co_return co_await records_.wait_for_sync(pending_sync);
 }
 
 Task<Result<>> Containers::stop(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
-  auto held = co_await live->mutex.lock(loop_);
-  const auto wish = ends_with_daemon_ ? std::nullopt : std::optional(Wish::kDown);
-  co_return co_await stop_locked(live, timeout_seconds, std::move(signal), wish, held);
+  auto lock = co_await live->mutex.lock(loop_);
+  const auto desired_state = stopping_with_daemon_ ? std::nullopt : std::optional(DesiredState::kStopped);
+  co_return co_await stop_locked(live, timeout_seconds, std::move(signal), desired_state, lock);
 }
 
 Task<Result<>> Containers::kill(LivePtr live, std::string signal_name) {
   CO_TRY(const int signal, parse_signal(signal_name.empty() ? "KILL" : signal_name));
-  const Container& c = live->c;
+  const Container& c = live->record;
   const int stop_signal =
       parse_signal(c.config.stop_signal.empty() ? "SIGTERM" : c.config.stop_signal).value_or(15);
-  const bool ends = signal == 9 || signal == stop_signal;
+  const bool terminates = signal == 9 || signal == stop_signal;
   if (c.state.phase == Phase::kRestarting) {  // no process now: only what ends the container counts
-    if (ends) co_return co_await stop(live, std::nullopt, "");
+    if (terminates) co_return co_await stop(live, std::nullopt, "");
     co_return Result<>{};
   }
   if (!is_up(c.state.phase))
-    co_return fail(Code::kConflict, "cannot kill container: " + c.name + ": " + not_running(c).message);
-  const Database::Written asked = ends ? records_.ask(live, Wish::kDown) : 0;
-  const uint64_t life = live->exits;
+    co_return fail(Code::kConflict, "cannot kill container: " + c.name + ": " + not_running_error(c).message);
+  const Database::WriteSequence pending_sync =
+      terminates ? records_.set_desired_state(live, DesiredState::kStopped) : 0;
+  const uint64_t run = live->exit_count;
   if (auto sent = send_signal(c, signal); !sent)
     co_return fail(wrap("cannot kill container: " + c.id, sent.error()));
-  if (c.state.phase == Phase::kPaused && ends) {
+  if (c.state.phase == Phase::kPaused && terminates) {
     (void)co_await runtime_.resume(c.id);
     if (c.state.phase == Phase::kPaused)
-      records_.note(live, [](Container& r) { r.state.phase = Phase::kRunning; });
+      records_.update_best_effort(live, [](Container& record) { record.state.phase = Phase::kRunning; });
   }
-  event(c, "kill", {{"signal", std::to_string(signal)}});
+  emit_event(c, "kill", {{"signal", std::to_string(signal)}});
   if (signal == 9)
-    while (live->exits == life && !live->removed) {
+    while (live->exit_count == run && !live->removed) {
       const bool woken = co_await live->changed.wait(loop_, 10s);
       if (!woken)
         co_return fail(Code::kTimeout, "cannot kill container: " + c.id +
                                            ": tried to kill container, but did not receive an exit event");
     }
-  co_return co_await records_.synced(asked);
+  co_return co_await records_.wait_for_sync(pending_sync);
 }
 
 Task<Result<>> Containers::restart(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
-  if (is_over(live->c)) co_return std::unexpected(task_is_over(live->c));
+  if (is_finished_task(live->record)) co_return std::unexpected(finished_task_error(live->record));
   Result<> stopped;
   {
-    auto held = co_await live->mutex.lock(loop_);
+    auto lock = co_await live->mutex.lock(loop_);
     // It is on record that a start follows: one that removes itself stays, and a daemon that dies now leaves
     // the start to the next one.
-    stopped = co_await stop_locked(live, timeout_seconds, std::move(signal), Wish::kAgain, held);
+    stopped = co_await stop_locked(live, timeout_seconds, std::move(signal), DesiredState::kRestart, lock);
   }
-  if (!stopped && is_up(live->c.state.phase) && stopped.error().code != Code::kNotModified) co_return stopped;
-  if (live->c.managed_by_swarm) co_return Result<>{};  // its worker tells the swarm, which replaces it
-  auto held = co_await live->mutex.lock(loop_);
-  auto started = co_await start_anew(live);
+  if (!stopped && is_up(live->record.state.phase) && stopped.error().code != Code::kNotModified)
+    co_return stopped;
+  if (live->record.managed_by_swarm) co_return Result<>{};  // its worker tells the swarm, which replaces it
+  auto lock = co_await live->mutex.lock(loop_);
+  auto started = co_await start_by_request(live);
   if (!started && started.error().code != Code::kNotModified) co_return started;
-  event(live->c, "restart");
+  emit_event(live->record, "restart");
   if (!stopped && stopped.error().code != Code::kNotModified) co_return stopped;  // the sync has failed
   co_return Result<>{};
 }
@@ -209,191 +214,194 @@ Task<Result<>> Containers::restart(LivePtr live, std::optional<int> timeout_seco
 Task<Result<>> Containers::rename(LivePtr live, std::string name) {
   if (name.starts_with('/')) name = name.substr(1);
   if (name.empty()) co_return fail(Code::kInvalid, "Neither old nor new names may be empty");
-  if (!valid_name(name))
+  if (!is_valid_name(name))
     co_return fail(Code::kInvalid,
                    "Invalid container name (" + name + "), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed");
-  auto held = co_await live->mutex.lock(loop_);
-  if (live->removed) co_return fail(Code::kNotFound, "No such container: " + live->c.name);
-  if (live->c.name == name)
+  auto lock = co_await live->mutex.lock(loop_);
+  if (live->removed) co_return fail(Code::kNotFound, "No such container: " + live->record.name);
+  if (live->record.name == name)
     co_return fail(Code::kInvalid, "Renaming a container with the same name as its current name");
   if (auto it = names_.find(name); it != names_.end())
     co_return fail(Code::kConflict,
                    "Conflict. The container name \"/" + name + "\" is already in use by container \"" +
                        it->second +
                        "\". You have to remove (or rename) that container to be able to reuse that name.");
-  const std::string old = live->c.name;
-  CO_TRYV(records_.change(live, [&](Container& r) {
-    r.name = name;
-    for (auto& [network, e] : r.networks) std::ranges::replace(e.dns_names, old, name);
-    rename_in(r, live->c.id, old, name);
+  const std::string old = live->record.name;
+  CO_TRYV(records_.update(live, [&](Container& record) {
+    record.name = name;
+    for (auto& [network, e] : record.networks) std::ranges::replace(e.dns_names, old, name);
+    rename_references(record, live->record.id, old, name);
   }));
   names_.erase(old);
-  names_[name] = live->c.id;
-  networks_.renamed(live->c, old);
+  names_[name] = live->record.id;
+  networks_.rename_container(live->record, old);
   for (const auto& [id, other] : containers_)
-    if (refers_to(other->c, old))
-      records_.note(other, [&](Container& r) { rename_in(r, live->c.id, old, name); });
-  event(live->c, "rename", {{"oldName", "/" + old}});
-  co_return co_await records_.settle(live);
+    if (refers_to(other->record, old))
+      records_.update_best_effort(
+          other, [&](Container& record) { rename_references(record, live->record.id, old, name); });
+  emit_event(live->record, "rename", {{"oldName", "/" + old}});
+  co_return co_await records_.sync(live);
 }
 
 Task<Result<>> Containers::remove(LivePtr live, bool force, bool volumes) {
-  if (live->c.state.phase == Phase::kRemoving)
-    co_return fail(Code::kConflict, "removal of container " + live->c.id + " is already in progress");
-  const auto busy = [&] { return is_up(live->c.state.phase); };
-  if (busy() && !force)
+  if (live->record.state.phase == Phase::kRemoving)
+    co_return fail(Code::kConflict, "removal of container " + live->record.id + " is already in progress");
+  const auto has_process = [&] { return is_up(live->record.state.phase); };
+  if (has_process() && !force)
     co_return fail(Code::kConflict,
-                   live->c.state.phase == Phase::kPaused
-                       ? "cannot remove container \"/" + live->c.name +
+                   live->record.state.phase == Phase::kPaused
+                       ? "cannot remove container \"/" + live->record.name +
                              "\": container is paused and must be unpaused first"
-                       : "cannot remove container \"/" + live->c.name +
+                       : "cannot remove container \"/" + live->record.name +
                              "\": container is running: stop the container before removing or force remove");
-  if (live->c.state.phase == Phase::kRestarting && !force)
+  if (live->record.state.phase == Phase::kRestarting && !force)
     co_return fail(Code::kConflict,
-                   "cannot remove container \"/" + live->c.name +
+                   "cannot remove container \"/" + live->record.name +
                        "\": container is restarting: stop the container before removing or force remove");
   if (live->restart_timer) loop_.cancel(*std::exchange(live->restart_timer, std::nullopt));
-  for (int tries = 0;; ++tries) {
-    if (busy()) {
+  for (int attempt = 0;; ++attempt) {
+    if (has_process()) {
       auto killed = co_await kill(live, "KILL");
       if (!killed && killed.error().code == Code::kTimeout) co_return killed;
     }
-    auto held = co_await live->mutex.lock(loop_);
+    auto lock = co_await live->mutex.lock(loop_);
     if (live->removed) co_return Result<>{};
-    if (!busy()) co_return co_await remove_locked(live, volumes);
-    if (!force || tries == 5)
-      co_return fail(Code::kConflict, "cannot remove container \"/" + live->c.name +
+    if (!has_process()) co_return co_await remove_locked(live, volumes);
+    if (!force || attempt == 5)
+      co_return fail(Code::kConflict, "cannot remove container \"/" + live->record.name +
                                           "\": it was restarted during the removal; stop it first");
   }
 }
 
-Task<Result<>> Containers::remove_files(std::string folder) {
-  if (auto gone = co_await layers_.remove_rootfs(folder + "/rootfs"); !gone)
-    log::warn("msg=\"failed to remove a root file system\" directory={} error=\"{}\"", folder,
-              gone.error().message);
-  auto work = [folder] { return remove_tree(folder); };
+Task<Result<>> Containers::remove_files(std::string dir) {
+  if (auto removed = co_await layers_.remove_rootfs(dir + "/rootfs"); !removed)
+    log::warn("msg=\"failed to remove a root file system\" directory={} error=\"{}\"", dir,
+              removed.error().message);
+  auto work = [dir] { return remove_tree(dir); };
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
 // Of a container that is not known any more. What a crash leaves, collect() finds.
-Task<void> Containers::scrap(std::string id) {
-  scraps_.insert(id);
-  if (auto removed = co_await remove_files(paths_.data + "/" + id); !removed)
+Task<void> Containers::delete_files_in_background(std::string id) {
+  deleting_.insert(id);
+  if (auto removed = co_await remove_files(settings_.containers_dir + "/" + id); !removed)
     log::warn(
         "msg=\"failed to delete the files of a removed container; the next daemon start retries\" "
         "error=\"{}\"",
         removed.error().message);
-  scraps_.erase(id);
+  deleting_.erase(id);
 }
 
 // Files of --rm containers that go while nobody waits for the disk; what a crash leaves is garbage.
-static constexpr size_t kMostScraps = 8;
+static constexpr size_t kMaxBackgroundDeletions = 8;
 
-Task<Result<>> Containers::remove_locked(LivePtr live, bool volumes, Remains remains) {
-  const Container& c = live->c;
+Task<Result<>> Containers::remove_locked(LivePtr live, bool volumes, Leftovers leftovers) {
+  const Container& c = live->record;
   if (live->restart_timer) loop_.cancel(*std::exchange(live->restart_timer, std::nullopt));
   // A full disk must not keep anybody from making room: only a crash in between could tell the difference.
-  records_.note(live, [volumes](Container& r) {
-    r.state.phase = Phase::kRemoving;
-    r.wish = Wish::kGone;
-    r.volumes_go = volumes;
+  records_.update_best_effort(live, [volumes](Container& record) {
+    record.state.phase = Phase::kRemoving;
+    record.desired_state = DesiredState::kRemoved;
+    record.remove_volumes = volumes;
   });
-  const Database::Written asked = comes_back(c) ? records_.begin_sync() : 0;
-  const auto dead = [&](const Error& why) {
-    records_.note(live, [](Container& r) { r.state.phase = Phase::kDead; });  // may be removed again
-    return fail(wrap("container " + c.id, why));
+  const Database::WriteSequence pending_sync = restarts_after_reboot(c) ? records_.begin_sync() : 0;
+  const auto mark_dead = [&](const Error& reason) {
+    records_.update_best_effort(
+        live, [](Container& record) { record.state.phase = Phase::kDead; });  // may be removed again
+    return fail(wrap("container " + c.id, reason));
   };
-  if (remains == Remains::kAll) {
-    co_await end_tree_uses(live);
-    (void)co_await tear_down(live, Records::Row::kSoon);
+  if (leftovers == Leftovers::kUnknown) {
+    co_await cancel_file_operations(live);
+    (void)co_await tear_down(live, Records::Write::kDelayed);
   }
-  co_await logs_.leave(live);
-  if (!c.host.storage_opt.empty()) (void)paths_.limit_folder(rootfs(c), 0);
-  const bool beside = remains == Remains::kFiles &&
-                      scraps_.size() < kMostScraps;  // with --rm nobody is told of a failure anyway
-  if (auto removed = beside ? Result<>{} : co_await remove_files(dir(c)); !removed)
-    co_return dead(removed.error());
+  co_await logs_.wait_until_idle(live);
+  if (!c.host.storage_opt.empty()) (void)settings_.set_quota(rootfs(c), 0);
+  const bool in_background =
+      leftovers == Leftovers::kFilesOnly &&
+      deleting_.size() < kMaxBackgroundDeletions;  // with --rm nobody is told of a failure anyway
+  if (auto removed = in_background ? Result<>{} : co_await remove_files(dir(c)); !removed)
+    co_return mark_dead(removed.error());
   runtime_.clear_exit(c.id);
   if (!volumes)
     for (const auto& m : c.mounts)
-      if (m.type == "volume") co_await volumes_.keep(m.name);
-  if (auto erased = records_.erase(live); !erased) co_return dead(erased.error());
+      if (m.type == "volume") co_await volumes_.detach_from_container(m.name);
+  if (auto erased = records_.erase(live); !erased) co_return mark_dead(erased.error());
   if (auto it = names_.find(c.name); it != names_.end() && it->second == c.id) names_.erase(it);
   containers_.erase(c.id);
   live->removed = true;
-  if (beside) scope_.spawn(scrap(c.id));
+  if (in_background) scope_.spawn(delete_files_in_background(c.id));
   for (const auto& [id, exec] : live->execs) {
     execs_.erase(id);
-    (void)remove_tree(early_.exec_dir(id));
+    (void)remove_tree(conmon_pool_.exec_dir(id));
   }
   if (volumes)
     for (const auto& m : c.mounts) {
       auto v = m.type == "volume" ? volumes_.find(m.name) : fail(Code::kNotFound, "");
-      if (v && (*v)->anonymous && users_of_volume(m.name).empty())
+      if (v && (*v)->anonymous && containers_using_volume(m.name).empty())
         (void)co_await volumes_.remove(m.name, true);
     }
-  event(c, "destroy");
-  changed(live);
-  co_return co_await records_.synced(asked);
+  emit_event(c, "destroy");
+  notify_changed(live);
+  co_return co_await records_.wait_for_sync(pending_sync);
 }
 
-Task<Result<>> Containers::leave_to_user(LivePtr live) {
-  auto held = co_await live->mutex.lock(loop_);
-  co_return records_.change(live, [](Container& r) { r.of_build = false; });
+Task<Result<>> Containers::release_from_build(LivePtr live) {
+  auto lock = co_await live->mutex.lock(loop_);
+  co_return records_.update(live, [](Container& record) { record.is_build_step = false; });
 }
 
-Task<Result<int>> Containers::wait(LivePtr live, std::string condition, std::function<bool()> gone) {
-  const uint64_t life = live->exits;
+Task<Result<int>> Containers::wait(LivePtr live, std::string condition, std::function<bool()> is_cancelled) {
+  const uint64_t run = live->exit_count;
   for (;;) {
-    const Phase phase = live->c.state.phase;
-    const bool at_rest = phase == Phase::kCreated || phase == Phase::kExited || phase == Phase::kDead;
+    const Phase phase = live->record.state.phase;
+    const bool stopped = phase == Phase::kCreated || phase == Phase::kExited || phase == Phase::kDead;
     if (live->removed) break;
-    if (condition == "next-exit" && live->exits != life) break;
-    if ((condition.empty() || condition == "not-running") && at_rest && !live->mutex.locked()) break;
-    if ((condition.empty() || condition == "not-running") && live->exits != life) break;
-    if (gone && gone()) co_return fail(Code::kCancelled, "the client disconnected");
-    (void)co_await live->changed.wait(loop_, gone ? std::optional<Duration>(30s) : std::nullopt);
+    if (condition == "next-exit" && live->exit_count != run) break;
+    if ((condition.empty() || condition == "not-running") && stopped && !live->mutex.locked()) break;
+    if ((condition.empty() || condition == "not-running") && live->exit_count != run) break;
+    if (is_cancelled && is_cancelled()) co_return fail(Code::kCancelled, "the client disconnected");
+    (void)co_await live->changed.wait(loop_, is_cancelled ? std::optional<Duration>(30s) : std::nullopt);
   }
-  co_return live->c.state.exit_code;
+  co_return live->record.state.exit_code;
 }
 
-Task<Result<std::unique_ptr<Attachment>>> Containers::attach(LivePtr live, bool want_stdin,
-                                                             std::function<bool()> gone) {
-  if (live->c.state.phase == Phase::kRunning && !live->mutex.locked())
-    co_return co_await runtime_.attach(dir(live->c), want_stdin);
-  if (live->c.state.phase == Phase::kPaused)
+Task<Result<std::unique_ptr<AttachStream>>> Containers::attach(LivePtr live, bool want_stdin,
+                                                               std::function<bool()> is_cancelled) {
+  if (live->record.state.phase == Phase::kRunning && !live->mutex.locked())
+    co_return co_await runtime_.attach(dir(live->record), want_stdin);
+  if (live->record.state.phase == Phase::kPaused)
     co_return fail(Code::kConflict,
-                   "container " + live->c.id + " is paused, unpause the container before attach");
-  auto waiting = std::make_shared<LiveContainer::Waiting>();
+                   "container " + live->record.id + " is paused, unpause the container before attach");
+  auto waiting = std::make_shared<LiveContainer::PendingAttach>();
   waiting->want_stdin = want_stdin;
-  live->waiting.push_back(waiting);
+  live->pending_attaches.push_back(waiting);
   while (!waiting->ready && !live->removed) {
-    if (live->c.state.phase == Phase::kRunning && !live->mutex.locked()) {
-      std::erase(live->waiting, waiting);
-      co_return co_await runtime_.attach(dir(live->c), want_stdin);
+    if (live->record.state.phase == Phase::kRunning && !live->mutex.locked()) {
+      std::erase(live->pending_attaches, waiting);
+      co_return co_await runtime_.attach(dir(live->record), want_stdin);
     }
     (void)co_await live->changed.wait(loop_, 1s);
-    if (gone && gone()) break;
+    if (is_cancelled && is_cancelled()) break;
   }
-  std::erase(live->waiting, waiting);
+  std::erase(live->pending_attaches, waiting);
   co_return std::move(waiting->attachment);  // null: it never started
 }
 
 Result<> Containers::resize(LivePtr live, int rows, int columns) {
-  if (live->c.state.phase != Phase::kRunning) return std::unexpected(not_running(live->c));
-  runtime_.resize(dir(live->c), rows, columns);
-  event(live->c, "resize", {{"height", std::to_string(rows)}, {"width", std::to_string(columns)}});
+  if (live->record.state.phase != Phase::kRunning) return std::unexpected(not_running_error(live->record));
+  runtime_.resize(dir(live->record), rows, columns);
+  emit_event(live->record, "resize", {{"height", std::to_string(rows)}, {"width", std::to_string(columns)}});
   return {};
 }
 
-std::string Containers::user_of_image(const std::string& image_id, bool& running) const {
+std::string Containers::container_using_image(const std::string& image_id, bool& running) const {
   std::string stopped;
   running = false;
   for (const auto& [id, live] : containers_) {
-    const bool mounts_it =
-        std::ranges::any_of(live->c.mounts, [&](const MountPoint& m) { return m.image_id == image_id; });
-    if (live->c.image_id != image_id && !mounts_it) continue;
-    if (is_up(live->c.state.phase)) {
+    const bool mounts_image =
+        std::ranges::any_of(live->record.mounts, [&](const MountPoint& m) { return m.image_id == image_id; });
+    if (live->record.image_id != image_id && !mounts_image) continue;
+    if (is_up(live->record.state.phase)) {
       running = true;
       return id.substr(0, 12);
     }
@@ -402,10 +410,10 @@ std::string Containers::user_of_image(const std::string& image_id, bool& running
   return stopped;
 }
 
-std::vector<std::string> Containers::users_of_volume(const std::string& name) const {
+std::vector<std::string> Containers::containers_using_volume(const std::string& name) const {
   std::vector<std::string> out;
   for (const auto& [id, live] : containers_)
-    for (const auto& m : live->c.mounts)
+    for (const auto& m : live->record.mounts)
       if (m.type == "volume" && m.name == name) {
         out.push_back(id);
         break;

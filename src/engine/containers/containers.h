@@ -22,8 +22,9 @@ namespace panal {
 
 class Containers {
  public:
-  Containers(Loop& loop, Entropy& entropy, Runtime& runtime, Layers& layers, Files& files, Database& db,
-             Events& events, Images& images, Networks& networks, Volumes& volumes, ContainerPaths paths);
+  Containers(Loop& loop, Entropy& entropy, Runtime& runtime, LayerStore& layers, RootfsFiles& files,
+             Database& db, Events& events, Images& images, Networks& networks, Volumes& volumes,
+             ContainerSettings settings);
   ~Containers();
   Result<> load();
   /// After load(): adopts what runs, records what ended meanwhile, applies restart policies. With
@@ -39,29 +40,30 @@ class Containers {
   using LinkNames = std::multimap<std::string, std::string>;
   LinkNames link_names() const;
 
-  enum class MadeFor { kUser, kSwarm, kBuild };
+  enum class Creator { kUser, kSwarm, kBuild };
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
                                     std::map<std::string, Endpoint> endpoints,
-                                    MadeFor made_for = MadeFor::kUser);
+                                    Creator creator = Creator::kUser);
   Task<Result<>> start(LivePtr live);
   /// nullopt timeout: the container's own; negative: wait for ever.
   Task<Result<>> stop(LivePtr live, std::optional<int> timeout_seconds, std::string signal);
   Task<Result<>> kill(LivePtr live, std::string signal);
   Task<Result<>> restart(LivePtr live, std::optional<int> timeout_seconds, std::string signal);
-  enum class Pause { kAsked, kToCopy };
-  Task<Result<>> pause(LivePtr live, Pause why = Pause::kAsked);
+  enum class PauseReason { kUser, kCommit };
+  Task<Result<>> pause(LivePtr live, PauseReason reason = PauseReason::kUser);
   Task<Result<>> unpause(LivePtr live);
   Task<Result<>> rename(LivePtr live, std::string name);
   /// Limits and restart policy, in force at once. Warnings of what this kernel cannot do.
-  Task<Result<std::vector<std::string>>> update(LivePtr live, UpdateWish wish);
+  Task<Result<std::vector<std::string>>> update(LivePtr live, UpdateRequest request);
   Task<Result<>> remove(LivePtr live, bool force, bool volumes);
   /// "web/db": the container web does not know db by that name any more.
   Task<Result<>> remove_link(std::string name);
   /// A build's container stays, as if a user had made it.
-  Task<Result<>> leave_to_user(LivePtr live);
+  Task<Result<>> release_from_build(LivePtr live);
   /// "not-running", "next-exit", "removed" -> exit code. Null `gone`: never given up.
-  Task<Result<int>> wait(LivePtr live, std::string condition, std::function<bool()> gone);
-  Task<Result<std::unique_ptr<Attachment>>> attach(LivePtr live, bool want_stdin, std::function<bool()> gone);
+  Task<Result<int>> wait(LivePtr live, std::string condition, std::function<bool()> is_cancelled);
+  Task<Result<std::unique_ptr<AttachStream>>> attach(LivePtr live, bool want_stdin,
+                                                     std::function<bool()> is_cancelled);
   Result<> resize(LivePtr live, int rows, int columns);
   Task<Result<>> connect(LivePtr live, std::string network, Endpoint endpoint);
   Task<Result<>> disconnect(LivePtr live, std::string network, bool force);
@@ -78,143 +80,146 @@ class Containers {
   /// `begin` gets the path stat, then the sink a tar.
   Task<Result<>> read_path(LivePtr live, std::string path,
                            std::function<Task<Result<>>(std::string stat)> begin, Sink sink);
-  enum class Owner { kOfArchive, kOfUser };
-  Task<Result<>> write_path(LivePtr live, std::string path, bool keep_kinds, Owner owner, Source source);
+  enum class FileOwner { kFromArchive, kContainerUser };
+  Task<Result<>> write_path(LivePtr live, std::string path, bool no_overwrite_dir_non_dir, FileOwner owner,
+                            Source source);
   Task<Result<>> export_root(LivePtr live, Sink sink);
   /// What it has changed, as a layer tar; nothing when it never started. It stands still meanwhile when
   /// `pause` says so.
-  enum class StandStill { kNo, kYes };
-  Task<Result<>> changed_layer(LivePtr live, StandStill still, Sink sink,
-                               std::optional<int64_t> epoch = std::nullopt);
+  enum class PauseMode { kNo, kYes };
+  Task<Result<>> export_layer(LivePtr live, PauseMode pause_mode, Sink sink,
+                              std::optional<int64_t> epoch = std::nullopt);
   Task<Result<>> changes(LivePtr live, Sink sink);  // Docker's list, JSON
 
-  std::string dir(const Container& c) const { return paths_.data + "/" + c.id; }
+  std::string dir(const Container& c) const { return settings_.containers_dir + "/" + c.id; }
   std::string cgroup(const Container& c) const;
   /// As inspect tells it; "": none.
-  std::string apparmor_of(const Container& c) const { return apparmor_profile_of(c.host, paths_.machine); }
+  std::string apparmor_profile_name(const Container& c) const {
+    return apparmor_profile_for(c.host, settings_.machine);
+  }
   ContainerLogs& logs() { return logs_; }
   std::string rootfs(const Container& c) const { return dir(c) + "/rootfs"; }
   std::string shm(const Container& c) const { return dir(c) + "/shm"; }
   /// Which container stands against removal of an image or volume; empty: none.
-  std::string user_of_image(const std::string& image_id, bool& running) const;
-  std::vector<std::string> users_of_volume(const std::string& name) const;
+  std::string container_using_image(const std::string& image_id, bool& running) const;
+  std::vector<std::string> containers_using_volume(const std::string& name) const;
   Runtime& runtime() { return runtime_; }
-  void event(const Container& c, std::string action, std::map<std::string, std::string> extra = {});
+  void emit_event(const Container& c, std::string action, std::map<std::string, std::string> extra = {});
   std::function<void(const Container&)> on_change;  // after each change of a container's state
   void shutdown();
   /// Stops what runs, each within its own grace and `most_seconds` (negative: its own only).
-  Task<void> stop_all(int most_seconds);
+  Task<void> stop_all(int max_seconds);
   /// Kills what builds run: nobody takes their result any more.
-  Task<void> end_builds();
+  Task<void> kill_build_containers();
   auto join() { return scope_.join(); }
 
  private:
   struct RootUse;
   Result<std::vector<int64_t>> layer_numbers(const std::vector<std::string>& chain_ids) const;
-  Task<Result<>> mount_root(LivePtr live, Layers::Lasts lasts);
-  Task<Result<>> fill_volumes(LivePtr live);
-  enum class Mounts { kLeftOut, kInPlace };
-  Task<Result<Tree>> open_tree(LivePtr live, Mounts mounts);
+  Task<Result<>> mount_rootfs(LivePtr live, LayerStore::Durability lasts);
+  Task<Result<>> populate_volumes(LivePtr live);
+  enum class WithMounts { kNo, kYes };
+  Task<Result<RootfsView>> open_tree(LivePtr live, WithMounts mounts);
   Task<void> unmount_unused(LivePtr live);
-  Task<void> end_tree_uses(LivePtr live);
+  Task<void> cancel_file_operations(LivePtr live);
   Result<> send_signal(const Container& c, int signal);
-  Task<void> bring_apparmor_profile();
-  Task<Result<std::string>> apparmor_profile(const Container& c);
-  Task<Result<>> start_anew(LivePtr live);
+  Task<void> load_default_apparmor_profile();
+  Task<Result<std::string>> load_apparmor_profile(const Container& c);
+  Task<Result<>> start_by_request(LivePtr live);
   Task<Result<>> start_locked(LivePtr live);
   Task<Result<>> start_steps(LivePtr live, Container& c);
-  Task<void> not_started(LivePtr live, Container draft, Error why);
-  void follow_start(const Container& c);
-  Task<void> join_anew(LivePtr live);
+  Task<void> handle_start_failure(LivePtr live, Container draft, Error reason);
+  void notify_dependents(const Container& c);
+  Task<void> rejoin_namespaces(LivePtr live);
   // What plugs in and out works on a copy of the record, `c`, whose networks and ports then go on record.
   Task<Result<>> set_up_network(LivePtr live, Container& c);
-  Task<Result<>> settle_network(LivePtr live, Container& c);
-  Task<Result<>> publish(LivePtr live, Container& c, std::vector<PortWish> wishes);
+  Task<Result<>> reconcile_network(LivePtr live, Container& c);
+  Task<Result<>> publish_ports(LivePtr live, Container& c, std::vector<PortRequest> requests);
   Task<void> tear_down_network(Container& c);
-  Task<Remains> tear_down(LivePtr live, Container& c);
-  Task<Remains> tear_down(LivePtr live, Records::Row row);
-  void tell_fixed_places();
+  Task<Leftovers> tear_down(LivePtr live, Container& c);
+  Task<Leftovers> tear_down(LivePtr live, Records::Write write);
+  void register_fixed_reservations();
   Task<Result<>> stop_locked(LivePtr live, std::optional<int> timeout_seconds, std::string signal,
-                             std::optional<Wish> wish, AsyncMutex::Held& held);
-  Task<Result<>> remove_files(std::string folder);
-  Task<void> scrap(std::string id);
-  Task<Result<>> remove_locked(LivePtr live, bool volumes, Remains remains = Remains::kAll);
-  Task<void> ended(std::string id, int exit_code);
-  Task<void> handle_end(LivePtr live, int exit_code, Moment moment);
+                             std::optional<DesiredState> desired_state, AsyncMutex::Guard& lock);
+  Task<Result<>> remove_files(std::string dir);
+  Task<void> delete_files_in_background(std::string id);
+  Task<Result<>> remove_locked(LivePtr live, bool volumes, Leftovers leftovers = Leftovers::kUnknown);
+  Task<void> on_process_exit(std::string id, int exit_code);
+  Task<void> handle_exit(LivePtr live, int exit_code, Trigger trigger);
   void schedule_restart(LivePtr live);
-  Task<void> restart_later(LivePtr live);
-  Result<> choose_networks(Container& c, std::map<std::string, Endpoint> endpoints, MadeFor made_for) const;
-  Task<void> unmake(const Container& c);
+  Task<void> restart_when_ready(LivePtr live);
+  Result<> choose_networks(Container& c, std::map<std::string, Endpoint> endpoints, Creator creator) const;
+  Task<void> roll_back_create(const Container& c);
   Task<Result<>> resolve_mounts(Container& c);
-  Result<> resolve_bind(const Mount& m, bool strict, MountPoint& p) const;
-  Task<Result<>> resolve_volume(const Container& c, Mount m, bool strict, MountPoint& p);
-  Result<> resolve_image(const Container& c, const Mount& m, MountPoint& p) const;
-  Result<> take_mounts_from_others(Container& c, const std::set<std::string>& own,
-                                   std::set<std::string>& targets) const;
-  Result<> write_files(const Container& c);
+  Result<> resolve_bind(const Mount& m, bool from_mount_api, MountPoint& point) const;
+  Task<Result<>> resolve_volume(const Container& c, Mount m, bool from_mount_api, MountPoint& point);
+  Result<> resolve_image(const Container& c, const Mount& m, MountPoint& point) const;
+  Result<> inherit_mounts(Container& c, const std::set<std::string>& explicit_targets,
+                          std::set<std::string>& targets) const;
+  Result<> write_etc_files(const Container& c);
   std::string hosts_text(const Container& c) const;
-  void changed(LivePtr live);
+  void notify_changed(LivePtr live);
   Result<std::string> namespace_for(const Container& c, const std::string& mode, const char* kind) const;
   std::string network_namespace(const Container& c) const;
-  Task<Result<>> add_requested_devices(const Container& c, OciInputs& in);
-  Result<> set_up_ipc(const Container& c, OciInputs& in);
+  Task<Result<>> add_requested_devices(const Container& c, OciInputs& inputs);
+  Result<> set_up_ipc(const Container& c, OciInputs& inputs);
   Task<Result<>> set_up_mounts(const Container& c);
-  Task<void> take_down_mounts(const Container& c);
-  Task<Result<>> prepare_mount_points(const Container& c, OciInputs& in);
+  Task<void> tear_down_mounts(const Container& c);
+  Task<Result<>> prepare_mount_points(const Container& c, OciInputs& inputs);
   std::string subpath_mount(const Container& c, const MountPoint& m) const;
   Task<Result<>> mount_image(const Container& c, const MountPoint& m);
   Result<std::vector<MountPoint>> mounts_from(const std::string& spec) const;
-  Result<> name_links(Container& c) const;
+  Result<> resolve_links(Container& c) const;
   Result<> check_links(const Container& c) const;
-  std::vector<LinkedTo> linked(const Container& c) const;
+  std::vector<LinkedContainer> linked_containers(const Container& c) const;
   std::set<std::string> linked_addresses(const std::string& id, const std::string& name) const;
   std::vector<std::string> link_env(const Container& c) const;
-  void refresh_linking(const Container& changed);
-  Result<std::string> shm_of(const Container& c) const;
-  Task<void> collect();
-  Task<void> unplug_unrecorded();
+  void update_linking_containers(const Container& notify_changed);
+  Result<std::string> shared_shm_path(const Container& c) const;
+  Task<void> remove_orphans();
+  Task<void> remove_unrecorded_interfaces();
   Task<void> stop_adopted(int max_seconds);
-  Task<void> adopt_up(LivePtr live);
-  Task<void> adopt_at_rest(LivePtr live);
+  Task<void> adopt_active(LivePtr live);
+  Task<void> adopt_stopped(LivePtr live);
   Task<void> adopt_running(LivePtr live);
   void adopt_pause(LivePtr live);
-  Task<void> out_of_memory(std::string id);
+  Task<void> on_oom_kill(std::string id);
   /// Runs, or would run, in a user namespace of its own.
-  bool has_mapped_users(const Container& c) const;
-  Layers::Ids ids_of(const Container& c) const;
-  std::string mapped_root(const Container& c) const { return paths_.mapped_roots + "/" + c.id; }
+  bool uses_user_namespace(const Container& c) const;
+  LayerStore::IdMapping id_mapping(const Container& c) const;
+  std::string mapped_root(const Container& c) const { return settings_.mapped_roots_dir + "/" + c.id; }
   Result<std::string> joined_user_namespace(const Container& c) const;
   Result<std::optional<NamespaceOwner>> namespace_owner(const Container& c) const;
-  Result<> set_up_users(const Container& c, OciInputs& in);
-  void take_down_users(const Container& c);
-  void put_into_user_namespace(const Container& c, Tree& tree) const;
+  Result<> set_up_user_namespace(const Container& c, OciInputs& inputs);
+  void tear_down_user_namespace(const Container& c);
+  void set_tree_user_namespace(const Container& c, RootfsView& tree) const;
   Task<Result<std::shared_ptr<RunningExec>>> exec_process(LivePtr live, std::shared_ptr<ExecSession> exec,
                                                           bool detach);
   Task<void> watch_exec(LivePtr live, std::shared_ptr<ExecSession> exec);
-  Task<void> health_loop(LivePtr live, uint64_t life);
+  Task<void> health_loop(LivePtr live, uint64_t run_number);
 
   Loop& loop_;
   Entropy& entropy_;
   Runtime& runtime_;
-  Layers& layers_;
-  Files& files_;
+  LayerStore& layers_;
+  RootfsFiles& files_;
   Records records_;
   Events& events_;
   Images& images_;
   Networks& networks_;
   Volumes& volumes_;
-  ContainerPaths paths_;
+  ContainerSettings settings_;
   std::map<std::string, LivePtr> containers_;
-  std::set<std::string> told_mounts_;         // container and destination of volumes whose "mount" was told
+  std::set<std::string> announced_mounts_;    // container and destination of volumes whose "mount" was told
   std::map<std::string, std::string> names_;  // name -> id
   std::map<std::string, std::weak_ptr<LiveContainer>> execs_;
-  std::set<std::string> scraps_;  // removed ones whose files still go
-  EarlyMonitors early_;
+  std::set<std::string> deleting_;  // removed ones whose files still go
+  ConmonPool conmon_pool_;
   ContainerLogs logs_;
   bool stopping_ = false;
-  bool ends_with_daemon_ = false;  // nobody asks for their end: restart policies hold at the next start
-  bool damaged_ = false;           // a row was not understood, so nothing may be called garbage
-  AsyncMutex adoption_;            // nothing is started before it is known what runs
+  bool stopping_with_daemon_ = false;    // nobody asks for their end: restart policies hold at the next start
+  bool has_unreadable_records_ = false;  // a row was not understood, so nothing may be called garbage
+  AsyncMutex adoption_;                  // nothing is started before it is known what runs
   Scope scope_;
 };
 

@@ -19,17 +19,17 @@ static void merge_ports(ContainerConfig& config, const ContainerConfig& base) {
     config.exposed_ports.try_emplace(port.contains('/') ? port : port + "/tcp");
 }
 
-Result<> merge_image(ContainerConfig& config, const Image& image) {
+Result<> merge_image_config(ContainerConfig& config, const Image& image) {
   const ContainerConfig& base = image.config;
   if (config.user.empty()) config.user = base.user;
   if (config.working_dir.empty()) config.working_dir = base.working_dir;
   if (config.stop_signal.empty()) config.stop_signal = base.stop_signal;
   if (!config.stop_timeout) config.stop_timeout = base.stop_timeout;
   const auto name_of = [](const std::string& e) { return std::string_view(e).substr(0, e.find('=')); };
-  const size_t own = config.env.size();
+  const size_t user_values = config.env.size();
   for (const auto& e : base.env)  // a name alone counts too: the start takes the variable away
-    if (std::none_of(config.env.begin(), config.env.begin() + static_cast<ptrdiff_t>(own),
-                     [&](const std::string& mine) { return name_of(mine) == name_of(e); }))
+    if (std::none_of(config.env.begin(), config.env.begin() + static_cast<ptrdiff_t>(user_values),
+                     [&](const std::string& user_entry) { return name_of(user_entry) == name_of(e); }))
       config.env.push_back(e);
   for (const auto& [key, value] : base.labels) config.labels.try_emplace(key, value);
   for (const auto& [path, nothing] : base.volumes) config.volumes.try_emplace(path);
@@ -43,14 +43,14 @@ Result<> merge_image(ContainerConfig& config, const Image& image) {
     config.entrypoint = std::nullopt;
   }
   if (!config.healthcheck || config.healthcheck->test.empty()) {
-    const HealthConfig own = config.healthcheck.value_or(HealthConfig{});
+    const HealthConfig user_values = config.healthcheck.value_or(HealthConfig{});
     config.healthcheck = base.healthcheck;
     if (config.healthcheck) {
-      if (own.interval) config.healthcheck->interval = own.interval;
-      if (own.timeout) config.healthcheck->timeout = own.timeout;
-      if (own.retries) config.healthcheck->retries = own.retries;
-      if (own.start_period) config.healthcheck->start_period = own.start_period;
-      if (own.start_interval) config.healthcheck->start_interval = own.start_interval;
+      if (user_values.interval) config.healthcheck->interval = user_values.interval;
+      if (user_values.timeout) config.healthcheck->timeout = user_values.timeout;
+      if (user_values.retries) config.healthcheck->retries = user_values.retries;
+      if (user_values.start_period) config.healthcheck->start_period = user_values.start_period;
+      if (user_values.start_interval) config.healthcheck->start_interval = user_values.start_interval;
     }
   }
   if ((!config.cmd || config.cmd->empty()) && (!config.entrypoint || config.entrypoint->empty()))
@@ -69,27 +69,27 @@ static void fill_defaults(HostConfig& host) {
 }
 
 // The warnings are also logged, because no client receives those of a swarm task.
-static std::vector<std::string> fit_and_log(HostConfig& host, const HostLimits& machine, bool cgroup_v2,
-                                            const std::string& name) {
-  auto warnings = fit_resources(host, machine, cgroup_v2);
+static std::vector<std::string> discard_and_log_limits(HostConfig& host, const HostFeatures& machine,
+                                                       bool cgroup_v2, const std::string& name) {
+  auto warnings = discard_unsupported_limits(host, machine, cgroup_v2);
   for (const auto& warning : warnings) log::warn("msg=\"{}\" container={}", warning, name);
   return warnings;
 }
 
-static void set_program(Container& c, ContainerConfig& config) {
+static void set_command(Container& c, ContainerConfig& config) {
   if (!config.working_dir.empty()) config.working_dir = "/" + clean_path(config.working_dir);
-  std::vector<std::string> words;
-  if (config.entrypoint) words = *config.entrypoint;
-  if (config.cmd) words.insert(words.end(), config.cmd->begin(), config.cmd->end());
-  c.path = words.at(0);
-  c.args.assign(words.begin() + 1, words.end());
+  std::vector<std::string> args;
+  if (config.entrypoint) args = *config.entrypoint;
+  if (config.cmd) args.insert(args.end(), config.cmd->begin(), config.cmd->end());
+  c.path = args.at(0);
+  c.args.assign(args.begin() + 1, args.end());
 }
 
-static Result<> check_names_image(const ContainerConfig& config) {
+static Result<> check_image_specified(const ContainerConfig& config) {
   if (!config.image.empty()) return {};
-  const bool names_command =
+  const bool has_command =
       (config.cmd && !config.cmd->empty()) || (config.entrypoint && !config.entrypoint->empty());
-  return fail(Code::kInvalid, names_command ? "no image specified" : "no command specified");
+  return fail(Code::kInvalid, has_command ? "no image specified" : "no command specified");
 }
 
 static void fill_hostname(Container& c) {
@@ -100,7 +100,7 @@ static void fill_hostname(Container& c) {
 }
 
 Result<> Containers::choose_networks(Container& c, std::map<std::string, Endpoint> endpoints,
-                                     MadeFor made_for) const {
+                                     Creator creator) const {
   const std::string mode = c.host.network_mode == "default" ? "bridge" : c.host.network_mode;
   if (c.config.network_disabled) endpoints.clear();
   // The network mode names the container's network only if the request lists no endpoints.
@@ -115,16 +115,16 @@ Result<> Containers::choose_networks(Container& c, std::map<std::string, Endpoin
     TRYV(check_endpoint(endpoint));
     auto named = networks_.find(key);
     if (!named) {
-      if (networks_.is_off(key)) {
-        Network off;
-        off.name = key;
-        TRYV(check_endpoint_on(off, endpoint));
+      if (networks_.is_disabled(key)) {
+        Network disabled;
+        disabled.name = key;
+        TRYV(check_endpoint_on(disabled, endpoint));
       }
       c.networks[key] = std::move(endpoint);
       continue;
     }
     const Network* n = *named;
-    if (made_for != MadeFor::kSwarm) TRYV(check_endpoint_on(*n, endpoint));
+    if (creator != Creator::kSwarm) TRYV(check_endpoint_on(*n, endpoint));
     if (n->pools.empty()) {
       if (n->name == mode) continue;
       return fail(Code::kForbidden, "container cannot be connected to network " + n->name);
@@ -145,7 +145,7 @@ static Result<> resolve_shared_namespaces(HostConfig& host, const Containers& co
     if (!mode->starts_with(kPrefix)) continue;
     const auto other = containers.find(mode->substr(kPrefix.size()));
     if (other)
-      *mode = std::string(kPrefix) + (*other)->c.id;
+      *mode = std::string(kPrefix) + (*other)->record.id;
     else if (mode != &host.network_mode)
       return fail(Code::kInvalid, other.error().message);
   }
@@ -153,13 +153,14 @@ static Result<> resolve_shared_namespaces(HostConfig& host, const Containers& co
 }
 
 // --storage-opt size: how much it may write.
-static Result<> limit_root(const Container& c, const std::string& root, const LimitFolder& limit) {
+static Result<> apply_storage_quota(const Container& c, const std::string& root,
+                                    const SetDirectoryQuota& set_quota) {
   for (const auto& [key, value] : c.host.storage_opt) {
     if (key != "size") return fail(Code::kInvalid, "StorageOpt: unknown option " + key);
     const auto size = parse_bytes(value);
     if (!size || *size < 0) return fail(Code::kInvalid, "StorageOpt: invalid size: '" + value + "'");
     TRYV(make_dirs(root, 0710));
-    const auto limited = limit(root, *size);
+    const auto limited = set_quota(root, *size);
     if (!limited && limited.error().code == Code::kUnsupported)
       return fail(
           Code::kInvalid,
@@ -170,24 +171,24 @@ static Result<> limit_root(const Container& c, const std::string& root, const Li
   return {};
 }
 
-Task<void> Containers::unmake(const Container& c) {
+Task<void> Containers::roll_back_create(const Container& c) {
   names_.erase(c.name);
-  (void)early_.give_up(c.id);
-  co_await runtime_.gone(c.id);
+  (void)conmon_pool_.release(c.id);
+  co_await runtime_.wait_for_conmon_exit(c.id);
   (void)remove_tree(dir(c));
-  std::vector<std::string> made;
+  std::vector<std::string> created_volumes;
   for (const auto& [name, v] : volumes_.all())
-    if (v.made_for == c.id) made.push_back(name);
-  for (const auto& name : made) (void)co_await volumes_.remove(name, true);
+    if (v.owner_container == c.id) created_volumes.push_back(name);
+  for (const auto& name : created_volumes) (void)co_await volumes_.remove(name, true);
 }
 
 Task<Result<CreateResult>> Containers::create(std::string name, ContainerConfig config, HostConfig host,
-                                              std::map<std::string, Endpoint> endpoints, MadeFor made_for) {
+                                              std::map<std::string, Endpoint> endpoints, Creator creator) {
   if (name.starts_with('/')) name = name.substr(1);
-  if (!name.empty() && !valid_name(name))
+  if (!name.empty() && !is_valid_name(name))
     co_return fail(Code::kInvalid,
                    "Invalid container name (" + name + "), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed");
-  const auto taken = [&]() -> Result<> {
+  const auto check_name_free = [&]() -> Result<> {
     if (auto it = names_.find(name); it != names_.end())
       return fail(Code::kConflict,
                   "Conflict. The container name \"/" + name + "\" is already in use by container \"" +
@@ -195,60 +196,60 @@ Task<Result<CreateResult>> Containers::create(std::string name, ContainerConfig 
                       "\". You have to remove (or rename) that container to be able to reuse that name.");
     return {};
   };
-  CO_TRYV(taken());
-  apply_defaults(host, paths_.defaults, *paths_.default_runtime);
-  CO_TRYV(validate(config, host, paths_.machine));
-  CO_TRYV(check_mapped_users(host, paths_.ids));
-  CO_TRYV(check_names_image(config));
+  CO_TRYV(check_name_free());
+  apply_defaults(host, settings_.defaults, *settings_.default_runtime);
+  CO_TRYV(validate_container(config, host, settings_.machine));
+  CO_TRYV(check_user_namespace_options(host, settings_.ids));
+  CO_TRYV(check_image_specified(config));
   CO_TRY(const Image* found,
-         made_for == MadeFor::kSwarm ? images_.find_content(config.image) : images_.find(config.image));
+         creator == Creator::kSwarm ? images_.find_content(config.image) : images_.find(config.image));
   const Image image = *found;
   CreateResult result;
   Container c;
-  result.warnings = fit_and_log(host, paths_.machine, paths_.cgroup_v2, name);
+  result.warnings = discard_and_log_limits(host, settings_.machine, settings_.cgroup_v2, name);
   c.image_id = image.id;
   c.image_ref = config.image;
   c.created = loop_.wall_now();
-  c.managed_by_swarm = made_for == MadeFor::kSwarm;
-  c.of_build = made_for == MadeFor::kBuild;
-  CO_TRYV(merge_image(config, image));
+  c.managed_by_swarm = creator == Creator::kSwarm;
+  c.is_build_step = creator == Creator::kBuild;
+  CO_TRYV(merge_image_config(config, image));
   if (name.empty()) name = random_name(entropy_, [this](const std::string& n) { return names_.contains(n); });
   c.name = name;
   c.layers = image.chain_ids;
   const Images::Pin pin(images_, c.layers);
-  set_program(c, config);
+  set_command(c, config);
   fill_defaults(host);
-  if (host.init.value_or(paths_.defaults.init) && !exists(paths_.init_path))
+  if (host.init.value_or(settings_.defaults.init) && !exists(settings_.init_path))
     co_return fail(Code::kInvalid,
-                   "--init requires " + paths_.init_path + ", which is missing: install the tini package");
+                   "--init requires " + settings_.init_path + ", which is missing: install the tini package");
   c.config = std::move(config);
   c.host = std::move(host);
-  CO_TRYV(choose_networks(c, std::move(endpoints), made_for));
-  CO_TRYV(taken());  // a wait may have passed
-  CO_TRY(const MonitorKind kind, kind_of(c, has_mapped_users(c), *paths_.runtimes));
-  result.id = c.id = early_.new_id(kind);
+  CO_TRYV(choose_networks(c, std::move(endpoints), creator));
+  CO_TRYV(check_name_free());  // a wait may have passed
+  CO_TRY(const ConmonKind kind, conmon_kind(c, uses_user_namespace(c), *settings_.runtimes));
+  result.id = c.id = conmon_pool_.new_container_id(kind);
   fill_hostname(c);
   names_[c.name] = c.id;
   LivePtr live;
   auto finish = [&]() -> Task<Result<>> {
     CO_TRYV(resolve_shared_namespaces(c.host, *this));
-    CO_TRYV(name_links(c));
+    CO_TRYV(resolve_links(c));
     CO_TRYV(co_await resolve_mounts(c));
     live = std::make_shared<LiveContainer>(c);
-    live->layers = std::make_unique<Images::Pin>(images_, all_layers(c));
+    live->layer_pin = std::make_unique<Images::Pin>(images_, all_layers(c));
     CO_TRYV(make_dirs(dir(c), 0710));
     CO_TRYV(ensure_mount_id(dir(c), c.id));
-    CO_TRYV(limit_root(c, rootfs(c), paths_.limit_folder));
-    early_.created(c.id, kind);
+    CO_TRYV(apply_storage_quota(c, rootfs(c), settings_.set_quota));
+    conmon_pool_.on_container_created(c.id, kind);
     co_return records_.add(live);
   };
-  if (auto done = co_await finish(); !done) {
-    co_await unmake(c);
-    co_return std::unexpected(done.error());
+  if (auto result = co_await finish(); !result) {
+    co_await roll_back_create(c);
+    co_return std::unexpected(result.error());
   }
   containers_[c.id] = live;
-  event(c, "create");
-  CO_TRYV(co_await records_.settle(live));
+  emit_event(c, "create");
+  CO_TRYV(co_await records_.sync(live));
   co_return result;
 }
 

@@ -49,29 +49,29 @@ static std::vector<std::string> own_addresses(const Container& c, const Networks
 std::string Containers::hosts_text(const Container& c) const {
   std::string out = builtin_hosts(c);
   for (const auto& extra : c.host.extra_hosts) {
-    const size_t cut = extra.find_first_of("=:");
-    if (cut == std::string::npos) continue;
-    std::string ip = extra.substr(cut + 1);
+    const size_t separator = extra.find_first_of("=:");
+    if (separator == std::string::npos) continue;
+    std::string ip = extra.substr(separator + 1);
     if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
     for (const auto& address : ip == "host-gateway" ? networks_.host_gateways() : std::vector{ip})
-      out += address + "\t" + extra.substr(0, cut) + "\n";
+      out += address + "\t" + extra.substr(0, separator) + "\n";
   }
-  for (const auto& link : linked(c)) {
+  for (const auto& link : linked_containers(c)) {
     std::string names = link.alias;
-    for (const auto& name : {link.live->c.hostname, link.live->c.name})
+    for (const auto& name : {link.live->record.hostname, link.live->record.name})
       if (!name.empty() && name != link.alias) names += " " + name;
     out += link.address + "\t" + names + "\n";
   }
-  std::string own =
+  std::string own_names =
       c.hostname + (c.config.domainname.empty() ? "" : "." + c.config.domainname + " " + c.hostname);
   if (const size_t dot = c.hostname.find('.'); dot != std::string::npos && c.config.domainname.empty())
-    own += " " + c.hostname.substr(0, dot);
-  for (const auto& address : own_addresses(c, networks_)) out += address + "\t" + own + "\n";
+    own_names += " " + c.hostname.substr(0, dot);
+  for (const auto& address : own_addresses(c, networks_)) out += address + "\t" + own_names + "\n";
   return out;
 }
 
 // The file is bind-mounted into the container, so it is written in place.
-static Result<> write_name_file(const Container& c, const std::string& path, const std::string& text) {
+static Result<> write_etc_file(const Container& c, const std::string& path, const std::string& text) {
   TRYV(write_file(path, text, 0644));
   if (c.state.root_uid && ::chown(path.c_str(), c.state.root_uid, c.state.root_gid) != 0)
     return fail(sys_error(errno, "chown", path));
@@ -83,24 +83,24 @@ static Result<> update_hosts(const Container& c, const std::string& path, const 
   if (before == after) return {};
   const auto current = exists(path) ? read_file(path, kMaxHostsBytes) : before;
   if (!current) return std::unexpected(current.error());
-  TRYV(write_name_file(c, path, merge_hosts(*current, before, after)));
+  TRYV(write_etc_file(c, path, merge_hosts(*current, before, after)));
   return write_file(path + kGeneratedSuffix, after);
 }
 
 static Result<> update_resolv_conf(const Container& c, const std::string& path, const std::string& before,
                                    const std::string& after) {
   if (before == after || read_file(path).value_or("") != before) return {};
-  TRYV(write_name_file(c, path, after));
+  TRYV(write_etc_file(c, path, after));
   return write_file(path + kGeneratedSuffix, after);
 }
 
-Result<> Containers::write_files(const Container& c) {
+Result<> Containers::write_etc_files(const Container& c) {
   if (c.config.network_disabled) return {};
-  const auto names_gateway = [](const std::string& extra) { return extra.ends_with("host-gateway"); };
-  if (std::ranges::any_of(c.host.extra_hosts, names_gateway) && networks_.host_gateways().empty())
+  const auto uses_host_gateway = [](const std::string& extra) { return extra.ends_with("host-gateway"); };
+  if (std::ranges::any_of(c.host.extra_hosts, uses_host_gateway) && networks_.host_gateways().empty())
     return fail(Code::kInvalid, "unable to derive the IP value for host-gateway");
-  const auto resolv_text = [this](const Container& of) {
-    return networks_.resolv_conf(of, resolver_of(of, networks_));
+  const auto resolv_text = [this](const Container& container) {
+    return networks_.resolv_conf(container, resolver_of(container, networks_));
   };
   const std::string hosts = dir(c) + "/hosts";
   const std::string resolv = dir(c) + "/resolv.conf";
@@ -108,7 +108,7 @@ Result<> Containers::write_files(const Container& c) {
   if (is_up(c.state.phase)) {
     // Release 0.5.0 and earlier kept no copies. Their text follows from the record, which `c` is to replace.
     const auto stored = containers_.find(c.id);
-    const Container& record = stored == containers_.end() ? c : stored->second->c;
+    const Container& record = stored == containers_.end() ? c : stored->second->record;
     auto before = read_file(hosts + kGeneratedSuffix);
     if (!before) before = generated_lines(read_file(hosts, kMaxHostsBytes).value_or(""), hosts_text(record));
     TRYV(update_hosts(c, hosts, *before, hosts_text(c)));
@@ -116,10 +116,10 @@ Result<> Containers::write_files(const Container& c) {
                               resolv_text(c));
   }
   for (const auto& [path, text] : {std::pair{hosts, hosts_text(c)}, std::pair{resolv, resolv_text(c)}}) {
-    TRYV(write_name_file(c, path, text));
+    TRYV(write_etc_file(c, path, text));
     TRYV(write_file(path + kGeneratedSuffix, text));
   }
-  return write_name_file(
+  return write_etc_file(
       c, dir(c) + "/hostname",
       c.hostname.empty() ? read_file("/proc/sys/kernel/hostname", 256).value_or("") : c.hostname + "\n");
 }

@@ -9,45 +9,45 @@
 
 namespace panal {
 
-static constexpr Duration kPatience = 10s;  // a removal lets work on the files go on for so long
+static constexpr Duration kFileOperationTimeout = 10s;  // a removal lets work on the files go on for so long
 
-struct Containers::RootUse final : TreeUse {
+struct Containers::RootUse final : RootfsLease {
   Containers& owner;
   LivePtr live;
-  RootUse(Containers& o, LivePtr l) : owner(o), live(std::move(l)) { live->tree_uses.insert(this); }
+  RootUse(Containers& o, LivePtr l) : owner(o), live(std::move(l)) { live->file_operations.insert(this); }
   ~RootUse() override {
-    live->tree_uses.erase(this);
+    live->file_operations.erase(this);
     live->changed.notify(owner.loop_);
-    if (live->tree_uses.empty() && !owner.stopping_) owner.scope_.spawn(owner.unmount_unused(live));
+    if (live->file_operations.empty() && !owner.stopping_) owner.scope_.spawn(owner.unmount_unused(live));
   }
 };
 
 Task<void> Containers::unmount_unused(LivePtr live) {
-  if (is_up(live->c.state.phase) && !live->mutex.locked()) co_return;
+  if (is_up(live->record.state.phase) && !live->mutex.locked()) co_return;
   {
-    auto held = co_await live->mutex.lock(loop_);
-    if (is_up(live->c.state.phase) || live->removed || !live->tree_uses.empty()) co_return;
-    co_await take_down_mounts(live->c);
-    if (auto gone = co_await layers_.unmount_rootfs(rootfs(live->c)); !gone)
-      log::warn("msg=\"failed to unmount the container's filesystem\" container={} error=\"{}\"", live->c.id,
-                gone.error().message);
+    auto lock = co_await live->mutex.lock(loop_);
+    if (is_up(live->record.state.phase) || live->removed || !live->file_operations.empty()) co_return;
+    co_await tear_down_mounts(live->record);
+    if (auto unmounted = co_await layers_.unmount_rootfs(rootfs(live->record)); !unmounted)
+      log::warn("msg=\"failed to unmount the container's filesystem\" container={} error=\"{}\"",
+                live->record.id, unmounted.error().message);
   }
   live->changed.notify(loop_);  // who waits for the container at rest looks at the mutex, too
 }
 
 /// With the mutex held, before a removal.
-Task<void> Containers::end_tree_uses(LivePtr live) {
-  const MonoTime deadline = loop_.now() + kPatience;
-  while (!live->tree_uses.empty() && loop_.now() < deadline)
+Task<void> Containers::cancel_file_operations(LivePtr live) {
+  const MonoTime deadline = loop_.now() + kFileOperationTimeout;
+  while (!live->file_operations.empty() && loop_.now() < deadline)
     (void)co_await live->changed.wait(loop_, deadline - loop_.now());
-  for (TreeUse* use : live->tree_uses)
+  for (RootfsLease* use : live->file_operations)
     if (use->stop) use->stop();
-  const MonoTime end = loop_.now() + kPatience;
-  while (!live->tree_uses.empty() && loop_.now() < end)
+  const MonoTime end = loop_.now() + kFileOperationTimeout;
+  while (!live->file_operations.empty() && loop_.now() < end)
     (void)co_await live->changed.wait(loop_, end - loop_.now());
 }
 
-static std::vector<std::string> layer_dirs(const Layers& layers, const std::vector<int64_t>& numbers) {
+static std::vector<std::string> layer_dirs(const LayerStore& layers, const std::vector<int64_t>& numbers) {
   std::vector<std::string> out;
   for (const int64_t number : numbers) out.push_back(layers.layer_dir(number));
   return out;
@@ -63,135 +63,139 @@ Result<std::vector<int64_t>> Containers::layer_numbers(const std::vector<std::st
   return out;
 }
 
-Task<Result<>> Containers::mount_root(LivePtr live, Layers::Lasts lasts) {
-  const Container& c = live->c;
+Task<Result<>> Containers::mount_rootfs(LivePtr live, LayerStore::Durability lasts) {
+  const Container& c = live->record;
   CO_TRY(auto numbers, layer_numbers(c.layers));
-  if (live->init_layer) CO_TRYV(link_init_layer(paths_.init_layers, layer_dirs(layers_, numbers), rootfs(c)));
-  co_return co_await layers_.mount_rootfs(rootfs(c), std::move(numbers), lasts, ids_of(c));
+  if (live->init_layer)
+    CO_TRYV(link_init_layer(settings_.init_layers_dir, layer_dirs(layers_, numbers), rootfs(c)));
+  co_return co_await layers_.mount_rootfs(rootfs(c), std::move(numbers), lasts, id_mapping(c));
 }
 
-Task<Result<>> Containers::fill_volumes(LivePtr live) {
-  const Container& c = live->c;
-  bool filled = false;
+Task<Result<>> Containers::populate_volumes(LivePtr live) {
+  const Container& c = live->record;
+  bool populated = false;
   for (const auto& m : c.mounts) {
     if (!m.copy_up) continue;
     CO_TRYV(co_await layers_.copy_up(rootfs(c) + "/merged", m.destination,
                                      m.subpath.empty() ? m.source : subpath_mount(c, m)));
-    filled = true;
+    populated = true;
   }
-  if (!filled) co_return Result<>{};
-  co_return records_.change(live, [](Container& r) {
-    for (auto& m : r.mounts) m.copy_up = false;
+  if (!populated) co_return Result<>{};
+  co_return records_.update(live, [](Container& record) {
+    for (auto& m : record.mounts) m.copy_up = false;
   });
 }
 
-Task<Result<Tree>> Containers::open_tree(LivePtr live, Mounts mounts) {
-  const Container& c = live->c;
-  Tree tree;
+Task<Result<RootfsView>> Containers::open_tree(LivePtr live, WithMounts mounts) {
+  const Container& c = live->record;
+  RootfsView tree;
   if (is_up(c.state.phase) && !live->mutex.locked()) {
-    tree.use = std::make_shared<RootUse>(*this, live);
+    tree.lease = std::make_shared<RootUse>(*this, live);
   } else {
-    auto held = co_await live->mutex.lock(loop_);
+    auto lock = co_await live->mutex.lock(loop_);
     if (live->removed) co_return fail(Code::kConflict, "container " + c.id + " has been removed");
     if (c.state.phase == Phase::kRemoving || c.state.phase == Phase::kDead)
       co_return fail(Code::kConflict,
                      "container " + c.id + " is marked for removal and its files cannot be used");
-    tree.use = std::make_shared<RootUse>(*this, live);
-    CO_TRYV(co_await mount_root(live, Layers::Lasts::kBeyondCrash));
+    tree.lease = std::make_shared<RootUse>(*this, live);
+    CO_TRYV(co_await mount_rootfs(live, LayerStore::Durability::kDurable));
     CO_TRYV(co_await set_up_mounts(c));
-    CO_TRYV(co_await fill_volumes(live));
-    held.release();
+    CO_TRYV(co_await populate_volumes(live));
+    lock.release();
     live->changed.notify(loop_);
   }
   tree.root = rootfs(c) + "/merged";
-  if (has_mapped_users(c)) put_into_user_namespace(c, tree);
-  if (mounts == Mounts::kLeftOut) co_return tree;
+  if (uses_user_namespace(c)) set_tree_user_namespace(c, tree);
+  if (mounts == WithMounts::kNo) co_return tree;
   tree.read_only = c.host.readonly_rootfs;
-  std::set<std::string> taken;
+  std::set<std::string> destinations;
   for (const auto& m : c.mounts) {
-    taken.insert(m.destination);
+    destinations.insert(m.destination);
     if (m.type != "tmpfs")
       tree.mounts.push_back({!m.subpath.empty() ? subpath_mount(c, m) : m.source, m.destination, !m.rw});
   }
   for (const char* name : {"hosts", "hostname", "resolv.conf"}) {
     const std::string target = std::string("/etc/") + name, file = dir(network_owner(*this, c)) + "/" + name;
-    if (!taken.contains(target) && exists(file))
+    if (!destinations.contains(target) && exists(file))
       tree.mounts.push_back({file, target, c.host.readonly_rootfs});
   }
   co_return tree;
 }
 
 Task<Result<std::string>> Containers::stat_path(LivePtr live, std::string path) {
-  CO_TRY(Tree tree, co_await open_tree(live, Mounts::kInPlace));
+  CO_TRY(RootfsView tree, co_await open_tree(live, WithMounts::kYes));
   tree.read_only = true;
   co_return co_await files_.stat(std::move(tree), std::move(path));
 }
 
 Task<Result<>> Containers::read_path(LivePtr live, std::string path,
                                      std::function<Task<Result<>>(std::string stat)> begin, Sink sink) {
-  CO_TRY(Tree tree, co_await open_tree(live, Mounts::kInPlace));
+  CO_TRY(RootfsView tree, co_await open_tree(live, WithMounts::kYes));
   tree.read_only = true;
-  const auto noted = [this, live, &begin](std::string stat) {
-    event(live->c, "archive-path");
+  const auto begin_and_emit = [this, live, &begin](std::string stat) {
+    emit_event(live->record, "archive-path");
     return begin(std::move(stat));
   };
-  co_return co_await files_.read(std::move(tree), std::move(path), noted, std::move(sink));
+  co_return co_await files_.read_archive(std::move(tree), std::move(path), begin_and_emit, std::move(sink));
 }
 
-Task<Result<>> Containers::write_path(LivePtr live, std::string path, bool keep_kinds, Owner owner,
+Task<Result<>> Containers::write_path(LivePtr live, std::string path, bool keep_kinds, FileOwner owner,
                                       Source source) {
-  CO_TRY(Tree tree, co_await open_tree(live, Mounts::kInPlace));
-  Placing placing;
-  placing.keep_kinds = keep_kinds;
-  const std::string& user = live->c.config.user;
-  if (owner == Owner::kOfUser && !user.empty()) {
+  CO_TRY(RootfsView tree, co_await open_tree(live, WithMounts::kYes));
+  ExtractOptions options;
+  options.no_overwrite_dir_non_dir = keep_kinds;
+  const std::string& user = live->record.config.user;
+  if (owner == FileOwner::kContainerUser && !user.empty()) {
     auto passwd = layers_.read_in_root(tree.root, "/etc/passwd"),
          group = layers_.read_in_root(tree.root, "/etc/group");
-    CO_TRY(const ResolvedUser who, resolve_user(user, {}, passwd.value_or(""), group.value_or("")));
-    placing.owner = {who.uid, who.gid};
+    CO_TRY(const ResolvedUser resolved, resolve_user(user, {}, passwd.value_or(""), group.value_or("")));
+    options.owner = {resolved.uid, resolved.gid};
   }
-  CO_TRYV(co_await files_.write(std::move(tree), std::move(path), placing, std::move(source)));
-  event(live->c, "extract-to-dir");
+  CO_TRYV(co_await files_.extract_archive(std::move(tree), std::move(path), options, std::move(source)));
+  emit_event(live->record, "extract-to-dir");
   co_return Result<>{};
 }
 
 Task<Result<>> Containers::export_root(LivePtr live, Sink sink) {
-  const Phase phase = live->c.state.phase;
+  const Phase phase = live->record.state.phase;
   if (phase == Phase::kDead)
-    co_return fail(Code::kConflict, "You cannot export container " + live->c.id + " which is Dead");
+    co_return fail(Code::kConflict, "You cannot export container " + live->record.id + " which is Dead");
   if (phase == Phase::kRemoving)
-    co_return fail(Code::kConflict, "You cannot export container " + live->c.id + " which is being removed");
-  CO_TRY(Tree tree, co_await open_tree(live, Mounts::kLeftOut));
+    co_return fail(Code::kConflict,
+                   "You cannot export container " + live->record.id + " which is being removed");
+  CO_TRY(RootfsView tree, co_await open_tree(live, WithMounts::kNo));
   tree.read_only = true;
-  CO_TRYV(co_await files_.export_root(std::move(tree), std::move(sink)));
-  event(live->c, "export");
+  CO_TRYV(co_await files_.export_rootfs(std::move(tree), std::move(sink)));
+  emit_event(live->record, "export");
   co_return Result<>{};
 }
 
-Task<Result<>> Containers::changed_layer(LivePtr live, StandStill still, Sink sink,
-                                         std::optional<int64_t> epoch) {
-  const std::string upper = rootfs(live->c) + "/diff";
-  if (live->c.state.phase == Phase::kDead || live->c.state.phase == Phase::kRemoving)
-    co_return fail(Code::kConflict, "You cannot commit container " + live->c.id + " which is being removed");
+Task<Result<>> Containers::export_layer(LivePtr live, PauseMode pause_mode, Sink sink,
+                                        std::optional<int64_t> epoch) {
+  const std::string upper = rootfs(live->record) + "/diff";
+  if (live->record.state.phase == Phase::kDead || live->record.state.phase == Phase::kRemoving)
+    co_return fail(Code::kConflict,
+                   "You cannot commit container " + live->record.id + " which is being removed");
   if (!exists(upper)) co_return Result<>{};
-  bool paused = still == StandStill::kYes && live->c.state.phase == Phase::kRunning;
+  bool paused = pause_mode == PauseMode::kYes && live->record.state.phase == Phase::kRunning;
   if (paused)
-    if (auto stands = co_await pause(live, Pause::kToCopy); !stands) {
-      if (runtime_.process_start(live->c.state.pid) == live->c.state.pid_start) co_return stands;
+    if (auto frozen = co_await pause(live, PauseReason::kCommit); !frozen) {
+      if (runtime_.process_start_time(live->record.state.pid) == live->record.state.pid_start)
+        co_return frozen;
       paused = false;  // it has ended on its own
     }
-  auto done = co_await files_.layer(upper, epoch, std::move(sink));
+  auto result = co_await files_.export_layer(upper, epoch, std::move(sink));
   if (paused) (void)co_await unpause(live);
-  co_return done;
+  co_return result;
 }
 
 Task<Result<>> Containers::changes(LivePtr live, Sink sink) {
-  const std::string upper = rootfs(live->c) + "/diff";
+  const std::string upper = rootfs(live->record) + "/diff";
   if (!exists(upper)) co_return co_await sink("null\n");  // never started
-  CO_TRY(const auto numbers, layer_numbers(live->c.layers));
+  CO_TRY(const auto numbers, layer_numbers(live->record.layers));
   std::vector<std::string> layers = layer_dirs(layers_, numbers);
-  if (const std::string init = init_layer_link(rootfs(live->c)); exists(init)) layers.push_back(init);
-  co_return co_await files_.changes(upper, std::move(layers), std::move(sink));
+  if (const std::string init = init_layer_link(rootfs(live->record)); exists(init)) layers.push_back(init);
+  co_return co_await files_.list_changes(upper, std::move(layers), std::move(sink));
 }
 
 }  // namespace panal

@@ -12,10 +12,10 @@ namespace panal {
 /// in it.
 Result<std::vector<DeviceNode>> gather_devices(const HostConfig& host);
 /// A node as a CDI file describes it, filled in from the host's; `uid` and `gid` where it says nothing.
-Result<DeviceNode> device_of(const CdiNode& wish, uint32_t uid, uint32_t gid);
+Result<DeviceNode> resolve_cdi_node(const CdiNode& requested, uint32_t uid, uint32_t gid);
 /// All vendors' files: blocking.
 CdiDevices read_cdi_devices(const std::vector<std::string>& dirs);
 /// Numbers of the block devices that limits name.
-Result<DeviceNumbers> numbers_of(const BlkioLimits& limits);
+Result<DeviceNumbers> block_device_numbers(const BlkioLimits& limits);
 
 }  // namespace panal

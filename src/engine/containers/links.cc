@@ -16,16 +16,16 @@ static std::string linking_network(const Container& c, const Networks& networks)
 }
 
 // At the creation: as inspect shows links, "/db:/web/alias".
-Result<> Containers::name_links(Container& c) const {
+Result<> Containers::resolve_links(Container& c) const {
   for (auto& text : c.host.links) {
     TRY(const Link link, parse_link(text));
     const auto other = find(link.target);
-    const bool by_name_alone = linking_network(c, networks_) != "bridge";
-    if (!other && by_name_alone) continue;
+    const bool resolved_by_dns = linking_network(c, networks_) != "bridge";
+    if (!other && resolved_by_dns) continue;
     if (!other)
       return fail(Code::kInvalid,
                   "could not get container for " + link.target + ": " + other.error().message);
-    text = "/" + (*other)->c.name + ":/" + c.name + "/" + link.alias;
+    text = "/" + (*other)->record.name + ":/" + c.name + "/" + link.alias;
   }
   return {};
 }
@@ -33,16 +33,16 @@ Result<> Containers::name_links(Container& c) const {
 Containers::LinkNames Containers::link_names() const {
   LinkNames out;
   for (const auto& [id, live] : containers_)
-    for (const auto& text : live->c.host.links)
+    for (const auto& text : live->record.host.links)
       if (const auto link = parse_link(text))
-        out.emplace(link->target, "/" + live->c.name + "/" + link->alias);
+        out.emplace(link->target, "/" + live->record.name + "/" + link->alias);
   return out;
 }
 
 Result<LivePtr> Containers::find_linked(const std::string& name) const {
   const size_t slash = name.find('/', 1);
-  TRY(const LivePtr from, find(name.substr(0, slash)));
-  for (const auto& text : from->c.host.links)
+  TRY(const LivePtr owner, find(name.substr(0, slash)));
+  for (const auto& text : owner->record.host.links)
     if (const auto link = parse_link(text);
         link && link->alias == name.substr(slash + 1) && !link->target.contains('/'))
       return find(link->target);
@@ -54,16 +54,16 @@ Task<Result<>> Containers::remove_link(std::string name) {
   const size_t slash = name.find('/');
   if (slash == std::string::npos)
     co_return fail(Code::kConflict, "Conflict, cannot remove the default link name of the container");
-  CO_TRY(const LivePtr from, find(name.substr(0, slash)));
-  auto held = co_await from->mutex.lock(loop_);
-  const auto is_it = [&](const std::string& text) {
+  CO_TRY(const LivePtr owner, find(name.substr(0, slash)));
+  auto lock = co_await owner->mutex.lock(loop_);
+  const auto has_alias = [&](const std::string& text) {
     const auto link = parse_link(text);
     return link && link->alias == name.substr(slash + 1);
   };
-  if (from->removed || std::ranges::none_of(from->c.host.links, is_it))
+  if (owner->removed || std::ranges::none_of(owner->record.host.links, has_alias))
     co_return fail(Code::kNotFound, "No such container: " + name);
-  CO_TRYV(records_.change(from, [&](Container& r) { std::erase_if(r.host.links, is_it); }));
-  co_return is_up(from->c.state.phase) ? write_files(from->c) : Result<>{};
+  CO_TRYV(records_.update(owner, [&](Container& record) { std::erase_if(record.host.links, has_alias); }));
+  co_return is_up(owner->record.state.phase) ? write_etc_files(owner->record) : Result<>{};
 }
 
 // Before a start: links of the default network want the other to run, as in Docker; those of other networks
@@ -73,22 +73,22 @@ Result<> Containers::check_links(const Container& c) const {
   for (const auto& text : c.host.links) {
     TRY(const Link link, parse_link(text));
     TRY(const LivePtr other, find(link.target));
-    if (!is_up(other->c.state.phase))
-      return fail(Code::kConflict, "Cannot link to a non running container: /" + other->c.name + " AS /" +
-                                       c.name + "/" + link.alias);
+    if (!is_up(other->record.state.phase))
+      return fail(Code::kConflict, "Cannot link to a non running container: /" + other->record.name +
+                                       " AS /" + c.name + "/" + link.alias);
   }
   return {};
 }
 
-std::vector<LinkedTo> Containers::linked(const Container& c) const {
-  std::vector<LinkedTo> out;
+std::vector<LinkedContainer> Containers::linked_containers(const Container& c) const {
+  std::vector<LinkedContainer> out;
   const auto add = [&](const std::string& text, const std::string& network) {
     const auto link = parse_link(text);
     if (!link || !c.networks.contains(network)) return;  // it may have left the network
     const auto other = find(link->target);
-    if (!other || !is_up((*other)->c.state.phase)) return;
-    const auto endpoint = (*other)->c.networks.find(network);
-    if (endpoint == (*other)->c.networks.end()) return;
+    if (!other || !is_up((*other)->record.state.phase)) return;
+    const auto endpoint = (*other)->record.networks.find(network);
+    if (endpoint == (*other)->record.networks.end()) return;
     const Endpoint& e = endpoint->second;
     if (const auto& address = e.ip_address.empty() ? e.ip6_address : e.ip_address; !address.empty())
       out.push_back({*other, link->alias, address, e.ip6_address});
@@ -102,7 +102,7 @@ std::vector<LinkedTo> Containers::linked(const Container& c) const {
 std::set<std::string> Containers::linked_addresses(const std::string& id, const std::string& name) const {
   std::set<std::string> out;
   if (const auto live = find(id))
-    for (const auto& link : linked((*live)->c))
+    for (const auto& link : linked_containers((*live)->record))
       if (lower(link.alias) == name) out.insert({link.address, link.address6});
   return out;
 }
@@ -110,20 +110,20 @@ std::set<std::string> Containers::linked_addresses(const std::string& id, const 
 std::vector<std::string> Containers::link_env(const Container& c) const {
   std::vector<std::string> out;
   if (linking_network(c, networks_) != "bridge") return out;
-  for (const auto& link : linked(c)) {
-    const auto variables = link_variables(c.name, link.alias, link.address, link.live->c.config);
+  for (const auto& link : linked_containers(c)) {
+    const auto variables = link_variables(c.name, link.alias, link.address, link.live->record.config);
     out.insert(out.end(), variables.begin(), variables.end());
   }
   return out;
 }
 
 // Whoever links to a container that has started or got another address learns it.
-void Containers::refresh_linking(const Container& changed) {
+void Containers::update_linking_containers(const Container& changed) {
   for (const auto& [id, live] : containers_) {
-    if (!is_up(live->c.state.phase) || id == changed.id) continue;
-    for (const auto& link : linked(live->c))
-      if (link.live->c.id == changed.id) {
-        if (auto written = write_files(live->c); !written)
+    if (!is_up(live->record.state.phase) || id == changed.id) continue;
+    for (const auto& link : linked_containers(live->record))
+      if (link.live->record.id == changed.id) {
+        if (auto written = write_etc_files(live->record); !written)
           log::warn(
               "msg=\"failed to update the hosts file with a linked container's address\" container={} "
               "error=\"{}\"",

@@ -18,19 +18,19 @@
 
 namespace panal {
 
-static std::string number_of(const Container& c, const MountPoint& m) {
-  const auto at = std::ranges::find_if(
+static std::string mount_index(const Container& c, const MountPoint& m) {
+  const auto position = std::ranges::find_if(
       c.mounts, [&](const MountPoint& other) { return other.destination == m.destination; });
-  return std::to_string(at - c.mounts.begin());
+  return std::to_string(position - c.mounts.begin());
 }
 
 std::string Containers::subpath_mount(const Container& c, const MountPoint& m) const {
-  return dir(c) + "/subpath-" + number_of(c, m);
+  return dir(c) + "/subpath-" + mount_index(c, m);
 }
 
 // A symlink that leaves the source is rejected. Resolving it inside the source would be safe for the host,
 // but a link to "/" would give the container the whole source instead of the subpath.
-static Result<> bind_subpath(Layers& layers, const MountPoint& m, const std::string& target) {
+static Result<> bind_subpath(LayerStore& layers, const MountPoint& m, const std::string& target) {
   TRY(const Fd source, open_root(m.source));
   if (!open_resolved(source.get(), m.subpath, O_PATH, RESOLVE_BENEATH) && errno == EXDEV)
     return fail(Code::kInvalid, m.type + " " + m.name + ": subpath " + m.subpath +
@@ -42,9 +42,10 @@ static Result<> bind_subpath(Layers& layers, const MountPoint& m, const std::str
 
 Task<Result<>> Containers::mount_image(const Container& c, const MountPoint& m) {
   CO_TRY(auto numbers, layer_numbers(m.layers));
-  const std::string folder = m.source.substr(0, m.source.rfind('/'));
-  CO_TRYV(make_dirs(folder, 0700));
-  CO_TRYV(co_await layers_.mount_rootfs(folder, std::move(numbers), Layers::Lasts::kBeyondCrash, ids_of(c)));
+  const std::string dir = m.source.substr(0, m.source.rfind('/'));
+  CO_TRYV(make_dirs(dir, 0700));
+  CO_TRYV(co_await layers_.mount_rootfs(dir, std::move(numbers), LayerStore::Durability::kDurable,
+                                        id_mapping(c)));
   if (m.subpath.empty()) co_return Result<>{};
   co_return bind_subpath(layers_, m, subpath_mount(c, m));
 }
@@ -57,7 +58,7 @@ struct HostMount {
   bool slave = false;
 };
 
-Result<HostMount> host_mount_of(const std::string& path) {
+Result<HostMount> find_host_mount(const std::string& path) {
   std::error_code error;
   const std::string real = std::filesystem::canonical(path, error).string();
   if (error) return fail(sys_error(error.value(), "stat", path));
@@ -78,7 +79,7 @@ Result<HostMount> host_mount_of(const std::string& path) {
 Result<> prepare_propagation(const MountPoint& m, const std::string& data_root) {
   const bool shared = m.propagation.ends_with("shared");
   if (!shared && !m.propagation.ends_with("slave")) return {};
-  TRY(const HostMount host, host_mount_of(m.source));
+  TRY(const HostMount host, find_host_mount(m.source));
   if (host.shared || (host.slave && !shared)) return {};
   // A container that sees the data root must not keep the mounts of removed containers. systemd makes every
   // mount shared; without it, the daemon shares the one mount that it needs.
@@ -111,7 +112,8 @@ bool is_within(const std::string& path, const std::string& directory) {
 Task<Result<>> Containers::set_up_mounts(const Container& c) {
   for (const auto& m : c.mounts) {
     if (m.type == "bind") {
-      const auto prepare = [&, data_root = paths_.data.substr(0, paths_.data.rfind('/'))]() -> Result<> {
+      const auto prepare = [&, data_root = settings_.containers_dir.substr(
+                                   0, settings_.containers_dir.rfind('/'))]() -> Result<> {
         TRYV(ensure_bind_source(c.host, m));
         return prepare_propagation(m, data_root);
       };
@@ -120,7 +122,7 @@ Task<Result<>> Containers::set_up_mounts(const Container& c) {
     if (m.type == "image") CO_TRYV(co_await mount_image(c, m));
     if (m.type != "volume") continue;
     CO_TRYV(co_await volumes_.mount(m.name));
-    if (told_mounts_.insert(c.id + m.destination).second)
+    if (announced_mounts_.insert(c.id + m.destination).second)
       events_.publish("volume", "mount", m.name,
                       {{"container", c.id},
                        {"destination", m.destination},
@@ -132,65 +134,67 @@ Task<Result<>> Containers::set_up_mounts(const Container& c) {
   co_return Result<>{};
 }
 
-Task<void> Containers::take_down_mounts(const Container& c) {
-  if (c.state.root_uid) take_down_users(c);
+Task<void> Containers::tear_down_mounts(const Container& c) {
+  if (c.state.root_uid) tear_down_user_namespace(c);
   for (const auto& m : c.mounts) {
     if (!m.subpath.empty()) layers_.unmount_shm(subpath_mount(c, m));
     if (m.type == "image")
-      if (auto done = co_await layers_.unmount_rootfs(m.source.substr(0, m.source.rfind('/'))); !done)
+      if (auto result = co_await layers_.unmount_rootfs(m.source.substr(0, m.source.rfind('/'))); !result)
         log::warn("msg=\"failed to unmount an image mount\" container={} error=\"{}\"", c.id,
-                  done.error().message);
+                  result.error().message);
     if (m.type != "volume") continue;
-    if (told_mounts_.erase(c.id + m.destination) > 0)
+    if (announced_mounts_.erase(c.id + m.destination) > 0)
       events_.publish("volume", "unmount", m.name, {{"container", c.id}, {"driver", m.driver}});
     const bool used = std::ranges::any_of(containers_, [&](const auto& other) {
-      const LiveContainer& o = *other.second;
-      if (o.c.id == c.id || (!is_up(o.c.state.phase) && o.tree_uses.empty() && !o.mutex.locked()))
+      const LiveContainer& candidate = *other.second;
+      if (candidate.record.id == c.id || (!is_up(candidate.record.state.phase) &&
+                                          candidate.file_operations.empty() && !candidate.mutex.locked()))
         return false;
-      return std::ranges::any_of(o.c.mounts,
+      return std::ranges::any_of(candidate.record.mounts,
                                  [&](const MountPoint& n) { return n.type == "volume" && n.name == m.name; });
     });
     if (used) continue;
-    if (auto done = co_await volumes_.unmount(m.name); !done)
-      log::warn("msg=\"failed to unmount a volume\" volume={} error=\"{}\"", m.name, done.error().message);
+    if (auto result = co_await volumes_.unmount(m.name); !result)
+      log::warn("msg=\"failed to unmount a volume\" volume={} error=\"{}\"", m.name, result.error().message);
   }
 }
 
-static Result<std::vector<std::string>> flags_of_mount(const std::string& path) {
+static Result<std::vector<std::string>> mount_flags(const std::string& path) {
   struct statvfs info{};
   if (::statvfs(path.c_str(), &info) != 0) return fail(sys_error(errno, "statfs", path));
   std::vector<std::string> out;
-  for (const auto& [flag, word] : {std::pair<unsigned long, const char*>{ST_RDONLY, "ro"},
+  for (const auto& [flag, name] : {std::pair<unsigned long, const char*>{ST_RDONLY, "ro"},
                                    {ST_NOSUID, "nosuid"},
                                    {ST_NODEV, "nodev"},
                                    {ST_NOEXEC, "noexec"}})
-    if (info.f_flag & flag) out.emplace_back(word);
+    if (info.f_flag & flag) out.emplace_back(name);
   return out;
 }
 
 // Reads the mount flags of the sources, and creates the directories that dangling symlinks on the way to a
 // mount point lead to, because the runtime does not. The sources may be on unresponsive network file systems.
-Task<Result<>> Containers::prepare_mount_points(const Container& c, OciInputs& in) {
+Task<Result<>> Containers::prepare_mount_points(const Container& c, OciInputs& inputs) {
   if (c.mounts.empty()) co_return Result<>{};
-  const auto work = [this, &c, &in, ids = ids_of(c)]() -> Result<> {
+  const auto work = [this, &c, &inputs, ids = id_mapping(c)]() -> Result<> {
     std::vector<MountPoint> ordered = c.mounts;  // as the runtime mounts them
     std::ranges::stable_sort(ordered, {},
                              [](const MountPoint& m) { return std::ranges::count(m.destination, '/'); });
-    MountTable table(in.rootfs);
+    MountTable table(inputs.rootfs);
     for (const auto& m : ordered) {
       std::string source;
       if (m.type != "tmpfs") {
-        const auto other = in.sources.find(m.destination);
-        source = other == in.sources.end() ? m.source : other->second;
-        TRY(in.source_flags[m.destination], flags_of_mount(source));
+        const auto other = inputs.source_overrides.find(m.destination);
+        source = other == inputs.source_overrides.end() ? m.source : other->second;
+        TRY(inputs.source_flags[m.destination], mount_flags(source));
       }
       std::error_code error;
       const bool is_file = !source.empty() && !std::filesystem::is_directory(source, error);
       const std::string directory =
           is_file ? m.destination.substr(0, m.destination.rfind('/')) : m.destination;
       TRY(const auto resolved, table.resolve(directory));
-      if (const auto at = table.locate(resolved.path); resolved.through_symlink && !at.source.empty())
-        TRYV(layers_.make_dir_in_root(at.source, at.path, ids));
+      if (const auto position = table.locate(resolved.path);
+          resolved.through_symlink && !position.source.empty())
+        TRYV(layers_.make_dir_in_root(position.source, position.path, ids));
       if (!is_file) table.add(resolved.path, source);
     }
     return {};
@@ -213,7 +217,7 @@ Result<std::vector<MountPoint>> Containers::mounts_from(const std::string& spec)
     }
   TRY(const LivePtr other, find(name));
   std::vector<MountPoint> out;
-  for (MountPoint m : other->c.mounts) {
+  for (MountPoint m : other->record.mounts) {
     if (m.type == "tmpfs" || m.type == "image") continue;  // their files are that container's own
     m.rw = m.rw && !read_only, m.copy_up = false;
     out.push_back(std::move(m));

@@ -11,17 +11,17 @@
 namespace panal {
 
 Result<> check_endpoint(Endpoint& e) {
-  TRYV(read_endpoint_options(e.driver_opts));
+  TRYV(parse_endpoint_options(e.driver_opts));
   for (const auto& ip : e.ipam.link_local_ips) {
     const auto address = parse_ip(ip);
     if (!address || ip == "0.0.0.0" || ip == "::")
       return fail(Code::kInvalid, "invalid link-local IP address: " + ip.substr(0, 64));
   }
   if (e.mac_address.empty()) return {};
-  const auto mac = normal_mac(e.mac_address);
+  const auto mac = normalize_mac(e.mac_address);
   if (!mac) return fail(Code::kInvalid, "invalid MAC address " + e.mac_address.substr(0, 64));
   e.mac_address = *mac;
-  e.wanted_mac = *mac;
+  e.requested_mac = *mac;
   return {};
 }
 
@@ -35,27 +35,27 @@ Result<> check_endpoint_on(const Network& n, const Endpoint& e) {
   return {};
 }
 
-Resolver resolver_of(const Container& c, const Networks& networks) {
-  if (network_mode(c) == "host") return Resolver::kHostNetwork;
-  return knows_names(c) ? Resolver::kNames : networks.resolver_without_names(c);
+ResolverMode resolver_of(const Container& c, const Networks& networks) {
+  if (network_mode(c) == "host") return ResolverMode::kHostNetwork;
+  return has_embedded_dns(c) ? ResolverMode::kEmbedded : networks.default_bridge_resolver_mode(c);
 }
 
-static std::vector<PortWish> wished_ports(const Container& c) {
-  std::vector<PortWish> out;
+static std::vector<PortRequest> requested_ports(const Container& c) {
+  std::vector<PortRequest> out;
   const auto parse = [](const std::string& text) {
     const size_t slash = text.find('/');
-    PortWish w;
-    w.port = static_cast<uint16_t>(parse_int(text.substr(0, slash)).value_or(0));
-    w.protocol = slash == std::string::npos ? "tcp" : lower(text.substr(slash + 1));
-    return w;
+    PortRequest request;
+    request.port = static_cast<uint16_t>(parse_int(text.substr(0, slash)).value_or(0));
+    request.protocol = slash == std::string::npos ? "tcp" : lower(text.substr(slash + 1));
+    return request;
   };
   for (const auto& [port, bindings] : c.host.port_bindings) {
     if (!bindings) continue;
     for (const auto& b : *bindings) {
-      PortWish w = parse(port);
-      w.host_ip = b.host_ip;
-      if (const auto range = parse_port_range(b.host_port)) std::tie(w.first, w.last) = *range;
-      out.push_back(w);
+      PortRequest request = parse(port);
+      request.host_ip = b.host_ip;
+      if (const auto range = parse_port_range(b.host_port)) std::tie(request.first, request.last) = *range;
+      out.push_back(request);
     }
   }
   if (c.host.publish_all_ports)
@@ -65,29 +65,30 @@ static std::vector<PortWish> wished_ports(const Container& c) {
 }
 
 // What containers asked for by number is kept for them while they are down.
-void Containers::tell_fixed_places() {
+void Containers::register_fixed_reservations() {
   networks_.fixed_addresses = [this](const std::string& network) {
     std::set<std::string> out;
     for (const auto& [id, live] : containers_)
-      if (const auto e = live->c.networks.find(network); e != live->c.networks.end())
+      if (const auto e = live->record.networks.find(network); e != live->record.networks.end())
         out.insert({e->second.ipam.ipv4_address, e->second.ipam.ipv6_address});
     return out;
   };
   networks_.fixed_ports = [this] {
     std::set<std::pair<std::string, uint16_t>> out;
     for (const auto& [id, live] : containers_)
-      for (const auto& w : wished_ports(live->c))
-        if (w.first != 0 && w.first == w.last) out.insert({w.protocol, w.first});
+      for (const auto& request : requested_ports(live->record))
+        if (request.first != 0 && request.first == request.last)
+          out.insert({request.protocol, request.first});
     return out;
   };
 }
 
-Task<Result<>> Containers::publish(LivePtr live, Container& c, std::vector<PortWish> wishes) {
+Task<Result<>> Containers::publish_ports(LivePtr live, Container& c, std::vector<PortRequest> requests) {
   const auto target = networks_.port_target(c);
-  if (wishes.empty() || !target.any()) co_return Result<>{};
-  CO_TRY(c.ports, networks_.reserve(c, target, wishes));
+  if (requests.empty() || !target.has_address()) co_return Result<>{};
+  CO_TRY(c.ports, networks_.reserve_ports(c, target, requests));
   // Known before it is made: after a crash they are taken back.
-  CO_TRYV(records_.change(live, [&c](Container& r) { take_network(r, c); }));
+  CO_TRYV(records_.update(live, [&c](Container& record) { copy_network_state(record, c); }));
   co_return co_await networks_.kernel().publish(c.ports);
 }
 
@@ -98,25 +99,25 @@ Task<Result<>> Containers::set_up_network(LivePtr live, Container& c) {
   CO_TRY(auto owner, namespace_owner(c));
   CO_TRYV(co_await networks_.kernel().create_namespace(ns, std::move(owner)));
   int index = 0;
-  Networks::DefaultRoutes wanted{true, true};
-  bool leads_out = false;  // over an overlay, which has no gateway
+  Networks::DefaultRoutes missing_routes{true, true};
+  bool needs_egress = false;  // over an overlay, which has no gateway
   for (const auto& name : networks_.gateway_order(c)) {
-    if (networks_.is_off(name)) continue;
+    if (networks_.is_disabled(name)) continue;
     Endpoint& e = c.networks[name];
-    CO_TRYV(co_await networks_.connect(c, name, e, index++, wanted));
+    CO_TRYV(co_await networks_.connect(c, name, e, index++, missing_routes));
     auto n = networks_.find(name);
-    if (n && (!way_out(**n, e, false).empty() || (*n)->ingress)) wanted.four = false;
-    if (n && !way_out(**n, e, true).empty()) wanted.six = false;
-    leads_out |= n && (*n)->driver == "overlay" && !(*n)->internal;
+    if (n && (!default_gateway_of(**n, e, false).empty() || (*n)->ingress)) missing_routes.ipv4 = false;
+    if (n && !default_gateway_of(**n, e, true).empty()) missing_routes.ipv6 = false;
+    needs_egress |= n && (*n)->driver == "overlay" && !(*n)->internal;
   }
-  if (leads_out && wanted.four && !c.networks.contains(kEgressBridge)) {
+  if (needs_egress && missing_routes.ipv4 && !c.networks.contains(kEgressBridge)) {
     CO_TRYV(co_await networks_.ensure_egress_bridge());
     Endpoint egress;
-    CO_TRYV(co_await networks_.connect(c, kEgressBridge, egress, index++, wanted));
+    CO_TRYV(co_await networks_.connect(c, kEgressBridge, egress, index++, missing_routes));
     c.networks[kEgressBridge] = std::move(egress);
   }
-  CO_TRYV(co_await publish(live, c, wished_ports(c)));
-  if (asks_engine(resolver_of(c, networks_))) CO_TRYV(co_await networks_.serve_names(c));
+  CO_TRYV(co_await publish_ports(live, c, requested_ports(c)));
+  if (uses_embedded_resolver(resolver_of(c, networks_))) CO_TRYV(co_await networks_.start_resolver(c));
   co_return Result<>{};
 }
 
@@ -127,30 +128,31 @@ Task<void> Containers::tear_down_network(Container& c) {
   int index = 0;
   for (auto& [name, e] : c.networks) (void)co_await networks_.disconnect(c, name, e, index++, true);
   if (!c.managed_by_swarm && c.host.network_mode != kEgressBridge) c.networks.erase(kEgressBridge);
-  if (auto gone = co_await networks_.kernel().remove_namespace(networks_.namespace_path(c.id)); !gone)
+  if (auto removed = co_await networks_.kernel().remove_namespace(networks_.namespace_path(c.id)); !removed)
     log::warn("msg=\"failed to remove the network namespace\" container={} error=\"{}\"", c.id,
-              gone.error().message);
+              removed.error().message);
 }
 
 // After a network came or went: default routes and published ports follow, with their numbers.
-Task<Result<>> Containers::settle_network(LivePtr live, Container& c) {
-  CO_TRYV(co_await networks_.settle_routes(c));
-  if (asks_engine(resolver_of(c, networks_)))
-    CO_TRYV(co_await networks_.serve_names(c));  // the host's resolver may have moved
+Task<Result<>> Containers::reconcile_network(LivePtr live, Container& c) {
+  CO_TRYV(co_await networks_.update_default_routes(c));
+  if (uses_embedded_resolver(resolver_of(c, networks_)))
+    CO_TRYV(co_await networks_.start_resolver(c));  // the host's resolver may have moved
   const auto target = networks_.port_target(c);
-  const bool stays = std::ranges::all_of(
-      c.ports, [&](const PublishedPort& p) { return p.to == target.four || p.to == target.six; });
-  if (stays && !c.ports.empty()) co_return write_files(c);
-  std::vector<PortWish> wish;
-  for (const auto& p : c.ports) wish.push_back({p.host_ip, p.protocol, p.port, p.host_port, p.host_port});
-  if (wish.empty()) wish = wished_ports(c);
+  const bool ports_unchanged = std::ranges::all_of(c.ports, [&](const PublishedPort& p) {
+    return p.container_ip == target.ipv4 || p.container_ip == target.ipv6;
+  });
+  if (ports_unchanged && !c.ports.empty()) co_return write_etc_files(c);
+  std::vector<PortRequest> requests;
+  for (const auto& p : c.ports) requests.push_back({p.host_ip, p.protocol, p.port, p.host_port, p.host_port});
+  if (requests.empty()) requests = requested_ports(c);
   co_await networks_.unpublish(std::exchange(c.ports, {}));
-  CO_TRYV(co_await publish(live, c, std::move(wish)));
-  co_return write_files(c);
+  CO_TRYV(co_await publish_ports(live, c, std::move(requests)));
+  co_return write_etc_files(c);
 }
 
 static Result<> check_not_removed(const LiveContainer& live) {
-  const Container& c = live.c;
+  const Container& c = live.record;
   if (live.removed) return fail(Code::kNotFound, "No such container: " + c.id);
   if (c.state.phase != Phase::kRemoving && c.state.phase != Phase::kDead) return {};
   return fail(Code::kConflict,
@@ -158,8 +160,8 @@ static Result<> check_not_removed(const LiveContainer& live) {
 }
 
 Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint endpoint) {
-  auto held = co_await live->mutex.lock(loop_);
-  const Container& c = live->c;
+  auto lock = co_await live->mutex.lock(loop_);
+  const Container& c = live->record;
   CO_TRYV(check_not_removed(*live));
   CO_TRYV(check_endpoint(endpoint));
   const auto n = networks_.find(network);
@@ -173,7 +175,7 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
     co_return fail(Code::kInvalid,
                    "container sharing network namespace with another container or host cannot be connected "
                    "to any other network");
-  if (on_none(c) && !c.managed_by_swarm)
+  if (is_on_none_network(c) && !c.managed_by_swarm)
     co_return fail(Code::kInvalid,
                    "container cannot be connected to multiple networks with one of the networks in private "
                    "(none) mode");
@@ -183,9 +185,9 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
   if (!is_up(c.state.phase)) {
     // As in Docker, a repeated request replaces the settings only on a network of the swarm.
     if (c.networks.contains(name) && n && (*n)->scope != "swarm") co_return Result<>{};
-    CO_TRYV(records_.change(live, [&](Container& r) { r.networks[name] = endpoint; }));
-    changed(live);
-    co_return co_await records_.settle(live);
+    CO_TRYV(records_.update(live, [&](Container& record) { record.networks[name] = endpoint; }));
+    notify_changed(live);
+    co_return co_await records_.sync(live);
   }
   int index = 0;  // the first free interface number
   while (std::ranges::any_of(c.networks, [&](const auto& n) { return n.second.index == index; })) ++index;
@@ -193,54 +195,54 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
   CO_TRYV(co_await networks_.connect(draft, name, endpoint, index, {}));
   draft.networks[name] = endpoint;
   const auto finish = [&]() -> Task<Result<>> {
-    if (name != "bridge") CO_TRYV(co_await networks_.serve_names(draft));
+    if (name != "bridge") CO_TRYV(co_await networks_.start_resolver(draft));
     CO_TRYV(co_await networks_.reach_cluster(draft));
-    CO_TRYV(co_await settle_network(live, draft));
-    co_return records_.change(live, [&](Container& r) { take_network(r, draft); });
+    CO_TRYV(co_await reconcile_network(live, draft));
+    co_return records_.update(live, [&](Container& record) { copy_network_state(record, draft); });
   };
-  if (auto done = co_await finish(); !done) {
+  if (auto result = co_await finish(); !result) {
     draft.networks.erase(name);
     (void)co_await networks_.disconnect(draft, name, endpoint, index, false);
-    (void)co_await settle_network(live, draft);
-    records_.note(live, [&](Container& r) { take_network(r, draft); });
-    co_return done;
+    (void)co_await reconcile_network(live, draft);
+    records_.update_best_effort(live, [&](Container& record) { copy_network_state(record, draft); });
+    co_return result;
   }
-  refresh_linking(c);
-  changed(live);
-  co_return co_await records_.settle(live);
+  update_linking_containers(c);
+  notify_changed(live);
+  co_return co_await records_.sync(live);
 }
 
 Task<Result<>> Containers::disconnect(LivePtr live, std::string network, bool force) {
-  auto held = co_await live->mutex.lock(loop_);
-  const Container& c = live->c;
+  auto lock = co_await live->mutex.lock(loop_);
+  const Container& c = live->record;
   CO_TRYV(check_not_removed(*live));
   auto n = networks_.find(network);
   if (!n && !force && !c.networks.contains(network)) co_return std::unexpected(n.error());
   const std::string name = n ? (*n)->name : network;
-  if (name == "none" && on_none(c) && !c.config.network_disabled && !c.managed_by_swarm) {
+  if (name == "none" && is_on_none_network(c) && !c.config.network_disabled && !c.managed_by_swarm) {
     const Container before = c;
-    CO_TRYV(records_.change(live, [](Container& r) { r.left_none = true; }));
+    CO_TRYV(records_.update(live, [](Container& record) { record.left_none_network = true; }));
     networks_.disconnect_builtin(before);
-    changed(live);
-    co_return co_await records_.settle(live);
+    notify_changed(live);
+    co_return co_await records_.sync(live);
   }
   if (!c.networks.contains(name))
     co_return fail(Code::kForbidden, "container " + c.id + " is not connected to network " + name);
   Container draft = c;
-  Endpoint gone = std::move(draft.networks.extract(name).mapped());
+  Endpoint removed_endpoint = std::move(draft.networks.extract(name).mapped());
   if (!is_up(c.state.phase)) {
-    CO_TRYV(records_.change(live, [&](Container& r) { r.networks.erase(name); }));
+    CO_TRYV(records_.update(live, [&](Container& record) { record.networks.erase(name); }));
   } else {
-    (void)co_await networks_.disconnect(draft, name, gone, gone.index, false);
-    if (auto settled = co_await settle_network(live, draft); !settled)
+    (void)co_await networks_.disconnect(draft, name, removed_endpoint, removed_endpoint.index, false);
+    if (auto settled = co_await reconcile_network(live, draft); !settled)
       log::warn(
           "msg=\"failed to update the container's network configuration after a disconnect\" container={} "
           "error=\"{}\"",
           c.id, settled.error().message);
-    records_.note(live, [&](Container& r) { take_network(r, draft); });
+    records_.update_best_effort(live, [&](Container& record) { copy_network_state(record, draft); });
   }
-  changed(live);
-  co_return co_await records_.settle(live);
+  notify_changed(live);
+  co_return co_await records_.sync(live);
 }
 
 }  // namespace panal

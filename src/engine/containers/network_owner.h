@@ -12,8 +12,8 @@ inline const Container& network_owner(const Containers& containers, const Contai
   const Container* owner = &c;
   for (std::set<std::string> seen; joins_network(*owner) && seen.insert(owner->id).second;) {
     const auto next = containers.find(owner->host.network_mode.substr(10));
-    if (!next || (*next)->c.config.network_disabled) break;
-    owner = &(*next)->c;
+    if (!next || (*next)->record.config.network_disabled) break;
+    owner = &(*next)->record;
   }
   return *owner;
 }

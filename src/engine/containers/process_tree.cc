@@ -25,10 +25,10 @@ Lineage lineage_of(int pid) {
 
 }  // namespace
 
-std::set<int> process_tree(int first, const std::set<int>& candidates) {
-  const int64_t session = lineage_of(first).session;
+std::set<int> process_tree(int root_pid, const std::set<int>& candidates) {
+  const int64_t session = lineage_of(root_pid).session;
   std::multimap<int64_t, int> children;
-  std::vector<int> pending = {first};
+  std::vector<int> pending = {root_pid};
   for (const int pid : candidates) {
     const Lineage lineage = lineage_of(pid);
     children.emplace(lineage.parent, pid);

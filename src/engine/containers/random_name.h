@@ -8,6 +8,6 @@
 namespace panal {
 
 /// "amber_clover"; with a number when that is hard to get.
-std::string random_name(Entropy& entropy, const std::function<bool(const std::string& name)>& taken);
+std::string random_name(Entropy& entropy, const std::function<bool(const std::string& name)>& is_taken);
 
 }  // namespace panal

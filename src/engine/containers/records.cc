@@ -5,90 +5,90 @@
 
 namespace panal {
 
-static constexpr Duration kSoon = 2s;
+static constexpr Duration kWriteDelay = 2s;
 
-void take_network(Container& record, const Container& from) {
+void copy_network_state(Container& record, const Container& from) {
   auto networks = from.networks;
   for (auto& [name, e] : networks)  // another container may have been renamed meanwhile
-    if (const auto now = record.networks.find(name); now != record.networks.end())
-      e.links = now->second.links;
+    if (const auto current = record.networks.find(name); current != record.networks.end())
+      e.links = current->second.links;
   record.networks = std::move(networks);
   record.ports = from.ports;
 }
 
-bool is_kept(const Container& c) { return !c.host.auto_remove && !c.of_build && !c.managed_by_swarm; }
+bool is_durable(const Container& c) { return !c.host.auto_remove && !c.is_build_step && !c.managed_by_swarm; }
 
-bool comes_back(const Container& c) {
+bool restarts_after_reboot(const Container& c) {
   const std::string& policy = c.host.restart_policy.name;
-  return is_kept(c) && !policy.empty() && policy != "no";
+  return is_durable(c) && !policy.empty() && policy != "no";
 }
 
 // Of one that removes itself a crash of the machine leaves nothing worth keeping.
-static Database::Lasts lasting(const Container& c) {
-  return c.host.auto_remove ? Database::Lasts::kUntilCrash : Database::Lasts::kBeyondCrash;
+static Database::Durability durability_of(const Container& c) {
+  return c.host.auto_remove ? Database::Durability::kVolatile : Database::Durability::kDurable;
 }
 
-static Result<> put(Database& db, const Container& c, Database::Lasts lasts) {
-  return db.put("container", c.id, to_text(c), lasts);
+static Result<> put(Database& db, const Container& c, Database::Durability durability) {
+  return db.put("container", c.id, encode_json(c), durability);
 }
-static Result<> put(Database& db, const Container& c) { return put(db, c, lasting(c)); }
+static Result<> put(Database& db, const Container& c) { return put(db, c, durability_of(c)); }
 
 Records::~Records() {
   if (timer_) loop_.cancel(*timer_);
 }
 
-Result<> Records::change(const LivePtr& live, const Edit& edit) {
-  if (live->removed) return fail(Code::kNotFound, "No such container: " + live->c.id);
-  Container after = live->c;
+Result<> Records::update(const LivePtr& live, const Edit& edit) {
+  if (live->removed) return fail(Code::kNotFound, "No such container: " + live->record.id);
+  Container after = live->record;
   edit(after);
   TRYV(put(db_, after));
   edit(live->record_);
-  late_.erase(live->c.id);
-  deferred_.erase(live->c.id);
+  pending_.erase(live->record.id);
+  lazy_.erase(live->record.id);
   return {};
 }
 
-void Records::note(const LivePtr& live, const Edit& edit, Row row) {
+void Records::update_best_effort(const LivePtr& live, const Edit& edit, Write write) {
   edit(live->record_);
   if (live->removed) return;
-  if (row == Row::kSoon) return write_soon(live);
-  if (row == Row::kEventually) {
-    deferred_[live->c.id] = live;
+  if (write == Write::kDelayed) return schedule_write(live);
+  if (write == Write::kLazy) {
+    lazy_[live->record.id] = live;
     return;
   }
-  if (auto written = put(db_, live->c); !written) {
-    log::warn("msg=\"failed to write a container record; retrying\" container={} error=\"{}\"", live->c.id,
-              written.error().message);
-    return write_soon(live);
+  if (auto written = put(db_, live->record); !written) {
+    log::warn("msg=\"failed to write a container record; retrying\" container={} error=\"{}\"",
+              live->record.id, written.error().message);
+    return schedule_write(live);
   }
-  late_.erase(live->c.id);
-  deferred_.erase(live->c.id);
+  pending_.erase(live->record.id);
+  lazy_.erase(live->record.id);
 }
 
 void Records::flush() {
-  late_.merge(std::exchange(deferred_, {}));
+  pending_.merge(std::exchange(lazy_, {}));
   if (timer_) loop_.cancel(*timer_);
-  write_late_ones();
+  write_pending();
 }
 
 // Of a release whose records did not say where a port leads.
-static void tell_where_ports_lead(Container& c) {
+static void fill_legacy_port_targets(Container& c) {
   for (auto& port : c.ports)
     for (const auto& [name, e] : c.networks)
-      if (port.to.empty()) port.to = e.ip_address;
+      if (port.container_ip.empty()) port.container_ip = e.ip_address;
 }
 
-Result<std::vector<LivePtr>> Records::load(bool& damaged) {
-  TRY(const auto rows, db_.all("container"));
+Result<std::vector<LivePtr>> Records::load(bool& has_unreadable) {
+  TRY(const auto rows, db_.list("container"));
   std::vector<LivePtr> out;
   for (const auto& [id, json] : rows) {
-    auto record = from_text<Container>(json);
+    auto record = decode_json<Container>(json);
     if (record) {
-      tell_where_ports_lead(*record);
+      fill_legacy_port_targets(*record);
       out.push_back(std::make_shared<LiveContainer>(std::move(*record)));
       continue;
     }
-    damaged = true;
+    has_unreadable = true;
     log::error(
         "msg=\"failed to decode a container record; ignoring the container and keeping its files\" "
         "container={} error=\"{}\"",
@@ -97,36 +97,36 @@ Result<std::vector<LivePtr>> Records::load(bool& damaged) {
   return out;
 }
 
-Database::Written Records::ask(const LivePtr& live, Wish wish) {
-  note(live, [wish](Container& r) { r.wish = wish; });
-  return comes_back(live->c) ? begin_sync() : 0;
+Database::WriteSequence Records::set_desired_state(const LivePtr& live, DesiredState desired_state) {
+  update_best_effort(live, [desired_state](Container& record) { record.desired_state = desired_state; });
+  return restarts_after_reboot(live->record) ? begin_sync() : 0;
 }
 
-Task<Result<>> Records::settle(const LivePtr& live) {
-  if (!is_kept(live->c)) co_return Result<>{};
-  co_return co_await synced(begin_sync());
+Task<Result<>> Records::sync(const LivePtr& live) {
+  if (!is_durable(live->record)) co_return Result<>{};
+  co_return co_await wait_for_sync(begin_sync());
 }
 
-Result<> Records::add(const LivePtr& live) { return put(db_, live->c); }
+Result<> Records::add(const LivePtr& live) { return put(db_, live->record); }
 
 Result<> Records::erase(const LivePtr& live) {
-  TRYV(db_.erase("container", live->c.id, lasting(live->c)));
-  late_.erase(live->c.id);
-  deferred_.erase(live->c.id);
+  TRYV(db_.erase("container", live->record.id, durability_of(live->record)));
+  pending_.erase(live->record.id);
+  lazy_.erase(live->record.id);
   return {};
 }
 
-void Records::write_soon(const LivePtr& live) {
-  late_[live->c.id] = live;
-  if (!timer_) timer_ = loop_.call_after(kSoon, [this] { write_late_ones(); });
+void Records::schedule_write(const LivePtr& live) {
+  pending_[live->record.id] = live;
+  if (!timer_) timer_ = loop_.call_after(kWriteDelay, [this] { write_pending(); });
 }
 
-void Records::write_late_ones() {
+void Records::write_pending() {
   timer_.reset();
-  for (const auto& [id, weak] : std::exchange(late_, {})) {
+  for (const auto& [id, weak] : std::exchange(pending_, {})) {
     const LivePtr live = weak.lock();
     if (!live || live->removed) continue;
-    if (!put(db_, live->c, Database::Lasts::kUntilCrash)) write_soon(live);
+    if (!put(db_, live->record, Database::Durability::kVolatile)) schedule_write(live);
   }
 }
 

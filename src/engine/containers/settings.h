@@ -15,32 +15,32 @@
 
 namespace panal {
 
-struct LogParts {
+struct ContainerLogsDeps {
   std::string hostname;  // as syslog entries name this machine
-  RingOnWrite ring_on_write;
+  NotifyOnWrite notify_on_write;
   OpenLogSink open_sink;
 };
 
-struct ContainerPaths {
-  std::string data;         // containers/<id>: bundle, log, writable layer
-  std::string init_layers;  // the directory of the shared init layers, below the data root
-  std::string boot;         // names this boot of the machine
-  std::string execs;
+struct ContainerSettings {
+  std::string containers_dir;   // containers/<id>: bundle, log, writable layer
+  std::string init_layers_dir;  // the directory of the shared init layers, below the data root
+  std::string boot_id;          // names this boot of the machine
+  std::string execs_dir;
   std::string init_path = "/usr/bin/tini-static";
   bool cgroup_v2 = false;
-  HostLimits machine;
-  SeccompDefault seccomp;
+  HostFeatures machine;
+  SeccompProfiles seccomp;
   ContainerDefaults defaults;
   // As the settings are now: a reload changes them.
-  const RuntimePrograms* runtimes = nullptr;
+  const NamedRuntimes* runtimes = nullptr;
   const std::string* default_runtime = nullptr;
-  LogParts log;
-  std::function<Task<Result<>>(std::string profile)> ready_apparmor;  // it is there, or why not
+  ContainerLogsDeps log;
+  std::function<Task<Result<>>(std::string profile)> load_apparmor_profile;  // it is there, or why not
   IdMap ids;                     // userns-remap; empty: containers' users are the host's
-  std::string mapped_roots;      // where the runtime finds the roots of containers with mapped users
+  std::string mapped_roots_dir;  // where the runtime finds the roots of containers with mapped users
   std::string mapped_namespace;  // a user namespace with these ids
   DeviceDrivers device_drivers;
-  LimitFolder limit_folder;
+  SetDirectoryQuota set_quota;
 };
 
 }  // namespace panal

@@ -8,19 +8,19 @@ namespace panal {
 
 // A negative number of seconds means no limit.
 static int stop_timeout(const Container& c, int max_seconds) {
-  const int own = c.config.stop_timeout.value_or(10);
-  if (max_seconds < 0) return own;
-  return own < 0 ? max_seconds : std::min(own, max_seconds);
+  const int configured = c.config.stop_timeout.value_or(10);
+  if (max_seconds < 0) return configured;
+  return configured < 0 ? max_seconds : std::min(configured, max_seconds);
 }
 
-Task<void> Containers::stop_all(int most_seconds) {
-  ends_with_daemon_ = true;
+Task<void> Containers::stop_all(int max_seconds) {
+  stopping_with_daemon_ = true;
   std::vector<LivePtr> running;
   for (const auto& [id, live] : containers_)
-    if (is_running(live->c.state.phase)) running.push_back(live);
+    if (is_running(live->record.state.phase)) running.push_back(live);
   Scope stops;
-  const auto stop_one = [this, most_seconds](LivePtr live) -> Task<void> {
-    (void)co_await stop(live, stop_timeout(live->c, most_seconds), "");
+  const auto stop_one = [this, max_seconds](LivePtr live) -> Task<void> {
+    (void)co_await stop(live, stop_timeout(live->record, max_seconds), "");
   };
   for (const auto& live : running) stops.spawn(stop_one(live));
   co_await stops.join();
@@ -29,16 +29,16 @@ Task<void> Containers::stop_all(int most_seconds) {
 // The desired state does not change, so restart policies start the containers again after the adoption.
 Task<void> Containers::stop_adopted(int max_seconds) {
   const auto stop_one = [this, max_seconds](LivePtr live) -> Task<void> {
-    auto held = co_await live->mutex.lock(loop_);
-    if (!is_up(live->c.state.phase)) co_return;
-    live->cut_short = true;
+    auto lock = co_await live->mutex.lock(loop_);
+    if (!is_up(live->record.state.phase)) co_return;
+    live->interrupted = true;
     const auto stopped =
-        co_await stop_locked(live, stop_timeout(live->c, max_seconds), "", std::nullopt, held);
+        co_await stop_locked(live, stop_timeout(live->record, max_seconds), "", std::nullopt, lock);
     if (!stopped)
       log::warn(
           "msg=\"failed to stop a container that the previous daemon left running\" container={} "
           "error=\"{}\"",
-          live->c.id, stopped.error().message);
+          live->record.id, stopped.error().message);
   };
   Scope stops;
   for (const auto& [id, live] : std::map(containers_)) stops.spawn(stop_one(live));
@@ -47,15 +47,15 @@ Task<void> Containers::stop_adopted(int max_seconds) {
 
 void Containers::shutdown() {
   stopping_ = true;
-  early_.shutdown();
+  conmon_pool_.shutdown();
   logs_.shutdown();
   records_.flush();
 }
 
-Task<void> Containers::end_builds() {
+Task<void> Containers::kill_build_containers() {
   std::vector<LivePtr> running;
   for (const auto& [id, live] : containers_)
-    if (live->c.of_build && is_up(live->c.state.phase)) running.push_back(live);
+    if (live->record.is_build_step && is_up(live->record.state.phase)) running.push_back(live);
   for (const auto& live : running) (void)co_await kill(live, "KILL");
 }
 

@@ -13,7 +13,7 @@
 
 namespace panal {
 
-Result<> check_mapped_users(const HostConfig& host, const IdMap& ids) {
+Result<> check_user_namespace_options(const HostConfig& host, const IdMap& ids) {
   if (!ids.empty() && writable_cgroups(host.security_opt))
     return fail(Code::kInvalid, "option WritableCgroups conflicts with user namespaces and rootless mode");
   if (ids.empty() || host.userns_mode == "host") return {};
@@ -28,13 +28,13 @@ Result<> check_mapped_users(const HostConfig& host, const IdMap& ids) {
   return {};
 }
 
-bool Containers::has_mapped_users(const Container& c) const {
+bool Containers::uses_user_namespace(const Container& c) const {
   if (is_up(c.state.phase)) return c.state.root_uid != 0;
-  return !paths_.ids.empty() && c.host.userns_mode != "host";
+  return !settings_.ids.empty() && c.host.userns_mode != "host";
 }
 
-Layers::Ids Containers::ids_of(const Container& c) const {
-  return has_mapped_users(c) ? Layers::Ids::kMapped : Layers::Ids::kAsStored;
+LayerStore::IdMapping Containers::id_mapping(const Container& c) const {
+  return uses_user_namespace(c) ? LayerStore::IdMapping::kMapped : LayerStore::IdMapping::kAsStored;
 }
 
 // Namespaces of another container can only be joined from within its user namespace.
@@ -43,8 +43,8 @@ Result<std::string> Containers::joined_user_namespace(const Container& c) const 
     if (!mode->starts_with("container:")) continue;
     TRY(std::string path, namespace_for(c, *mode, "user"));
     TRY(const LivePtr other, find(mode->substr(10)));
-    if (other->c.state.root_uid != c.state.root_uid)
-      return fail(Code::kConflict, "cannot join a namespace of container " + other->c.name +
+    if (other->record.state.root_uid != c.state.root_uid)
+      return fail(Code::kConflict, "cannot join a namespace of container " + other->record.name +
                                        ": it runs in another user namespace");
     return path;
   }
@@ -52,22 +52,22 @@ Result<std::string> Containers::joined_user_namespace(const Container& c) const 
 }
 
 Result<std::optional<NamespaceOwner>> Containers::namespace_owner(const Container& c) const {
-  if (!has_mapped_users(c)) return std::optional<NamespaceOwner>();
+  if (!uses_user_namespace(c)) return std::optional<NamespaceOwner>();
   TRY(std::string joined, joined_user_namespace(c));
-  return std::optional(NamespaceOwner{paths_.ids, std::move(joined)});
+  return std::optional(NamespaceOwner{settings_.ids, std::move(joined)});
 }
 
 // As /proc/self/mountinfo has them: spaces and the like are "\040".
 static std::set<std::string> mounted_paths() {
   std::set<std::string> out;
   for (const auto& line : split(read_file("/proc/self/mountinfo").value_or(""), '\n')) {
-    const auto words = split(line, ' ');
-    if (words.size() < 5) continue;
+    const auto fields = split(line, ' ');
+    if (fields.size() < 5) continue;
     std::string path;
-    for (size_t i = 0; i < words[4].size(); ++i) {
-      const bool escaped = words[4][i] == '\\' && i + 3 < words[4].size();
-      path += escaped ? static_cast<char>(std::strtol(words[4].substr(i + 1, 3).c_str(), nullptr, 8))
-                      : words[4][i];
+    for (size_t i = 0; i < fields[4].size(); ++i) {
+      const bool escaped = fields[4][i] == '\\' && i + 3 < fields[4].size();
+      path += escaped ? static_cast<char>(std::strtol(fields[4].substr(i + 1, 3).c_str(), nullptr, 8))
+                      : fields[4][i];
       if (escaped) i += 3;
     }
     out.insert(std::move(path));
@@ -76,20 +76,21 @@ static std::set<std::string> mounted_paths() {
 }
 
 /// Whether a mapped root can enter all folders from `top` to `path`: what lies behind others it never sees.
-static bool reaches(const Container& c, const std::string& top, const std::string& path) {
+static bool can_traverse(const Container& c, const std::string& top, const std::string& path) {
   for (size_t at = top.size(); at != std::string::npos;) {
     at = path.find('/', at + 1);
-    struct stat s;
-    if (::stat(path.substr(0, at).c_str(), &s) != 0) return false;
-    const bool mine = s.st_uid == c.state.root_uid || s.st_gid == c.state.root_gid;
-    if (S_ISDIR(s.st_mode) && !(s.st_mode & S_IXOTH) && !mine) return false;
+    struct stat info;
+    if (::stat(path.substr(0, at).c_str(), &info) != 0) return false;
+    const bool owned = info.st_uid == c.state.root_uid || info.st_gid == c.state.root_gid;
+    if (S_ISDIR(info.st_mode) && !(info.st_mode & S_IXOTH) && !owned) return false;
   }
   return true;
 }
 
 // crun 1.8 takes a bind mount into a user namespace without what is mounted below it: each of these becomes a
 // mount more. Our own mounts of containers' roots are none of them.
-static void find_mounts_below(const Container& c, const std::string& own, std::vector<MountPoint>& out) {
+static void find_submounts(const Container& c, const std::string& mapped_roots_dir,
+                           std::vector<MountPoint>& out) {
   std::set<std::string> mounted;
   for (const auto& m : c.mounts) {
     std::error_code error;
@@ -98,41 +99,41 @@ static void find_mounts_below(const Container& c, const std::string& own, std::v
     if (mounted.empty()) mounted = mounted_paths();
     const std::string below = source == "/" ? source : source + "/";
     for (auto it = mounted.upper_bound(below); it != mounted.end() && it->starts_with(below); ++it) {
-      if (it->starts_with(own) || !reaches(c, below, *it)) continue;
-      MountPoint more = m;
-      more.source = *it, more.destination += "/" + it->substr(below.size());
-      more.ro_recursive = m.ro_recursive && exists(more.source + "/.");  // crun 1.8: of folders only
-      out.push_back(std::move(more));
+      if (it->starts_with(mapped_roots_dir) || !can_traverse(c, below, *it)) continue;
+      MountPoint submount = m;
+      submount.source = *it, submount.destination += "/" + it->substr(below.size());
+      submount.ro_recursive = m.ro_recursive && exists(submount.source + "/.");  // crun 1.8: of folders only
+      out.push_back(std::move(submount));
     }
   }
 }
 
-Result<> Containers::set_up_users(const Container& c, OciInputs& in) {
-  find_mounts_below(c, paths_.mapped_roots + "/", in.mounts_below);
-  if (in.ipc_ns == "host") {  // only the host's root could mount its message queues anew
-    in.own_mqueue = false;
+Result<> Containers::set_up_user_namespace(const Container& c, OciInputs& inputs) {
+  find_submounts(c, settings_.mapped_roots_dir + "/", inputs.submounts);
+  if (inputs.ipc_ns == "host") {  // only the host's root could mount its message queues anew
+    inputs.mount_mqueue = false;
     if (exists("/dev/mqueue"))
-      in.mounts_below.push_back({.type = "bind", .source = "/dev/mqueue", .destination = "/dev/mqueue"});
+      inputs.submounts.push_back({.type = "bind", .source = "/dev/mqueue", .destination = "/dev/mqueue"});
   }
-  in.ids = paths_.ids, in.user_ns = user_namespace_of(networks_.namespace_path(c.id));
+  inputs.ids = settings_.ids, inputs.user_ns = user_namespace_of(networks_.namespace_path(c.id));
   if (joins_network(c)) {
-    TRY(in.user_ns, joined_user_namespace(c));
+    TRY(inputs.user_ns, joined_user_namespace(c));
   }
-  TRYV(layers_.bind_in_root(in.rootfs, "/", mapped_root(c)));
-  in.rootfs = mapped_root(c);
+  TRYV(layers_.bind_in_root(inputs.rootfs, "/", mapped_root(c)));
+  inputs.rootfs = mapped_root(c);
   return {};
 }
 
-void Containers::take_down_users(const Container& c) {
+void Containers::tear_down_user_namespace(const Container& c) {
   (void)layers_.unmount(mapped_root(c));
   ::rmdir(mapped_root(c).c_str());
 }
 
-void Containers::put_into_user_namespace(const Container& c, Tree& tree) const {
+void Containers::set_tree_user_namespace(const Container& c, RootfsView& tree) const {
   const bool up = is_up(c.state.phase);
-  tree.user_ns = up ? "/proc/" + std::to_string(c.state.pid) + "/ns/user" : paths_.mapped_namespace;
-  tree.root_uid = up ? c.state.root_uid : paths_.ids.root_uid();
-  tree.root_gid = up ? c.state.root_gid : paths_.ids.root_gid();
+  tree.user_ns = up ? "/proc/" + std::to_string(c.state.pid) + "/ns/user" : settings_.mapped_namespace;
+  tree.root_uid = up ? c.state.root_uid : settings_.ids.root_uid();
+  tree.root_gid = up ? c.state.root_gid : settings_.ids.root_gid();
 }
 
 }  // namespace panal

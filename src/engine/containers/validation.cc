@@ -24,13 +24,13 @@ Result<> check_restart_policy(const RestartPolicy& policy) {
 
 // Who joins another's network has that one's settings of it.
 static Result<> check_shared_network(const ContainerConfig& config, const HostConfig& host) {
-  const bool joined = host.network_mode.starts_with("container:");
+  const bool joins = host.network_mode.starts_with("container:");
   const auto conflict = [](const char* what) {
     return fail(Code::kInvalid, std::string("conflicting options: ") + what);
   };
   if (host.network_mode == "container" || host.network_mode == "container:")
     return fail(Code::kInvalid, "invalid container format container:<name|id>");
-  if (!joined) return {};
+  if (!joins) return {};
   if (!config.hostname.empty()) return conflict("hostname and the network mode");
   if (!host.dns.empty()) return conflict("dns and the network mode");
   if (!host.extra_hosts.empty()) return conflict("custom host-to-IP mapping and the network mode");
@@ -42,24 +42,27 @@ static Result<> check_shared_network(const ContainerConfig& config, const HostCo
 
 // "name:IP", "name=IP"; they become lines of /etc/hosts.
 static Result<> check_extra_host(const std::string& text) {
-  const size_t cut = text.find_first_of("=:");
-  if (cut == std::string::npos || cut == 0 || text.find_first_of(" \t\n\r#") < cut)
+  const size_t separator = text.find_first_of("=:");
+  if (separator == std::string::npos || separator == 0 || text.find_first_of(" \t\n\r#") < separator)
     return fail(Code::kInvalid, "bad format for add-host: \"" + text + "\"");
-  std::string ip = text.substr(cut + 1);
+  std::string ip = text.substr(separator + 1);
   if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
   if (ip != "host-gateway" && !parse_ip(ip))
-    return fail(Code::kInvalid, "invalid IP address in add-host: \"" + text.substr(cut + 1) + "\"");
+    return fail(Code::kInvalid, "invalid IP address in add-host: \"" + text.substr(separator + 1) + "\"");
   return {};
 }
 
-static bool joined(const std::string& mode) { return mode.starts_with("container:") && mode.size() > 10; }
+static bool names_container(const std::string& mode) {
+  return mode.starts_with("container:") && mode.size() > 10;
+}
 
 static Result<> check_namespaces(const ContainerConfig& config, const HostConfig& host) {
   const std::string &ipc = host.ipc_mode, &pid = host.pid_mode, &uts = host.uts_mode;
   if (!ipc.empty() && ipc != "private" && ipc != "shareable" && ipc != "host" && ipc != "none" &&
-      !joined(ipc))
+      !names_container(ipc))
     return fail(Code::kInvalid, "invalid IPC mode: " + ipc);
-  if (!pid.empty() && pid != "host" && !joined(pid)) return fail(Code::kInvalid, "invalid PID mode: " + pid);
+  if (!pid.empty() && pid != "host" && !names_container(pid))
+    return fail(Code::kInvalid, "invalid PID mode: " + pid);
   if (uts == "host" && !config.hostname.empty())
     return fail(Code::kInvalid, "conflicting options: hostname and the UTS mode");
   if (!uts.empty() && uts != "host") return fail(Code::kInvalid, "invalid UTS mode: " + uts);
@@ -72,7 +75,7 @@ static Result<> check_links(const HostConfig& host) {
     return fail(Code::kInvalid,
                 "conflicting options: host type networking can't be used with links. This would result in "
                 "undefined behavior");
-  if (!host.links.empty() && joined(host.network_mode))
+  if (!host.links.empty() && names_container(host.network_mode))
     return fail(Code::kInvalid,
                 "conflicting options: container type network can't be used with links. This would result in "
                 "undefined behavior");
@@ -99,20 +102,22 @@ static Result<> check_ports(const HostConfig& host) {
   return {};
 }
 
-static Result<> check_health(const HealthConfig& h) {
-  for (const auto& [name, ns] : {std::pair{"Interval", h.interval},
-                                 {"Timeout", h.timeout},
-                                 {"StartPeriod", h.start_period},
-                                 {"StartInterval", h.start_interval}})
+static Result<> check_health(const HealthConfig& health) {
+  for (const auto& [name, ns] : {std::pair{"Interval", health.interval},
+                                 {"Timeout", health.timeout},
+                                 {"StartPeriod", health.start_period},
+                                 {"StartInterval", health.start_interval}})
     if (ns != 0 && ns < 1'000'000)
       return fail(Code::kInvalid, std::string(name) + " in Healthcheck cannot be less than 1ms");
-  if (h.retries < 0) return fail(Code::kInvalid, "Retries in Healthcheck cannot be negative");
-  if (!h.test.empty() && h.test[0] != "NONE" && h.test[0] != "CMD" && h.test[0] != "CMD-SHELL")
-    return fail(Code::kInvalid, "unknown type in Healthcheck: " + h.test[0]);
+  if (health.retries < 0) return fail(Code::kInvalid, "Retries in Healthcheck cannot be negative");
+  if (!health.test.empty() && health.test[0] != "NONE" && health.test[0] != "CMD" &&
+      health.test[0] != "CMD-SHELL")
+    return fail(Code::kInvalid, "unknown type in Healthcheck: " + health.test[0]);
   return {};
 }
 
-Result<> validate(const ContainerConfig& config, const HostConfig& host, const HostLimits& machine) {
+Result<> validate_container(const ContainerConfig& config, const HostConfig& host,
+                            const HostFeatures& machine) {
   TRYV(check_restart_policy(host.restart_policy));
   const auto& policy = host.restart_policy.name;
   if (host.auto_remove && !policy.empty() && policy != "no")
@@ -125,17 +130,17 @@ Result<> validate(const ContainerConfig& config, const HostConfig& host, const H
                                     ", range for oom score adj is [-1000, 1000].");
   for (const auto* list : {&host.cap_add, &host.cap_drop})
     for (const auto& name : *list)
-      if (!known_capability(name))
+      if (!is_known_capability(name))
         return fail(Code::kInvalid, std::string("invalid Cap") + (list == &host.cap_add ? "Add" : "Drop") +
                                         ": unknown capability: \"" + name + "\"");
   TRYV(check_namespaces(config, host));
-  if (!host.log_config.type.empty()) TRYV(log_plan(host.log_config));
+  if (!host.log_config.type.empty()) TRYV(make_log_plan(host.log_config));
   TRY(const SecurityOptions security, parse_security_options(host.security_opt));
   if (!security.apparmor.empty() && security.apparmor != "unconfined" && !machine.apparmor)
     return fail(Code::kInvalid,
                 "AppArmor profile " + security.apparmor + " cannot be applied: this kernel has no AppArmor");
   for (const auto& d : host.devices)
-    if (!d.cgroup_permissions.empty() && !valid_device_access(d.cgroup_permissions))
+    if (!d.cgroup_permissions.empty() && !is_valid_device_access(d.cgroup_permissions))
       return fail(Code::kInvalid, "bad mode specified: " + d.cgroup_permissions);
   for (const auto& rule : host.device_cgroup_rules) TRYV(parse_device_rule(rule));
   if (!host.userns_mode.empty() && host.userns_mode != "host")

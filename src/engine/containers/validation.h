@@ -22,10 +22,11 @@ bool is_within(const std::string& path, const std::string& directory);
 /// What a --mount may ask for, whatever the machine has.
 Result<> check_mount(const Mount& mount);
 /// Checks what a user asks of a new container; Docker's texts.
-Result<> validate(const ContainerConfig& config, const HostConfig& host, const HostLimits& machine);
+Result<> validate_container(const ContainerConfig& config, const HostConfig& host,
+                            const HostFeatures& machine);
 /// What cannot be where containers' users are mapped (userns-remap); Docker's texts.
-Result<> check_mapped_users(const HostConfig& host, const IdMap& ids);
+Result<> check_user_namespace_options(const HostConfig& host, const IdMap& ids);
 /// Fills in what the image gives: command, environment, user, working directory...
-Result<> merge_image(ContainerConfig& config, const Image& image);
+Result<> merge_image_config(ContainerConfig& config, const Image& image);
 
 }  // namespace panal

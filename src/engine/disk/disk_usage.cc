@@ -19,8 +19,8 @@ static int64_t allocated_bytes(const std::string& path) {
 }
 
 static int64_t log_bytes_in(const std::string& container_dir, const std::string& container_id) {
-  const std::string json_log = json_log_in(container_dir, container_id);
-  const std::string raw_log = log_in(container_dir);
+  const std::string json_log = json_log_path(container_dir, container_id);
+  const std::string raw_log = raw_log_path(container_dir);
   int64_t bytes = 0;
   for (const auto& name : list_dir(container_dir)) {
     const std::string path = container_dir + "/" + name;
@@ -29,11 +29,13 @@ static int64_t log_bytes_in(const std::string& container_dir, const std::string&
   return bytes;
 }
 
-Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& c) {
-  return blocking(loop, [dir = containers.dir(c), id = c.id] { return log_bytes_in(dir, id); }, Lane::kLong);
+Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& container) {
+  return blocking(
+      loop, [dir = containers.dir(container), id = container.id] { return log_bytes_in(dir, id); },
+      Lane::kLong);
 }
 
-int64_t archive_bytes(const Layers& layers, const Layer& layer) {
+int64_t archive_bytes(const LayerStore& layers, const Layer& layer) {
   return allocated_bytes(layers.blob_path(layer.blob_digest));
 }
 
@@ -74,7 +76,7 @@ Task<void> DiskUsage::measure_images(std::vector<DiskConsumer>& consumers) {
   std::set<std::string> counted;
   for (const bool hidden : {false, true})  // a layer that both have belongs to the image
     for (const auto& [id, image] : deps_.images.all()) {
-      if (image.hidden() != hidden) continue;
+      if (image.is_hidden() != hidden) continue;
       for (const auto& chain : image.chain_ids)
         if (const Layer* layer = deps_.images.layer(chain); layer && counted.insert(chain).second)
           (hidden ? cache : images).size_bytes += layer->size_bytes + archive_bytes(deps_.layers, *layer);
@@ -91,10 +93,10 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
   std::vector<LivePtr> all;
   for (const auto& [id, live] : deps_.containers.all()) all.push_back(live);
   for (const LivePtr& live : all) {
-    const int64_t logged = co_await log_bytes(deps_.loop, deps_.containers, live->c);
-    const int64_t written = co_await deps_.layers.disk_usage(deps_.containers.rootfs(live->c) + "/diff");
-    logs.add(live->c.name, logged);
-    layers.add(live->c.name, written);
+    const int64_t logged = co_await log_bytes(deps_.loop, deps_.containers, live->record);
+    const int64_t written = co_await deps_.layers.disk_usage(deps_.containers.rootfs(live->record) + "/diff");
+    logs.add(live->record.name, logged);
+    layers.add(live->record.name, written);
   }
   consumers.push_back(std::move(logs));
   consumers.push_back(std::move(layers));

@@ -11,16 +11,16 @@
 namespace panal {
 
 /// The size of a container's log files, whatever its log driver.
-Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& c);
+Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& container);
 /// The size of the archive that is kept next to an unpacked layer, for pushes and for other nodes.
-int64_t archive_bytes(const Layers& layers, const Layer& layer);
+int64_t archive_bytes(const LayerStore& layers, const Layer& layer);
 
 class DiskUsage {
  public:
   struct Dependencies {
     Loop& loop;
     Images& images;
-    Layers& layers;
+    LayerStore& layers;
     Containers& containers;
     Volumes& volumes;
     std::string data_root;

@@ -9,21 +9,21 @@ bool Images::has_children(const std::string& id) const {
   return std::ranges::any_of(images_, [&](const auto& entry) { return entry.second.parent == id; });
 }
 
-Task<std::string> Images::built(std::string parent, std::string build_key) {
+Task<std::string> Images::find_cached_step(std::string parent, std::string build_key) {
   Image* found = nullptr;
   for (auto& [id, image] : images_)
     if (image.parent == parent && image.build_key == build_key && (!found || image.used_at > found->used_at))
       found = &image;
   if (!found) co_return "";
   const std::string id = found->id;
-  const WallTime before = std::exchange(found->used_at, loop_.wall_now());
+  const WallTime previous_use = std::exchange(found->used_at, loop_.wall_now());
   ++found->cache_hits;
-  if (found->used_at - before > 1min)
+  if (found->used_at - previous_use > 1min)
     (void)co_await store(*found);  // to the minute is enough after a restart
   co_return id;
 }
 
-Task<Result<>> Images::keep(std::string id) {
+Task<Result<>> Images::mark_build_result(std::string id) {
   const auto it = images_.find(id);
   if (it == images_.end()) co_return fail(Code::kNotFound, "No such image: " + id);
   if (!it->second.build_step) co_return co_await claim_for_user(id);
@@ -34,50 +34,51 @@ Task<Result<>> Images::keep(std::string id) {
 int64_t Images::shared_size(const Image& image) const {
   int64_t shared = 0;
   for (const auto& chain : image.chain_ids) {
-    int users = 0;
+    int image_count = 0;
     for (const auto& [id, other] : images_)
-      users += std::ranges::find(other.chain_ids, chain) != other.chain_ids.end();
-    if (users > 1)
-      if (const Layer* l = layer(chain)) shared += l->size_bytes;
+      image_count += std::ranges::find(other.chain_ids, chain) != other.chain_ids.end();
+    if (image_count > 1)
+      if (const Layer* record = layer(chain)) shared += record->size_bytes;
   }
   return shared;
 }
 
-int64_t Images::own_size(const Image& image) const { return image.size_bytes - shared_size(image); }
+int64_t Images::unique_size(const Image& image) const { return image.size_bytes - shared_size(image); }
 
-Task<Result<Images::BuildPruned>> Images::prune_builds(BuildPrune wish) {
+Task<Result<Images::BuildPruneResult>> Images::prune_builds(BuildPruneOptions options) {
   std::set<std::string> needed;  // what images that stay were made of
-  if (!wish.all)
+  if (!options.all)
     for (const auto& [id, image] : images_)
-      if (!image.hidden())
-        for (auto at = images_.find(image.parent); at != images_.end() && needed.insert(at->first).second;)
-          at = images_.find(at->second.parent);
-  std::vector<std::pair<WallTime, std::string>> victims;
+      if (!image.is_hidden())
+        for (auto ancestor = images_.find(image.parent);
+             ancestor != images_.end() && needed.insert(ancestor->first).second;)
+          ancestor = images_.find(ancestor->second.parent);
+  std::vector<std::pair<WallTime, std::string>> candidates;
   for (const auto& [id, image] : images_)
-    if (image.hidden() && !needed.contains(id) && !pinned_.contains(id) && wish.wanted(image) &&
-        !wish.in_use(id))
-      victims.emplace_back(image.used_at, id);
-  std::ranges::sort(victims);
-  const auto bytes = [this] {
+    if (image.is_hidden() && !needed.contains(id) && !pinned_.contains(id) && options.filter(image) &&
+        !options.in_use(id))
+      candidates.emplace_back(image.used_at, id);
+  std::ranges::sort(candidates);
+  const auto total_layer_bytes = [this] {
     int64_t sum = 0;
-    for (const auto& [chain, layer] : layer_rows_) sum += layer.size_bytes;
+    for (const auto& [chain, layer] : layer_records_) sum += layer.size_bytes;
     return sum;
   };
-  int64_t kept = 0;
-  if (wish.keep_bytes > 0)
+  int64_t cache_bytes = 0;
+  if (options.keep_bytes > 0)
     for (const auto& [id, image] : images_)
-      if (image.hidden()) kept += own_size(image);
-  BuildPruned out;
-  const int64_t before = bytes();
-  for (const auto& [used, id] : victims) {
+      if (image.is_hidden()) cache_bytes += unique_size(image);
+  BuildPruneResult out;
+  const int64_t bytes_before = total_layer_bytes();
+  for (const auto& [used, id] : candidates) {
     const auto it = images_.find(id);
     if (it == images_.end() || pinned_.contains(id)) continue;
-    if (wish.keep_bytes > 0 && kept <= wish.keep_bytes) break;
-    kept -= own_size(it->second);
+    if (options.keep_bytes > 0 && cache_bytes <= options.keep_bytes) break;
+    cache_bytes -= unique_size(it->second);
     CO_TRYV(co_await erase(id));
     out.ids.push_back(id);
   }
-  out.bytes = before - bytes();
+  out.bytes = bytes_before - total_layer_bytes();
   co_return out;
 }
 

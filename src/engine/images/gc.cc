@@ -15,7 +15,7 @@ Images::Pin::~Pin() {
   for (const auto& name : names_) images_.pinned_.erase(images_.pinned_.find(name));
 }
 
-bool Images::wanted(const std::string& name) const {
+bool Images::is_referenced(const std::string& name) const {
   if (pinned_.contains(name)) return true;
   return std::ranges::any_of(images_, [&](const auto& entry) {
     const Image& image = entry.second;
@@ -25,49 +25,50 @@ bool Images::wanted(const std::string& name) const {
   });
 }
 
-void Images::name_other_blob(Layer& row) {
+void Images::repoint_layer_blob(Layer& record) {
   for (const auto& [id, image] : images_) {
-    const auto found = std::ranges::find(image.chain_ids, row.chain_id);
+    const auto found = std::ranges::find(image.chain_ids, record.chain_id);
     if (found == image.chain_ids.end()) continue;
-    row.blob_digest = image.layer_digests[static_cast<size_t>(found - image.chain_ids.begin())];
-    (void)db_.put("layer", row.chain_id, to_text(row));
+    record.blob_digest = image.layer_digests[static_cast<size_t>(found - image.chain_ids.begin())];
+    (void)db_.put("layer", record.chain_id, encode_json(record));
     return;
   }
 }
 
 // Looked at again before each step: an image of the same layers may be loaded meanwhile.
-Task<void> Images::drop_unused(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
-  if (damaged_) co_return;
+Task<void> Images::remove_unreferenced(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
+  if (has_unreadable_records_) co_return;
   for (auto it = chain_ids.rbegin(); it != chain_ids.rend(); ++it) {
-    auto row = layer_rows_.find(*it);
-    if (row == layer_rows_.end() || wanted(*it) || unpacking_.contains(*it)) continue;
-    const int64_t number = row->second.number;
-    layer_rows_.erase(row);
+    auto record = layer_records_.find(*it);
+    if (record == layer_records_.end() || is_referenced(*it) || unpacking_.contains(*it)) continue;
+    const int64_t number = record->second.number;
+    layer_records_.erase(record);
     (void)db_.erase("layer", *it);
     (void)co_await layers_.remove_layer(number);
   }
   for (const auto& digest : digests) {
-    if (wanted(digest)) continue;
-    for (auto& [chain, row] : layer_rows_)
-      if (row.blob_digest == digest) name_other_blob(row);
+    if (is_referenced(digest)) continue;
+    for (auto& [chain, record] : layer_records_)
+      if (record.blob_digest == digest) repoint_layer_blob(record);
     layers_.remove_blob(digest);
   }
 }
 
-Task<void> Images::collect() {
-  if (damaged_) co_return;
-  const auto folders = layers_.stored_layers();
+Task<void> Images::collect_garbage() {
+  if (has_unreadable_records_) co_return;
+  const auto dirs = layers_.stored_layers();
   const auto blobs = layers_.stored_blobs();
-  std::vector<std::string> rows;
-  std::set<int64_t> known;
-  for (const auto& [chain, layer] : layer_rows_) rows.push_back(chain), known.insert(layer.number);
-  for (const int64_t number : folders) next_layer_ = std::max(next_layer_, number + 1);
-  const size_t before = layer_rows_.size();
-  co_await drop_unused({}, blobs);  // without a wait: nothing new has the same names
-  co_await drop_unused(std::move(rows), {});
-  size_t removed = before - layer_rows_.size();
-  for (const int64_t number : folders)
-    if (!known.contains(number)) (void)co_await layers_.remove_layer(number), ++removed;
+  std::vector<std::string> records;
+  std::set<int64_t> known_numbers;
+  for (const auto& [chain, layer] : layer_records_)
+    records.push_back(chain), known_numbers.insert(layer.number);
+  for (const int64_t number : dirs) next_layer_number_ = std::max(next_layer_number_, number + 1);
+  const size_t count_before = layer_records_.size();
+  co_await remove_unreferenced({}, blobs);  // without a wait: nothing new has the same names
+  co_await remove_unreferenced(std::move(records), {});
+  size_t removed = count_before - layer_records_.size();
+  for (const int64_t number : dirs)
+    if (!known_numbers.contains(number)) (void)co_await layers_.remove_layer(number), ++removed;
   if (removed)
     log::info("msg=\"removed layers left over from an interrupted image load or removal\" count={}", removed);
 }

@@ -2,19 +2,19 @@
 
 namespace panal {
 
-Task<Result<>> take_blob(Layers& layers, Source data, std::string digest, std::string from) {
+Task<Result<>> ingest_blob(LayerStore& layers, Source data, std::string digest, std::string sender) {
   const std::string dir = layers.new_ingest_dir();
   const auto saved = co_await layers.save_blob(std::move(data), dir + "/blob");
-  Result<> done;
+  Result<> result;
   if (!saved)
-    done = fail(saved.error());
+    result = fail(saved.error());
   else if (saved->digest != digest)
-    done = fail(Code::kInvalid,
-                "digest mismatch in a blob from " + from + ": expected " + digest + ", got " + saved->digest);
+    result = fail(Code::kInvalid, "digest mismatch in a blob from " + sender + ": expected " + digest +
+                                      ", got " + saved->digest);
   else
-    done = layers.adopt_blob(saved->file, digest);
-  co_await layers.drop_ingest(dir);
-  co_return done;
+    result = layers.adopt_blob(saved->file, digest);
+  co_await layers.remove_ingest_dir(dir);
+  co_return result;
 }
 
 }  // namespace panal

@@ -7,6 +7,6 @@
 namespace panal {
 
 /// Into the content store, unless it is another one than `digest` says. `from`: who sends it, for the error.
-Task<Result<>> take_blob(Layers& layers, Source data, std::string digest, std::string from);
+Task<Result<>> ingest_blob(LayerStore& layers, Source data, std::string digest, std::string sender);
 
 }  // namespace panal

@@ -12,27 +12,30 @@
 
 namespace panal {
 
-struct ImagePull::Job {
+struct ImagePuller::Job {
   ImageRef ref;
   PullOptions options;
-  Report report;
+  ProgressCallback report;
   FetchedManifest top;  // what the name stands for: an index or a manifest
   bool from_index = false;
   std::string manifest;  // of the one image
-  ManifestParts parts;
+  ManifestInfo manifest_info;
   std::string config;
   Image image;
-  std::vector<bool> ready, existed;  // layers in the content store; unpacked before
-  std::shared_ptr<Halt> halt;        // of the layers: the client's, or that one of them failed
+  std::vector<bool> ready, existed;     // layers in the content store; unpacked before
+  std::shared_ptr<CancelToken> cancel;  // of the layers: the client's, or that one of them failed
   Event changed;
-  Result<> outcome;
+  Result<> result;
   std::string id;
   bool newer = true;
 
-  void say(const std::string& id_, const std::string& status, int64_t current = 0, int64_t total = 0) const {
-    if (report) report({.id = id_, .status = status, .current = current, .total = total});
+  void report_status(const std::string& line_id, const std::string& status, int64_t current = 0,
+                     int64_t total = 0) const {
+    if (report) report({.id = line_id, .status = status, .current = current, .total = total});
   }
-  std::string layer(size_t at) const { return short_digest(parts.layer_digests[at]); }
+  std::string layer_id(size_t layer_index) const {
+    return short_digest(manifest_info.layer_digests[layer_index]);
+  }
 };
 
 static constexpr int kMaxIndexDepth = 4;
@@ -44,13 +47,13 @@ static bool is_image_config_type(const std::string& type) {
          type == "application/json" || type == "text/html" || type.empty();
 }
 
-static Error not_found(const ImageRef& ref, Error error, const RegistryAuth& auth) {
-  const auto says = [&](const char* what) { return error.message.starts_with(what); };
-  if (says("manifest unknown"))
+static Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth& auth) {
+  const auto starts_with = [&](const char* prefix) { return error.message.starts_with(prefix); };
+  if (starts_with("manifest unknown"))
     error.message = "manifest for " + ref.familiar() + " not found: " + error.message;
-  else if (says("name unknown"))
+  else if (starts_with("name unknown"))
     error.message = "repository " + ref.familiar_name() + " not found: " + error.message;
-  else if (says("denied") || (says("unauthorized") && auth.empty()))
+  else if (starts_with("denied") || (starts_with("unauthorized") && auth.empty()))
     error = {Code::kNotFound,
              "pull access denied for " + ref.familiar_name() +
                  ", repository does not exist or may require 'docker login': " + error.message};
@@ -61,32 +64,33 @@ static Error not_found(const ImageRef& ref, Error error, const RegistryAuth& aut
 
 // What is known by its digest is not fetched again: what is up to date costs one question that Docker Hub
 // does not count.
-Task<Result<FetchedManifest>> ImagePull::manifest(RegistrySession& session, std::string reference) {
-  CO_TRY(const std::string digest, co_await client_.manifest_digest(session, reference));
-  if (std::string known = digest.empty() ? "" : images_.known_manifest(digest); !known.empty()) {
+Task<Result<FetchedManifest>> ImagePuller::fetch_manifest(RegistrySession& session, std::string reference) {
+  CO_TRY(const std::string digest, co_await client_.resolve_digest(session, reference));
+  if (std::string known = digest.empty() ? "" : images_.find_manifest(digest); !known.empty()) {
     std::string type = manifest_media_type(known);
     co_return FetchedManifest{std::move(known), digest, std::move(type)};
   }
-  co_return co_await client_.manifest(session, digest.empty() ? reference : digest);
+  co_return co_await client_.fetch_manifest(session, digest.empty() ? reference : digest);
 }
 
-Task<Result<std::string>> ImagePull::config(RegistrySession& session, const ManifestParts& parts) {
-  if (const auto known = images_.all().find(parts.config_digest); known != images_.all().end())
+Task<Result<std::string>> ImagePuller::fetch_config(RegistrySession& session,
+                                                    const ManifestInfo& manifest_info) {
+  if (const auto known = images_.all().find(manifest_info.config_digest); known != images_.all().end())
     co_return known->second.config_json;
-  co_return co_await client_.config(session, parts.config_digest, parts.config_size);
+  co_return co_await client_.fetch_config(session, manifest_info.config_digest, manifest_info.config_size);
 }
 
-Task<Result<>> ImagePull::choose(RegistrySession& session, Job& job) {
+Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job) {
   const std::string reference = job.ref.digest.empty() ? job.ref.tag : job.ref.digest;
-  auto top = co_await manifest(session, reference);
+  auto top = co_await fetch_manifest(session, reference);
   if (!top)
-    co_return std::unexpected(session.endpoint.mirror ? top.error()
-                                                      : not_found(job.ref, top.error(), job.options.auth));
+    co_return std::unexpected(
+        session.endpoint.mirror ? top.error() : to_pull_error(job.ref, top.error(), job.options.auth));
   job.top = std::move(*top);
   job.manifest = job.top.text;
   std::string digest = job.top.digest;
   job.from_index = false;
-  const ImagePlatform platform = job.options.platform_asked ? job.options.platform : best_host_platform();
+  const ImagePlatform platform = job.options.platform_requested ? job.options.platform : best_host_platform();
   for (int depth = 0;; ++depth) {
     CO_TRY(const auto entries, parse_index(job.manifest));
     if (!entries) break;
@@ -97,149 +101,151 @@ Task<Result<>> ImagePull::choose(RegistrySession& session, Job& job) {
       co_return fail(Code::kNotFound, "no matching manifest for " + job.options.platform.text() +
                                           " in the manifest list entries");
     digest = best->digest;
-    job.manifest = images_.known_manifest(digest);
+    job.manifest = images_.find_manifest(digest);
     if (job.manifest.empty()) {
-      CO_TRY(auto one, co_await client_.manifest(session, digest, best->size_bytes));
-      job.manifest = std::move(one.text);
+      CO_TRY(auto fetched, co_await client_.fetch_manifest(session, digest, best->size_bytes));
+      job.manifest = std::move(fetched.text);
     }
   }
   // What was pushed from here may lie here packed otherwise.
-  if (const Image* held = images_.with_manifest(digest)) job.manifest = held->manifest;
-  CO_TRY(job.parts, parse_manifest(job.manifest));
-  const std::string& type = job.parts.config_media_type;
+  if (const Image* local = images_.find_by_manifest_digest(digest)) job.manifest = local->manifest;
+  CO_TRY(job.manifest_info, parse_manifest(job.manifest));
+  const std::string& type = job.manifest_info.config_media_type;
   if (!is_image_config_type(type))
     co_return fail(Code::kInvalid, "unsupported media type " + type + ": this is not a container image");
   co_return Result<>{};
 }
 
-Task<Result<>> ImagePull::fetch(RegistrySession& session, Job& job) {
-  session.say = [&job](const std::string& status) {
-    job.say(job.ref.digest.empty() ? job.ref.tag : job.ref.digest, status);
+Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
+  session.on_status = [&job](const std::string& status) {
+    job.report_status(job.ref.digest.empty() ? job.ref.tag : job.ref.digest, status);
   };
-  CO_TRYV(co_await choose(session, job));
-  job.say(job.ref.digest.empty() ? job.ref.tag : job.ref.digest, "Pulling from " + job.ref.path);
-  CO_TRY(job.config, co_await config(session, job.parts));
-  CO_TRY(job.image, image_from_config(job.config, job.parts.config_digest, layers_));
+  CO_TRYV(co_await resolve_manifest(session, job));
+  job.report_status(job.ref.digest.empty() ? job.ref.tag : job.ref.digest, "Pulling from " + job.ref.path);
+  CO_TRY(job.config, co_await fetch_config(session, job.manifest_info));
+  CO_TRY(job.image, image_from_config(job.config, job.manifest_info.config_digest, layers_));
   Image& image = job.image;
-  image.layer_digests = job.parts.layer_digests;
+  image.layer_digests = job.manifest_info.layer_digests;
   if (image.diff_ids.size() != image.layer_digests.size())
     co_return fail(Code::kInvalid,
                    "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
-  if (job.options.platform_asked) CO_TRYV(check_platform(job.ref.familiar(), image, job.options.platform));
+  if (job.options.platform_requested)
+    CO_TRYV(check_platform(job.ref.familiar(), image, job.options.platform));
   std::vector<std::string> blobs = image.layer_digests;
   blobs.insert(blobs.end(), {image.id, layers_.sha256(job.manifest)});
-  Result<> done;
+  Result<> result;
   {
-    const Images::Pin kept_blobs(images_, blobs), kept_layers(images_, image.chain_ids);
-    done = co_await fetch_layers(session, job);
-    if (done && job.options.halt->halted()) done = fail(Code::kCancelled, "context canceled");
-    if (done) {
+    const Images::Pin blob_pin(images_, blobs), layer_pin(images_, image.chain_ids);
+    result = co_await fetch_layers(session, job);
+    if (result && job.options.cancel->is_cancelled()) result = fail(Code::kCancelled, "context canceled");
+    if (result) {
       const std::string tag = job.ref.tag.empty() || !job.ref.digest.empty() ? "" : job.ref.familiar();
-      if (auto before = images_.find(tag.empty() ? job.ref.familiar() : tag);
-          before && (*before)->id == image.id)
+      if (auto previous = images_.find(tag.empty() ? job.ref.familiar() : tag);
+          previous && (*previous)->id == image.id)
         job.newer = false;
-      Images::Arrival arrival{job.manifest,
-                              job.config,
-                              job.from_index ? job.top.text : "",
-                              {},
-                              {job.ref.familiar_name() + "@" + job.top.digest}};
-      if (!tag.empty() && !job.options.for_builds) arrival.tags.push_back(tag);
-      arrival.for_builds = job.options.for_builds;
-      arrival.for_tasks = job.options.for_tasks;
-      auto id = co_await images_.adopt(std::move(arrival));
+      Images::IncomingImage incoming{job.manifest,
+                                     job.config,
+                                     job.from_index ? job.top.text : "",
+                                     {},
+                                     {job.ref.familiar_name() + "@" + job.top.digest}};
+      if (!tag.empty() && !job.options.for_builds) incoming.tags.push_back(tag);
+      incoming.for_builds = job.options.for_builds;
+      incoming.for_tasks = job.options.for_tasks;
+      auto id = co_await images_.add_incoming(std::move(incoming));
       if (id)
         job.id = *id;
       else
-        done = std::unexpected(id.error());
+        result = std::unexpected(id.error());
     }
   }
-  if (!done) co_await images_.discard(image.chain_ids, blobs);
-  co_return done;
+  if (!result) co_await images_.discard(image.chain_ids, blobs);
+  co_return result;
 }
 
-Task<Result<>> ImagePull::fetch_layers(RegistrySession& session, Job& job) {
+Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
   const size_t count = job.image.layer_digests.size();
-  job.ready.assign(count, false), job.existed.assign(count, false), job.outcome = {};
-  job.halt = std::make_shared<Halt>();
-  const auto outer = job.options.halt;
-  outer->on_halt(job.halt.get(), [inner = job.halt] { inner->halt(); });
-  session.halt = job.halt;
+  job.ready.assign(count, false), job.existed.assign(count, false), job.result = {};
+  job.cancel = std::make_shared<CancelToken>();
+  const auto caller_cancel = job.options.cancel;
+  caller_cancel->on_cancel(job.cancel.get(), [layers_cancel = job.cancel] { layers_cancel->cancel(); });
+  session.cancel = job.cancel;
   for (size_t i = 0; i < count; ++i) {
     job.ready[i] = layers_.has_blob(job.image.layer_digests[i]);
     job.existed[i] = job.ready[i] && images_.layer(job.image.chain_ids[i]);
-    job.say(job.layer(i), job.existed[i] ? "Already exists" : "Pulling fs layer");
+    job.report_status(job.layer_id(i), job.existed[i] ? "Already exists" : "Pulling fs layer");
   }
   Scope scope;
   for (size_t i = 0; i < count; ++i)
     if (!job.ready[i]) scope.spawn(fetch_layer(session, job, i));
-  scope.spawn(unpack(job));
+  scope.spawn(unpack_layers(job));
   co_await scope.join();
-  outer->forget(job.halt.get());
-  session.halt = outer;
-  co_return job.outcome;
+  caller_cancel->remove_callback(job.cancel.get());
+  session.cancel = caller_cancel;
+  co_return job.result;
 }
 
-Task<void> ImagePull::unpack(Job& job) {
+Task<void> ImagePuller::unpack_layers(Job& job) {
   for (size_t i = 0; i < job.ready.size(); ++i) {
-    while (!job.ready[i] && job.outcome && !job.halt->halted()) (void)co_await job.changed.wait(loop_);
-    if (!job.outcome || job.halt->halted()) co_return;
+    while (!job.ready[i] && job.result && !job.cancel->is_cancelled()) (void)co_await job.changed.wait(loop_);
+    if (!job.result || job.cancel->is_cancelled()) co_return;
     if (job.existed[i]) continue;
-    const int64_t size = job.parts.layer_sizes[i];
-    job.say(job.layer(i), "Extracting", 1, size);
-    const auto progress = [&job, i, size](int64_t now) {
-      job.say(job.layer(i), "Extracting", std::max<int64_t>(1, now), size);
+    const int64_t size = job.manifest_info.layer_sizes[i];
+    job.report_status(job.layer_id(i), "Extracting", 1, size);
+    const auto progress = [&job, i, size](int64_t bytes) {
+      job.report_status(job.layer_id(i), "Extracting", std::max<int64_t>(1, bytes), size);
     };
-    auto done = co_await images_.unpack_layer(job.image, i, progress);
-    if (!done) {
-      if (job.outcome) job.outcome = fail(wrap("failed to register layer", done.error()));
-      job.halt->halt();
+    auto result = co_await images_.unpack_layer(job.image, i, progress);
+    if (!result) {
+      if (job.result) job.result = fail(wrap("failed to register layer", result.error()));
+      job.cancel->cancel();
       co_return;
     }
-    job.say(job.layer(i), "Extracting", size, size);
-    job.say(job.layer(i), "Pull complete");
+    job.report_status(job.layer_id(i), "Extracting", size, size);
+    job.report_status(job.layer_id(i), "Pull complete");
   }
 }
 
 // One transfer serves all who want a blob at the same time; the others look again when it has ended.
-Task<void> ImagePull::fetch_layer(RegistrySession& session, Job& job, size_t at) {
-  const std::string digest = job.image.layer_digests[at];
-  Result<> done;
-  while (!layers_.has_blob(digest) && job.outcome && !job.halt->halted()) {
+Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t layer_index) {
+  const std::string digest = job.image.layer_digests[layer_index];
+  Result<> result;
+  while (!layers_.has_blob(digest) && job.result && !job.cancel->is_cancelled()) {
     if (auto other = fetching_.find(digest); other != fetching_.end()) {
       const auto event = other->second;
       (void)co_await event->wait(loop_, 1s);
       continue;
     }
     const auto event = fetching_[digest] = std::make_shared<Event>();
-    done = co_await download(session, job, at);
+    result = co_await download(session, job, layer_index);
     fetching_.erase(digest);
     event->notify(loop_);
-    if (!done) break;
+    if (!result) break;
   }
-  if (!done && job.outcome) {
-    job.outcome = done;
-    job.halt->halt();  // the other layers are for nothing
+  if (!result && job.result) {
+    job.result = result;
+    job.cancel->cancel();  // the other layers are for nothing
   }
-  if (done && layers_.has_blob(digest)) {
-    job.ready[at] = true;
-    job.say(job.layer(at), "Download complete");
+  if (result && layers_.has_blob(digest)) {
+    job.ready[layer_index] = true;
+    job.report_status(job.layer_id(layer_index), "Download complete");
   }
   job.changed.notify(loop_);
 }
 
-Task<Result<>> ImagePull::download(RegistrySession& session, Job& job, size_t at) {
-  if (!slots_.free()) job.say(job.layer(at), "Waiting");
-  co_await slots_.take(loop_);
+Task<Result<>> ImagePuller::download(RegistrySession& session, Job& job, size_t layer_index) {
+  if (!slots_.has_free_slot()) job.report_status(job.layer_id(layer_index), "Waiting");
+  co_await slots_.acquire(loop_);
   const std::string dir = layers_.new_ingest_dir();
-  auto done = job.halt->halted() ? Result<>(fail(Code::kCancelled, "context canceled"))
-                                 : co_await transfer(session, job, at, dir + "/blob");
-  co_await layers_.drop_ingest(dir);
-  slots_.give(loop_);
-  co_return done;
+  auto result = job.cancel->is_cancelled()
+                    ? Result<>(fail(Code::kCancelled, "context canceled"))
+                    : co_await download_with_resume(session, job, layer_index, dir + "/blob");
+  co_await layers_.remove_ingest_dir(dir);
+  slots_.release(loop_);
+  co_return result;
 }
 
-static int64_t size_of(const std::string& file) {
+static int64_t file_size_or_zero(const std::string& file) {
   std::error_code error;
   const auto size = std::filesystem::file_size(file, error);
   return error ? 0 : static_cast<int64_t>(size);
@@ -247,72 +253,75 @@ static int64_t size_of(const std::string& file) {
 
 // A connection that breaks is taken up where it broke; it is given up after so many attempts that brought
 // nothing.
-Task<Result<>> ImagePull::transfer(RegistrySession& session, Job& job, size_t at, std::string file) {
-  const std::string digest = job.image.layer_digests[at], id = job.layer(at);
-  const int64_t size = job.parts.layer_sizes[at];
-  const int patience = std::max(1, client_.options().max_download_attempts);
-  for (int idle = 0;;) {
-    const int64_t before = size_of(file);
-    HttpCall get{
+Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& job, size_t layer_index,
+                                                 std::string file) {
+  const std::string digest = job.image.layer_digests[layer_index], id = job.layer_id(layer_index);
+  const int64_t size = job.manifest_info.layer_sizes[layer_index];
+  const int max_attempts = std::max(1, client_.options().max_download_attempts);
+  for (int stalled_attempts = 0;;) {
+    const int64_t size_before = file_size_or_zero(file);
+    HttpClientRequest request{
         .url = session.url("/blobs/" + digest), .save_file = file, .resume = true, .limit_bytes = size};
-    get.progress = [&job, id, size](int64_t now) { job.say(id, "Downloading", now, size); };
-    auto answer = co_await client_.call(session, get, 1);
-    if (answer && (answer->status == 200 || answer->status == 206)) {
-      job.say(id, "Verifying Checksum");
-      if (answer->digest == digest) co_return layers_.adopt_blob(file, digest);
-      if (before == 0)
+    request.progress = [&job, id, size](int64_t bytes) { job.report_status(id, "Downloading", bytes, size); };
+    auto response = co_await client_.call(session, request, 1);
+    if (response && (response->status == 200 || response->status == 206)) {
+      job.report_status(id, "Verifying Checksum");
+      if (response->digest == digest) co_return layers_.adopt_blob(file, digest);
+      if (size_before == 0)
         co_return fail(Code::kInvalid, "filesystem layer verification failed for digest " + digest);
       ::unlink(file.c_str());  // what was taken up may have been of another file
-    } else if (answer && answer->status == 416) {
+    } else if (response && response->status == 416) {
       ::unlink(file.c_str());
-    } else if (answer && answer->status < 500 && answer->status != 429) {
-      co_return fail(response_error(*answer, get.method, get.url));
-    } else if (!answer && answer.error().code != Code::kTimeout &&
-               answer.error().code != Code::kUnavailable) {
-      co_return std::unexpected(answer.error());
+    } else if (response && response->status < 500 && response->status != 429) {
+      co_return fail(response_error(*response, request.method, request.url));
+    } else if (!response && response.error().code != Code::kTimeout &&
+               response.error().code != Code::kUnavailable) {
+      co_return std::unexpected(response.error());
     }
-    idle = size_of(file) > before ? 0 : idle + 1;
-    if (idle >= patience)
-      co_return answer ? fail(response_error(*answer, get.method, get.url)) : std::unexpected(answer.error());
-    CO_TRY(const Duration pause, client_.pause_after(answer, 1s * std::max(1, idle)));
-    job.say(id, retrying_text(pause));
-    CO_TRYV(co_await client_.rest(session, pause));
+    stalled_attempts = file_size_or_zero(file) > size_before ? 0 : stalled_attempts + 1;
+    if (stalled_attempts >= max_attempts)
+      co_return response ? fail(response_error(*response, request.method, request.url))
+                         : std::unexpected(response.error());
+    CO_TRY(const Duration delay, client_.retry_delay(response, 1s * std::max(1, stalled_attempts)));
+    job.report_status(id, retrying_text(delay));
+    CO_TRYV(co_await client_.sleep_before_retry(session, delay));
   }
 }
 
-Task<Result<std::string>> ImagePull::pull(ImageRef ref, PullOptions options, Report report) {
+Task<Result<std::string>> ImagePuller::pull(ImageRef ref, PullOptions options, ProgressCallback report) {
   Job job{.ref = ref, .options = options, .report = std::move(report)};
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return fetch(session, job);
   };
-  auto done = co_await client_.on_endpoints(ref, false, options.auth, options.halt, work);
-  if (!done) co_return std::unexpected(done.error());
-  job.say("", "Digest: " + job.top.digest);
-  job.say("", (job.newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") +
-                  ref.familiar());
+  auto result = co_await client_.try_endpoints(ref, false, options.auth, options.cancel, work);
+  if (!result) co_return std::unexpected(result.error());
+  job.report_status("", "Digest: " + job.top.digest);
+  job.report_status("",
+                    (job.newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") +
+                        ref.familiar());
   events_.publish("image", "pull", ref.familiar(), {{"name", ref.familiar_name()}});
   log::info("msg=\"pulled image\" image={} digest={} newer={}", ref.familiar(), job.top.digest, job.newer);
   co_return job.id;
 }
 
-Task<Result<>> ImagePull::pull_all(ImageRef ref, PullOptions options, Report report) {
+Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, ProgressCallback report) {
   std::vector<std::string> tags;
   std::function<Task<Result<>>(RegistrySession&)> work = [this,
                                                           &tags](RegistrySession& session) -> Task<Result<>> {
-    CO_TRY(tags, co_await client_.tags(session));
+    CO_TRY(tags, co_await client_.list_tags(session));
     co_return Result<>{};
   };
-  auto listed = co_await client_.on_endpoints(ref, false, options.auth, options.halt, work);
-  if (!listed) co_return std::unexpected(not_found(ref, listed.error(), options.auth));
+  auto listed = co_await client_.try_endpoints(ref, false, options.auth, options.cancel, work);
+  if (!listed) co_return std::unexpected(to_pull_error(ref, listed.error(), options.auth));
   bool newer = false;
-  const Report heard = [&](ProgressLine line) {
+  const ProgressCallback on_progress = [&](ProgressLine line) {
     newer |= line.status.starts_with("Status: Downloaded");
     if (!line.status.starts_with("Status: ")) report(std::move(line));
   };
   for (const auto& tag : tags) {
     ref.tag = tag, ref.digest.clear();
-    auto done = co_await pull(ref, options, heard);
-    if (!done) co_return std::unexpected(done.error());
+    auto result = co_await pull(ref, options, on_progress);
+    if (!result) co_return std::unexpected(result.error());
   }
   report({.status = (newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") +
                     ref.familiar_name()});
@@ -321,37 +330,39 @@ Task<Result<>> ImagePull::pull_all(ImageRef ref, PullOptions options, Report rep
 
 // Where an image of this name is here already, a registry must say soon what the name stands for now: a
 // connection to one that is off would hold the task up for much longer.
-Task<Result<std::string>> ImagePull::pull_in_time(ImageRef ref, PullOptions options) {
-  static constexpr Duration kPatience = 5s;
+Task<Result<std::string>> ImagePuller::pull_with_timeout(ImageRef ref, PullOptions options) {
+  static constexpr Duration kManifestTimeout = 5s;
   if (!ref.digest.empty() || !images_.find(ref.familiar()))
     co_return co_await pull(std::move(ref), std::move(options), {});
-  const auto asker = std::exchange(options.halt, std::make_shared<Halt>()), own = options.halt;
-  asker->on_halt(own.get(), [own] { own->halt(); });
-  bool silent = false, answered = false;
-  const TimerId timer = loop_.call_after(kPatience, [&silent, own] {
-    silent = true;
-    own->halt();
+  const auto caller_cancel = std::exchange(options.cancel, std::make_shared<CancelToken>()),
+             pull_cancel = options.cancel;
+  caller_cancel->on_cancel(pull_cancel.get(), [pull_cancel] { pull_cancel->cancel(); });
+  bool timed_out = false, responded = false;
+  const TimerId timer = loop_.call_after(kManifestTimeout, [&timed_out, pull_cancel] {
+    timed_out = true;
+    pull_cancel->cancel();
   });
-  const Report heard = [&](const ProgressLine& line) {
-    if (silent || answered || !line.status.starts_with("Pulling from ")) return;
-    answered = true;
+  const ProgressCallback on_progress = [&](const ProgressLine& line) {
+    if (timed_out || responded || !line.status.starts_with("Pulling from ")) return;
+    responded = true;
     loop_.cancel(timer);
   };
-  auto id = co_await pull(ref, std::move(options), heard);
-  if (!silent && !answered) loop_.cancel(timer);
-  asker->forget(own.get());
-  if (silent) co_return fail(Code::kTimeout, "registry " + ref.domain + " did not respond within 5 seconds");
+  auto id = co_await pull(ref, std::move(options), on_progress);
+  if (!timed_out && !responded) loop_.cancel(timer);
+  caller_cancel->remove_callback(pull_cancel.get());
+  if (timed_out)
+    co_return fail(Code::kTimeout, "registry " + ref.domain + " did not respond within 5 seconds");
   co_return id;
 }
 
-Task<Result<std::string>> ImagePull::pull_for_task(std::string reference, std::string auth,
-                                                   std::shared_ptr<Halt> halt) {
-  CO_TRY(ImageRef ref, parse_tagged(reference));
+Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std::string auth,
+                                                     std::shared_ptr<CancelToken> cancel) {
+  CO_TRY(ImageRef ref, parse_tagged_reference(reference));
   PullOptions options;
-  options.halt = std::move(halt);
+  options.cancel = std::move(cancel);
   options.for_tasks = true;
   CO_TRY(options.auth, parse_registry_auth(auth));
-  CO_TRY(const std::string id, co_await pull_in_time(ref, std::move(options)));
+  CO_TRY(const std::string id, co_await pull_with_timeout(ref, std::move(options)));
   if (!ref.tag.empty() && !ref.digest.empty()) {  // pinned: found again under the name that people read
     ref.digest.clear();
     const auto tagged = images_.find(ref.familiar());
@@ -361,62 +372,63 @@ Task<Result<std::string>> ImagePull::pull_for_task(std::string reference, std::s
   co_return id;
 }
 
-Task<Result<Image>> ImagePull::look_at(RegistrySession& session, std::string manifest) {
-  CO_TRY(const ManifestParts parts, parse_manifest(manifest));
-  CO_TRY(const std::string text, co_await config(session, parts));
-  CO_TRY(Image image, image_from_config(text, parts.config_digest, layers_));
-  image.layer_digests = parts.layer_digests;
+Task<Result<Image>> ImagePuller::fetch_config_of(RegistrySession& session, std::string manifest) {
+  CO_TRY(const ManifestInfo manifest_info, parse_manifest(manifest));
+  CO_TRY(const std::string text, co_await fetch_config(session, manifest_info));
+  CO_TRY(Image image, image_from_config(text, manifest_info.config_digest, layers_));
+  image.layer_digests = manifest_info.layer_digests;
   image.manifest_digest = layers_.sha256(manifest);
   image.manifest = std::move(manifest);
   co_return image;
 }
 
-Task<Result<std::vector<Image>>> ImagePull::look(ImageRef ref, RegistryAuth auth,
-                                                 std::shared_ptr<Halt> halt) {
-  static constexpr size_t kMostImages = 256;
+Task<Result<std::vector<Image>>> ImagePuller::fetch_configs(ImageRef ref, RegistryAuth auth,
+                                                            std::shared_ptr<CancelToken> cancel) {
+  static constexpr size_t kMaxIndexEntries = 256;
   std::vector<Image> out;
   std::function<Task<Result<>>(RegistrySession&)> work = [&](RegistrySession& session) -> Task<Result<>> {
     out.clear();
-    auto top = co_await manifest(session, ref.digest.empty() ? ref.tag : ref.digest);
-    if (!top) co_return std::unexpected(not_found(ref, top.error(), auth));
+    auto top = co_await fetch_manifest(session, ref.digest.empty() ? ref.tag : ref.digest);
+    if (!top) co_return std::unexpected(to_pull_error(ref, top.error(), auth));
     CO_TRY(const auto entries, parse_index(top->text));
     if (!entries) {
-      CO_TRY(out.emplace_back(), co_await look_at(session, top->text));
+      CO_TRY(out.emplace_back(), co_await fetch_config_of(session, top->text));
       co_return Result<>{};
     }
-    if (entries->size() > kMostImages)
+    if (entries->size() > kMaxIndexEntries)
       co_return fail(Code::kTooLarge, "the image index has more than 256 entries");
     for (const auto& entry : *entries) {
-      CO_TRY(auto one, co_await manifest(session, entry.digest));
-      CO_TRY(out.emplace_back(), co_await look_at(session, std::move(one.text)));
+      CO_TRY(auto fetched, co_await fetch_manifest(session, entry.digest));
+      CO_TRY(out.emplace_back(), co_await fetch_config_of(session, std::move(fetched.text)));
     }
     co_return Result<>{};
   };
-  CO_TRYV(co_await client_.on_endpoints(ref, false, auth, halt, work));
+  CO_TRYV(co_await client_.try_endpoints(ref, false, auth, cancel, work));
   co_return out;
 }
 
-Task<Result<Described>> ImagePull::describe(ImageRef ref, RegistryAuth auth, std::shared_ptr<Halt> halt) {
-  Job job{.ref = ref, .options = {.auth = auth, .halt = halt}};
-  Described out;
+Task<Result<DistributionInfo>> ImagePuller::describe(ImageRef ref, RegistryAuth auth,
+                                                     std::shared_ptr<CancelToken> cancel) {
+  Job job{.ref = ref, .options = {.auth = auth, .cancel = cancel}};
+  DistributionInfo out;
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job,
                                                           &out](RegistrySession& session) -> Task<Result<>> {
-    auto top = co_await manifest(session, job.ref.digest.empty() ? job.ref.tag : job.ref.digest);
-    if (!top) co_return std::unexpected(not_found(job.ref, top.error(), job.options.auth));
+    auto top = co_await fetch_manifest(session, job.ref.digest.empty() ? job.ref.tag : job.ref.digest);
+    if (!top) co_return std::unexpected(to_pull_error(job.ref, top.error(), job.options.auth));
     out = {top->digest, top->media_type, top->text.size(), {}};
     CO_TRY(const auto entries, parse_index(top->text));
     if (entries) {
       for (const auto& e : *entries) out.platforms.push_back(e.platform);
       co_return Result<>{};
     }
-    CO_TRY(const ManifestParts parts, parse_manifest(top->text));
-    CO_TRY(const std::string text, co_await config(session, parts));
-    CO_TRY(const Image image, image_from_config(text, parts.config_digest, layers_));
+    CO_TRY(const ManifestInfo manifest_info, parse_manifest(top->text));
+    CO_TRY(const std::string text, co_await fetch_config(session, manifest_info));
+    CO_TRY(const Image image, image_from_config(text, manifest_info.config_digest, layers_));
     out.platforms.push_back(platform_of(image));
     co_return Result<>{};
   };
-  auto done = co_await client_.on_endpoints(ref, false, auth, halt, work);
-  if (!done) co_return std::unexpected(done.error());
+  auto result = co_await client_.try_endpoints(ref, false, auth, cancel, work);
+  if (!result) co_return std::unexpected(result.error());
   co_return out;
 }
 

@@ -9,15 +9,15 @@
 namespace panal {
 
 /// At most `limit` at once, which may change; those who come later wait in order of coming.
-class Slots {
+class TransferSlots {
  public:
-  explicit Slots(std::function<int()> limit) : limit_(std::move(limit)) {}
-  bool free() const { return used_ < limit_(); }
-  Task<void> take(Loop& loop) {
-    while (!free()) (void)co_await changed_.wait(loop);
+  explicit TransferSlots(std::function<int()> limit) : limit_(std::move(limit)) {}
+  bool has_free_slot() const { return used_ < limit_(); }
+  Task<void> acquire(Loop& loop) {
+    while (!has_free_slot()) (void)co_await changed_.wait(loop);
     ++used_;
   }
-  void give(Loop& loop) {
+  void release(Loop& loop) {
     --used_;
     changed_.notify(loop);
   }
@@ -30,58 +30,61 @@ class Slots {
 
 struct PullOptions {
   ImagePlatform platform = host_platform();
-  bool platform_asked = false;
+  bool platform_requested = false;
   RegistryAuth auth;
-  std::shared_ptr<Halt> halt = std::make_shared<Halt>();
+  std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
   bool for_builds = false;  // it gets no name, is not listed, and goes with the build cache
   bool for_tasks = false;   // see Image::for_tasks
 };
 
 /// What a registry has under a name: /distribution.
-struct Described {
+struct DistributionInfo {
   std::string digest, media_type;
   size_t size_bytes = 0;
   std::vector<ImagePlatform> platforms;
 };
 
-class ImagePull {
+class ImagePuller {
  public:
-  ImagePull(Loop& loop, RegistryClient& client, Images& images, Layers& layers, Events& events)
+  ImagePuller(Loop& loop, RegistryClient& client, Images& images, LayerStore& layers, Events& events)
       : loop_(loop), client_(client), images_(images), layers_(layers), events_(events), slots_([&client] {
           return client.options().max_concurrent_downloads;
         }) {}
 
   /// The image's id.
-  Task<Result<std::string>> pull(ImageRef ref, PullOptions options, Report report);
+  Task<Result<std::string>> pull(ImageRef ref, PullOptions options, ProgressCallback report);
   /// pull -a: every tag of the repository.
-  Task<Result<>> pull_all(ImageRef ref, PullOptions options, Report report);
+  Task<Result<>> pull_all(ImageRef ref, PullOptions options, ProgressCallback report);
   /// For a task of the cluster: nobody watches. `auth`: an X-Registry-Auth header.
   Task<Result<std::string>> pull_for_task(std::string reference, std::string auth,
-                                          std::shared_ptr<Halt> halt);
+                                          std::shared_ptr<CancelToken> cancel);
   /// Every image below a name, by its configuration alone: no layer comes.
-  Task<Result<std::vector<Image>>> look(ImageRef ref, RegistryAuth auth, std::shared_ptr<Halt> halt);
-  Task<Result<Described>> describe(ImageRef ref, RegistryAuth auth, std::shared_ptr<Halt> halt);
+  Task<Result<std::vector<Image>>> fetch_configs(ImageRef ref, RegistryAuth auth,
+                                                 std::shared_ptr<CancelToken> cancel);
+  Task<Result<DistributionInfo>> describe(ImageRef ref, RegistryAuth auth,
+                                          std::shared_ptr<CancelToken> cancel);
 
  private:
   struct Job;
-  Task<Result<std::string>> pull_in_time(ImageRef ref, PullOptions options);
+  Task<Result<std::string>> pull_with_timeout(ImageRef ref, PullOptions options);
   Task<Result<>> fetch(RegistrySession& session, Job& job);
   Task<Result<>> fetch_layers(RegistrySession& session, Job& job);
-  Task<void> fetch_layer(RegistrySession& session, Job& job, size_t at);
-  Task<Result<>> download(RegistrySession& session, Job& job, size_t at);
-  Task<Result<>> transfer(RegistrySession& session, Job& job, size_t at, std::string file);
-  Task<void> unpack(Job& job);
-  Task<Result<>> choose(RegistrySession& session, Job& job);
-  Task<Result<FetchedManifest>> manifest(RegistrySession& session, std::string reference);
-  Task<Result<std::string>> config(RegistrySession& session, const ManifestParts& parts);
-  Task<Result<Image>> look_at(RegistrySession& session, std::string manifest);
+  Task<void> fetch_layer(RegistrySession& session, Job& job, size_t layer_index);
+  Task<Result<>> download(RegistrySession& session, Job& job, size_t layer_index);
+  Task<Result<>> download_with_resume(RegistrySession& session, Job& job, size_t layer_index,
+                                      std::string file);
+  Task<void> unpack_layers(Job& job);
+  Task<Result<>> resolve_manifest(RegistrySession& session, Job& job);
+  Task<Result<FetchedManifest>> fetch_manifest(RegistrySession& session, std::string reference);
+  Task<Result<std::string>> fetch_config(RegistrySession& session, const ManifestInfo& manifest_info);
+  Task<Result<Image>> fetch_config_of(RegistrySession& session, std::string manifest);
 
   Loop& loop_;
   RegistryClient& client_;
   Images& images_;
-  Layers& layers_;
+  LayerStore& layers_;
   Events& events_;
-  Slots slots_;
+  TransferSlots slots_;
   std::map<std::string, std::shared_ptr<Event>> fetching_;  // digests under way, whoever wants them
 };
 

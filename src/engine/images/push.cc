@@ -8,54 +8,57 @@
 
 namespace panal {
 
-struct ImagePush::Job {
+struct ImagePusher::Job {
   ImageRef ref;
-  PushSet set;
-  std::shared_ptr<Halt> halt;
-  Report report;
-  std::vector<Upload> uploads;    // of the layers
-  std::vector<PackedLayer> sent;  // as the registry has them
-  Result<> outcome;
+  PushContent content;
+  std::shared_ptr<CancelToken> cancel;
+  ProgressCallback report;
+  std::vector<BlobUpload> uploads;  // of the layers
+  std::vector<LayerBlob> sent;      // as the registry has them
+  Result<> result;
   std::string manifest;
 
-  void say(size_t at, const std::string& status, int64_t current = 0, int64_t total = 0) const {
+  void report_status(size_t layer_index, const std::string& status, int64_t current = 0,
+                     int64_t total = 0) const {
     if (report)
-      report(
-          {.id = short_digest(set.layers[at].diff_id), .status = status, .current = current, .total = total});
+      report({.id = short_digest(content.layers[layer_index].diff_id),
+              .status = status,
+              .current = current,
+              .total = total});
   }
 };
 
 // Repositories of the same registry that have a blob, as far as this node knows.
-std::map<std::string, std::string> ImagePush::repositories(const ImageRef& ref) const {
+std::map<std::string, std::string> ImagePusher::mount_sources(const ImageRef& ref) const {
   std::map<std::string, std::string> out;
   for (const auto& [id, image] : images_.all())
-    for (const auto& known : image.repo_digests) {
-      const auto other = parse_reference(known);
+    for (const auto& repo_digest : image.repo_digests) {
+      const auto other = parse_reference(repo_digest);
       if (!other || other->domain != ref.domain || other->path == ref.path) continue;
       for (const auto& digest : image.layer_digests) out.emplace(digest, other->path);
-      if (image.pushed.empty()) continue;
-      if (const auto parts = parse_manifest(image.pushed))
-        for (const auto& digest : parts->layer_digests) out.emplace(digest, other->path);
+      if (image.pushed_manifest.empty()) continue;
+      if (const auto manifest_info = parse_manifest(image.pushed_manifest))
+        for (const auto& digest : manifest_info->layer_digests) out.emplace(digest, other->path);
     }
   return out;
 }
 
-Result<> ImagePush::prepare(Job& job) const {
-  const auto known = repositories(job.ref);
-  for (const auto& layer : job.set.layers) {
+Result<> ImagePusher::prepare(Job& job) const {
+  const auto sources = mount_sources(job.ref);
+  for (const auto& layer : job.content.layers) {
     if (!layers_.has_blob(layer.blob))
       return fail(Code::kInternal,
                   "blob " + layer.blob + " is missing from the content store: pull or build the image again");
     const std::string file = layers_.blob_path(layer.blob);
     std::error_code error;
     const auto size = static_cast<int64_t>(std::filesystem::file_size(file, error));
-    Upload upload{.blob = packed_layer(file, layer.blob, size), .file = file, .file_bytes = size};
-    if (upload.blob.packing.empty() && !job.set.as_stored) {
-      upload.blob = images_.sent_layer(layer.diff_id);
+    BlobUpload upload{.blob = describe_layer_blob(file, layer.blob, size), .file = file, .file_bytes = size};
+    if (upload.blob.compression.empty() && !job.content.as_stored) {
+      upload.blob = images_.find_pushed_layer(layer.diff_id);
       upload.gzip_of = layer.diff_id;
     }
-    if (const auto found = known.find(upload.blob.digest); found != known.end())
-      upload.elsewhere = found->second;
+    if (const auto found = sources.find(upload.blob.digest); found != sources.end())
+      upload.mount_from = found->second;
     job.uploads.push_back(std::move(upload));
   }
   return {};
@@ -63,14 +66,14 @@ Result<> ImagePush::prepare(Job& job) const {
 
 // The first answer decides about the endpoint and brings the token: the layers do not ask for one each. It is
 // for the repositories to mount from, too, unless who gives tokens has something against that.
-Task<Result<>> ImagePush::reach(RegistrySession& session, Job& job) {
-  const std::vector<std::string> own = session.scopes;
+Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
+  const std::vector<std::string> own_scopes = session.scopes;
   for (const auto& upload : job.uploads)
-    if (const std::string scope = repository_scope(upload.elsewhere, false);
-        !upload.elsewhere.empty() && std::ranges::find(session.scopes, scope) == session.scopes.end())
+    if (const std::string scope = repository_scope(upload.mount_from, false);
+        !upload.mount_from.empty() && std::ranges::find(session.scopes, scope) == session.scopes.end())
       session.scopes.push_back(scope);
   for (;;) {
-    HttpCall probe{.method = "HEAD", .url = session.url("/blobs/" + layers_.sha256(""))};
+    HttpClientRequest probe{.method = "HEAD", .url = session.url("/blobs/" + layers_.sha256(""))};
     auto response = co_await client_.call(session, probe);
     if (response && response->status >= 500) {
       probe.method = "GET";  // the response to HEAD has no message
@@ -78,151 +81,159 @@ Task<Result<>> ImagePush::reach(RegistrySession& session, Job& job) {
     }
     if (response && (response->status == 200 || response->status == 404)) co_return Result<>{};
     const Error error = response ? response_error(*response, probe.method, probe.url) : response.error();
-    const bool refused = error.code != Code::kUnavailable && error.code != Code::kCancelled;
-    if (!refused || session.scopes.size() == own.size()) {
+    const bool rejected = error.code != Code::kUnavailable && error.code != Code::kCancelled;
+    if (!rejected || session.scopes.size() == own_scopes.size()) {
       // The upload is rejected for the same reason, and that response contains the registry's message.
       if (response && response->status < 500) co_return Result<>{};
       co_return fail(error);
     }
-    session.scopes = own;
+    session.scopes = own_scopes;
     session.authorization.clear();
     session.redirect_authorizations.clear();
-    for (auto& upload : job.uploads) upload.elsewhere.clear();
+    for (auto& upload : job.uploads) upload.mount_from.clear();
   }
 }
 
-Task<void> ImagePush::send_layer(RegistrySession& session, Job& job, size_t at) {
-  if (!slots_.free()) job.say(at, "Waiting");
-  co_await slots_.take(loop_);
-  if (!session.halt->halted()) {
-    const Uploads::Say say = [&job, at](const std::string& status, int64_t now, int64_t total) {
-      job.say(at, status, now, total);
+Task<void> ImagePusher::send_layer(RegistrySession& session, Job& job, size_t layer_index) {
+  if (!slots_.has_free_slot()) job.report_status(layer_index, "Waiting");
+  co_await slots_.acquire(loop_);
+  if (!session.cancel->is_cancelled()) {
+    const BlobUploader::StatusCallback on_status = [&job, layer_index](const std::string& status,
+                                                                       int64_t current, int64_t total) {
+      job.report_status(layer_index, status, current, total);
     };
-    Uploads uploads(client_, session);
-    auto sent = co_await uploads.send(job.uploads[at], say);
+    BlobUploader uploader(client_, session);
+    auto sent = co_await uploader.send(job.uploads[layer_index], on_status);
     if (sent) {
-      job.sent[at] = *sent;
-    } else if (job.outcome) {
-      job.outcome = std::unexpected(sent.error());
-      session.halt->halt();  // the other layers are for nothing
+      job.sent[layer_index] = *sent;
+    } else if (job.result) {
+      job.result = std::unexpected(sent.error());
+      session.cancel->cancel();  // the other layers are for nothing
     }
   }
-  slots_.give(loop_);
+  slots_.release(loop_);
 }
 
-Task<Result<>> ImagePush::send(RegistrySession& session, Job& job) {
-  session.say = [&job](const std::string& status) {
+Task<Result<>> ImagePusher::send(RegistrySession& session, Job& job) {
+  session.on_status = [&job](const std::string& status) {
     if (job.report) job.report({.id = job.ref.tag, .status = status});
   };
-  CO_TRYV(co_await reach(session, job));
-  job.outcome = {};
+  CO_TRYV(co_await probe_registry(session, job));
+  job.result = {};
   job.sent.assign(job.uploads.size(), {});
-  const auto inner = std::make_shared<Halt>();
-  job.halt->on_halt(inner.get(), [inner] { inner->halt(); });
-  session.halt = inner;
+  const auto layers_cancel = std::make_shared<CancelToken>();
+  job.cancel->on_cancel(layers_cancel.get(), [layers_cancel] { layers_cancel->cancel(); });
+  session.cancel = layers_cancel;
   Scope scope;
   for (size_t i = 0; i < job.uploads.size(); ++i) scope.spawn(send_layer(session, job, i));
   co_await scope.join();
-  job.halt->forget(inner.get());
-  session.halt = job.halt;
-  if (job.halt->halted()) co_return fail(Code::kCancelled, "context canceled");
-  CO_TRYV(job.outcome);
+  job.cancel->remove_callback(layers_cancel.get());
+  session.cancel = job.cancel;
+  if (job.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
+  CO_TRYV(job.result);
   for (size_t i = 0; i < job.uploads.size(); ++i)
-    if (!job.uploads[i].gzip_of.empty()) co_await images_.note_sent(job.uploads[i].gzip_of, job.sent[i]);
-  CO_TRY(PushSet::Documents documents, job.set.documents(job.sent));
-  Uploads uploads(client_, session);
+    if (!job.uploads[i].gzip_of.empty())
+      co_await images_.record_pushed_layer(job.uploads[i].gzip_of, job.sent[i]);
+  CO_TRY(PushContent::Documents documents, job.content.documents(job.sent));
+  BlobUploader uploader(client_, session);
   for (auto& text : documents.blobs) {
-    Upload upload{.blob = {layers_.sha256(text), static_cast<int64_t>(text.size()), ""}};
+    BlobUpload upload{.blob = {layers_.sha256(text), static_cast<int64_t>(text.size()), ""}};
     upload.text = std::move(text);
-    CO_TRYV(co_await uploads.send(std::move(upload)));
+    CO_TRYV(co_await uploader.send(std::move(upload)));
   }
   job.manifest = std::move(documents.manifest);
-  co_return co_await uploads.send_manifest(job.ref.tag.empty() ? layers_.sha256(job.manifest) : job.ref.tag,
-                                           job.manifest);
+  co_return co_await uploader.send_manifest(job.ref.tag.empty() ? layers_.sha256(job.manifest) : job.ref.tag,
+                                            job.manifest);
 }
 
-Task<Result<std::string>> ImagePush::push_set(ImageRef ref, PushSet set, RegistryAuth auth,
-                                              std::shared_ptr<Halt> halt, Report report) {
-  Job job{.ref = ref, .set = std::move(set), .halt = halt, .report = std::move(report)};
+Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent content, RegistryAuth auth,
+                                                    std::shared_ptr<CancelToken> cancel,
+                                                    ProgressCallback report) {
+  Job job{.ref = ref, .content = std::move(content), .cancel = cancel, .report = std::move(report)};
   std::vector<std::string> blobs;
-  for (const auto& layer : job.set.layers) blobs.push_back(layer.blob);
+  for (const auto& layer : job.content.layers) blobs.push_back(layer.blob);
   const Images::Pin pin(images_, blobs);
   CO_TRYV(prepare(job));
-  for (size_t i = job.set.layers.size(); i-- > 0;) job.say(i, "Preparing");
+  for (size_t i = job.content.layers.size(); i-- > 0;) job.report_status(i, "Preparing");
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return send(session, job);
   };
-  CO_TRYV(co_await client_.on_endpoints(ref, true, std::move(auth), halt, work));
+  CO_TRYV(co_await client_.try_endpoints(ref, true, std::move(auth), cancel, work));
   co_return std::move(job.manifest);
 }
 
 // A manifest that came from a registry goes back as it came: people know the image by its digest.
-static bool has_a_registrys_manifest(const Image& image) {
-  return !image.index.empty() || std::ranges::any_of(image.repo_digests, [&](const std::string& known) {
-    return known.ends_with("@" + image.manifest_digest);
+static bool has_registry_manifest(const Image& image) {
+  return !image.index.empty() || std::ranges::any_of(image.repo_digests, [&](const std::string& repo_digest) {
+    return repo_digest.ends_with("@" + image.manifest_digest);
   });
 }
 
-Task<Result<std::string>> ImagePush::push_image(std::string id, ImageRef ref, RegistryAuth auth,
-                                                std::shared_ptr<Halt> halt, Report report) {
+Task<Result<std::string>> ImagePusher::push_image(std::string id, ImageRef ref, RegistryAuth auth,
+                                                  std::shared_ptr<CancelToken> cancel,
+                                                  ProgressCallback report) {
   CO_TRY(const Image* found, images_.find(id));
   const Image image = *found;
-  PushSet set{.as_stored = has_a_registrys_manifest(image)};
+  PushContent content{.as_stored = has_registry_manifest(image)};
   for (size_t i = 0; i < image.layer_digests.size(); ++i)
-    set.layers.push_back({image.layer_digests[i], image.diff_ids[i]});
-  set.documents = [&image](const std::vector<PackedLayer>& sent) -> Result<PushSet::Documents> {
-    TRY(std::string manifest, repacked_manifest(image.manifest, sent));
-    TRY(manifest, annotated_manifest(manifest, image.annotations));
-    return PushSet::Documents{{image.config_json}, std::move(manifest)};
+    content.layers.push_back({image.layer_digests[i], image.diff_ids[i]});
+  content.documents = [&image](const std::vector<LayerBlob>& sent) -> Result<PushContent::Documents> {
+    TRY(std::string manifest, manifest_with_layers(image.manifest, sent));
+    TRY(manifest, manifest_with_annotations(manifest, image.annotations));
+    return PushContent::Documents{{image.config_json}, std::move(manifest)};
   };
-  CO_TRY(const std::string manifest,
-         co_await push_set(ref, std::move(set), std::move(auth), std::move(halt), std::move(report)));
-  CO_TRYV(co_await images_.note_pushed(image.id, ref.familiar_name(), manifest));
+  CO_TRY(const std::string manifest, co_await push_content(ref, std::move(content), std::move(auth),
+                                                           std::move(cancel), std::move(report)));
+  CO_TRYV(co_await images_.record_push(image.id, ref.familiar_name(), manifest));
   co_return manifest;
 }
 
-Task<Result<std::string>> ImagePush::push_index(std::vector<PlatformImage> images, ImageRef ref,
-                                                RegistryAuth auth, std::shared_ptr<Halt> halt, Report report,
-                                                std::map<std::string, std::string> annotations) {
+Task<Result<std::string>> ImagePusher::push_index(std::vector<PlatformImage> images, ImageRef ref,
+                                                  RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
+                                                  ProgressCallback report,
+                                                  std::map<std::string, std::string> annotations) {
   ImageRef by_digest = ref;
   by_digest.tag.clear();
   std::vector<IndexEntry> entries;
   for (const auto& image : images) {
-    CO_TRY(const std::string manifest, co_await push_image(image.id, by_digest, auth, halt, report));
-    entries.push_back(index_entry(manifest, layers_.sha256(manifest), image.platform));
+    CO_TRY(const std::string manifest, co_await push_image(image.id, by_digest, auth, cancel, report));
+    entries.push_back(make_index_entry(manifest, layers_.sha256(manifest), image.platform));
   }
-  PushSet index;
-  index.documents = [&](const std::vector<PackedLayer>&) -> Result<PushSet::Documents> {
-    TRY(std::string text, annotated_manifest(make_index(entries), annotations));
-    return PushSet::Documents{{}, std::move(text)};
+  PushContent index;
+  index.documents = [&](const std::vector<LayerBlob>&) -> Result<PushContent::Documents> {
+    TRY(std::string text, manifest_with_annotations(make_index(entries), annotations));
+    return PushContent::Documents{{}, std::move(text)};
   };
-  co_return co_await push_set(ref, std::move(index), std::move(auth), std::move(halt), std::move(report));
+  co_return co_await push_content(ref, std::move(index), std::move(auth), std::move(cancel),
+                                  std::move(report));
 }
 
-Task<Result<>> ImagePush::push(ImageRef ref, RegistryAuth auth, std::shared_ptr<Halt> halt, Report report) {
+Task<Result<>> ImagePusher::push(ImageRef ref, RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
+                                 ProgressCallback report) {
   if (!ref.digest.empty()) co_return fail(Code::kInvalid, "cannot push a digest reference");
   report({.status = "The push refers to repository [" + ref.domain + "/" + ref.path + "]"});
-  std::vector<ImageRef> wanted;
-  bool known = false;
+  std::vector<ImageRef> refs;
+  bool has_repository = false;
   for (const auto& [id, image] : images_.all())
     for (const auto& tag : image.tags)
-      if (auto own = parse_reference(tag); own && own->domain == ref.domain && own->path == ref.path) {
-        known = true;
-        if (ref.tag.empty() || own->tag == ref.tag) wanted.push_back(*own);
+      if (auto local_ref = parse_reference(tag);
+          local_ref && local_ref->domain == ref.domain && local_ref->path == ref.path) {
+        has_repository = true;
+        if (ref.tag.empty() || local_ref->tag == ref.tag) refs.push_back(*local_ref);
       }
-  if (wanted.empty())
+  if (refs.empty())
     co_return fail(Code::kNotFound,
-                   known ? "tag does not exist: " + ref.familiar()
-                         : "An image does not exist locally with the tag: " + ref.familiar_name());
-  std::ranges::sort(wanted, {}, &ImageRef::tag);
-  for (const auto& own : wanted) {
-    CO_TRY(const Image* image, images_.find(own.familiar()));
-    CO_TRY(const std::string manifest, co_await push_image(image->id, own, auth, halt, report));
+                   has_repository ? "tag does not exist: " + ref.familiar()
+                                  : "An image does not exist locally with the tag: " + ref.familiar_name());
+  std::ranges::sort(refs, {}, &ImageRef::tag);
+  for (const auto& local_ref : refs) {
+    CO_TRY(const Image* image, images_.find(local_ref.familiar()));
+    CO_TRY(const std::string manifest, co_await push_image(image->id, local_ref, auth, cancel, report));
     const std::string digest = layers_.sha256(manifest);
     const auto size = static_cast<int64_t>(manifest.size());
-    report({.status = own.tag + ": digest: " + digest + " size: " + std::to_string(size)});
-    report({.tag = own.tag, .digest = digest, .size_bytes = size});
-    events_.publish("image", "push", own.familiar(), {{"name", own.familiar_name()}});
+    report({.status = local_ref.tag + ": digest: " + digest + " size: " + std::to_string(size)});
+    report({.tag = local_ref.tag, .digest = digest, .size_bytes = size});
+    events_.publish("image", "push", local_ref.familiar(), {{"name", local_ref.familiar_name()}});
   }
   co_return Result<>{};
 }

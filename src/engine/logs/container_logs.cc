@@ -6,149 +6,153 @@
 
 namespace panal {
 
-void ContainerLogs::turned(const LivePtr& live) {
-  const auto plan = log_plan(live->c.host.log_config);
-  if (!plan || !plan->kept) return;
-  log_turned(path(live->c), plan->limits, plan->json ? Hole::kKeepOlder : Hole::kDropOlder);
-  live->log_grown = true;
+void ContainerLogs::on_rotated(const LivePtr& live) {
+  const auto plan = make_log_plan(live->record.host.log_config);
+  if (!plan || !plan->stored) return;
+  handle_log_rotation(path(live->record), plan->limits, plan->json ? OnGap::kKeepOlder : OnGap::kDropOlder);
+  live->log_has_grown = true;
   live->changed.notify(loop_);  // readers go on in the next file
-  scope_.spawn(pack(live));
+  scope_.spawn(compress_rotated(live));
 }
 
 Task<void> ContainerLogs::rename_legacy_files(LivePtr live) {
-  const std::string file = path(live->c);
+  const std::string file = path(live->record);
   if (!file.ends_with(".log")) co_return;
-  const auto log = json(live);
+  const auto log = json_log(live);
   if (!log) co_return;
-  const auto held = co_await log->mutex.lock(loop_);
+  const auto lock = co_await log->mutex.lock(loop_);
   const bool rotates =
-      log_plan(live->c.host.log_config)->limits.max_size_bytes > 0 || !numbered_files(file).empty();
-  if (rotates && is_up(live->c.state.phase)) co_return;
-  if (auto renamed = log->rename_legacy_text(); !renamed)
+      make_log_plan(live->record.host.log_config)->limits.max_size_bytes > 0 || !numbered_files(file).empty();
+  if (rotates && is_up(live->record.state.phase)) co_return;
+  if (auto renamed = log->rename_legacy_raw_files(); !renamed)
     log::warn("msg=\"failed to rename the log files of an earlier release\" container={} error=\"{}\"",
-              live->c.id, renamed.error().message);
+              live->record.id, renamed.error().message);
 }
 
 void ContainerLogs::adopt(const LivePtr& live) {
-  if (const auto plan = log_plan(live->c.host.log_config); plan && plan->kept)
-    log_turned(path(live->c), plan->limits, Hole::kKeepOlder);
-  scope_.spawn(pack(live));
-  begin(live);
+  if (const auto plan = make_log_plan(live->record.host.log_config); plan && plan->stored)
+    handle_log_rotation(path(live->record), plan->limits, OnGap::kKeepOlder);
+  scope_.spawn(compress_rotated(live));
+  start(live);
 }
 
 void ContainerLogs::finish(const LivePtr& live) {
-  const auto log = json(live);
-  if (log ? log->begun() : exists(folder_ + "/" + live->c.id + "/forwarded")) begin(live);
+  const auto log = json_log(live);
+  if (log ? log->has_checkpoint() : exists(containers_dir_ + "/" + live->record.id + "/forwarded"))
+    start(live);
 }
 
-void ContainerLogs::begin(const LivePtr& live) {
-  const auto plan = log_plan(live->c.host.log_config);
-  if (!plan || (plan->forward.empty() && !plan->json) || live->c.of_build) return;
-  if (std::exchange(live->log_moves, true)) return;
-  scope_.spawn(plan->json ? keep_moving(live) : forward(live, plan->forward));
+void ContainerLogs::start(const LivePtr& live) {
+  const auto plan = make_log_plan(live->record.host.log_config);
+  if (!plan || (plan->forward_driver.empty() && !plan->json) || live->record.is_build_step) return;
+  if (std::exchange(live->processing_log, true)) return;
+  scope_.spawn(plan->json ? convert_loop(live) : forward(live, plan->forward_driver));
 }
 
-Task<void> ContainerLogs::pack(LivePtr live) {
-  const auto plan = log_plan(live->c.host.log_config);
-  if (!plan || !plan->kept || std::exchange(live->packing, true)) co_return;
-  const auto log = json(live);
-  while (!is_gone(live)) {
-    const auto next = log ? log->to_pack() : log_to_pack(path(live->c), plan->limits);
+Task<void> ContainerLogs::compress_rotated(LivePtr live) {
+  const auto plan = make_log_plan(live->record.host.log_config);
+  if (!plan || !plan->stored || std::exchange(live->compressing_logs, true)) co_return;
+  const auto log = json_log(live);
+  while (!should_stop(live)) {
+    const auto next = log ? log->next_to_compress() : next_log_to_compress(path(live->record), plan->limits);
     if (!next) break;
-    const auto work = [&next] { return pack_log(*next); };
-    if (auto packed = co_await blocking(loop_, work, Lane::kLong); !packed) {
-      log::warn("msg=\"failed to compress a rotated log file\" container={} error=\"{}\"", live->c.id,
-                packed.error().message);
+    const auto work = [&next] { return compress_log(*next); };
+    if (auto compressed = co_await blocking(loop_, work, Lane::kLong); !compressed) {
+      log::warn("msg=\"failed to compress a rotated log file\" container={} error=\"{}\"", live->record.id,
+                compressed.error().message);
       break;
     }
   }
-  live->packing = false;
+  live->compressing_logs = false;
   live->changed.notify(loop_);
 }
 
-std::shared_ptr<JsonLog> ContainerLogs::json(const LivePtr& live) {
+std::shared_ptr<JsonLog> ContainerLogs::json_log(const LivePtr& live) {
   if (live->json_log) return live->json_log;
-  if (const auto plan = log_plan(live->c.host.log_config); plan && plan->json)
-    live->json_log = std::make_shared<JsonLog>(folder_ + "/" + live->c.id, live->c.id, *plan->json, boot_);
+  if (const auto plan = make_log_plan(live->record.host.log_config); plan && plan->json)
+    live->json_log = std::make_shared<JsonLog>(containers_dir_ + "/" + live->record.id, live->record.id,
+                                               *plan->json, boot_id_);
   return live->json_log;
 }
 
 static std::string attributes_json(const Container& c) {
   const auto attributes = log_attributes(c);
-  return attributes.empty() ? "" : to_text(attributes);
+  return attributes.empty() ? "" : encode_json(attributes);
 }
 
-Task<ContainerLogs::Moved> ContainerLogs::move(LivePtr live) {
-  const auto log = json(live);
-  const auto held = co_await log->mutex.lock(loop_);
-  auto done = co_await move_all(live, *log);
-  co_return Moved{std::move(done), log->rest()};
+Task<ContainerLogs::ConvertResult> ContainerLogs::convert(LivePtr live) {
+  const auto log = json_log(live);
+  const auto lock = co_await log->mutex.lock(loop_);
+  auto status = co_await convert_all(live, *log);
+  co_return ConvertResult{std::move(status), log->pending_lines()};
 }
 
-Task<Result<>> ContainerLogs::move_all(LivePtr live, JsonLog& log) {
-  const auto end = log.text_end();
-  const std::string attributes = attributes_json(live->c);
+Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
+  const auto end = log.raw_end();
+  const std::string attributes = attributes_json(live->record);
   bool numbered = false;
-  while (!is_gone(live)) {
-    const bool ended = !is_up(live->c.state.phase);
-    const auto work = [&] { return log.step(attributes, ended); };
+  while (!should_stop(live)) {
+    const bool exited = !is_up(live->record.state.phase);
+    const auto work = [&] { return log.step(attributes, exited); };
     CO_TRY(const auto next, co_await blocking(loop_, work));
-    if (next == JsonLog::Next::kNumber) {
+    if (next == JsonLog::StepResult::kNumberRawFile) {
       if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "failed to rotate the log file");
-      log_turned(path(live->c), {1, 1000, false}, Hole::kKeepOlder);
+      handle_log_rotation(path(live->record), {1, 1000, false}, OnGap::kKeepOlder);
       continue;
     }
-    if (next == JsonLog::Next::kNothing || log.has_moved(end)) break;
-    if (next != JsonLog::Next::kTurn) continue;
-    while (live->packing && !is_gone(live))
+    if (next == JsonLog::StepResult::kDone || log.has_converted(end)) break;
+    if (next != JsonLog::StepResult::kRotate) continue;
+    while (live->compressing_logs && !should_stop(live))
       co_await live->changed.wait(loop_);  // that file has its name until then
-    CO_TRYV(log.turn());
-    scope_.spawn(pack(live));
+    CO_TRYV(log.rotate());
+    scope_.spawn(compress_rotated(live));
   }
   co_return Result<>{};
 }
 
-Task<void> ContainerLogs::leave(LivePtr live) {
-  while (live->packing) (void)co_await live->changed.wait(loop_);
+Task<void> ContainerLogs::wait_until_idle(LivePtr live) {
+  while (live->compressing_logs) (void)co_await live->changed.wait(loop_);
   if (const auto log = live->json_log) (void)co_await log->mutex.lock(loop_);
 }
 
 // Sets `log_grown` and wakes who waits for the container, once.
-void ContainerLogs::ring_when_it_grows(const LivePtr& live) {
-  live->log_grown = false;
-  parts_.ring_on_write(path(live->c), [weak = std::weak_ptr(live), this] {
-    const LivePtr grown = weak.lock();
-    if (!grown) return;
-    grown->log_grown = true;
-    grown->changed.notify(loop_);
+void ContainerLogs::watch_for_growth(const LivePtr& live) {
+  live->log_has_grown = false;
+  deps_.notify_on_write(path(live->record), [weak = std::weak_ptr(live), this] {
+    const LivePtr container = weak.lock();
+    if (!container) return;
+    container->log_has_grown = true;
+    container->changed.notify(loop_);
   });
 }
 
 // While the container runs, and after its end until all is there. One that says little is left alone until it
 // says something, one that says much is looked after a few times a second.
-Task<void> ContainerLogs::keep_moving(LivePtr live) {
-  constexpr Duration kPause = 100ms, kFollowed = 10ms, kLongest = 60s;
-  const auto log = json(live);
-  const auto up = [&] { return is_up(live->c.state.phase); };
-  co_await loop_.sleep(kPause);  // the start, and containers that live no longer with --rm, have none of this
-  for (Duration trouble = 1s; !is_gone(live);) {
-    const bool was_up = up();
-    ring_when_it_grows(live);
-    if (const auto moved = (co_await move(live)).done; !moved && !is_gone(live)) {
-      if (trouble == 1s)
+Task<void> ContainerLogs::convert_loop(LivePtr live) {
+  constexpr Duration kInterval = 100ms, kFollowedInterval = 10ms, kMaxBackoff = 60s;
+  const auto log = json_log(live);
+  const auto is_active = [&] { return is_up(live->record.state.phase); };
+  co_await loop_.sleep(
+      kInterval);  // the start, and containers that live no longer with --rm, have none of this
+  for (Duration backoff = 1s; !should_stop(live);) {
+    const bool was_active = is_active();
+    watch_for_growth(live);
+    if (const auto converted = (co_await convert(live)).status; !converted && !should_stop(live)) {
+      if (backoff == 1s)
         log::warn("msg=\"failed to write the container log; retrying\" container={} file={} error=\"{}\"",
-                  live->c.id, log->path(), moved.error().message);
-      co_await loop_.sleep(trouble);
-      trouble = std::min<Duration>(trouble * 2, kLongest);
+                  live->record.id, log->path(), converted.error().message);
+      co_await loop_.sleep(backoff);
+      backoff = std::min<Duration>(backoff * 2, kMaxBackoff);
       continue;
     }
-    trouble = 1s;
+    backoff = 1s;
     live->changed.notify(loop_);  // readers go on
-    if (!was_up && !up()) break;
-    while (!live->log_grown && up() == was_up && !is_gone(live)) co_await live->changed.wait(loop_);
-    co_await loop_.sleep(log->followers > 0 ? kFollowed : kPause);
+    if (!was_active && !is_active()) break;
+    while (!live->log_has_grown && is_active() == was_active && !should_stop(live))
+      co_await live->changed.wait(loop_);
+    co_await loop_.sleep(log->followers > 0 ? kFollowedInterval : kInterval);
   }
-  live->log_moves = false;
+  live->processing_log = false;
 }
 
 }  // namespace panal

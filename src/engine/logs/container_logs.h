@@ -16,51 +16,54 @@ namespace panal {
 class ContainerLogs {
  public:
   /// `folder`: the containers' folders are in it; `boot`: names this boot of the machine.
-  ContainerLogs(Loop& loop, LogParts parts, std::string folder, std::string boot)
-      : loop_(loop), parts_(std::move(parts)), folder_(std::move(folder)), boot_(std::move(boot)) {}
+  ContainerLogs(Loop& loop, ContainerLogsDeps deps, std::string containers_dir, std::string boot_id)
+      : loop_(loop),
+        deps_(std::move(deps)),
+        containers_dir_(std::move(containers_dir)),
+        boot_id_(std::move(boot_id)) {}
 
   /// The file that the container's monitor writes.
-  std::string path(const Container& c) const { return log_in(folder_ + "/" + c.id); }
+  std::string path(const Container& c) const { return raw_log_path(containers_dir_ + "/" + c.id); }
   /// Null unless the driver is json-file.
-  std::shared_ptr<JsonLog> json(const LivePtr& live);
+  std::shared_ptr<JsonLog> json_log(const LivePtr& live);
   /// What became of moving a log, and the lines that are not in its JSON file yet.
-  struct Moved {
-    Result<> done;
-    std::string rest;
+  struct ConvertResult {
+    Result<> status;
+    std::string pending_lines;
   };
   /// Afterwards all that the container has said by now is in one of both.
-  Task<Moved> move(LivePtr live);
+  Task<ConvertResult> convert(LivePtr live);
 
   /// Before a start: whether the program that takes the entries is there.
-  Task<Result<>> check(const Container& c);
+  Task<Result<>> check_driver(const Container& c);
   /// Moves a json-file container of release 0.5.0 or earlier to the current file names (log_files.h). A
   /// running container whose conmon rotates its log keeps the old names until its next start.
   Task<void> rename_legacy_files(LivePtr live);
   /// The container runs, or has run while no daemon did: its lines go their way.
-  void begin(const LivePtr& live);
+  void start(const LivePtr& live);
   /// Found running at the daemon's start.
   void adopt(const LivePtr& live);
   /// Found at rest: an earlier daemon may not have come to the log's end.
   void finish(const LivePtr& live);
   /// Its monitor has begun a new file.
-  void turned(const LivePtr& live);
+  void on_rotated(const LivePtr& live);
   /// Before a removal: afterwards nothing is written into the container's folder any more.
-  Task<void> leave(LivePtr live);
+  Task<void> wait_until_idle(LivePtr live);
   void shutdown() { stopping_ = true; }
 
  private:
-  bool is_gone(const LivePtr& live) const {
-    return stopping_ || live->removed || live->c.state.phase == Phase::kRemoving;
+  bool should_stop(const LivePtr& live) const {
+    return stopping_ || live->removed || live->record.state.phase == Phase::kRemoving;
   }
-  void ring_when_it_grows(const LivePtr& live);
-  Task<Result<>> move_all(LivePtr live, JsonLog& log);
-  Task<void> keep_moving(LivePtr live);
+  void watch_for_growth(const LivePtr& live);
+  Task<Result<>> convert_all(LivePtr live, JsonLog& log);
+  Task<void> convert_loop(LivePtr live);
   Task<void> forward(LivePtr live, std::string driver);
-  Task<void> pack(LivePtr live);
+  Task<void> compress_rotated(LivePtr live);
 
   Loop& loop_;
-  const LogParts parts_;
-  const std::string folder_, boot_;
+  const ContainerLogsDeps deps_;
+  const std::string containers_dir_, boot_id_;
   bool stopping_ = false;
   Scope scope_;
 };

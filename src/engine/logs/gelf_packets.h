@@ -8,9 +8,9 @@
 
 namespace panal {
 
-std::string gelf_packed(const std::string& entry, const GelfStyle& style);
+std::string compress_gelf(const std::string& entry, const GelfOptions& options);
 /// `id`: tells the pieces of one entry from those of others. Nothing when it is longer than Graylog puts
 /// together.
-std::vector<std::string> gelf_packets(const std::string& packed, uint64_t id);
+std::vector<std::string> split_gelf_message(const std::string& compressed, uint64_t id);
 
 }  // namespace panal

@@ -8,36 +8,38 @@
 namespace panal {
 
 std::optional<RawLine> split_log_line(std::string_view line) {
-  const size_t a = line.find(' ');
-  if (a == std::string_view::npos) return std::nullopt;
-  const size_t b = line.find(' ', a + 1);
-  if (b == std::string_view::npos || b + 3 > line.size() || line[b + 2] != ' ') return std::nullopt;
+  const size_t first_space = line.find(' ');
+  if (first_space == std::string_view::npos) return std::nullopt;
+  const size_t second_space = line.find(' ', first_space + 1);
+  if (second_space == std::string_view::npos || second_space + 3 > line.size() ||
+      line[second_space + 2] != ' ')
+    return std::nullopt;
   RawLine out;
-  out.stamp = line.substr(0, a);
-  out.stream = line.substr(a + 1, b - a - 1) == "stderr" ? 2 : 1;
-  out.whole = line[b + 1] == 'F';
-  out.text = line.substr(b + 3);
+  out.timestamp = line.substr(0, first_space);
+  out.stream = line.substr(first_space + 1, second_space - first_space - 1) == "stderr" ? 2 : 1;
+  out.complete = line[second_space + 1] == 'F';
+  out.text = line.substr(second_space + 3);
   return out;
 }
 
-Stamp Stamps::utc(std::string_view local) {
-  constexpr size_t kSeconds = 19;  // "2026-11-20T16:57:59"
-  if (local.size() <= kSeconds) return {};
-  size_t zone = kSeconds;
+Timestamp TimestampConverter::to_utc(std::string_view local) {
+  constexpr size_t kSecondsLength = 19;  // "2026-11-20T16:57:59"
+  if (local.size() <= kSecondsLength) return {};
+  size_t zone = kSecondsLength;
   if (local[zone] == '.') zone = std::min(local.find_first_not_of("0123456789", zone + 1), local.size());
-  const std::string_view seconds = local.substr(0, kSeconds);
-  const std::string_view known = local_;
-  if (known.substr(0, kSeconds) != seconds ||
-      known.substr(std::min(kSeconds, known.size())) != local.substr(zone)) {
+  const std::string_view seconds = local.substr(0, kSecondsLength);
+  const std::string_view cached = local_;
+  if (cached.substr(0, kSecondsLength) != seconds ||
+      cached.substr(std::min(kSecondsLength, cached.size())) != local.substr(zone)) {
     const auto time = parse_rfc3339(local);
     if (!time) return {};
-    utc_ = rfc3339(*time).substr(0, kSeconds);
+    utc_ = rfc3339(*time).substr(0, kSecondsLength);
     local_ = seconds;
     local_ += local.substr(zone);
   }
-  std::string_view fraction = local.substr(kSeconds, std::min<size_t>(zone - kSeconds, 10));
+  std::string_view fraction = local.substr(kSecondsLength, std::min<size_t>(zone - kSecondsLength, 10));
   while (!fraction.empty() && (fraction.back() == '0' || fraction.back() == '.')) fraction.remove_suffix(1);
-  Stamp out;
+  Timestamp out;
   for (const std::string_view part : {std::string_view(utc_), fraction, std::string_view("Z")})
     out.size += part.copy(out.text + out.size, sizeof out.text - out.size);
   return out;
@@ -57,12 +59,12 @@ constexpr std::array<bool, 256> plain_bytes() {
 }
 constexpr auto kPlain = plain_bytes();
 
-void put_unit(std::string& out, unsigned unit) {
+void append_unicode_escape(std::string& out, unsigned unit) {
   out += "\\u";
   for (int shift = 12; shift >= 0; shift -= 4) out += kHex[unit >> shift & 15];
 }
 
-void put_escaped(std::string& out, std::string_view text) {
+void append_escaped(std::string& out, std::string_view text) {
   for (size_t at = 0; at < text.size();) {
     size_t end = at;
     while (end < text.size() && kPlain[static_cast<unsigned char>(text[end])]) ++end;
@@ -75,7 +77,7 @@ void put_escaped(std::string& out, std::string_view text) {
       if (length)
         out += text.substr(at, length);
       else
-        put_unit(out, 0xdc00 + c);
+        append_unicode_escape(out, 0xdc00 + c);
       at += length ? length : 1;
       continue;
     }
@@ -88,12 +90,12 @@ void put_escaped(std::string& out, std::string_view text) {
     else if (c == '\t')
       out += "\\t";
     else
-      put_unit(out, c);
+      append_unicode_escape(out, c);
     ++at;
   }
 }
 
-std::optional<unsigned> unit_at(std::string_view text, size_t at) {
+std::optional<unsigned> parse_unicode_escape(std::string_view text, size_t at) {
   if (at + 6 > text.size() || text[at] != '\\' || text[at + 1] != 'u') return std::nullopt;
   unsigned out = 0;
   for (size_t i = at + 2; i < at + 6; ++i) {
@@ -107,7 +109,7 @@ std::optional<unsigned> unit_at(std::string_view text, size_t at) {
 
 // The string that begins at `at`, behind its quote, up to its end, which `at` then is; false when it has
 // none.
-bool take_string(std::string_view line, size_t& at, std::string& out) {
+bool parse_string(std::string_view line, size_t& at, std::string& out) {
   for (;;) {
     const size_t end = line.find_first_of("\"\\", at);
     if (end == std::string_view::npos) return false;
@@ -123,10 +125,10 @@ bool take_string(std::string_view line, size_t& at, std::string& out) {
       out += kTo[which];
       continue;
     }
-    auto unit = unit_at(line, end);
+    auto unit = parse_unicode_escape(line, end);
     if (!unit) return false;
     at = end + 6;
-    const auto next = *unit >= 0xd800 && *unit < 0xdc00 ? unit_at(line, at) : std::nullopt;
+    const auto next = *unit >= 0xd800 && *unit < 0xdc00 ? parse_unicode_escape(line, at) : std::nullopt;
     if (next && *next >= 0xdc00 && *next < 0xe000) {
       unit = 0x10000 + ((*unit - 0xd800) << 10) + (*next - 0xdc00);
       at += 6;
@@ -143,10 +145,10 @@ constexpr std::string_view kLog = "{\"log\":\"", kStream = ",\"stream\":\"std",
 
 }  // namespace
 
-void put_json_line(std::string& out, std::string_view text, bool newline, int stream,
-                   std::string_view attributes, std::string_view time) {
+void append_json_line(std::string& out, std::string_view text, bool newline, int stream,
+                      std::string_view attributes, std::string_view time) {
   out += kLog;
-  put_escaped(out, text);
+  append_escaped(out, text);
   if (newline) out += "\\n";
   out += '"';
   out += kStream;
@@ -164,7 +166,7 @@ std::optional<LogLine> parse_json_line(std::string_view line) {
   if (!line.starts_with(kLog)) return std::nullopt;
   LogLine out;
   size_t at = kLog.size();
-  if (!take_string(line, at, out.text)) return std::nullopt;
+  if (!parse_string(line, at, out.text)) return std::nullopt;
   std::string_view rest = line.substr(at);
   if (!rest.starts_with(kStream)) return std::nullopt;
   rest.remove_prefix(kStream.size());

@@ -15,31 +15,31 @@ namespace panal {
 
 /// A line of conmon's log, still as text.
 struct RawLine {
-  std::string_view stamp, text;  // text: without its newline
+  std::string_view timestamp, text;  // text: without its newline
   int stream = 1;
-  bool whole = true;  // the program wrote a newline
+  bool complete = true;  // the program wrote a newline
 };
 std::optional<RawLine> split_log_line(std::string_view line);
 
 /// A time as JSON has it.
-struct Stamp {
+struct Timestamp {
   char text[32] = {};
   size_t size = 0;  // 0: none
   std::string_view view() const { return {text, size}; }
 };
 /// Turns conmon's times, which are local ones, into Docker's.
-class Stamps {
+class TimestampConverter {
  public:
-  Stamp utc(std::string_view local);
+  Timestamp to_utc(std::string_view local);
 
  private:
   std::string local_, utc_;  // of the last second
 };
 
 /// `attributes`: a JSON object, or empty. `time` as Stamps has it.
-void put_json_line(std::string& out, std::string_view text, bool newline, int stream,
-                   std::string_view attributes, std::string_view time);
-/// A line that put_json_line has written, without its final newline; nullopt when it is none.
+void append_json_line(std::string& out, std::string_view text, bool newline, int stream,
+                      std::string_view attributes, std::string_view time);
+/// A line that append_json_line has written, without its final newline; nullopt when it is none.
 std::optional<LogLine> parse_json_line(std::string_view line);
 
 }  // namespace panal

@@ -15,11 +15,12 @@ namespace panal {
 
 namespace {
 
-constexpr size_t kBatch = 1 << 20;  // a few milliseconds of work
-constexpr size_t kSmallestBatch = 256 << 10;
-constexpr size_t kFarBehind = 64 << 10;     // what an unfinished line may hold up; belongs to what is stored
-constexpr size_t kFreed = 1 << 20;          // text that is moved, and still there
-constexpr size_t kLongestLine = 256 << 10;  // of JSON: LineJoiner's, with each byte escaped
+constexpr size_t kMaxBatchBytes = 1 << 20;  // a few milliseconds of work
+constexpr size_t kMinBatchBytes = 256 << 10;
+constexpr size_t kMaxPartialLineLag =
+    64 << 10;                                // what an unfinished line may hold up; belongs to what is stored
+constexpr size_t kFreeThreshold = 1 << 20;   // text that is moved, and still there
+constexpr size_t kMaxLineBytes = 256 << 10;  // of JSON: LineJoiner's, with each byte escaped
 
 Result<size_t> size_of(int file) {
   struct stat s{};
@@ -34,7 +35,7 @@ std::string read_at(int file, size_t offset, size_t size) {
   return out;
 }
 
-Result<> shorten(int file, size_t size) {
+Result<> truncate_file(int file, size_t size) {
   if (::ftruncate(file, static_cast<off_t>(size)) != 0)
     return fail(sys_error(errno, "ftruncate", "the log file"));
   return {};
@@ -42,289 +43,294 @@ Result<> shorten(int file, size_t size) {
 
 }  // namespace
 
-struct JsonLog::Piece {
-  std::string lines;    // JSON
-  std::string rest;     // as rest()
-  Place next;           // when all of them are in the file
-  bool to_end = false;  // of the text
+struct JsonLog::Batch {
+  std::string lines;          // JSON
+  std::string pending_lines;  // as rest()
+  Checkpoint next;            // when all of them are in the file
+  bool reached_end = false;   // of the text
 };
 
-JsonLog::JsonLog(const std::string& folder, const std::string& id, LogLimits limits, std::string boot)
-    : path_(json_log_in(folder, id)),
-      text_path_(log_in(folder)),
-      place_path_(folder + "/" + id + "-json.place"),
-      boot_(std::move(boot)),
+JsonLog::JsonLog(const std::string& dir, const std::string& id, LogLimits limits, std::string boot_id)
+    : path_(json_log_path(dir, id)),
+      raw_path_(raw_log_path(dir)),
+      checkpoint_path_(dir + "/" + id + "-json.place"),
+      boot_id_(std::move(boot_id)),
       limits_(limits) {}
 
-Result<> JsonLog::rename_legacy_text() {
-  const std::string folder = path_.substr(0, path_.rfind('/'));
-  TRYV(rename_legacy_log(folder));
-  text_path_ = log_in(folder);
+Result<> JsonLog::rename_legacy_raw_files() {
+  const std::string dir = path_.substr(0, path_.rfind('/'));
+  TRYV(rename_legacy_log(dir));
+  raw_path_ = raw_log_path(dir);
   return {};
 }
 
 std::vector<LogSegment> JsonLog::segments() const {
   std::vector<LogSegment> out;
   for (auto& [number, segment] : numbered_files(path_)) {
-    segment.number = turns_ - number;
+    segment.number = rotations_ - number;
     out.push_back(std::move(segment));
   }
   std::ranges::reverse(out);
-  if (exists(path_)) out.push_back({turns_, path_, false, true});
+  if (exists(path_)) out.push_back({rotations_, path_, false, true});
   return out;
 }
 
-std::optional<LogSegment> JsonLog::to_pack() const {
+std::optional<LogSegment> JsonLog::next_to_compress() const {
   if (limits_.compress)
     for (const auto& s : segments())
-      if (!s.packed && !s.live) return s;
+      if (!s.compressed && !s.active) return s;
   return std::nullopt;
 }
 
 // Older files move up to the first number that is free: there is one where a crash has cut a turn short.
-Result<> JsonLog::turn() {
+Result<> JsonLog::rotate() {
   const auto files = numbered_files(path_);
-  const auto name = [this](uint64_t number, bool packed) {
-    return path_ + "." + std::to_string(number) + (packed ? ".gz" : "");
+  const auto name = [this](uint64_t number, bool compressed) {
+    return path_ + "." + std::to_string(number) + (compressed ? ".gz" : "");
   };
-  const auto most = static_cast<uint64_t>(limits_.max_files - 1);
-  uint64_t free = 1;
-  while (free < most && files.contains(free)) ++free;
+  const auto limit = static_cast<uint64_t>(limits_.max_files - 1);
+  uint64_t free_number = 1;
+  while (free_number < limit && files.contains(free_number)) ++free_number;
   for (const auto& [number, file] : files) {
-    if (file.packed) ::unlink(name(number, false).c_str());  // from before it was packed
-    if (number > most || number == free) ::unlink(file.path.c_str());
+    if (file.compressed) ::unlink(name(number, false).c_str());  // from before it was packed
+    if (number > limit || number == free_number) ::unlink(file.path.c_str());
   }
-  for (; free > 1; --free) {
-    const auto& file = files.at(free - 1);
-    if (::rename(file.path.c_str(), name(free, file.packed).c_str()) != 0)
+  for (; free_number > 1; --free_number) {
+    const auto& file = files.at(free_number - 1);
+    if (::rename(file.path.c_str(), name(free_number, file.compressed).c_str()) != 0)
       return fail(sys_error(errno, "rename", file.path));
   }
-  const int done = most == 0 ? ::unlink(path_.c_str()) : ::rename(path_.c_str(), name(1, false).c_str());
+  const int done = limit == 0 ? ::unlink(path_.c_str()) : ::rename(path_.c_str(), name(1, false).c_str());
   if (done != 0 && errno != ENOENT) return fail(sys_error(errno, "rename", path_));
-  ++turns_;
+  ++rotations_;
   return {};
 }
 
 // All of one length, so that it is overwritten as a whole.
-Result<> JsonLog::note(const Place& place) {
-  const Fd file(::open(place_path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  if (!file) return fail(sys_error(errno, "open", place_path_));
-  const std::string text = fmt::format("{:020} {:020} {:020} {:020} {:020} {}\n", place.number, place.offset,
-                                       place.given, place.size, place.cut, boot_);
+Result<> JsonLog::save_checkpoint(const Checkpoint& checkpoint) {
+  const Fd file(::open(checkpoint_path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (!file) return fail(sys_error(errno, "open", checkpoint_path_));
+  const std::string text =
+      fmt::format("{:020} {:020} {:020} {:020} {:020} {}\n", checkpoint.number, checkpoint.offset,
+                  checkpoint.emitted, checkpoint.json_size, checkpoint.flush_offset, boot_id_);
   if (::pwrite(file.get(), text.data(), text.size(), 0) != static_cast<ssize_t>(text.size()))
-    return fail(sys_error(errno, "write", place_path_));
-  place_ = place;
+    return fail(sys_error(errno, "write", checkpoint_path_));
+  checkpoint_ = checkpoint;
   return {};
 }
 
-Result<> JsonLog::recall(int file) {
-  const auto words = split(std::string(trim(read_file(place_path_, 4096).value_or(""))), ' ');
+Result<> JsonLog::load_checkpoint(int file) {
+  const auto fields = split(std::string(trim(read_file(checkpoint_path_, 4096).value_or(""))), ' ');
   std::vector<size_t> numbers;
-  for (size_t i = 0; i < 5 && words.size() == 6; ++i)
-    if (const auto n = parse_int(words[i]); n && *n >= 0) numbers.push_back(static_cast<size_t>(*n));
-  Place place;
-  if (numbers.size() == 5) place = {numbers[0], numbers[1], numbers[2], numbers[3], numbers[4]};
-  if (numbers.size() != 5 || words[5] != boot_) return go_on_by_time(file, place);
-  place_ = place;
+  for (size_t i = 0; i < 5 && fields.size() == 6; ++i)
+    if (const auto n = parse_int(fields[i]); n && *n >= 0) numbers.push_back(static_cast<size_t>(*n));
+  Checkpoint checkpoint;
+  if (numbers.size() == 5) checkpoint = {numbers[0], numbers[1], numbers[2], numbers[3], numbers[4]};
+  if (numbers.size() != 5 || fields[5] != boot_id_) return resume_by_timestamp(file, checkpoint);
+  checkpoint_ = checkpoint;
   return {};
 }
 
 // The machine itself went down: behind the last line that the JSON file has, or else where it was.
-Result<> JsonLog::go_on_by_time(int file, Place place) {
-  TRY(place.size, size_of(file));
-  const size_t from = place.size - std::min(place.size, 2 * kLongestLine);
-  const std::string end = read_at(file, from, place.size - from);
+Result<> JsonLog::resume_by_timestamp(int file, Checkpoint checkpoint) {
+  TRY(checkpoint.json_size, size_of(file));
+  const size_t from = checkpoint.json_size - std::min(checkpoint.json_size, 2 * kMaxLineBytes);
+  const std::string end = read_at(file, from, checkpoint.json_size - from);
   const size_t last = end.rfind('\n');
   if (last == std::string::npos) {  // no line that is whole
-    place.size = from;
-    TRYV(shorten(file, from));
-    return note(place);
+    checkpoint.json_size = from;
+    TRYV(truncate_file(file, from));
+    return save_checkpoint(checkpoint);
   }
-  place.size = from + last + 1;
-  TRYV(shorten(file, place.size));
+  checkpoint.json_size = from + last + 1;
+  TRYV(truncate_file(file, checkpoint.json_size));
   const size_t before = last == 0 ? std::string::npos : end.rfind('\n', last - 1);
   const size_t begin = before == std::string::npos ? 0 : before + 1;
   const auto line = parse_json_line(std::string_view(end).substr(begin, last - begin));
-  if (!line) return note(place);
-  place.given = 0;
-  place.cut = 0;
-  for (const auto& segment : log_segments(text_path_)) {
+  if (!line) return save_checkpoint(checkpoint);
+  checkpoint.emitted = 0;
+  checkpoint.flush_offset = 0;
+  for (const auto& segment : log_segments(raw_path_)) {
     TRY(const Fd text, open_segment(segment));
-    place.number = segment.number;
+    checkpoint.number = segment.number;
     const off_t data = ::lseek(text.get(), 0, SEEK_DATA);  // what was freed is not read
-    TRY(place.offset, size_of(text.get()));
+    TRY(checkpoint.offset, size_of(text.get()));
     if (data < 0 && errno == ENXIO) continue;
-    place.offset = static_cast<size_t>(std::max<off_t>(data, 0));
-    for (std::string block; !(block = read_at(text.get(), place.offset, kBatch)).empty();) {
+    checkpoint.offset = static_cast<size_t>(std::max<off_t>(data, 0));
+    for (std::string block; !(block = read_at(text.get(), checkpoint.offset, kMaxBatchBytes)).empty();) {
       size_t at = std::min(block.find_first_not_of('\0'), block.size());
       for (size_t stop; (stop = block.find('\n', at)) != std::string::npos; at = stop + 1) {
         const auto next = parse_log_line(std::string_view(block).substr(at, stop - at));
         if (!next || next->time <= line->time) continue;
-        place.offset += at;
-        return note(place);
+        checkpoint.offset += at;
+        return save_checkpoint(checkpoint);
       }
-      place.offset += at == 0 ? block.size() : at;
+      checkpoint.offset += at == 0 ? block.size() : at;
     }
   }
-  return note(place);
+  return save_checkpoint(checkpoint);
 }
 
 // What a step has added that was cut short before it noted its place.
-Result<> JsonLog::count_gained(int file) {
+Result<> JsonLog::count_unrecorded_lines(int file) {
   TRY(const size_t size, size_of(file));
-  Place place = *place_;
-  if (size < place.size) {  // a new file; or somebody has emptied this one
-    place.size = size;
-    return note(place);
+  Checkpoint checkpoint = *checkpoint_;
+  if (size < checkpoint.json_size) {  // a new file; or somebody has emptied this one
+    checkpoint.json_size = size;
+    return save_checkpoint(checkpoint);
   }
-  size_t whole = place.size;
-  for (size_t at = place.size; at < size;) {
-    const std::string block = read_at(file, at, kBatch);
+  size_t complete_size = checkpoint.json_size;
+  for (size_t at = checkpoint.json_size; at < size;) {
+    const std::string block = read_at(file, at, kMaxBatchBytes);
     if (block.empty()) return fail(Code::kInternal, "failed to read " + path_);
     for (size_t end = 0; (end = block.find('\n', end)) != std::string::npos; ++end) {
-      ++place.given;
-      whole = at + end + 1;
+      ++checkpoint.emitted;
+      complete_size = at + end + 1;
     }
     at += block.size();
   }
-  if (whole < size) TRYV(shorten(file, whole));
-  place.size = whole;
-  if (place != *place_) TRYV(note(place));  // before a turn, after which nothing could be counted
+  if (complete_size < size) TRYV(truncate_file(file, complete_size));
+  checkpoint.json_size = complete_size;
+  if (checkpoint != *checkpoint_)
+    TRYV(save_checkpoint(checkpoint));  // before a turn, after which nothing could be counted
   return {};
 }
 
-Result<JsonLog::Next> JsonLog::step(const std::string& attributes, bool ended) {
-  const auto all = log_segments(text_path_);
-  if (all.empty()) return Next::kNothing;
+Result<JsonLog::StepResult> JsonLog::step(const std::string& attributes, bool exited) {
+  const auto all = log_segments(raw_path_);
+  if (all.empty()) return StepResult::kDone;
   const Fd file(::open(path_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return fail(sys_error(errno, "open", path_));
-  if (!place_) TRYV(recall(file.get()));
-  TRYV(count_gained(file.get()));
-  if (all.size() > 1 && all.back().path == text_path_) return Next::kNumber;
-  auto from = std::ranges::find_if(all, [this](const auto& s) { return s.number >= place_->number; });
+  if (!checkpoint_) TRYV(load_checkpoint(file.get()));
+  TRYV(count_unrecorded_lines(file.get()));
+  if (all.size() > 1 && all.back().path == raw_path_) return StepResult::kNumberRawFile;
+  auto from = std::ranges::find_if(all, [this](const auto& s) { return s.number >= checkpoint_->number; });
   if (from == all.end()) from = all.begin();  // somebody has removed conmon's files
   TRY(const Fd text, open_segment(*from));
   TRY(const size_t size, size_of(text.get()));
-  if (from->number != place_->number || size < place_->offset)
-    TRYV(note({.number = from->number, .size = place_->size}));
+  if (from->number != checkpoint_->number || size < checkpoint_->offset)
+    TRYV(save_checkpoint({.number = from->number, .json_size = checkpoint_->json_size}));
   const bool last = std::next(from) == all.end();
   for (;;) {
-    TRY(const Next next, move(*from, text.get(), file.get(), attributes, last, ended));
-    if (next == Next::kMore && from->packed) continue;
-    if (next != Next::kNothing || last) return next;
-    TRYV(note({.number = std::next(from)->number, .size = place_->size}));
+    TRY(const StepResult next, convert_batch(*from, text.get(), file.get(), attributes, last, exited));
+    if (next == StepResult::kMore && from->compressed) continue;
+    if (next != StepResult::kDone || last) return next;
+    TRYV(save_checkpoint({.number = std::next(from)->number, .json_size = checkpoint_->json_size}));
     ::unlink(from->path.c_str());
-    return Next::kMore;
+    return StepResult::kMore;
   }
 }
 
-Result<JsonLog::Next> JsonLog::move(const LogSegment& from, int text, int file, const std::string& attributes,
-                                    bool last, bool ended) {
-  TRY(Piece piece, read_piece(text, attributes, last, ended));
-  TRY(const bool all, put(file, piece));
-  if (!all) return Next::kTurn;
-  rest_ = std::move(piece.rest);
-  if (last) free_text(from, ended && piece.to_end);
-  return piece.to_end ? Next::kNothing : Next::kMore;
+Result<JsonLog::StepResult> JsonLog::convert_batch(const LogSegment& from, int text, int file,
+                                                   const std::string& attributes, bool last, bool exited) {
+  TRY(Batch batch, read_batch(text, attributes, last, exited));
+  TRY(const bool all, write_batch(file, batch));
+  if (!all) return StepResult::kRotate;
+  pending_lines_ = std::move(batch.pending_lines);
+  if (last) free_raw_data(from, exited && batch.reached_end);
+  return batch.reached_end ? StepResult::kDone : StepResult::kMore;
 }
 
-Result<JsonLog::Piece> JsonLog::read_piece(int text, const std::string& attributes, bool last, bool ended) {
-  const Place& place = *place_;
-  const size_t batch =
+Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attributes, bool last, bool exited) {
+  const Checkpoint& checkpoint = *checkpoint_;
+  const size_t batch_bytes =
       limits_.max_size_bytes > 0
-          ? std::clamp(static_cast<size_t>(limits_.max_size_bytes) * 2, kSmallestBatch, kBatch)
-          : kBatch;
-  const size_t until_cut = place.cut > place.offset ? place.cut - place.offset : SIZE_MAX;
-  const std::string block = read_at(text, place.offset, std::min(batch, until_cut));
-  Piece out;
-  out.to_end = block.size() < std::min(batch, until_cut);
+          ? std::clamp(static_cast<size_t>(limits_.max_size_bytes) * 2, kMinBatchBytes, kMaxBatchBytes)
+          : kMaxBatchBytes;
+  const size_t until_flush =
+      checkpoint.flush_offset > checkpoint.offset ? checkpoint.flush_offset - checkpoint.offset : SIZE_MAX;
+  const std::string block = read_at(text, checkpoint.offset, std::min(batch_bytes, until_flush));
+  Batch out;
+  out.reached_end = block.size() < std::min(batch_bytes, until_flush);
   out.lines.reserve(block.size() + block.size() / 4);
   std::string* into = &out.lines;
-  size_t known = place.given;
-  Stamps stamps;
-  using Joiner = LineJoiner<Stamp>;
-  Joiner joiner(kFarBehind, [&](const Joiner::Line& line) {
-    if (known > 0)
-      --known;
+  size_t to_skip = checkpoint.emitted;
+  TimestampConverter timestamps;
+  using Joiner = LineJoiner<Timestamp>;
+  Joiner joiner(kMaxPartialLineLag, [&](const Joiner::Line& line) {
+    if (to_skip > 0)
+      --to_skip;
     else
-      put_json_line(*into, line.text, line.newline, line.stream, attributes, line.time.view());
+      append_json_line(*into, line.text, line.newline, line.stream, attributes, line.time.view());
   });
   size_t at = 0;
   for (size_t end; (end = block.find('\n', at)) != std::string::npos; at = end + 1) {
-    const size_t offset = place.offset + at;
+    const size_t offset = checkpoint.offset + at;
     const auto raw = split_log_line(std::string_view(block).substr(at, end - at));
     if (!raw) continue;
-    const Stamp time = stamps.utc(raw->stamp);
-    if (time.size > 0) joiner.add({raw->stream, time, raw->text, raw->whole}, offset);
+    const Timestamp time = timestamps.to_utc(raw->timestamp);
+    if (time.size > 0) joiner.add({raw->stream, time, raw->text, raw->complete}, offset);
   }
-  if (at == 0 && (!out.to_end || !last)) at = block.size();  // nothing of conmon's
-  const size_t reached = place.offset + at;
-  out.next = place;
-  if (last && ended && out.to_end && joiner.mark()) {
-    out.next.cut = reached;
-    TRYV(note(out.next));
+  if (at == 0 && (!out.reached_end || !last)) at = block.size();  // nothing of conmon's
+  const size_t reached = checkpoint.offset + at;
+  out.next = checkpoint;
+  if (last && exited && out.reached_end && joiner.resume_point()) {
+    out.next.flush_offset = reached;
+    TRYV(save_checkpoint(out.next));
   }
-  if (reached == out.next.cut || (!last && out.to_end)) joiner.give_unfinished();
-  const auto mark = joiner.mark().value_or(Joiner::Mark{reached, 0});
-  out.next.offset = mark.at;
-  out.next.given = mark.given + (out.to_end ? 0 : known);
-  if (reached >= out.next.cut) out.next.cut = 0;
-  into = &out.rest;
-  joiner.give_unfinished();
+  if (reached == out.next.flush_offset || (!last && out.reached_end)) joiner.flush();
+  const auto mark = joiner.resume_point().value_or(Joiner::ResumePoint{reached, 0});
+  out.next.offset = mark.offset;
+  out.next.emitted = mark.emitted + (out.reached_end ? 0 : to_skip);
+  if (reached >= out.next.flush_offset) out.next.flush_offset = 0;
+  into = &out.pending_lines;
+  joiner.flush();
   return out;
 }
 
 // False: the file has reached its size, and the rest is for the next one.
-Result<bool> JsonLog::put(int file, Piece& piece) {
-  size_t fits = piece.lines.size();
-  const size_t size = place_->size;
-  const auto most = static_cast<size_t>(limits_.max_size_bytes);
-  if (most > 0 && size + fits > most) {
-    const size_t room = most > size ? most - size : 0;
-    const size_t end = room == 0 ? std::string::npos : piece.lines.rfind('\n', room - 1);
+Result<bool> JsonLog::write_batch(int file, Batch& batch) {
+  size_t fits = batch.lines.size();
+  const size_t size = checkpoint_->json_size;
+  const auto limit = static_cast<size_t>(limits_.max_size_bytes);
+  if (limit > 0 && size + fits > limit) {
+    const size_t room = limit > size ? limit - size : 0;
+    const size_t end = room == 0 ? std::string::npos : batch.lines.rfind('\n', room - 1);
     fits = end == std::string::npos ? 0 : end + 1;
-    if (size == 0 && fits == 0) fits = piece.lines.find('\n') + 1;  // longer than a whole file
+    if (size == 0 && fits == 0) fits = batch.lines.find('\n') + 1;  // longer than a whole file
   }
-  if (auto written = write_all(file, std::string_view(piece.lines).substr(0, fits)); !written) {
+  if (auto written = write_all(file, std::string_view(batch.lines).substr(0, fits)); !written) {
     TRY(const size_t now, size_of(file));
-    rest_ = piece.lines + piece.rest;
-    if (now > size) rest_.erase(0, rest_.rfind('\n', now - size - 1) + 1);  // lines that found room
+    pending_lines_ = batch.lines + batch.pending_lines;
+    if (now > size)
+      pending_lines_.erase(0, pending_lines_.rfind('\n', now - size - 1) + 1);  // lines that found room
     return std::unexpected(written.error());
   }
-  Place next = piece.next;
-  if (fits < piece.lines.size()) {
-    next = *place_;
-    next.given +=
-        static_cast<size_t>(std::ranges::count(std::string_view(piece.lines).substr(0, fits), '\n'));
+  Checkpoint next = batch.next;
+  if (fits < batch.lines.size()) {
+    next = *checkpoint_;
+    next.emitted +=
+        static_cast<size_t>(std::ranges::count(std::string_view(batch.lines).substr(0, fits), '\n'));
   }
-  next.size = size + fits;
-  if (next != *place_) TRYV(note(next));
-  return fits == piece.lines.size();
+  next.json_size = size + fits;
+  if (next != *checkpoint_) TRYV(save_checkpoint(next));
+  return fits == batch.lines.size();
 }
 
 // Up to the place and not a byte more: conmon may be writing the next one.
-void JsonLog::free_text(const LogSegment& from, bool all) {
+void JsonLog::free_raw_data(const LogSegment& from, bool all) {
   if (freed_number_ != from.number) freed_ = 0;
   freed_number_ = from.number;
-  const size_t moved = place_->offset;
-  if (from.packed || moved <= freed_ || (!all && moved < freed_ + kFreed)) return;
+  const size_t converted = checkpoint_->offset;
+  if (from.compressed || converted <= freed_ || (!all && converted < freed_ + kFreeThreshold)) return;
   const Fd file(::open(from.path.c_str(), O_WRONLY | O_CLOEXEC));
   if (file)
-    (void)::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(moved));
-  freed_ = moved;
+    (void)::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
+                      static_cast<off_t>(converted));
+  freed_ = converted;
 }
 
 // What there is of conmon's text now.
-JsonLog::TextEnd JsonLog::text_end() const {
-  const auto all = log_segments(text_path_);
+JsonLog::RawPosition JsonLog::raw_end() const {
+  const auto all = log_segments(raw_path_);
   struct stat s{};
   if (all.empty() || ::stat(all.back().path.c_str(), &s) != 0) return {};
   return {all.back().number, static_cast<size_t>(s.st_size)};
 }
 
-bool JsonLog::has_moved(const TextEnd& end) const {
-  return place_ &&
-         (place_->number > end.number || (place_->number == end.number && place_->offset >= end.offset));
+bool JsonLog::has_converted(const RawPosition& end) const {
+  return checkpoint_ && (checkpoint_->number > end.number ||
+                         (checkpoint_->number == end.number && checkpoint_->offset >= end.offset));
 }
 
 }  // namespace panal

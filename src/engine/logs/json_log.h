@@ -26,75 +26,75 @@
 
 namespace panal {
 
-inline std::string json_log_in(const std::string& folder, const std::string& id) {
-  return folder + "/" + id + "-json.log";
+inline std::string json_log_path(const std::string& dir, const std::string& id) {
+  return dir + "/" + id + "-json.log";
 }
 
 class JsonLog {
  public:
   /// `boot`: names this boot of the machine.
-  JsonLog(const std::string& folder, const std::string& id, LogLimits limits, std::string boot);
+  JsonLog(const std::string& dir, const std::string& id, LogLimits limits, std::string boot_id);
 
-  enum class Next {
-    kNothing,  // all there is has been moved
+  enum class StepResult {
+    kDone,  // all there is has been moved
     kMore,
-    kTurn,    // the file has reached its size: turn()
-    kNumber,  // conmon's file has no number yet: log_turned()
+    kRotate,         // the file has reached its size: turn()
+    kNumberRawFile,  // conmon's file has no number yet: handle_log_rotation()
   };
   /// Moves some of the text; blocks. `ended`: nothing comes after it, so unfinished lines count, too.
-  Result<Next> step(const std::string& attributes, bool ended);
+  Result<StepResult> step(const std::string& attributes, bool exited);
   /// Begins a new file; the oldest one goes.
-  Result<> turn();
+  Result<> rotate();
 
   /// Renames conmon's files with rename_legacy_log(), and continues with the new names.
-  Result<> rename_legacy_text();
+  Result<> rename_legacy_raw_files();
 
-  struct TextEnd {
+  struct RawPosition {
     uint64_t number = 0;
     size_t offset = 0;
   };
-  TextEnd text_end() const;
-  bool has_moved(const TextEnd& end) const;
+  RawPosition raw_end() const;
+  bool has_converted(const RawPosition& end) const;
 
   /// Whether a step has begun before, by this daemon or an earlier one.
-  bool begun() const { return exists(place_path_); }
+  bool has_checkpoint() const { return exists(checkpoint_path_); }
   const std::string& path() const { return path_; }
   /// As log_segments(): numbers grow with each turn, as long as this daemon lives.
   std::vector<LogSegment> segments() const;
-  std::optional<LogSegment> to_pack() const;
+  std::optional<LogSegment> next_to_compress() const;
   /// JSON lines that are not in the files: unfinished ones, and what a full disk did not take.
-  const std::string& rest() const { return rest_; }
+  const std::string& pending_lines() const { return pending_lines_; }
 
   AsyncMutex mutex;  // held around all of the above but segments() and path()
   size_t followers = 0;
 
  private:
-  struct Place {
-    uint64_t number = 0;  // of conmon's file
-    size_t offset = 0;    // there
-    size_t given = 0;     // lines from there on that the JSON file has already
-    size_t size = 0;      // of the JSON file then
-    size_t cut = 0;       // unfinished lines before this offset were ended there; 0: nowhere
-    bool operator==(const Place&) const = default;
+  struct Checkpoint {
+    uint64_t number = 0;      // of conmon's file
+    size_t offset = 0;        // there
+    size_t emitted = 0;       // lines from there on that the JSON file has already
+    size_t json_size = 0;     // of the JSON file then
+    size_t flush_offset = 0;  // unfinished lines before this offset were ended there; 0: nowhere
+    bool operator==(const Checkpoint&) const = default;
   };
-  struct Piece;
-  Result<> recall(int file);
-  Result<> note(const Place& place);
-  Result<> count_gained(int file);
-  Result<> go_on_by_time(int file, Place place);
-  Result<Next> move(const LogSegment& from, int text, int file, const std::string& attributes, bool last,
-                    bool ended);
-  Result<Piece> read_piece(int text, const std::string& attributes, bool last, bool ended);
-  Result<bool> put(int file, Piece& piece);
-  void free_text(const LogSegment& from, bool all);
+  struct Batch;
+  Result<> load_checkpoint(int file);
+  Result<> save_checkpoint(const Checkpoint& checkpoint);
+  Result<> count_unrecorded_lines(int file);
+  Result<> resume_by_timestamp(int file, Checkpoint checkpoint);
+  Result<StepResult> convert_batch(const LogSegment& from, int text, int file, const std::string& attributes,
+                                   bool last, bool exited);
+  Result<Batch> read_batch(int text, const std::string& attributes, bool last, bool exited);
+  Result<bool> write_batch(int file, Batch& batch);
+  void free_raw_data(const LogSegment& from, bool all);
 
-  std::string path_, text_path_, place_path_, boot_;
+  std::string path_, raw_path_, checkpoint_path_, boot_id_;
   LogLimits limits_;
-  std::optional<Place> place_;
+  std::optional<Checkpoint> checkpoint_;
   uint64_t freed_number_ = 0;
   size_t freed_ = 0;
-  std::string rest_;
-  uint64_t turns_ = 1'000'000;  // more than there may be files
+  std::string pending_lines_;
+  uint64_t rotations_ = 1'000'000;  // more than there may be files
 };
 
 }  // namespace panal

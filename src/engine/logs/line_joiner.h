@@ -14,62 +14,62 @@ namespace panal {
 template <class Time>
 class LineJoiner {
  public:
-  static constexpr size_t kLongest = 16 << 10;  // of what is given in one, as Docker's
+  static constexpr size_t kMaxLineBytes = 16 << 10;  // of what is given in one, as Docker's
   struct Line {
     int stream = 1;
     Time time;
     std::string_view text;  // without its newline
     bool newline = true;
   };
-  using Take = std::function<void(const Line&)>;
+  using Consumer = std::function<void(const Line&)>;
   /// `far`: how far behind an unfinished line may be before it is given as it is.
-  LineJoiner(size_t far, Take take) : far_(far), take_(std::move(take)) {}
+  LineJoiner(size_t max_lag, Consumer consumer) : max_lag_(max_lag), consumer_(std::move(consumer)) {}
 
   /// `at`: where the piece stands in the log; grows.
-  void add(const Line& piece, size_t at) {
-    if (since_ && at - since_->at > far_) give_unfinished();
-    auto& open = open_[piece.stream == 2];
-    if (!open && (piece.newline || piece.text.size() >= kLongest)) return give(piece);
-    if (!since_) since_ = Mark{at, 0};
-    if (!open) open = Open{at, {}, {}};
-    open->time = piece.time;
-    open->text += piece.text;
-    if (!piece.newline && open->text.size() < kLongest) return;
-    end(open, piece.newline);
+  void add(const Line& chunk, size_t offset) {
+    if (resume_point_ && offset - resume_point_->offset > max_lag_) flush();
+    auto& partial = partial_[chunk.stream == 2];
+    if (!partial && (chunk.newline || chunk.text.size() >= kMaxLineBytes)) return emit(chunk);
+    if (!resume_point_) resume_point_ = ResumePoint{offset, 0};
+    if (!partial) partial = PartialLine{offset, {}, {}};
+    partial->time = chunk.time;
+    partial->text += chunk.text;
+    if (!chunk.newline && partial->text.size() < kMaxLineBytes) return;
+    finish(partial, chunk.newline);
   }
   /// Gives lines that wait for their ends.
-  void give_unfinished() {
-    const bool error_first = open_[0] && open_[1] && open_[1]->at < open_[0]->at;
-    for (const size_t which : {size_t{error_first}, size_t{!error_first}})
-      if (open_[which]) end(open_[which], false);
+  void flush() {
+    const bool error_first = partial_[0] && partial_[1] && partial_[1]->offset < partial_[0]->offset;
+    for (const size_t index : {size_t{error_first}, size_t{!error_first}})
+      if (partial_[index]) finish(partial_[index], false);
   }
   /// Where to begin again so that the same lines are given: since then some line has always been unfinished,
   /// and so many were given. Nothing when none is unfinished.
-  struct Mark {
-    size_t at = 0, given = 0;
+  struct ResumePoint {
+    size_t offset = 0, emitted = 0;
   };
-  const std::optional<Mark>& mark() const { return since_; }
+  const std::optional<ResumePoint>& resume_point() const { return resume_point_; }
 
  private:
-  struct Open {
-    size_t at = 0;
+  struct PartialLine {
+    size_t offset = 0;
     Time time;
     std::string text;
   };
-  void end(std::optional<Open>& open, bool newline) {
-    const Open done = *std::exchange(open, std::nullopt);
-    give({&open == &open_[1] ? 2 : 1, done.time, done.text, newline});
-    if (!open_[0] && !open_[1]) since_.reset();
+  void finish(std::optional<PartialLine>& partial, bool newline) {
+    const PartialLine finished = *std::exchange(partial, std::nullopt);
+    emit({&partial == &partial_[1] ? 2 : 1, finished.time, finished.text, newline});
+    if (!partial_[0] && !partial_[1]) resume_point_.reset();
   }
-  void give(const Line& line) {
-    if (since_) ++since_->given;
-    take_(line);
+  void emit(const Line& line) {
+    if (resume_point_) ++resume_point_->emitted;
+    consumer_(line);
   }
 
-  const size_t far_;
-  Take take_;
-  std::optional<Open> open_[2];
-  std::optional<Mark> since_;
+  const size_t max_lag_;
+  Consumer consumer_;
+  std::optional<PartialLine> partial_[2];
+  std::optional<ResumePoint> resume_point_;
 };
 
 }  // namespace panal

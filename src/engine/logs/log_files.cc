@@ -31,32 +31,32 @@ Result<> link_to(const std::string& path, const std::string& target) {
   return {};
 }
 
-void drop(const LogSegment& s) { ::unlink(s.path.c_str()); }
+void remove_segment(const LogSegment& s) { ::unlink(s.path.c_str()); }
 
-void prune(const std::string& path, size_t most) {
+void prune(const std::string& path, size_t max_files) {
   auto all = log_segments(path);
-  for (size_t i = 0; i + most < all.size(); ++i)
-    if (!all[i].live) drop(all[i]);
+  for (size_t i = 0; i + max_files < all.size(); ++i)
+    if (!all[i].active) remove_segment(all[i]);
 }
 
 const std::string kName = "output";
 const std::string kLegacyName = "container.log";
 
-bool has_legacy_log(const std::string& folder) {
+bool has_legacy_log(const std::string& dir) {
   struct stat s{};
-  return ::lstat((folder + "/" + kLegacyName).c_str(), &s) == 0;
+  return ::lstat((dir + "/" + kLegacyName).c_str(), &s) == 0;
 }
 
-void remove_files_named(const std::string& folder, const std::string& prefix) {
-  for (const auto& name : list_dir(folder))
-    if (name.starts_with(prefix)) ::unlink((folder + "/" + name).c_str());
+void remove_files_named(const std::string& dir, const std::string& prefix) {
+  for (const auto& name : list_dir(dir))
+    if (name.starts_with(prefix)) ::unlink((dir + "/" + name).c_str());
 }
 
-Result<> link_under_current_name(const std::string& folder, const std::string& legacy) {
+Result<> link_under_current_name(const std::string& dir, const std::string& legacy) {
   const auto renamed = [&](const std::string& name) {
-    return folder + "/" + kName + name.substr(kLegacyName.size());
+    return dir + "/" + kName + name.substr(kLegacyName.size());
   };
-  const std::string from = folder + "/" + legacy;
+  const std::string from = dir + "/" + legacy;
   std::error_code not_a_link;
   const std::string target = std::filesystem::read_symlink(from, not_a_link);
   if (target.starts_with(kLegacyName)) return link_to(renamed(legacy), renamed(target));
@@ -66,36 +66,36 @@ Result<> link_under_current_name(const std::string& folder, const std::string& l
 
 }  // namespace
 
-std::string log_in(const std::string& folder) {
-  return folder + "/" + (has_legacy_log(folder) ? kLegacyName : kName);
+std::string raw_log_path(const std::string& dir) {
+  return dir + "/" + (has_legacy_log(dir) ? kLegacyName : kName);
 }
 
 // The removal of container.log is the commit point. A crash before it leaves the legacy files complete.
-Result<> rename_legacy_log(const std::string& folder) {
-  if (has_legacy_log(folder)) {
-    remove_files_named(folder, kName);
-    for (const auto& name : list_dir(folder))
-      if (name.starts_with(kLegacyName)) TRYV(link_under_current_name(folder, name));
-    const std::string legacy = folder + "/" + kLegacyName;
+Result<> rename_legacy_log(const std::string& dir) {
+  if (has_legacy_log(dir)) {
+    remove_files_named(dir, kName);
+    for (const auto& name : list_dir(dir))
+      if (name.starts_with(kLegacyName)) TRYV(link_under_current_name(dir, name));
+    const std::string legacy = dir + "/" + kLegacyName;
     if (::unlink(legacy.c_str()) != 0) return fail(sys_error(errno, "unlink", legacy));
   }
-  remove_files_named(folder, kLegacyName);
+  remove_files_named(dir, kLegacyName);
   return {};
 }
 
 std::map<uint64_t, LogSegment> numbered_files(const std::string& path) {
   std::map<uint64_t, LogSegment> out;
-  const std::string folder = path.substr(0, path.rfind('/')), head = file_name(path) + ".";
-  for (const auto& name : list_dir(folder)) {
-    if (!name.starts_with(head)) continue;
-    std::string rest = name.substr(head.size());
-    const bool packed = rest.ends_with(".gz");
-    if (packed) rest.resize(rest.size() - 3);
-    const auto number = parse_int(rest);
-    if (!number || *number <= 0 || (rest[0] < '1' || rest[0] > '9')) continue;
+  const std::string dir = path.substr(0, path.rfind('/')), prefix = file_name(path) + ".";
+  for (const auto& name : list_dir(dir)) {
+    if (!name.starts_with(prefix)) continue;
+    std::string read_remaining = name.substr(prefix.size());
+    const bool compressed = read_remaining.ends_with(".gz");
+    if (compressed) read_remaining.resize(read_remaining.size() - 3);
+    const auto number = parse_int(read_remaining);
+    if (!number || *number <= 0 || (read_remaining[0] < '1' || read_remaining[0] > '9')) continue;
     const auto n = static_cast<uint64_t>(*number);
-    if (!out.contains(n) || packed)
-      out[n] = {n, folder + "/" + name, packed,
+    if (!out.contains(n) || compressed)
+      out[n] = {n, dir + "/" + name, compressed,
                 false};  // a crash in between leaves both: the packed one is whole
   }
   return out;
@@ -103,16 +103,17 @@ std::map<uint64_t, LogSegment> numbered_files(const std::string& path) {
 
 std::vector<LogSegment> log_segments(const std::string& path) {
   auto files = numbered_files(path);
-  const auto live = status_of(path);
-  if (live) {
-    bool known = false;
+  const auto active = status_of(path);
+  if (active) {
+    bool is_numbered = false;
     for (auto& [number, segment] : files)
-      if (const auto s = segment.packed ? std::nullopt : status_of(segment.path);
-          s && inode_of(*s) == inode_of(*live))
-        segment.live = known = true;
+      if (const auto s = segment.compressed ? std::nullopt : status_of(segment.path);
+          s && inode_of(*s) == inode_of(*active))
+        segment.active = is_numbered = true;
     // Not numbered yet, after turns nobody saw: one number is left out.
     const uint64_t highest = files.empty() ? 0 : files.rbegin()->first;
-    if (!known) files[highest == 0 ? 1 : highest + 2] = {highest == 0 ? 1 : highest + 2, path, false, true};
+    if (!is_numbered)
+      files[highest == 0 ? 1 : highest + 2] = {highest == 0 ? 1 : highest + 2, path, false, true};
   }
   std::vector<LogSegment> out;
   for (auto& [number, segment] : files) out.push_back(std::move(segment));
@@ -124,60 +125,60 @@ Result<> prepare_log(const std::string& path, const LogLimits& limits) {
   if (limits.max_size_bytes == 0) return {};
   const auto all = log_segments(path);
   uint64_t number = all.empty() ? 1 : all.back().number + 1;
-  if (const auto live = status_of(path)) {
+  if (const auto active = status_of(path)) {
     --number;
     if (all.back().path == path && ::link(path.c_str(), numbered(path, number).c_str()) != 0)
       return fail(sys_error(errno, "link", path));
-    if (live->st_size >= limits.max_size_bytes / 2) ++number;  // conmon counts from its start
+    if (active->st_size >= limits.max_size_bytes / 2) ++number;  // conmon counts from its start
   }
-  const std::string fresh = path + ".new";
-  TRYV(link_to(fresh, numbered(path, number)));
-  if (::rename(fresh.c_str(), path.c_str()) != 0) return fail(sys_error(errno, "rename", fresh));
+  const std::string temporary = path + ".new";
+  TRYV(link_to(temporary, numbered(path, number)));
+  if (::rename(temporary.c_str(), path.c_str()) != 0) return fail(sys_error(errno, "rename", temporary));
   TRYV(link_to(path + ".tmp", numbered(path, number + 1)));
   prune(path, static_cast<size_t>(limits.max_files) -
                   (exists(path) ? 0 : 1));  // the file that conmon is about to make counts, too
   return {};
 }
 
-void log_turned(const std::string& path, const LogLimits& limits, Hole hole) {
+void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap on_gap) {
   // A monitor that an earlier release started may have a limit all the same.
   if (limits.max_size_bytes == 0 && numbered_files(path).empty()) return;
-  for (int tries = 0; tries < 8; ++tries) {
+  for (int attempt = 0; attempt < 8; ++attempt) {
     auto all = log_segments(path);
-    if (all.empty() || !all.back().live) return;
-    const LogSegment live = all.back();
-    const bool plain = live.path == path;
+    if (all.empty() || !all.back().active) return;
+    const LogSegment active = all.back();
+    const bool plain = active.path == path;
     if (plain) {
-      if (::link(path.c_str(), numbered(path, live.number).c_str()) != 0) {
+      if (::link(path.c_str(), numbered(path, active.number).c_str()) != 0) {
         log::warn("msg=\"failed to rotate the log file\" file={} error=\"{}\"", path,
                   sys_error(errno, "link", path).message);
         return;
       }
       all.pop_back();
-      if (hole == Hole::kDropOlder)
-        for (const auto& s : all) drop(s);
+      if (on_gap == OnGap::kDropOlder)
+        for (const auto& s : all) remove_segment(s);
     }
-    const std::string next = numbered(path, live.number + 1);
+    const std::string next = numbered(path, active.number + 1);
     // One that is there is never taken away: conmon may have it open and end itself when it cannot rename it.
     // A link leads to `next`, as a turn uses it up; a plain file is a turn on its way, of which we are told.
     if (::symlink(file_name(next).c_str(), (path + ".tmp").c_str()) != 0 && errno != EEXIST)
       log::warn("msg=\"failed to prepare the next log file\" error=\"{}\"",
                 sys_error(errno, "symlink", path + ".tmp").message);
-    const auto again = log_segments(path);
-    if (!again.empty() && again.back().number == live.number && again.back().path != path)
+    const auto current = log_segments(path);
+    if (!current.empty() && current.back().number == active.number && current.back().path != path)
       break;  // else it was turned over meanwhile
   }
   prune(path, static_cast<size_t>(limits.max_files));
 }
 
-std::optional<LogSegment> log_to_pack(const std::string& path, const LogLimits& limits) {
+std::optional<LogSegment> next_log_to_compress(const std::string& path, const LogLimits& limits) {
   if (!limits.compress) return std::nullopt;
   for (const auto& s : log_segments(path))
-    if (!s.packed && !s.live) return s;
+    if (!s.compressed && !s.active) return s;
   return std::nullopt;
 }
 
-Result<> pack_log(const LogSegment& segment) {
+Result<> compress_log(const LogSegment& segment) {
   Fd in(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!in) return fail(sys_error(errno, "open", segment.path));
   const std::string part = segment.path + ".gz.part";
@@ -186,25 +187,25 @@ Result<> pack_log(const LogSegment& segment) {
   const gzFile zip = ::gzdopen(::fcntl(out.get(), F_DUPFD_CLOEXEC, 0), "wb6");
   if (!zip) return fail(Code::kInternal, "gzdopen " + part + ": out of memory");
   std::string buffer(65536, '\0');
-  bool good = true;
-  for (ssize_t n; good && (n = ::read(in.get(), buffer.data(), buffer.size())) != 0;)
-    good = n > 0 && ::gzwrite(zip, buffer.data(), static_cast<unsigned>(n)) == n;
-  good = ::gzclose(zip) == Z_OK && good;
+  bool ok = true;
+  for (ssize_t n; ok && (n = ::read(in.get(), buffer.data(), buffer.size())) != 0;)
+    ok = n > 0 && ::gzwrite(zip, buffer.data(), static_cast<unsigned>(n)) == n;
+  ok = ::gzclose(zip) == Z_OK && ok;
   // Removed meanwhile: it stays so.
-  if (good)
-    good = exists(segment.path) && ::fsync(out.get()) == 0 &&
-           ::rename(part.c_str(), (segment.path + ".gz").c_str()) == 0;
-  ::unlink(good ? segment.path.c_str() : part.c_str());
-  return good ? Result<>{} : fail(Code::kInternal, "failed to compress " + segment.path);
+  if (ok)
+    ok = exists(segment.path) && ::fsync(out.get()) == 0 &&
+         ::rename(part.c_str(), (segment.path + ".gz").c_str()) == 0;
+  ::unlink(ok ? segment.path.c_str() : part.c_str());
+  return ok ? Result<>{} : fail(Code::kInternal, "failed to compress " + segment.path);
 }
 
 Result<Fd> open_segment(const LogSegment& segment) {
   Fd file(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "open", segment.path));
-  if (!segment.packed) return file;
-  const std::string folder = segment.path.substr(0, segment.path.rfind('/'));
-  Fd copy(::open(folder.c_str(), O_RDWR | O_TMPFILE | O_CLOEXEC, 0600));
-  if (!copy) return fail(sys_error(errno, "open a temporary file in", folder));
+  if (!segment.compressed) return file;
+  const std::string dir = segment.path.substr(0, segment.path.rfind('/'));
+  Fd copy(::open(dir.c_str(), O_RDWR | O_TMPFILE | O_CLOEXEC, 0600));
+  if (!copy) return fail(sys_error(errno, "open a temporary file in", dir));
   const gzFile zip = ::gzdopen(file.release(), "rb");
   if (!zip) return fail(Code::kInternal, "gzdopen " + segment.path + ": out of memory");
   std::string buffer(65536, '\0');

@@ -28,15 +28,15 @@
 namespace panal {
 
 /// The file being written, in a container's directory.
-std::string log_in(const std::string& folder);
+std::string raw_log_path(const std::string& dir);
 /// Gives container.log and its numbered files their current names, atomically for log_in(). No conmon may be
 /// running that rotates these files, since it does so by name.
-Result<> rename_legacy_log(const std::string& folder);
+Result<> rename_legacy_log(const std::string& dir);
 
 struct LogSegment {
   uint64_t number = 0;
   std::string path;
-  bool packed = false, live = false;
+  bool compressed = false, active = false;
 };
 
 /// Files called PATH.N or PATH.N.gz by their numbers, without a look at the live one.
@@ -47,15 +47,15 @@ std::vector<LogSegment> log_segments(const std::string& path);
 /// Before conmon starts: old files bounded, the link for the first turn in place.
 Result<> prepare_log(const std::string& path, const LogLimits& limits);
 
-enum class Hole { kKeepOlder, kDropOlder };
+enum class OnGap { kKeepOlder, kDropOlder };
 /// After conmon may have turned the log over: numbers what is new, prepares the next turn, removes what is
 /// too old. `hole`: what becomes of older files when lines may be missing after them.
-void log_turned(const std::string& path, const LogLimits& limits, Hole hole);
+void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap on_gap);
 
 /// The next file to pack, if the limits ask for it.
-std::optional<LogSegment> log_to_pack(const std::string& path, const LogLimits& limits);
+std::optional<LogSegment> next_log_to_compress(const std::string& path, const LogLimits& limits);
 /// Packs one file (gzip) in place; blocks.
-Result<> pack_log(const LogSegment& segment);
+Result<> compress_log(const LogSegment& segment);
 /// Opened for reading, a packed one as an unpacked temporary copy; blocks then.
 Result<Fd> open_segment(const LogSegment& segment);
 

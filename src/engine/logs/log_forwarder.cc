@@ -20,170 +20,173 @@ namespace {
 using Joiner = LineJoiner<WallTime>;
 
 /// An entry as it is sent.
-struct Parcel {
+struct Message {
   std::vector<std::string> packets;
-  std::string answer;  // what the other side says when it has it
+  std::string expected_ack;  // what the other side says when it has it
 };
-using Pack = std::function<Parcel(const LogEntry&)>;
+using Encoder = std::function<Message(const LogEntry&)>;
 
-Pack gelf_pack(const Container& c, const std::string& hostname) {
-  const GelfStyle style = gelf_style(c.host.log_config.config).value_or(GelfStyle{});
+Encoder gelf_encoder(const Container& c, const std::string& hostname) {
+  const GelfOptions options = parse_gelf_options(c.host.log_config.config).value_or(GelfOptions{});
   uint64_t id = std::hash<std::string>()(c.id + std::to_string(::getpid()));
-  return [style, fields = gelf_fields(c, hostname), id](const LogEntry& entry) mutable -> Parcel {
+  return [options, fields = gelf_fields(c, hostname), id](const LogEntry& entry) mutable -> Message {
     if (entry.text.empty()) return {};  // Graylog refuses them
     const std::string record = gelf_record(fields, entry);
-    if (!style.datagrams) return {{record}, {}};
-    return {gelf_packets(gelf_packed(record, style), ++id), {}};
+    if (!options.udp) return {{record}, {}};
+    return {split_gelf_message(compress_gelf(record, options), ++id), {}};
   };
 }
 
-Pack fluentd_pack(const Container& c) {
-  const FluentdStyle style = fluentd_style(c.host.log_config.config).value_or(FluentdStyle{});
-  std::array<std::optional<LinePart>, 2> parts;
-  return [style, source = fluentd_source(c), parts, begin = c.id.substr(0, 12),
-          count = uint64_t{0}](const LogEntry& entry) mutable -> Parcel {
-    const std::string id = begin + "-" +
+Encoder fluentd_encoder(const Container& c) {
+  const FluentdOptions options = parse_fluentd_options(c.host.log_config.config).value_or(FluentdOptions{});
+  std::array<std::optional<PartialMessage>, 2> partials;
+  return [options, source = fluentd_source(c), partials, short_id = c.id.substr(0, 12),
+          count = uint64_t{0}](const LogEntry& entry) mutable -> Message {
+    const std::string id = short_id + "-" +
                            std::to_string(entry.time.time_since_epoch().count() % 1'000'000'000) + "-" +
                            std::to_string(++count % 10'000'000);
-    auto& part = parts[entry.is_error];
-    if (entry.partial && !part) part = LinePart{id, 0, false};
-    if (part) {
-      ++part->number;
-      part->last = !entry.partial;
+    auto& partial = partials[entry.is_stderr];
+    if (entry.partial && !partial) partial = PartialMessage{id, 0, false};
+    if (partial) {
+      ++partial->number;
+      partial->last = !entry.partial;
     }
-    const std::string chunk = style.answered ? id : "";
-    Parcel out{{fluentd_record(source, entry, part, style.nanoseconds, chunk)}, chunk};
-    if (!entry.partial) part.reset();
+    const std::string chunk = options.request_ack ? id : "";
+    Message out{{fluentd_record(source, entry, partial, options.nanoseconds, chunk)}, chunk};
+    if (!entry.partial) partial.reset();
     return out;
   };
 }
 
-Pack pack_for(const Container& c, const std::string& driver, const std::string& hostname) {
-  if (driver == "gelf") return gelf_pack(c, hostname);
-  if (driver == "fluentd") return fluentd_pack(c);
+Encoder make_encoder(const Container& c, const std::string& driver, const std::string& hostname) {
+  if (driver == "gelf") return gelf_encoder(c, hostname);
+  if (driver == "fluentd") return fluentd_encoder(c);
   if (driver == "journald")
     return [fields = journal_fields(c)](const LogEntry& entry) {
-      return Parcel{{journal_record(fields, entry)}, {}};
+      return Message{{journal_record(fields, entry)}, {}};
     };
-  return [style = syslog_style(c, hostname, ::getpid())](const LogEntry& entry) {
-    return Parcel{{syslog_record(style, entry)}, {}};
+  return [options = syslog_options(c, hostname, ::getpid())](const LogEntry& entry) {
+    return Message{{syslog_record(options, entry)}, {}};
   };
 }
 
-constexpr size_t kFarBehind = 1000;  // pieces that an unfinished line may hold up
+constexpr size_t kMaxPartialLineLag = 1000;  // pieces that an unfinished line may hold up
 
 /// The way of one container's lines, from its log to the other program.
-class Forwarding {
+class LogForwarder {
  public:
-  Forwarding(Loop& loop, const LogParts& parts, LivePtr live, const std::string& driver,
-             const std::string& log, std::string place_file, std::function<bool()> over)
+  LogForwarder(Loop& loop, const ContainerLogsDeps& deps, LivePtr live, const std::string& driver,
+               const std::string& log, std::string checkpoint_path, std::function<bool()> should_stop)
       : loop_(loop),
-        open_sink_(parts.open_sink),
+        open_sink_(deps.open_sink),
         live_(std::move(live)),
         driver_(driver),
-        target_(log_target(driver, live_->c.host.log_config.config).value_or(LogTarget{})),
-        pack_(pack_for(live_->c, driver, parts.hostname)),
-        place_file_(std::move(place_file)),
-        over_(std::move(over)),
+        target_(parse_log_target(driver, live_->record.host.log_config.config).value_or(LogTarget{})),
+        encode_(make_encoder(live_->record, driver, deps.hostname)),
+        checkpoint_path_(std::move(checkpoint_path)),
+        should_stop_(std::move(should_stop)),
         reader_(log),
-        joiner_(kFarBehind, [this](const Joiner::Line& line) {
-          if (known_ > 0)
-            --known_;
+        joiner_(kMaxPartialLineLag, [this](const Joiner::Line& line) {
+          if (to_skip_ > 0)
+            --to_skip_;
           else
             ready_.push_back({line.time, line.stream == 2, !line.newline, std::string(line.text)});
         }) {}
 
-  Task<void> begin() {
-    const auto words = split(std::string(trim(read_file(place_file_, 64).value_or(""))), ' ');
+  Task<void> open() {
+    const auto fields = split(std::string(trim(read_file(checkpoint_path_, 64).value_or(""))), ' ');
     std::vector<size_t> numbers;
-    for (const auto& word : words)
+    for (const auto& word : fields)
       if (const auto n = parse_int(word); n && *n >= 0) numbers.push_back(static_cast<size_t>(*n));
-    if (numbers.size() != words.size() || numbers.size() < 2 || numbers[0] == 0) {
+    if (numbers.size() != fields.size() || numbers.size() < 2 || numbers[0] == 0) {
       (void)co_await reader_.advance(loop_);  // open, it can be read to its end when the container is removed
       co_return;
     }
-    known_ = numbers.size() > 2 ? numbers[2] : 0;
+    to_skip_ = numbers.size() > 2 ? numbers[2] : 0;
     co_await reader_.seek(loop_, {numbers[0], numbers[1]});
   }
 
   /// Sends all there is. `ended`: also a line that has no end.
-  Task<void> send_all(bool ended) {
-    size_t unnoted = 0;
-    while (!over_()) {
-      const auto place = reader_.place();
+  Task<void> send_all(bool exited) {
+    size_t unsaved = 0;
+    while (!should_stop_()) {
+      const auto position = reader_.position();
       const auto line = reader_.next();
       if (!line && co_await reader_.advance(loop_)) continue;
-      if (!line && !ended) break;
+      if (!line && !exited) break;
       if (line) {
-        const bool whole = line->text.ends_with('\n');
-        places_.push_back({++pieces_, place});
+        const bool complete = line->text.ends_with('\n');
+        positions_.push_back({++chunk_count_, position});
         joiner_.add({line->stream, line->time,
-                     std::string_view(line->text).substr(0, line->text.size() - whole), whole},
-                    pieces_);
+                     std::string_view(line->text).substr(0, line->text.size() - complete), complete},
+                    chunk_count_);
       } else {
-        joiner_.give_unfinished();
+        joiner_.flush();
       }
-      for (; !ready_.empty() && !over_(); ++unnoted) {
-        co_await send(pack_(ready_.front()));
+      for (; !ready_.empty() && !should_stop_(); ++unsaved) {
+        co_await send(encode_(ready_.front()));
         ready_.pop_front();
       }
-      forget_places();
+      trim_positions();
       if (!line) break;
-      if (unnoted >= 1024) {
-        note();
-        unnoted = 0;
+      if (unsaved >= 1024) {
+        save_checkpoint();
+        unsaved = 0;
       }
     }
-    if (unnoted > 0) note();
+    if (unsaved > 0) save_checkpoint();
   }
 
  private:
-  void forget_places() {
-    const auto mark = joiner_.mark();
-    while (!places_.empty() && (!mark || places_.front().first < mark->at)) places_.pop_front();
+  void trim_positions() {
+    const auto resume_point = joiner_.resume_point();
+    while (!positions_.empty() && (!resume_point || positions_.front().first < resume_point->offset))
+      positions_.pop_front();
   }
   // Where a daemon after this one goes on. One that is cut short would send all of the log again.
-  void note() {
-    if (over_() || live_->removed || live_->c.state.phase == Phase::kRemoving) return;
-    const auto mark = joiner_.mark();
-    const auto place = mark ? places_.front().second : reader_.place();
-    const size_t given = mark ? mark->given : 0;
-    const std::string fresh = place_file_ + ".new";
-    if (write_file(fresh, std::to_string(place.number) + " " + std::to_string(place.offset) + " " +
-                              std::to_string(given)))
-      ::rename(fresh.c_str(), place_file_.c_str());
+  void save_checkpoint() {
+    if (should_stop_() || live_->removed || live_->record.state.phase == Phase::kRemoving) return;
+    const auto resume_point = joiner_.resume_point();
+    const auto position = resume_point ? positions_.front().second : reader_.position();
+    const size_t emitted = resume_point ? resume_point->emitted : 0;
+    const std::string temporary = checkpoint_path_ + ".new";
+    if (write_file(temporary, std::to_string(position.number) + " " + std::to_string(position.offset) + " " +
+                                  std::to_string(emitted)))
+      ::rename(temporary.c_str(), checkpoint_path_.c_str());
   }
-  Task<void> wait(Duration pause) {
-    const MonoTime due = loop_.now() + pause;
-    while (loop_.now() < due && !over_()) (void)co_await live_->changed.wait(loop_, due - loop_.now());
+  Task<void> wait(Duration delay) {
+    const MonoTime due = loop_.now() + delay;
+    while (loop_.now() < due && !should_stop_()) (void)co_await live_->changed.wait(loop_, due - loop_.now());
   }
-  Task<Result<>> try_to_send(const Parcel& parcel) {
-    if (sink_ && target_.renewed_after > Duration{0} && loop_.now() - opened_ > target_.renewed_after)
+  Task<Result<>> try_to_send(const Message& message) {
+    if (sink_ && target_.reconnect_interval > Duration{0} &&
+        loop_.now() - opened_ > target_.reconnect_interval)
       sink_.reset();
     if (!sink_) {
       CO_TRY(sink_, co_await open_sink_(target_.address));
       opened_ = loop_.now();
     }
-    for (const auto& packet : parcel.packets) CO_TRYV(co_await sink_->send(packet, parcel.answer));
+    for (const auto& packet : message.packets) CO_TRYV(co_await sink_->send(packet, message.expected_ack));
     co_return Result<>{};
   }
-  Task<void> send(const Parcel& parcel) {
-    if (parcel.packets.empty()) co_return;
-    Duration pause = target_.pause;
-    for (int64_t tries = 0; !over_(); ++tries) {
-      const auto sent = co_await try_to_send(parcel);
+  Task<void> send(const Message& message) {
+    if (message.packets.empty()) co_return;
+    Duration delay = target_.retry_delay;
+    for (int64_t attempt = 0; !should_stop_(); ++attempt) {
+      const auto sent = co_await try_to_send(message);
       if (sent) {
-        away_ = false;
+        unreachable_ = false;
         co_return;
       }
       sink_.reset();
-      if (!std::exchange(away_, true))
+      if (!std::exchange(unreachable_, true))
         log::warn(
             "msg=\"failed to send logs to the log server\" driver={} container={} address={} error=\"{}\"",
-            driver_, live_->c.id, target_.address.target, sent.error().message);
-      if (target_.most_retries && tries >= *target_.most_retries) co_return;
-      co_await wait(pause);
-      pause = std::min<Duration>(std::max<Duration>(pause * 2, 1ms), std::max<Duration>(60s, target_.pause));
+            driver_, live_->record.id, target_.address.target, sent.error().message);
+      if (target_.max_retries && attempt >= *target_.max_retries) co_return;
+      co_await wait(delay);
+      delay = std::min<Duration>(std::max<Duration>(delay * 2, 1ms),
+                                 std::max<Duration>(60s, target_.retry_delay));
     }
   }
 
@@ -192,56 +195,56 @@ class Forwarding {
   LivePtr live_;
   const std::string driver_;
   const LogTarget target_;
-  Pack pack_;
-  const std::string place_file_;
-  const std::function<bool()> over_;
+  Encoder encode_;
+  const std::string checkpoint_path_;
+  const std::function<bool()> should_stop_;
   LogReader reader_;
   std::deque<LogEntry> ready_;
-  size_t known_ = 0;  // entries after the noted place that were sent before
+  size_t to_skip_ = 0;  // entries after the noted place that were sent before
   Joiner joiner_;
-  size_t pieces_ = 0;
+  size_t chunk_count_ = 0;
   /// Of pieces that belong to unfinished lines, or follow.
-  std::deque<std::pair<size_t, LogReader::Place>> places_;
+  std::deque<std::pair<size_t, LogReader::Position>> positions_;
   std::unique_ptr<LogSink> sink_;
   MonoTime opened_;
-  bool away_ = false;
+  bool unreachable_ = false;
 };
 
 }  // namespace
 
-Task<Result<>> ContainerLogs::check(const Container& c) {
-  CO_TRY(const LogPlan plan, log_plan(c.host.log_config));
-  if (plan.forward.empty()) co_return Result<>{};
-  CO_TRY(const LogTarget target, log_target(plan.forward, c.host.log_config.config));
-  if (!target.must_answer) co_return Result<>{};
-  auto opened = co_await parts_.open_sink(target.address);
+Task<Result<>> ContainerLogs::check_driver(const Container& c) {
+  CO_TRY(const LogPlan plan, make_log_plan(c.host.log_config));
+  if (plan.forward_driver.empty()) co_return Result<>{};
+  CO_TRY(const LogTarget target, parse_log_target(plan.forward_driver, c.host.log_config.config));
+  if (!target.required_at_start) co_return Result<>{};
+  auto opened = co_await deps_.open_sink(target.address);
   if (opened) co_return Result<>{};
-  co_return fail(
-      Code::kInternal,
-      "failed to create task for container: failed to initialize logging driver: " +
-          (plan.forward == "journald" ? "journald is not enabled on this host" : opened.error().message));
+  co_return fail(Code::kInternal,
+                 "failed to create task for container: failed to initialize logging driver: " +
+                     (plan.forward_driver == "journald" ? "journald is not enabled on this host"
+                                                        : opened.error().message));
 }
 
 // While the container runs, and after its end until all is handed over; one at a time for each. What a
 // container with --rm said last is still handed over when its files are gone.
 Task<void> ContainerLogs::forward(LivePtr live, std::string driver) {
-  const auto up = [&] { return is_running(live->c.state.phase) && !is_gone(live); };
-  std::optional<MonoTime> patient_until;
-  const auto over = [&] {
-    if (is_gone(live) && !patient_until) patient_until = loop_.now() + 10s;
-    return stopping_ || (patient_until && loop_.now() > *patient_until);
+  const auto is_active = [&] { return is_running(live->record.state.phase) && !should_stop(live); };
+  std::optional<MonoTime> drain_deadline;
+  const auto is_finished = [&] {
+    if (should_stop(live) && !drain_deadline) drain_deadline = loop_.now() + 10s;
+    return stopping_ || (drain_deadline && loop_.now() > *drain_deadline);
   };
-  Forwarding forwarding(loop_, parts_, live, driver, path(live->c), folder_ + "/" + live->c.id + "/forwarded",
-                        over);
-  co_await forwarding.begin();
-  while (!over()) {
-    const bool was_up = up();
-    if (was_up) ring_when_it_grows(live);
-    co_await forwarding.send_all(!was_up);
-    if (!was_up && !up()) break;
-    while (was_up && !live->log_grown && up()) (void)co_await live->changed.wait(loop_);
+  LogForwarder forwarder(loop_, deps_, live, driver, path(live->record),
+                         containers_dir_ + "/" + live->record.id + "/forwarded", is_finished);
+  co_await forwarder.open();
+  while (!is_finished()) {
+    const bool was_active = is_active();
+    if (was_active) watch_for_growth(live);
+    co_await forwarder.send_all(!was_active);
+    if (!was_active && !is_active()) break;
+    while (was_active && !live->log_has_grown && is_active()) (void)co_await live->changed.wait(loop_);
   }
-  live->log_moves = false;
+  live->processing_log = false;
 }
 
 }  // namespace panal

@@ -13,17 +13,17 @@ std::optional<LogLine> parse_log_line(std::string_view line) {
   if (line.starts_with('{')) return parse_json_line(line);
   const auto raw = split_log_line(line);
   if (!raw) return std::nullopt;
-  const auto time = parse_rfc3339(raw->stamp);
+  const auto time = parse_rfc3339(raw->timestamp);
   if (!time) return std::nullopt;
   LogLine out{*time, raw->stream, std::string(raw->text)};
-  if (raw->whole) out.text += '\n';
+  if (raw->complete) out.text += '\n';
   return out;
 }
 
 bool LogReader::fill() {
   if (!fd_) return false;
-  buffer_.erase(0, at_);
-  at_ = 0;
+  buffer_.erase(0, consumed_);
+  consumed_ = 0;
   const size_t old = buffer_.size();
   buffer_.resize(old + 65536);
   const ssize_t n = ::pread(fd_.get(), buffer_.data() + old, 65536, static_cast<off_t>(offset_));
@@ -34,39 +34,39 @@ bool LogReader::fill() {
 
 std::optional<LogLine> LogReader::next() {
   for (;;) {
-    const size_t end = buffer_.find('\n', at_);
+    const size_t end = buffer_.find('\n', consumed_);
     if (end == std::string::npos) {
       if (!fill()) return std::nullopt;
       continue;
     }
-    auto line = parse_log_line(std::string_view(buffer_).substr(at_, end - at_));
-    at_ = end + 1;
+    auto line = parse_log_line(std::string_view(buffer_).substr(consumed_, end - consumed_));
+    consumed_ = end + 1;
     if (line) return line;
   }
 }
 
 Task<bool> LogReader::open(Loop& loop, LogSegment segment, size_t offset) {
   const auto work = [&segment] { return open_segment(segment); };
-  auto opened = segment.packed ? co_await blocking(loop, work) : work();
+  auto opened = segment.compressed ? co_await blocking(loop, work) : work();
   struct stat s{};
   if (!opened || ::fstat(opened->get(), &s) != 0) co_return false;  // removed meanwhile
-  fd_ = std::move(*opened), number_ = segment.number, inode_ = segment.packed ? 0 : s.st_ino,
+  fd_ = std::move(*opened), number_ = segment.number, inode_ = segment.compressed ? 0 : s.st_ino,
   offset_ = offset;
-  buffer_.clear(), at_ = 0;
+  buffer_.clear(), consumed_ = 0;
   co_return true;
 }
 
 Task<bool> LogReader::advance(Loop& loop) {
-  struct stat live{};
-  if (fd_ && inode_ != 0 && ::stat(path_.c_str(), &live) == 0 && live.st_ino == inode_)
+  struct stat active_file{};
+  if (fd_ && inode_ != 0 && ::stat(path_.c_str(), &active_file) == 0 && active_file.st_ino == inode_)
     co_return false;  // the one being written
-  for (int tries = 0; tries < 4; ++tries) {
-    const auto all = list_();
+  for (int attempt = 0; attempt < 4; ++attempt) {
+    const auto all = list_segments_();
     const auto after = std::ranges::find_if(all, [&](const LogSegment& s) {
       if (!fd_ || s.number > number_) return true;
       // The number was a guess, and the file that has it now is another.
       struct stat now{};
-      return s.number == number_ && s.live && inode_ != 0 && ::stat(s.path.c_str(), &now) == 0 &&
+      return s.number == number_ && s.active && inode_ != 0 && ::stat(s.path.c_str(), &now) == 0 &&
              now.st_ino != inode_;
     });
     if (after == all.end()) co_return false;
@@ -76,19 +76,19 @@ Task<bool> LogReader::advance(Loop& loop) {
   co_return false;
 }
 
-Task<void> LogReader::seek(Loop& loop, Place place) {
-  for (const auto& s : list_())
-    if (s.number == place.number && co_await open(loop, s, place.offset)) co_return;
+Task<void> LogReader::seek(Loop& loop, Position position) {
+  for (const auto& s : list_segments_())
+    if (s.number == position.number && co_await open(loop, s, position.offset)) co_return;
   // That file is gone: what comes after it, or all there is.
-  number_ = place.number;
-  for (const auto& s : list_())
-    if (s.number > place.number && co_await open(loop, s, 0)) co_return;
+  number_ = position.number;
+  for (const auto& s : list_segments_())
+    if (s.number > position.number && co_await open(loop, s, 0)) co_return;
   number_ = 0;
 }
 
-Task<Result<>> LogReader::seek_tail(Loop& loop, size_t lines, Keep keep) {
-  TailScan scan(lines, std::move(keep));
-  const auto all = list_();
+Task<Result<>> LogReader::seek_tail(Loop& loop, size_t lines, Filter filter) {
+  TailScan scan(lines, std::move(filter));
+  const auto all = list_segments_();
   for (size_t i = all.size(); i-- > 0 && !scan.done();) {
     if (!co_await open(loop, all[i], 0)) break;
     const auto work = [&scan, fd = fd_.get()] { return scan.scan(fd); };  // all of it, where few lines fit
@@ -102,12 +102,12 @@ static constexpr Duration kClockStep = 60s;
 
 // The begin of a line before all that are younger than `time`, by halves.
 static size_t find_time(int fd, WallTime time) {
-  constexpr size_t kNear = 1 << 20, kBlock = 256 << 10;
+  constexpr size_t kPrecisionBytes = 1 << 20, kBlockBytes = 256 << 10;
   size_t low = 0, high = static_cast<size_t>(std::max<off_t>(::lseek(fd, 0, SEEK_END), 0));
-  std::string block(kBlock, '\0');
-  while (high - low > kNear) {
+  std::string block(kBlockBytes, '\0');
+  while (high - low > kPrecisionBytes) {
     const size_t middle = low + (high - low) / 2;
-    const ssize_t n = ::pread(fd, block.data(), kBlock, static_cast<off_t>(middle));
+    const ssize_t n = ::pread(fd, block.data(), kBlockBytes, static_cast<off_t>(middle));
     const std::string_view text(block.data(), static_cast<size_t>(std::max<ssize_t>(n, 0)));
     const size_t begin = text.find('\n') + 1, end = text.find('\n', begin);
     const auto line = begin == 0 || end == std::string::npos
@@ -122,11 +122,11 @@ static size_t find_time(int fd, WallTime time) {
 }
 
 Task<void> LogReader::seek_time(Loop& loop, WallTime time) {
-  for (const auto& s : list_()) {
+  for (const auto& s : list_segments_()) {
     struct stat now{};
     const bool known = ::stat(s.path.c_str(), &now) == 0;
     const WallTime written(std::chrono::seconds(now.st_mtim.tv_sec));
-    if (known && !s.live && written < time - kClockStep) continue;
+    if (known && !s.active && written < time - kClockStep) continue;
     if (!co_await open(loop, s, 0)) continue;
     const auto work = [fd = fd_.get(), time] { return find_time(fd, time - kClockStep); };
     offset_ = co_await blocking(loop, work);
@@ -158,16 +158,16 @@ Result<size_t> TailScan::scan(int fd) {
       if (newline == std::string::npos && from > 0) break;
       const size_t line_start = newline == std::string::npos ? 0 : newline + 1;
       const auto line = parse_log_line(std::string_view(block).substr(line_start, line_end - line_start - 1));
-      if (line && keep_(*line)) {
-        const bool ends = line->text.ends_with('\n');
-        if (ends || !inside_) {
+      if (line && filter_(*line)) {
+        const bool complete = line->text.ends_with('\n');
+        if (complete || !in_line_) {
           if (found_ == lines_) {
             done_ = true;
             return static_cast<size_t>(start);
           }
           ++found_;
         }
-        inside_ = true;
+        in_line_ = true;
         start = from + static_cast<off_t>(line_start);
       }
       line_end = line_start;

@@ -29,7 +29,8 @@ std::optional<LogLine> parse_log_line(std::string_view line);
 /// lines count as one.
 class TailScan {
  public:
-  TailScan(size_t lines, std::function<bool(const LogLine&)> keep) : lines_(lines), keep_(std::move(keep)) {}
+  TailScan(size_t lines, std::function<bool(const LogLine&)> filter)
+      : lines_(lines), filter_(std::move(filter)) {}
   /// Looks through one file, which is older than those before; the offset where the wanted lines begin as far
   /// as is known now.
   Result<size_t> scan(int fd);
@@ -37,8 +38,8 @@ class TailScan {
 
  private:
   size_t lines_, found_ = 0;
-  std::function<bool(const LogLine&)> keep_;
-  bool inside_ = false, done_ = false,
+  std::function<bool(const LogLine&)> filter_;
+  bool in_line_ = false, done_ = false,
        newest_ = true;  // inside: the line after the current one was found; partial ones belong together
 };
 
@@ -46,13 +47,14 @@ class TailScan {
 /// when the log is turned over.
 class LogReader {
  public:
-  using Keep = std::function<bool(const LogLine&)>;
-  using List = std::function<std::vector<LogSegment>()>;
+  using Filter = std::function<bool(const LogLine&)>;
+  using ListSegments = std::function<std::vector<LogSegment>()>;
   explicit LogReader(std::string path) : LogReader(path, [path] { return log_segments(path); }) {}
   /// `path`: the file being written; `list`: all, oldest first, with numbers that stay theirs.
-  LogReader(std::string path, List list) : path_(std::move(path)), list_(std::move(list)) {}
+  LogReader(std::string path, ListSegments list_segments)
+      : path_(std::move(path)), list_segments_(std::move(list_segments)) {}
   /// Before the first next().
-  Task<Result<>> seek_tail(Loop& loop, size_t lines, Keep keep);
+  Task<Result<>> seek_tail(Loop& loop, size_t lines, Filter filter);
   /// Before the first next(): somewhere before the first line of that time, and not far from it in a long
   /// log.
   Task<void> seek_time(Loop& loop, WallTime time);
@@ -62,24 +64,24 @@ class LogReader {
   Task<bool> advance(Loop& loop);
 
   /// A place to come back to: in the file with this number, the next line begins here.
-  struct Place {
+  struct Position {
     uint64_t number = 0;
     size_t offset = 0;
   };
-  Place place() const { return {number_, offset_ - (buffer_.size() - at_)}; }
-  Task<void> seek(Loop& loop, Place place);
+  Position position() const { return {number_, offset_ - (buffer_.size() - consumed_)}; }
+  Task<void> seek(Loop& loop, Position position);
 
  private:
   bool fill();
   Task<bool> open(Loop& loop, LogSegment segment, size_t offset);
   std::string path_;
-  List list_;
+  ListSegments list_segments_;
   Fd fd_;
   uint64_t number_ = 0;
   ino_t inode_ = 0;
   size_t offset_ = 0;
   std::string buffer_;
-  size_t at_ = 0;
+  size_t consumed_ = 0;
 };
 
 }  // namespace panal

@@ -11,8 +11,8 @@
 namespace panal {
 namespace {
 
-using test::NowLoop;
-NowLoop now_loop;
+using test::ImmediateLoop;
+ImmediateLoop now_loop;
 
 template <class T>
 T wait_for(Task<T> task) {
@@ -23,7 +23,7 @@ T wait_for(Task<T> task) {
   return std::move(*out);
 }
 
-std::string rest_of(LogReader& reader) {
+std::string read_remaining(LogReader& reader) {
   std::string out;
   do
     while (auto l = reader.next()) out += l->text;
@@ -49,10 +49,10 @@ struct LogFile {
   }
   std::string tail(
       size_t lines,
-      const std::function<bool(const LogLine&)>& keep = [](const LogLine&) { return true; }) const {
+      const std::function<bool(const LogLine&)>& filter = [](const LogLine&) { return true; }) const {
     LogReader reader(path);
-    REQUIRE(wait_for(reader.seek_tail(now_loop, lines, keep)).has_value());
-    return rest_of(reader);
+    REQUIRE(wait_for(reader.seek_tail(now_loop, lines, filter)).has_value());
+    return read_remaining(reader);
   }
 };
 
@@ -139,9 +139,10 @@ TEST_CASE("tails across many blocks, each length") {
   }
   f.add(text);
   for (const size_t n : {1u, 2u, 100u, 700u, 1500u, 4999u, 5000u, 5001u}) {
-    std::string want;
-    for (size_t i = n < lines.size() ? lines.size() - n : 0; i < lines.size(); ++i) want += lines[i] + "\n";
-    CHECK_MESSAGE((f.tail(n) == want), n);
+    std::string expected;
+    for (size_t i = n < lines.size() ? lines.size() - n : 0; i < lines.size(); ++i)
+      expected += lines[i] + "\n";
+    CHECK_MESSAGE((f.tail(n) == expected), n);
   }
 }
 

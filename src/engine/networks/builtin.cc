@@ -3,28 +3,32 @@
 
 namespace panal {
 
-static const Network* builtin_network(const Networks& networks, const Container& c) {
-  if (c.config.network_disabled || (c.host.network_mode != "host" && !on_none(c))) return nullptr;
-  return networks.find(c.host.network_mode).value_or(nullptr);
+static const Network* builtin_network(const Networks& networks, const Container& container) {
+  if (container.config.network_disabled ||
+      (container.host.network_mode != "host" && !is_on_none_network(container)))
+    return nullptr;
+  return networks.find(container.host.network_mode).value_or(nullptr);
 }
 
-void Networks::readopt_builtin(const Container& c) {
-  if (const Network* n = builtin_network(*this, c))
-    members_[n->id][c.id] = {.container_id = c.id, .container_name = c.name, .endpoint_id = c.id};
+void Networks::adopt_builtin(const Container& container) {
+  if (const Network* network = builtin_network(*this, container))
+    members_[network->id][container.id] = {
+        .container_id = container.id, .container_name = container.name, .endpoint_id = container.id};
 }
 
-void Networks::connect_builtin(const Container& c) {
-  const Network* n = builtin_network(*this, c);
-  if (!n) return;
-  readopt_builtin(c);
-  events_.publish("network", "connect", n->id, {{"container", c.id}, {"name", n->name}, {"type", n->driver}});
+void Networks::connect_builtin(const Container& container) {
+  const Network* network = builtin_network(*this, container);
+  if (!network) return;
+  adopt_builtin(container);
+  events_.publish("network", "connect", network->id,
+                  {{"container", container.id}, {"name", network->name}, {"type", network->driver}});
 }
 
-void Networks::disconnect_builtin(const Container& c) {
-  const Network* n = builtin_network(*this, c);
-  if (!n || members_[n->id].erase(c.id) == 0) return;
-  events_.publish("network", "disconnect", n->id,
-                  {{"container", c.id}, {"name", n->name}, {"type", n->driver}});
+void Networks::disconnect_builtin(const Container& container) {
+  const Network* network = builtin_network(*this, container);
+  if (!network || members_[network->id].erase(container.id) == 0) return;
+  events_.publish("network", "disconnect", network->id,
+                  {{"container", container.id}, {"name", network->name}, {"type", network->driver}});
 }
 
 }  // namespace panal

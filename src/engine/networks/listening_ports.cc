@@ -14,22 +14,22 @@ static bool is_loopback(std::string_view address) {
 }
 
 // "   0: 00000000:0BB8 00000000:0000 0A ...": number, local and remote address in hex, state (0A: listens).
-std::set<uint16_t> listening_ports(std::string_view table, ListensAt at, SocketIs state) {
-  const std::string_view wanted = state == SocketIs::kListening ? "0A" : "07";
+std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope, SocketState state) {
+  const std::string_view wanted = state == SocketState::kListening ? "0A" : "07";
   std::set<uint16_t> out;
   for (const auto& line : split(table, '\n')) {
     std::string_view rest = trim(line);
-    const auto word = [&rest] {
+    const auto next_field = [&rest] {
       const std::string_view found = rest.substr(0, rest.find(' '));
       rest = trim(rest.substr(found.size()));
       return found;
     };
-    (void)word();
-    const std::string_view local = word();
-    (void)word();
+    (void)next_field();
+    const std::string_view local = next_field();
+    (void)next_field();
     const size_t colon = local.find(':');
-    if (word() != wanted || colon == std::string_view::npos) continue;
-    if (at == ListensAt::kNotLoopback && is_loopback(local.substr(0, colon))) continue;
+    if (next_field() != wanted || colon == std::string_view::npos) continue;
+    if (scope == ListenScope::kNotLoopback && is_loopback(local.substr(0, colon))) continue;
     const std::string_view port = local.substr(colon + 1);
     uint16_t number = 0;
     if (std::from_chars(port.data(), port.data() + port.size(), number, 16).ec == std::errc())
@@ -38,20 +38,20 @@ std::set<uint16_t> listening_ports(std::string_view table, ListensAt at, SocketI
   return out;
 }
 
-static std::set<uint16_t> ports_of(int pid, ListensAt at) {
+static std::set<uint16_t> ports_of(int pid, ListenScope scope) {
   std::set<uint16_t> found;
   for (const char* table : {"/net/tcp", "/net/tcp6"})
     if (const auto text = read_file("/proc/" + std::to_string(pid) + table))
-      found.merge(listening_ports(*text, at));
+      found.merge(listening_ports(*text, scope));
   return found;
 }
 
-bool listens_on(int pid, const std::set<uint16_t>& ports) {
-  return ports.empty() || std::ranges::includes(ports_of(pid, ListensAt::kAnyAddress), ports);
+bool is_listening_on_all(int pid, const std::set<uint16_t>& ports) {
+  return ports.empty() || std::ranges::includes(ports_of(pid, ListenScope::kAnyAddress), ports);
 }
 
-bool listens_for_others(int pid, const std::set<uint16_t>& ports) {
-  return std::ranges::any_of(ports_of(pid, ListensAt::kNotLoopback),
+bool is_listening_externally(int pid, const std::set<uint16_t>& ports) {
+  return std::ranges::any_of(ports_of(pid, ListenScope::kNotLoopback),
                              [&](uint16_t port) { return ports.empty() || ports.contains(port); });
 }
 

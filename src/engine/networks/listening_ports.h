@@ -7,15 +7,15 @@
 
 namespace panal {
 
-enum class ListensAt { kAnyAddress, kNotLoopback };
-enum class SocketIs { kListening, kUnconnected };  // of TCP; of UDP
+enum class ListenScope { kAnyAddress, kNotLoopback };
+enum class SocketState { kListening, kUnconnected };  // of TCP; of UDP
 /// Ports on which somebody listens, of a /proc/PID/net/tcp, tcp6, udp or udp6 (proc_net_tcp.rst).
-std::set<uint16_t> listening_ports(std::string_view table, ListensAt at = ListensAt::kAnyAddress,
-                                   SocketIs state = SocketIs::kListening);
+std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope = ListenScope::kAnyAddress,
+                                   SocketState state = SocketState::kListening);
 
 /// On all of these, in the network namespace of a process; false when that is gone.
-bool listens_on(int pid, const std::set<uint16_t>& ports);
+bool is_listening_on_all(int pid, const std::set<uint16_t>& ports);
 /// On one of these where others can reach it; no ports: on any.
-bool listens_for_others(int pid, const std::set<uint16_t>& ports);
+bool is_listening_externally(int pid, const std::set<uint16_t>& ports);
 
 }  // namespace panal

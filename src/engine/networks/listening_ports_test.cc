@@ -14,13 +14,13 @@ TEST_CASE("tables of sockets") {
   CHECK(listening_ports(table) == std::set<uint16_t>{3000, 80});
   CHECK(listening_ports("").empty());
 
-  const char* inside =
+  const char* with_loopback =
       "   0: 0B00007F:0035 00000000:0000 0A\n"
       "   1: 0100007F:0BB8 00000000:0000 0A\n"
       "   2: 00000000000000000000000001000000:0BB9 00000000000000000000000000000000:0000 0A\n"
       "   3: 0701000A:0050 00000000:0000 0A\n";
-  CHECK(listening_ports(inside) == std::set<uint16_t>{53, 3000, 3001, 80});
-  CHECK(listening_ports(inside, ListensAt::kNotLoopback) == std::set<uint16_t>{80});
+  CHECK(listening_ports(with_loopback) == std::set<uint16_t>{53, 3000, 3001, 80});
+  CHECK(listening_ports(with_loopback, ListenScope::kNotLoopback) == std::set<uint16_t>{80});
   CHECK(listening_ports("0:\n1: x 0A\n2: :zz 0:0 0A\n3: 0:FFFFF 0:0 0A\n: : : :\n").empty());
 }
 

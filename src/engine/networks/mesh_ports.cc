@@ -14,7 +14,7 @@ static constexpr Duration kListenerCheckInterval = 5s;
 /// The host's listening sockets. Each table is read at most once, and only if it is needed.
 class MeshPorts::Listeners {
  public:
-  bool has(const Key& key, ListensAt at) {
+  bool has(const Key& key, ListenScope at) {
     const auto& [protocol, port] = key;
     if (protocol != "tcp" && protocol != "udp") return false;
     const auto [it, is_new] = ports_.try_emplace({protocol, at});
@@ -22,24 +22,24 @@ class MeshPorts::Listeners {
       for (const char* family : {"", "6"})
         it->second.merge(
             listening_ports(read_file("/proc/self/net/" + protocol + family, 256 << 20).value_or(""), at,
-                            protocol == "tcp" ? SocketIs::kListening : SocketIs::kUnconnected));
+                            protocol == "tcp" ? SocketState::kListening : SocketState::kUnconnected));
     return it->second.contains(port);
   }
 
  private:
-  std::map<std::pair<std::string, ListensAt>, std::set<uint16_t>> ports_;
+  std::map<std::pair<std::string, ListenScope>, std::set<uint16_t>> ports_;
 };
 
 // Rules lead IPv6 traffic to tasks that accept it. For the others, the daemon relays it to the IPv4 port.
-static PublishedPort binding(const MeshPorts::Key& key, bool six) {
-  PublishedPort p;
-  p.protocol = key.first;
-  p.host_port = key.second;
-  p.host_ip = six ? "::" : "0.0.0.0";
-  if (!six) return p;
-  p.to = "127.0.0.1";
-  p.port = key.second;
-  return p;
+static PublishedPort binding(const MeshPorts::Key& key, bool ipv6) {
+  PublishedPort port;
+  port.protocol = key.first;
+  port.host_port = key.second;
+  port.host_ip = ipv6 ? "::" : "0.0.0.0";
+  if (!ipv6) return port;
+  port.container_ip = "127.0.0.1";
+  port.port = key.second;
+  return port;
 }
 
 static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict conflict) {
@@ -51,34 +51,34 @@ static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict confl
 }
 
 MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listeners) const {
-  if (host_.is_reserved(binding(key, false))) return Conflict::kContainer;
-  if (listeners.has(key, ListensAt::kNotLoopback)) return Conflict::kProcess;
-  return listeners.has(key, ListensAt::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
+  if (deps_.is_reserved(binding(key, false))) return Conflict::kContainer;
+  if (listeners.has(key, ListenScope::kNotLoopback)) return Conflict::kProcess;
+  return listeners.has(key, ListenScope::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
 }
 
 // Without the IPv4 port there is no IPv6 relay: it would expose the other user's socket.
-void MeshPorts::take(const Key& key, State& state, Listeners& listeners) {
-  state.held4 = host_.take(binding(key, false)).has_value();
-  state.held6 = state.held4 && host_.has_ipv6() && host_.take(binding(key, true));
-  const Conflict conflict = state.held4 ? Conflict::kNone : find_conflict(key, listeners);
+void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) {
+  state.has_ipv4 = deps_.acquire(binding(key, false)).has_value();
+  state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, true));
+  const Conflict conflict = state.has_ipv4 ? Conflict::kNone : find_conflict(key, listeners);
   if (conflict != Conflict::kNone && conflict != state.conflict)
     log::warn("msg=\"a port of the routing mesh is in use on this node\" port={}/{} error=\"{}\"", key.second,
               key.first, describe(key, conflict));
   state.conflict = conflict;
-  state.listener_was_gone = false;
+  state.listener_was_missing = false;
 }
 
-void MeshPorts::hold(const std::set<Key>& wanted) {
+void MeshPorts::reconcile(const std::set<Key>& wanted) {
   std::erase_if(ports_, [&](const auto& port) {
     const auto& [key, state] = port;
     if (wanted.contains(key)) return false;
-    if (state.held4) host_.release(binding(key, false));
-    if (state.held6) host_.release(binding(key, true));
+    if (state.has_ipv4) deps_.release(binding(key, false));
+    if (state.has_ipv6_relay) deps_.release(binding(key, true));
     return true;
   });
   Listeners listeners;
   for (const auto& key : wanted)
-    if (const auto [it, is_new] = ports_.try_emplace(key); is_new) take(key, it->second, listeners);
+    if (const auto [it, is_new] = ports_.try_emplace(key); is_new) try_acquire(key, it->second, listeners);
 }
 
 bool MeshPorts::retry(MonoTime now) {
@@ -87,19 +87,19 @@ bool MeshPorts::retry(MonoTime now) {
   Listeners listeners;
   bool changed = false;
   for (auto& [key, state] : ports_) {
-    if (state.held4) continue;
+    if (state.has_ipv4) continue;
     if (state.conflict == Conflict::kContainer) {
-      if (host_.is_reserved(binding(key, false))) continue;
+      if (deps_.is_reserved(binding(key, false))) continue;
     } else if (!checks_listeners) {
       continue;
     } else if (state.conflict != Conflict::kNone) {
-      const bool is_gone = !listeners.has(key, ListensAt::kAnyAddress);
-      const bool was_gone = std::exchange(state.listener_was_gone, is_gone);
-      if (is_gone && !was_gone) continue;
+      const bool is_missing = !listeners.has(key, ListenScope::kAnyAddress);
+      const bool was_missing = std::exchange(state.listener_was_missing, is_missing);
+      if (is_missing && !was_missing) continue;
     }
     const Conflict before = state.conflict;
-    take(key, state, listeners);
-    changed |= state.held4 || state.conflict != before;
+    try_acquire(key, state, listeners);
+    changed |= state.has_ipv4 || state.conflict != before;
   }
   return changed;
 }
@@ -111,7 +111,7 @@ MeshPorts::Conflict MeshPorts::conflict(const Key& key) const {
 
 bool MeshPorts::has_ipv6_conflict(const Key& key) const {
   const auto it = ports_.find(key);
-  return it != ports_.end() && it->second.held4 && !it->second.held6;
+  return it != ports_.end() && it->second.has_ipv4 && !it->second.has_ipv6_relay;
 }
 
 std::vector<std::string> MeshPorts::warnings() const {

@@ -18,16 +18,16 @@ class MeshPorts {
   using Key = std::pair<std::string, uint16_t>;  // protocol, port
   /// Who else uses a port on this node.
   enum class Conflict { kNone, kLoopbackProcess, kProcess, kContainer };
-  struct Host {
-    std::function<Result<>(const PublishedPort&)> take;
+  struct Deps {
+    std::function<Result<>(const PublishedPort&)> acquire;
     std::function<void(const PublishedPort&)> release;
     std::function<bool(const PublishedPort&)> is_reserved;
     std::function<bool()> has_ipv6;
   };
-  explicit MeshPorts(Host host) : host_(std::move(host)) {}
+  explicit MeshPorts(Deps deps) : deps_(std::move(deps)) {}
 
   /// Takes the ports that are new and releases those that are no longer wanted.
-  void hold(const std::set<Key>& wanted);
+  void reconcile(const std::set<Key>& wanted);
   /// Tries again to take the ports that were in use. Returns true if a conflict changed.
   bool retry(MonoTime now);
 
@@ -41,15 +41,15 @@ class MeshPorts {
 
  private:
   struct State {
-    bool held4 = false, held6 = false;
+    bool has_ipv4 = false, has_ipv6_relay = false;
     Conflict conflict = Conflict::kNone;
-    bool listener_was_gone = false;  // at the last check
+    bool listener_was_missing = false;  // at the last check
   };
   class Listeners;
-  void take(const Key& key, State& state, Listeners& listeners);
+  void try_acquire(const Key& key, State& state, Listeners& listeners);
   Conflict find_conflict(const Key& key, Listeners& listeners) const;
 
-  Host host_;
+  Deps deps_;
   std::map<Key, State> ports_;
   MonoTime listeners_checked_{};
 };

@@ -16,15 +16,15 @@ TEST_CASE("mesh ports: a host process keeps its port through a restart, and lose
   REQUIRE(::getsockname(server.get(), reinterpret_cast<sockaddr*>(&address), &length) == 0);
   const MeshPorts::Key key{"tcp", ntohs(address.sin_port)};
 
-  int held = 0;
-  const auto take = [&](const PublishedPort&) -> Result<> {
+  int held_count = 0;
+  const auto acquire = [&](const PublishedPort&) -> Result<> {
     if (server) return fail(Code::kInternal, "address already in use");
-    ++held;
+    ++held_count;
     return {};
   };
-  MeshPorts ports({take, [&](const PublishedPort&) { --held; }, [](const PublishedPort&) { return false; },
-                   [] { return true; }});
-  ports.hold({key});
+  MeshPorts ports({acquire, [&](const PublishedPort&) { --held_count; },
+                   [](const PublishedPort&) { return false; }, [] { return true; }});
+  ports.reconcile({key});
   CHECK(ports.conflict(key) == MeshPorts::Conflict::kLoopbackProcess);
   CHECK(ports.warnings().size() == 1);
   CHECK(!ports.retry(MonoTime{} + 10s));
@@ -32,12 +32,12 @@ TEST_CASE("mesh ports: a host process keeps its port through a restart, and lose
   server.reset();
   CHECK(!ports.retry(MonoTime{} + 20s));
   CHECK(!ports.retry(MonoTime{} + 21s));
-  CHECK(held == 0);
+  CHECK(held_count == 0);
   CHECK(ports.retry(MonoTime{} + 30s));
-  CHECK(held == 2);
+  CHECK(held_count == 2);
   CHECK(ports.warnings().empty());
-  ports.hold({});
-  CHECK(held == 0);
+  ports.reconcile({});
+  CHECK(held_count == 0);
 }
 
 }  // namespace panal

@@ -9,13 +9,15 @@
 
 namespace panal {
 
-std::string Networks::resolv_conf(const Container& c, Resolver resolver) const {
-  return container_resolv_conf(paths_.host_resolver(), paths_.defaults.resolv,
-                               {c.host.dns, c.host.dns_search, c.host.dns_options}, resolver);
+std::string Networks::resolv_conf(const Container& container, ResolverMode resolver) const {
+  return container_resolv_conf(options_.host_resolver(), options_.defaults.resolv,
+                               {container.host.dns, container.host.dns_search, container.host.dns_options},
+                               resolver);
 }
 
-Resolver Networks::resolver_without_names(const Container& c) const {
-  return panal::resolver_without_names(paths_.host_resolver(), paths_.defaults.resolv, {c.host.dns, {}, {}});
+ResolverMode Networks::default_bridge_resolver_mode(const Container& container) const {
+  return panal::default_bridge_resolver_mode(options_.host_resolver(), options_.defaults.resolv,
+                                             {container.host.dns, {}, {}});
 }
 
 static bool may_change_firewall(const HostConfig& host) {
@@ -25,32 +27,35 @@ static bool may_change_firewall(const HostConfig& host) {
          });
 }
 
-Task<Result<>> Networks::serve_names(const Container& c) {
-  const std::string id = c.id;
-  if (!c.host.dns.empty()) own_dns_[id] = c.host.dns;
-  auto answer_fn = [this, id](std::string query, KernelNetwork::DnsVia via) {
-    return reply(id, std::move(query), via);
+Task<Result<>> Networks::start_resolver(const Container& container) {
+  const std::string id = container.id;
+  if (!container.host.dns.empty()) custom_dns_[id] = container.host.dns;
+  auto handler = [this, id](std::string query, KernelNetwork::DnsTransport transport) {
+    return handle_query(id, std::move(query), transport);
   };
   using enum KernelNetwork::DnsIptables;
-  return kernel_.serve_dns(namespace_path(id), answer_fn, may_change_firewall(c.host) ? kVisible : kNone);
+  return kernel_.serve_dns(namespace_path(id), handler,
+                           may_change_firewall(container.host) ? kVisible : kNone);
 }
 
-Task<std::string> Networks::reply(std::string container_id, std::string query, KernelNetwork::DnsVia via) {
-  const size_t room = via == KernelNetwork::DnsVia::kUdp ? dns_udp_room(query) : 65535;
-  co_return dns_cut(co_await answer(std::move(container_id), std::move(query), via), room);
+Task<std::string> Networks::handle_query(std::string container_id, std::string query,
+                                         KernelNetwork::DnsTransport transport) {
+  const size_t max_size = transport == KernelNetwork::DnsTransport::kUdp ? dns_max_udp_size(query) : 65535;
+  co_return truncate_dns_response(
+      co_await resolve_query(std::move(container_id), std::move(query), transport), max_size);
 }
 
 static std::string without_prefix(const std::string& cidr) { return cidr.substr(0, cidr.find('/')); }
 
 /// A program that takes the first address does not meet a task that has just ended again and again.
-Task<std::vector<std::string>> Networks::without_refusing(std::string container_id,
-                                                          std::vector<std::string> addresses) {
+Task<std::vector<std::string>> Networks::filter_refusing(std::string container_id,
+                                                         std::vector<std::string> addresses) {
   if (addresses.size() < 2) co_return addresses;
-  const std::set<std::string> refusing = co_await kernel_.refusing(namespace_path(container_id));
-  std::vector<std::string> others;
+  const std::set<std::string> refusing = co_await kernel_.refusing_addresses(namespace_path(container_id));
+  std::vector<std::string> accepting;
   for (const auto& address : addresses)
-    if (!refusing.contains(address)) others.push_back(address);
-  co_return others.empty() ? addresses : others;
+    if (!refusing.contains(address)) accepting.push_back(address);
+  co_return accepting.empty() ? addresses : accepting;
 }
 
 static std::optional<std::vector<std::string>> resolve_member(
@@ -80,23 +85,23 @@ std::optional<std::vector<std::string>> Networks::resolve(const std::string& con
     return std::vector(linked.begin(), linked.end());
   }
 
-  std::vector<std::pair<const Network*, const Member*>> places;
+  std::vector<std::pair<const Network*, const Member*>> memberships;
   for (const auto& id : connected->second) {
     const auto network = networks_.find(id);
     const auto self = members(id).find(container_id);
     if (network != networks_.end() && self != members(id).end() && !self->second.names.empty())
-      places.emplace_back(&network->second, &self->second);
+      memberships.emplace_back(&network->second, &self->second);
   }
-  if (places.empty()) return std::nullopt;
-  std::ranges::sort(places, {}, [](const auto& place) {
-    const auto& [network, self] = place;
+  if (memberships.empty()) return std::nullopt;
+  std::ranges::sort(memberships, {}, [](const auto& membership) {
+    const auto& [network, self] = membership;
     return std::tuple(network->driver != "overlay", -int64_t{self->gateway_priority}, network->internal,
                       std::string_view(network->name));
   });
 
   const auto search = [&](const std::string& stack) {
-    std::optional<std::vector<std::string>> known;
-    for (const auto& [network, self] : places) {
+    std::optional<std::vector<std::string>> result;
+    for (const auto& [network, self] : memberships) {
       const NameQuery query{name, stack, without_prefix(self->address_cidr)};
       auto found =
           cluster_names && network->driver == "overlay" ? cluster_names(network->id, query) : std::nullopt;
@@ -104,12 +109,12 @@ std::optional<std::vector<std::string>> Networks::resolve(const std::string& con
       // It must not come before the table of a 0.5.0 leader, whose rows have no stack.
       if (!found && (stack.empty() || network->driver != "overlay"))
         found = resolve_member(*network, members(network->id), query);
-      if (found) known = std::move(found);
-      if (known && !known->empty()) break;
+      if (found) result = std::move(found);
+      if (result && !result->empty()) break;
     }
-    return known;
+    return result;
   };
-  if (const std::string& stack = places.front().second->stack; !stack.empty())
+  if (const std::string& stack = memberships.front().second->stack; !stack.empty())
     if (auto found = search(stack)) return found;
   return search("");
 }
@@ -122,10 +127,10 @@ std::optional<std::string> Networks::resolve_reverse(const std::string& containe
     const auto it = networks_.find(id);
     if (it == networks_.end() || it->second.ingress) continue;
     const Network& network = it->second;
-    for (const auto& [member_id, m] : members(id))
-      if (!m.names.empty() &&
-          (without_prefix(m.address_cidr) == address || without_prefix(m.address6_cidr) == address))
-        return m.names[0] + "." + network.name;
+    for (const auto& [member_id, member] : members(id))
+      if (!member.names.empty() &&
+          (without_prefix(member.address_cidr) == address || without_prefix(member.address6_cidr) == address))
+        return member.names[0] + "." + network.name;
     if (cluster_name_of && network.driver == "overlay")
       if (const auto name = cluster_name_of(id, address)) return *name + "." + network.name;
   }
@@ -137,25 +142,25 @@ std::optional<std::string> Networks::resolve_reverse(const std::string& containe
 // container that is only on internal networks.
 std::vector<KernelNetwork::DnsUpstream> Networks::upstreams(const std::string& container_id) const {
   const auto connected = networks_of_.find(container_id);
-  const bool leads_out =
+  const bool has_external_network =
       connected == networks_of_.end() || std::ranges::any_of(connected->second, [&](const auto& id) {
-        return networks_.contains(id) && !leads_nowhere(networks_.at(id));
+        return networks_.contains(id) && !is_isolated(networks_.at(id));
       });
   std::vector<KernelNetwork::DnsUpstream> out;
   const auto from_host = [&](const std::string& server) {
-    if (leads_out) out.push_back({server, ""});
+    if (has_external_network) out.push_back({server, ""});
   };
   const auto from_container = [&](const std::string& server) {
     if (server != "127.0.0.11") out.push_back({server, namespace_path(container_id)});  // that would loop
   };
-  const auto& daemon = paths_.defaults.resolv.servers;
-  if (const auto own = own_dns_.find(container_id); own != own_dns_.end()) {
+  const auto& daemon = options_.defaults.resolv.servers;
+  if (const auto own = custom_dns_.find(container_id); own != custom_dns_.end()) {
     std::ranges::for_each(own->second, from_container);
   } else if (!daemon.empty()) {
     for (const auto& server : daemon)
-      beyond_loopback({server}).empty() ? from_host(server) : from_container(server);
+      non_loopback_servers({server}).empty() ? from_host(server) : from_container(server);
   } else {
-    std::ranges::for_each(paths_.host_resolver().servers, from_host);
+    std::ranges::for_each(options_.host_resolver().servers, from_host);
   }
   return out;
 }
@@ -166,27 +171,29 @@ static void shuffle(std::vector<std::string>& addresses, Entropy& entropy) {
   std::ranges::shuffle(addresses, std::mt19937_64(entropy.number()));
 }
 
-Task<std::string> Networks::answer(std::string container_id, std::string query, KernelNetwork::DnsVia via) {
+Task<std::string> Networks::resolve_query(std::string container_id, std::string query,
+                                          KernelNetwork::DnsTransport transport) {
   constexpr int kFormatError = 1;
   constexpr int kServerFailure = 2;
   constexpr int kNoSuchName = 3;
   const auto question = parse_dns_query(query);
-  if (!question) co_return dns_error(query, kFormatError);
+  if (!question) co_return dns_error_response(query, kFormatError);
   if (question->klass == 1) {
-    if (const auto address = question->type == kDnsPtr ? reverse_name(question->name) : std::nullopt)
-      if (const auto name = resolve_reverse(container_id, *address)) co_return dns_ptr_answer(query, *name);
+    if (const auto address =
+            question->type == kDnsPtr ? address_of_reverse_name(question->name) : std::nullopt)
+      if (const auto name = resolve_reverse(container_id, *address)) co_return dns_ptr_response(query, *name);
     if (auto found = resolve(container_id, question->name)) {
       std::erase_if(*found,
                     [&](const auto& a) { return question->type != (a.contains(':') ? kDnsAaaa : kDnsA); });
-      auto addresses = co_await without_refusing(container_id, std::move(*found));
+      auto addresses = co_await filter_refusing(container_id, std::move(*found));
       shuffle(addresses, entropy_);
-      co_return dns_answer(query, addresses);
+      co_return dns_address_response(query, addresses);
     }
   }
-  auto response = co_await kernel_.forward_dns(query, upstreams(container_id), via);
+  auto response = co_await kernel_.forward_dns(query, upstreams(container_id), transport);
   if (response) co_return *response;
   // An unknown name without a dot does not exist. For other names, the truth is that no server responded.
-  co_return dns_error(query, question->name.contains('.') ? kServerFailure : kNoSuchName);
+  co_return dns_error_response(query, question->name.contains('.') ? kServerFailure : kNoSuchName);
 }
 
 }  // namespace panal

@@ -9,9 +9,9 @@
 
 namespace panal {
 
-const IpamPool* pool_of(const Network& n, bool six) {
+const IpamPool* pool_of(const Network& n, bool ipv6) {
   for (const auto& pool : n.pools)
-    if (auto c = parse_subnet(pool.subnet); c && c->base.six == six) return &pool;
+    if (auto container = parse_subnet(pool.subnet); container && container->base.ipv6 == ipv6) return &pool;
   return nullptr;
 }
 
@@ -22,7 +22,7 @@ Task<Result<>> Networks::adopt_cluster_network(Network network) {
   const bool known = networks_.contains(id);
   networks_[id] = network;
   if (known) co_return Result<>{};
-  co_return db_.put("cluster-network", id, to_text(network));
+  co_return db_.put("cluster-network", id, encode_json(network));
 }
 
 void Networks::retire_cluster_network(const std::string& id) {
@@ -40,9 +40,9 @@ Task<void> Networks::forget_cluster_network(std::string id) {
 Result<> Networks::load() {
   // Those of the cluster, too: containers on them are adopted before a manager tells of them again.
   for (const char* kind : {"cluster-network", "network"}) {
-    TRY(const auto rows, db_.all(kind));
+    TRY(const auto rows, db_.list(kind));
     for (const auto& [id, json] : rows) {
-      auto row = from_text<Network>(json);
+      auto row = decode_json<Network>(json);
       if (row)
         networks_[id] = std::move(*row);
       else  // must not take the others along
@@ -55,79 +55,82 @@ Result<> Networks::load() {
 
 // ---- the predefined ones
 
-static std::map<std::string, std::string> default_bridge_options(const NetworkDefaults& d,
+static std::map<std::string, std::string> default_bridge_options(const NetworkDefaults& defaults,
                                                                  const std::string& name) {
   const auto text = [](bool b) { return std::string(b ? "true" : "false"); };
   return {{"com.docker.network.bridge.default_bridge", "true"},
-          {"com.docker.network.bridge.enable_icc", text(d.icc)},
-          {"com.docker.network.bridge.enable_ip_masquerade", text(d.masquerade)},
-          {"com.docker.network.bridge.host_binding_ipv4", d.host_ip},
+          {"com.docker.network.bridge.enable_icc", text(defaults.icc)},
+          {"com.docker.network.bridge.enable_ip_masquerade", text(defaults.masquerade)},
+          {"com.docker.network.bridge.host_binding_ipv4", defaults.host_ip},
           {"com.docker.network.bridge.name", name},
-          {"com.docker.network.driver.mtu", std::to_string(d.mtu)}};
+          {"com.docker.network.driver.mtu", std::to_string(defaults.mtu)}};
 }
 
 // Its options follow the daemon's. Its subnet does, too, and gives way to a route that the host has
 // meanwhile, as long as nobody uses it.
-Task<Result<>> Networks::settle_default_bridge(Network& n, bool containers_run) {
-  const NetworkDefaults& d = paths_.defaults;
-  n.options = default_bridge_options(d, n.bridge);
-  IpamPool wanted = n.pools.empty() ? IpamPool{} : n.pools[0];
-  if (!d.bip.empty()) {
-    const auto bip = parse_subnet(d.bip);
-    if (!bip || bip->base.six)
+Task<Result<>> Networks::reconcile_default_bridge(Network& network, bool has_running_containers) {
+  const NetworkDefaults& defaults = options_.defaults;
+  network.options = default_bridge_options(defaults, network.bridge);
+  IpamPool wanted = network.pools.empty() ? IpamPool{} : network.pools[0];
+  if (!defaults.bip.empty()) {
+    const auto bip = parse_subnet(defaults.bip);
+    if (!bip || bip->base.ipv6)
       co_return fail(Code::kInvalid,
-                     "invalid bip: " + d.bip +
+                     "invalid bip: " + defaults.bip +
                          ": it must be an IPv4 address with a prefix length, such as 172.17.0.1/16");
-    wanted = {.subnet = subnet_text(*bip), .gateway = ip_text(bip->base)};
+    wanted = {.subnet = format_subnet(*bip), .gateway = format_ip(bip->base)};
   }
-  if (const auto fixed = parse_subnet(d.fixed_cidr); fixed && d.bip.empty())
+  if (const auto fixed = parse_subnet(defaults.fixed_cidr); fixed && defaults.bip.empty())
     if (const auto subnet = parse_subnet(wanted.subnet); !subnet || !subnet->contains(*fixed))
-      wanted = {.subnet = subnet_text(*fixed)};
-  wanted.ip_range = d.fixed_cidr;
-  const auto in_way = [&] {
+      wanted = {.subnet = format_subnet(*fixed)};
+  wanted.ip_range = defaults.fixed_cidr;
+  const auto overlaps_host_route = [&] {
     const auto subnet = parse_subnet(wanted.subnet);
-    return d.bip.empty() && d.fixed_cidr.empty() && subnet && !kernel_.interface_exists(n.bridge) &&
+    return defaults.bip.empty() && defaults.fixed_cidr.empty() && subnet &&
+           !kernel_.interface_exists(network.bridge) &&
            std::ranges::any_of(host_routes(), [&](const IpSubnet& r) { return r.overlaps(*subnet); });
   };
-  if (!n.pools.empty() && in_way()) {
+  if (!network.pools.empty() && overlaps_host_route()) {
     log::warn("msg=\"the default bridge's subnet overlaps a host route; choosing another subnet\" subnet={}",
               wanted.subnet);
     wanted = {};
   }
-  const bool six = d.ipv6 && kernel_.has_ipv6();
-  if (d.ipv6 && !six)
+  const bool ipv6 = defaults.ipv6 && kernel_.has_ipv6();
+  if (defaults.ipv6 && !ipv6)
     log::warn("msg=\"IPv6 is disabled on the default bridge because the kernel does not support it\"");
-  const IpamPool* const pool6 = pool_of(n, true);
-  const bool same6 = six ? pool6 && (d.fixed_cidr6.empty() || pool6->subnet == d.fixed_cidr6) : !pool6;
-  const bool same = !n.pools.empty() && wanted.subnet == n.pools[0].subnet &&
-                    wanted.gateway == n.pools[0].gateway && wanted.ip_range == n.pools[0].ip_range;
-  if (same && same6) co_return Result<>{};
-  if (containers_run && !n.pools.empty()) {
+  const IpamPool* const pool6 = pool_of(network, true);
+  const bool same_ipv6 =
+      ipv6 ? pool6 && (defaults.fixed_cidr6.empty() || pool6->subnet == defaults.fixed_cidr6) : !pool6;
+  const bool same_ipv4 = !network.pools.empty() && wanted.subnet == network.pools[0].subnet &&
+                         wanted.gateway == network.pools[0].gateway &&
+                         wanted.ip_range == network.pools[0].ip_range;
+  if (same_ipv4 && same_ipv6) co_return Result<>{};
+  if (has_running_containers && !network.pools.empty()) {
     log::warn("msg=\"cannot change the default bridge's subnet while containers are running\" subnet={}",
-              n.pools.at(0).subnet);
+              network.pools.at(0).subnet);
     co_return Result<>{};
   }
-  const auto before = std::exchange(n.pools, {});
-  networks_.erase(n.id);  // it does not stand in its own way
+  const auto before = std::exchange(network.pools, {});
+  networks_.erase(network.id);  // it does not stand in its own way
   CO_TRY(IpamPool pool, choose_subnet(wanted, false));
-  n.pools = {std::move(pool)};
-  n.enable_ipv6 = six;
-  if (six) {
-    CO_TRY(IpamPool more, choose_subnet({.subnet = d.fixed_cidr6}, true));
-    n.pools.push_back(std::move(more));
+  network.pools = {std::move(pool)};
+  network.enable_ipv6 = ipv6;
+  if (ipv6) {
+    CO_TRY(IpamPool ipv6_pool, choose_subnet({.subnet = defaults.fixed_cidr6}, true));
+    network.pools.push_back(std::move(ipv6_pool));
   }
-  if (!before.empty() && kernel_.interface_exists(n.bridge))
-    CO_TRYV(co_await kernel_.remove_bridge(n.bridge));
+  if (!before.empty() && kernel_.interface_exists(network.bridge))
+    CO_TRYV(co_await kernel_.remove_bridge(network.bridge));
   co_return Result<>{};
 }
 
 Task<Result<>> Networks::remove_default_bridge() {
   const auto found = find("bridge");
   if (!found) co_return Result<>{};
-  const Network n = **found;
-  if (kernel_.interface_exists(n.bridge)) CO_TRYV(co_await kernel_.remove_bridge(n.bridge));
-  networks_.erase(n.id);
-  co_return db_.erase("network", n.id);
+  const Network network = **found;
+  if (kernel_.interface_exists(network.bridge)) CO_TRYV(co_await kernel_.remove_bridge(network.bridge));
+  networks_.erase(network.id);
+  co_return db_.erase("network", network.id);
 }
 
 static constexpr const char* kDocker0 = "docker0";
@@ -136,28 +139,29 @@ static constexpr const char* kDocker0 = "docker0";
 void Networks::update_docker0_alias() {
   const bool is_claimed = std::ranges::any_of(
       networks_, [](const auto& n) { return n.second.driver == "bridge" && n.second.bridge == kDocker0; });
-  kernel_.alias_as_docker0(is_claimed || is_off("bridge") ? "" : paths_.bridge_name);
+  kernel_.alias_as_docker0(is_claimed || is_disabled("bridge") ? "" : options_.bridge_name);
 }
 
-Task<Result<>> Networks::setup(bool containers_run) {
+Task<Result<>> Networks::setup(bool has_running_containers) {
   CO_TRYV(co_await kernel_.setup());
   const auto predefined = [&](const char* name, const char* driver) -> Task<Result<>> {
     Network n;
     n.id = entropy_.hex_id(), n.name = name, n.driver = driver, n.created = loop_.wall_now();
     for (const auto& [id, known] : networks_)
       if (known.name == name) n = known;
-    const std::string before = to_text(n);
+    const std::string before = encode_json(n);
     if (n.driver == "bridge") {
-      n.bridge = paths_.bridge_name;
-      CO_TRYV(co_await settle_default_bridge(n, containers_run));
+      n.bridge = options_.bridge_name;
+      CO_TRYV(co_await reconcile_default_bridge(n, has_running_containers));
     }
-    if (!networks_.contains(n.id) || to_text(n) != before) CO_TRYV(db_.put("network", n.id, to_text(n)));
+    if (!networks_.contains(n.id) || encode_json(n) != before)
+      CO_TRYV(db_.put("network", n.id, encode_json(n)));
     networks_[n.id] = n;
     co_return Result<>{};
   };
-  const bool stays = !paths_.defaults.bridge && containers_run && !is_off("bridge");
-  if (stays) log::warn("msg=\"cannot remove the default bridge while containers are running\"");
-  if (paths_.defaults.bridge || stays) {
+  const bool keeps_bridge = !options_.defaults.bridge && has_running_containers && !is_disabled("bridge");
+  if (keeps_bridge) log::warn("msg=\"cannot remove the default bridge while containers are running\"");
+  if (options_.defaults.bridge || keeps_bridge) {
     CO_TRYV(co_await predefined("bridge", "bridge"));
   } else {
     CO_TRYV(co_await remove_default_bridge());
@@ -165,11 +169,11 @@ Task<Result<>> Networks::setup(bool containers_run) {
   CO_TRYV(co_await predefined("host", "host"));
   CO_TRYV(co_await predefined("none", "null"));
   for (const auto& [id, n] : networks_) {
-    auto made = co_await ensure_kernel(n);
-    if (!made && n.name == "bridge") co_return made;
-    if (!made)  // IPv6 has been switched off, say: the others work, and this one can be removed
+    auto created = co_await ensure_host_interface(n);
+    if (!created && n.name == "bridge") co_return created;
+    if (!created)  // IPv6 has been switched off, say: the others work, and this one can be removed
       log::error("msg=\"failed to create the network\" network={} error=\"{}\"", n.name,
-                 made.error().message);
+                 created.error().message);
   }
   update_docker0_alias();
   co_return Result<>{};
@@ -192,8 +196,8 @@ Result<const Network*> Networks::find(const std::string& name) const {
 }
 
 // Whoever is on a network stays on that one when another takes its name.
-const Network* Networks::network_of(const std::string& name, const Endpoint& e) const {
-  if (const auto it = networks_.find(e.network_id); it != networks_.end()) return &it->second;
+const Network* Networks::network_of(const std::string& name, const Endpoint& endpoint) const {
+  if (const auto it = networks_.find(endpoint.network_id); it != networks_.end()) return &it->second;
   const auto found = find(name);
   return found ? *found : nullptr;
 }
@@ -206,98 +210,104 @@ const std::map<std::string, Networks::Member>& Networks::members(const std::stri
 
 void Networks::add_default_options(const std::string& driver,
                                    std::map<std::string, std::string>& options) const {
-  const auto& all = paths_.defaults.driver_options;
+  const auto& all = options_.defaults.driver_options;
   const auto found = all.find(driver.empty() || driver == "default" ? "bridge" : driver);
   if (found != all.end()) options.insert(found->second.begin(), found->second.end());
 }
 
 // What the network was made with stays its own: the other one may be made anew meanwhile.
-Result<> Networks::take_configuration(Network& n) const {
+Result<> Networks::apply_config_from(Network& network) const {
   for (const auto& [id, other] : networks_) {
-    if (!other.config_only || other.name != n.config_from) continue;
-    n.enable_ipv4 = other.enable_ipv4;
-    n.enable_ipv6 = other.enable_ipv6;
-    n.pools = other.pools;
-    n.ipam_options = other.ipam_options;
-    n.options = other.options;
-    n.labels = other.labels;
+    if (!other.config_only || other.name != network.config_from) continue;
+    network.enable_ipv4 = other.enable_ipv4;
+    network.enable_ipv6 = other.enable_ipv6;
+    network.pools = other.pools;
+    network.ipam_options = other.ipam_options;
+    network.options = other.options;
+    network.labels = other.labels;
     return {};
   }
-  return fail(Code::kNotFound, "configuration network \"" + n.config_from + "\" does not exist");
+  return fail(Code::kNotFound, "configuration network \"" + network.config_from + "\" does not exist");
 }
 
-Task<Result<std::string>> Networks::create(Network n) {
-  if (n.name.empty()) co_return fail(Code::kInvalid, "network name cannot be empty");
-  for (const char* reserved : {"default", "container"})
-    if (n.name == reserved) co_return fail(Code::kForbidden, "network name '" + n.name + "' is reserved");
-  if (n.name == "bridge" || n.name == "host" || n.name == "none")
-    co_return fail(Code::kForbidden, "operation is not permitted on predefined " + n.name + " network ");
+Task<Result<std::string>> Networks::create(Network network) {
+  if (network.name.empty()) co_return fail(Code::kInvalid, "network name cannot be empty");
+  for (const char* is_port_reserved : {"default", "container"})
+    if (network.name == is_port_reserved)
+      co_return fail(Code::kForbidden, "network name '" + network.name + "' is reserved");
+  if (network.name == "bridge" || network.name == "host" || network.name == "none")
+    co_return fail(Code::kForbidden,
+                   "operation is not permitted on predefined " + network.name + " network ");
   for (const auto& [id, other] : networks_)
-    if (other.name == n.name)
-      co_return fail(Code::kConflict, "network with name " + n.name + " already exists");
-  if (n.driver.empty() || n.driver == "default") n.driver = "bridge";
-  if (n.id.empty()) n.id = entropy_.hex_id();
-  n.created = loop_.wall_now();
-  if (!n.config_from.empty()) CO_TRYV(take_configuration(n));
-  if (n.config_only) {
-    n.driver = "null";
-    for (const auto& pool : n.pools)
-      if (!pool.subnet.empty()) CO_TRYV(check_pool(pool));
+    if (other.name == network.name)
+      co_return fail(Code::kConflict, "network with name " + network.name + " already exists");
+  if (network.driver.empty() || network.driver == "default") network.driver = "bridge";
+  if (network.id.empty()) network.id = entropy_.hex_id();
+  network.created = loop_.wall_now();
+  if (!network.config_from.empty()) CO_TRYV(apply_config_from(network));
+  if (network.config_only) {
+    network.driver = "null";
+    for (const auto& pool : network.pools)
+      if (!pool.subnet.empty()) CO_TRYV(validate_pool(pool));
   } else {
-    if (n.driver == "host" || n.driver == "null")
-      co_return fail(Code::kForbidden, "only one instance of \"" + n.driver + "\" network is allowed");
-    if (n.driver != "bridge" && !shares_parent(n.driver))
+    if (network.driver == "host" || network.driver == "null")
+      co_return fail(Code::kForbidden, "only one instance of \"" + network.driver + "\" network is allowed");
+    if (network.driver != "bridge" && !uses_parent_interface(network.driver))
       co_return fail(Code::kNotFound,
-                     "could not find plugin " + n.driver + " in v1 plugin registry: plugin not found");
-    if (n.enable_ipv6 && !kernel_.has_ipv6())
+                     "could not find plugin " + network.driver + " in v1 plugin registry: plugin not found");
+    if (network.enable_ipv6 && !kernel_.has_ipv6())
       co_return fail(Code::kInvalid, "IPv6 is not enabled on this host's kernel");
-    if (options_of(n).name == kDocker0) kernel_.alias_as_docker0("");  // or it would adopt the default bridge
-    auto chosen = choose_interface(n);
-    if (chosen) chosen = choose_subnets(n);
+    if (bridge_options_of(network).name == kDocker0)
+      kernel_.alias_as_docker0("");  // or it would adopt the default bridge
+    auto chosen = choose_interface(network);
+    if (chosen) chosen = choose_subnets(network);
     if (!chosen) {
       update_docker0_alias();
       co_return std::unexpected(chosen.error());
     }
   }
-  CO_TRYV(db_.put("network", n.id,
-                  to_text(n)));  // announced before it is made: a crash leaves a row that setup() completes
-  const Database::Written announced = db_.begin_sync();
-  networks_[n.id] = n;
-  if (auto made = co_await ensure_kernel(n); !made) {
-    networks_.erase(n.id);
-    (void)db_.erase("network", n.id);
-    (void)co_await leave_kernel(n);
-    co_return std::unexpected(made.error());
+  CO_TRYV(db_.put(
+      "network", network.id,
+      encode_json(network)));  // announced before it is made: a crash leaves a row that setup() completes
+  const Database::WriteSequence write = db_.begin_sync();
+  networks_[network.id] = network;
+  if (auto created = co_await ensure_host_interface(network); !created) {
+    networks_.erase(network.id);
+    (void)db_.erase("network", network.id);
+    (void)co_await remove_host_interface(network);
+    co_return std::unexpected(created.error());
   }
-  events_.publish("network", "create", n.id, {{"name", n.name}, {"type", n.driver}});
-  CO_TRYV(co_await db_.synced(announced));
-  co_return n.id;
+  events_.publish("network", "create", network.id, {{"name", network.name}, {"type", network.driver}});
+  CO_TRYV(co_await db_.wait_synced(write));
+  co_return network.id;
 }
 
 Task<Result<>> Networks::remove(const std::string& name) {
   CO_TRY(const Network* found, find(name));
-  const Network n = *found;
-  if (n.name == "bridge" || n.name == "host" || n.name == "none")
-    co_return fail(Code::kForbidden, n.name + " is a pre-defined network and cannot be removed");
-  if (auto& m = members_[n.id]; !m.empty())
-    co_return fail(Code::kForbidden, "error while removing network: network " + n.name +
-                                         " has active endpoints (name:\"" + m.begin()->second.container_name +
-                                         "\" id:\"" + m.begin()->second.endpoint_id.substr(0, 12) + "\")");
-  if (n.config_only &&
-      std::ranges::any_of(networks_, [&](const auto& other) { return other.second.config_from == n.name; }))
-    co_return fail(Code::kForbidden, "configuration network \"" + n.name + "\" is in use");
+  const Network network = *found;
+  if (network.name == "bridge" || network.name == "host" || network.name == "none")
+    co_return fail(Code::kForbidden, network.name + " is a pre-defined network and cannot be removed");
+  if (auto& members = members_[network.id]; !members.empty())
+    co_return fail(Code::kForbidden, "error while removing network: network " + network.name +
+                                         " has active endpoints (name:\"" +
+                                         members.begin()->second.container_name + "\" id:\"" +
+                                         members.begin()->second.endpoint_id.substr(0, 12) + "\")");
+  if (network.config_only && std::ranges::any_of(networks_, [&](const auto& other) {
+        return other.second.config_from == network.name;
+      }))
+    co_return fail(Code::kForbidden, "configuration network \"" + network.name + "\" is in use");
   // The row goes last: a crash leaves a network whose bridge setup() makes again, never a bridge without one.
-  networks_.erase(n.id);
-  Result<> gone = co_await leave_kernel(n);
-  if (gone) gone = db_.erase("network", n.id);
-  if (!gone) {
-    networks_[n.id] = n;
-    (void)co_await ensure_kernel(n);
-    co_return gone;
+  networks_.erase(network.id);
+  Result<> removed = co_await remove_host_interface(network);
+  if (removed) removed = db_.erase("network", network.id);
+  if (!removed) {
+    networks_[network.id] = network;
+    (void)co_await ensure_host_interface(network);
+    co_return removed;
   }
-  members_.erase(n.id);
-  if (n.bridge == kDocker0) update_docker0_alias();
-  events_.publish("network", "destroy", n.id, {{"name", n.name}, {"type", n.driver}});
+  members_.erase(network.id);
+  if (network.bridge == kDocker0) update_docker0_alias();
+  events_.publish("network", "destroy", network.id, {{"name", network.name}, {"type", network.driver}});
   co_return Result<>{};
 }
 

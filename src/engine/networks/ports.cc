@@ -6,157 +6,167 @@
 
 namespace panal {
 
-static bool is_six(const std::string& address) { return address.find(':') != std::string::npos; }
-static bool any_host(const std::string& ip) { return ip.empty() || ip == "0.0.0.0" || ip == "::"; }
-static std::string at(const PublishedPort& p) {
-  return (is_six(p.host_ip) ? "[" + p.host_ip + "]" : p.host_ip) + ":" + std::to_string(p.host_port);
+static bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
+static bool is_unspecified(const std::string& ip) { return ip.empty() || ip == "0.0.0.0" || ip == "::"; }
+static std::string host_endpoint(const PublishedPort& p) {
+  return (is_ipv6(p.host_ip) ? "[" + p.host_ip + "]" : p.host_ip) + ":" + std::to_string(p.host_port);
 }
 
-Networks::PortTarget Networks::port_target(const Container& c) const {
+Networks::PortTarget Networks::port_target(const Container& container) const {
   PortTarget out;
-  for (const auto& name : gateway_order(c)) {
+  for (const auto& name : gateway_order(container)) {
     const auto n = find(name);
-    const Endpoint& e = c.networks.at(name);
-    if (!n || (*n)->driver != "bridge" || (*n)->internal || e.index < 0) continue;
-    const BridgeOptions options = options_of(**n);
-    if (out.four.empty() && !e.ip_address.empty())
-      out.four = e.ip_address, out.routed4 = options.routed(false), out.host_binding = options.host_binding;
-    if (out.six.empty() && !e.ip6_address.empty())
-      out.six = e.ip6_address, out.routed6 = options.routed(true);
+    const Endpoint& endpoint = container.networks.at(name);
+    if (!n || (*n)->driver != "bridge" || (*n)->internal || endpoint.index < 0) continue;
+    const BridgeOptions options = bridge_options_of(**n);
+    if (out.ipv4.empty() && !endpoint.ip_address.empty())
+      out.ipv4 = endpoint.ip_address, out.routed4 = options.is_routed(false),
+      out.host_binding = options.host_binding;
+    if (out.ipv6.empty() && !endpoint.ip6_address.empty())
+      out.ipv6 = endpoint.ip6_address, out.routed6 = options.is_routed(true);
   }
   if (out.host_binding.empty()) out.host_binding = "0.0.0.0";
   return out;
 }
 
-bool Networks::reserved(const PublishedPort& p) const {
+bool Networks::is_port_reserved(const PublishedPort& p) const {
   for (auto it = ports_.lower_bound({p.protocol, p.host_port, ""}); it != ports_.end(); ++it) {
     const auto& [protocol, port, ip] = *it;
     if (protocol != p.protocol || port != p.host_port) break;
-    if (is_six(ip) == is_six(p.host_ip) && (any_host(ip) || any_host(p.host_ip) || ip == p.host_ip))
+    if (is_ipv6(ip) == is_ipv6(p.host_ip) &&
+        (is_unspecified(ip) || is_unspecified(p.host_ip) || ip == p.host_ip))
       return true;
   }
   return false;
 }
 
-Result<> Networks::take_port(const PublishedPort& p) {
-  if (reserved(p)) return fail(Code::kInternal, "Bind for " + at(p) + " failed: port is already allocated");
-  if (auto held = kernel_.hold_port(p); !held)
-    return fail(Code::kInternal, "failed to bind host port for " + at(p) + ":" + p.to + ":" +
-                                     std::to_string(p.port) + "/" + p.protocol + ": " + held.error().message);
+Result<> Networks::acquire_port(const PublishedPort& p) {
+  if (is_port_reserved(p))
+    return fail(Code::kInternal, "Bind for " + host_endpoint(p) + " failed: port is already allocated");
+  if (auto bound = kernel_.bind_host_port(p); !bound)
+    return fail(Code::kInternal, "failed to bind host port for " + host_endpoint(p) + ":" + p.container_ip +
+                                     ":" + std::to_string(p.port) + "/" + p.protocol + ": " +
+                                     bound.error().message);
   ports_.insert({p.protocol, p.host_port, p.host_ip});
   return {};
 }
 
-void Networks::give_back(const PublishedPort& p) {
+void Networks::release_port(const PublishedPort& p) {
   if (p.routed) return;
-  kernel_.release_port(p);
+  kernel_.release_host_port(p);
   ports_.erase({p.protocol, p.host_port, p.host_ip});
 }
 
 // Where no address is named a port is the same on IPv4 and IPv6. A container without IPv6 is reached there by
 // a relay, SCTP apart.
-Result<std::vector<PublishedPort>> Networks::take_ports(const PortWish& wish, const PortTarget& to,
-                                                        const std::set<MeshPorts::Key>& fixed) {
-  std::vector<PublishedPort> all, bound;
-  const auto want = [&](const std::string& host_ip) {
-    const bool six = is_six(host_ip), routed = six ? to.routed6 : to.routed4;
+Result<std::vector<PublishedPort>> Networks::allocate_ports(const PortRequest& request,
+                                                            const PortTarget& target,
+                                                            const std::set<MeshPorts::Key>& fixed) {
+  std::vector<PublishedPort> routed_ports, bindings;
+  const auto add_binding = [&](const std::string& host_ip) {
+    const bool ipv6 = is_ipv6(host_ip), routed = ipv6 ? target.routed6 : target.routed4;
     PublishedPort p;
-    p.protocol = wish.protocol, p.port = wish.port, p.host_ip = host_ip, p.routed = routed,
-    p.to = six && !to.six.empty() ? to.six : to.four;
-    (routed ? all : bound).push_back(std::move(p));
+    p.protocol = request.protocol, p.port = request.port, p.host_ip = host_ip, p.routed = routed,
+    p.container_ip = ipv6 && !target.ipv6.empty() ? target.ipv6 : target.ipv4;
+    (routed ? routed_ports : bindings).push_back(std::move(p));
   };
-  if (!wish.host_ip.empty()) {
-    want(wish.host_ip);
+  if (!request.host_ip.empty()) {
+    add_binding(request.host_ip);
   } else {
-    if (!to.four.empty()) want(to.host_binding);
-    if ((to.four.empty() || to.host_binding == "0.0.0.0") && kernel_.has_ipv6() &&
-        (!to.six.empty() || (wish.protocol != "sctp" && !to.routed4)))
-      want("::");
+    if (!target.ipv4.empty()) add_binding(target.host_binding);
+    if ((target.ipv4.empty() || target.host_binding == "0.0.0.0") && kernel_.has_ipv6() &&
+        (!target.ipv6.empty() || (request.protocol != "sctp" && !target.routed4)))
+      add_binding("::");
   }
-  for (const auto& p : bound)
-    if (is_six(p.host_ip) && !is_six(p.to) && p.protocol == "sctp")
+  for (const auto& p : bindings)
+    if (is_ipv6(p.host_ip) && !is_ipv6(p.container_ip) && p.protocol == "sctp")
       return fail(Code::kUnsupported, "publishing a " + p.protocol + " port on " + p.host_ip +
                                           " is not supported yet for a container without IPv6");
-  for (const auto& p : bound)
-    if (!is_six(p.host_ip) && to.four.empty())
+  for (const auto& p : bindings)
+    if (!is_ipv6(p.host_ip) && target.ipv4.empty())
       return fail(Code::kUnsupported,
                   "publishing a port on " + p.host_ip + " is not supported yet for a container without IPv4");
-  const auto take = [&](uint16_t port) -> Result<> {
-    for (size_t i = 0; i < bound.size(); ++i) {
-      bound[i].host_port = port;
-      if (auto taken = take_port(bound[i]); !taken) {
-        while (i-- > 0) give_back(bound[i]);
-        return taken;
+  const auto acquire_all = [&](uint16_t port) -> Result<> {
+    for (size_t i = 0; i < bindings.size(); ++i) {
+      bindings[i].host_port = port;
+      if (auto acquired = acquire_port(bindings[i]); !acquired) {
+        while (i-- > 0) release_port(bindings[i]);
+        return acquired;
       }
     }
     return {};
   };
-  const auto choose = [&](uint16_t port) -> Result<> {
-    if (fixed.contains({wish.protocol, port}))
+  const auto acquire_unless_reserved = [&](uint16_t port) -> Result<> {
+    if (fixed.contains({request.protocol, port}))
       return fail(Code::kInternal, "the port is reserved by another container");
-    return take(port);
+    return acquire_all(port);
   };
-  Result<> taken = fail(Code::kInternal, "all ports are allocated");
-  if (bound.empty())
-    taken = {};
-  else if (wish.first == 0)
-    for (int tries = 0; !taken && tries < 256; ++tries)
-      taken = choose(static_cast<uint16_t>(32768 + entropy_.number() % 28232));
-  else if (wish.first == wish.last)
-    taken = take(wish.first);
+  Result<> acquired = fail(Code::kInternal, "all ports are allocated");
+  if (bindings.empty())
+    acquired = {};
+  else if (request.first == 0)
+    for (int attempt = 0; !acquired && attempt < 256; ++attempt)
+      acquired = acquire_unless_reserved(static_cast<uint16_t>(32768 + entropy_.number() % 28232));
+  else if (request.first == request.last)
+    acquired = acquire_all(request.first);
   else
-    for (int port = wish.first; !taken && port <= wish.last; ++port)
-      taken = choose(static_cast<uint16_t>(port));
-  if (!taken)
-    return wish.first != 0 && wish.first == wish.last ? std::unexpected(taken.error())
-                                                      : fail(Code::kInternal, "all ports are allocated");
-  all.insert(all.end(), bound.begin(), bound.end());
-  return all;
+    for (int port = request.first; !acquired && port <= request.last; ++port)
+      acquired = acquire_unless_reserved(static_cast<uint16_t>(port));
+  if (!acquired)
+    return request.first != 0 && request.first == request.last
+               ? std::unexpected(acquired.error())
+               : fail(Code::kInternal, "all ports are allocated");
+  routed_ports.insert(routed_ports.end(), bindings.begin(), bindings.end());
+  return routed_ports;
 }
 
-MeshPorts::Host Networks::mesh_host() {
-  return {[this](const PublishedPort& p) { return take_port(p); },
-          [this](const PublishedPort& p) { give_back(p); },
-          [this](const PublishedPort& p) { return reserved(p); }, [this] { return kernel_.has_ipv6(); }};
+MeshPorts::Deps Networks::mesh_port_deps() {
+  return {[this](const PublishedPort& p) { return acquire_port(p); },
+          [this](const PublishedPort& p) { release_port(p); },
+          [this](const PublishedPort& p) { return is_port_reserved(p); },
+          [this] { return kernel_.has_ipv6(); }};
 }
 
-Result<std::vector<PublishedPort>> Networks::reserve(const Container& c, const PortTarget& to,
-                                                     const std::vector<PortWish>& wishes) {
-  const auto is_chosen_here = [](const PortWish& w) { return w.first != w.last || w.first == 0; };
+Result<std::vector<PublishedPort>> Networks::reserve_ports(const Container& container,
+                                                           const PortTarget& target,
+                                                           const std::vector<PortRequest>& requests) {
+  const auto is_dynamic = [](const PortRequest& request) {
+    return request.first != request.last || request.first == 0;
+  };
   std::set<MeshPorts::Key> fixed;
-  if (fixed_ports && std::ranges::any_of(wishes, is_chosen_here)) fixed = fixed_ports();
-  std::vector<PublishedPort> done;
-  for (const auto& wish : wishes) {
-    auto taken = take_ports(wish, to, fixed);
-    if (!taken) {
-      for (const auto& p : done) give_back(p);
+  if (fixed_ports && std::ranges::any_of(requests, is_dynamic)) fixed = fixed_ports();
+  std::vector<PublishedPort> reserved;
+  for (const auto& request : requests) {
+    auto acquired = allocate_ports(request, target, fixed);
+    if (!acquired) {
+      for (const auto& p : reserved) release_port(p);
       return fail(
           wrap("failed to set up container networking: driver failed programming external connectivity on "
                "endpoint " +
-                   c.name + " (" + c.id.substr(0, 12) + ")",
-               taken.error()));
+                   container.name + " (" + container.id.substr(0, 12) + ")",
+               acquired.error()));
     }
-    done.insert(done.end(), taken->begin(), taken->end());
+    reserved.insert(reserved.end(), acquired->begin(), acquired->end());
   }
-  return done;
+  return reserved;
 }
 
 Task<void> Networks::unpublish(std::vector<PublishedPort> ports) {
   if (ports.empty()) co_return;
   if (auto done = co_await kernel_.unpublish(ports); !done)
     log::warn("msg=\"failed to remove the rules for published ports\" error=\"{}\"", done.error().message);
-  for (const auto& p : ports) give_back(p);
+  for (const auto& p : ports) release_port(p);
 }
 
-void Networks::readopt_ports(const std::vector<PublishedPort>& ports) {
+void Networks::adopt_ports(const std::vector<PublishedPort>& ports) {
   for (const auto& p : ports) {
     if (p.routed) continue;
     ports_.insert({p.protocol, p.host_port, p.host_ip});
-    if (auto held = kernel_.hold_port(p); !held)
+    if (auto bound = kernel_.bind_host_port(p); !bound)
       log::warn(
           "msg=\"a host process bound a published port while the daemon was stopped; traffic to the port "
           "still goes to the container\" port={}:{}/{} error=\"{}\"",
-          p.host_ip, p.host_port, p.protocol, held.error().message);
+          p.host_ip, p.host_port, p.protocol, bound.error().message);
   }
 }
 

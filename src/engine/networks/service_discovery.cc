@@ -15,32 +15,33 @@ using Rows = std::vector<const EndpointRow*>;
 
 constexpr std::string_view kTasksPrefix = "tasks.";
 
-bool is_plain_container(const EndpointRow& row) { return row.service_id.empty(); }
+bool is_standalone_container(const EndpointRow& row) { return row.service_id.empty(); }
 
 /// One query against one table.
 class Lookup {
  public:
   Lookup(const NetworkTable& table, const NameQuery& query, const std::set<std::string>& silent_nodes)
-      : table_(table), query_(query), silent_nodes_(silent_nodes), pools_(pools_of(table.network)) {}
+      : table_(table), query_(query), silent_nodes_(silent_nodes), pools_(all_pools(table.network)) {}
 
   std::optional<Addresses> by_name(const std::string& name) const {
-    const Rows of_services =
-        select([&](const auto& r) { return !is_plain_container(r) && has(r.names, name); });
-    const Rows of_containers = select([&](const EndpointRow& r) {
-      return has(r.hostnames, name) || is(r.task_name, name) || (is_plain_container(r) && has(r.names, name));
+    const Rows service_rows =
+        select([&](const auto& r) { return !is_standalone_container(r) && matches_any(r.names, name); });
+    const Rows container_rows = select([&](const EndpointRow& r) {
+      return matches_any(r.hostnames, name) || matches(r.task_name, name) ||
+             (is_standalone_container(r) && matches_any(r.names, name));
     });
-    if (of_services.empty() && of_containers.empty()) return reserved_by_stack(name);
+    if (service_rows.empty() && container_rows.empty()) return reserved_by_stack(name);
 
-    Addresses out = available(of_services, of_containers);
-    if (out.empty()) out = addresses_of(filter(of_containers, &EndpointRow::starting));
-    if (out.empty()) out = vips_of(of_services);
-    if (out.empty()) out = addresses_of(of_containers);
+    Addresses out = available(service_rows, container_rows);
+    if (out.empty()) out = addresses_of(filter(container_rows, &EndpointRow::starting));
+    if (out.empty()) out = vips_of(service_rows);
+    if (out.empty()) out = addresses_of(container_rows);
     return out;
   }
 
   // A starting task also sees the starting tasks of its own service: they may need each other to get healthy.
   std::optional<Addresses> tasks_of(const std::string& name) const {
-    const Rows rows = select([&](const EndpointRow& r) { return has(r.names, name); });
+    const Rows rows = select([&](const EndpointRow& r) { return matches_any(r.names, name); });
     if (rows.empty()) return reserved_by_stack(name);
     const auto client = std::ranges::find(table_.rows, query_.client_address, &EndpointRow::address);
     const bool client_is_starting = client != table_.rows.end() && client->starting;
@@ -51,27 +52,28 @@ class Lookup {
 
  private:
   // "web.front" is "web" on the network "front".
-  bool is(const std::string& candidate, std::string_view name) const {
+  bool matches(const std::string& candidate, std::string_view name) const {
     if (candidate.empty() || candidate.size() > name.size()) return false;
     if (candidate.size() == name.size()) return lower(candidate) == name;
     return name[candidate.size()] == '.' && lower(candidate + "." + table_.network.network.name) == name;
   }
 
-  bool has(const std::vector<std::string>& candidates, const std::string& name) const {
-    return std::ranges::any_of(candidates, [&](const std::string& candidate) { return is(candidate, name); });
+  bool matches_any(const std::vector<std::string>& candidates, const std::string& name) const {
+    return std::ranges::any_of(candidates,
+                               [&](const std::string& candidate) { return matches(candidate, name); });
   }
 
   template <class Predicate>
-  Rows select(Predicate wanted) const {
+  Rows select(Predicate predicate) const {
     Rows out;
     for (const auto& row : table_.rows)
-      if ((query_.stack.empty() || row.stack == query_.stack) && wanted(row)) out.push_back(&row);
+      if ((query_.stack.empty() || row.stack == query_.stack) && predicate(row)) out.push_back(&row);
     return out;
   }
 
   template <class Predicate>
-  static Rows filter(Rows rows, Predicate wanted) {
-    std::erase_if(rows, [&](const EndpointRow* row) { return !std::invoke(wanted, *row); });
+  static Rows filter(Rows rows, Predicate predicate) {
+    std::erase_if(rows, [&](const EndpointRow* row) { return !std::invoke(predicate, *row); });
     return rows;
   }
 
@@ -82,15 +84,16 @@ class Lookup {
 
   std::optional<Addresses> reserved_by_stack(const std::string& name) const {
     for (const auto& service : table_.stack_services)
-      if (service.stack == query_.stack && has(service.names, name)) return Addresses{};
+      if (service.stack == query_.stack && matches_any(service.names, name)) return Addresses{};
     return std::nullopt;
   }
 
   // A task behind a virtual IP is not listed beside it: clients would bypass the load balancer.
-  Addresses available(const Rows& of_services, const Rows& of_containers) const {
-    const Rows serving = filter(of_services, &EndpointRow::serving);
+  Addresses available(const Rows& service_rows, const Rows& container_rows) const {
+    const Rows serving = filter(service_rows, &EndpointRow::serving);
     const std::set<const EndpointRow*> listed(serving.begin(), serving.end());
-    Rows candidates = filter(of_containers, [&](const auto& r) { return r.serving && !listed.contains(&r); });
+    Rows candidates =
+        filter(container_rows, [&](const auto& r) { return r.serving && !listed.contains(&r); });
     candidates.insert(candidates.end(), serving.begin(), serving.end());
 
     Rows balanced;
@@ -120,7 +123,8 @@ class Lookup {
     for (const EndpointRow* row : rows) {
       out.push_back(row->address);
       if (row->ipv6_disabled) continue;
-      if (auto six = paired_address(pools_, row->address); !six.empty()) out.push_back(std::move(six));
+      if (auto ipv6 = paired_ipv6_address(pools_, row->address); !ipv6.empty())
+        out.push_back(std::move(ipv6));
     }
     return out;
   }
@@ -142,12 +146,12 @@ std::optional<Addresses> resolve_name(const NetworkTable& table, const NameQuery
 }
 
 std::optional<std::string> resolve_address(const NetworkTable& table, const std::string& address) {
-  const std::vector<IpamPool> pools = pools_of(table.network);
-  const bool six = address.contains(':');
+  const std::vector<IpamPool> pools = all_pools(table.network);
+  const bool ipv6 = address.contains(':');
   for (const auto& row : table.rows) {
-    if (six && row.ipv6_disabled) continue;
-    if (address == (six ? paired_address(pools, row.address) : row.address))
-      return is_plain_container(row) ? row.service_name : row.task_name;
+    if (ipv6 && row.ipv6_disabled) continue;
+    if (address == (ipv6 ? paired_ipv6_address(pools, row.address) : row.address))
+      return is_standalone_container(row) ? row.service_name : row.task_name;
   }
   return std::nullopt;
 }

@@ -8,9 +8,9 @@ namespace panal {
 
 std::vector<IpSubnet> Networks::subnets_in_use() const {
   std::vector<IpSubnet> out;
-  for (const auto& [id, n] : networks_) {
-    if (n.config_only) continue;  // its subnets are those of the networks that use it
-    for (const auto& pool : n.pools)
+  for (const auto& [id, network] : networks_) {
+    if (network.config_only) continue;  // its subnets are those of the networks that use it
+    for (const auto& pool : network.pools)
       if (auto c = parse_subnet(pool.subnet)) out.push_back(*c);
   }
   return out;
@@ -26,20 +26,21 @@ std::vector<IpSubnet> Networks::host_routes() const {
 
 std::vector<std::string> Networks::external_routes() const {
   std::set<std::string> own;
-  for (const auto& subnet : subnets_in_use()) own.insert(subnet_text(subnet));
+  for (const auto& subnet : subnets_in_use()) own.insert(format_subnet(subnet));
   std::set<std::string> out;
   for (const auto& route : host_routes())
-    if (!route.base.six && !own.contains(subnet_text(route))) out.insert(subnet_text(route));
+    if (!route.base.ipv6 && !own.contains(format_subnet(route))) out.insert(format_subnet(route));
   return {out.begin(), out.end()};
 }
 
-Result<IpamPool> Networks::choose_subnet(IpamPool pool, bool six, bool needs_gateway) const {
+Result<IpamPool> Networks::choose_subnet(IpamPool pool, bool ipv6, bool needs_gateway) const {
   auto used = subnets_in_use();
   if (pool.subnet.empty()) {
     const auto routes = host_routes();  // as they are now: they come and go
     used.insert(used.end(), routes.begin(), routes.end());
-    auto found = free_subnet(paths_.defaults.pools, six, used);
-    for (int tries = 0; six && !found && tries < 16; ++tries) {  // a local prefix of random digits (RFC 4193)
+    auto found = find_free_subnet(options_.defaults.pools, ipv6, used);
+    for (int attempt = 0; ipv6 && !found && attempt < 16;
+         ++attempt) {  // a local prefix of random digits (RFC 4193)
       IpSubnet random{{true, 0xfd}, 64};
       for (const char c : entropy_.bytes(5))
         random.base.value = random.base.value << 8 | static_cast<uint8_t>(c);
@@ -47,50 +48,50 @@ Result<IpamPool> Networks::choose_subnet(IpamPool pool, bool six, bool needs_gat
       if (std::ranges::none_of(used, [&](const IpSubnet& u) { return u.overlaps(random); })) found = random;
     }
     if (!found) return fail(Code::kInvalid, "all predefined address pools have been fully subnetted");
-    pool.subnet = subnet_text(*found);
+    pool.subnet = format_subnet(*found);
   }
-  TRYV(check_pool(pool));
+  TRYV(validate_pool(pool));
   const IpSubnet subnet = *parse_subnet(pool.subnet);
   if (std::ranges::any_of(used, [&](const IpSubnet& u) { return u.overlaps(subnet); }))
     return fail(Code::kForbidden, "invalid pool request: Pool overlaps with other one on this address space");
   if (pool.gateway.empty() && needs_gateway) {
-    TRY(const IpAddress gateway, free_gateway(pool));
-    pool.gateway = ip_text(gateway);
+    TRY(const IpAddress gateway, default_gateway(pool));
+    pool.gateway = format_ip(gateway);
   }
   return pool;
 }
 
-Result<> Networks::choose_subnets(Network& n) const {
-  std::vector<IpamPool> wishes[2];
-  for (const auto& pool : n.pools) wishes[is_six(pool)].push_back(pool);
-  const bool enabled[2] = {n.enable_ipv4, n.enable_ipv6};
+Result<> Networks::choose_subnets(Network& network) const {
+  std::vector<IpamPool> requested[2];
+  for (const auto& pool : network.pools) requested[is_ipv6(pool)].push_back(pool);
+  const bool enabled[2] = {network.enable_ipv4, network.enable_ipv6};
   if (!enabled[0] && !enabled[1]) return fail(Code::kInvalid, "IPv4 or IPv6 must be enabled");
-  for (const bool six : {false, true})
-    if (!enabled[six] && !wishes[six].empty())
+  for (const bool ipv6 : {false, true})
+    if (!enabled[ipv6] && !requested[ipv6].empty())
       return fail(
           Code::kInvalid,
-          "invalid network config:\nsubnet " + wishes[six][0].subnet + " is an IPv" + (six ? "6" : "4") +
-              " subnet, but that IP version is not enabled for this network: add --ipv" + (six ? "6" : "4"));
-  const bool on_parent = shares_parent(n.driver);
-  const auto needs_gateway = [&](bool six) {
-    if (!on_parent) return options_of(n).mode(six) != GatewayMode::kIsolated;
-    return !leads_nowhere(n) && !parent_options_of(n).routed();
+          "invalid network config:\nsubnet " + requested[ipv6][0].subnet + " is an IPv" + (ipv6 ? "6" : "4") +
+              " subnet, but that IP version is not enabled for this network: add --ipv" + (ipv6 ? "6" : "4"));
+  const bool uses_parent = uses_parent_interface(network.driver);
+  const auto needs_gateway = [&](bool ipv6) {
+    if (!uses_parent) return bridge_options_of(network).mode(ipv6) != GatewayMode::kIsolated;
+    return !is_isolated(network) && !parent_options_of(network).is_routed();
   };
-  n.pools.clear();
-  const bool six_first = wishes[0].empty() && !wishes[1].empty();  // given subnets are listed first
-  for (const bool six : {six_first, !six_first}) {
-    if (!enabled[six]) continue;
-    if (wishes[six].size() > 1 && !on_parent)
+  network.pools.clear();
+  const bool ipv6_first = requested[0].empty() && !requested[1].empty();  // given subnets are listed first
+  for (const bool ipv6 : {ipv6_first, !ipv6_first}) {
+    if (!enabled[ipv6]) continue;
+    if (requested[ipv6].size() > 1 && !uses_parent)
       return fail(Code::kForbidden, "bridge driver doesn't support multiple subnets");
-    if (wishes[six].empty()) wishes[six].emplace_back();
-    for (const auto& wish : wishes[six]) {
-      TRY(IpamPool pool, choose_subnet(wish, six, needs_gateway(six)));
+    if (requested[ipv6].empty()) requested[ipv6].emplace_back();
+    for (const auto& requested_pool : requested[ipv6]) {
+      TRY(IpamPool pool, choose_subnet(requested_pool, ipv6, needs_gateway(ipv6)));
       const IpSubnet subnet = *parse_subnet(pool.subnet);
-      for (const auto& earlier : n.pools)
+      for (const auto& earlier : network.pools)
         if (parse_subnet(earlier.subnet)->overlaps(subnet))
           return fail(Code::kForbidden,
                       "invalid pool request: Pool overlaps with other one on this address space");
-      n.pools.push_back(std::move(pool));
+      network.pools.push_back(std::move(pool));
     }
   }
   return {};

@@ -14,28 +14,28 @@ namespace panal {
 
 // The folder leaves its place before the row goes: whoever makes the name anew after a crash in between finds
 // nothing old in it.
-static constexpr const char* kLeaving = ".removed-";  // NAME:N; the name may be given again meanwhile
+static constexpr const char* kRemovalPrefix = ".removed-";  // NAME:N; the name may be given again meanwhile
 
-static std::string option(const Volume& v, const char* key) {
-  const auto it = v.options.find(key);
-  return it == v.options.end() ? "" : it->second;
+static std::string volume_option(const Volume& volume, const char* key) {
+  const auto it = volume.options.find(key);
+  return it == volume.options.end() ? "" : it->second;
 }
 /// Else it is just a folder.
-static bool is_mounted(const Volume& v) { return v.options.contains("device"); }
+static bool needs_mount(const Volume& volume) { return volume.options.contains("device"); }
 
-static std::string leaving_name(const std::string& folder) {
-  const size_t begin = std::string_view(kLeaving).size();
-  return folder.substr(begin, folder.rfind(':') - begin);
+static std::string volume_name_of_removal(const std::string& dir_name) {
+  const size_t begin = std::string_view(kRemovalPrefix).size();
+  return dir_name.substr(begin, dir_name.rfind(':') - begin);
 }
 
-Result<> Volumes::make_folder(const Volume& v) const {
-  TRYV(make_dirs(dir_ + "/" + v.name, 0701));
-  TRYV(make_dirs(v.mountpoint, 0755));
-  if (::chown(v.mountpoint.c_str(), ids_.root_uid(), ids_.root_gid()) != 0)
-    return fail(sys_error(errno, "chown", v.mountpoint));
-  const int64_t size = parse_bytes(option(v, "size")).value_or(0);
+Result<> Volumes::create_directory(const Volume& volume) const {
+  TRYV(make_dirs(dir_ + "/" + volume.name, 0701));
+  TRYV(make_dirs(volume.mountpoint, 0755));
+  if (::chown(volume.mountpoint.c_str(), ids_.root_uid(), ids_.root_gid()) != 0)
+    return fail(sys_error(errno, "chown", volume.mountpoint));
+  const int64_t size = parse_bytes(volume_option(volume, "size")).value_or(0);
   if (size == 0) return {};
-  const auto limited = limit_(v.mountpoint, size);
+  const auto limited = set_quota_(volume.mountpoint, size);
   if (!limited && limited.error().code == Code::kUnsupported)
     return fail(Code::kInvalid, "quota size requested but no quota support");
   return limited;
@@ -43,46 +43,46 @@ Result<> Volumes::make_folder(const Volume& v) const {
 
 Result<> Volumes::load() {
   TRYV(make_dirs(dir_, 0711));
-  TRY(const auto rows, db_.all("volume"));
+  TRY(const auto rows, db_.list("volume"));
   for (const auto& [name, json] : rows) {
-    if (auto row = from_text<Volume>(json))
+    if (auto row = decode_json<Volume>(json))
       volumes_[name] = std::move(*row);
     else  // must not take the others along; what is in it stays
       log::error("msg=\"ignoring a volume whose stored record cannot be read\" volume={} error=\"{}\"", name,
                  row.error().message);
   }
-  std::set<std::string> leaving;
+  std::set<std::string> being_removed;
   for (const auto& name : list_dir(dir_))
-    if (name.starts_with(kLeaving)) leaving.insert(leaving_name(name));
+    if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
   // A crash of the machine may have kept a row and not its folder, in which then nothing was that lasts.
-  for (const auto& [name, v] : volumes_)
-    if (!leaving.contains(name) && list_dir(dir_ + "/" + name).empty())
-      if (auto made = make_folder(v); !made)
+  for (const auto& [name, volume] : volumes_)
+    if (!being_removed.contains(name) && list_dir(dir_ + "/" + name).empty())
+      if (auto created = create_directory(volume); !created)
         log::error("msg=\"failed to create the volume's directory\" volume={} error=\"{}\"", name,
-                   made.error().message);
+                   created.error().message);
   return {};
 }
 
 // What a crash in the middle of a creation or a removal left: never anything that holds data of a volume that
 // is known.
-Task<void> Volumes::collect() {
-  std::vector<std::string> leaving, half_removed;
+Task<void> Volumes::remove_orphans() {
+  std::vector<std::string> being_removed, half_removed;
   for (const auto& name :
        list_dir(dir_)) {  // all of this before the first wait: from then on volumes are made
-    if (!name.starts_with(kLeaving)) {
+    if (!name.starts_with(kRemovalPrefix)) {
       if (volumes_.contains(name)) continue;
       ::rmdir((dir_ + "/" + name + "/_data").c_str());  // only when nothing is in it
       ::rmdir((dir_ + "/" + name).c_str());
       continue;
     }
-    leaving.push_back(dir_ + "/" + name);
-    const auto it = volumes_.find(leaving_name(name));
+    being_removed.push_back(dir_ + "/" + name);
+    const auto it = volumes_.find(volume_name_of_removal(name));
     if (it == volumes_.end() || exists(it->second.mountpoint)) continue;
     half_removed.push_back(it->first);
     volumes_.erase(it);
   }
   for (const auto& name : half_removed) (void)db_.erase("volume", name);
-  for (const auto& path : leaving) {
+  for (const auto& path : being_removed) {
     auto work = [path] { return remove_tree(path); };
     (void)co_await blocking(loop_, work, Lane::kLong);
   }
@@ -97,49 +97,50 @@ Result<const Volume*> Volumes::find(const std::string& name) const {
 Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver,
                                             std::map<std::string, std::string> labels,
                                             std::map<std::string, std::string> options, bool& created,
-                                            std::string made_for) {
+                                            std::string container_id) {
   created = false;
   if (!driver.empty() && driver != "local")
     co_return fail(Code::kNotFound, "create " + name + ": error looking up volume plugin " + driver +
                                         ": plugin \"" + driver + "\" not found");
-  if (auto good = check_volume_options(options); !good) co_return fail(wrap("create " + name, good.error()));
-  Volume v;
+  if (auto valid = check_volume_options(options); !valid)
+    co_return fail(wrap("create " + name, valid.error()));
+  Volume volume;
   if (name.empty()) {
     name = entropy_.hex_id();
-    v.anonymous = true;
+    volume.anonymous = true;
     // A daemon that was killed in a creation or in `rm -v` knows by it which volumes nobody wants.
-    v.made_for = std::move(made_for);
+    volume.owner_container = std::move(container_id);
     labels["com.docker.volume.anonymous"] = "";
   }
   if (auto it = volumes_.find(name); it != volumes_.end()) co_return &it->second;
-  if (!valid_name(name))
+  if (!is_valid_name(name))
     co_return fail(
         Code::kInvalid,
         "create " + name + ": \"" + name +
             "\" includes invalid characters for a local volume name, only \"[a-zA-Z0-9][a-zA-Z0-9_.-]\" are "
             "allowed. If you intended to pass a host directory, use absolute path");
-  v.name = name;
-  v.labels = std::move(labels);
-  v.options = std::move(options);
-  v.created = loop_.wall_now();
-  v.mountpoint = dir_ + "/" + name + "/_data";
-  if (auto made = make_folder(v); !made) {
-    ::rmdir(v.mountpoint.c_str());
+  volume.name = name;
+  volume.labels = std::move(labels);
+  volume.options = std::move(options);
+  volume.created = loop_.wall_now();
+  volume.mountpoint = dir_ + "/" + name + "/_data";
+  if (auto made_dir = create_directory(volume); !made_dir) {
+    ::rmdir(volume.mountpoint.c_str());
     ::rmdir((dir_ + "/" + name).c_str());
-    co_return fail(wrap("create " + name, made.error()));
+    co_return fail(wrap("create " + name, made_dir.error()));
   }
-  CO_TRYV(db_.put("volume", name, to_text(v)));
+  CO_TRYV(db_.put("volume", name, encode_json(volume)));
   created = true;
-  volumes_[name] = v;
+  volumes_[name] = volume;
   events_.publish("volume", "create", name, {{"driver", "local"}});
   co_return &volumes_[name];
 }
 
-Task<void> Volumes::keep(std::string name) {
+Task<void> Volumes::detach_from_container(std::string name) {
   const auto it = volumes_.find(name);
-  if (it == volumes_.end() || it->second.made_for.empty()) co_return;
-  it->second.made_for.clear();
-  const std::string json = to_text(it->second);
+  if (it == volumes_.end() || it->second.owner_container.empty()) co_return;
+  it->second.owner_container.clear();
+  const std::string json = encode_json(it->second);
   (void)db_.put("volume", name, json);
 }
 
@@ -155,10 +156,10 @@ Result<> check_volume_options(const std::map<std::string, std::string>& options)
     if (value.size() > 4096 || value.find('\0') != std::string::npos)
       return fail(Code::kInvalid, "invalid value of option: \"" + key + "\"");
   }
-  for (const auto& [key, needs] :
+  for (const auto& [key, required] :
        {std::pair{"type", "device"}, {"device", "type"}, {"o", "device"}, {"o", "type"}})
-    if (options.contains(key) && !options.contains(needs))
-      return fail(Code::kInvalid, "missing required option: \"" + std::string(needs) + "\"");
+    if (options.contains(key) && !options.contains(required))
+      return fail(Code::kInvalid, "missing required option: \"" + std::string(required) + "\"");
   return {};
 }
 
@@ -166,27 +167,27 @@ Task<Result<>> Volumes::mount(std::string name) {
   CO_TRY(const Volume* found, find(name));
   if (!exists(found->mountpoint)) {
     log::warn("msg=\"recreating the missing directory of a volume\" volume={}", name);
-    CO_TRYV(make_folder(*found));
+    CO_TRYV(create_directory(*found));
   }
-  if (!is_mounted(*found)) co_return Result<>{};
-  const Volume v = *found;
-  auto held = co_await mounting_.lock(loop_);
+  if (!needs_mount(*found)) co_return Result<>{};
+  const Volume volume = *found;
+  auto lock = co_await mounting_.lock(loop_);
   if (mounted_.contains(name)) co_return Result<>{};
-  auto done =
-      co_await layers_.mount_device(option(v, "device"), option(v, "type"), option(v, "o"), v.mountpoint);
-  if (done) {
+  auto result = co_await layers_.mount_device(volume_option(volume, "device"), volume_option(volume, "type"),
+                                              volume_option(volume, "o"), volume.mountpoint);
+  if (result) {
     mounted_.insert(name);
-    co_return done;
+    co_return result;
   }
-  co_return fail(
-      wrap("error while mounting volume '" + v.mountpoint + "': failed to mount local volume", done.error()));
+  co_return fail(wrap("error while mounting volume '" + volume.mountpoint + "': failed to mount local volume",
+                      result.error()));
 }
 
 Task<Result<>> Volumes::unmount(std::string name) {
-  CO_TRY(const Volume* v, find(name));
-  if (!is_mounted(*v)) co_return Result<>{};
-  const std::string mountpoint = v->mountpoint;
-  auto held = co_await mounting_.lock(loop_);
+  CO_TRY(const Volume* volume, find(name));
+  if (!needs_mount(*volume)) co_return Result<>{};
+  const std::string mountpoint = volume->mountpoint;
+  auto lock = co_await mounting_.lock(loop_);
   mounted_.erase(name);
   co_return co_await layers_.unmount_device(mountpoint);
 }
@@ -198,10 +199,10 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
   }
   CO_TRYV(co_await unmount(name));  // else what is mounted there would be removed
   if (const auto it = volumes_.find(name); it != volumes_.end() && it->second.options.contains("size"))
-    (void)limit_(it->second.mountpoint, 0);
+    (void)set_quota_(it->second.mountpoint, 0);
   std::string dir;
   for (int n = 0; dir.empty() || exists(dir); ++n)
-    dir = dir_ + "/" + kLeaving + name + ":" + std::to_string(n);
+    dir = dir_ + "/" + kRemovalPrefix + name + ":" + std::to_string(n);
   if (::rename((dir_ + "/" + name).c_str(), dir.c_str()) != 0 && errno != ENOENT)
     co_return fail(sys_error(errno, "rename", dir_ + "/" + name));
   if (auto erased = db_.erase("volume", name); !erased) {

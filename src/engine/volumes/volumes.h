@@ -15,8 +15,8 @@ namespace panal {
 
 class Volumes {
  public:
-  Volumes(Loop& loop, Entropy& entropy, Database& db, Events& events, Layers& layers, std::string dir,
-          IdMap ids, LimitFolder limit)
+  Volumes(Loop& loop, Entropy& entropy, Database& db, Events& events, LayerStore& layers, std::string dir,
+          IdMap ids, SetDirectoryQuota set_quota)
       : loop_(loop),
         entropy_(entropy),
         db_(db),
@@ -24,10 +24,10 @@ class Volumes {
         layers_(layers),
         dir_(std::move(dir)),
         ids_(std::move(ids)),
-        limit_(std::move(limit)) {}
+        set_quota_(std::move(set_quota)) {}
   Result<> load();
   /// After load(): clears away what a crash left half made or half removed.
-  Task<void> collect();
+  Task<void> remove_orphans();
 
   const std::map<std::string, Volume>& all() const { return volumes_; }
   Result<const Volume*> find(const std::string& name) const;
@@ -36,30 +36,30 @@ class Volumes {
   Task<Result<const Volume*>> ensure(std::string name, std::string driver,
                                      std::map<std::string, std::string> labels,
                                      std::map<std::string, std::string> options, bool& created,
-                                     std::string made_for = {});
+                                     std::string container_id = {});
   Task<Result<>> remove(std::string name, bool force);
   /// Which volumes there are lasts beyond a crash of the machine from now on.
-  Task<Result<>> settle() { return db_.synced(db_.begin_sync()); }
+  Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }
   /// An anonymous volume outlives its container.
-  Task<void> keep(std::string name);
+  Task<void> detach_from_container(std::string name);
   /// A volume with options of the driver (type, device, o) is mounted while containers use it; others are
   /// just folders.
   Task<Result<>> mount(std::string name);
   Task<Result<>> unmount(std::string name);
   /// A running container was found that has it mounted.
-  void readopt(const std::string& name) { mounted_.insert(name); }
+  void adopt_mount(const std::string& name) { mounted_.insert(name); }
 
  private:
-  Result<> make_folder(const Volume& v) const;
+  Result<> create_directory(const Volume& volume) const;
 
   Loop& loop_;
   Entropy& entropy_;
   Database& db_;
   Events& events_;
-  Layers& layers_;
+  LayerStore& layers_;
   std::string dir_;
   IdMap ids_;  // whose root owns new volumes
-  LimitFolder limit_;
+  SetDirectoryQuota set_quota_;
   std::map<std::string, Volume> volumes_;
   std::set<std::string> mounted_;
   AsyncMutex mounting_;

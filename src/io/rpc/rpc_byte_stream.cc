@@ -4,34 +4,34 @@
 
 namespace panal {
 
-static constexpr size_t kLongestMessage = 64 << 10;
+static constexpr size_t kMaxMessageBytes = 64 << 10;
 
-Task<Result<size_t>> CallBytes::read(std::span<char> into) {
-  if (peer_has_ended_) co_return size_t{0};
-  if (taken_ == message_.size()) {
+Task<Result<size_t>> RpcByteStream::read(std::span<char> buffer) {
+  if (received_eof_) co_return size_t{0};
+  if (read_offset_ == message_.size()) {
     CO_TRY(auto next, co_await call_.read());
     message_ = std::move(next).value_or("");
-    taken_ = 0;
+    read_offset_ = 0;
     if (message_.empty()) {
-      peer_has_ended_ = true;
+      received_eof_ = true;
       co_return size_t{0};
     }
   }
-  const size_t n = std::min(into.size(), message_.size() - taken_);
-  std::copy_n(message_.data() + taken_, n, into.data());
-  taken_ += n;
+  const size_t n = std::min(buffer.size(), message_.size() - read_offset_);
+  std::copy_n(message_.data() + read_offset_, n, buffer.data());
+  read_offset_ += n;
   co_return n;
 }
 
-Task<Result<>> CallBytes::write(std::string_view data) {
-  if (has_ended_) co_return fail(Code::kCancelled, "the stream is already closed");
-  for (; !data.empty(); data.remove_prefix(std::min(data.size(), kLongestMessage)))
-    CO_TRYV(co_await call_.write(std::string(data.substr(0, kLongestMessage))));
+Task<Result<>> RpcByteStream::write(std::string_view data) {
+  if (sent_eof_) co_return fail(Code::kCancelled, "the stream is already closed");
+  for (; !data.empty(); data.remove_prefix(std::min(data.size(), kMaxMessageBytes)))
+    CO_TRYV(co_await call_.write(std::string(data.substr(0, kMaxMessageBytes))));
   co_return Result<>{};
 }
 
-void CallBytes::close_write() {
-  if (!std::exchange(has_ended_, true)) scope_.spawn(say_end());
+void RpcByteStream::close_write() {
+  if (!std::exchange(sent_eof_, true)) scope_.spawn(send_eof());
 }
 
 }  // namespace panal

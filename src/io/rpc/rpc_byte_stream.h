@@ -5,24 +5,24 @@
 
 namespace panal {
 
-class CallBytes final : public Stream {
+class RpcByteStream final : public Stream {
  public:
-  explicit CallBytes(RpcStream& call) : call_(call) {}
-  Task<Result<size_t>> read(std::span<char> into) override;
+  explicit RpcByteStream(RpcStream& call) : call_(call) {}
+  Task<Result<size_t>> read(std::span<char> buffer) override;
   Task<Result<>> write(std::string_view data) override;
   void close_write() override;
-  Task<void> hung_up() override { return call_.ended(); }
+  Task<void> wait_for_hangup() override { return call_.wait_closed(); }
   void close() override { call_.stop_reading(); }
   /// Returns once the last word of close_write() is on its way.
   auto join() { return scope_.join(); }
 
  private:
-  Task<void> say_end() { (void)co_await call_.write(""); }
+  Task<void> send_eof() { (void)co_await call_.write(""); }
 
   RpcStream& call_;
   std::string message_;
-  size_t taken_ = 0;  // of it
-  bool peer_has_ended_ = false, has_ended_ = false;
+  size_t read_offset_ = 0;  // of it
+  bool received_eof_ = false, sent_eof_ = false;
   Scope scope_;
 };
 

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-static constexpr Duration kNewsTake = 2s;
+static constexpr Duration kRosterUpdateTimeout = 2s;
 
 void RpcMethods::serve_stream(std::string method, std::vector<std::string> roles,
                               Transport::StreamHandler handler) {
@@ -16,8 +16,8 @@ void RpcMethods::serve_stream(std::string method, std::vector<std::string> roles
 static Task<Result<>> run_unary(Transport::UnaryHandler handler, Peer peer, RpcStream& stream) {
   CO_TRY(auto request, co_await stream.read());
   if (!request) co_return fail(Code::kInvalid, "invalid request: the message is missing");
-  CO_TRY(std::string reply, co_await handler(std::move(peer), std::move(*request)));
-  co_return co_await stream.write(std::move(reply));
+  CO_TRY(std::string response, co_await handler(std::move(peer), std::move(*request)));
+  co_return co_await stream.write(std::move(response));
 }
 
 void RpcMethods::serve(std::string method, std::vector<std::string> roles, Transport::UnaryHandler handler) {
@@ -26,19 +26,19 @@ void RpcMethods::serve(std::string method, std::vector<std::string> roles, Trans
   });
 }
 
-Task<void> RpcMethods::unserve(Loop& loop, std::string method) {
+Task<void> RpcMethods::stop_serving(Loop& loop, std::string method) {
   auto node = methods_.extract(method);
   if (node.empty()) co_return;
-  const std::shared_ptr<Method> gone = node.mapped();
-  for (const RunningCall& call : gone->calls) call.stream->cancel();
-  while (!gone->calls.empty()) (void)co_await gone->ended.wait(loop);
+  const std::shared_ptr<Method> entry = node.mapped();
+  for (const RunningCall& call : entry->calls) call.stream->cancel();
+  while (!entry->calls.empty()) (void)co_await entry->calls_finished.wait(loop);
 }
 
 bool RpcMethods::Method::allows(std::string_view role) const {
   return std::ranges::find(roles, role) != roles.end();
 }
 
-void RpcMethods::look_again() {
+void RpcMethods::recheck_peers() {
   if (!roster_) return;
   for (const auto& [name, method] : methods_) {
     if (method->allows("") || method->allows("worker")) continue;
@@ -47,43 +47,43 @@ void RpcMethods::look_again() {
   }
 }
 
-static std::unexpected<Error> refused(const std::string& role, const std::string& method) {
-  const std::string who = role.empty() ? "node without a certificate" : role;
-  return fail(Code::kForbidden, "a " + who + " is not allowed to call " + method);
+static std::unexpected<Error> permission_denied(const std::string& role, const std::string& method) {
+  const std::string caller = role.empty() ? "node without a certificate" : role;
+  return fail(Code::kForbidden, "a " + caller + " is not allowed to call " + method);
 }
 
 // The role that the peer has now. Who has just come, or was just promoted, may call before this node has
 // heard of it.
-Task<Result<std::string>> RpcMethods::admit(Loop& loop, std::string method, Peer peer) const {
+Task<Result<std::string>> RpcMethods::authorize(Loop& loop, std::string method, Peer peer) const {
   const auto it = methods_.find(method);
   if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);
   const std::shared_ptr<Method> entry = it->second;
   if (entry->allows("")) co_return peer.role;
-  if (!entry->allows(peer.role)) co_return refused(peer.role, method);
+  if (!entry->allows(peer.role)) co_return permission_denied(peer.role, method);
   if (!roster_) co_return peer.role;
-  const MonoTime deadline = loop.now() + kNewsTake;
+  const MonoTime deadline = loop.now() + kRosterUpdateTimeout;
   for (;;) {
     const std::string role = roster_->role_of(peer, method);
     if (entry->allows(role)) co_return role;
     if (loop.now() >= deadline) {
       if (role.empty())
         co_return fail(Code::kForbidden, "node " + peer.node_id + " is not part of this swarm");
-      co_return refused(role, method);
+      co_return permission_denied(role, method);
     }
     co_await loop.sleep(50ms);
   }
 }
 
 Task<Result<>> RpcMethods::run(Loop& loop, std::string method, Peer peer, RpcStream& stream) {
-  CO_TRY(const std::string role, co_await admit(loop, method, peer));
+  CO_TRY(const std::string role, co_await authorize(loop, method, peer));
   const auto it = methods_.find(method);
   if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);
   const std::shared_ptr<Method> entry = it->second;
-  const auto at = entry->calls.insert(entry->calls.end(), {&stream, peer});
+  const auto call = entry->calls.insert(entry->calls.end(), {&stream, peer});
   peer.role = role;
   auto result = co_await entry->handler(std::move(peer), stream);
-  entry->calls.erase(at);
-  if (entry->calls.empty()) entry->ended.notify(loop);
+  entry->calls.erase(call);
+  if (entry->calls.empty()) entry->calls_finished.notify(loop);
   co_return result;
 }
 

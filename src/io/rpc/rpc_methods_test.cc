@@ -25,7 +25,7 @@ struct QueueLoop final : Loop {
   void run() {
     for (; !queue.empty(); queue.pop_front()) queue.front()();
   }
-  void pass(Duration d) {
+  void advance(Duration d) {
     for (const MonoTime end = time + d; !timers.empty() && timers.begin()->first <= end; run()) {
       time = timers.begin()->first;
       queue.push_back(timers.extract(timers.begin()).mapped());
@@ -35,7 +35,7 @@ struct QueueLoop final : Loop {
 
 /// A call whose peer says nothing more.
 struct SilentStream final : RpcStream {
-  explicit SilentStream(Loop& l) : loop(l) {}
+  explicit SilentStream(Loop& event_loop) : loop(event_loop) {}
   Loop& loop;
   bool cancelled = false;
   Event event;
@@ -47,23 +47,24 @@ struct SilentStream final : RpcStream {
   void finish() override {}
   void cancel() override { cancelled = true, event.notify(loop); }
   void stop_reading() override { cancel(); }
-  Task<void> ended() override {
+  Task<void> wait_closed() override {
     while (!cancelled) (void)co_await event.wait(loop);
   }
 };
 
 /// The same node's role for everybody to change.
-struct OneRole final : Roster {
+struct FixedRoster final : Roster {
   std::string role = "manager";
   std::string role_of(const Peer&, const std::string&) const override { return role; }
 };
 
 struct Call {
-  Call(QueueLoop& l, RpcMethods& methods, std::string method, std::string role = "manager") : stream(l) {
-    scope.spawn(run(l, methods, std::move(method), std::move(role)));
+  Call(QueueLoop& event_loop, RpcMethods& methods, std::string method, std::string role = "manager")
+      : stream(event_loop) {
+    scope.spawn(run(event_loop, methods, std::move(method), std::move(role)));
   }
-  Task<void> run(QueueLoop& l, RpcMethods& methods, std::string method, std::string role) {
-    result = co_await methods.run(l, std::move(method), Peer{"node", role, "", ""}, stream);
+  Task<void> run(QueueLoop& event_loop, RpcMethods& methods, std::string method, std::string role) {
+    result = co_await methods.run(event_loop, std::move(method), Peer{"node", role, "", ""}, stream);
   }
   SilentStream stream;
   std::optional<Result<>> result;
@@ -78,10 +79,10 @@ TEST_CASE("a method taken away has no handler running when its owner goes on, an
   int running = 0;
   auto handler = [&](Peer, RpcStream& stream) -> Task<Result<>> {
     ++running;
-    auto said = co_await stream.read();
+    auto message = co_await stream.read();
     co_await loop.yield();  // it still has something to do with its owner
     --running;
-    co_return said ? Result<>{} : std::unexpected(said.error());
+    co_return message ? Result<>{} : std::unexpected(message.error());
   };
   methods.serve_stream("/stream", {"manager"}, handler);
   methods.serve("/other", {"manager"},
@@ -89,18 +90,18 @@ TEST_CASE("a method taken away has no handler running when its owner goes on, an
   Call first(loop, methods, "/stream"), second(loop, methods, "/stream"), other(loop, methods, "/other");
   loop.run();
   CHECK(running == 2);
-  bool gone = false;
-  int running_then = -1;
+  bool entry = false;
+  int running_at_removal = -1;
   Scope scope;
   auto end = [&]() -> Task<void> {
-    co_await methods.unserve(loop, "/stream");
-    gone = true, running_then = running;
+    co_await methods.stop_serving(loop, "/stream");
+    entry = true, running_at_removal = running;
   };
   scope.spawn(end());
-  CHECK(!gone);
+  CHECK(!entry);
   loop.run();
-  CHECK(gone);
-  CHECK(running_then == 0);
+  CHECK(entry);
+  CHECK(running_at_removal == 0);
   CHECK(first.result.has_value());
   CHECK(second.result.has_value());
   CHECK(!other.result.has_value());  // calls of other methods go on
@@ -114,52 +115,52 @@ TEST_CASE("a method taken away has no handler running when its owner goes on, an
 TEST_CASE("a certificate says what its node may do only as long as it is so") {
   QueueLoop loop;
   RpcMethods methods;
-  const auto roster = std::make_shared<OneRole>();
-  methods.follow(roster);
+  const auto roster = std::make_shared<FixedRoster>();
+  methods.set_roster(roster);
   const auto wait = [](Peer, RpcStream& stream) -> Task<Result<>> {
-    auto said = co_await stream.read();
-    co_return said ? Result<>{} : std::unexpected(said.error());
+    auto message = co_await stream.read();
+    co_return message ? Result<>{} : std::unexpected(message.error());
   };
   methods.serve_stream("/managers", {"manager"}, wait);
   methods.serve_stream("/nodes", {"manager", "worker"}, wait);
-  Call manages(loop, methods, "/managers"), works(loop, methods, "/nodes");
+  Call manager_call(loop, methods, "/managers"), worker_call(loop, methods, "/nodes");
   loop.run();
   roster->role = "worker";
-  methods.look_again();
+  methods.recheck_peers();
   loop.run();
-  CHECK(manages.stream.cancelled);
-  CHECK(!works.stream.cancelled);
-  Call demoted(loop, methods, "/managers"), still(loop, methods, "/nodes");
-  loop.pass(5s);
+  CHECK(manager_call.stream.cancelled);
+  CHECK(!worker_call.stream.cancelled);
+  Call demoted(loop, methods, "/managers"), allowed(loop, methods, "/nodes");
+  loop.advance(5s);
   REQUIRE(demoted.result.has_value());
   CHECK(demoted.result->error().message == "a worker is not allowed to call /managers");
-  CHECK(!still.result.has_value());
+  CHECK(!allowed.result.has_value());
   roster->role = "";
   Call removed(loop, methods, "/nodes");
-  loop.pass(5s);
+  loop.advance(5s);
   REQUIRE(removed.result.has_value());
   CHECK(removed.result->error().message == "node node is not part of this swarm");
-  works.stream.cancel();
-  still.stream.cancel();
+  worker_call.stream.cancel();
+  allowed.stream.cancel();
   loop.run();
 }
 
 TEST_CASE("a node that has just come is waited for until the news of it is there") {
   QueueLoop loop;
   RpcMethods methods;
-  const auto roster = std::make_shared<OneRole>();
+  const auto roster = std::make_shared<FixedRoster>();
   roster->role = "";
-  methods.follow(roster);
+  methods.set_roster(roster);
   bool reached = false;
   methods.serve_stream("/nodes", {"worker"}, [&](Peer peer, RpcStream&) -> Task<Result<>> {
     reached = peer.role == "worker";
     co_return Result<>{};
   });
   Call early(loop, methods, "/nodes", "worker");
-  loop.pass(1s);
+  loop.advance(1s);
   CHECK(!early.result.has_value());
   roster->role = "worker";
-  loop.pass(1s);
+  loop.advance(1s);
   CHECK(reached);
 }
 
@@ -170,12 +171,12 @@ TEST_CASE("who may not call does not reach the handler") {
                 [](Peer, std::string) -> Task<Result<std::string>> { co_return std::string(); });
   methods.serve("/closed", {"manager"},
                 [](Peer, std::string) -> Task<Result<std::string>> { co_return std::string(); });
-  Call worker(loop, methods, "/closed", "worker"), nobody(loop, methods, "/closed", ""),
+  Call worker(loop, methods, "/closed", "worker"), anonymous(loop, methods, "/closed", ""),
       open(loop, methods, "/open", "");
   REQUIRE(worker.result.has_value());
   CHECK(worker.result->error().message == "a worker is not allowed to call /closed");
-  REQUIRE(nobody.result.has_value());
-  CHECK(nobody.result->error().message == "a node without a certificate is not allowed to call /closed");
+  REQUIRE(anonymous.result.has_value());
+  CHECK(anonymous.result->error().message == "a node without a certificate is not allowed to call /closed");
   CHECK(!open.result.has_value());
   open.stream.cancel();
   loop.run();

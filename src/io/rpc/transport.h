@@ -25,11 +25,11 @@ class Roster {
   /// cluster's nodes. Without a method: what it is.
   virtual std::string role_of(const Peer& peer, const std::string& method) const = 0;
   /// Whether a certificate that has ended counts still.
-  virtual bool forgives_ended() const { return false; }
+  virtual bool accepts_expired_certificates() const { return false; }
 };
 
 /// What only managers answer: whoever is asked must have a manager's certificate.
-inline bool is_for_managers(std::string_view method) {
+inline bool is_manager_method(std::string_view method) {
   return method.starts_with("/panal.Raft/") || method.starts_with("/panal.Manager/") ||
          method.starts_with("/panal.Dispatcher/") || method.starts_with("/panal.Join/");
 }
@@ -48,9 +48,9 @@ class RpcStream {
   /// Ends this side's reads with an error, also one that waits. What was written still goes out.
   virtual void stop_reading() = 0;
   /// Returns once the peer has answered for good, has cancelled or is gone; also after stop_reading().
-  virtual Task<void> ended() = 0;
+  virtual Task<void> wait_closed() = 0;
   /// So long nothing may come before the peer's kernel is asked whether it is still there.
-  virtual void ask_after(Duration silence) { (void)silence; }
+  virtual void set_keepalive(Duration idle_time) { (void)idle_time; }
 };
 
 class Transport {
@@ -63,7 +63,7 @@ class Transport {
   virtual void serve_stream(std::string method, std::vector<std::string> roles, StreamHandler handler) = 0;
   /// Takes a method away: its calls are cancelled, and when this returns none of its handlers runs any more.
   /// Not from inside one.
-  virtual Task<void> unserve(std::string method) = 0;
+  virtual Task<void> stop_serving(std::string method) = 0;
   virtual Task<Result<std::string>> call(std::string address, std::string method, std::string request,
                                          Duration timeout) = 0;
   virtual Task<Result<std::unique_ptr<RpcStream>>> open(std::string address, std::string method) = 0;
@@ -76,10 +76,10 @@ class Transport {
                                 const std::string& ca) = 0;
   virtual void clear_identity() = 0;
   /// Asked before each call from now on; without a roster certificates are believed.
-  virtual void follow(std::shared_ptr<const Roster> roster) = 0;
+  virtual void set_roster(std::shared_ptr<const Roster> roster) = 0;
   /// The roster has changed: what peers may not do any more ends, and so do connections of those who are
   /// gone.
-  virtual void look_again() = 0;
+  virtual void recheck_peers() = 0;
   virtual Result<> listen(const std::string& address, uint16_t port) = 0;
   virtual void stop_listening() = 0;
 };

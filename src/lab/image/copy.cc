@@ -16,40 +16,40 @@ namespace panal {
 
 /// Under what name the source has it now. With a tag where it has one: Docker's engines would else give all
 /// of the repository's.
-static Result<std::string> fetched(ImageSource& source, const std::string& image) {
-  const cli::ImageName name = cli::split_name(image);
-  const std::string whole = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
-  for (const std::string& one : {whole, image}) {  // the second one may be an id
-    const auto known = source.engine.get(cli::image_path(one, "/json"));
-    if (known) return one;
-    if (known.error().code != Code::kNotFound) return fail(known.error());
+static Result<std::string> ensure_image(ImageSource& source, const std::string& image) {
+  const cli::ImageReference name = cli::split_reference(image);
+  const std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
+  for (const std::string& candidate : {tagged, image}) {  // the second one may be an id
+    const auto inspected = source.engine.get(cli::image_path(candidate, "/json"));
+    if (inspected) return candidate;
+    if (inspected.error().code != Code::kNotFound) return fail(inspected.error());
   }
-  cli::tell_missing(image);
+  cli::report_missing_image(image);
   TRYV(cli::pull_image(source.engine, source.config, image, "", false, stderr, false));
-  return whole;
+  return tagged;
 }
 
 /// Without a name: it goes with its last descriptor, whatever ends this program.
-static Result<Fd> make_passing_file(const std::string& room) {
-  std::string name = room + "/images.XXXXXX";
+static Result<Fd> make_unlinked_file(const std::string& scratch_dir) {
+  std::string name = scratch_dir + "/images.XXXXXX";
   Fd file(::mkostemp(name.data(), O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "create", name));
   ::unlink(name.c_str());
   return file;
 }
 
-static Result<> load_from(int archive, cli::Engine& target) {
+static Result<> load_archive_into(int archive, cli::Client& target) {
   return cli::load_archive(target, archive, ::isatty(1) == 0);
 }
 
-Result<> copy_images(ImageSource& source, const std::vector<std::string>& images, cli::Engine& target,
-                     const std::string& room) {
+Result<> copy_images(ImageSource& source, const std::vector<std::string>& images, cli::Client& target,
+                     const std::string& scratch_dir) {
   std::string query;
   for (const auto& image : images) {
-    TRY(const std::string name, fetched(source, image));
+    TRY(const std::string name, ensure_image(source, image));
     query += (query.empty() ? "?names=" : "&names=") + url_encode(name);
   }
-  TRY(const Fd archive, make_passing_file(room));
+  TRY(const Fd archive, make_unlinked_file(scratch_dir));
   Result<> written;
   TRYV(source.engine.stream("GET", "/images/get" + query, [&](std::string_view data) {
     written = write_all(archive.get(), data);
@@ -57,13 +57,13 @@ Result<> copy_images(ImageSource& source, const std::vector<std::string>& images
   }));
   TRYV(written);
   ::lseek(archive.get(), 0, SEEK_SET);
-  return load_from(archive.get(), target);
+  return load_archive_into(archive.get(), target);
 }
 
-Result<> load_image_file(const std::string& file, cli::Engine& target) {
+Result<> load_image_file(const std::string& file, cli::Client& target) {
   const Fd archive(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!archive) return fail(sys_error(errno, "open", file));
-  return load_from(archive.get(), target);
+  return load_archive_into(archive.get(), target);
 }
 
 }  // namespace panal

@@ -36,49 +36,49 @@ static std::set<std::string> libraries_of(const std::string& program) {
                                                    ::pclose);
   char line[4096];
   while (list && std::fgets(line, sizeof line, list.get()))
-    for (const auto& word : split(trim(line), ' '))
-      if (const auto path = trim(word); path.starts_with('/')) out.emplace(path);
+    for (const auto& token : split(trim(line), ' '))
+      if (const auto path = trim(token); path.starts_with('/')) out.emplace(path);
   return out;
 }
 
-static void copy_to(const std::string& file, const std::string& target) {
+static void copy_with_parents(const std::string& file, const std::string& target) {
   std::error_code error;
   fs::create_directories(fs::path(target).parent_path(), error);
   fs::copy_file(file, target, fs::copy_options::overwrite_existing, error);
 }
 
-static Result<> fill(const std::string& room) {
-  TRYV(make_dirs(room + "/bin", 0755));
-  TRYV(write_file(room + "/bin/saludos", {panal_greeter, panal_greeter_end}, 0755));
+static Result<> populate_rootfs(const std::string& scratch_dir) {
+  TRYV(make_dirs(scratch_dir + "/bin", 0755));
+  TRYV(write_file(scratch_dir + "/bin/saludos", {panal_greeter, panal_greeter_end}, 0755));
   for (const std::string name : kPrograms) {
     const std::string program = exists("/bin/" + name) ? "/bin/" + name : "/usr/bin/" + name;
     if (!exists(program)) continue;
-    copy_to(program, room + "/bin/" + name);
-    for (const auto& library : libraries_of(program)) copy_to(library, room + library);
+    copy_with_parents(program, scratch_dir + "/bin/" + name);
+    for (const auto& library : libraries_of(program)) copy_with_parents(library, scratch_dir + library);
   }
   return {};
 }
 
-static Result<std::string> packed(const std::string& room) {
+static Result<std::string> archive_rootfs(const std::string& scratch_dir) {
   const Fd file(::memfd_create("image", MFD_CLOEXEC));
   if (!file) return fail(sys_error(errno, "memfd_create"));
-  TRYV(cli::pack({.path = room, .keeps_owner = false}, file.get()));
+  TRYV(cli::write_tar({.path = scratch_dir, .preserve_owner = false}, file.get()));
   ::lseek(file.get(), 0, SEEK_SET);
   return read_all(file.get(), 256 << 20);
 }
 
-Result<> load_lab_images(const std::string& engine, const std::string& room) {
-  TRYV(remove_tree(room));
-  TRYV(fill(room));
-  TRY(const std::string archive, packed(room));
-  TRYV(remove_tree(room));
-  cli::Engine api({.host = engine}, {}, "");
+Result<> load_demo_images(const std::string& host, const std::string& scratch_dir) {
+  TRYV(remove_tree(scratch_dir));
+  TRYV(populate_rootfs(scratch_dir));
+  TRY(const std::string archive, archive_rootfs(scratch_dir));
+  TRYV(remove_tree(scratch_dir));
+  cli::Client client({.host = host}, {}, "");
   for (const std::string version : {"1", "2", "3"}) {
     std::string path = "/images/create?fromSrc=-&repo=saludos&tag=" + version;
     for (const std::string& line : {"ENV VERSION=" + version, std::string("ENV PATH=/bin"),
                                     std::string("EXPOSE 3000"), std::string("CMD [\"saludos\"]")})
       path += "&changes=" + url_encode(line);
-    const auto loaded = api.call("POST", path, archive, {{"Content-Type", "application/x-tar"}});
+    const auto loaded = client.call("POST", path, archive, {{"Content-Type", "application/x-tar"}});
     if (!loaded) return fail(wrap("saludos:" + version, loaded.error()));
     if (loaded->contains("\"error\"")) return fail(Code::kInternal, "saludos:" + version + ": " + *loaded);
   }

@@ -10,6 +10,6 @@ namespace panal {
 
 /// `engine`: unix://PATH; the other nodes of its swarm get them from there. `room`: a folder to be made and
 /// removed.
-Result<> load_lab_images(const std::string& engine, const std::string& room);
+Result<> load_demo_images(const std::string& host, const std::string& scratch_dir);
 
 }  // namespace panal

@@ -10,52 +10,52 @@
 
 namespace panal {
 
-Result<Fd> connect_inside(const std::string& network, const std::string& address, uint16_t port) {
-  TRY(const auto inside, InNamespace::enter(network));
+Result<Fd> connect_in_netns(const std::string& netns, const std::string& address, uint16_t port) {
+  TRY(const auto inside, NamespaceGuard::enter(netns));
   Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!socket) return fail(sys_error(errno, "socket"));
-  const timeval patience{.tv_sec = 2, .tv_usec = 0};  // connect() keeps it, too
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(port);
-  ::inet_pton(AF_INET, address.c_str(), &to.sin_addr);
-  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0)
+  const timeval timeout{.tv_sec = 2, .tv_usec = 0};  // connect() keeps it, too
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  sockaddr_in peer{};
+  peer.sin_family = AF_INET;
+  peer.sin_port = htons(port);
+  ::inet_pton(AF_INET, address.c_str(), &peer.sin_addr);
+  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&peer), sizeof peer) != 0)
     return fail(sys_error(errno, "connect", address + ":" + std::to_string(port)));
   return socket;
 }
 
-Greeting ask_inside(const std::string& network, const std::string& address, uint16_t port) {
-  const auto socket = connect_inside(network, address, port);
+ProbeResult probe_http(const std::string& netns, const std::string& address, uint16_t port) {
+  const auto socket = connect_in_netns(netns, address, port);
   if (!socket) return {false, socket.error().message};
-  const auto asked = write_all(socket->get(), "GET / HTTP/1.0\r\nHost: " + address + "\r\n\r\n");
-  const auto answer = read_all(socket->get(), 1 << 20);
-  if (!asked || !answer || !answer->starts_with("HTTP/"))
-    return {false, !answer ? answer.error().message : address + " did not return an HTTP response"};
-  const size_t head = answer->find("\r\n\r\n");
-  const std::string body = head == answer->npos ? "" : answer->substr(head + 4, 200);
+  const auto sent = write_all(socket->get(), "GET / HTTP/1.0\r\nHost: " + address + "\r\n\r\n");
+  const auto response = read_all(socket->get(), 1 << 20);
+  if (!sent || !response || !response->starts_with("HTTP/"))
+    return {false, !response ? response.error().message : address + " did not return an HTTP response"};
+  const size_t head = response->find("\r\n\r\n");
+  const std::string body = head == response->npos ? "" : response->substr(head + 4, 200);
   return {true, std::string(trim(body.substr(0, body.find('\n'))))};
 }
 
-static uint16_t port_of(const Fd& listener) {
+static uint16_t listener_port(const Fd& listener) {
   sockaddr_in address{};
   socklen_t size = sizeof address;
   ::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size);
   return ntohs(address.sin_port);
 }
 
-Result<uint16_t> OpenPorts::open(uint16_t port, std::vector<std::string> addresses) {
-  Way& way = ways_[port];
-  way.addresses = std::move(addresses);
-  if (way.listener) return way.here;
+Result<uint16_t> PortForwarder::open(uint16_t port, std::vector<std::string> addresses) {
+  Forward& forward = forwards_[port];
+  forward.addresses = std::move(addresses);
+  if (forward.listener) return forward.local_port;
   auto listener = listen_tcp("127.0.0.1", port);
   if (!listener) listener = listen_tcp("127.0.0.1", 0);
   if (!listener) return std::unexpected(listener.error());
-  way.here = port_of(*listener);
-  way.listener = std::make_unique<UnixListener>(loop_, std::move(*listener),
-                                                [this, port](Stream& client) { return join(port, client); });
-  return way.here;
+  forward.local_port = listener_port(*listener);
+  forward.listener = std::make_unique<UnixListener>(
+      loop_, std::move(*listener), [this, port](Stream& client) { return forward_connection(port, client); });
+  return forward.local_port;
 }
 
 static Task<void> copy(Stream& from, Stream& to) {
@@ -68,11 +68,11 @@ static Task<void> copy(Stream& from, Stream& to) {
   to.close_write();
 }
 
-Task<void> OpenPorts::join(uint16_t port, Stream& client) {
-  const std::function<Result<Fd>()> connect = [network = network_, addresses = ways_[port].addresses, port] {
+Task<void> PortForwarder::forward_connection(uint16_t port, Stream& client) {
+  const std::function<Result<Fd>()> connect = [netns = netns_, addresses = forwards_[port].addresses, port] {
     Result<Fd> last = fail(Code::kUnavailable, "no lab node is running");
     for (const auto& address : addresses) {
-      last = connect_inside(network, address, port);
+      last = connect_in_netns(netns, address, port);
       if (last) break;
     }
     return last;
@@ -80,22 +80,22 @@ Task<void> OpenPorts::join(uint16_t port, Stream& client) {
   auto connected = co_await blocking(loop_, connect, Lane::kRemote);
   if (!connected) co_return;
   FdStream service(loop_, std::move(*connected));
-  const auto end_with_client = [&]() -> Task<void> {
-    co_await client.hung_up();
+  const auto close_on_hangup = [&]() -> Task<void> {
+    co_await client.wait_for_hangup();
     service.close();
   };
-  Scope asking;
-  asking.spawn(copy(client, service));
-  asking.spawn(end_with_client());
+  Scope scope;
+  scope.spawn(copy(client, service));
+  scope.spawn(close_on_hangup());
   co_await copy(service, client);
   client.close();
-  co_await asking.join();
+  co_await scope.join();
 }
 
-Task<void> OpenPorts::end() {
-  for (auto& [port, way] : ways_)
-    if (way.listener) co_await way.listener->end();
-  ways_.clear();
+Task<void> PortForwarder::shut_down() {
+  for (auto& [port, forward] : forwards_)
+    if (forward.listener) co_await forward.listener->shutdown();
+  forwards_.clear();
 }
 
 }  // namespace panal

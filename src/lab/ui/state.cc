@@ -7,35 +7,36 @@
 
 namespace panal {
 
-static JsonObject row_of(const Lab& lab, const LabNode& n) {
-  JsonObject row{{"name", n.name},
-                 {"address", lab.address(n)},
-                 {"manager", n.manager},
-                 {"power", lab.alive(n)},
-                 {"network", !n.cut}};
-  if (n.alone) row["alone"] = true;
-  if (n.unfinished) row["unfinished"] = true;
+static JsonObject node_row(const Lab& lab, const LabNode& node) {
+  JsonObject row{{"name", node.name},
+                 {"address", lab.address(node)},
+                 {"manager", node.is_manager},
+                 {"power", lab.is_running(node)},
+                 {"network", !node.is_disconnected}};
+  if (node.is_standalone) row["alone"] = true;
+  if (node.is_unfinished) row["unfinished"] = true;
   return row;
 }
 
-static std::string_view state_of(const Lab& lab, const std::string& step, const LabWork& work) {
-  if (step == "end" || work.ends) return "stopping";
-  if (!step.empty() || work.starts) return "starting";
+static std::string_view lab_phase(const Lab& lab, const std::string& step, const LabActivity& activity) {
+  if (step == "end" || activity.is_stopping) return "stopping";
+  if (!step.empty() || activity.is_starting) return "starting";
   // After a restart of the machine the folder is all that is left of it.
-  return lab.nodes().empty() || !is_namespace(lab.network_of("switch")) ? "none" : "up";
+  return lab.nodes().empty() || !is_namespace(lab.netns_path("switch")) ? "none" : "up";
 }
 
-std::string lab_line(const Lab& lab, const LabWork& work) {
-  const std::string step = lab.step();
-  const std::string_view state = state_of(lab, step, work);
+std::string lab_state_line(const Lab& lab, const LabActivity& activity) {
+  const std::string step = lab.current_step();
+  const std::string_view state = lab_phase(lab, step, activity);
   JsonArray nodes;
   if (state != "none")
-    for (const LabNode& n : lab.nodes()) nodes.emplace_back(row_of(lab, n));
-  const std::string id = nodes.empty() ? "" : std::to_string(lab.nodes()[0].holder_start);
-  JsonObject line{{"available", true},  {"id", id},     {"name", lab.name()},
-                  {"state", state},     {"step", step}, {"nodes", std::move(nodes)},
-                  {"error", work.error}};
-  if (!work.image.empty()) line["image"] = JsonObject{{"name", work.image}, {"here", work.image_is_here}};
+    for (const LabNode& node : lab.nodes()) nodes.emplace_back(node_row(lab, node));
+  const std::string id = nodes.empty() ? "" : std::to_string(lab.nodes()[0].holder_start_time);
+  JsonObject line{{"available", true},      {"id", id},     {"name", lab.name()},
+                  {"state", state},         {"step", step}, {"nodes", std::move(nodes)},
+                  {"error", activity.error}};
+  if (!activity.image.empty())
+    line["image"] = JsonObject{{"name", activity.image}, {"here", activity.is_image_loaded}};
   return dump(line) + "\n";
 }
 

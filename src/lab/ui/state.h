@@ -7,13 +7,13 @@
 namespace panal {
 
 /// What was asked for by the page and is not done.
-struct LabWork {
-  bool starts = false, ends = false;
+struct LabActivity {
+  bool is_starting = false, is_stopping = false;
   std::string image;  // the last one that was to be brought
-  bool image_is_here = false;
+  bool is_image_loaded = false;
   std::string error;  // of the last thing that failed
 };
 
-std::string lab_line(const Lab& lab, const LabWork& work);
+std::string lab_state_line(const Lab& lab, const LabActivity& activity);
 
 }  // namespace panal

@@ -17,47 +17,48 @@
 
 namespace panal {
 
-static constexpr Duration kParting = 2s;  // for a program that was told to end, and for a page to hear of it
+static constexpr Duration kTerminalCloseTimeout =
+    2s;  // for a program that was told to end, and for a page to hear of it
 
-static void set_size(int terminal, int64_t rows, int64_t columns) {
+static void set_terminal_size(int terminal, int64_t rows, int64_t columns) {
   if (rows <= 0 || columns <= 0) return;
-  constexpr int64_t kLargest = 4096;
-  const winsize size{.ws_row = static_cast<uint16_t>(std::min(rows, kLargest)),
-                     .ws_col = static_cast<uint16_t>(std::min(columns, kLargest)),
+  constexpr int64_t kMaxSize = 4096;
+  const winsize size{.ws_row = static_cast<uint16_t>(std::min(rows, kMaxSize)),
+                     .ws_col = static_cast<uint16_t>(std::min(columns, kMaxSize)),
                      .ws_xpixel = 0,
                      .ws_ypixel = 0};
   ::ioctl(terminal, TIOCSWINSZ, &size);
 }
 
-static int64_t number_in(const Json& json, std::string_view name) {
+static int64_t int_member(const Json& json, std::string_view name) {
   const Json* found = json.is_object() ? json.get_object().if_contains(name) : nullptr;
   return found && found->is_int64() ? found->get_int64() : 0;
 }
 
 namespace {
 
-struct Running {
+struct TerminalProcess {
   Fd terminal;  // our side
   int pid = 0;
 };
 
-Result<Running> run_on_terminal(TerminalWish wish) {
-  Running out;
+Result<TerminalProcess> run_on_terminal(TerminalOptions options) {
+  TerminalProcess out;
   out.terminal = Fd(::posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC));
   std::array<char, 64> name{};
   if (!out.terminal || ::grantpt(out.terminal.get()) != 0 || ::unlockpt(out.terminal.get()) != 0 ||
       ::ptsname_r(out.terminal.get(), name.data(), name.size()) != 0)
     return fail(sys_error(errno, "open", "/dev/ptmx"));
-  const Fd theirs(::open(name.data(), O_RDWR | O_NOCTTY | O_CLOEXEC));
-  if (!theirs) return fail(sys_error(errno, "open", name.data()));
-  set_size(out.terminal.get(), wish.rows, wish.columns);
+  const Fd slave(::open(name.data(), O_RDWR | O_NOCTTY | O_CLOEXEC));
+  if (!slave) return fail(sys_error(errno, "open", name.data()));
+  set_terminal_size(out.terminal.get(), options.rows, options.columns);
 
-  Spawn what;
-  what.argv = {"setsid", "--ctty"};
-  what.argv.insert(what.argv.end(), wish.argv.begin(), wish.argv.end());
-  what.env = std::move(wish.env);
-  what.fds = {{theirs.get(), 0}, {theirs.get(), 1}, {theirs.get(), 2}};
-  TRY(out.pid, spawn(what));
+  SpawnOptions spec;
+  spec.argv = {"setsid", "--ctty"};
+  spec.argv.insert(spec.argv.end(), options.argv.begin(), options.argv.end());
+  spec.env = std::move(options.env);
+  spec.fds = {{slave.get(), 0}, {slave.get(), 1}, {slave.get(), 2}};
+  TRY(out.pid, spawn(spec));
   return out;
 }
 
@@ -72,36 +73,36 @@ static Task<void> copy(Stream& from, Stream& to) {
   }
 }
 
-Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalWish wish) {
-  if (!asks_for_websocket(http.request()))
+Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalOptions options) {
+  if (!is_websocket_handshake(http.request()))
     co_return co_await http.reply(
         400, "{\"message\":\"the terminal endpoint requires a WebSocket connection\"}\n");
-  const auto on_start = wish.on_start;
-  auto running = run_on_terminal(std::move(wish));
-  if (!running)
-    co_return co_await http.reply(500, dump(JsonObject{{"message", running.error().message}}) + "\n");
+  const auto on_start = options.on_start;
+  auto process = run_on_terminal(std::move(options));
+  if (!process)
+    co_return co_await http.reply(500, dump(JsonObject{{"message", process.error().message}}) + "\n");
 
-  on_start(running->pid);
-  FdStream terminal(loop, std::move(running->terminal));
-  if (const auto bare = co_await accept_websocket(http)) {
-    WebSocketStream page(**bare, [&terminal](std::string_view text) {
+  on_start(process->pid);
+  FdStream terminal(loop, std::move(process->terminal));
+  if (const auto transport = co_await accept_websocket(http)) {
+    WebSocketStream browser(**transport, [&terminal](std::string_view text) {
       const auto size = parse_json(text);
-      if (size) set_size(terminal.fd().get(), number_in(*size, "rows"), number_in(*size, "cols"));
+      if (size) set_terminal_size(terminal.fd().get(), int_member(*size, "rows"), int_member(*size, "cols"));
     });
-    const auto read_page = [&]() -> Task<void> {
-      co_await copy(page, terminal);
+    const auto read_input = [&]() -> Task<void> {
+      co_await copy(browser, terminal);
       terminal.close();
     };
-    Scope typing;
-    typing.spawn(read_page());
-    co_await copy(terminal, page);
-    co_await page.finish();
-    const TimerId patience = loop.call_after(kParting, [&page] { page.close(); });
-    co_await typing.join();
-    loop.cancel(patience);
+    Scope scope;
+    scope.spawn(read_input());
+    co_await copy(terminal, browser);
+    co_await browser.send_close();
+    const TimerId timeout = loop.call_after(kTerminalCloseTimeout, [&browser] { browser.close(); });
+    co_await scope.join();
+    loop.cancel(timeout);
   }
   terminal.close();
-  (void)co_await wait_status(loop, running->pid, kParting);
+  (void)co_await wait_status(loop, process->pid, kTerminalCloseTimeout);
 }
 
 }  // namespace panal

@@ -9,7 +9,7 @@
 
 namespace panal {
 
-struct TerminalWish {
+struct TerminalOptions {
   std::vector<std::string> argv, env;
   int rows = 0, columns = 0;
   std::function<void(int)> on_start = [](int) {};  // with the process that leads the terminal
@@ -17,6 +17,6 @@ struct TerminalWish {
 
 /// Returns when the program has ended or the page has gone; then the program is told as by a terminal that
 /// was closed. Binary frames are bytes, text frames {"rows": 24, "cols": 80}.
-Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalWish wish);
+Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalOptions options);
 
 }  // namespace panal

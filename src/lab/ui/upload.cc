@@ -14,7 +14,7 @@
 namespace panal {
 
 /// The process group that a terminal listens to: its shell, or what runs in it now.
-static Result<int64_t> group_in_front(int leader) {
+static Result<int64_t> foreground_process_group(int leader) {
   TRY(const std::string stat, read_file("/proc/" + std::to_string(leader) + "/stat", 4096));
   // After the name in brackets: state, parent, group, session, terminal, the group in front.
   const auto fields = split(stat.substr(stat.rfind(')') + 1), ' ');
@@ -23,32 +23,33 @@ static Result<int64_t> group_in_front(int leader) {
   return *group;
 }
 
-static Result<Fd> open_folder(const std::string& path) {
-  Fd folder(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!folder) return fail(sys_error(errno, "open", path));
-  return folder;
+static Result<Fd> open_directory(const std::string& path) {
+  Fd dir(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!dir) return fail(sys_error(errno, "open", path));
+  return dir;
 }
 
 // Through /proc a folder is found in the machine's own mounts.
-static Result<Fd> folder_for(const SentFile& wish) {
-  const auto group = wish.terminal > 0 ? group_in_front(wish.terminal) : fail(Code::kNotFound, "");
+static Result<Fd> open_upload_dir(const FileUpload& upload) {
+  const auto group =
+      upload.terminal_pid > 0 ? foreground_process_group(upload.terminal_pid) : fail(Code::kNotFound, "");
   if (group) {
-    auto folder = open_folder("/proc/" + std::to_string(*group) + "/cwd");
-    if (folder) return folder;
+    auto dir = open_directory("/proc/" + std::to_string(*group) + "/cwd");
+    if (dir) return dir;
   }
   const char* home = std::getenv("HOME");
-  return open_folder("/proc/" + std::to_string(wish.machine) + "/root" + (home ? home : "/root"));
+  return open_directory("/proc/" + std::to_string(upload.node_pid) + "/root" + (home ? home : "/root"));
 }
 
-static Result<std::string> path_of(const Fd& folder) {
+static Result<std::string> path_of_fd(const Fd& dir) {
   std::array<char, 4096> text{};
-  const std::string link = "/proc/self/fd/" + std::to_string(folder.get());
+  const std::string link = "/proc/self/fd/" + std::to_string(dir.get());
   const ssize_t length = ::readlink(link.c_str(), text.data(), text.size());
   if (length < 0) return fail(sys_error(errno, "readlink", link));
   return std::string(text.data(), static_cast<size_t>(length));
 }
 
-static Result<> check_name(const std::string& name) {
+static Result<> check_file_name(const std::string& name) {
   const bool is_name = !name.empty() && name != "." && name != ".." && !name.contains('/');
   if (is_name && !name.contains('\0')) return {};
   return fail(Code::kInvalid, "\"" + name + "\" is not a valid file name");
@@ -57,31 +58,31 @@ static Result<> check_name(const std::string& name) {
 static Task<Result<>> write_body(AsioLoop& loop, HttpExchange& http, const Fd& file) {
   int64_t size = 0;
   for (;;) {
-    CO_TRY(const std::string piece, co_await http.read_body());
-    if (piece.empty()) co_return Result<>{};
-    size += static_cast<int64_t>(piece.size());
-    if (size > kLongestSentFile)
+    CO_TRY(const std::string chunk, co_await http.read_body());
+    if (chunk.empty()) co_return Result<>{};
+    size += static_cast<int64_t>(chunk.size());
+    if (size > kMaxUploadBytes)
       co_return fail(Code::kTooLarge, "the file exceeds the upload limit of 100 MB");
-    const std::function<Result<>()> write = [&] { return write_all(file.get(), piece); };
+    const std::function<Result<>()> write = [&] { return write_all(file.get(), chunk); };
     CO_TRYV(co_await blocking(loop, write, Lane::kRemote));
   }
 }
 
-Task<Result<std::string>> take_file(AsioLoop& loop, HttpExchange& http, SentFile wish) {
-  CO_TRYV(check_name(wish.name));
-  CO_TRY(const Fd folder, folder_for(wish));
-  CO_TRY(const std::string where, path_of(folder));
-  const std::string part = ".panal-" + std::to_string(::getpid()) + "-" + std::to_string(folder.get());
-  const Fd file(::openat(folder.get(), part.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  if (!file) co_return fail(sys_error(errno, "create a file in", where));
-  auto done = co_await write_body(loop, http, file);
-  const unsigned flags = wish.replaces ? 0 : RENAME_NOREPLACE;
-  if (done && ::renameat2(folder.get(), part.c_str(), folder.get(), wish.name.c_str(), flags) != 0)
-    done = errno == EEXIST ? fail(Code::kConflict, wish.name + " already exists in " + where)
-                           : fail(sys_error(errno, "create", where + "/" + wish.name));
-  if (done) co_return where;
-  ::unlinkat(folder.get(), part.c_str(), 0);
-  co_return std::unexpected(done.error());
+Task<Result<std::string>> receive_upload(AsioLoop& loop, HttpExchange& http, FileUpload upload) {
+  CO_TRYV(check_file_name(upload.name));
+  CO_TRY(const Fd dir, open_upload_dir(upload));
+  CO_TRY(const std::string dir_path, path_of_fd(dir));
+  const std::string temp_name = ".panal-" + std::to_string(::getpid()) + "-" + std::to_string(dir.get());
+  const Fd file(::openat(dir.get(), temp_name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  if (!file) co_return fail(sys_error(errno, "create a file in", dir_path));
+  auto result = co_await write_body(loop, http, file);
+  const unsigned flags = upload.overwrite ? 0 : RENAME_NOREPLACE;
+  if (result && ::renameat2(dir.get(), temp_name.c_str(), dir.get(), upload.name.c_str(), flags) != 0)
+    result = errno == EEXIST ? fail(Code::kConflict, upload.name + " already exists in " + dir_path)
+                             : fail(sys_error(errno, "create", dir_path + "/" + upload.name));
+  if (result) co_return dir_path;
+  ::unlinkat(dir.get(), temp_name.c_str(), 0);
+  co_return std::unexpected(result.error());
 }
 
 }  // namespace panal

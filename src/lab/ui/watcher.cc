@@ -12,37 +12,37 @@
 
 namespace panal {
 
-static void include(int all, const Fd& one) {
+static void add_to_epoll(int epoll, const Fd& fd) {
   epoll_event event{.events = EPOLLIN, .data = {}};
-  ::epoll_ctl(all, EPOLL_CTL_ADD, one.get(), &event);
+  ::epoll_ctl(epoll, EPOLL_CTL_ADD, fd.get(), &event);
 }
 
-LabWatch::LabWatch(AsioLoop& loop)
-    : files_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)), all_(loop, Fd(::epoll_create1(EPOLL_CLOEXEC))) {
-  include(all_.get(), files_);
+LabWatcher::LabWatcher(AsioLoop& loop)
+    : inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)), epoll_(loop, Fd(::epoll_create1(EPOLL_CLOEXEC))) {
+  add_to_epoll(epoll_.get(), inotify_);
 }
 
-void LabWatch::aim(const std::string& folder, const std::vector<LabNode>& nodes) {
-  const std::string above = std::filesystem::path(folder).parent_path();
-  (void)make_dirs(above);
+void LabWatcher::watch(const std::string& dir, const std::vector<LabNode>& nodes) {
+  const std::string parent = std::filesystem::path(dir).parent_path();
+  (void)make_dirs(parent);
   // Files are replaced, never written in place.
   constexpr uint32_t kEvents = IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_ONLYDIR;
-  ::inotify_add_watch(files_.get(), above.c_str(), kEvents);
-  ::inotify_add_watch(files_.get(), folder.c_str(), kEvents);
+  ::inotify_add_watch(inotify_.get(), parent.c_str(), kEvents);
+  ::inotify_add_watch(inotify_.get(), dir.c_str(), kEvents);
   daemons_.clear();
   for (const LabNode& node : nodes) {
-    if (!is_alive(node.daemon, node.daemon_start)) continue;
-    Fd daemon(static_cast<int>(::syscall(SYS_pidfd_open, node.daemon, 0)));
+    if (!is_process_alive(node.daemon_pid, node.daemon_start_time)) continue;
+    Fd daemon(static_cast<int>(::syscall(SYS_pidfd_open, node.daemon_pid, 0)));
     if (!daemon) continue;
-    include(all_.get(), daemon);
+    add_to_epoll(epoll_.get(), daemon);
     daemons_.push_back(std::move(daemon));
   }
 }
 
-Task<bool> LabWatch::changed() {
-  if (co_await all_.readable() != AsyncFd::Ready::kYes) co_return false;
+Task<bool> LabWatcher::wait_for_change() {
+  if (co_await epoll_.readable() != AsyncFd::Ready::kYes) co_return false;
   std::array<char, 16384> events;
-  while (::read(files_.get(), events.data(), events.size()) > 0) continue;
+  while (::read(inotify_.get(), events.data(), events.size()) > 0) continue;
   co_return true;
 }
 

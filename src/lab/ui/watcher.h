@@ -9,21 +9,21 @@
 
 namespace panal {
 
-class LabWatch {
+class LabWatcher {
  public:
-  explicit LabWatch(AsioLoop& loop);
+  explicit LabWatcher(AsioLoop& loop);
 
   /// Looks from now on at these nodes and this folder, which need not be there yet. What changes later wakes
   /// changed(), so the state is to be read after this.
-  void aim(const std::string& folder, const std::vector<LabNode>& nodes);
+  void watch(const std::string& dir, const std::vector<LabNode>& nodes);
   /// False once it is closed.
-  Task<bool> changed();
-  void close() { all_.close(); }
+  Task<bool> wait_for_change();
+  void close() { epoll_.close(); }
 
  private:
-  Fd files_;
+  Fd inotify_;
   std::vector<Fd> daemons_;
-  AsyncFd all_;  // an epoll instance: ready when one of the others is
+  AsyncFd epoll_;  // an epoll instance: ready when one of the others is
 };
 
 }  // namespace panal

@@ -14,7 +14,7 @@ static constexpr const char* kCensusMethod = "/panal.Manager/ImageCensus";
 static constexpr const char* kCopiesMethod = "/panal.Node/ImageCopies";
 static constexpr Duration kCensusTimeout = 15s;
 static constexpr Duration kCopiesTimeout = 3s;
-static constexpr size_t kMaxNodesAsked = 32;
+static constexpr size_t kMaxNodesQueried = 32;
 
 template <class A>
 void fields(A& a, CensusImage& i) {
@@ -53,8 +53,8 @@ ImageCensus::ImageCensus(SwarmNode& swarm, Images& images) : swarm_(swarm), imag
                            [this](Peer, std::string request) { return on_copies(std::move(request)); });
 }
 
-Task<Result<CensusResponse>> ImageCensus::ask(CensusRequest request) {
-  const std::string text = to_text(request);
+Task<Result<CensusResponse>> ImageCensus::query(CensusRequest request) {
+  const std::string text = encode_json(request);
   Result<std::string> response = fail(Code::kUnavailable, "this node knows no manager");
   if (swarm_.manager()) {
     response = co_await on_census(swarm_.node_id(), text);
@@ -65,26 +65,27 @@ Task<Result<CensusResponse>> ImageCensus::ask(CensusRequest request) {
     }
   }
   if (!response) co_return std::unexpected(response.error());
-  co_return from_text<CensusResponse>(*response);
+  co_return decode_json<CensusResponse>(*response);
 }
 
 static std::map<std::string, std::string> registry_auth_on(const Store& store, const std::string& node_id) {
   std::map<std::string, std::string> auth;
-  for (const auto& id : store.by.tasks_on(node_id)) {
+  for (const auto& id : store.indexes.tasks_by_node(node_id)) {
     const ClusterTask& task = *store.task(id);
-    if (task.registry_auth.empty() || terminal(task.status.state)) continue;
-    if (const auto ref = parse_tagged(task.spec.container.image)) auth[ref->domain] = task.registry_auth;
+    if (task.registry_auth.empty() || is_terminal(task.status.state)) continue;
+    if (const auto ref = parse_tagged_reference(task.spec.container.image))
+      auth[ref->domain] = task.registry_auth;
   }
   return auth;
 }
 
 // Managers come first, because users build and load most images there. Workers follow in the order of their
 // IDs, which decides who keeps the last copy.
-static std::vector<Node> nodes_to_ask(const Store& store, const std::string& caller) {
+static std::vector<Node> nodes_to_query(const Store& store, const std::string& caller) {
   std::vector<Node> nodes;
   for (const NodeRole role : {NodeRole::kManager, NodeRole::kWorker})
     for (const auto& [id, node] : store.nodes)
-      if (nodes.size() < kMaxNodesAsked && id != caller && node.spec.role == role &&
+      if (nodes.size() < kMaxNodesQueried && id != caller && node.spec.role == role &&
           node.state == NodeState::kReady)
         nodes.push_back(node);
   return nodes;
@@ -92,27 +93,27 @@ static std::vector<Node> nodes_to_ask(const Store& store, const std::string& cal
 
 Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string text) {
   const ManagerPtr manager = swarm_.manager();
-  if (!manager) co_return std::unexpected(swarm_.not_manager());
-  CO_TRY(const auto request, from_text<CensusRequest>(text));
+  if (!manager) co_return std::unexpected(swarm_.not_manager_error());
+  CO_TRY(const auto request, decode_json<CensusRequest>(text));
   if (request.images.size() > kMaxImages) co_return fail(Code::kTooLarge, "too many images in one request");
   CO_TRYV(co_await manager->catch_up());
 
   CensusResponse response;
   const ImageReferences in_use = references_in_use(manager->store());
   for (const CensusImage& image : request.images)
-    if (!in_use.refer_to(image.names)) response.unused.push_back(image.id);
-  if (!request.find_copies || response.unused.empty()) co_return to_text(response);
+    if (!in_use.matches(image.names)) response.unused.push_back(image.id);
+  if (!request.find_copies || response.unused.empty()) co_return encode_json(response);
 
   response.registry_auth = registry_auth_on(manager->store(), caller);
-  const std::string ids = to_text(response.unused);
+  const std::string ids = encode_json(response.unused);
   std::set<std::string> kept;
   Scope lookups;
-  for (Node& node : nodes_to_ask(manager->store(), caller))
+  for (Node& node : nodes_to_query(manager->store(), caller))
     lookups.spawn(find_copies(caller, std::move(node), ids, kept));
   co_await lookups.join();
   for (const auto& id : response.unused)
     if (kept.contains(id)) response.kept_elsewhere.push_back(id);
-  co_return to_text(response);
+  co_return encode_json(response);
 }
 
 // Two nodes must not each remove an image because the other has it. So a copy that may be removed itself
@@ -126,21 +127,21 @@ Task<void> ImageCensus::find_copies(std::string caller, Node holder, std::string
     response = co_await swarm_.transport().call(HostPort{holder.address, kPeerPort}.text(), kCopiesMethod,
                                                 std::move(request), kCopiesTimeout);
   if (!response) co_return;
-  const auto copies = from_text<ImageCopies>(*response);
+  const auto copies = decode_json<ImageCopies>(*response);
   if (!copies) co_return;
   kept.insert(copies->permanent.begin(), copies->permanent.end());
   if (holder.meta.id < caller) kept.insert(copies->removable.begin(), copies->removable.end());
 }
 
 Task<Result<std::string>> ImageCensus::on_copies(std::string request) {
-  CO_TRY(const auto ids, from_text<std::vector<std::string>>(request));
+  CO_TRY(const auto ids, decode_json<std::vector<std::string>>(request));
   ImageCopies copies;
   for (const auto& id : ids) {
     const auto found = images_.all().find(id);
-    if (found == images_.all().end() || found->second.hidden()) continue;  // the build cache is no backup
-    (found->second.for_tasks ? copies.removable : copies.permanent).push_back(id);
+    if (found == images_.all().end() || found->second.is_hidden()) continue;  // the build cache is no backup
+    (found->second.pulled_for_tasks ? copies.removable : copies.permanent).push_back(id);
   }
-  co_return to_text(copies);
+  co_return encode_json(copies);
 }
 
 }  // namespace panal

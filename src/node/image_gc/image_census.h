@@ -12,7 +12,7 @@ class SwarmNode;
 
 struct CensusImage {
   std::string id;
-  ImagePeers::Names names;
+  ImagePeers::ImageNames names;
 };
 
 struct CensusRequest {
@@ -35,7 +35,7 @@ class ImageCensus {
   ImageCensus(SwarmNode& swarm, Images& images);
 
   /// Fails unless a manager that knows the method has caught up with a leader.
-  Task<Result<CensusResponse>> ask(CensusRequest request);
+  Task<Result<CensusResponse>> query(CensusRequest request);
 
  private:
   Task<Result<std::string>> on_census(std::string caller, std::string request);

@@ -34,7 +34,7 @@ Task<void> ImageCollector::run() {
   MonoTime retry_at;
   for (;;) {
     co_await deps_.loop.sleep(kCheckInterval);
-    if (!deps_.swarm.connected() || !disk_reaches(deps_.watermark_percent)) {
+    if (!deps_.swarm.is_connected() || !disk_reaches(deps_.watermark_percent)) {
       examined.clear();
       continue;
     }
@@ -53,10 +53,10 @@ Task<void> ImageCollector::run() {
 bool ImageCollector::is_candidate(const std::string& id) const {
   const auto& all = deps_.images.all();
   const auto found = all.find(id);
-  if (found == all.end() || !found->second.for_tasks || deps_.images.is_pinned(id)) return false;
+  if (found == all.end() || !found->second.pulled_for_tasks || deps_.images.is_pinned(id)) return false;
   if (std::ranges::any_of(all, [&](const auto& other) { return other.second.parent == id; })) return false;
   bool running = false;
-  return deps_.containers.user_of_image(id, running).empty();
+  return deps_.containers.container_using_image(id, running).empty();
 }
 
 // Oldest first.
@@ -69,7 +69,7 @@ std::vector<std::string> ImageCollector::candidates() const {
 }
 
 CensusImage ImageCollector::describe(const std::string& id) const {
-  return {id, ImagePeers::names_of(deps_.images.all().at(id), deps_.layers)};
+  return {id, ImagePeers::image_names(deps_.images.all().at(id), deps_.layers)};
 }
 
 Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
@@ -79,7 +79,7 @@ Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
     request.find_copies = true;
     for (; next != candidates.end() && request.images.size() < ImageCensus::kMaxImages; ++next)
       if (is_candidate(*next)) request.images.push_back(describe(*next));
-    CO_TRY(const CensusResponse census, co_await census_.ask(std::move(request)));
+    CO_TRY(const CensusResponse census, co_await census_.query(std::move(request)));
     for (const std::string& id : census.unused) {
       if (!disk_reaches(deps_.watermark_percent - kHysteresisPercent)) co_return Result<>{};
       if (!is_candidate(id)) continue;
@@ -100,7 +100,7 @@ Task<bool> ImageCollector::is_in_registry(std::string id, const CensusResponse& 
     RegistryAuth auth;
     if (const auto header = census.registry_auth.find(ref->domain); header != census.registry_auth.end())
       auth = parse_registry_auth(header->second).value_or(RegistryAuth{});
-    const auto found = co_await deps_.pull.describe(*ref, auth, std::make_shared<Halt>());
+    const auto found = co_await deps_.pull.describe(*ref, auth, std::make_shared<CancelToken>());
     if (found) co_return true;
     log::info("msg=\"keeping an unused image that its registry did not confirm\" image={} error=\"{}\"", name,
               found.error().message);
@@ -115,15 +115,15 @@ Task<Result<>> ImageCollector::remove_if_unused(std::string id) {
   if (!is_candidate(id)) co_return Result<>{};
   CensusRequest request;
   request.images.push_back(describe(id));
-  CO_TRY(const CensusResponse census, co_await census_.ask(std::move(request)));
+  CO_TRY(const CensusResponse census, co_await census_.query(std::move(request)));
   if (census.unused != std::vector{id} || !is_candidate(id)) co_return Result<>{};
 
   const std::string tags = join(deps_.images.all().at(id).tags, ",");
   const Images::InUse in_use = [this](const std::string& image, bool& running) {
-    return deps_.containers.user_of_image(image, running);
+    return deps_.containers.container_using_image(image, running);
   };
   // The removal is forced because the image may have several tags.
-  CO_TRYV(co_await deps_.images.remove(id, true, Images::Parents::kStay, in_use));
+  CO_TRYV(co_await deps_.images.remove(id, true, Images::Parents::kKeep, in_use));
   log::info("msg=\"removed an unused image to free disk space\" image={} tags=\"{}\"", id, tags);
   co_return Result<>{};
 }

@@ -13,15 +13,15 @@
 namespace panal {
 
 class Containers;
-class ImagePull;
+class ImagePuller;
 
 class ImageCollector {
  public:
   struct Dependencies {
     Loop& loop;
     Images& images;
-    Layers& layers;
-    ImagePull& pull;
+    LayerStore& layers;
+    ImagePuller& pull;
     Containers& containers;
     SwarmNode& swarm;
     std::string data_root;

@@ -9,7 +9,7 @@
 namespace panal {
 
 bool uses_ingress(const ServiceSpec& spec) {
-  return std::ranges::any_of(spec.ports, [](const PortConfig& p) { return p.mode == "ingress"; });
+  return std::ranges::any_of(spec.ports, [](const PortConfig& port) { return port.mode == "ingress"; });
 }
 
 // Tasks cannot reach hosts whose addresses lie in one of their overlay networks.
@@ -27,19 +27,19 @@ static std::vector<Cidr> routed_ranges(const Store& store, const std::vector<std
 
 static std::optional<Cidr> default_subnet(const Store& store, const std::vector<Cidr>& taken,
                                           const std::vector<std::string>& local_routes) {
-  std::vector<Cidr> supply;
+  std::vector<Cidr> default_pools;
   for (const auto& text : store.cluster.default_pool)
-    if (auto c = parse_cidr(text)) supply.push_back(*c);
+    if (auto c = parse_cidr(text)) default_pools.push_back(*c);
   std::vector<Cidr> avoided = taken;
   for (const Cidr& range : routed_ranges(store, local_routes)) {
     // A route that covers a whole pool, such as a VPN's, says nothing about which part of it is in use.
     const auto is_covered = [&](const Cidr& pool) {
       return range.prefix <= pool.prefix && range.overlaps(pool);
     };
-    if (std::ranges::none_of(supply, is_covered)) avoided.push_back(range);
+    if (std::ranges::none_of(default_pools, is_covered)) avoided.push_back(range);
   }
-  const auto found = free_subnet(supply, store.cluster.subnet_size, avoided);
-  return found ? found : free_subnet(supply, store.cluster.subnet_size, taken);
+  const auto found = find_free_subnet(default_pools, store.cluster.subnet_size, avoided);
+  return found ? found : find_free_subnet(default_pools, store.cluster.subnet_size, taken);
 }
 
 static Result<Cidr> choose_pool(const Store& store, const std::vector<Cidr>& taken,
@@ -47,22 +47,22 @@ static Result<Cidr> choose_pool(const Store& store, const std::vector<Cidr>& tak
   if (pool.subnet.empty()) {
     const auto found = default_subnet(store, taken, local_routes);
     if (!found) return fail(Code::kInvalid, "no available network address pool");
-    pool.subnet = cidr_text(*found);
+    pool.subnet = format_cidr(*found);
   }
   const auto subnet = parse_cidr(pool.subnet);
   if (!subnet || subnet->prefix > 30) return fail(Code::kInvalid, "invalid CIDR address: " + pool.subnet);
   if (std::ranges::any_of(taken, [&](const Cidr& t) { return t.overlaps(*subnet); }))
     return fail(Code::kForbidden, "invalid pool request: Pool overlaps with other one on this address space");
-  pool.subnet = ip4_text(subnet->first()) + "/" + std::to_string(subnet->prefix);
-  TRYV(check_pool(pool));
+  pool.subnet = format_ip4(subnet->first()) + "/" + std::to_string(subnet->prefix);
+  TRYV(validate_pool(pool));
   if (pool.gateway.empty()) {
-    TRY(const IpAddress gateway, free_gateway(pool));
-    pool.gateway = ip_text(gateway);
+    TRY(const IpAddress gateway, default_gateway(pool));
+    pool.gateway = format_ip(gateway);
   }
   return *subnet;
 }
 
-Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& n,
+Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
                                const std::vector<std::string>& local_routes) {
   std::vector<Cidr> taken;
   std::set<uint32_t> vnis;
@@ -73,10 +73,11 @@ Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& n,
       if (auto c = parse_cidr(pool.subnet)) taken.push_back(*c);
   }
   // Not that of a network just removed: containers may still be on their way out of it.
-  n.vni = kFirstVni + static_cast<uint32_t>(store.index % kVnis);
-  while (vnis.contains(n.vni)) n.vni = n.vni + 1 < kFirstVni + kVnis ? n.vni + 1 : kFirstVni;
-  if (n.network.pools.empty()) n.network.pools.emplace_back();
-  for (auto& pool : n.network.pools) {
+  network.vni = kFirstVni + static_cast<uint32_t>(store.index % kVniCount);
+  while (vnis.contains(network.vni))
+    network.vni = network.vni + 1 < kFirstVni + kVniCount ? network.vni + 1 : kFirstVni;
+  if (network.network.pools.empty()) network.network.pools.emplace_back();
+  for (auto& pool : network.network.pools) {
     TRY(const Cidr subnet, choose_pool(store, taken, local_routes, pool));
     taken.push_back(subnet);
   }
@@ -85,273 +86,282 @@ Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& n,
 
 namespace {
 
-constexpr uint32_t kMostMeshNodes = 65000;
+constexpr uint32_t kMaxMeshNodes = 65000;
 
 /// Takes addresses until their new holders stand in the draft, which then holds them itself.
-class AddressBook {
+class AddressLeases {
  public:
-  explicit AddressBook(Draft& draft) : draft_(draft) {}
-  ~AddressBook() {
-    for (const auto& [network_id, address] : kept_) draft_.inventory.give_back_address(network_id, address);
+  explicit AddressLeases(Draft& draft) : draft_(draft) {}
+  ~AddressLeases() {
+    for (const auto& [network_id, address] : quarantined_)
+      draft_.inventory.release_address(network_id, address);
   }
-  AddressBook(const AddressBook&) = delete;
-  AddressBook& operator=(const AddressBook&) = delete;
+  AddressLeases(const AddressLeases&) = delete;
+  AddressLeases& operator=(const AddressLeases&) = delete;
 
-  std::optional<std::string> take(const std::string& network_id) {
-    const Addresses* a = draft_.inventory.addresses(network_id);
-    for (size_t i = 0; a && i < a->rooms.size(); ++i) {
-      const auto& room = a->rooms[i];
-      const auto [last, fresh] = last_.try_emplace({network_id, i}, 0);
+  std::optional<std::string> acquire(const std::string& network_id) {
+    const NetworkAddresses* space = draft_.inventory.addresses(network_id);
+    for (size_t i = 0; space && i < space->pools.size(); ++i) {
+      const auto& pool = space->pools[i];
+      const auto [cursor, inserted] = cursors_.try_emplace({network_id, i}, 0);
       // Reuse late: caches elsewhere may still hold an old address.
-      if (fresh) last->second = a->held.highest(room.range.first(), room.range.last()).value_or(0);
-      const auto ip = a->next_free(room, last->second);
+      if (inserted)
+        cursor->second = space->held.highest_taken(pool.range.first(), pool.range.last()).value_or(0);
+      const auto ip = space->next_free(pool, cursor->second);
       if (!ip) continue;
-      taken_.push_back({network_id, *ip, &last->second, last->second});
-      last->second = *ip;
-      draft_.inventory.take_address(network_id, *ip);
-      return ip4_text(*ip) + "/" + std::to_string(room.subnet.prefix);
+      leases_.push_back({network_id, *ip, &cursor->second, cursor->second});
+      cursor->second = *ip;
+      draft_.inventory.acquire_address(network_id, *ip);
+      return format_ip4(*ip) + "/" + std::to_string(pool.subnet.prefix);
     }
     return std::nullopt;
   }
-  std::optional<std::string> take_wished(const std::string& network_id, const std::string& wish) {
-    const Addresses* a = draft_.inventory.addresses(network_id);
-    const auto ip = parse_ip4(wish.substr(0, wish.find('/')));
-    if (!ip || !a || a->taken(*ip)) return std::nullopt;
-    for (const auto& [subnet, range] : a->rooms) {
+  std::optional<std::string> acquire_requested(const std::string& network_id, const std::string& requested) {
+    const NetworkAddresses* space = draft_.inventory.addresses(network_id);
+    const auto ip = parse_ip4(requested.substr(0, requested.find('/')));
+    if (!ip || !space || space->is_taken(*ip)) return std::nullopt;
+    for (const auto& [subnet, range] : space->pools) {
       if (!subnet.contains(*ip) || *ip == subnet.first() || *ip == subnet.last()) continue;
-      taken_.push_back({network_id, *ip});
-      draft_.inventory.take_address(network_id, *ip);
-      return ip4_text(*ip) + "/" + std::to_string(subnet.prefix);
+      leases_.push_back({network_id, *ip});
+      draft_.inventory.acquire_address(network_id, *ip);
+      return format_ip4(*ip) + "/" + std::to_string(subnet.prefix);
     }
     return std::nullopt;
   }
 
   /// Its holder gives it up. Nobody gets it in this pass.
-  void keep(const VirtualIp& given_up) {
-    const auto ip = parse_ip4(given_up.address.substr(0, given_up.address.find('/')));
+  void quarantine(const VirtualIp& released) {
+    const auto ip = parse_ip4(released.address.substr(0, released.address.find('/')));
     if (!ip) return;
-    draft_.inventory.take_address(given_up.network_id, *ip);
-    kept_.emplace_back(given_up.network_id, *ip);
+    draft_.inventory.acquire_address(released.network_id, *ip);
+    quarantined_.emplace_back(released.network_id, *ip);
   }
   /// They have their holders.
-  void settle() {
-    for (const auto& t : taken_) draft_.inventory.give_back_address(t.network_id, t.address);
-    taken_.clear();
+  void commit() {
+    for (const auto& lease : leases_) draft_.inventory.release_address(lease.network_id, lease.address);
+    leases_.clear();
   }
   /// Nobody needs them after all: as if they had not been taken.
-  void give_back() {
-    for (auto t = taken_.rbegin(); t != taken_.rend(); ++t)
-      if (t->last) *t->last = t->last_before;
-    settle();
+  void roll_back() {
+    for (auto lease = leases_.rbegin(); lease != leases_.rend(); ++lease)
+      if (lease->cursor) *lease->cursor = lease->previous_cursor;
+    commit();
   }
 
  private:
-  struct Taken {
+  struct Lease {
     std::string network_id;
     Ip4 address = 0;
-    Ip4* last = nullptr;
-    Ip4 last_before = 0;
+    Ip4* cursor = nullptr;
+    Ip4 previous_cursor = 0;
   };
   Draft& draft_;
-  std::map<std::pair<std::string, size_t>, Ip4> last_;  // given in this room of the network
-  std::vector<Taken> taken_;
-  std::vector<std::pair<std::string, Ip4>> kept_;
+  std::map<std::pair<std::string, size_t>, Ip4> cursors_;  // given in this room of the network
+  std::vector<Lease> leases_;
+  std::vector<std::pair<std::string, Ip4>> quarantined_;
 };
 
 // The user's numbers, or those of the range that stay with the service.
-std::vector<PortConfig> publish(Inventory& inventory, const Service& s) {
+std::vector<PortConfig> assign_ports(Inventory& inventory, const Service& service) {
   std::vector<Inventory::Port> taken;
-  const auto take = [&](const PortConfig& p) {
-    if (!p.published) return;
-    taken.push_back({p.protocol, p.published});
-    inventory.take_port(taken.back());
+  const auto acquire = [&](const PortConfig& port) {
+    if (!port.published) return;
+    taken.push_back({port.protocol, port.published});
+    inventory.acquire_port(taken.back());
   };
-  const auto own = Inventory::ports_of(s);
-  for (const auto& port : own) inventory.give_back_port(port);
-  std::vector<PortConfig> ports = s.spec.ports;
-  for (const auto& p : ports) take(p);
+  const auto held = Inventory::ports_of(service);
+  for (const auto& port : held) inventory.release_port(port);
+  std::vector<PortConfig> ports = service.spec.ports;
+  for (const auto& port : ports) acquire(port);
   std::multimap<std::pair<std::string, uint32_t>, uint32_t> previous;  // protocol, target -> published
-  for (const auto& old : s.ports)
+  for (const auto& old : service.ports)
     if (old.mode == "ingress" && old.published) previous.insert({{old.protocol, old.target}, old.published});
-  for (auto& p : ports)
-    for (auto [old, end] = previous.equal_range({p.protocol, p.target}); old != end && !p.published; ++old)
-      if (p.mode == "ingress" && !inventory.port_taken({p.protocol, old->second})) {
-        p.published = old->second;
-        take(p);
+  for (auto& port : ports)
+    for (auto [old, end] = previous.equal_range({port.protocol, port.target}); old != end && !port.published;
+         ++old)
+      if (port.mode == "ingress" && !inventory.is_port_taken({port.protocol, old->second})) {
+        port.published = old->second;
+        acquire(port);
       }
-  for (auto& p : ports)
-    if (!p.published && p.mode == "ingress") {
-      p.published = inventory.lowest_port(p.protocol, kFirstIngressPort, kLastIngressPort);
-      take(p);
+  for (auto& port : ports)
+    if (!port.published && port.mode == "ingress") {
+      port.published = inventory.lowest_free_port(port.protocol, kFirstIngressPort, kLastIngressPort);
+      acquire(port);
     }
-  for (const auto& port : own) inventory.take_port(port);
-  for (const auto& port : taken) inventory.give_back_port(port);
+  for (const auto& port : held) inventory.acquire_port(port);
+  for (const auto& port : taken) inventory.release_port(port);
   return ports;
 }
 
-void allocate_service(Draft& draft, AddressBook& book, const Service& given, const ClusterNetwork* ingress) {
-  Service s = given;
-  bool changed = false, lacks = false;
-  if (!s.ports.empty() || !s.spec.ports.empty()) {
-    if (auto ports = publish(draft.inventory, s); ports != s.ports) {
-      s.ports = std::move(ports);
+void allocate_service(Draft& draft, AddressLeases& leases, const Service& current,
+                      const ClusterNetwork* ingress) {
+  Service service = current;
+  bool changed = false, is_incomplete = false;
+  if (!service.ports.empty() || !service.spec.ports.empty()) {
+    if (auto ports = assign_ports(draft.inventory, service); ports != service.ports) {
+      service.ports = std::move(ports);
       changed = true;
     }
-    lacks =
-        std::ranges::any_of(s.ports, [](const PortConfig& p) { return p.mode == "ingress" && !p.published; });
+    is_incomplete = std::ranges::any_of(
+        service.ports, [](const PortConfig& port) { return port.mode == "ingress" && !port.published; });
   }
-  std::set<std::string> wanted;
-  for (const auto& attachment : s.spec.task.networks)
-    if (const auto* n = find_network(draft.base, attachment.target);
-        n && spans_nodes(*n) && s.spec.endpoint_mode == "vip")
-      wanted.insert(n->meta.id);
-  if (ingress && uses_ingress(s.spec)) wanted.insert(ingress->meta.id);
-  const size_t before = s.vips.size();
-  std::erase_if(s.vips, [&](const VirtualIp& v) {
-    if (wanted.contains(v.network_id)) return false;
-    book.keep(v);
+  std::set<std::string> desired_networks;
+  for (const auto& attachment : service.spec.task.networks)
+    if (const auto* network = find_network(draft.base, attachment.target);
+        network && spans_nodes(*network) && service.spec.endpoint_mode == "vip")
+      desired_networks.insert(network->meta.id);
+  if (ingress && uses_ingress(service.spec)) desired_networks.insert(ingress->meta.id);
+  const size_t before = service.vips.size();
+  std::erase_if(service.vips, [&](const VirtualIp& vip) {
+    if (desired_networks.contains(vip.network_id)) return false;
+    leases.quarantine(vip);
     return true;
   });
-  changed |= before != s.vips.size();
-  for (const auto& id : wanted) {
-    if (std::ranges::any_of(s.vips, [&](const VirtualIp& v) { return v.network_id == id; })) continue;
-    const auto address = book.take(id);
-    lacks |= !address;
+  changed |= before != service.vips.size();
+  for (const auto& id : desired_networks) {
+    if (std::ranges::any_of(service.vips, [&](const VirtualIp& vip) { return vip.network_id == id; }))
+      continue;
+    const auto address = leases.acquire(id);
+    is_incomplete |= !address;
     if (!address) continue;
     const bool is_ingress = ingress && id == ingress->meta.id;  // Docker lists this one first
-    s.vips.insert(is_ingress ? s.vips.begin() : s.vips.end(), {id, *address});
+    service.vips.insert(is_ingress ? service.vips.begin() : service.vips.end(), {id, *address});
     changed = true;
   }
-  if (lacks) draft.outlook(s.meta.id).lacks_room = true;
-  if (changed) draft.put(std::move(s));
-  book.settle();
+  if (is_incomplete) draft.wait_condition(service.meta.id).needs_allocation = true;
+  if (changed) draft.put(std::move(service));
+  leases.commit();
 }
 
-void allocate_task(Draft& draft, AddressBook& book, ClusterTask t, const ClusterNetwork* ingress) {
-  const Service* s = draft.service(t.service_id);
-  if (!s) return;
+void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const ClusterNetwork* ingress) {
+  const Service* service = draft.service(task.service_id);
+  if (!service) return;
   std::vector<TaskNetwork> networks;
-  const auto give = [&](const std::string& id, const std::vector<std::string>& aliases) {
-    auto address = book.take(id);
+  const auto attach = [&](const std::string& id, const std::vector<std::string>& aliases) {
+    auto address = leases.acquire(id);
     if (!address) return false;
     networks.push_back({id, *address, aliases});
     return true;
   };
-  const auto refuse = [&](const std::string& why) {
-    book.give_back();
-    draft.outlook(t.service_id).lacks_room = true;
-    if (t.status.error == why) return;
-    t.status.error = why;
-    t.status.time = draft.now;
-    draft.put(t);
+  const auto keep_waiting = [&](const std::string& reason) {
+    leases.roll_back();
+    draft.wait_condition(task.service_id).needs_allocation = true;
+    if (task.status.error == reason) return;
+    task.status.error = reason;
+    task.status.time = draft.now;
+    draft.put(task);
   };
-  if (ingress && std::ranges::any_of(s->ports, [](const PortConfig& p) { return p.mode == "ingress"; }) &&
-      !give(ingress->meta.id, {}))
-    return refuse("no free address on the ingress network");
-  for (const auto& attachment : t.spec.networks) {
+  if (ingress &&
+      std::ranges::any_of(service->ports, [](const PortConfig& port) { return port.mode == "ingress"; }) &&
+      !attach(ingress->meta.id, {}))
+    return keep_waiting("no free address on the ingress network");
+  for (const auto& attachment : task.spec.networks) {
     if (is_predefined_network(attachment.target)) continue;
-    const auto* n = find_network(draft.base, attachment.target);
-    if (!n) return refuse("network " + attachment.target + " not found");
-    if (!spans_nodes(*n))
-      networks.push_back({n->meta.id, "", attachment.aliases});  // the node gives the address
-    else if (!give(n->meta.id, attachment.aliases))
-      return refuse("no free address on network " + n->network.name);
+    const auto* network = find_network(draft.base, attachment.target);
+    if (!network) return keep_waiting("network " + attachment.target + " not found");
+    if (!spans_nodes(*network))
+      networks.push_back({network->meta.id, "", attachment.aliases});  // the node gives the address
+    else if (!attach(network->meta.id, attachment.aliases))
+      return keep_waiting("no free address on network " + network->network.name);
   }
-  t.networks = std::move(networks);
-  t.ports = s->ports;
-  t.status.state = TaskState::kPending;
-  t.status.message = "pending task scheduling";
-  t.status.error.clear();
-  t.status.time = draft.now;
-  draft.put(std::move(t));
-  book.settle();
+  task.networks = std::move(networks);
+  task.ports = service->ports;
+  task.status.state = TaskState::kPending;
+  task.status.message = "pending task scheduling";
+  task.status.error.clear();
+  task.status.time = draft.now;
+  draft.put(std::move(task));
+  leases.commit();
 }
 
 // Its node asks and its container is there: no scheduling, only an address.
-void allocate_attachment(Draft& draft, AddressBook& book, ClusterTask t) {
-  TaskNetwork& place = t.networks.at(0);
-  if (const auto* n = draft.base.network(place.network_id); n && !spans_nodes(*n)) {
-    t.status.state = TaskState::kAssigned;
-    t.status.message = "attached";
-    return draft.put(std::move(t));
+void allocate_attachment(Draft& draft, AddressLeases& leases, ClusterTask task) {
+  TaskNetwork& attachment = task.networks.at(0);
+  if (const auto* network = draft.base.network(attachment.network_id); network && !spans_nodes(*network)) {
+    task.status.state = TaskState::kAssigned;
+    task.status.message = "attached";
+    return draft.put(std::move(task));
   }
-  const auto address =
-      place.address.empty() ? book.take(place.network_id) : book.take_wished(place.network_id, place.address);
-  t.status.time = draft.now;
+  const auto address = attachment.address.empty()
+                           ? leases.acquire(attachment.network_id)
+                           : leases.acquire_requested(attachment.network_id, attachment.address);
+  task.status.time = draft.now;
   if (address)
-    place.address = *address, t.status.state = TaskState::kAssigned, t.status.message = "attached";
+    attachment.address = *address, task.status.state = TaskState::kAssigned, task.status.message = "attached";
   else
-    t.status.state = TaskState::kRejected,
-    t.status.error = place.address.empty() ? "no available IPv4 addresses on this network's address pools"
-                                           : "Address already in use";
-  draft.put(std::move(t));
-  book.settle();
+    task.status.state = TaskState::kRejected,
+    task.status.error = attachment.address.empty()
+                            ? "no available IPv4 addresses on this network's address pools"
+                            : "Address already in use";
+  draft.put(std::move(task));
+  leases.commit();
 }
 
 // Each node has a number, which encrypted networks need, too, and an address in the mesh where there is one;
 // not one of an earlier ingress network.
-bool has_place(const Node& n, const ClusterNetwork* ingress) {
-  if (n.mesh_index == 0 || !ingress) return n.mesh_index != 0;
-  const auto ip = parse_ip4(n.mesh_address);
+bool is_node_allocated(const Node& node, const ClusterNetwork* ingress) {
+  if (node.mesh_index == 0 || !ingress) return node.mesh_index != 0;
+  const auto ip = parse_ip4(node.mesh_address);
   return std::ranges::any_of(ingress->network.pools, [&](const IpamPool& pool) {
     const auto subnet = parse_cidr(pool.subnet);
     return ip && subnet && subnet->contains(*ip);
   });
 }
 
-void allocate_node(Draft& draft, AddressBook& book, const ClusterNetwork* ingress, Node n) {
-  const bool is_new = n.mesh_index == 0;
+void allocate_node(Draft& draft, AddressLeases& leases, const ClusterNetwork* ingress, Node node) {
+  const bool is_new = node.mesh_index == 0;
   if (is_new)
-    n.mesh_index = static_cast<uint32_t>(draft.inventory.mesh_indices().next_free(1, kMostMeshNodes + 1));
-  if (n.mesh_index > kMostMeshNodes) return;
-  const auto address = ingress ? book.take(ingress->meta.id) : std::nullopt;
+    node.mesh_index = static_cast<uint32_t>(draft.inventory.mesh_indices().next_free(1, kMaxMeshNodes + 1));
+  if (node.mesh_index > kMaxMeshNodes) return;
+  const auto address = ingress ? leases.acquire(ingress->meta.id) : std::nullopt;
   if (!address && !is_new) return;
-  if (address) n.mesh_address = address->substr(0, address->find('/'));
-  draft.put(std::move(n));
-  book.settle();
+  if (address) node.mesh_address = address->substr(0, address->find('/'));
+  draft.put(std::move(node));
+  leases.commit();
 }
 
 }  // namespace
 
 // Who has been given a port that another service asks for by number gets another one.
-static void look_at_rivals(Draft& draft) {
-  std::set<std::string> rivals;
-  for (const auto& id : draft.looked_at())
-    if (const auto* s = draft.service(id))
-      for (const auto& p : s->spec.ports)
-        if (p.published) rivals.merge(std::set(draft.base.by.publishing(Indexes::published_key(p))));
-  for (const auto& id : rivals) draft.look_at(id);
+static void add_port_conflicts(Draft& draft) {
+  std::set<std::string> conflicting;
+  for (const auto& id : draft.subjects())
+    if (const auto* service = draft.service(id))
+      for (const auto& port : service->spec.ports)
+        if (port.published)
+          conflicting.merge(std::set(draft.base.indexes.services_by_port(Indexes::published_key(port))));
+  for (const auto& id : conflicting) draft.add_subject(id);
 }
 
 void allocate(Draft& draft, std::set<std::string>& nodes) {
-  AddressBook book(draft);
-  const ClusterNetwork* ingress = ingress_of(draft.base);
+  AddressLeases leases(draft);
+  const ClusterNetwork* ingress = find_ingress(draft.base);
   std::erase_if(nodes, [&](const std::string& id) {
-    const Node* n = draft.node(id);
-    return !n || has_place(*n, ingress);
+    const Node* node = draft.node(id);
+    return !node || is_node_allocated(*node, ingress);
   });
   for (const auto& id : nodes)
-    if (!draft.is_full()) allocate_node(draft, book, ingress, *draft.node(id));
-  look_at_rivals(draft);
-  auto look_further = [&, further = false]() mutable {
-    if (further || !draft.inventory.has_room_again()) return;
-    further = true;
-    draft.look_at_waiting(&Outlook::lacks_room);
+    if (!draft.is_full()) allocate_node(draft, leases, ingress, *draft.node(id));
+  add_port_conflicts(draft);
+  auto add_waiting_once = [&, added_waiting = false]() mutable {
+    if (added_waiting || !draft.inventory.has_freed_allocation()) return;
+    added_waiting = true;
+    draft.add_waiting_subjects(&WaitCondition::needs_allocation);
   };
-  look_further();
-  for (const auto& id : draft.looked_at()) {
-    if (const auto* s = draft.service(id); s && draft.may_change(id))
-      allocate_service(draft, book, *s, ingress);
-    look_further();
+  add_waiting_once();
+  for (const auto& id : draft.subjects()) {
+    if (const auto* service = draft.service(id); service && draft.can_change(id))
+      allocate_service(draft, leases, *service, ingress);
+    add_waiting_once();
   }
   std::vector<std::string> attachments, tasks;
-  draft.each_task([&](const ClusterTask& t) {
-    if (t.status.state == TaskState::kNew && t.desired <= TaskState::kRunning &&
-        draft.may_change(subject_of(t)))
-      (is_attachment(t) ? attachments : tasks).push_back(t.meta.id);
+  draft.for_each_task([&](const ClusterTask& task) {
+    if (task.status.state == TaskState::kNew && task.desired_state <= TaskState::kRunning &&
+        draft.can_change(subject_of(task)))
+      (is_attachment(task) ? attachments : tasks).push_back(task.meta.id);
   });
-  for (const auto& id : attachments) allocate_attachment(draft, book, *draft.task(id));
-  for (const auto& id : tasks) allocate_task(draft, book, *draft.task(id), ingress);
+  for (const auto& id : attachments) allocate_attachment(draft, leases, *draft.task(id));
+  for (const auto& id : tasks) allocate_task(draft, leases, *draft.task(id), ingress);
 }
 
 }  // namespace panal

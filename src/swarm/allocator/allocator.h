@@ -7,7 +7,7 @@
 namespace panal {
 
 constexpr const char* kIngressName = "ingress";
-constexpr uint32_t kFirstVni = 4097, kVnis = 0xfff000 - kFirstVni, kFirstIngressPort = 30000,
+constexpr uint32_t kFirstVni = 4097, kVniCount = 0xfff000 - kFirstVni, kFirstIngressPort = 30000,
                    kLastIngressPort = 32767;
 
 /// Allocates what is missing to what the draft looks at. A task or service that cannot get what it needs

@@ -6,14 +6,14 @@
 namespace panal {
 using test::Cluster;
 
-static ServiceSpec published(Cluster& c, const std::string& name, std::vector<PortConfig> ports) {
-  ServiceSpec s = c.spec(name, 1);
+static ServiceSpec spec_with_ports(Cluster& c, const std::string& name, std::vector<PortConfig> ports) {
+  ServiceSpec s = c.make_spec(name, 1);
   s.ports = std::move(ports);
   return s;
 }
-static ServiceSpec attached(Cluster& c, const std::string& name, uint64_t replicas,
-                            std::vector<std::string> networks) {
-  ServiceSpec s = c.spec(name, replicas);
+static ServiceSpec spec_with_networks(Cluster& c, const std::string& name, uint64_t replicas,
+                                      std::vector<std::string> networks) {
+  ServiceSpec s = c.make_spec(name, replicas);
   for (auto& n : networks) s.task.networks.push_back({n, {}});
   return s;
 }
@@ -23,12 +23,12 @@ TEST_CASE("overlay subnets come from the pool, one after the other, and never ov
   std::vector<Cidr> seen;
   std::set<uint32_t> numbers;
   for (int i = 0; i < 20; ++i) {
-    const auto& n = c.store.networks.at(c.network("n" + std::to_string(i), ""));
+    const auto& n = c.store.networks.at(c.add_network("n" + std::to_string(i), ""));
     const Cidr subnet = *parse_cidr(n.network.pools[0].subnet);
     CHECK(subnet.prefix == 24);
     for (const auto& other : seen) CHECK(!subnet.overlaps(other));
     seen.push_back(subnet);
-    CHECK(n.network.pools[0].gateway == ip4_text(subnet.first() + 1));
+    CHECK(n.network.pools[0].gateway == format_ip4(subnet.first() + 1));
     CHECK(n.vni >= kFirstVni);
     CHECK(numbers.insert(n.vni).second);
   }
@@ -36,15 +36,15 @@ TEST_CASE("overlay subnets come from the pool, one after the other, and never ov
 
 TEST_CASE("a network does not take the number of one just removed, which containers may still be leaving") {
   Cluster c;
-  const std::string id = c.network("a", "");
+  const std::string id = c.add_network("a", "");
   const uint32_t number = c.store.networks.at(id).vni;
   c.remove(Kind::kNetwork, id);
-  CHECK(c.store.networks.at(c.network("a", "")).vni != number);
+  CHECK(c.store.networks.at(c.add_network("a", "")).vni != number);
 }
 
 TEST_CASE("a wished subnet must be a subnet and overlap no other") {
   Cluster c;
-  c.network("a", "10.9.0.0/16");
+  c.add_network("a", "10.9.0.0/16");
   ClusterNetwork n;
   n.network.pools.push_back({"10.9.3.0/24", "", ""});
   CHECK(!choose_overlay_subnet(c.store, n).has_value());
@@ -60,15 +60,15 @@ TEST_CASE("a wished subnet must be a subnet and overlap no other") {
 
 TEST_CASE("networks that end at each node need no address of the cluster") {
   Cluster c;
-  c.node("a");
+  c.add_node("a");
   ClusterNetwork n;
   n.meta.id = "net";
   n.network.name = "lan";
   n.network.driver = "macvlan";
   c.put(Kind::kNetwork, n);
-  c.network("front", "");
-  const auto exporter = c.service(attached(c, "exporter", 1, {"host"}));
-  const auto printer = c.service(attached(c, "printer", 1, {"lan"}));
+  c.add_network("front", "");
+  const auto exporter = c.add_service(spec_with_networks(c, "exporter", 1, {"host"}));
+  const auto printer = c.add_service(spec_with_networks(c, "printer", 1, {"lan"}));
   c.settle();
   CHECK(c.running(exporter).at(0).networks.empty());
   CHECK(c.running(printer).at(0).networks.at(0).network_id == "net");
@@ -79,7 +79,7 @@ TEST_CASE("networks that end at each node need no address of the cluster") {
 TEST_CASE("a used up pool is an error") {
   Cluster c;
   c.store.cluster.default_pool = {"10.0.0.0/23"};
-  c.network("a", ""), c.network("b", "");
+  c.add_network("a", ""), c.add_network("b", "");
   ClusterNetwork n;
   const auto r = choose_overlay_subnet(c.store, n);
   REQUIRE(!r.has_value());
@@ -89,7 +89,7 @@ TEST_CASE("a used up pool is an error") {
 TEST_CASE("a default subnet avoids the nodes' addresses and routes while the pool has room") {
   Cluster c;
   c.store.cluster.default_pool = {"10.0.0.0/22"};
-  Node node = c.node("a");
+  Node node = c.add_node("a");
   node.address = "10.0.0.7";
   node.description.routes = {"10.0.0.0/8", "10.0.1.128/25"};
   c.put(Kind::kNode, node);
@@ -103,12 +103,12 @@ TEST_CASE("a default subnet avoids the nodes' addresses and routes while the poo
 
 TEST_CASE("a service has a virtual IP on the ingress network while it publishes a port there") {
   Cluster c;
-  c.node("a");
-  const auto ingress = c.network("ingress", "", true);
-  c.network("front", "");
-  ServiceSpec s = attached(c, "web", 1, {"front"});
+  c.add_node("a");
+  const auto ingress = c.add_network("ingress", "", true);
+  c.add_network("front", "");
+  ServiceSpec s = spec_with_networks(c, "web", 1, {"front"});
   s.ports = {{.target = 80, .published = 8080}};
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
   REQUIRE(c.store.services.at(id).vips.size() == 2);
   CHECK(c.store.services.at(id).vips[0].network_id == ingress);
@@ -121,10 +121,10 @@ TEST_CASE("a service has a virtual IP on the ingress network while it publishes 
 
 TEST_CASE("a service keeps its virtual address over scaling, updates and restarts of tasks") {
   Cluster c;
-  c.node("a");
-  const auto net = c.network("front", "");
-  const ServiceSpec s = attached(c, "web", 2, {"front"});
-  const auto id = c.service(s);
+  c.add_node("a");
+  const auto net = c.add_network("front", "");
+  const ServiceSpec s = spec_with_networks(c, "web", 2, {"front"});
+  const auto id = c.add_service(s);
   c.settle();
   REQUIRE(c.store.services.at(id).vips.size() == 1);
   CHECK(c.store.services.at(id).vips[0].network_id == net);
@@ -140,10 +140,10 @@ TEST_CASE("a service keeps its virtual address over scaling, updates and restart
 
 TEST_CASE("dnsrr has no virtual address, and switching to it gives the address back") {
   Cluster c;
-  c.node("a");
-  c.network("front", "");
-  ServiceSpec s = attached(c, "web", 1, {"front"});
-  const auto id = c.service(s);
+  c.add_node("a");
+  c.add_network("front", "");
+  ServiceSpec s = spec_with_networks(c, "web", 1, {"front"});
+  const auto id = c.add_service(s);
   c.settle();
   REQUIRE(c.store.services.at(id).vips.size() == 1);
   s.endpoint_mode = "dnsrr";
@@ -154,11 +154,12 @@ TEST_CASE("dnsrr has no virtual address, and switching to it gives the address b
 
 TEST_CASE("published ports without a number get one that stays") {
   Cluster c;
-  c.node("a");
-  const auto id = c.service(published(c, "web", {{.target = 80}}));
+  c.add_node("a");
+  const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80}}));
   c.settle();
   CHECK(c.store.services.at(id).ports.at(0).published == kFirstIngressPort);
-  const auto other = c.service(published(c, "api", {{.target = 80}, {.protocol = "udp", .target = 53}}));
+  const auto other =
+      c.add_service(spec_with_ports(c, "api", {{.target = 80}, {.protocol = "udp", .target = 53}}));
   c.settle();
   CHECK(c.store.services.at(other).ports.at(0).published == kFirstIngressPort + 1);
   CHECK(c.store.services.at(other).ports.at(1).published == kFirstIngressPort);
@@ -166,65 +167,65 @@ TEST_CASE("published ports without a number get one that stays") {
   s.ports.insert(s.ports.begin(), PortConfig{.target = 8080});
   c.update(other, s);
   c.settle();
-  for (const auto& p : c.store.services.at(other).ports)
-    if (p.target == 80) CHECK(p.published == kFirstIngressPort + 1);
+  for (const auto& port : c.store.services.at(other).ports)
+    if (port.target == 80) CHECK(port.published == kFirstIngressPort + 1);
 }
 
 TEST_CASE("a chosen port is none the service publishes itself") {
   Cluster c;
-  const auto id =
-      c.service(published(c, "web", {{.target = 80}, {.target = 81, .published = kFirstIngressPort}}));
+  const auto id = c.add_service(
+      spec_with_ports(c, "web", {{.target = 80}, {.target = 81, .published = kFirstIngressPort}}));
   c.settle_now();
   std::set<uint32_t> numbers;
-  for (const auto& p : c.store.services.at(id).ports) CHECK(numbers.insert(p.published).second);
+  for (const auto& port : c.store.services.at(id).ports) CHECK(numbers.insert(port.published).second);
 }
 
 TEST_CASE("two chosen ports for one target stay as they are") {
   Cluster c;
-  const auto id = c.service(published(c, "web", {{.target = 80}, {.target = 80}}));
+  const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80}, {.target = 80}}));
   c.settle_now(20);
   std::set<uint32_t> numbers;
-  for (const auto& p : c.store.services.at(id).ports) CHECK(numbers.insert(p.published).second);
+  for (const auto& port : c.store.services.at(id).ports) CHECK(numbers.insert(port.published).second);
 }
 
 TEST_CASE("the whole port range can be given out, and no port twice") {
   Cluster c;
-  ServiceSpec s = c.spec("web", 0);
+  ServiceSpec s = c.make_spec("web", 0);
   for (uint32_t i = 0; i <= kLastIngressPort - kFirstIngressPort; ++i) s.ports.push_back({.target = i + 1});
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle_now(5);
   std::set<uint32_t> numbers;
-  for (const auto& p : c.store.services.at(id).ports) CHECK(numbers.insert(p.published).second);
-  const auto late = c.service(published(c, "late", {{.target = 80}}));
+  for (const auto& port : c.store.services.at(id).ports) CHECK(numbers.insert(port.published).second);
+  const auto late = c.add_service(spec_with_ports(c, "late", {{.target = 80}}));
   c.settle_now(5);
   CHECK(c.store.services.at(late).ports.at(0).published == 0);
 }
 
 TEST_CASE("a number that another service asks for is not chosen, and a freed one is chosen again") {
   Cluster c;
-  const auto a = c.service(published(c, "a", {{.target = 80}}));
-  const auto b = c.service(published(c, "b", {{.target = 80, .published = kFirstIngressPort}}));
+  const auto space = c.add_service(spec_with_ports(c, "a", {{.target = 80}}));
+  const auto b = c.add_service(spec_with_ports(c, "b", {{.target = 80, .published = kFirstIngressPort}}));
   c.settle_now();  // one pass for both
-  CHECK(c.store.services.at(a).ports.at(0).published == kFirstIngressPort + 1);
+  CHECK(c.store.services.at(space).ports.at(0).published == kFirstIngressPort + 1);
   c.remove(Kind::kService, b);
-  const auto late = c.service(published(c, "late", {{.target = 80}}));
+  const auto late = c.add_service(spec_with_ports(c, "late", {{.target = 80}}));
   c.settle_now();
   CHECK(c.store.services.at(late).ports.at(0).published == kFirstIngressPort);
 }
 
 // Services that the passes after one change look at, among so many.
-static size_t cost_of_a_change(size_t services) {
+static size_t subjects_per_change(size_t services) {
   Cluster c;
-  c.node("a");
+  c.add_node("a");
   std::string id;
   for (size_t i = 0; i < services; ++i)
-    id = c.service(published(c, "s" + std::to_string(i), {{.target = 80}}));
+    id = c.add_service(spec_with_ports(c, "s" + std::to_string(i), {{.target = 80}}));
   c.settle();
-  CHECK(c.look().looked_at == 0);
+  CHECK(c.make_plan().subject_count == 0);
   c.scale(id, 2);
   size_t cost = 0;
-  for (Plan plan = c.look(); !plan.command.empty(); plan = c.look()) {
-    cost += plan.looked_at;
+  for (Plan plan = c.make_plan(); !plan.command.empty(); plan = c.make_plan()) {
+    cost += plan.subject_count;
     c.apply(std::move(plan.command));
   }
   CHECK(c.tasks(id).size() == 2);
@@ -232,22 +233,22 @@ static size_t cost_of_a_change(size_t services) {
 }
 
 TEST_CASE("one change costs the leader the same among few services and among many") {
-  const size_t few = cost_of_a_change(5);
-  CHECK(few > 0);
-  CHECK(cost_of_a_change(100) == few);
+  const size_t baseline = subjects_per_change(5);
+  CHECK(baseline > 0);
+  CHECK(subjects_per_change(100) == baseline);
 }
 
 TEST_CASE("a task without an address is not started, and says why") {
   Cluster c;
-  c.node("a");
-  c.network("small", "10.7.0.0/29");  // five hosts besides the gateway, one for the service
-  const auto id = c.service(attached(c, "web", 8, {"small"}));
+  c.add_node("a");
+  c.add_network("small", "10.7.0.0/29");  // five hosts besides the gateway, one for the service
+  const auto id = c.add_service(spec_with_networks(c, "web", 8, {"small"}));
   c.settle();
   const auto up = c.running(id);
   CHECK(up.size() == 4);
   for (const auto& t : up) CHECK(t.networks.size() == 1);
   for (const auto& t : c.tasks(id))
-    if (!Cluster::up(t)) {
+    if (!Cluster::is_up(t)) {
       CHECK(t.status.state <= TaskState::kPending);
       CHECK(t.status.error == "no free address on network small");
     }
@@ -255,23 +256,23 @@ TEST_CASE("a task without an address is not started, and says why") {
 
 TEST_CASE("a task of a network that is not there waits") {
   Cluster c;
-  c.node("a");
-  const auto id = c.service(attached(c, "web", 1, {"missing"}));
+  c.add_node("a");
+  const auto id = c.add_service(spec_with_networks(c, "web", 1, {"missing"}));
   c.settle();
   CHECK(c.running(id).empty());
   for (const auto& t : c.tasks(id)) CHECK(t.status.error == "network missing not found");
-  c.network("missing", "");
+  c.add_network("missing", "");
   c.settle();
   CHECK(c.running(id).size() == 1);
 }
 
 TEST_CASE("tasks that have ended hold no addresses: a /24 is enough for updates of many replicas") {
   Cluster c;
-  for (int i = 0; i < 4; ++i) c.node("n" + std::to_string(i));
-  c.network("front", "10.7.0.0/24");
-  ServiceSpec s = attached(c, "web", 60, {"front"});
+  for (int i = 0; i < 4; ++i) c.add_node("n" + std::to_string(i));
+  c.add_network("front", "10.7.0.0/24");
+  ServiceSpec s = spec_with_networks(c, "web", 60, {"front"});
   s.update = UpdateConfig{.parallelism = 0};
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
   for (int i = 0; i < 6; ++i) {
     s.task.container.image += "+";
@@ -284,15 +285,15 @@ TEST_CASE("tasks that have ended hold no addresses: a /24 is enough for updates 
 
 TEST_CASE("nodes get a place in the mesh that no two share") {
   Cluster c;
-  c.node("a"), c.node("b");
-  c.network("ingress", "10.0.0.0/24", true);
+  c.add_node("a"), c.add_node("b");
+  c.add_network("ingress", "10.0.0.0/24", true);
   c.settle();
-  const auto id = c.service(published(c, "web", {{.target = 80}}));
-  c.node("d"), c.node("c");
+  const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80}}));
+  c.add_node("d"), c.add_node("c");
   c.settle();
   std::set<uint32_t> numbers;
   std::set<std::string> addresses;
-  for (const auto& [node, n] : c.store.nodes) {
+  for (const auto& [add_node, n] : c.store.nodes) {
     CHECK(n.mesh_index > 0);
     CHECK(numbers.insert(n.mesh_index).second);
     CHECK(addresses.insert(n.mesh_address).second);
@@ -305,13 +306,13 @@ TEST_CASE("nodes get a place in the mesh that no two share") {
 
 TEST_CASE("nodes move to a new ingress network and keep their numbers") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  const auto old = c.network("ingress", "10.0.0.0/24", true);
+  c.add_node("a");
+  c.add_node("b");
+  const auto old = c.add_network("ingress", "10.0.0.0/24", true);
   c.settle();
   const uint32_t number = c.store.nodes.at("a").mesh_index;
   c.remove(Kind::kNetwork, old);
-  c.network("way-in", "10.99.0.0/16", true);
+  c.add_network("way-in", "10.99.0.0/16", true);
   c.settle();
   CHECK(c.store.nodes.at("a").mesh_index == number);
   for (const auto& [id, n] : c.store.nodes) CHECK(n.mesh_address.starts_with("10.99.0."));
@@ -320,11 +321,11 @@ TEST_CASE("nodes move to a new ingress network and keep their numbers") {
 
 TEST_CASE("a node that joins has its number without an ingress network, and when that is full") {
   Cluster c;
-  const auto mesh = c.network("ingress", "10.0.0.0/29", true);
-  for (const char* id : {"a", "b", "c", "d", "e", "f"}) c.node(id);
+  const auto mesh = c.add_network("ingress", "10.0.0.0/29", true);
+  for (const char* id : {"a", "b", "c", "d", "e", "f"}) c.add_node(id);
   c.settle();
   c.remove(Kind::kNetwork, mesh);
-  c.node("g");
+  c.add_node("g");
   c.settle();
   std::set<uint32_t> numbers;
   for (const auto& [id, n] : c.store.nodes) numbers.insert(n.mesh_index);
@@ -334,10 +335,10 @@ TEST_CASE("a node that joins has its number without an ingress network, and when
 
 TEST_CASE("in a mesh larger than a /24 no task gets the address at which it sees its node") {
   Cluster c;
-  c.node("a");
-  c.network("ingress", "10.0.0.0/16", true);
-  const auto id = c.service([&] {
-    ServiceSpec s = published(c, "web", {{.target = 80}});
+  c.add_node("a");
+  c.add_network("ingress", "10.0.0.0/16", true);
+  const auto id = c.add_service([&] {
+    ServiceSpec s = spec_with_ports(c, "web", {{.target = 80}});
     s.replicas = 300;
     return s;
   }());
@@ -352,8 +353,8 @@ TEST_CASE("in a mesh larger than a /24 no task gets the address at which it sees
   CHECK(addresses.size() == 300);
 }
 
-static ClusterTask attachment(const std::string& id, const std::string& node, const std::string& network,
-                              const std::string& address = "") {
+static ClusterTask make_attachment(const std::string& id, const std::string& node, const std::string& network,
+                                   const std::string& address = "") {
   ClusterTask t;
   t.meta.id = id, t.node_id = node, t.service_name = "box-" + id, t.spec.runtime = kAttachmentRuntime;
   t.networks = {{network, address, {}}};
@@ -362,22 +363,22 @@ static ClusterTask attachment(const std::string& id, const std::string& node, co
 
 TEST_CASE("an attachment gets an address of the network, the wished one if it is free") {
   Cluster c;
-  c.node("a");
-  const std::string n = c.network("front", "10.9.0.0/24");
-  c.put(Kind::kTask, attachment("free", "a", n));
-  c.put(Kind::kTask, attachment("wished", "a", n, "10.9.0.77"));
+  c.add_node("a");
+  const std::string n = c.add_network("front", "10.9.0.0/24");
+  c.put(Kind::kTask, make_attachment("free", "a", n));
+  c.put(Kind::kTask, make_attachment("wished", "a", n, "10.9.0.77"));
   c.settle_now();
   CHECK(c.store.tasks.at("free").networks[0].address == "10.9.0.2/24");
   CHECK(c.store.tasks.at("wished").networks[0].address == "10.9.0.77/24");
-  for (const char* wrong : {"10.9.0.77", "10.9.0.1", "10.9.0.0", "10.9.0.255", "10.10.0.1", "nonsense"}) {
-    CAPTURE(wrong);
-    c.put(Kind::kTask, attachment("late", "a", n, wrong));
-    REQUIRE(c.decide());
+  for (const char* invalid : {"10.9.0.77", "10.9.0.1", "10.9.0.0", "10.9.0.255", "10.10.0.1", "nonsense"}) {
+    CAPTURE(invalid);
+    c.put(Kind::kTask, make_attachment("late", "a", n, invalid));
+    REQUIRE(c.reconcile_once());
     CHECK(c.store.tasks.at("late").status.state == TaskState::kRejected);
     CHECK(c.store.tasks.at("late").status.error == "Address already in use");
     c.remove(Kind::kTask, "late");
   }
-  c.service(attached(c, "web", 3, {n}));
+  c.add_service(spec_with_networks(c, "web", 3, {n}));
   c.settle();
   std::set<std::string> seen;
   for (const auto& t : c.tasks("")) CHECK(seen.insert(t.networks[0].address).second);
@@ -385,13 +386,13 @@ TEST_CASE("an attachment gets an address of the network, the wished one if it is
 
 TEST_CASE("an attachment lasts until its node says it is gone, or is gone") {
   Cluster c;
-  c.node("a"), c.node("b");
-  const std::string n = c.network("front", "10.9.0.0/24");
-  c.put(Kind::kTask, attachment("one", "a", n));
-  c.put(Kind::kTask, attachment("two", "b", n));
+  c.add_node("a"), c.add_node("b");
+  const std::string n = c.add_network("front", "10.9.0.0/24");
+  c.put(Kind::kTask, make_attachment("one", "a", n));
+  c.put(Kind::kTask, make_attachment("two", "b", n));
   c.settle();
-  c.state("a", NodeState::kDown);
-  c.available("b", Availability::kDrain);
+  c.set_state("a", NodeState::kDown);
+  c.set_availability("b", Availability::kDrain);
   c.settle();
   CHECK(c.store.tasks.size() == 2);
   ClusterTask ended = c.store.tasks.at("two");
@@ -404,7 +405,7 @@ TEST_CASE("an attachment lasts until its node says it is gone, or is gone") {
 
 TEST_CASE("addresses are of the network's range, then of its next subnet") {
   Cluster c;
-  c.node("a");
+  c.add_node("a");
   ClusterNetwork n;
   n.meta.id = "network-front";
   n.network.name = "front";
@@ -415,17 +416,18 @@ TEST_CASE("addresses are of the network's range, then of its next subnet") {
   CHECK(n.network.pools[0].gateway == "10.9.0.2");
   CHECK(n.network.pools[1].gateway == "10.10.0.1");
   c.put(Kind::kNetwork, n);
-  for (const char* id : {"a1", "a2", "a3"}) c.put(Kind::kTask, attachment(id, "a", n.meta.id));
-  c.put(Kind::kTask, attachment("wished", "a", n.meta.id, "10.10.0.77"));
+  for (const char* id : {"a1", "a2", "a3"}) c.put(Kind::kTask, make_attachment(id, "a", n.meta.id));
+  c.put(Kind::kTask, make_attachment("wished", "a", n.meta.id, "10.10.0.77"));
   c.settle_now();
-  std::set<std::string> got;
-  for (const auto& [id, t] : c.store.tasks) got.insert(t.networks[0].address);
-  CHECK(got == std::set<std::string>{"10.9.0.128/24", "10.9.0.129/24", "10.10.0.2/24", "10.10.0.77/24"});
+  std::set<std::string> addresses;
+  for (const auto& [id, t] : c.store.tasks) addresses.insert(t.networks[0].address);
+  CHECK(addresses ==
+        std::set<std::string>{"10.9.0.128/24", "10.9.0.129/24", "10.10.0.2/24", "10.10.0.77/24"});
 
-  for (const IpamPool& wrong :
+  for (const IpamPool& invalid :
        {IpamPool{"10.9.1.0/24", "", "10.8.0.0/25", {}}, IpamPool{"fd00::/64", "", "", {}},
         IpamPool{"10.11.0.0/24", "10.12.0.1", "", {}}}) {
-    n.network.pools = {wrong};
+    n.network.pools = {invalid};
     CHECK(choose_overlay_subnet(c.store, n).error().code == Code::kInvalid);
   }
   n.network.pools = {{"10.11.0.0/24", "", ""}, {"10.11.0.0/25", "", ""}};

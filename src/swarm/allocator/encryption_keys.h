@@ -8,15 +8,16 @@
 namespace panal {
 
 /// An association must not send 2^32 packets with one key: none does within an hour.
-constexpr Duration kDataKeyLife = 1h;
+constexpr Duration kKeyRotationInterval = 1h;
 /// Bit 24, which VXLAN has not: a node that knows nothing of encryption fails to make the network, and sends
 /// nothing in the clear.
 constexpr uint32_t kEncryptedVni = 1u << 24;
 inline uint32_t wire_vni(uint32_t vni) { return vni & (kEncryptedVni - 1); }
 
 /// `data_port`: the swarm's own, which no encrypted network may take.
-Result<DataKeys> first_data_keys(const Store& store, uint16_t data_port, WallTime now, Entropy& entropy);
+Result<EncryptionKeys> create_encryption_keys(const Store& store, uint16_t data_port, WallTime now,
+                                              Entropy& entropy);
 /// Another key for each network whose time has come; an empty command where none has.
-Command next_data_keys(const Store& store, WallTime now, Entropy& entropy);
+Command rotate_encryption_keys(const Store& store, WallTime now, Entropy& entropy);
 
 }  // namespace panal

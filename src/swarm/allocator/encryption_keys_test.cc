@@ -7,41 +7,42 @@
 
 namespace panal {
 
-static void add_encrypted(test::Cluster& c, const std::string& name) {
-  ClusterNetwork n;
-  n.meta.id = n.network.name = name;
-  n.network.driver = "overlay";
-  n.data_keys = *first_data_keys(c.store, kDataPort, c.now, c.random);
+static void add_encrypted_network(test::Cluster& c, const std::string& name) {
+  ClusterNetwork network;
+  network.meta.id = network.network.name = name;
+  network.network.driver = "overlay";
+  network.encryption = *create_encryption_keys(c.store, kDataPort, c.now, c.random);
   Command command;
-  command.put(Kind::kNetwork, n, 0);
+  command.put(Kind::kNetwork, network, 0);
   c.apply(std::move(command));
 }
 
 TEST_CASE("encrypted networks have ports and keys of their own, which change hourly and one at a time") {
   test::Cluster c;
-  add_encrypted(c, "a");
-  add_encrypted(c, "b");
-  const DataKeys before = c.store.network("a")->data_keys;
+  add_encrypted_network(c, "a");
+  add_encrypted_network(c, "b");
+  const EncryptionKeys before = c.store.network("a")->encryption;
   CHECK(before.keys.size() == 3);
-  CHECK(before.port != c.store.network("b")->data_keys.port);
-  CHECK(before.keys != c.store.network("b")->data_keys.keys);
+  CHECK(before.port != c.store.network("b")->encryption.port);
+  CHECK(before.keys != c.store.network("b")->encryption.keys);
   c.now += 59min;
-  CHECK(next_data_keys(c.store, c.now, c.random).empty());
+  CHECK(rotate_encryption_keys(c.store, c.now, c.random).empty());
   c.now += 2min;
-  c.apply(next_data_keys(c.store, c.now, c.random));
-  const DataKeys after = c.store.network("a")->data_keys;
-  CHECK(after.number == before.number + 1);
+  c.apply(rotate_encryption_keys(c.store, c.now, c.random));
+  const EncryptionKeys after = c.store.network("a")->encryption;
+  CHECK(after.key_number == before.key_number + 1);
   CHECK(after.port == before.port);
   CHECK(after.keys[0] == before.keys[1]);
   CHECK(after.keys[1] == before.keys[2]);
   CHECK(after.keys[2] != before.keys[0]);
-  CHECK(next_data_keys(c.store, c.now, c.random).empty());
+  CHECK(rotate_encryption_keys(c.store, c.now, c.random).empty());
 }
 
 TEST_CASE("an encrypted network does not take the port of the swarm's other packets") {
   test::Cluster c;
-  CHECK(first_data_keys(c.store, kDataPort, c.now, c.random)->port == kFirstEncryptedPort);
-  CHECK(first_data_keys(c.store, kFirstEncryptedPort, c.now, c.random)->port == kFirstEncryptedPort + 1);
+  CHECK(create_encryption_keys(c.store, kDataPort, c.now, c.random)->port == kFirstEncryptedPort);
+  CHECK(create_encryption_keys(c.store, kFirstEncryptedPort, c.now, c.random)->port ==
+        kFirstEncryptedPort + 1);
 }
 
 }  // namespace panal

@@ -6,8 +6,8 @@
 namespace panal {
 
 /// Takes what is of IPv6 out of what the user named, and completes it.
-Result<> choose_ipv6_pool(const Store& store, ClusterNetwork& n, Entropy& entropy);
+Result<> choose_ipv6_pool(const Store& store, ClusterNetwork& network, Entropy& entropy);
 /// Of both families.
-std::vector<IpamPool> pools_of(const ClusterNetwork& n);
+std::vector<IpamPool> all_pools(const ClusterNetwork& network);
 
 }  // namespace panal

@@ -8,17 +8,17 @@
 
 namespace panal {
 
-static constexpr int64_t kMostVersions = 100;
+static constexpr int64_t kMaxVersions = 100;
 
-Result<std::optional<uint64_t>> kept_versions(const Labels& labels) {
+Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels) {
   const auto label = labels.find(kVersionsLabel);
   if (label == labels.end()) return std::nullopt;
   const auto n = parse_int(trim(label->second));
-  if (!n || *n < 1 || *n > kMostVersions)
+  if (!n || *n < 1 || *n > kMaxVersions)
     return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = invalid label " +
                                     std::string(kVersionsLabel) + "=" + label->second +
                                     ": the number of previous versions to keep must be from 1 to " +
-                                    std::to_string(kMostVersions));
+                                    std::to_string(kMaxVersions));
   return static_cast<uint64_t>(*n);
 }
 
@@ -32,15 +32,16 @@ static std::map<int64_t, const SecretObject*> earlier_versions(const Store& stor
   std::map<int64_t, const SecretObject*> out;
   const std::string prefix = name + ".v";
   for (const auto& [id, object] : table_of(store, kind)) {
-    const auto of = object.labels.find(kVersionOfLabel);
-    if (of == object.labels.end() || of->second != name || !object.name.starts_with(prefix)) continue;
+    const auto version_of = object.labels.find(kVersionOfLabel);
+    if (version_of == object.labels.end() || version_of->second != name || !object.name.starts_with(prefix))
+      continue;
     if (const auto number = parse_int(object.name.substr(prefix.size()))) out[*number] = &object;
   }
   return out;
 }
 
-const SecretObject* version_before(const Store& store, Kind kind, const SecretObject& now) {
-  const auto versions = earlier_versions(store, kind, now.name);
+const SecretObject* previous_version(const Store& store, Kind kind, const SecretObject& current) {
+  const auto versions = earlier_versions(store, kind, current.name);
   return versions.empty() ? nullptr : versions.rbegin()->second;
 }
 
@@ -49,20 +50,21 @@ static std::vector<NamedReference>& references(ServiceSpec& spec, Kind kind) {
 }
 
 // Who named it gets it. Who named one of its versions meant that one.
-static bool refer_to(ServiceSpec& spec, Kind kind, const std::set<std::string>& family,
-                     const std::string& name, const std::string& id) {
+static bool retarget_references(ServiceSpec& spec, Kind kind, const std::set<std::string>& version_ids,
+                                const std::string& name, const std::string& id) {
   bool changed = false;
-  for (auto& r : references(spec, kind)) {
-    if (r.name != name || !family.contains(r.id) || r.id == id) continue;
-    r.id = id;
+  for (auto& reference : references(spec, kind)) {
+    if (reference.name != name || !version_ids.contains(reference.id) || reference.id == id) continue;
+    reference.id = id;
     changed = true;
   }
   return changed;
 }
 
 static bool is_used(const Store& store, Kind kind, const std::string& id) {
-  const Index& users = kind == Kind::kSecret ? store.by.using_secret : store.by.using_config;
-  return !users(id).empty() || is_way_back(store, id);
+  const Index& users =
+      kind == Kind::kSecret ? store.indexes.services_by_secret : store.indexes.services_by_config;
+  return !users(id).empty() || is_needed_for_rollback(store, id);
 }
 
 // One deployment may change several files of a service, each in its own request. A rollback must return to
@@ -77,15 +79,15 @@ static void start_rollout(Service& service, ServiceSpec spec, WallTime time) {
 
 // An ordinary object may have the name of a version.
 static std::string free_version_name(const Store& store, Kind kind, const std::string& name, int64_t number) {
-  const Index& named = kind == Kind::kSecret ? store.by.named_secrets : store.by.named_configs;
+  const Index& named = kind == Kind::kSecret ? store.indexes.secrets_by_name : store.indexes.configs_by_name;
   while (!named(name + ".v" + std::to_string(number)).empty()) ++number;
   return name + ".v" + std::to_string(number);
 }
 
-Result<Command> change_content(const Store& store, Kind kind, const SecretObject& now, SecretObject next,
+Result<Command> change_content(const Store& store, Kind kind, const SecretObject& current, SecretObject next,
                                Entropy& entropy, WallTime time) {
-  TRY(const auto kept, kept_versions(next.labels));
-  if (!kept)
+  TRY(const auto limit, parse_version_limit(next.labels));
+  if (!limit)
     return fail(Code::kInvalid,
                 "rpc error: code = InvalidArgument desc = only updates to Labels are allowed; to update the "
                 "content, add the label " +
@@ -93,25 +95,26 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
   Command command;
   command.time = time;
   next.meta = Meta{.id = entropy.swarm_id()};
-  auto earlier = earlier_versions(store, kind, now.name);
-  std::set<std::string> family = {now.meta.id};
-  for (const auto& [number, object] : earlier) family.insert(object->meta.id);
+  auto earlier = earlier_versions(store, kind, current.name);
+  std::set<std::string> version_ids = {current.meta.id};
+  for (const auto& [number, object] : earlier) version_ids.insert(object->meta.id);
 
-  SecretObject before = now;
-  before.name = free_version_name(store, kind, now.name, earlier.empty() ? 1 : earlier.rbegin()->first + 1);
-  before.labels[kVersionOfLabel] = now.name;
-  command.put(kind, std::move(before), now.meta.version);
+  SecretObject before = current;
+  before.name =
+      free_version_name(store, kind, current.name, earlier.empty() ? 1 : earlier.rbegin()->first + 1);
+  before.labels[kVersionOfLabel] = current.name;
+  command.put(kind, std::move(before), current.meta.version);
   for (const auto& [id, service] : store.services) {
     Service s = service;
     ServiceSpec spec = s.spec;
-    if (!refer_to(spec, kind, family, now.name, next.meta.id)) continue;
+    if (!retarget_references(spec, kind, version_ids, current.name, next.meta.id)) continue;
     if (is_job(spec.mode))
       s.spec = std::move(spec);  // for its next run
     else
       start_rollout(s, std::move(spec), time);
     command.put(Kind::kService, std::move(s), service.meta.version);
   }
-  while (earlier.size() >= *kept) {
+  while (earlier.size() >= *limit) {
     const std::string& id = earlier.begin()->second->meta.id;
     if (!is_used(store, kind, id)) command.remove(kind, id);
     earlier.erase(earlier.begin());
@@ -129,7 +132,8 @@ static void detach(Kind kind, SecretObject version, Command& command) {
 
 std::vector<SecretObject> remove_versions(const Store& store, Kind kind, const std::string& name,
                                           Command& command) {
-  const Index& users = kind == Kind::kSecret ? store.by.using_secret : store.by.using_config;
+  const Index& users =
+      kind == Kind::kSecret ? store.indexes.services_by_secret : store.indexes.services_by_config;
   std::vector<SecretObject> removed;
   for (const auto& [number, version] : earlier_versions(store, kind, name)) {
     if (users(version->meta.id).empty()) {

@@ -13,12 +13,12 @@ constexpr const char* kVersionsLabel = "panal.versions";
 constexpr const char* kVersionOfLabel = "panal.version-of";
 
 /// How many earlier ones are kept; none: its content does not change.
-Result<std::optional<uint64_t>> kept_versions(const Labels& labels);
+Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels);
 /// All that follows from another content for `now`. `next`: the new object, but for its id.
-Result<Command> change_content(const Store& store, Kind kind, const SecretObject& now, SecretObject next,
+Result<Command> change_content(const Store& store, Kind kind, const SecretObject& current, SecretObject next,
                                Entropy& entropy, WallTime time);
 /// What the object was before its last change; null when nobody knows.
-const SecretObject* version_before(const Store& store, Kind kind, const SecretObject& now);
+const SecretObject* previous_version(const Store& store, Kind kind, const SecretObject& current);
 
 /// Extends the removal of `name` to its earlier versions, and returns those that it removes. A version that a
 /// service uses stays as an ordinary object.

@@ -9,23 +9,23 @@ using test::Cluster;
 
 namespace {
 
-struct Vault : Cluster {
+struct VersionedSecretCluster : Cluster {
   std::string web;
-  Vault() {
-    node("a");
+  VersionedSecretCluster() {
+    add_node("a");
     SecretObject key;
     key.meta.id = "first";
     key.name = "key";
     key.data = "1";
     key.labels[kVersionsLabel] = "2";
     put(Kind::kSecret, key);
-    ServiceSpec s = spec("web", 2);
+    ServiceSpec s = make_spec("web", 2);
     s.task.container.secrets = {{.file_name = "key.txt", .id = "first", .name = "key"}};
-    web = service(s);
+    web = add_service(s);
     settle();
   }
   const SecretObject& named(const std::string& name) const {
-    return store.secrets.at(*store.by.named_secrets(name).begin());
+    return store.secrets.at(*store.indexes.secrets_by_name(name).begin());
   }
   void write(const std::string& data) {
     SecretObject next = named("key");
@@ -36,16 +36,16 @@ struct Vault : Cluster {
     settle();
   }
   std::string in_use() const {
-    const auto& r = store.services.at(web).spec.task.container.secrets.at(0);
-    CHECK((r.file_name == "key.txt" && r.name == "key"));
-    return store.secrets.at(r.id).data;
+    const auto& reference = store.services.at(web).spec.task.container.secrets.at(0);
+    CHECK((reference.file_name == "key.txt" && reference.name == "key"));
+    return store.secrets.at(reference.id).data;
   }
 };
 
 }  // namespace
 
 TEST_CASE("other content under a secret's name is rolled out, and the last ones stay") {
-  Vault c;
+  VersionedSecretCluster c;
   c.write("2");
   CHECK(c.in_use() == "2");
   CHECK(c.update_state(c.web) == "completed");
@@ -56,11 +56,11 @@ TEST_CASE("other content under a secret's name is rolled out, and the last ones 
   CHECK(c.in_use() == "5");
   CHECK((c.named("key.v4").data == "4" && c.named("key.v3").data == "3"));
   CHECK(c.store.secrets.size() == 3);
-  CHECK(version_before(c.store, Kind::kSecret, c.named("key"))->data == "4");
+  CHECK(previous_version(c.store, Kind::kSecret, c.named("key"))->data == "4");
 }
 
 TEST_CASE("a service that is rolled back has the content of then, and the next one again") {
-  Vault c;
+  VersionedSecretCluster c;
   c.write("2");
   Service s = c.store.services.at(c.web);
   change_spec(s, *s.previous, true, c.now);
@@ -72,22 +72,22 @@ TEST_CASE("a service that is rolled back has the content of then, and the next o
 }
 
 TEST_CASE("without the label a secret's content never changes") {
-  Vault c;
+  VersionedSecretCluster c;
   SecretObject next = c.named("key");
   next.labels.clear();
-  const auto refused = change_content(c.store, Kind::kSecret, c.named("key"), next, c.random, c.now);
-  REQUIRE(!refused);
-  CHECK(refused.error().message.contains("only updates to Labels are allowed"));
-  CHECK(!kept_versions({{kVersionsLabel, "many"}}));
+  const auto result = change_content(c.store, Kind::kSecret, c.named("key"), next, c.random, c.now);
+  REQUIRE(!result);
+  CHECK(result.error().message.contains("only updates to Labels are allowed"));
+  CHECK(!parse_version_limit({{kVersionsLabel, "many"}}));
 }
 
 TEST_CASE("versions: a removal takes the earlier versions along, except those in use") {
-  Vault c;
+  VersionedSecretCluster c;
   c.write("2");
   c.write("3");
-  Service back = c.store.services.at(c.web);
-  change_spec(back, *back.previous, true, c.now);
-  c.put(Kind::kService, back);
+  Service rolled_back = c.store.services.at(c.web);
+  change_spec(rolled_back, *rolled_back.previous, true, c.now);
+  c.put(Kind::kService, rolled_back);
   c.settle();
 
   Command removal;
@@ -102,21 +102,21 @@ TEST_CASE("versions: a removal takes the earlier versions along, except those in
 }
 
 TEST_CASE("versions: a new object does not inherit what an earlier release left under its name") {
-  Vault c;
+  VersionedSecretCluster c;
   c.write("2");
   c.remove(Kind::kService, c.web);
-  SecretObject again = c.named("key");
-  c.remove(Kind::kSecret, again.meta.id);
-  again.meta = Meta{.id = "again"};
+  SecretObject recreated = c.named("key");
+  c.remove(Kind::kSecret, recreated.meta.id);
+  recreated.meta = Meta{.id = "again"};
   Command creation;
-  creation.put(Kind::kSecret, again, 0);
+  creation.put(Kind::kSecret, recreated, 0);
   detach_versions(c.store, Kind::kSecret, "key", creation);
   c.apply(std::move(creation));
-  CHECK(version_before(c.store, Kind::kSecret, c.named("key")) == nullptr);
+  CHECK(previous_version(c.store, Kind::kSecret, c.named("key")) == nullptr);
 
   c.write("3");
   CHECK(c.named("key.v1").data == "1");
-  CHECK(version_before(c.store, Kind::kSecret, c.named("key"))->name == "key.v2");
+  CHECK(previous_version(c.store, Kind::kSecret, c.named("key"))->name == "key.v2");
 }
 
 TEST_CASE("versions: each removed version can be removed once more, for a limited time") {
@@ -135,7 +135,7 @@ TEST_CASE("versions: each removed version can be removed once more, for a limite
 }
 
 TEST_CASE("versions: a change during a rollout keeps the spec that ran before as the previous one") {
-  Vault c;
+  VersionedSecretCluster c;
   for (const char* data : {"2", "3"}) {
     SecretObject next = c.named("key");
     next.data = data;

@@ -6,72 +6,72 @@
 namespace panal {
 using test::Cluster;
 
-static std::string home_of(const Cluster& c, const std::string& id) {
+static std::string node_of(const Cluster& c, const std::string& id) {
   const auto running = c.running(id);
   return running.size() == 1 ? running[0].node_id : std::to_string(running.size()) + " replicas";
 }
 
-static void end_daemon(Cluster& c, const std::string& node, WallTime keeps_until) {
+static void stop_daemon(Cluster& c, const std::string& node, WallTime grace_until) {
   Node n = c.store.nodes.at(node);
   n.state = NodeState::kDown;
-  n.keeps_until = keeps_until;
+  n.restart_grace_until = grace_until;
   c.put(Kind::kNode, n);
 }
 
 TEST_CASE("a daemon that is upgraded costs no second copy of a single replica") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  const auto db = c.service(c.spec("db", 1)), web = c.service(c.spec("web", 2));
+  c.add_node("a");
+  c.add_node("b");
+  const auto db = c.add_service(c.make_spec("db", 1)), web = c.add_service(c.make_spec("web", 2));
   c.settle();
-  const std::string home = home_of(c, db), other = home == "a" ? "b" : "a";
-  end_daemon(c, home, c.now + kSinglesStay);
+  const std::string home = node_of(c, db), other = home == "a" ? "b" : "a";
+  stop_daemon(c, home, c.now + kDaemonRestartGrace);
   c.settle(4min);
-  CHECK(home_of(c, db) == home);
-  CHECK(c.on(other, web) == 2);  // of others one more is no harm
+  CHECK(node_of(c, db) == home);
+  CHECK(c.count_on(other, web) == 2);  // of others one more is no harm
   c.settle(6min);
-  CHECK(c.on(other, db) == 1);
+  CHECK(c.count_on(other, db) == 1);
 }
 
-static std::map<std::string, bool> mesh_of(const Cluster& c, const std::string& node) {
-  Board board;
+static std::map<std::string, bool> serving_by_node(const Cluster& c, const std::string& node) {
+  AssignmentCache board;
   board.rebuild(c.store);
-  Board::Reader reader{node};
+  AssignmentCache::Cursor reader{node};
   AssignmentView view(node);
-  REQUIRE(view.take(*board.news(reader, c.store.index)).has_value());
+  REQUIRE(view.apply(*board.next_update(reader, c.store.index)).has_value());
   std::map<std::string, bool> serving;
-  for (const auto& row : view.now().mesh_rows) serving[row.node_id] = row.serving;
+  for (const auto& row : view.current().mesh_rows) serving[row.node_id] = row.serving;
   return serving;
 }
 
 TEST_CASE("what a node serves whose daemon rests gets connections, until the node counts as lost") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  c.network("ingress", "10.0.0.0/24", true);
-  ServiceSpec s = c.spec("db", 1);
+  c.add_node("a");
+  c.add_node("b");
+  c.add_network("ingress", "10.0.0.0/24", true);
+  ServiceSpec s = c.make_spec("db", 1);
   s.ports = {{.target = 80, .published = 8080}};
-  const auto db = c.service(s);
+  const auto db = c.add_service(s);
   c.settle();
-  const std::string home = home_of(c, db), other = home == "a" ? "b" : "a";
-  end_daemon(c, home, c.now + kSinglesStay);
+  const std::string home = node_of(c, db), other = home == "a" ? "b" : "a";
+  stop_daemon(c, home, c.now + kDaemonRestartGrace);
   c.settle(4min);
-  CHECK(mesh_of(c, other) == std::map<std::string, bool>{{home, true}});
-  end_daemon(c, home, {});
-  CHECK(mesh_of(c, other) == std::map<std::string, bool>{{home, false}});
+  CHECK(serving_by_node(c, other) == std::map<std::string, bool>{{home, true}});
+  stop_daemon(c, home, {});
+  CHECK(serving_by_node(c, other) == std::map<std::string, bool>{{home, false}});
 }
 
 TEST_CASE("a node that went without a word loses its single replica, and so does one of a wrong clock") {
-  for (const Duration kept : {Duration(0s), Duration(48h)}) {
+  for (const Duration grace : {Duration(0s), Duration(48h)}) {
     Cluster c;
-    c.node("a");
-    c.node("b");
-    const auto db = c.service(c.spec("db", 1));
+    c.add_node("a");
+    c.add_node("b");
+    const auto db = c.add_service(c.make_spec("db", 1));
     c.settle();
-    const std::string home = home_of(c, db);
-    end_daemon(c, home, kept == 0s ? WallTime{} : c.now + kept);
+    const std::string home = node_of(c, db);
+    stop_daemon(c, home, grace == 0s ? WallTime{} : c.now + grace);
     c.settle(1s);
-    CHECK(c.on(home == "a" ? "b" : "a", db) == 1);
+    CHECK(c.count_on(home == "a" ? "b" : "a", db) == 1);
   }
 }
 

@@ -6,99 +6,103 @@
 namespace panal {
 
 // In one pass: the next one goes on. Who mistyped a number can still correct it.
-static constexpr uint64_t kNewSlots = 1000;
+static constexpr uint64_t kMaxNewSlotsPerPass = 1000;
 
 // Something stands in it, has ended by itself, or made room for its next task: in the middle of a slot's turn
 // no other one takes its place.
-static bool occupied(const ServiceSlots& s, const Slot& slot) {
-  const auto holds = [&](const ClusterTask* t) {
-    return is_wanted(*t) || (!s.over(*t) && t->desired != TaskState::kRemove);
+static bool is_occupied(const ServiceSlots& slots, const Slot& slot) {
+  const auto occupies = [&](const ClusterTask* task) {
+    return should_run(*task) || (!slots.is_finished(*task) && task->desired_state != TaskState::kRemove);
   };
-  if (std::ranges::any_of(slot.tasks, holds)) return true;
+  if (std::ranges::any_of(slot.tasks, occupies)) return true;
   const ClusterTask* last = slot.tasks.empty() ? nullptr : slot.tasks.back();
-  return last && last->desired != TaskState::kRemove;
+  return last && last->desired_state != TaskState::kRemove;
 }
 
 // Those without a running task go first, then those on crowded nodes.
-static void drop_surplus(ServiceSlots& s, std::vector<Slot*>& held) {
+static void remove_surplus_slots(ServiceSlots& slots, std::vector<Slot*>& occupied) {
   struct Candidate {
     Slot* slot = nullptr;
-    bool runs = false;
-    size_t* crowd = nullptr;  // tasks on its node
+    bool is_running = false;
+    size_t* node_load = nullptr;  // tasks on its node
   };
   std::map<std::string, size_t> per_node;
   std::vector<Candidate> candidates;
-  for (Slot* slot : held) {
-    Candidate c{slot, false, &per_node[""]};
-    for (const auto* t : slot->tasks)
-      if (is_wanted(*t) && !c.runs) {
-        c.runs = running_well(*t) && !s.lost(*t);
-        c.crowd = &per_node[t->node_id];
+  for (Slot* slot : occupied) {
+    Candidate candidate{slot, false, &per_node[""]};
+    for (const auto* task : slot->tasks)
+      if (should_run(*task) && !candidate.is_running) {
+        candidate.is_running = is_running_healthy(*task) && !slots.is_lost(*task);
+        candidate.node_load = &per_node[task->node_id];
       }
-    ++*c.crowd;
-    candidates.push_back(c);
+    ++*candidate.node_load;
+    candidates.push_back(candidate);
   }
-  const auto rank = [](const Candidate& c) { return std::tuple(!c.runs, *c.crowd, c.slot->number); };
-  while (candidates.size() > replicas_of(s.service)) {
+  const auto rank = [](const Candidate& candidate) {
+    return std::tuple(!candidate.is_running, *candidate.node_load, candidate.slot->number);
+  };
+  while (candidates.size() > desired_replicas(slots.service)) {
     const auto worst = std::ranges::max_element(candidates, {}, rank);
-    --*worst->crowd;
-    s.give_up(*worst->slot);
+    --*worst->node_load;
+    slots.remove_slot(*worst->slot);
     candidates.erase(worst);
   }
-  held.clear();
-  for (const auto& c : candidates) held.push_back(c.slot);
+  occupied.clear();
+  for (const auto& candidate : candidates) occupied.push_back(candidate.slot);
 }
 
-void want_replicas(ServiceSlots& s) {
-  std::vector<Slot*> held;
+void select_replicated_slots(ServiceSlots& slots) {
+  std::vector<Slot*> occupied;
   std::set<uint64_t> used;
-  for (auto& [key, slot] : s.all) {
+  for (auto& [key, slot] : slots.all) {
     if (slot.number == 0) continue;
-    if (occupied(s, slot))
-      held.push_back(&slot);
-    else if (!s.alive(slot))
+    if (is_occupied(slots, slot))
+      occupied.push_back(&slot);
+    else if (!slots.has_live_task(slot))
       continue;  // free again
     used.insert(slot.number);
   }
-  if (held.size() > replicas_of(s.service)) drop_surplus(s, held);
-  const uint64_t most = std::min<uint64_t>(replicas_of(s.service), held.size() + kNewSlots);
-  for (uint64_t next = 1; held.size() < most; ++next)
-    if (!used.contains(next)) held.push_back(&s.numbered(next));
-  std::ranges::sort(held, {}, &Slot::number);
-  s.wanted = std::move(held);
+  if (occupied.size() > desired_replicas(slots.service)) remove_surplus_slots(slots, occupied);
+  const uint64_t target =
+      std::min<uint64_t>(desired_replicas(slots.service), occupied.size() + kMaxNewSlotsPerPass);
+  for (uint64_t next = 1; occupied.size() < target; ++next)
+    if (!used.contains(next)) occupied.push_back(&slots.slot_by_number(next));
+  std::ranges::sort(occupied, {}, &Slot::number);
+  slots.desired = std::move(occupied);
 }
 
 // A paused node gets no task and loses none. What an update had begun there ends with the task that runs.
-static void leave_alone(ServiceSlots& s, Slot& slot) {
-  Tasks alive;
-  const ClusterTask* stays = nullptr;
-  for (const auto* t : slot.tasks) {
-    if (!is_wanted(*t) || s.over(*t)) continue;
-    alive.push_back(t);
-    if (!stays || running_well(*t) || !running_well(*stays)) stays = t;
+static void freeze_slot(ServiceSlots& slots, Slot& slot) {
+  TaskList alive;
+  const ClusterTask* survivor = nullptr;
+  for (const auto* task : slot.tasks) {
+    if (!should_run(*task) || slots.is_finished(*task)) continue;
+    alive.push_back(task);
+    if (!survivor || is_running_healthy(*task) || !is_running_healthy(*survivor)) survivor = task;
   }
-  for (const auto* t : alive)
-    if (t != stays) s.stop(slot, *t);
-  if (stays) s.keep(slot, stays);
+  for (const auto* task : alive)
+    if (task != survivor) slots.stop_task(slot, *task);
+  if (survivor) slots.keep_serving(slot, survivor);
 }
 
-void want_nodes(ServiceSlots& s) {
-  for (const auto& [id, n] : s.draft.base.nodes) {
+void select_global_slots(ServiceSlots& slots) {
+  for (const auto& [id, node] : slots.draft.base.nodes) {
     // A node that is only down keeps its task on record: it may come back with it running.
-    if (n.state == NodeState::kDown) continue;
-    const bool fits = n.spec.availability != Availability::kDrain && constraints_hold(s.service.spec.task, n);
-    const auto slot = s.all.find(id);
-    if (fits && n.spec.availability == Availability::kActive)
-      s.wanted.push_back(&s.on_node(id));
-    else if (slot == s.all.end())
+    if (node.state == NodeState::kDown) continue;
+    const bool is_eligible = node.spec.availability != Availability::kDrain &&
+                             satisfies_constraints(slots.service.spec.task, node);
+    const auto slot = slots.all.find(id);
+    if (is_eligible && node.spec.availability == Availability::kActive)
+      slots.desired.push_back(&slots.slot_by_node(id));
+    else if (slot == slots.all.end())
       continue;
-    else if (fits)
-      leave_alone(s, slot->second);
+    else if (is_eligible)
+      freeze_slot(slots, slot->second);
     else
-      s.give_up(slot->second);
+      slots.remove_slot(slot->second);
   }
-  for (auto& [id, slot] : s.all)
-    if (!s.draft.node(id)) s.give_up(slot);
+  for (auto& [id, slot] : slots.all)
+    if (!slots.draft.node(id)) slots.remove_slot(slot);
 }
 
 }  // namespace panal

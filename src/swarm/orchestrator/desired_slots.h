@@ -4,8 +4,8 @@
 
 namespace panal {
 
-void want_replicas(ServiceSlots& slots);
+void select_replicated_slots(ServiceSlots& slots);
 /// One on each node that may run it.
-void want_nodes(ServiceSlots& slots);
+void select_global_slots(ServiceSlots& slots);
 
 }  // namespace panal

@@ -4,69 +4,71 @@ namespace panal {
 
 // A slot that was scaled away loses its tasks, so that their containers release their volumes. Tasks that
 // exited by themselves stay: users scale a crashing service to zero before they read its logs.
-static void clear_surplus(ServiceSlots& s, Slot& slot) {
-  const auto ended = [](const ClusterTask* t) { return terminal(t->status.state); };
-  if (slot.tasks.empty() || slot.tasks.back()->desired != TaskState::kRemove) return;
-  if (!std::ranges::all_of(slot.tasks, ended)) return;
-  for (const auto* t : Tasks(slot.tasks))
-    if (!ended_itself(*t)) s.erase(slot, *t);
-  if (!slot.tasks.empty()) s.give_up(slot);  // the last task marks the slot as free
+static void clear_removed_slot(ServiceSlots& slots, Slot& slot) {
+  const auto has_ended = [](const ClusterTask* task) { return is_terminal(task->status.state); };
+  if (slot.tasks.empty() || slot.tasks.back()->desired_state != TaskState::kRemove) return;
+  if (!std::ranges::all_of(slot.tasks, has_ended)) return;
+  for (const auto* task : TaskList(slot.tasks))
+    if (!has_self_terminated(*task)) slots.delete_task(slot, *task);
+  if (!slot.tasks.empty()) slots.remove_slot(slot);  // the last task marks the slot as free
 }
 
 // The last word about a slot stays: what its restart policy and a rollout decide by.
-void forget(ServiceSlots& s) {
-  if (s.service.spec.mode == ServiceMode::kReplicated)
-    for (auto& [key, slot] : s.all) clear_surplus(s, slot);
-  const int64_t limit = s.draft.base.cluster.task_history;
+void prune_history(ServiceSlots& slots) {
+  if (slots.service.spec.mode == ServiceMode::kReplicated)
+    for (auto& [key, slot] : slots.all) clear_removed_slot(slots, slot);
+  const int64_t limit = slots.draft.base.cluster.task_history;
   if (limit < 0) return;
-  for (auto& [key, slot] : s.all) {
-    const ClusterTask* newest = s.newest(slot);
-    Tasks done;
-    for (const auto* t : slot.tasks) {
-      const bool is_history = !is_wanted(*t) || (t->job && !s.current(*t));
-      if (s.over(*t) && is_history && t != newest && t != slot.tasks.back()) done.push_back(t);
+  for (auto& [key, slot] : slots.all) {
+    const ClusterTask* newest = slots.current_task(slot);
+    TaskList history;
+    for (const auto* task : slot.tasks) {
+      const bool is_history = !should_run(*task) || (task->belongs_to_job && !slots.is_current(*task));
+      if (slots.is_finished(*task) && is_history && task != newest && task != slot.tasks.back())
+        history.push_back(task);
     }
-    const size_t stay = slot.tasks.size() - done.size(), most = static_cast<size_t>(limit);
-    const size_t keep = most > stay ? most - stay : 0;
-    for (size_t i = 0; i + keep < done.size(); ++i) s.erase(slot, *done[i]);
+    const size_t retained = slot.tasks.size() - history.size(), history_limit = static_cast<size_t>(limit);
+    const size_t kept_history = history_limit > retained ? history_limit - retained : 0;
+    for (size_t i = 0; i + kept_history < history.size(); ++i) slots.delete_task(slot, *history[i]);
   }
 }
 
-static bool is_gone(Draft& draft, const ClusterTask& t, const Node* n) {
-  if (!is_attachment(t))
-    return terminal(t.status.state) || t.status.state < TaskState::kAssigned || t.node_id.empty() || !n;
+static bool can_delete_orphan(Draft& draft, const ClusterTask& task, const Node* node) {
+  if (!is_attachment(task))
+    return is_terminal(task.status.state) || task.status.state < TaskState::kAssigned ||
+           task.node_id.empty() || !node;
   // An attachment lasts as long as its container, of which its node tells, or as its node.
-  if (!n) return true;
-  if (!terminal(t.status.state)) return false;
-  const Duration shown = t.status.state == TaskState::kRejected ? 30s : 0s;
-  return draft.passed(t.meta.id, t.status.time, shown);
+  if (!node) return true;
+  if (!is_terminal(task.status.state)) return false;
+  const Duration retention = task.status.state == TaskState::kRejected ? 30s : 0s;
+  return draft.has_elapsed(task.meta.id, task.status.time, retention);
 }
 
-void remove_orphans(Draft& draft, const Situation& situation) {
+void remove_orphans(Draft& draft, const AgentProgress& agents) {
   std::vector<std::string> ids;
-  draft.each_task([&](const ClusterTask& t) {
-    if (!draft.service(t.service_id)) ids.push_back(t.meta.id);
+  draft.for_each_task([&](const ClusterTask& task) {
+    if (!draft.service(task.service_id)) ids.push_back(task.meta.id);
   });
   for (const auto& id : ids) {
-    ClusterTask t = *draft.task(id);
-    if (!draft.has_room_for(subject_of(t))) continue;
-    const Node* n = draft.node(t.node_id);
-    if (is_gone(draft, t, n)) {
+    ClusterTask task = *draft.task(id);
+    if (!draft.has_room_for(subject_of(task))) continue;
+    const Node* node = draft.node(task.node_id);
+    if (can_delete_orphan(draft, task, node)) {
       draft.erase_task(id);
       continue;
     }
-    if (is_attachment(t) || t.desired == TaskState::kRemove) continue;
-    const bool serves = t.status.state == TaskState::kRunning && n->state == NodeState::kReady;
-    if (serves && t.serving) {
-      t.serving = false;
-    } else if (!serves || !is_wanted(t) || situation.out_of_tables(t)) {
-      t.serving = false;
-      t.desired = TaskState::kRemove;
+    if (is_attachment(task) || task.desired_state == TaskState::kRemove) continue;
+    const bool is_reachable = task.status.state == TaskState::kRunning && node->state == NodeState::kReady;
+    if (is_reachable && task.serving) {
+      task.serving = false;
+    } else if (!is_reachable || !should_run(task) || agents.is_endpoint_withdrawn(task)) {
+      task.serving = false;
+      task.desired_state = TaskState::kRemove;
     } else {
-      draft.leaves(t);
+      draft.wait_for_drain(task);
       continue;
     }
-    draft.put(std::move(t));
+    draft.put(std::move(task));
   }
 }
 

@@ -5,8 +5,8 @@
 
 namespace panal {
 
-void forget(ServiceSlots& slots);
+void prune_history(ServiceSlots& slots);
 /// Tasks of services that are gone leave like others: out of the tables, stopped, then forgotten.
-void remove_orphans(Draft& draft, const Situation& situation);
+void remove_orphans(Draft& draft, const AgentProgress& agents);
 
 }  // namespace panal

@@ -7,8 +7,8 @@ using test::Cluster;
 
 TEST_CASE("history: replicas that are scaled away are deleted") {
   Cluster c;
-  c.node("a");
-  const auto id = c.service(c.spec("web", 3));
+  c.add_node("a");
+  const auto id = c.add_service(c.make_spec("web", 3));
   c.settle();
   for (const uint64_t replicas : {1, 0, 2, 0}) {
     c.scale(id, replicas);
@@ -20,16 +20,16 @@ TEST_CASE("history: replicas that are scaled away are deleted") {
 
 TEST_CASE("history: failed tasks outlive a scale to zero, and their slot can be used again") {
   Cluster c;
-  c.node("a");
-  c.breaks = [](const ClusterTask& t) { return t.attempt < 2; };
-  const auto id = c.service(c.spec("web", 1));
+  c.add_node("a");
+  c.should_fail = [](const ClusterTask& task) { return task.attempt < 2; };
+  const auto id = c.add_service(c.make_spec("web", 1));
   c.settle();
   c.scale(id, 0);
   c.settle();
   REQUIRE(c.tasks(id).size() == 2);
-  for (const auto& t : c.tasks(id)) CHECK(ended_itself(t));
+  for (const auto& task : c.tasks(id)) CHECK(has_self_terminated(task));
 
-  c.breaks = [](const ClusterTask&) { return false; };
+  c.should_fail = [](const ClusterTask&) { return false; };
   c.scale(id, 1);
   c.settle();
   REQUIRE(c.running(id).size() == 1);
@@ -38,14 +38,14 @@ TEST_CASE("history: failed tasks outlive a scale to zero, and their slot can be 
 
 TEST_CASE("history: a surplus replica on a node that is down stays until the node reports its end") {
   Cluster c;
-  c.node("a");
-  const auto id = c.service(c.spec("web", 2));
+  c.add_node("a");
+  const auto id = c.add_service(c.make_spec("web", 2));
   c.settle();
   c.scale(id, 0);
-  c.state("a", NodeState::kDown);
+  c.set_state("a", NodeState::kDown);
   c.settle();
   CHECK(c.tasks(id).size() == 2);
-  c.state("a", NodeState::kReady);
+  c.set_state("a", NodeState::kReady);
   c.settle();
   CHECK(c.tasks(id).empty());
 }

@@ -7,71 +7,75 @@
 
 namespace panal {
 
-static bool completed(const ClusterTask* t) { return t && t->status.state == TaskState::kComplete; }
+static bool has_completed(const ClusterTask* task) {
+  return task && task->status.state == TaskState::kComplete;
+}
 
 // Finished tasks of earlier runs stay as history, unless their node has left the swarm.
-static void end_earlier_runs(ServiceSlots& s, Slot& slot) {
-  for (const auto* t : Tasks(slot.tasks)) {
-    if (s.current(*t)) continue;
-    if (!terminal(t->status.state))
-      s.stop(slot, *t, TaskState::kRemove);
-    else if (!s.draft.node(t->node_id))
-      s.erase(slot, *t);
+static void stop_previous_iterations(ServiceSlots& slots, Slot& slot) {
+  for (const auto* task : TaskList(slot.tasks)) {
+    if (slots.is_current(*task)) continue;
+    if (!is_terminal(task->status.state))
+      slots.stop_task(slot, *task, TaskState::kRemove);
+    else if (!slots.draft.node(task->node_id))
+      slots.delete_task(slot, *task);
   }
 }
 
 // Whether something of the slot is still alive, also on its way out.
-static bool at_work(ServiceSlots& s, Slot& slot) {
-  for (const auto* t : Tasks(slot.tasks))
-    if (is_wanted(*t) && !completed(t) && (s.over(*t) || !s.fits(*t))) s.stop(slot, *t);
-  return s.alive(slot);
+static bool stop_unusable_tasks(ServiceSlots& slots, Slot& slot) {
+  for (const auto* task : TaskList(slot.tasks))
+    if (should_run(*task) && !has_completed(task) && (slots.is_finished(*task) || !slots.can_stay(*task)))
+      slots.stop_task(slot, *task);
+  return slots.has_live_task(slot);
 }
 
-static void tend_replicated(ServiceSlots& s, uint64_t working) {
-  const ServiceSpec& spec = s.service.spec;
-  for (uint64_t number = 1; number <= spec.total_completions && working < spec.max_concurrent; ++number) {
-    Slot& slot = s.numbered(number);
-    if (completed(s.newest(slot)) || s.alive(slot)) continue;
-    working += make_next(s, slot);
+static void reconcile_replicated_job(ServiceSlots& slots, uint64_t active) {
+  const ServiceSpec& spec = slots.service.spec;
+  for (uint64_t number = 1; number <= spec.total_completions && active < spec.max_concurrent; ++number) {
+    Slot& slot = slots.slot_by_number(number);
+    if (has_completed(slots.current_task(slot)) || slots.has_live_task(slot)) continue;
+    active += create_next_task(slots, slot);
   }
 }
 
-static void tend_global(ServiceSlots& s) {
-  for (const auto& [id, n] : s.draft.base.nodes) {
-    if (!node_takes_tasks(n) || !suits(s.service.spec.task, n)) continue;
-    Slot& slot = s.on_node(id);
-    if (!completed(s.newest(slot)) && !s.alive(slot)) make_next(s, slot);
+static void reconcile_global_job(ServiceSlots& slots) {
+  for (const auto& [id, node] : slots.draft.base.nodes) {
+    if (!is_schedulable(node) || !satisfies_placement(slots.service.spec.task, node)) continue;
+    Slot& slot = slots.slot_by_node(id);
+    if (!has_completed(slots.current_task(slot)) && !slots.has_live_task(slot)) create_next_task(slots, slot);
   }
 }
 
-void tend_job(ServiceSlots& s) {
-  uint64_t working = 0;
-  for (auto& [key, slot] : s.all) {
-    end_earlier_runs(s, slot);
-    working += at_work(s, slot);
+void reconcile_job(ServiceSlots& slots) {
+  uint64_t active = 0;
+  for (auto& [key, slot] : slots.all) {
+    stop_previous_iterations(slots, slot);
+    active += stop_unusable_tasks(slots, slot);
   }
-  const bool waits = has_timetable(s.service.spec) && s.service.last_run == WallTime{};
-  if (waits) return;
-  if (s.service.spec.mode == ServiceMode::kGlobalJob)
-    tend_global(s);
+  const bool awaits_first_run = has_schedule(slots.service.spec) && slots.service.last_run == WallTime{};
+  if (awaits_first_run) return;
+  if (slots.service.spec.mode == ServiceMode::kGlobalJob)
+    reconcile_global_job(slots);
   else
-    tend_replicated(s, working);
-  forget(s);
+    reconcile_replicated_job(slots, active);
+  prune_history(slots);
 }
 
-JobProgress progress_of(const Store& store, const Service& job) {
-  JobProgress out;
-  for (const auto& id : store.by.tasks_of(job.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    if (t.spec_version != job.spec_version) continue;
-    const Node* n = store.node(t.node_id);
-    const bool wanted = is_wanted(t) && !terminal(t.status.state);
-    out.completed += completed(&t);
-    out.running += wanted && t.status.state == TaskState::kRunning && n && n->state == NodeState::kReady;
-    out.desired += wanted;
+JobProgress job_progress(const Store& store, const Service& job) {
+  JobProgress progress;
+  for (const auto& id : store.indexes.tasks_by_service(job.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    if (task.spec_version != job.spec_version) continue;
+    const Node* node = store.node(task.node_id);
+    const bool is_desired = should_run(task) && !is_terminal(task.status.state);
+    progress.completed += has_completed(&task);
+    progress.running +=
+        is_desired && task.status.state == TaskState::kRunning && node && node->state == NodeState::kReady;
+    progress.desired += is_desired;
   }
-  if (job.spec.mode == ServiceMode::kReplicatedJob) out.desired = job.spec.max_concurrent;
-  return out;
+  if (job.spec.mode == ServiceMode::kReplicatedJob) progress.desired = job.spec.max_concurrent;
+  return progress;
 }
 
 }  // namespace panal

@@ -7,11 +7,11 @@
 
 namespace panal {
 
-void tend_job(ServiceSlots& slots);
+void reconcile_job(ServiceSlots& slots);
 
 struct JobProgress {
   uint64_t running = 0, desired = 0, completed = 0;
 };
-JobProgress progress_of(const Store& store, const Service& job);
+JobProgress job_progress(const Store& store, const Service& job);
 
 }  // namespace panal

@@ -6,33 +6,33 @@
 namespace panal {
 using test::Cluster;
 
-static std::string job(Cluster& c, uint64_t total, uint64_t at_once) {
-  ServiceSpec s = c.spec("job", 1);
+static std::string add_job(Cluster& c, uint64_t total, uint64_t max_concurrent) {
+  ServiceSpec s = c.make_spec("job", 1);
   s.mode = ServiceMode::kReplicatedJob;
   s.total_completions = total;
-  s.max_concurrent = at_once;
-  return c.service(s);
+  s.max_concurrent = max_concurrent;
+  return c.add_service(s);
 }
-static bool is_complete(const ClusterTask& t) { return t.status.state == TaskState::kComplete; }
-static bool is_alive(const ClusterTask& t) { return !terminal(t.status.state); }
+static bool is_complete(const ClusterTask& task) { return task.status.state == TaskState::kComplete; }
+static bool is_alive(const ClusterTask& task) { return !is_terminal(task.status.state); }
 
 TEST_CASE("a replicated job ends so many tasks well, so many at a time, and rests") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  c.ends = [](const ClusterTask& t) { return t.status.state == TaskState::kRunning; };
-  const auto id = job(c, 7, 2);
-  size_t most = 0;
-  c.check = [&](const Store&) { most = std::max(most, c.tasks(id, is_alive).size()); };
+  c.add_node("a");
+  c.add_node("b");
+  c.should_complete = [](const ClusterTask& task) { return task.status.state == TaskState::kRunning; };
+  const auto id = add_job(c, 7, 2);
+  size_t max_count = 0;
+  c.on_write = [&](const Store&) { max_count = std::max(max_count, c.tasks(id, is_alive).size()); };
   c.settle();
-  CHECK(most == 2);
+  CHECK(max_count == 2);
   CHECK(c.tasks(id, is_complete).size() == 7);
   CHECK(c.tasks(id).size() == 7);
-  const JobProgress done = progress_of(c.store, c.store.services.at(id));
+  const JobProgress done = job_progress(c.store, c.store.services.at(id));
   CHECK(done.completed == 7);
   CHECK(done.running == 0);
   CHECK(done.desired == 2);
-  c.state("a", NodeState::kDown);
+  c.set_state("a", NodeState::kDown);
   c.settle();
   CHECK(c.tasks(id).size() == 7);
 }
@@ -41,14 +41,14 @@ TEST_CASE("a job's task that fails is tried again, also by policy any, and one t
   for (const std::string condition : {"any", "on-failure", "none"}) {
     CAPTURE(condition);
     Cluster c;
-    c.node("a");
-    ServiceSpec s = c.spec("job", 1);
+    c.add_node("a");
+    ServiceSpec s = c.make_spec("job", 1);
     s.mode = ServiceMode::kReplicatedJob;
     s.total_completions = s.max_concurrent = 3;
     s.task.restart.condition = condition;
-    c.breaks = [](const ClusterTask& t) { return t.slot == 2 && t.attempt < 2; };
-    c.ends = [](const ClusterTask& t) { return t.slot != 2 || t.attempt >= 2; };
-    const auto id = c.service(s);
+    c.should_fail = [](const ClusterTask& task) { return task.slot == 2 && task.attempt < 2; };
+    c.should_complete = [](const ClusterTask& task) { return task.slot != 2 || task.attempt >= 2; };
+    const auto id = c.add_service(s);
     c.settle(5min);
     CHECK(c.tasks(id, is_complete).size() == (condition == "none" ? 2 : 3));
     CHECK(c.tasks(id).size() == (condition == "none" ? 3 : 5));
@@ -57,9 +57,9 @@ TEST_CASE("a job's task that fails is tried again, also by policy any, and one t
 
 TEST_CASE("each write begins a job's next iteration, and earlier runs stay as history") {
   Cluster c;
-  c.node("a");
-  c.ends = [](const ClusterTask&) { return true; };
-  const auto id = job(c, 2, 1);
+  c.add_node("a");
+  c.should_complete = [](const ClusterTask&) { return true; };
+  const auto id = add_job(c, 2, 1);
   c.settle();
   const auto before = c.store.services.at(id);
   c.update(id, before.spec);
@@ -67,32 +67,32 @@ TEST_CASE("each write begins a job's next iteration, and earlier runs stay as hi
   CHECK(!c.store.services.at(id).update.has_value());
   c.settle();
   CHECK(c.tasks(id, is_complete).size() == 4);
-  CHECK(progress_of(c.store, c.store.services.at(id)).completed == 2);
+  CHECK(job_progress(c.store, c.store.services.at(id)).completed == 2);
 
-  c.keep_history(3);
+  c.set_history_limit(3);
   for (int run = 0; run < 4; ++run) {
     c.update(id, before.spec);
     c.settle();
   }
   CHECK(c.tasks(id, is_complete).size() == 6);
-  for (const auto& t : c.tasks(id)) CHECK(t.spec_version + 3 > c.store.services.at(id).spec_version);
+  for (const auto& task : c.tasks(id)) CHECK(task.spec_version + 3 > c.store.services.at(id).spec_version);
 }
 
 TEST_CASE("a global job runs once on each node, also on one that comes later") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  c.node("c");
-  c.available("c", Availability::kPause);
-  c.ends = [](const ClusterTask&) { return true; };
-  ServiceSpec s = c.spec("job", 1);
+  c.add_node("a");
+  c.add_node("b");
+  c.add_node("c");
+  c.set_availability("c", Availability::kPause);
+  c.should_complete = [](const ClusterTask&) { return true; };
+  ServiceSpec s = c.make_spec("job", 1);
   s.mode = ServiceMode::kGlobalJob;
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
   CHECK(c.tasks(id, is_complete).size() == 2);
-  c.available("a", Availability::kDrain);
-  c.available("a", Availability::kActive);
-  c.available("c", Availability::kActive);
+  c.set_availability("a", Availability::kDrain);
+  c.set_availability("a", Availability::kActive);
+  c.set_availability("c", Availability::kActive);
   c.settle();
   CHECK(c.tasks(id).size() == 3);
   CHECK(c.tasks(id, is_complete).size() == 3);
@@ -100,13 +100,13 @@ TEST_CASE("a global job runs once on each node, also on one that comes later") {
 
 TEST_CASE("a job's task leaves a drained node and begins anew elsewhere") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  const auto id = job(c, 1, 1);
+  c.add_node("a");
+  c.add_node("b");
+  const auto id = add_job(c, 1, 1);
   c.settle_now();
   REQUIRE(c.running(id).size() == 1);
   const std::string node = c.running(id)[0].node_id;
-  c.available(node, Availability::kDrain);
+  c.set_availability(node, Availability::kDrain);
   c.settle();
   REQUIRE(c.running(id).size() == 1);
   CHECK(c.running(id)[0].node_id != node);
@@ -114,18 +114,18 @@ TEST_CASE("a job's task leaves a drained node and begins anew elsewhere") {
 
 TEST_CASE("jobs are refused while a manager runs a release that does not know them") {
   Cluster c;
-  Node n = c.node("a");
+  Node n = c.add_node("a");
   n.spec.role = NodeRole::kManager;
-  for (const auto& [release, known] : std::map<std::string, bool>{{"0.3.0", false},
-                                                                  {"0.1.0", false},
-                                                                  {"0.4.0", true},
-                                                                  {"0.10.0", true},
-                                                                  {"1.0.0", true},
-                                                                  {"", true}}) {
+  for (const auto& [release, is_supported] : std::map<std::string, bool>{{"0.3.0", false},
+                                                                         {"0.1.0", false},
+                                                                         {"0.4.0", true},
+                                                                         {"0.10.0", true},
+                                                                         {"1.0.0", true},
+                                                                         {"", true}}) {
     CAPTURE(release);
     n.description.engine_version = release;
     c.put(Kind::kNode, n);
-    CHECK(check_managers_know(c.store, "jobs").has_value() == known);
+    CHECK(check_managers_support(c.store, "jobs").has_value() == is_supported);
   }
 }
 

@@ -7,27 +7,27 @@
 
 namespace panal {
 
-static void tend_service(ServiceSlots& slots) {
+static void reconcile_service(ServiceSlots& slots) {
   if (slots.service.spec.mode == ServiceMode::kGlobal)
-    want_nodes(slots);
+    select_global_slots(slots);
   else
-    want_replicas(slots);
-  if (!judge(slots)) return;
-  Places places(slots);
-  for (Slot* slot : slots.wanted) tend(slots, places, *slot);
-  finish(slots);
-  forget(slots);
+    select_replicated_slots(slots);
+  if (!evaluate_rollout(slots)) return;
+  UpdateBudget places(slots);
+  for (Slot* slot : slots.desired) reconcile_slot(slots, places, *slot);
+  complete_rollout(slots);
+  prune_history(slots);
 }
 
-void orchestrate(Draft& draft, const Situation& situation) {
-  for (const auto& id : draft.looked_at()) {
+void orchestrate(Draft& draft, const AgentProgress& agents) {
+  for (const auto& id : draft.subjects()) {
     const Service* service = draft.service(id);
-    if (!service || !draft.may_change(id)) continue;
-    ServiceSlots slots(draft, situation, *service);
+    if (!service || !draft.can_change(id)) continue;
+    ServiceSlots slots(draft, agents, *service);
     if (is_job(slots.service.spec.mode))
-      tend_job(slots);
+      reconcile_job(slots);
     else
-      tend_service(slots);
+      reconcile_service(slots);
   }
 }
 

@@ -11,6 +11,6 @@
 namespace panal {
 
 /// For the services that the draft looks at.
-void orchestrate(Draft& draft, const Situation& situation);
+void orchestrate(Draft& draft, const AgentProgress& agents);
 
 }  // namespace panal

@@ -4,22 +4,26 @@
 
 namespace panal {
 
-bool is_stranded(const Store& store, const ClusterTask& t) {
-  if (t.slot != 0 || t.job || t.desired != TaskState::kRunning || terminal(t.status.state)) return false;
-  const Node* node = store.node(t.node_id);
-  return node && node->state == NodeState::kDown && !answers(*node);
+bool is_stranded(const Store& store, const ClusterTask& task) {
+  if (task.slot != 0 || task.belongs_to_job || task.desired_state != TaskState::kRunning ||
+      is_terminal(task.status.state))
+    return false;
+  const Node* node = store.node(task.node_id);
+  return node && node->state == NodeState::kDown && !is_node_serving(*node);
 }
 
 ReplicaCount count_replicas(const Store& store, const Service& service) {
   ReplicaCount count;
-  for (const auto& id : store.by.tasks_of(service.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    if (t.desired != TaskState::kRunning || terminal(t.status.state) || is_stranded(store, t)) continue;
-    const Node* node = store.node(t.node_id);
-    count.running += t.status.state == TaskState::kRunning && node && answers(*node);
+  for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    if (task.desired_state != TaskState::kRunning || is_terminal(task.status.state) ||
+        is_stranded(store, task))
+      continue;
+    const Node* node = store.node(task.node_id);
+    count.running += task.status.state == TaskState::kRunning && node && is_node_serving(*node);
     ++count.desired;
   }
-  if (service.spec.mode == ServiceMode::kReplicated) count.desired = replicas_of(service);
+  if (service.spec.mode == ServiceMode::kReplicated) count.desired = desired_replicas(service);
   return count;
 }
 

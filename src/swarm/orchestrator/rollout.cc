@@ -6,135 +6,143 @@
 
 namespace panal {
 
-bool is_moving(const Service& s) {
-  return s.update && (s.update->state == "updating" || s.update->state == "rollback_started");
+bool is_rollout_active(const Service& service) {
+  return service.update &&
+         (service.update->state == "updating" || service.update->state == "rollback_started");
 }
-bool is_paused(const Service& s) {
-  return s.update && (s.update->state == "paused" || s.update->state == "rollback_paused");
+bool is_rollout_paused(const Service& service) {
+  return service.update && (service.update->state == "paused" || service.update->state == "rollback_paused");
 }
 
 // The slot is in the middle of its turn, or its delay has not passed.
-static bool takes_place(ServiceSlots& s, const Slot& slot) {
-  const ClusterTask* t = s.newest(slot);
-  if (!t) {
-    bool ran = false, stands = false;
+static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
+  const ClusterTask* task = slots.current_task(slot);
+  if (!task) {
+    bool ran = false, is_serving = false;
     for (const auto* old : slot.tasks) {
-      if (old->desired == TaskState::kRemove) continue;
-      ran |= has_begun(*old);
-      stands |= !s.over(*old) && is_wanted(*old) && old->serving;
+      if (old->desired_state == TaskState::kRemove) continue;
+      ran |= was_dispatched(*old);
+      is_serving |= !slots.is_finished(*old) && should_run(*old) && old->serving;
     }
-    return ran && !stands;
+    return ran && !is_serving;
   }
-  WallTime since = t->turn;
+  WallTime since = task->first_started_at;
   if (since == WallTime{}) {
-    if (t->verdict != Verdict::kOpen) return false;  // it had no turn
-    if (!running_well(*t)) return true;
-    since = t->status.time;
+    if (task->verdict != Verdict::kPending) return false;  // it had no turn
+    if (!is_running_healthy(*task)) return true;
+    since = task->status.time;
   }
-  const Duration delay = span(s.config.delay);
-  return !s.draft.passed(s.service.meta.id, since, delay);
+  const Duration delay = clamped_duration(slots.config.delay);
+  return !slots.draft.has_elapsed(slots.service.meta.id, since, delay);
 }
 
-Places::Places(ServiceSlots& s) : width_(s.config.parallelism ? s.config.parallelism : s.wanted.size()) {
-  for (const Slot* slot : s.wanted) taken_ += takes_place(s, *slot);
+UpdateBudget::UpdateBudget(ServiceSlots& slots)
+    : limit_(slots.config.parallelism ? slots.config.parallelism : slots.desired.size()) {
+  for (const Slot* slot : slots.desired) in_use_ += is_step_in_progress(slots, *slot);
 }
-bool Places::take() {
-  if (taken_ >= width_) return false;
-  ++taken_;
+bool UpdateBudget::try_acquire() {
+  if (in_use_ >= limit_) return false;
+  ++in_use_;
   return true;
 }
 
-static Verdict verdict_on(ServiceSlots& s, const ClusterTask& t) {
-  const Duration monitor = span(s.config.monitor);
-  if (!terminal(t.status.state)) {
-    if (!running_well(t)) return Verdict::kOpen;
-    const WallTime since = t.came_up == WallTime{} ? t.status.time : t.came_up;
-    return s.draft.passed(s.service.meta.id, since, monitor) ? Verdict::kPassed : Verdict::kOpen;
+static Verdict evaluate_task(ServiceSlots& slots, const ClusterTask& task) {
+  const Duration monitor = clamped_duration(slots.config.monitor);
+  if (!is_terminal(task.status.state)) {
+    if (!is_running_healthy(task)) return Verdict::kPending;
+    const WallTime since = task.started_at == WallTime{} ? task.status.time : task.started_at;
+    return slots.draft.has_elapsed(slots.service.meta.id, since, monitor) ? Verdict::kPassed
+                                                                          : Verdict::kPending;
   }
-  if (!ended_itself(t)) return Verdict::kOpen;  // its successor is judged instead
-  const bool as_it_should =
-      t.status.state == TaskState::kComplete && s.service.spec.task.restart.condition != "any";
-  return as_it_should || lived_longer(t, monitor.count()) ? Verdict::kPassed : Verdict::kFailed;
+  if (!has_self_terminated(task)) return Verdict::kPending;  // its successor is judged instead
+  const bool completed_normally =
+      task.status.state == TaskState::kComplete && slots.service.spec.task.restart.condition != "any";
+  return completed_normally || ran_longer_than(task, monitor.count()) ? Verdict::kPassed : Verdict::kFailed;
 }
 
 // How many slots have a turn in this rollout.
-static uint64_t count_turns(const ServiceSlots& s) {
-  return static_cast<uint64_t>(std::ranges::count_if(s.wanted, [&](const Slot* slot) {
-    const ClusterTask* t = s.newest(*slot);
-    return t ? t->verdict == Verdict::kOpen : !slot->tasks.empty();
+static uint64_t count_slots_to_update(const ServiceSlots& slots) {
+  return static_cast<uint64_t>(std::ranges::count_if(slots.desired, [&](const Slot* slot) {
+    const ClusterTask* task = slots.current_task(*slot);
+    return task ? task->verdict == Verdict::kPending : !slot->tasks.empty();
   }));
 }
 
-static void set_update(ServiceSlots& s, UpdateStatus update) {
-  s.service.update = std::move(update);
-  s.draft.put(s.service);
+static void set_update(ServiceSlots& slots, UpdateStatus update) {
+  slots.service.update = std::move(update);
+  slots.draft.put(slots.service);
 }
 
-static bool too_many(const ServiceSlots& s, const UpdateStatus& u) {
-  return s.config.failure_action != "continue" &&
-         static_cast<double>(u.failures) >
-             s.config.max_failure_ratio * static_cast<double>(std::max<uint64_t>(u.slots, 1));
+static bool exceeds_failure_ratio(const ServiceSlots& slots, const UpdateStatus& status) {
+  return slots.config.failure_action != "continue" &&
+         static_cast<double>(status.failures) >
+             slots.config.max_failure_ratio * static_cast<double>(std::max<uint64_t>(status.slot_count, 1));
 }
 
-bool judge(ServiceSlots& s) {
-  if (!is_moving(s.service)) return true;
-  UpdateStatus next = *s.service.update;
-  if (next.target == 0) next.target = s.service.spec_version;  // an earlier release began it
-  if (next.slots == 0) next.slots = count_turns(s);
-  std::string culprit;
-  for (Slot* slot : s.wanted) {
-    const ClusterTask* t = s.newest(*slot);
-    const Verdict verdict = t && t->verdict == Verdict::kOpen ? verdict_on(s, *t) : Verdict::kOpen;
-    if (verdict == Verdict::kOpen) continue;
+bool evaluate_rollout(ServiceSlots& slots) {
+  if (!is_rollout_active(slots.service)) return true;
+  UpdateStatus next = *slots.service.update;
+  if (next.target_version == 0)
+    next.target_version = slots.service.spec_version;  // an earlier release began it
+  if (next.slot_count == 0) next.slot_count = count_slots_to_update(slots);
+  std::string failed_task_id;
+  for (Slot* slot : slots.desired) {
+    const ClusterTask* task = slots.current_task(*slot);
+    const Verdict verdict =
+        task && task->verdict == Verdict::kPending ? evaluate_task(slots, *task) : Verdict::kPending;
+    if (verdict == Verdict::kPending) continue;
     if (verdict == Verdict::kFailed) {
       ++next.failures;
-      culprit = t->meta.id;
+      failed_task_id = task->meta.id;
     }
-    ClusterTask judged = *t;
-    judged.verdict = verdict;
-    s.put(*slot, std::move(judged));
+    ClusterTask evaluated = *task;
+    evaluated.verdict = verdict;
+    slots.update_task(*slot, std::move(evaluated));
   }
-  if (culprit.empty() || !too_many(s, next)) {
-    const UpdateStatus& now = *s.service.update;
-    if (next.target != now.target || next.slots != now.slots || next.failures != now.failures)
-      set_update(s, std::move(next));
+  if (failed_task_id.empty() || !exceeds_failure_ratio(slots, next)) {
+    const UpdateStatus& current = *slots.service.update;
+    if (next.target_version != current.target_version || next.slot_count != current.slot_count ||
+        next.failures != current.failures)
+      set_update(slots, std::move(next));
     return true;
   }
-  const std::string why = " due to failure or early termination of task " + culprit;
-  const bool back = rolling_back(s.service);
-  const bool would_return = !back && s.config.failure_action == "rollback" && s.service.previous;
-  if (!would_return || has_lost_way_back(s.draft.base, s.service)) {
-    next.state = back ? "rollback_paused" : "paused";
-    next.message = (back ? "rollback paused" : "update paused") + why;
-    if (would_return)
+  const std::string cause = " due to failure or early termination of task " + failed_task_id;
+  const bool is_rollback = is_rolling_back(slots.service);
+  const bool wants_rollback =
+      !is_rollback && slots.config.failure_action == "rollback" && slots.service.previous;
+  if (!wants_rollback || is_rollback_broken(slots.draft.base, slots.service)) {
+    next.state = is_rollback ? "rollback_paused" : "paused";
+    next.message = (is_rollback ? "rollback paused" : "update paused") + cause;
+    if (wants_rollback)
       next.message +=
           "; cannot roll back: a secret, config or network that the previous version needs was removed";
-    set_update(s, std::move(next));
+    set_update(slots, std::move(next));
     return true;
   }
-  return_to_previous(s.service, "update rolled back" + why, s.draft.now);
-  s.draft.put(s.service);
+  roll_back_service(slots.service, "update rolled back" + cause, slots.draft.now);
+  slots.draft.put(slots.service);
   return false;
 }
 
-void finish(ServiceSlots& s) {
-  if (!is_moving(s.service)) return;
-  for (const Slot* slot : s.wanted) {
-    const ClusterTask* t = s.newest(*slot);
-    if (!t || t->verdict == Verdict::kOpen) return;
-    const auto stands = [&](const ClusterTask* old) {
-      return !s.current(*old) && is_wanted(*old) && !s.over(*old);
+void complete_rollout(ServiceSlots& slots) {
+  if (!is_rollout_active(slots.service)) return;
+  for (const Slot* slot : slots.desired) {
+    const ClusterTask* task = slots.current_task(*slot);
+    if (!task || task->verdict == Verdict::kPending) return;
+    const auto is_outdated = [&](const ClusterTask* old) {
+      return !slots.is_current(*old) && should_run(*old) && !slots.is_finished(*old);
     };
     // Where the new one failed, the old one of start-first serves until a new one runs.
-    if (t->verdict == Verdict::kPassed && running_well(*t) && std::ranges::any_of(slot->tasks, stands))
+    if (task->verdict == Verdict::kPassed && is_running_healthy(*task) &&
+        std::ranges::any_of(slot->tasks, is_outdated))
       return;
   }
-  UpdateStatus done = *s.service.update;
-  const bool back = rolling_back(s.service);
-  done.state = back ? "rollback_completed" : "completed";
-  done.message = back ? "rollback completed" : "update completed";
-  done.completed = s.draft.now;
-  set_update(s, std::move(done));
+  UpdateStatus status = *slots.service.update;
+  const bool is_rollback = is_rolling_back(slots.service);
+  status.state = is_rollback ? "rollback_completed" : "completed";
+  status.message = is_rollback ? "rollback completed" : "update completed";
+  status.completed = slots.draft.now;
+  set_update(slots, std::move(status));
 }
 
 }  // namespace panal

@@ -10,24 +10,24 @@
 
 namespace panal {
 
-bool is_moving(const Service& service);  // updating or rolling back
-bool is_paused(const Service& service);
+bool is_rollout_active(const Service& service);  // updating or rolling back
+bool is_rollout_paused(const Service& service);
 
 /// Gives the verdicts that are due, and pauses or rolls back when too many slots have failed. False when the
 /// service has its previous spec again: what is wanted is then to be looked at anew.
-bool judge(ServiceSlots& slots);
+bool evaluate_rollout(ServiceSlots& slots);
 
 /// How many more slots may have their turn now.
-class Places {
+class UpdateBudget {
  public:
-  explicit Places(ServiceSlots& slots);
-  bool take();
+  explicit UpdateBudget(ServiceSlots& slots);
+  bool try_acquire();
 
  private:
-  size_t taken_ = 0, width_ = 0;
+  size_t in_use_ = 0, limit_ = 0;
 };
 
 /// The rollout is over when each wanted slot has had its turn and every verdict is given.
-void finish(ServiceSlots& slots);
+void complete_rollout(ServiceSlots& slots);
 
 }  // namespace panal

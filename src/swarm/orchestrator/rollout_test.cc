@@ -9,13 +9,13 @@ static ServiceSpec next_image(ServiceSpec s) {
   s.task.container.image += "+";
   return s;
 }
-static bool is_new(const ClusterTask& t) { return t.spec.container.image == "image:1+"; }
+static bool is_new(const ClusterTask& task) { return task.spec.container.image == "image:1+"; }
 
-static std::string started(Cluster& c, uint64_t replicas, const UpdateConfig& config) {
-  ServiceSpec s = c.spec("web", replicas);
+static std::string start_service(Cluster& c, uint64_t replicas, const UpdateConfig& config) {
+  ServiceSpec s = c.make_spec("web", replicas);
   s.update = config;
   s.task.restart.delay = 1'000'000'000;
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
   return id;
 }
@@ -33,103 +33,104 @@ static void roll_back(Cluster& c, const std::string& id) {
 }
 
 // What a manager of 0.3.0 leaves of what it writes.
-static void write_as_before(Cluster& c, const std::string& id) {
+static void rewrite_as_old_manager(Cluster& c, const std::string& id) {
   Service s = c.store.services.at(id);
-  s.update->target = 0;
-  s.update->slots = 0;
+  s.update->target_version = 0;
+  s.update->slot_count = 0;
   s.update->failures = 0;
   c.put(Kind::kService, s);
-  for (ClusterTask t : c.tasks(id)) {
-    t.verdict = {};
-    t.restarts.clear();
-    c.put(Kind::kTask, t);
+  for (ClusterTask task : c.tasks(id)) {
+    task.verdict = {};
+    task.restarts.clear();
+    c.put(Kind::kTask, task);
   }
 }
 
 TEST_CASE(
     "an update that goes on past failures ends, and the old tasks of start-first serve until new ones run") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 3, {.failure_action = "continue", .order = "start-first"});
+  c.add_node("a");
+  const auto id = start_service(c, 3, {.failure_action = "continue", .order = "start-first"});
   bool broken = true;
-  c.breaks = [&](const ClusterTask& t) { return broken && is_new(t); };
+  c.should_fail = [&](const ClusterTask& task) { return broken && is_new(task); };
   update_image(c, id);
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
   CHECK(c.running(id).size() == 3);
-  for (const auto& t : c.running(id)) CHECK(!is_new(t));
+  for (const auto& task : c.running(id)) CHECK(!is_new(task));
   broken = false;
   c.settle(1min);
   CHECK(c.running(id).size() == 3);
-  for (const auto& t : c.running(id)) CHECK(is_new(t));
+  for (const auto& task : c.running(id)) CHECK(is_new(task));
 }
 
 TEST_CASE("a slot keeps its number in the middle of its turn, though a lower one is free") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 3, {});
-  ClusterTask lost = c.tasks(id, [](const ClusterTask& t) { return t.slot == 1; }).front();
+  c.add_node("a");
+  const auto id = start_service(c, 3, {});
+  ClusterTask lost = c.tasks(id, [](const ClusterTask& task) { return task.slot == 1; }).front();
   lost.status.state = TaskState::kFailed;
   c.put(Kind::kTask, lost);
   c.scale(id, 2);
   c.settle_now();
   REQUIRE(c.running(id).size() == 2);
   update_image(c, id);
-  size_t fewest = 2;
-  c.check = [&](const Store&) { fewest = std::min(fewest, c.running(id).size()); };
+  size_t min_count = 2;
+  c.on_write = [&](const Store&) { min_count = std::min(min_count, c.running(id).size()); };
   c.settle(1min);
-  CHECK(fewest == 1);
+  CHECK(min_count == 1);
   REQUIRE(c.running(id).size() == 2);
-  for (const auto& t : c.running(id)) CHECK((is_new(t) && t.slot > 1));
+  for (const auto& task : c.running(id)) CHECK((is_new(task) && task.slot > 1));
 }
 
 TEST_CASE("a turn goes on when its task is moved before it ran") {
   Cluster c;
-  for (const char* node : {"a", "b", "c", "free"}) c.node(node);
-  const auto id = started(c, 3, {.order = "start-first"});
-  size_t most = 0;
-  c.check = [&](const Store&) {
-    const auto begins = [](const ClusterTask& t) {
-      return is_new(t) && t.desired == TaskState::kRunning && t.status.state < TaskState::kRunning;
+  for (const char* node : {"a", "b", "c", "free"}) c.add_node(node);
+  const auto id = start_service(c, 3, {.order = "start-first"});
+  size_t max_count = 0;
+  c.on_write = [&](const Store&) {
+    const auto is_starting = [](const ClusterTask& task) {
+      return is_new(task) && task.desired_state == TaskState::kRunning &&
+             task.status.state < TaskState::kRunning;
     };
-    most = std::max(most, c.tasks(id, begins).size());
+    max_count = std::max(max_count, c.tasks(id, is_starting).size());
   };
   update_image(c, id);
-  REQUIRE(c.decide());
+  REQUIRE(c.reconcile_once());
   const auto first = c.tasks(id, is_new);
   REQUIRE(first.size() == 1);
   REQUIRE(first[0].node_id == "free");
-  c.available("free", Availability::kDrain);
+  c.set_availability("free", Availability::kDrain);
   c.settle(1min);
-  CHECK(most == 1);
+  CHECK(max_count == 1);
   CHECK(c.update_state(id) == "completed");
 }
 
 TEST_CASE("an update goes on while an old task serves, though the version before found no node") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 2, {.parallelism = 2, .order = "start-first"});
-  ServiceSpec nowhere = next_image(c.store.services.at(id).spec);
-  nowhere.task.placement.constraints = {"node.labels.zone==none"};
-  c.update(id, nowhere);
+  c.add_node("a");
+  const auto id = start_service(c, 2, {.parallelism = 2, .order = "start-first"});
+  ServiceSpec unschedulable = next_image(c.store.services.at(id).spec);
+  unschedulable.task.placement.constraints = {"node.labels.zone==none"};
+  c.update(id, unschedulable);
   c.settle(1min);
   REQUIRE(c.running(id).size() == 2);
-  nowhere.task.container.image += "+";
-  c.update(id, nowhere);
+  unschedulable.task.container.image += "+";
+  c.update(id, unschedulable);
   c.settle(1min);
   CHECK(c.update_state(id) == "updating");
   CHECK(c.running(id).size() == 2);
-  nowhere.task.placement.constraints.clear();
-  c.update(id, nowhere);
+  unschedulable.task.placement.constraints.clear();
+  c.update(id, unschedulable);
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
 }
 
 TEST_CASE("a paused update that is taken up again does not pause for what failed before") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 4, {.failure_action = "pause"});
-  c.breaks = [](const ClusterTask& t) { return t.slot == 1 && is_new(t); };
+  c.add_node("a");
+  const auto id = start_service(c, 4, {.failure_action = "pause"});
+  c.should_fail = [](const ClusterTask& task) { return task.slot == 1 && is_new(task); };
   update_image(c, id);
   c.settle(1min);
   REQUIRE(c.update_state(id) == "paused");
@@ -143,19 +144,19 @@ TEST_CASE("a paused update that is taken up again does not pause for what failed
 
 TEST_CASE("a task that ran for long fails late, also if an older manager wrote that it runs") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 2, {.delay = 3'600'000'000'000, .failure_action = "pause"});
+  c.add_node("a");
+  const auto id = start_service(c, 2, {.delay = 3'600'000'000'000, .failure_action = "pause"});
   update_image(c, id);
   c.settle_now();
-  for (ClusterTask t : c.tasks(id, is_new)) {
-    t.came_up = {};
-    t.turn = {};
-    c.put(Kind::kTask, t);
+  for (ClusterTask task : c.tasks(id, is_new)) {
+    task.started_at = {};
+    task.first_started_at = {};
+    c.put(Kind::kTask, task);
   }
   c.now += 10min;
-  c.breaks = is_new;
-  c.act();  // its first news for this manager: it ended
-  c.breaks = [](const ClusterTask&) { return false; };
+  c.should_fail = is_new;
+  c.step_agents();  // its first news for this manager: it ended
+  c.should_fail = [](const ClusterTask&) { return false; };
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
   CHECK(c.store.services.at(id).update->failures == 0);
@@ -163,13 +164,13 @@ TEST_CASE("a task that ran for long fails late, also if an older manager wrote t
 
 TEST_CASE("a task that a rollback kept restarts by its policy") {
   Cluster c;
-  c.node("a");
-  ServiceSpec s = c.spec("web", 2);
+  c.add_node("a");
+  ServiceSpec s = c.make_spec("web", 2);
   s.update = UpdateConfig{.order = "start-first"};
   s.task.restart.condition = "none";
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
-  c.breaks = is_new;
+  c.should_fail = is_new;
   update_image(c, id);
   c.settle(1min);
   REQUIRE(c.update_state(id) == "paused");
@@ -177,33 +178,34 @@ TEST_CASE("a task that a rollback kept restarts by its policy") {
   c.settle(1min);
   CHECK(c.update_state(id) == "rollback_completed");
   REQUIRE(c.running(id).size() == 2);
-  const auto kept = c.tasks(id, [](const ClusterTask& t) { return t.slot == 1 && Cluster::up(t); });
+  const auto kept =
+      c.tasks(id, [](const ClusterTask& task) { return task.slot == 1 && Cluster::is_up(task); });
   REQUIRE(kept.size() == 1);
-  c.breaks = [&](const ClusterTask& t) { return t.meta.id == kept[0].meta.id; };
+  c.should_fail = [&](const ClusterTask& task) { return task.meta.id == kept[0].meta.id; };
   c.settle(1min);
   CHECK(c.running(id).size() == 1);
 }
 
 TEST_CASE("what has ended as it should does not run again when its node goes down") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  ServiceSpec s = c.spec("batch", 2);
+  c.add_node("a");
+  c.add_node("b");
+  ServiceSpec s = c.make_spec("batch", 2);
   s.task.restart.condition = "on-failure";
-  c.ends = [](const ClusterTask&) { return true; };
-  const auto id = c.service(s);
+  c.should_complete = [](const ClusterTask&) { return true; };
+  const auto id = c.add_service(s);
   c.settle();
   REQUIRE(c.tasks(id).size() == 2);
-  c.state("a", NodeState::kDown);
+  c.set_state("a", NodeState::kDown);
   c.settle();
   CHECK(c.tasks(id).size() == 2);
 }
 
 TEST_CASE("a slot that was scaled away does not make its update fail") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 5, {.failure_action = "pause", .max_failure_ratio = 0.2});
-  c.breaks = [](const ClusterTask& t) { return t.slot == 1 && is_new(t); };
+  c.add_node("a");
+  const auto id = start_service(c, 5, {.failure_action = "pause", .max_failure_ratio = 0.2});
+  c.should_fail = [](const ClusterTask& task) { return task.slot == 1 && is_new(task); };
   update_image(c, id);
   c.settle_now();
   REQUIRE(c.store.services.at(id).update->failures == 1);
@@ -216,9 +218,9 @@ TEST_CASE("a slot that was scaled away does not make its update fail") {
 
 TEST_CASE("an automatic rollback restores the credentials, and there is nothing else to roll back to") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 2, {.failure_action = "rollback"});
-  c.breaks = is_new;
+  c.add_node("a");
+  const auto id = start_service(c, 2, {.failure_action = "rollback"});
+  c.should_fail = is_new;
   Service s = c.store.services.at(id);
   s.registry_auth = "old";
   change_spec(s, next_image(s.spec), false, c.now);
@@ -235,29 +237,31 @@ TEST_CASE("an automatic rollback restores the credentials, and there is nothing 
 
 TEST_CASE("a change from start-first to stop-first stops no old task whose new one does not run") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 4, {.parallelism = 0, .failure_action = "continue", .order = "start-first"});
-  c.breaks = is_new;
+  c.add_node("a");
+  const auto id =
+      start_service(c, 4, {.parallelism = 0, .failure_action = "continue", .order = "start-first"});
+  c.should_fail = is_new;
   update_image(c, id);
   c.settle(30s);
   REQUIRE(c.running(id).size() == 4);
-  size_t least = 4;
-  c.check = [&](const Store&) {
-    least = std::min<size_t>(
-        least, c.tasks(id, [](const ClusterTask& t) { return Cluster::up(t) && t.serving; }).size());
+  size_t min_count = 4;
+  c.on_write = [&](const Store&) {
+    min_count = std::min<size_t>(min_count, c.tasks(id, [](const ClusterTask& task) {
+                                               return Cluster::is_up(task) && task.serving;
+                                             }).size());
   };
   ServiceSpec s = c.store.services.at(id).spec;
   s.update->order = "stop-first";
   c.update(id, s);
   c.settle(30s);
-  CHECK(least == 4);
+  CHECK(min_count == 4);
 }
 
 TEST_CASE("what failed while there was no update counts in none") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 3, {});
-  c.breaks = [](const ClusterTask& t) { return t.slot == 2; };
+  c.add_node("a");
+  const auto id = start_service(c, 3, {});
+  c.should_fail = [](const ClusterTask& task) { return task.slot == 2; };
   c.settle(20s);
   c.scale(id, 4);
   c.settle(20s);
@@ -268,31 +272,31 @@ TEST_CASE("what failed while there was no update counts in none") {
 
 TEST_CASE("an update of a global service leaves paused nodes alone and ends") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  ServiceSpec s = c.spec("agent", 1);
+  c.add_node("a");
+  c.add_node("b");
+  ServiceSpec s = c.make_spec("agent", 1);
   s.mode = ServiceMode::kGlobal;
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
-  c.available("b", Availability::kPause);
+  c.set_availability("b", Availability::kPause);
   update_image(c, id);
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
   REQUIRE(c.running(id).size() == 2);
-  for (const auto& t : c.running(id)) CHECK(is_new(t) == (t.node_id == "a"));
-  c.available("b", Availability::kActive);
+  for (const auto& task : c.running(id)) CHECK(is_new(task) == (task.node_id == "a"));
+  c.set_availability("b", Availability::kActive);
   c.settle(1min);
   CHECK(std::ranges::count_if(c.running(id), is_new) == 2);
 }
 
 TEST_CASE("a new placement replaces only tasks whose node does not fit it") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  const auto id = started(c, 4, {});
+  c.add_node("a");
+  c.add_node("b");
+  const auto id = start_service(c, 4, {});
   std::set<std::string> on_a;
-  for (const auto& t : c.running(id))
-    if (t.node_id == "a") on_a.insert(t.meta.id);
+  for (const auto& task : c.running(id))
+    if (task.node_id == "a") on_a.insert(task.meta.id);
   REQUIRE(on_a.size() == 2);
   ServiceSpec s = c.store.services.at(id).spec;
   s.task.placement.constraints = {"node.id==a"};
@@ -300,9 +304,9 @@ TEST_CASE("a new placement replaces only tasks whose node does not fit it") {
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
   REQUIRE(c.running(id).size() == 4);
-  for (const auto& t : c.running(id)) {
-    CHECK(t.node_id == "a");
-    on_a.erase(t.meta.id);
+  for (const auto& task : c.running(id)) {
+    CHECK(task.node_id == "a");
+    on_a.erase(task.meta.id);
   }
   CHECK(on_a.empty());
 }
@@ -311,15 +315,15 @@ TEST_CASE("replicas that wait for a node hold up no update") {
   for (const std::string order : {"stop-first", "start-first"}) {
     CAPTURE(order);
     Cluster c;
-    c.node("a");
-    c.node("b");
-    c.node("c");
-    ServiceSpec s = c.spec("web", 3);
+    c.add_node("a");
+    c.add_node("b");
+    c.add_node("c");
+    ServiceSpec s = c.make_spec("web", 3);
     s.task.placement.max_replicas = 1;
     s.update = UpdateConfig{.order = order};
-    const auto id = c.service(s);
+    const auto id = c.add_service(s);
     c.settle();
-    c.available("c", Availability::kDrain);
+    c.set_availability("c", Availability::kDrain);
     c.settle();
     REQUIRE(c.running(id).size() == 2);
     update_image(c, id);
@@ -331,8 +335,8 @@ TEST_CASE("replicas that wait for a node hold up no update") {
 
 TEST_CASE("an update that no node can take stops one task, not all") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 4, {});
+  c.add_node("a");
+  const auto id = start_service(c, 4, {});
   ServiceSpec s = next_image(c.store.services.at(id).spec);
   s.task.placement.constraints = {"node.id==nowhere"};
   c.update(id, s);
@@ -343,17 +347,17 @@ TEST_CASE("an update that no node can take stops one task, not all") {
 
 TEST_CASE("a failed update pauses, and says why, where a rollback would need a secret that was removed") {
   Cluster c;
-  c.node("a");
+  c.add_node("a");
   SecretObject key;
   key.meta.id = "key";
   c.put(Kind::kSecret, key);
-  ServiceSpec s = c.spec("web", 3);
+  ServiceSpec s = c.make_spec("web", 3);
   s.update = UpdateConfig{.failure_action = "rollback"};
   s.task.container.secrets = {{.id = "key"}};
-  const auto id = c.service(s);
+  const auto id = c.add_service(s);
   c.settle();
   s.task.container.secrets.clear();
-  c.breaks = is_new;
+  c.should_fail = is_new;
   c.update(id, next_image(s));
   c.remove(Kind::kSecret, "key");
   c.settle(1min);
@@ -365,17 +369,17 @@ TEST_CASE("a failed update pauses, and says why, where a rollback would need a s
 TEST_CASE("an update that an earlier release began goes on, and one that it paused stays paused") {
   for (const bool breaks : {false, true}) {
     Cluster c;
-    c.node("a");
-    const auto id = started(c, 4, {.delay = 1'000'000'000});
-    c.breaks = [&](const ClusterTask& t) { return breaks && is_new(t); };
+    c.add_node("a");
+    const auto id = start_service(c, 4, {.delay = 1'000'000'000});
+    c.should_fail = [&](const ClusterTask& task) { return breaks && is_new(task); };
     update_image(c, id);
-    for (int i = 0; i < 12; ++i) i % 2 ? c.act() : c.decide();
-    write_as_before(c, id);
+    for (int i = 0; i < 12; ++i) i % 2 ? c.step_agents() : c.reconcile_once();
+    rewrite_as_old_manager(c, id);
     c.settle(5min);
     CHECK(c.update_state(id) == (breaks ? "paused" : "completed"));
     CHECK(std::ranges::count_if(c.running(id), is_new) == (breaks ? 0 : 4));
     if (!breaks) continue;
-    write_as_before(c, id);
+    rewrite_as_old_manager(c, id);
     c.settle(1min);
     CHECK(c.update_state(id) == "paused");
   }
@@ -383,8 +387,8 @@ TEST_CASE("an update that an earlier release began goes on, and one that it paus
 
 TEST_CASE("a change beside the tasks, made while an update runs, leaves the way back to before it") {
   Cluster c;
-  c.node("a");
-  const auto id = started(c, 3, {.delay = 10'000'000'000});
+  c.add_node("a");
+  const auto id = start_service(c, 3, {.delay = 10'000'000'000});
   update_image(c, id);
   c.settle_now();
   c.scale(id, 4);
@@ -392,7 +396,7 @@ TEST_CASE("a change beside the tasks, made while an update runs, leaves the way 
   roll_back(c, id);
   c.settle(5min);
   CHECK(c.running(id).size() == 3);
-  for (const auto& t : c.running(id)) CHECK(!is_new(t));
+  for (const auto& task : c.running(id)) CHECK(!is_new(task));
 }
 
 }  // namespace panal

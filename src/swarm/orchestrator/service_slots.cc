@@ -7,193 +7,205 @@
 
 namespace panal {
 
-bool ended_itself(const ClusterTask& t) {
-  return t.status.state == TaskState::kComplete || t.status.state == TaskState::kFailed ||
-         t.status.state == TaskState::kRejected;
+bool has_self_terminated(const ClusterTask& task) {
+  return task.status.state == TaskState::kComplete || task.status.state == TaskState::kFailed ||
+         task.status.state == TaskState::kRejected;
 }
-bool has_begun(const ClusterTask& t) {
-  return t.came_up != WallTime{} || ended_itself(t) ||
-         (t.status.state >= TaskState::kAssigned && !terminal(t.status.state));
+bool was_dispatched(const ClusterTask& task) {
+  return task.started_at != WallTime{} || has_self_terminated(task) ||
+         (task.status.state >= TaskState::kAssigned && !is_terminal(task.status.state));
 }
 
-ServiceSlots::ServiceSlots(Draft& d, const Situation& situation, const Service& s)
-    : draft(d), service(s), config(update_config(s)), situation_(situation) {
-  Tasks found;
+ServiceSlots::ServiceSlots(Draft& target_draft, const AgentProgress& agents, const Service& reconciled)
+    : draft(target_draft), service(reconciled), config(effective_update_config(reconciled)), agents_(agents) {
+  TaskList found;
   for (const auto& id : draft.tasks_of(service.meta.id))
-    if (const auto* t = draft.task(id)) {
-      take_over(*t);
-      measure(*draft.task(id));
+    if (const auto* task = draft.task(id)) {
+      normalize_task(*task);
+      sync_usage_reporting(*draft.task(id));
       found.push_back(draft.task(id));
     }
-  std::ranges::sort(found, {}, [](const ClusterTask* t) {
-    return std::tuple(t->meta.born ? t->meta.born : UINT64_MAX, t->spec_version, t->attempt, t->meta.id);
+  std::ranges::sort(found, {}, [](const ClusterTask* task) {
+    return std::tuple(task->meta.create_index ? task->meta.create_index : UINT64_MAX, task->spec_version,
+                      task->attempt, task->meta.id);
   });
-  for (const auto* t : found) (t->slot ? numbered(t->slot) : on_node(t->node_id)).tasks.push_back(t);
+  for (const auto* task : found)
+    (task->slot ? slot_by_number(task->slot) : slot_by_node(task->node_id)).tasks.push_back(task);
 }
 
 // What no decision changes: the task of a node that was removed is over, and one that has all that the new
 // spec asks for takes over its version.
-void ServiceSlots::take_over(const ClusterTask& given) {
-  const bool alive = !terminal(given.status.state);
-  if (alive && !given.node_id.empty() && !draft.node(given.node_id)) {
-    ClusterTask t = given;
-    t.status.state = TaskState::kOrphaned;
-    t.status.healthy = false;
-    t.status.time = draft.now;
-    t.status.message = "orphaned";
-    t.status.error = "its node was removed from the swarm";
-    return draft.put(std::move(t));
+void ServiceSlots::normalize_task(const ClusterTask& original) {
+  const bool is_alive = !is_terminal(original.status.state);
+  if (is_alive && !original.node_id.empty() && !draft.node(original.node_id)) {
+    ClusterTask task = original;
+    task.status.state = TaskState::kOrphaned;
+    task.status.healthy = false;
+    task.status.time = draft.now;
+    task.status.message = "orphaned";
+    task.status.error = "its node was removed from the swarm";
+    return draft.put(std::move(task));
   }
-  if (current(given) || !alive || !is_wanted(given) || lost(given) || is_job(service.spec.mode)) return;
-  if (!keeps_task(given, service.spec, draft.node(given.node_id))) return;
-  ClusterTask t = given;
-  t.spec = service.spec.task;
-  t.spec_version = service.spec_version;
-  t.verdict = Verdict::kPassed;
-  t.turn = {};
+  if (is_current(original) || !is_alive || !should_run(original) || is_lost(original) ||
+      is_job(service.spec.mode))
+    return;
+  if (!task_matches_spec(original, service.spec, draft.node(original.node_id))) return;
+  ClusterTask task = original;
+  task.spec = service.spec.task;
+  task.spec_version = service.spec_version;
+  task.verdict = Verdict::kPassed;
+  task.first_started_at = {};
   // The new placement may be the fix for a task that keeps failing.
-  if (restart_backoff(t.spec.restart, t.failures) > 0s) t.not_before = std::min(t.not_before, draft.now);
-  t.failures = 0;
-  draft.put(std::move(t));
+  if (restart_backoff(task.spec.restart, task.failures) > 0s)
+    task.not_before = std::min(task.not_before, draft.now);
+  task.failures = 0;
+  draft.put(std::move(task));
 }
 
 // What autoscaling goes by.
-void ServiceSlots::measure(const ClusterTask& given) {
-  const bool wanted = service.scaled != 0, counted = wanted && counts_requests(service.spec);
-  if ((given.measured == wanted && given.counted == counted) || terminal(given.status.state)) return;
-  ClusterTask t = given;
-  t.measured = wanted;
-  t.counted = counted;
-  draft.put(std::move(t));
+void ServiceSlots::sync_usage_reporting(const ClusterTask& original) {
+  const bool reports_usage = service.scaled_replicas != 0,
+             reports_requests = reports_usage && counts_requests(service.spec);
+  if ((original.reports_usage == reports_usage && original.reports_requests == reports_requests) ||
+      is_terminal(original.status.state))
+    return;
+  ClusterTask task = original;
+  task.reports_usage = reports_usage;
+  task.reports_requests = reports_requests;
+  draft.put(std::move(task));
 }
 
-Slot& ServiceSlots::numbered(uint64_t number) {
+Slot& ServiceSlots::slot_by_number(uint64_t number) {
   Slot& slot = all[std::to_string(number)];
   slot.number = number;
   return slot;
 }
-Slot& ServiceSlots::on_node(const std::string& node_id) {
+Slot& ServiceSlots::slot_by_node(const std::string& node_id) {
   Slot& slot = all[node_id];
   slot.node_id = node_id;
   return slot;
 }
 
-bool ServiceSlots::lost(const ClusterTask& t) const {
-  if (t.node_id.empty()) return false;
-  const Node* n = draft.node(t.node_id);
-  if (n && single() && keeps_singles(*n, draft.now)) {
-    draft.due(service.meta.id, n->keeps_until);
+bool ServiceSlots::is_lost(const ClusterTask& task) const {
+  if (task.node_id.empty()) return false;
+  const Node* node = draft.node(task.node_id);
+  if (node && is_singleton_service() && is_in_restart_grace(*node, draft.now)) {
+    draft.wake_at(service.meta.id, node->restart_grace_until);
     return false;
   }
-  return !n || n->state == NodeState::kDown;
+  return !node || node->state == NodeState::kDown;
 }
 
-bool ServiceSlots::fits(const ClusterTask& t) const {
-  if (t.node_id.empty()) return true;
-  const Node* n = draft.node(t.node_id);
-  return n && n->spec.availability != Availability::kDrain && constraints_hold(t.spec, *n);
+bool ServiceSlots::can_stay(const ClusterTask& task) const {
+  if (task.node_id.empty()) return true;
+  const Node* node = draft.node(task.node_id);
+  return node && node->spec.availability != Availability::kDrain && satisfies_constraints(task.spec, *node);
 }
 
-bool ServiceSlots::single() const { return one_copy(service); }
+bool ServiceSlots::is_singleton_service() const { return is_singleton(service); }
 
-bool ServiceSlots::alive(const Slot& slot) const {
-  return std::ranges::any_of(slot.tasks, [this](const ClusterTask* t) { return !over(*t); });
+bool ServiceSlots::has_live_task(const Slot& slot) const {
+  return std::ranges::any_of(slot.tasks, [this](const ClusterTask* task) { return !is_finished(*task); });
 }
-bool ServiceSlots::any_alive() const {
-  return std::ranges::any_of(all, [this](const auto& item) { return alive(item.second); });
+bool ServiceSlots::has_any_live_task() const {
+  return std::ranges::any_of(all, [this](const auto& item) { return has_live_task(item.second); });
 }
 
-const ClusterTask* ServiceSlots::newest(const Slot& slot) const {
-  const auto rank = [](const ClusterTask* t) {  // without a version: of this plan
-    return std::pair(is_wanted(*t), t->meta.version ? t->meta.version : UINT64_MAX);
+const ClusterTask* ServiceSlots::current_task(const Slot& slot) const {
+  const auto rank = [](const ClusterTask* task) {  // without a version: of this plan
+    return std::pair(should_run(*task), task->meta.version ? task->meta.version : UINT64_MAX);
   };
   const ClusterTask* found = nullptr;
-  for (const auto* t : slot.tasks)
-    if (current(*t) && t->desired != TaskState::kRemove && (!found || rank(t) >= rank(found))) found = t;
+  for (const auto* task : slot.tasks)
+    if (is_current(*task) && task->desired_state != TaskState::kRemove &&
+        (!found || rank(task) >= rank(found)))
+      found = task;
   return found;
 }
 
-const ClusterTask* ServiceSlots::make(Slot& slot, ClusterTask t) {
-  t.meta.id = draft.new_id();
-  t.meta.created = draft.now;
-  t.service_id = service.meta.id;
-  t.service_name = service.spec.name;
-  t.service_labels = service.spec.labels;
-  t.registry_auth = service.registry_auth;
-  t.slot = slot.number;
-  t.node_id = slot.node_id;
-  t.spec = service.spec.task;
-  t.spec_version = service.spec_version;
-  t.job = is_job(service.spec.mode);
-  if (single() && !slot.tasks.empty() && slot.tasks.back()->next_node != kNowhere)
-    t.next_node = slot.tasks.back()->next_node;
-  t.measured = service.scaled != 0;
-  t.counted = t.measured && counts_requests(service.spec);
-  t.status.state = TaskState::kNew;
-  t.status.time = draft.now;
-  t.status.message = "created";
-  draft.put(t);
-  slot.tasks.push_back(draft.task(t.meta.id));
+const ClusterTask* ServiceSlots::create_task(Slot& slot, ClusterTask task) {
+  task.meta.id = draft.new_id();
+  task.meta.created = draft.now;
+  task.service_id = service.meta.id;
+  task.service_name = service.spec.name;
+  task.service_labels = service.spec.labels;
+  task.registry_auth = service.registry_auth;
+  task.slot = slot.number;
+  task.node_id = slot.node_id;
+  task.spec = service.spec.task;
+  task.spec_version = service.spec_version;
+  task.belongs_to_job = is_job(service.spec.mode);
+  if (is_singleton_service() && !slot.tasks.empty() && slot.tasks.back()->next_node != kNoNextNode)
+    task.next_node = slot.tasks.back()->next_node;
+  task.reports_usage = service.scaled_replicas != 0;
+  task.reports_requests = task.reports_usage && counts_requests(service.spec);
+  task.status.state = TaskState::kNew;
+  task.status.time = draft.now;
+  task.status.message = "created";
+  draft.put(task);
+  slot.tasks.push_back(draft.task(task.meta.id));
   return slot.tasks.back();
 }
 
-void ServiceSlots::put(Slot& slot, ClusterTask t) {
-  const std::string id = t.meta.id;
-  draft.put(std::move(t));
-  for (auto& held : slot.tasks)
-    if (held->meta.id == id) held = draft.task(id);
+void ServiceSlots::update_task(Slot& slot, ClusterTask task) {
+  const std::string id = task.meta.id;
+  draft.put(std::move(task));
+  for (auto& entry : slot.tasks)
+    if (entry->meta.id == id) entry = draft.task(id);
 }
 
-void ServiceSlots::erase(Slot& slot, const ClusterTask& task) {
+void ServiceSlots::delete_task(Slot& slot, const ClusterTask& task) {
   const std::string id = task.meta.id;
   std::erase(slot.tasks, &task);
   draft.erase_task(id);
 }
 
-void ServiceSlots::stop(Slot& slot, const ClusterTask& given, TaskState desired) {
-  ClusterTask t = given;
-  const bool may_serve = !over(t) && t.status.state >= TaskState::kRunning;
-  if (t.serving && may_serve) {
-    t.serving = false;
-    return put(slot, std::move(t));
+void ServiceSlots::stop_task(Slot& slot, const ClusterTask& original, TaskState desired_state) {
+  ClusterTask task = original;
+  const bool may_have_traffic = !is_finished(task) && task.status.state >= TaskState::kRunning;
+  if (task.serving && may_have_traffic) {
+    task.serving = false;
+    return update_task(slot, std::move(task));
   }
-  if (t.desired >= desired) return;
-  if (may_serve && is_wanted(t) && !situation_.out_of_tables(t)) return draft.leaves(t);
-  t.serving = false;
-  t.desired = desired;
-  if (t.status.state < TaskState::kAssigned) {
-    t.status.state = TaskState::kShutdown;
-    t.status.message = "shutdown";
-    t.status.time = draft.now;
+  if (task.desired_state >= desired_state) return;
+  if (may_have_traffic && should_run(task) && !agents_.is_endpoint_withdrawn(task))
+    return draft.wait_for_drain(task);
+  task.serving = false;
+  task.desired_state = desired_state;
+  if (task.status.state < TaskState::kAssigned) {
+    task.status.state = TaskState::kShutdown;
+    task.status.message = "shutdown";
+    task.status.time = draft.now;
   }
-  put(slot, std::move(t));
+  update_task(slot, std::move(task));
 }
 
-const ClusterTask* ServiceSlots::keep(Slot& slot, const ClusterTask* t) {
-  if (t->serving) return t;
-  ClusterTask back = *t;
-  back.serving = true;
-  put(slot, back);
-  return draft.task(back.meta.id);
+const ClusterTask* ServiceSlots::keep_serving(Slot& slot, const ClusterTask* task) {
+  if (task->serving) return task;
+  ClusterTask restored = *task;
+  restored.serving = true;
+  update_task(slot, restored);
+  return draft.task(restored.meta.id);
 }
 
-bool ServiceSlots::waits_for_next(const ClusterTask& t) {
-  if (!situation_.next_has_image || !single() || !t.serving || !running_well(t) || t.next_node == kNowhere)
+bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {
+  if (!agents_.is_image_prefetched || !is_singleton_service() || !task.serving || !is_running_healthy(task) ||
+      task.next_node == kNoNextNode)
     return false;
-  const Node* next = draft.node(t.next_node);
-  if (!next || !node_takes_tasks(*next) || !suits(service.spec.task, *next)) {
-    draft.foresee(t);
+  const Node* next = draft.node(task.next_node);
+  if (!next || !is_schedulable(*next) || !satisfies_placement(service.spec.task, *next)) {
+    draft.request_next_node(task);
     return true;
   }
-  if (situation_.next_has_image(t)) return false;
-  draft.stays(t);
+  if (agents_.is_image_prefetched(task)) return false;
+  draft.wait_for_prefetch(task);
   return true;
 }
 
-void ServiceSlots::give_up(Slot& slot) {
-  for (const auto* t : Tasks(slot.tasks)) {
-    const bool last = t->meta.id == slot.tasks.back()->meta.id;
-    if (last || is_wanted(*t) || !over(*t)) stop(slot, *t, TaskState::kRemove);
+void ServiceSlots::remove_slot(Slot& slot) {
+  for (const auto* task : TaskList(slot.tasks)) {
+    const bool is_last = task->meta.id == slot.tasks.back()->meta.id;
+    if (is_last || should_run(*task) || !is_finished(*task)) stop_task(slot, *task, TaskState::kRemove);
   }
 }
 

@@ -10,66 +10,66 @@
 
 namespace panal {
 
-using Tasks = std::vector<const ClusterTask*>;
+using TaskList = std::vector<const ClusterTask*>;
 
 struct Slot {
   uint64_t number = 0;  // 0: its node names it
   std::string node_id;
-  Tasks tasks;  // oldest first
+  TaskList tasks;  // oldest first
 };
 
 class ServiceSlots {
  public:
-  ServiceSlots(Draft& draft, const Situation& situation, const Service& service);
+  ServiceSlots(Draft& draft, const AgentProgress& agents, const Service& service);
 
   Draft& draft;
   Service service;  // changed by the rollout only
   const UpdateConfig config;
   std::map<std::string, Slot> all;
-  std::vector<Slot*> wanted;  // in the order of their turns
+  std::vector<Slot*> desired;  // in the order of their turns
 
-  Slot& numbered(uint64_t number);
-  Slot& on_node(const std::string& node_id);
+  Slot& slot_by_number(uint64_t number);
+  Slot& slot_by_node(const std::string& node_id);
 
-  bool current(const ClusterTask& t) const { return t.spec_version == service.spec_version; }
+  bool is_current(const ClusterTask& task) const { return task.spec_version == service.spec_version; }
   /// Its node is down or gone.
-  bool lost(const ClusterTask& t) const;
-  bool over(const ClusterTask& t) const { return terminal(t.status.state) || lost(t); }
+  bool is_lost(const ClusterTask& task) const;
+  bool is_finished(const ClusterTask& task) const { return is_terminal(task.status.state) || is_lost(task); }
   /// Its node may go on running it.
-  bool fits(const ClusterTask& t) const;
-  bool single() const;  // one_copy() of update.h
+  bool can_stay(const ClusterTask& task) const;
+  bool is_singleton_service() const;  // is_singleton() of update.h
   /// Something in the slot is alive, also what is on its way out.
-  bool alive(const Slot& slot) const;
+  bool has_live_task(const Slot& slot) const;
   /// Another task of the service is alive, also one on its way out.
-  bool any_alive() const;
+  bool has_any_live_task() const;
   /// What a slot of the current version is judged by: its newest wanted task, or else the last that ended.
-  const ClusterTask* newest(const Slot& slot) const;
+  const ClusterTask* current_task(const Slot& slot) const;
 
-  const ClusterTask* make(Slot& slot, ClusterTask task);
-  void put(Slot& slot, ClusterTask task);
-  void erase(Slot& slot, const ClusterTask& task);
+  const ClusterTask* create_task(Slot& slot, ClusterTask task);
+  void update_task(Slot& slot, ClusterTask task);
+  void delete_task(Slot& slot, const ClusterTask& task);
   /// Out of the tables first, told to stop once every node knows.
-  void stop(Slot& slot, const ClusterTask& task, TaskState desired = TaskState::kShutdown);
+  void stop_task(Slot& slot, const ClusterTask& task, TaskState desired_state = TaskState::kShutdown);
   /// It was on its way out, and is wanted again.
-  const ClusterTask* keep(Slot& slot, const ClusterTask* task);
+  const ClusterTask* keep_serving(Slot& slot, const ClusterTask* task);
   /// A single replica that is to stop serves on until the next one's node has its image: so the gap between
   /// them is short.
-  bool waits_for_next(const ClusterTask& task);
+  bool waits_for_prefetch(const ClusterTask& task);
   /// The slot is not wanted any more.
-  void give_up(Slot& slot);
+  void remove_slot(Slot& slot);
 
  private:
-  void take_over(const ClusterTask& task);
-  void measure(const ClusterTask& task);
+  void normalize_task(const ClusterTask& task);
+  void sync_usage_reporting(const ClusterTask& task);
 
-  const Situation& situation_;
+  const AgentProgress& agents_;
 };
 
 /// Wanted to run, as far as its leader is concerned.
-inline bool is_wanted(const ClusterTask& t) { return t.desired <= TaskState::kRunning; }
+inline bool should_run(const ClusterTask& task) { return task.desired_state <= TaskState::kRunning; }
 /// Nobody stopped it.
-bool ended_itself(const ClusterTask& t);
+bool has_self_terminated(const ClusterTask& task);
 /// A node has worked on it.
-bool has_begun(const ClusterTask& t);
+bool was_dispatched(const ClusterTask& task);
 
 }  // namespace panal

@@ -9,123 +9,136 @@
 
 namespace panal {
 
-bool rolling_back(const Service& s) { return s.update && s.update->state.starts_with("rollback"); }
-
-bool has_open_update(const Service& s) { return s.update && s.update->completed == WallTime{}; }
-
-UpdateConfig update_config(const Service& s) {
-  const auto& chosen = rolling_back(s) && has_open_update(s) ? s.spec.rollback : s.spec.update;
-  UpdateConfig c = chosen.value_or(UpdateConfig{});
-  if (c.monitor == 0) c.monitor = 5'000'000'000;
-  return c;
+bool is_rolling_back(const Service& service) {
+  return service.update && service.update->state.starts_with("rollback");
 }
 
-bool one_copy(const Service& s) {
-  return s.spec.mode == ServiceMode::kReplicated && s.scaled == 0 && s.spec.replicas == 1 &&
-         update_config(s).order != "start-first";
+bool has_unfinished_update(const Service& service) {
+  return service.update && service.update->completed == WallTime{};
+}
+
+UpdateConfig effective_update_config(const Service& service) {
+  const auto& chosen = is_rolling_back(service) && has_unfinished_update(service) ? service.spec.rollback
+                                                                                  : service.spec.update;
+  UpdateConfig config = chosen.value_or(UpdateConfig{});
+  if (config.monitor == 0) config.monitor = 5'000'000'000;
+  return config;
+}
+
+bool is_singleton(const Service& service) {
+  return service.spec.mode == ServiceMode::kReplicated && service.scaled_replicas == 0 &&
+         service.spec.replicas == 1 && effective_update_config(service).order != "start-first";
 }
 
 // By a clock that was set back it would be for ever.
-bool keeps_singles(const Node& node, WallTime now) {
-  return node.keeps_until > now && node.keeps_until <= now + kSinglesStay;
+bool is_in_restart_grace(const Node& node, WallTime now) {
+  return node.restart_grace_until > now && node.restart_grace_until <= now + kDaemonRestartGrace;
 }
 
-bool running_well(const ClusterTask& t) { return t.status.state == TaskState::kRunning && t.status.healthy; }
+bool is_running_healthy(const ClusterTask& task) {
+  return task.status.state == TaskState::kRunning && task.status.healthy;
+}
 
-bool same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_ports, const TaskSpec& b,
-                const std::vector<PortConfig>& b_ports) {
-  const auto host = [](const std::vector<PortConfig>& ports) {
+bool produce_same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_ports, const TaskSpec& b,
+                        const std::vector<PortConfig>& b_ports) {
+  const auto host_ports = [](const std::vector<PortConfig>& ports) {
     std::vector<PortConfig> out;
     std::ranges::copy_if(ports, std::back_inserter(out),
-                         [](const PortConfig& p) { return p.mode == "host"; });
+                         [](const PortConfig& port) { return port.mode == "host"; });
     return out;
   };
-  const auto ingress = [](const std::vector<PortConfig>& ports) {
-    return std::ranges::any_of(ports, [](const PortConfig& p) { return p.mode == "ingress"; });
+  const auto has_ingress = [](const std::vector<PortConfig>& ports) {
+    return std::ranges::any_of(ports, [](const PortConfig& port) { return port.mode == "ingress"; });
   };
-  return a == b && ingress(a_ports) == ingress(b_ports) && host(a_ports) == host(b_ports);
+  return a == b && has_ingress(a_ports) == has_ingress(b_ports) && host_ports(a_ports) == host_ports(b_ports);
 }
 
-bool lived_longer(const ClusterTask& t, int64_t nanoseconds) {
-  return t.came_up != WallTime{} && t.status.time - t.came_up > Duration(nanoseconds);
+bool ran_longer_than(const ClusterTask& task, int64_t nanoseconds) {
+  return task.started_at != WallTime{} && task.status.time - task.started_at > Duration(nanoseconds);
 }
 
-bool keeps_task(const ClusterTask& t, const ServiceSpec& spec, const Node* node) {
-  if (t.spec.placement == spec.task.placement) return same_tasks(t.spec, t.ports, spec.task, spec.ports);
-  TaskSpec moved = t.spec;
-  moved.placement = spec.task.placement;
-  return (!node || suits(moved, *node)) && same_tasks(moved, t.ports, spec.task, spec.ports);
+bool task_matches_spec(const ClusterTask& task, const ServiceSpec& spec, const Node* node) {
+  if (task.spec.placement == spec.task.placement)
+    return produce_same_tasks(task.spec, task.ports, spec.task, spec.ports);
+  TaskSpec with_placement = task.spec;
+  with_placement.placement = spec.task.placement;
+  return (!node || satisfies_placement(with_placement, *node)) &&
+         produce_same_tasks(with_placement, task.ports, spec.task, spec.ports);
 }
 
-void note_status(ClusterTask& t, TaskStatus status, WallTime now) {
-  if (t.came_up == WallTime{} && running_well(t)) t.came_up = t.status.time;  // as an older manager left it
-  t.status = std::move(status);
-  t.status.time = now;
-  if (t.came_up != WallTime{} || !(running_well(t) || terminal(t.status.state))) return;
-  t.came_up = now;
+void apply_task_status(ClusterTask& task, TaskStatus status, WallTime now) {
+  if (task.started_at == WallTime{} && is_running_healthy(task))
+    task.started_at = task.status.time;  // as an older manager left it
+  task.status = std::move(status);
+  task.status.time = now;
+  if (task.started_at != WallTime{} || !(is_running_healthy(task) || is_terminal(task.status.state))) return;
+  task.started_at = now;
   // Who was told to stop before it ran leaves its turn to its successor.
-  if (t.turn == WallTime{} && t.verdict == Verdict::kOpen && (running_well(t) || ended_itself(t)))
-    t.turn = now;
+  if (task.first_started_at == WallTime{} && task.verdict == Verdict::kPending &&
+      (is_running_healthy(task) || has_self_terminated(task)))
+    task.first_started_at = now;
 }
 
-void take_first_spec(Service& s, ServiceSpec spec, WallTime now) {
-  begin_scale(s, spec);
-  s.spec = std::move(spec);
-  s.spec_version = 1;
-  begin_timetable(s, nullptr, now);
-  if (is_job(s.spec.mode) && !has_timetable(s.spec)) s.last_run = now;
+void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
+  init_autoscaling(service, spec);
+  service.spec = std::move(spec);
+  service.spec_version = 1;
+  init_schedule(service, nullptr, now);
+  if (is_job(service.spec.mode) && !has_schedule(service.spec)) service.last_run = now;
 }
 
 // The previous spec is the one that was left.
-static void change_job(Service& job, bool back, WallTime now) {
-  begin_timetable(job, &*job.previous, now);
-  const bool forced = !back && job.spec.task.force_update != job.previous->task.force_update;
-  if (has_timetable(job.spec)) {
-    if (forced) begin_run(job, now);
+static void apply_job_update(Service& job, bool is_rollback, WallTime now) {
+  init_schedule(job, &*job.previous, now);
+  const bool forced = !is_rollback && job.spec.task.force_update != job.previous->task.force_update;
+  if (has_schedule(job.spec)) {
+    if (forced) start_job_run(job, now);
     return;
   }
   ++job.spec_version;
   job.last_run = now;
 }
 
-void change_spec(Service& s, ServiceSpec next, bool back, WallTime now) {
-  const bool replace = !same_tasks(s.spec.task, s.spec.ports, next.task, next.ports),
-             open = has_open_update(s);
-  begin_scale(s, next);
-  ServiceSpec before = std::exchange(s.spec, std::move(next));
-  if (back) {
-    std::swap(s.registry_auth, s.previous_auth);
-    s.previous = std::move(before);
-  } else if (replace || !open) {  // else a rollback still leaves what is being rolled out
-    s.previous_auth = s.registry_auth;
-    s.previous = std::move(before);
+void change_spec(Service& service, ServiceSpec next, bool is_rollback, WallTime now) {
+  const bool replaces_tasks =
+                 !produce_same_tasks(service.spec.task, service.spec.ports, next.task, next.ports),
+             is_unfinished = has_unfinished_update(service);
+  init_autoscaling(service, next);
+  ServiceSpec before = std::exchange(service.spec, std::move(next));
+  if (is_rollback) {
+    std::swap(service.registry_auth, service.previous_auth);
+    service.previous = std::move(before);
+  } else if (replaces_tasks || !is_unfinished) {  // else a rollback still leaves what is being rolled out
+    service.previous_auth = service.registry_auth;
+    service.previous = std::move(before);
   }
-  if (is_job(s.spec.mode)) return change_job(s, back, now);
-  s.spec_version += replace;
-  if (back) {
-    s.update = UpdateStatus{"rollback_started", "manually requested rollback", now, {}, s.spec_version};
-  } else if (replace) {
-    s.update = UpdateStatus{"updating", "update in progress", now, {}, s.spec_version};
-  } else if (!open) {
-    s.update = std::nullopt;
+  if (is_job(service.spec.mode)) return apply_job_update(service, is_rollback, now);
+  service.spec_version += replaces_tasks;
+  if (is_rollback) {
+    service.update =
+        UpdateStatus{"rollback_started", "manually requested rollback", now, {}, service.spec_version};
+  } else if (replaces_tasks) {
+    service.update = UpdateStatus{"updating", "update in progress", now, {}, service.spec_version};
+  } else if (!is_unfinished) {
+    service.update = std::nullopt;
   } else {  // what is under way goes on, what was paused is taken up again; both begin to count anew
-    const bool rolling = rolling_back(s);
-    s.update = UpdateStatus{rolling ? "rollback_started" : "updating",
-                            rolling ? s.update->message : "update in progress",
-                            now,
-                            {},
-                            s.spec_version};
+    const bool was_rolling_back = is_rolling_back(service);
+    service.update = UpdateStatus{was_rolling_back ? "rollback_started" : "updating",
+                                  was_rolling_back ? service.update->message : "update in progress",
+                                  now,
+                                  {},
+                                  service.spec_version};
   }
 }
 
-void return_to_previous(Service& s, std::string why, WallTime now) {
-  begin_scale(s, *s.previous);
-  s.spec = std::move(*s.previous);
-  s.previous.reset();
-  s.registry_auth = std::exchange(s.previous_auth, "");
-  ++s.spec_version;
-  const WallTime started = s.update ? s.update->started : now;
-  s.update = UpdateStatus{"rollback_started", std::move(why), started, {}, s.spec_version};
+void roll_back_service(Service& service, std::string reason, WallTime now) {
+  init_autoscaling(service, *service.previous);
+  service.spec = std::move(*service.previous);
+  service.previous.reset();
+  service.registry_auth = std::exchange(service.previous_auth, "");
+  ++service.spec_version;
+  const WallTime started = service.update ? service.update->started : now;
+  service.update = UpdateStatus{"rollback_started", std::move(reason), started, {}, service.spec_version};
 }
 
 }  // namespace panal

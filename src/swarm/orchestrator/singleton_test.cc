@@ -5,40 +5,40 @@ namespace panal {
 using test::Cluster;
 
 // The most containers of the service that could run at one moment.
-struct Copies {
-  Copies(Cluster& c, std::string id) : cluster(c) {
-    c.check = [this, id](const Store&) {
-      const auto may_run = [this](const ClusterTask& t) {
-        const Node* n = cluster.store.node(t.node_id);
-        return t.status.state >= TaskState::kAssigned && !terminal(t.status.state) && n &&
+struct ConcurrencyWatch {
+  ConcurrencyWatch(Cluster& c, std::string id) : cluster(c) {
+    c.on_write = [this, id](const Store&) {
+      const auto may_run = [this](const ClusterTask& task) {
+        const Node* n = cluster.store.node(task.node_id);
+        return task.status.state >= TaskState::kAssigned && !is_terminal(task.status.state) && n &&
                n->state != NodeState::kDown;
       };
-      most = std::max(most, cluster.tasks(id, may_run).size());
+      max_count = std::max(max_count, cluster.tasks(id, may_run).size());
     };
   }
-  ~Copies() {
-    cluster.check = [](const Store&) {};
+  ~ConcurrencyWatch() {
+    cluster.on_write = [](const Store&) {};
   }
   Cluster& cluster;
-  size_t most = 0;
+  size_t max_count = 0;
 };
 
 TEST_CASE("a single replica never runs twice: drained, updated, moved by a label, scaled to zero and back") {
   Cluster c;
-  c.node("a");
-  c.node("b");
-  const auto id = c.service(c.spec("db", 1));
+  c.add_node("a");
+  c.add_node("b");
+  const auto id = c.add_service(c.make_spec("db", 1));
   c.settle();
-  const Copies copies(c, id);
-  const auto where = [&] {
+  const ConcurrencyWatch watch(c, id);
+  const auto current_node = [&] {
     REQUIRE(c.running(id).size() == 1);
     return c.running(id)[0].node_id;
   };
-  const std::string first = where();
-  c.available(first, Availability::kDrain);
+  const std::string first = current_node();
+  c.set_availability(first, Availability::kDrain);
   c.settle();
-  CHECK(where() != first);
-  c.available(first, Availability::kActive);
+  CHECK(current_node() != first);
+  c.set_availability(first, Availability::kActive);
   ServiceSpec s = c.store.services.at(id).spec;
   s.task.container.image = "image:2";
   c.update(id, s);
@@ -46,30 +46,30 @@ TEST_CASE("a single replica never runs twice: drained, updated, moved by a label
   s.task.placement.constraints = {"node.id==" + first};
   c.update(id, s);
   c.settle();
-  CHECK(where() == first);
+  CHECK(current_node() == first);
   c.scale(id, 0);
-  for (int i = 0; i < 3; ++i) c.decide();
-  c.tables_at = c.store.index;
-  c.decide();  // told to stop, and still running
+  for (int i = 0; i < 3; ++i) c.reconcile_once();
+  c.acknowledged_index = c.store.index;
+  c.reconcile_once();  // told to stop, and still running
   c.scale(id, 1);
   c.settle();
-  CHECK(where() == first);
-  c.state(first, NodeState::kDown);
-  c.state(first, NodeState::kReady);
+  CHECK(current_node() == first);
+  c.set_state(first, NodeState::kDown);
+  c.set_state(first, NodeState::kReady);
   c.settle();
-  CHECK(copies.most == 1);
+  CHECK(watch.max_count == 1);
 }
 
 TEST_CASE("a single replica runs on until its next node has the image, and the next one goes there") {
   Cluster c;
-  for (const char* id : {"a", "b", "c"}) c.node(id);
-  const auto id = c.service(c.spec("db", 1));
+  for (const char* id : {"a", "b", "c"}) c.add_node(id);
+  const auto id = c.add_service(c.make_spec("db", 1));
   c.settle();
   const std::string first = c.running(id)[0].node_id;
-  std::string asked;
+  std::string prefetch_node;
   bool fetched = false;
-  c.next_has_image = [&](const ClusterTask& t) {
-    asked = t.next_node;
+  c.is_image_prefetched = [&](const ClusterTask& task) {
+    prefetch_node = task.next_node;
     return fetched;
   };
   const auto check_moves = [&] {
@@ -78,20 +78,21 @@ TEST_CASE("a single replica runs on until its next node has the image, and the n
     REQUIRE(c.running(id).size() == 1);
     CHECK(c.running(id)[0].meta.id == before);
     CHECK(c.running(id)[0].serving);
-    c.service(c.spec("other-" + std::to_string(c.store.index), 2));  // other nodes have less to do now
+    c.add_service(
+        c.make_spec("other-" + std::to_string(c.store.index), 2));  // other nodes have less to do now
     c.settle_now();
     fetched = true;
     c.now += 1s;
     c.settle();
     REQUIRE(c.running(id).size() == 1);
     CHECK(c.running(id)[0].meta.id != before);
-    CHECK(c.running(id)[0].node_id == asked);
+    CHECK(c.running(id)[0].node_id == prefetch_node);
     CHECK(c.running(id)[0].next_node.empty());
     fetched = false;
   };
-  c.available(first, Availability::kDrain);
+  c.set_availability(first, Availability::kDrain);
   check_moves();
-  CHECK(asked != first);
+  CHECK(prefetch_node != first);
   ServiceSpec s = c.store.services.at(id).spec;
   s.task.container.image = "image:2";
   c.update(id, s);
@@ -100,11 +101,11 @@ TEST_CASE("a single replica runs on until its next node has the image, and the n
 
 TEST_CASE("a single replica that no node would take stops at once when its own is drained") {
   Cluster c;
-  c.node("a");
-  const auto id = c.service(c.spec("db", 1));
+  c.add_node("a");
+  const auto id = c.add_service(c.make_spec("db", 1));
   c.settle();
-  c.next_has_image = [](const ClusterTask&) { return false; };
-  c.available("a", Availability::kDrain);
+  c.is_image_prefetched = [](const ClusterTask&) { return false; };
+  c.set_availability("a", Availability::kDrain);
   c.settle();
   CHECK(c.running(id).empty());
 }
@@ -112,43 +113,45 @@ TEST_CASE("a single replica that no node would take stops at once when its own i
 TEST_CASE("a single replica that is start-first, and several, serve without a gap when a node is drained") {
   for (const uint64_t replicas : {1, 3}) {
     Cluster c;
-    c.node("a");
-    c.node("b");
-    ServiceSpec s = c.spec("web", replicas);
+    c.add_node("a");
+    c.add_node("b");
+    ServiceSpec s = c.make_spec("web", replicas);
     if (replicas == 1) s.update = UpdateConfig{.order = "start-first"};
-    const auto id = c.service(s);
+    const auto id = c.add_service(s);
     c.settle();
-    size_t least = replicas;
-    c.check = [&](const Store&) {
-      least = std::min(least,
-                       c.tasks(id, [](const ClusterTask& t) { return Cluster::up(t) && t.serving; }).size());
+    size_t min_count = replicas;
+    c.on_write = [&](const Store&) {
+      min_count = std::min(min_count, c.tasks(id, [](const ClusterTask& task) {
+                                         return Cluster::is_up(task) && task.serving;
+                                       }).size());
     };
-    c.available(c.running(id)[0].node_id, Availability::kDrain);
+    c.set_availability(c.running(id)[0].node_id, Availability::kDrain);
     c.settle();
-    CHECK(least == replicas);
-    c.check = [](const Store&) {};
+    CHECK(min_count == replicas);
+    c.on_write = [](const Store&) {};
   }
 }
 
 TEST_CASE("scaled down and soon up again: new tasks start at once, beside those that are still stopping") {
   Cluster c;
-  c.node("a");
-  const auto id = c.service(c.spec("web", 4));
+  c.add_node("a");
+  const auto id = c.add_service(c.make_spec("web", 4));
   c.settle();
   c.scale(id, 2);
-  c.decide();
-  c.tables_at = c.store.index;
-  c.decide();
-  const auto stopping = c.tasks(id, [](const ClusterTask& t) {
-    return t.status.state == TaskState::kRunning && t.desired > TaskState::kRunning;
+  c.reconcile_once();
+  c.acknowledged_index = c.store.index;
+  c.reconcile_once();
+  const auto stopping = c.tasks(id, [](const ClusterTask& task) {
+    return task.status.state == TaskState::kRunning && task.desired_state > TaskState::kRunning;
   });
   REQUIRE(stopping.size() == 2);
   c.scale(id, 4);
-  c.decide();
-  const auto fresh = c.tasks(id, [](const ClusterTask& t) { return t.status.state == TaskState::kAssigned; });
-  REQUIRE(fresh.size() == 2);
-  for (const auto& t : fresh)
-    for (const auto& old : stopping) CHECK(t.slot != old.slot);
+  c.reconcile_once();
+  const auto new_tasks =
+      c.tasks(id, [](const ClusterTask& task) { return task.status.state == TaskState::kAssigned; });
+  REQUIRE(new_tasks.size() == 2);
+  for (const auto& task : new_tasks)
+    for (const auto& old : stopping) CHECK(task.slot != old.slot);
   c.settle();
   CHECK(c.running(id).size() == 4);
 }
@@ -158,30 +161,31 @@ TEST_CASE("attempts are counted within the restart window, not by the length of 
   policy.max_attempts = 3;
   policy.delay = 0;
   policy.window = 60'000'000'000;
-  for (const Duration life : {Duration(10s), Duration(30s)}) {
+  for (const Duration run_time : {Duration(10s), Duration(30s)}) {
     Cluster c;
-    c.node("a");
-    ServiceSpec s = c.spec("web", 1);
+    c.add_node("a");
+    ServiceSpec s = c.make_spec("web", 1);
     s.task.restart = policy;
-    const auto id = c.service(s);
+    const auto id = c.add_service(s);
     c.settle_now();
-    size_t lives = 1;
-    for (int i = 0; i < 10 && !c.running(id).empty(); ++i, ++lives) {
-      c.now += life;
-      c.breaks = [](const ClusterTask&) { return true; };
-      c.act();
-      c.breaks = [](const ClusterTask&) { return false; };
+    size_t runs = 1;
+    for (int i = 0; i < 10 && !c.running(id).empty(); ++i, ++runs) {
+      c.now += run_time;
+      c.should_fail = [](const ClusterTask&) { return true; };
+      c.step_agents();
+      c.should_fail = [](const ClusterTask&) { return false; };
       c.settle_now();
     }
-    CHECK(lives == (life == 10s ? 5 : 11));  // three restarts within a minute, the fourth failure is the last
+    CHECK(runs ==
+          (run_time == 10s ? 5 : 11));  // three restarts within a minute, the fourth failure is the last
   }
 }
 
 TEST_CASE("a history of -1 forgets nothing") {
   Cluster c;
-  c.node("a");
-  c.keep_history(-1);
-  const auto id = c.service(c.spec("web", 1));
+  c.add_node("a");
+  c.set_history_limit(-1);
+  const auto id = c.add_service(c.make_spec("web", 1));
   for (int i = 0; i < 9; ++i) {
     c.settle();
     ServiceSpec s = c.store.services.at(id).spec;
@@ -194,33 +198,33 @@ TEST_CASE("a history of -1 forgets nothing") {
 
 TEST_CASE("a task that outlived one which was to take its place is updated in a turn of its own") {
   Cluster c;
-  c.node("a");
-  ServiceSpec s = c.spec("web", 3);
-  const auto id = c.service(s);
+  c.add_node("a");
+  ServiceSpec s = c.make_spec("web", 3);
+  const auto id = c.add_service(s);
   c.settle();
-  ClusterTask unplaced = c.tasks(id, [](const ClusterTask& t) { return t.slot == 1; }).front();
+  ClusterTask unplaced = c.tasks(id, [](const ClusterTask& task) { return task.slot == 1; }).front();
   unplaced.meta.id = "unplaced";  // as a drain that was called off leaves it
   unplaced.node_id.clear();
-  unplaced.came_up = {};
+  unplaced.started_at = {};
   unplaced.serving = false;
-  unplaced.desired = TaskState::kShutdown;
+  unplaced.desired_state = TaskState::kShutdown;
   unplaced.status = {.state = TaskState::kShutdown, .error = "no suitable node"};
   c.put(Kind::kTask, unplaced);
-  size_t fewest = 3;
-  c.check = [&](const Store&) {
-    const auto serves = [](const ClusterTask& t) { return t.serving && Cluster::up(t); };
-    fewest = std::min(fewest, c.tasks(id, serves).size());
+  size_t min_count = 3;
+  c.on_write = [&](const Store&) {
+    const auto serves = [](const ClusterTask& task) { return task.serving && Cluster::is_up(task); };
+    min_count = std::min(min_count, c.tasks(id, serves).size());
   };
   s.task.container.image = "image:2";
   c.update(id, s);
   for (int i = 0; i < 30; ++i) {
-    c.decide();
-    c.decide();
-    c.act();
+    c.reconcile_once();
+    c.reconcile_once();
+    c.step_agents();
   }
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
-  CHECK(fewest == 2);
+  CHECK(min_count == 2);
 }
 
 }  // namespace panal

@@ -11,194 +11,208 @@ namespace panal {
 namespace {
 
 // No node took it.
-bool in_vain(const ClusterTask& t) { return !has_begun(t) && !t.status.error.empty(); }
+bool is_unschedulable(const ClusterTask& task) { return !was_dispatched(task) && !task.status.error.empty(); }
 
 /// The wanted tasks of a slot that are alive.
-struct Standing {
-  const ClusterTask* good = nullptr;  // of the current version, on a node that may run it
-  Tasks outdated, misplaced;          // misplaced: their node is drained or no longer fits, whatever else
+struct LiveTasks {
+  const ClusterTask* current = nullptr;  // of the current version, on a node that may run it
+  TaskList outdated, misplaced;          // misplaced: their node is drained or no longer fits, whatever else
 };
 
 // Who has taken another one's place for good, of whatever version: others wait until no task moves.
-void settle(ServiceSlots& s, Slot& slot) {
-  for (const auto* t : Tasks(slot.tasks)) {
-    if (t->relieves.empty() || !is_wanted(*t)) continue;
-    if (const ClusterTask* old = s.draft.task(t->relieves); old && !s.over(*old)) continue;
-    ClusterTask settled = *t;
-    settled.relieves.clear();
-    s.put(slot, std::move(settled));
+void finish_moves(ServiceSlots& slots, Slot& slot) {
+  for (const auto* task : TaskList(slot.tasks)) {
+    if (task->replaces.empty() || !should_run(*task)) continue;
+    if (const ClusterTask* old = slots.draft.task(task->replaces); old && !slots.is_finished(*old)) continue;
+    ClusterTask moved = *task;
+    moved.replaces.clear();
+    slots.update_task(slot, std::move(moved));
   }
 }
 
-Standing sort_out(ServiceSlots& s, Slot& slot) {
-  settle(s, slot);
-  Standing out;
-  for (const auto* t : Tasks(slot.tasks)) {
-    if (!is_wanted(*t)) continue;
-    if (s.over(*t)) {
-      s.stop(slot, *t);
-    } else if (!s.fits(*t)) {
-      out.misplaced.push_back(t);
-    } else if (!s.current(*t)) {
-      if (t->status.state < TaskState::kAssigned)
-        s.stop(slot, *t);  // overtaken before it began
+LiveTasks classify_tasks(ServiceSlots& slots, Slot& slot) {
+  finish_moves(slots, slot);
+  LiveTasks live;
+  for (const auto* task : TaskList(slot.tasks)) {
+    if (!should_run(*task)) continue;
+    if (slots.is_finished(*task)) {
+      slots.stop_task(slot, *task);
+    } else if (!slots.can_stay(*task)) {
+      live.misplaced.push_back(task);
+    } else if (!slots.is_current(*task)) {
+      if (task->status.state < TaskState::kAssigned)
+        slots.stop_task(slot, *task);  // overtaken before it began
       else
-        out.outdated.push_back(t);
-    } else if (out.good && t->relieves == out.good->meta.id) {
-      if (running_well(*t)) {
-        s.stop(slot, *out.good);
-        out.good = t;
-      } else if (in_vain(*t)) {
-        s.stop(slot, *t);
+        live.outdated.push_back(task);
+    } else if (live.current && task->replaces == live.current->meta.id) {
+      if (is_running_healthy(*task)) {
+        slots.stop_task(slot, *live.current);
+        live.current = task;
+      } else if (is_unschedulable(*task)) {
+        slots.stop_task(slot, *task);
       }
-    } else if (!out.good || (running_well(*t) && !running_well(*out.good))) {
-      if (out.good) s.stop(slot, *out.good);
-      out.good = t;
+    } else if (!live.current || (is_running_healthy(*task) && !is_running_healthy(*live.current))) {
+      if (live.current) slots.stop_task(slot, *live.current);
+      live.current = task;
     } else {
-      s.stop(slot, *t);
+      slots.stop_task(slot, *task);
     }
   }
-  return out;
+  return live;
 }
 
-void stop_all(ServiceSlots& s, Slot& slot, const Tasks& tasks, const ClusterTask* but = nullptr) {
-  for (const auto* t : tasks)
-    if (t != but) s.stop(slot, *t);
+void stop_all_tasks(ServiceSlots& slots, Slot& slot, const TaskList& tasks,
+                    const ClusterTask* except = nullptr) {
+  for (const auto* task : tasks)
+    if (task != except) slots.stop_task(slot, *task);
 }
 
 // An update that was overtaken may have left two: the newest that runs.
-const ClusterTask* best_of(const Tasks& tasks) {
+const ClusterTask* pick_survivor(const TaskList& tasks) {
   const ClusterTask* best = nullptr;
-  for (const auto* t : tasks)
-    if (!best || running_well(*t) || !running_well(*best)) best = t;
+  for (const auto* task : tasks)
+    if (!best || is_running_healthy(*task) || !is_running_healthy(*best)) best = task;
   return best;
 }
 
 // By the order of their last writes, which no clock changes. What ends in this very plan ends last.
-bool outlived(const ServiceSlots& s, const ClusterTask& task, const ClusterTask& other) {
-  const ClusterTask* stored = s.draft.base.task(other.meta.id);
-  return stored && terminal(stored->status.state) && task.meta.version > stored->meta.version;
+bool outlived(const ServiceSlots& slots, const ClusterTask& task, const ClusterTask& other) {
+  const ClusterTask* stored = slots.draft.base.task(other.meta.id);
+  return stored && is_terminal(stored->status.state) && task.meta.version > stored->meta.version;
 }
 
 // The slot's first task of the current version. In a turn it is to be judged; where nothing ran before, or
 // while the rollout is paused, it is a task like any other.
-std::optional<ClusterTask> first_of_version(const ServiceSlots& s, const Slot& slot) {
-  const ClusterTask* before = nullptr;
-  bool stands = false;  // though a version between found no node
-  for (const auto* t : slot.tasks) {
+std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, const Slot& slot) {
+  const ClusterTask* predecessor = nullptr;
+  bool has_healthy_task = false;  // though a version between found no node
+  for (const auto* task : slot.tasks) {
     // The other one served on.
-    const bool never_moved = in_vain(*t) && (!t->relieves.empty() || (before && outlived(s, *before, *t)));
-    if (t->desired == TaskState::kRemove || never_moved) continue;
-    before = t;
-    stands |= is_wanted(*t) && running_well(*t);
+    const bool is_abandoned =
+        is_unschedulable(*task) &&
+        (!task->replaces.empty() || (predecessor && outlived(slots, *predecessor, *task)));
+    if (task->desired_state == TaskState::kRemove || is_abandoned) continue;
+    predecessor = task;
+    has_healthy_task |= should_run(*task) && is_running_healthy(*task);
   }
-  const bool ran = stands || (before && !in_vain(*before));
+  const bool ran = has_healthy_task || (predecessor && !is_unschedulable(*predecessor));
   ClusterTask next;
-  next.not_before = s.draft.now;
-  next.verdict =
-      ran && !is_paused(s.service) && !is_job(s.service.spec.mode) ? Verdict::kOpen : Verdict::kPassed;
-  if (!is_paused(s.service) || !before || !ended_itself(*before)) return next;
-  const TaskRestartPolicy& policy = s.service.spec.task.restart;
-  if (!next_life(policy, *before)) return std::nullopt;
-  next.not_before = before->status.time + span(policy.delay);  // a new version inherits no backoff
+  next.not_before = slots.draft.now;
+  next.verdict = ran && !is_rollout_paused(slots.service) && !is_job(slots.service.spec.mode)
+                     ? Verdict::kPending
+                     : Verdict::kPassed;
+  if (!is_rollout_paused(slots.service) || !predecessor || !has_self_terminated(*predecessor)) return next;
+  const TaskRestartPolicy& policy = slots.service.spec.task.restart;
+  if (!next_restart(policy, *predecessor)) return std::nullopt;
+  next.not_before =
+      predecessor->status.time + clamped_duration(policy.delay);  // a new version inherits no backoff
   return next;
 }
 
-std::optional<ClusterTask> next_of_version(const ServiceSlots& s, const Slot& slot, const ClusterTask& last) {
+std::optional<ClusterTask> next_task_of_version(const ServiceSlots& slots, const Slot& slot,
+                                                const ClusterTask& last) {
   ClusterTask next;
   next.verdict = last.verdict;
-  next.turn = last.turn;
-  next.not_before = s.draft.now;
+  next.first_started_at = last.first_started_at;
+  next.not_before = slots.draft.now;
   next.restarts = last.restarts;
-  if (!ended_itself(last)) return next;  // stopped, or lost with its node
-  auto life = next_life(s.service.spec.task.restart, last);
-  if (!life) return std::nullopt;
-  next.not_before = life->not_before;
-  for (const auto* t : slot.tasks)  // an older version's task may have served on, and ended since
-    if (ended_itself(*t))
-      next.not_before = std::max(next.not_before, t->status.time + span(s.service.spec.task.restart.delay));
-  next.attempt = life->attempt;
-  next.failures = life->failures;
-  next.restarts = std::move(life->restarts);
+  if (!has_self_terminated(last)) return next;  // stopped, or lost with its node
+  auto restart = next_restart(slots.service.spec.task.restart, last);
+  if (!restart) return std::nullopt;
+  next.not_before = restart->not_before;
+  for (const auto* task : slot.tasks)  // an older version's task may have served on, and ended since
+    if (has_self_terminated(*task))
+      next.not_before = std::max(next.not_before,
+                                 task->status.time + clamped_duration(slots.service.spec.task.restart.delay));
+  next.attempt = restart->attempt;
+  next.failures = restart->failures;
+  next.restarts = std::move(restart->restarts);
   return next;
 }
 
 }  // namespace
 
-bool make_next(ServiceSlots& s, Slot& slot) {
-  const ClusterTask* last = s.newest(slot);
-  auto next = last ? next_of_version(s, slot, *last) : first_of_version(s, slot);
-  if (next) s.make(slot, std::move(*next));
+bool create_next_task(ServiceSlots& slots, Slot& slot) {
+  const ClusterTask* last = slots.current_task(slot);
+  auto next = last ? next_task_of_version(slots, slot, *last) : first_task_of_version(slots, slot);
+  if (next) slots.create_task(slot, std::move(*next));
   return next.has_value();
 }
 
 namespace {
 
 // Nothing that is wanted hinders it; what is on its way out comes to its end first.
-void begin(ServiceSlots& s, Slot& slot) {
-  const auto leaves = [&](const ClusterTask* t) { return !s.over(*t) && !is_wanted(*t); };
-  if (std::ranges::any_of(slot.tasks, leaves) || (s.single() && s.any_alive())) return;
-  make_next(s, slot);
+void fill_empty_slot(ServiceSlots& slots, Slot& slot) {
+  const auto is_stopping = [&](const ClusterTask* task) {
+    return !slots.is_finished(*task) && !should_run(*task);
+  };
+  if (std::ranges::any_of(slot.tasks, is_stopping) ||
+      (slots.is_singleton_service() && slots.has_any_live_task()))
+    return;
+  create_next_task(slots, slot);
 }
 
 // The good task is there. What stood before it serves until it runs.
-void replace(ServiceSlots& s, Slot& slot, const Standing& standing) {
-  const ClusterTask& good = *s.keep(slot, standing.good);
-  const ClusterTask* stands = nullptr;
-  const bool nowhere = good.status.state <= TaskState::kPending && !good.status.error.empty();
-  if (!running_well(good) && !s.single()) {
+void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live) {
+  const ClusterTask& current = *slots.keep_serving(slot, live.current);
+  const ClusterTask* survivor = nullptr;
+  const bool has_no_node = current.status.state <= TaskState::kPending && !current.status.error.empty();
+  if (!is_running_healthy(current) && !slots.is_singleton_service()) {
     // It may wait for the place of the old one.
-    if (!nowhere || s.config.order == "start-first") stands = best_of(standing.outdated);
-    if (stands && !running_well(*stands)) stands = nullptr;
-    if (stands && nowhere && waits_for_ports_of(s.draft, good, *stands)) stands = nullptr;
-    if (stands) s.keep(slot, stands);
-    if (!nowhere) {  // a drained node ends with none, come what may
-      stop_all(s, slot, standing.outdated, stands);
+    if (!has_no_node || slots.config.order == "start-first") survivor = pick_survivor(live.outdated);
+    if (survivor && !is_running_healthy(*survivor)) survivor = nullptr;
+    if (survivor && has_no_node && is_blocked_by_ports_of(slots.draft, current, *survivor))
+      survivor = nullptr;
+    if (survivor) slots.keep_serving(slot, survivor);
+    if (!has_no_node) {  // a drained node ends with none, come what may
+      stop_all_tasks(slots, slot, live.outdated, survivor);
       return;
     }
   }
-  stop_all(s, slot, standing.outdated, stands);
-  stop_all(s, slot, standing.misplaced);
+  stop_all_tasks(slots, slot, live.outdated, survivor);
+  stop_all_tasks(slots, slot, live.misplaced);
 }
 
-void take_turn(ServiceSlots& s, Places& places, Slot& slot, const Standing& standing) {
-  Tasks serving;
-  std::ranges::copy_if(standing.outdated, std::back_inserter(serving), &ClusterTask::serving);
-  const ClusterTask* stands = best_of(serving);
-  stop_all(s, slot, standing.outdated, stands);
-  stop_all(s, slot, standing.misplaced);
-  if (!stands || is_paused(s.service)) return;
-  if (s.newest(slot))  // it had its turn, and the new task failed
-    begin(s, slot);
-  else if (!places.take())
+void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const LiveTasks& live) {
+  TaskList serving;
+  std::ranges::copy_if(live.outdated, std::back_inserter(serving), &ClusterTask::serving);
+  const ClusterTask* survivor = pick_survivor(serving);
+  stop_all_tasks(slots, slot, live.outdated, survivor);
+  stop_all_tasks(slots, slot, live.misplaced);
+  if (!survivor || is_rollout_paused(slots.service)) return;
+  if (slots.current_task(slot))  // it had its turn, and the new task failed
+    fill_empty_slot(slots, slot);
+  else if (!budget.try_acquire())
     return;
-  else if (s.config.order == "start-first")
-    make_next(s, slot);
-  else if (!s.waits_for_next(*stands))
-    s.stop(slot, *stands);
+  else if (slots.config.order == "start-first")
+    create_next_task(slots, slot);
+  else if (!slots.waits_for_prefetch(*survivor))
+    slots.stop_task(slot, *survivor);
 }
 
 // Off a node that is drained or no longer fits: the new task first, so that the slot keeps serving.
-void move(ServiceSlots& s, Slot& slot, const Tasks& misplaced) {
-  const auto started = [](const ClusterTask* t) { return t->status.state >= TaskState::kStarting; };
-  if (std::ranges::any_of(misplaced, [&](const ClusterTask* t) { return s.waits_for_next(*t); })) return;
-  const bool overlap = !s.single() && std::ranges::any_of(misplaced, started);
-  if (!overlap) stop_all(s, slot, misplaced);
-  if (!s.single() && !make_next(s, slot)) stop_all(s, slot, misplaced);
+void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
+  const auto has_started = [](const ClusterTask* task) { return task->status.state >= TaskState::kStarting; };
+  if (std::ranges::any_of(misplaced,
+                          [&](const ClusterTask* task) { return slots.waits_for_prefetch(*task); }))
+    return;
+  const bool overlap = !slots.is_singleton_service() && std::ranges::any_of(misplaced, has_started);
+  if (!overlap) stop_all_tasks(slots, slot, misplaced);
+  if (!slots.is_singleton_service() && !create_next_task(slots, slot)) stop_all_tasks(slots, slot, misplaced);
 }
 
 }  // namespace
 
-void tend(ServiceSlots& s, Places& places, Slot& slot) {
-  const Standing standing = sort_out(s, slot);
-  if (standing.good)
-    replace(s, slot, standing);
-  else if (!standing.outdated.empty())
-    take_turn(s, places, slot, standing);
-  else if (!standing.misplaced.empty())
-    move(s, slot, standing.misplaced);
+void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot) {
+  const LiveTasks live = classify_tasks(slots, slot);
+  if (live.current)
+    retire_predecessors(slots, slot, live);
+  else if (!live.outdated.empty())
+    update_slot(slots, budget, slot, live);
+  else if (!live.misplaced.empty())
+    relocate_slot(slots, slot, live.misplaced);
   else
-    begin(s, slot);
+    fill_empty_slot(slots, slot);
 }
 
 }  // namespace panal

@@ -4,8 +4,8 @@
 
 namespace panal {
 
-void tend(ServiceSlots& slots, Places& places, Slot& slot);
+void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot);
 /// A task after those that are over. False when the restart policy is done with the slot.
-bool make_next(ServiceSlots& slots, Slot& slot);
+bool create_next_task(ServiceSlots& slots, Slot& slot);
 
 }  // namespace panal

@@ -2,8 +2,13 @@
 
 namespace panal {
 
-Draft::Draft(const Store& b, Inventory& i, const Outlooks& before, WallTime n, Entropy& e)
-    : base(b), inventory(i), now(n), entropy(e), before_(before) {}
+Draft::Draft(const Store& store, Inventory& base_inventory, const WaitConditions& previous_conditions,
+             WallTime time, Entropy& id_source)
+    : base(store),
+      inventory(base_inventory),
+      now(time),
+      entropy(id_source),
+      previous_conditions_(previous_conditions) {}
 
 Draft::~Draft() {
   const auto undo = [this](const auto& changed, const auto& table) {
@@ -16,13 +21,13 @@ Draft::~Draft() {
   undo(services_, base.services);
   for (const auto& [id, t] : tasks_) {
     if (t) inventory.release(*t);
-    if (const auto* before = base.task(id)) inventory.hold(*before);
+    if (const auto* original = base.task(id)) inventory.hold(*original);
   }
 }
 
 const ClusterTask* Draft::task(const std::string& id) const {
   if (auto it = tasks_.find(id); it != tasks_.end()) return it->second ? &*it->second : nullptr;
-  const auto [found, is_new] = found_.try_emplace(id);
+  const auto [found, is_new] = base_task_cache_.try_emplace(id);
   if (is_new) found->second = base.task(id);
   return found->second;
 }
@@ -32,12 +37,13 @@ const Service* Draft::service(const std::string& id) const {
 }
 
 const std::set<std::string>& Draft::tasks_of(const std::string& id) const {
-  auto it = by_service_.find(id);
-  return it == by_service_.end() ? base.by.tasks_of(id) : it->second;
+  auto it = tasks_by_service_.find(id);
+  return it == tasks_by_service_.end() ? base.indexes.tasks_by_service(id) : it->second;
 }
-std::set<std::string>& Draft::own_tasks_of(const std::string& id) {
-  const auto it = by_service_.find(id);
-  return it != by_service_.end() ? it->second : by_service_[id] = base.by.tasks_of(id);
+std::set<std::string>& Draft::mutable_tasks_of(const std::string& id) {
+  const auto it = tasks_by_service_.find(id);
+  return it != tasks_by_service_.end() ? it->second
+                                       : tasks_by_service_[id] = base.indexes.tasks_by_service(id);
 }
 
 void Draft::put(ClusterTask t) {
@@ -45,7 +51,7 @@ void Draft::put(ClusterTask t) {
   if (const auto* old = task(t.meta.id))
     inventory.release(*old);
   else
-    own_tasks_of(t.service_id).insert(t.meta.id);
+    mutable_tasks_of(t.service_id).insert(t.meta.id);
   inventory.hold(t);
   tasks_[t.meta.id] = std::move(t);
 }
@@ -65,65 +71,65 @@ void Draft::erase_task(const std::string& id) {
   if (const auto* t = task(id)) {
     changed_.insert(subject_of(*t));
     inventory.release(*t);
-    own_tasks_of(t->service_id).erase(id);
+    mutable_tasks_of(t->service_id).erase(id);
   }
   tasks_[id] = std::nullopt;
 }
 
-void Draft::look_at_waiting(bool Outlook::* reason) {
-  for (const auto& [id, outlook] : before_)
-    if (outlook.*reason) looked_at_.insert(id);
+void Draft::add_waiting_subjects(bool WaitCondition::* reason) {
+  for (const auto& [id, condition] : previous_conditions_)
+    if (condition.*reason) subjects_.insert(id);
 }
-void Draft::each_task(const std::function<void(const ClusterTask&)>& fn) const {
-  for (const auto& subject : looked_at_) {
-    if (const auto* t = task(subject); t && t->service_id.empty()) fn(*t);
-    for (const auto& id : tasks_of(subject)) fn(*task(id));
+void Draft::for_each_task(const std::function<void(const ClusterTask&)>& visit) const {
+  for (const auto& subject : subjects_) {
+    if (const auto* t = task(subject); t && t->service_id.empty()) visit(*t);
+    for (const auto& id : tasks_of(subject)) visit(*task(id));
   }
 }
 
-void Draft::due(const std::string& subject, WallTime moment) {
-  if (moment <= now) return;
-  auto& known = outlook(subject).due;
-  if (!known || moment < *known) known = moment;
+void Draft::wake_at(const std::string& subject, WallTime time) {
+  if (time <= now) return;
+  auto& deadline = wait_condition(subject).deadline;
+  if (!deadline || time < *deadline) deadline = time;
 }
-bool Draft::passed(const std::string& subject, WallTime then, Duration span) {
-  if (then - now > span) {  // a clock was set back since: see elapsed()
-    due(subject, then - span);
+bool Draft::has_elapsed(const std::string& subject, WallTime since, Duration duration) {
+  if (since - now > duration) {  // a clock was set back since: see elapsed()
+    wake_at(subject, since - duration);
     return true;
   }
-  if (now - then >= span) return true;
-  due(subject, then + span);
+  if (now - since >= duration) return true;
+  wake_at(subject, since + duration);
   return false;
 }
-void Draft::leaves(const ClusterTask& t) {
-  outlook(subject_of(t)).leaving.insert(t.meta.id);
-  due(subject_of(t), t.meta.updated + 5s);
+void Draft::wait_for_drain(const ClusterTask& t) {
+  wait_condition(subject_of(t)).draining.insert(t.meta.id);
+  wake_at(subject_of(t), t.meta.updated + 5s);
 }
 
-void Draft::stays(const ClusterTask& t) {
-  outlook(subject_of(t)).staying.insert(t.meta.id);
-  due(subject_of(t), t.meta.updated + kLongestFetch);
+void Draft::wait_for_prefetch(const ClusterTask& t) {
+  wait_condition(subject_of(t)).prefetching.insert(t.meta.id);
+  wake_at(subject_of(t), t.meta.updated + kPrefetchTimeout);
 }
 
 bool Draft::has_room_for(const std::string& subject) {
   if (!is_full()) return true;
-  put_off_.insert(subject);
+  deferred_.insert(subject);
   return false;
 }
 
 Command Draft::command() const {
-  Command c;
-  c.time = now;
-  c.base_index = base.index;  // what is written meanwhile is not overwritten: then the whole plan falls
-  for (const auto& [id, n] : nodes_) c.put(Kind::kNode, n);
-  for (const auto& [id, s] : services_) c.put(Kind::kService, s);
+  Command command;
+  command.time = now;
+  command.base_index = base.index;  // what is written meanwhile is not overwritten: then the whole plan falls
+  for (const auto& [id, n] : nodes_) command.put(Kind::kNode, n);
+  for (const auto& [id, s] : services_) command.put(Kind::kService, s);
   for (const auto& [id, t] : tasks_) {
     if (t)
-      c.put(Kind::kTask, *t);
+      command.put(Kind::kTask, *t);
     else if (base.task(id))
-      c.remove(Kind::kTask, id);
+      command.remove(Kind::kTask, id);
   }
-  return c;
+  return command;
 }
 
 }  // namespace panal

@@ -5,30 +5,30 @@
 
 namespace panal {
 
-void Numbers::take(uint32_t n) {
-  if (++holders_[n] > 1) return;
-  uint32_t first = n, last = n;
-  auto next = runs_.upper_bound(n);
-  if (next != runs_.end() && next->first == n + 1) {
+void NumberPool::acquire(uint32_t number) {
+  if (++ref_counts_[number] > 1) return;
+  uint32_t first = number, last = number;
+  auto next = runs_.upper_bound(number);
+  if (next != runs_.end() && next->first == number + 1) {
     last = next->second;
     next = runs_.erase(next);
   }
-  if (next != runs_.begin() && std::prev(next)->second + 1 == n) first = std::prev(next)->first;
+  if (next != runs_.begin() && std::prev(next)->second + 1 == number) first = std::prev(next)->first;
   runs_[first] = last;
 }
 
-void Numbers::give_back(uint32_t n) {
-  const auto it = holders_.find(n);
-  if (it == holders_.end() || --it->second > 0) return;
-  holders_.erase(it);
-  const auto run = std::prev(runs_.upper_bound(n));
+void NumberPool::release(uint32_t number) {
+  const auto it = ref_counts_.find(number);
+  if (it == ref_counts_.end() || --it->second > 0) return;
+  ref_counts_.erase(it);
+  const auto run = std::prev(runs_.upper_bound(number));
   const auto [first, last] = *run;
   runs_.erase(run);
-  if (first < n) runs_[first] = n - 1;
-  if (last > n) runs_[n + 1] = last;
+  if (first < number) runs_[first] = number - 1;
+  if (last > number) runs_[number + 1] = last;
 }
 
-uint64_t Numbers::next_free(uint64_t from, uint64_t end) const {
+uint64_t NumberPool::next_free(uint64_t from, uint64_t end) const {
   if (from >= end) return end;
   const auto after = runs_.upper_bound(static_cast<uint32_t>(from));
   if (after == runs_.begin()) return from;
@@ -36,9 +36,9 @@ uint64_t Numbers::next_free(uint64_t from, uint64_t end) const {
   return std::min(std::max(from, last + 1), end);
 }
 
-std::optional<uint32_t> Numbers::highest(uint32_t first, uint32_t last) const {
-  const auto after = holders_.upper_bound(last);
-  if (after == holders_.begin() || std::prev(after)->first < first) return std::nullopt;
+std::optional<uint32_t> NumberPool::highest_taken(uint32_t first, uint32_t last) const {
+  const auto after = ref_counts_.upper_bound(last);
+  if (after == ref_counts_.begin() || std::prev(after)->first < first) return std::nullopt;
   return std::prev(after)->first;
 }
 

@@ -7,20 +7,20 @@
 
 namespace panal {
 
-class Numbers {
+class NumberPool {
  public:
-  void take(uint32_t number);
-  void give_back(uint32_t number);
-  bool taken(uint32_t number) const { return holders_.contains(number); }
-  bool empty() const { return holders_.empty(); }
+  void acquire(uint32_t number);
+  void release(uint32_t number);
+  bool is_taken(uint32_t number) const { return ref_counts_.contains(number); }
+  bool empty() const { return ref_counts_.empty(); }
   /// The first free one of [from, end); `end` where there is none.
   uint64_t next_free(uint64_t from, uint64_t end) const;
   /// The highest taken one of [first, last].
-  std::optional<uint32_t> highest(uint32_t first, uint32_t last) const;
+  std::optional<uint32_t> highest_taken(uint32_t first, uint32_t last) const;
 
  private:
-  std::map<uint32_t, uint32_t> holders_;  // number -> how many have it
-  std::map<uint32_t, uint32_t> runs_;     // first -> last of those that are taken one after the other
+  std::map<uint32_t, uint32_t> ref_counts_;  // number -> how many have it
+  std::map<uint32_t, uint32_t> runs_;        // first -> last of those that are taken one after the other
 };
 
 }  // namespace panal

@@ -9,49 +9,49 @@
 
 namespace panal {
 
-static constexpr Duration kWindow = 15s;   // that a task's load is a mean of, or the shorter calm-down time
-static constexpr Duration kShortest = 2s;  // two readings closer than this say little
-static constexpr double kTolerance = 0.1;  // a load that is so near to the wanted one is right
-static constexpr double kProcessor = 1e9;  // nanoseconds of it in a second
+static constexpr Duration kWindow = 15s;  // that a task's load is a mean of, or the shorter calm-down time
+static constexpr Duration kMinSampleSpan = 2s;  // two readings closer than this say little
+static constexpr double kTolerance = 0.1;       // a load that is so near to the wanted one is right
+static constexpr double kNanosPerCpu = 1e9;     // nanoseconds of it in a second
 
-static std::optional<Autoscale> autoscale_of(const ServiceSpec& spec) {
-  if (spec.mode != ServiceMode::kReplicated || !spec.labels.contains(kAutoscale)) return std::nullopt;
-  const auto asked = policies_of(spec);
-  return asked ? asked->autoscale : std::nullopt;
+static std::optional<AutoscalePolicy> autoscale_policy(const ServiceSpec& spec) {
+  if (spec.mode != ServiceMode::kReplicated || !spec.labels.contains(kAutoscaleLabel)) return std::nullopt;
+  const auto policy = parse_policies(spec);
+  return policy ? policy->autoscale : std::nullopt;
 }
 
 bool counts_requests(const ServiceSpec& spec) {
-  const auto asked = autoscale_of(spec);
-  return asked && asked->requests;
+  const auto policy = autoscale_policy(spec);
+  return policy && policy->requests;
 }
 
-void begin_scale(Service& s, ServiceSpec& next) {
-  const auto asked = autoscale_of(next);
-  const uint64_t now = replicas_of(s);
-  const bool same = next.replicas == now || next.replicas == s.spec.replicas;
-  uint64_t wanted = next.replicas;
-  if (asked && s.scaled != 0 && same) {
-    wanted = now;
-    next.replicas = s.spec.replicas;
+void init_autoscaling(Service& service, ServiceSpec& next) {
+  const auto policy = autoscale_policy(next);
+  const uint64_t current = desired_replicas(service);
+  const bool is_unchanged = next.replicas == current || next.replicas == service.spec.replicas;
+  uint64_t requested = next.replicas;
+  if (policy && service.scaled_replicas != 0 && is_unchanged) {
+    requested = current;
+    next.replicas = service.spec.replicas;
   }
-  s.scaled = asked ? std::clamp(wanted, asked->least, asked->most) : 0;
+  service.scaled_replicas = policy ? std::clamp(requested, policy->min_replicas, policy->max_replicas) : 0;
 }
 
-void Autoscaler::hear(const std::string& task_id, const TaskUsage& usage, MonoTime now) {
-  auto& readings = readings_[task_id];
-  readings.push_back({now, usage});
-  while (readings.size() > 2 && now - readings[1].at >= kWindow) readings.pop_front();
+void Autoscaler::record_usage(const std::string& task_id, const TaskUsage& usage, MonoTime now) {
+  auto& samples = samples_[task_id];
+  samples.push_back({now, usage});
+  while (samples.size() > 2 && now - samples[1].at >= kWindow) samples.pop_front();
 }
 
 std::optional<Autoscaler::Load> Autoscaler::load_of(const std::string& task_id, MonoTime now,
                                                     Duration window) const {
-  const auto known = readings_.find(task_id);
-  if (known == readings_.end()) return std::nullopt;
-  const Reading& last = known->second.back();
-  auto begin = known->second.begin();
-  while (std::next(begin) != known->second.end() && last.at - std::next(begin)->at >= window) ++begin;
-  const Reading& first = *begin;
-  if (last.at - first.at < kShortest || now - last.at > kWindow) return std::nullopt;
+  const auto entry = samples_.find(task_id);
+  if (entry == samples_.end()) return std::nullopt;
+  const Sample& last = entry->second.back();
+  auto begin = entry->second.begin();
+  while (std::next(begin) != entry->second.end() && last.at - std::next(begin)->at >= window) ++begin;
+  const Sample& first = *begin;
+  if (last.at - first.at < kMinSampleSpan || now - last.at > kWindow) return std::nullopt;
   const double seconds = std::chrono::duration<double>(last.at - first.at).count();
   const auto rate = [&](uint64_t before, uint64_t after) {
     return after > before ? static_cast<double>(after - before) / seconds : 0;
@@ -65,65 +65,70 @@ std::optional<Autoscaler::Load> Autoscaler::load_of(const std::string& task_id, 
 }
 
 // Nothing while an update is under way, or while too little is known.
-std::optional<uint64_t> Autoscaler::advise(const Draft& draft, const Service& s, MonoTime now) const {
-  const auto asked = autoscale_of(s.spec);
-  if (!asked || has_open_update(s)) return std::nullopt;
-  const Duration window = std::clamp(std::min(asked->up, asked->down), kShortest, kWindow);
+std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service& service,
+                                              MonoTime now) const {
+  const auto policy = autoscale_policy(service.spec);
+  if (!policy || has_unfinished_update(service)) return std::nullopt;
+  const Duration window =
+      std::clamp(std::min(policy->scale_up_delay, policy->scale_down_delay), kMinSampleSpan, kWindow);
   Load sum;
-  double known = 0, running = 0, requests = 0;
-  for (const auto& id : draft.tasks_of(s.meta.id)) {
-    const ClusterTask& t = *draft.task(id);
-    if (!is_wanted(t) || !running_well(t) || !t.serving) continue;
+  double sampled = 0, running = 0, requests = 0;
+  for (const auto& id : draft.tasks_of(service.meta.id)) {
+    const ClusterTask& task = *draft.task(id);
+    if (!should_run(task) || !is_running_healthy(task) || !task.serving) continue;
     ++running;
     const auto load = load_of(id, now, window);
-    const bool warms_up = !elapsed(draft.now, t.came_up, std::min(kWindow, asked->up));
-    if (!load || warms_up || (asked->requests && !load->requests)) continue;
-    ++known;
+    const bool is_warming_up =
+        !has_elapsed(draft.now, task.started_at, std::min(kWindow, policy->scale_up_delay));
+    if (!load || is_warming_up || (policy->requests && !load->requests)) continue;
+    ++sampled;
     sum.cpu_ns += load->cpu_ns;
     sum.connections += load->connections;
     requests += load->requests.value_or(0);
     sum.memory_bytes += load->memory_bytes;
   }
-  if (known * 2 < running || known == 0) return std::nullopt;
-  const auto& limits = s.spec.task.limits;
-  const double may_use = limits.nano_cpus > 0 ? static_cast<double>(limits.nano_cpus) : kProcessor;
+  if (sampled * 2 < running || sampled == 0) return std::nullopt;
+  const auto& limits = service.spec.task.limits;
+  const double cpu_limit = limits.nano_cpus > 0 ? static_cast<double>(limits.nano_cpus) : kNanosPerCpu;
   double ratio = 0;
-  if (asked->cpu) ratio = std::max(ratio, sum.cpu_ns / known / may_use / *asked->cpu);
-  if (asked->connections) ratio = std::max(ratio, sum.connections / known / *asked->connections);
-  if (asked->requests) ratio = std::max(ratio, requests / known / *asked->requests);
-  if (asked->memory && limits.memory_bytes > 0)
-    ratio =
-        std::max(ratio, sum.memory_bytes / known / static_cast<double>(limits.memory_bytes) / *asked->memory);
+  if (policy->cpu) ratio = std::max(ratio, sum.cpu_ns / sampled / cpu_limit / *policy->cpu);
+  if (policy->connections) ratio = std::max(ratio, sum.connections / sampled / *policy->connections);
+  if (policy->requests) ratio = std::max(ratio, requests / sampled / *policy->requests);
+  if (policy->memory && limits.memory_bytes > 0)
+    ratio = std::max(ratio,
+                     sum.memory_bytes / sampled / static_cast<double>(limits.memory_bytes) / *policy->memory);
   const double tasks = std::abs(ratio - 1) <= kTolerance ? running : std::ceil(running * ratio);
-  return static_cast<uint64_t>(
-      std::clamp(tasks, static_cast<double>(asked->least), static_cast<double>(asked->most)));
+  return static_cast<uint64_t>(std::clamp(tasks, static_cast<double>(policy->min_replicas),
+                                          static_cast<double>(policy->max_replicas)));
 }
 
-void Autoscaler::forget(const Draft& draft) {
-  std::erase_if(readings_, [&](const auto& item) { return !draft.task(item.first); });
-  std::erase_if(records_, [&](const auto& item) { return !draft.service(item.first); });
+void Autoscaler::prune(const Draft& draft) {
+  std::erase_if(samples_, [&](const auto& item) { return !draft.task(item.first); });
+  std::erase_if(histories_, [&](const auto& item) { return !draft.service(item.first); });
 }
 
 void Autoscaler::scale(Draft& draft, MonoTime now) {
-  forget(draft);
-  for (const auto& id : draft.base.by.asking(kAutoscale)) {
-    Service s = *draft.service(id);
-    const auto advice = s.scaled != 0 ? advise(draft, s, now) : std::nullopt;
-    if (!advice) continue;
-    const Autoscale asked = *autoscale_of(s.spec);
-    const auto [found, fresh] = records_.try_emplace(id);
-    Record& record = found->second;
-    if (fresh) record.since = now;
-    record.advice.push_back({now, *advice});
-    while (now - record.advice.front().at > asked.down) record.advice.pop_front();
-    const uint64_t most = std::ranges::max(record.advice, {}, &Advice::tasks).tasks;
-    const bool grows =
-        *advice > s.scaled && (record.changed == MonoTime{} || now - record.changed >= asked.up);
-    const bool shrinks = most < s.scaled && now - record.since >= asked.down;
-    if ((!grows && !shrinks) || !draft.may_change(id)) continue;
-    s.scaled = grows ? *advice : most;
-    record.changed = now;
-    draft.put(std::move(s));
+  prune(draft);
+  for (const auto& id : draft.base.indexes.services_by_label(kAutoscaleLabel)) {
+    Service service = *draft.service(id);
+    const auto recommendation = service.scaled_replicas != 0 ? recommend(draft, service, now) : std::nullopt;
+    if (!recommendation) continue;
+    const AutoscalePolicy policy = *autoscale_policy(service.spec);
+    const auto [found, inserted] = histories_.try_emplace(id);
+    History& history = found->second;
+    if (inserted) history.observed_since = now;
+    history.recommendations.push_back({now, *recommendation});
+    while (now - history.recommendations.front().at > policy.scale_down_delay)
+      history.recommendations.pop_front();
+    const uint64_t highest = std::ranges::max(history.recommendations, {}, &Recommendation::tasks).tasks;
+    const bool grows = *recommendation > service.scaled_replicas &&
+                       (history.scaled_at == MonoTime{} || now - history.scaled_at >= policy.scale_up_delay);
+    const bool shrinks =
+        highest < service.scaled_replicas && now - history.observed_since >= policy.scale_down_delay;
+    if ((!grows && !shrinks) || !draft.can_change(id)) continue;
+    service.scaled_replicas = grows ? *recommendation : highest;
+    history.scaled_at = now;
+    draft.put(std::move(service));
   }
 }
 

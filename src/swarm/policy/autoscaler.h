@@ -23,26 +23,26 @@ bool counts_requests(const ServiceSpec& spec);
 
 /// A spec is written: whether its service is scaled, and where that begins. What a client read and sends
 /// back, or what a stack file says again, is no new number.
-void begin_scale(Service& service, ServiceSpec& next);
+void init_autoscaling(Service& service, ServiceSpec& next);
 
 class Autoscaler {
  public:
-  void hear(const std::string& task_id, const TaskUsage& usage, MonoTime now);
+  void record_usage(const std::string& task_id, const TaskUsage& usage, MonoTime now);
   void scale(Draft& draft, MonoTime now);
 
  private:
-  struct Reading {
+  struct Sample {
     MonoTime at;
     TaskUsage usage;
   };
-  struct Advice {
+  struct Recommendation {
     MonoTime at;
     uint64_t tasks = 0;
   };
-  struct Record {
-    MonoTime since;    // when this leader began to look
-    MonoTime changed;  // by this leader
-    std::deque<Advice> advice;
+  struct History {
+    MonoTime observed_since;  // when this leader began to look
+    MonoTime scaled_at;       // by this leader
+    std::deque<Recommendation> recommendations;
   };
   struct Load {
     double cpu_ns = 0, connections = 0;  // a second
@@ -50,11 +50,11 @@ class Autoscaler {
     double memory_bytes = 0;
   };
   std::optional<Load> load_of(const std::string& task_id, MonoTime now, Duration window) const;
-  std::optional<uint64_t> advise(const Draft& draft, const Service& service, MonoTime now) const;
-  void forget(const Draft& draft);
+  std::optional<uint64_t> recommend(const Draft& draft, const Service& service, MonoTime now) const;
+  void prune(const Draft& draft);
 
-  std::map<std::string, std::deque<Reading>> readings_;  // by task
-  std::map<std::string, Record> records_;                // by service
+  std::map<std::string, std::deque<Sample>> samples_;  // by task
+  std::map<std::string, History> histories_;           // by service
 };
 
 }  // namespace panal

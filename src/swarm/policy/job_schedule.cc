@@ -7,62 +7,62 @@ namespace panal {
 
 // Managers' clocks differ by less. What was followed further ahead was by a clock that has been set back
 // since.
-static constexpr Duration kClocksDiffer = 1h;
+static constexpr Duration kMaxClockSkew = 1h;
 
-static std::string timetable_of(const ServiceSpec& spec) {
-  const auto label = spec.labels.find(kSchedule);
+static std::string schedule_label(const ServiceSpec& spec) {
+  const auto label = spec.labels.find(kScheduleLabel);
   return label == spec.labels.end() || !is_job(spec.mode) ? "" : label->second;
 }
 
-bool has_timetable(const ServiceSpec& spec) { return !timetable_of(spec).empty(); }
+bool has_schedule(const ServiceSpec& spec) { return !schedule_label(spec).empty(); }
 
-void begin_timetable(Service& s, const ServiceSpec* before, WallTime now) {
-  const std::string timetable = timetable_of(s.spec);
-  if (timetable.empty())
-    s.scheduled = {};
-  else if (!before || timetable_of(*before) != timetable)
-    s.scheduled = now;
+void init_schedule(Service& service, const ServiceSpec* before, WallTime now) {
+  const std::string schedule = schedule_label(service.spec);
+  if (schedule.empty())
+    service.schedule_cursor = {};
+  else if (!before || schedule_label(*before) != schedule)
+    service.schedule_cursor = now;
 }
 
-void begin_run(Service& job, WallTime now) {
+void start_job_run(Service& job, WallTime now) {
   if (job.last_run != WallTime{}) ++job.spec_version;  // the first one has its number already
   job.last_run = now;
 }
 
-std::optional<WallTime> next_run(const Service& job) {
-  if (!has_timetable(job.spec)) return std::nullopt;
-  const auto asked = policies_of(job.spec);
-  return asked && asked->timetable ? asked->timetable->cron.next(job.scheduled) : std::nullopt;
+std::optional<WallTime> next_job_run(const Service& job) {
+  if (!has_schedule(job.spec)) return std::nullopt;
+  const auto policies = parse_policies(job.spec);
+  return policies && policies->schedule ? policies->schedule->cron.next(job.schedule_cursor) : std::nullopt;
 }
 
-static bool still_runs(const Draft& draft, const Service& job) {
+static bool is_run_in_progress(const Draft& draft, const Service& job) {
   return std::ranges::any_of(draft.tasks_of(job.meta.id), [&](const std::string& id) {
-    const ClusterTask& t = *draft.task(id);
-    return t.spec_version == job.spec_version && is_wanted(t) && !terminal(t.status.state);
+    const ClusterTask& task = *draft.task(id);
+    return task.spec_version == job.spec_version && should_run(task) && !is_terminal(task.status.state);
   });
 }
 
-static void follow(Draft& draft, Service job, const Timetable& timetable) {
+static void run_if_due(Draft& draft, Service job, const JobSchedule& schedule) {
   const std::string id = job.meta.id;
-  const bool clock_went_back = job.scheduled > draft.now + kClocksDiffer;
+  const bool clock_went_back = job.schedule_cursor > draft.now + kMaxClockSkew;
   if (!clock_went_back) {
-    const auto next = timetable.cron.next(job.scheduled);
+    const auto next = schedule.cron.next(job.schedule_cursor);
     if (!next) return;
-    if (*next > draft.now) return draft.due(id, *next);
-    const bool busy = still_runs(draft, job);
-    if (busy && timetable.running == StillRunning::kWait) return;
-    if (!busy || timetable.running == StillRunning::kReplace) begin_run(job, draft.now);
+    if (*next > draft.now) return draft.wake_at(id, *next);
+    const bool busy = is_run_in_progress(draft, job);
+    if (busy && schedule.concurrency == ConcurrencyPolicy::kWait) return;
+    if (!busy || schedule.concurrency == ConcurrencyPolicy::kReplace) start_job_run(job, draft.now);
   }
-  job.scheduled = draft.now;
+  job.schedule_cursor = draft.now;
   draft.put(std::move(job));
 }
 
-void follow_timetables(Draft& draft) {
-  for (const auto& id : draft.base.by.asking(kSchedule)) {
+void run_scheduled_jobs(Draft& draft) {
+  for (const auto& id : draft.base.indexes.services_by_label(kScheduleLabel)) {
     const Service& job = *draft.service(id);
-    if (!has_timetable(job.spec) || !draft.may_change(id)) continue;
-    if (const auto asked = policies_of(job.spec); asked && asked->timetable)
-      follow(draft, job, *asked->timetable);
+    if (!has_schedule(job.spec) || !draft.can_change(id)) continue;
+    if (const auto policies = parse_policies(job.spec); policies && policies->schedule)
+      run_if_due(draft, job, *policies->schedule);
   }
 }
 

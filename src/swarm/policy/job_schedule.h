@@ -7,14 +7,14 @@
 namespace panal {
 
 /// It runs when its timetable says so and when its user forces it, not with each change.
-bool has_timetable(const ServiceSpec& spec);
+bool has_schedule(const ServiceSpec& spec);
 /// A spec was written: the timetable counts from now on, unless it is the same as before.
-void begin_timetable(Service& service, const ServiceSpec* before, WallTime now);
+void init_schedule(Service& service, const ServiceSpec* before, WallTime now);
 /// The next iteration of a job.
-void begin_run(Service& job, WallTime now);
+void start_job_run(Service& job, WallTime now);
 /// When its timetable lets it run next.
-std::optional<WallTime> next_run(const Service& job);
+std::optional<WallTime> next_job_run(const Service& job);
 /// Every run that is due.
-void follow_timetables(Draft& draft);
+void run_scheduled_jobs(Draft& draft);
 
 }  // namespace panal

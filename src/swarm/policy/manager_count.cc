@@ -7,64 +7,68 @@
 
 namespace panal {
 
-static constexpr Duration kGoneFor = 1min;
+static constexpr Duration kReplaceAfter = 1min;
 
-Result<uint64_t> wished_managers(const Labels& labels) {
+Result<uint64_t> desired_manager_count(const Labels& labels) {
   const auto label = labels.find(kManagersLabel);
   if (label == labels.end()) return 0;
-  const auto n = parse_int(trim(label->second));
-  const bool makes_sense = n && *n >= 1 && *n <= 7 && *n % 2 == 1;
-  if (!makes_sense)
+  const auto count = parse_int(trim(label->second));
+  const bool is_valid = count && *count >= 1 && *count <= 7 && *count % 2 == 1;
+  if (!is_valid)
     return fail(
         Code::kInvalid,
         "invalid label " + std::string(kManagersLabel) + "=" + label->second +
             ": the number of managers must be 1, 3, 5 or 7, because an even number adds no fault tolerance");
-  return static_cast<uint64_t>(*n);
+  return static_cast<uint64_t>(*count);
 }
 
-Result<bool> allows_promotion(const Labels& of_node) {
-  const auto label = of_node.find(kMayManageLabel);
-  const std::string word = label == of_node.end() ? "no" : lower(trim(label->second));
-  if (word == "yes" || word == "on" || word == "true") return true;
-  if (word == "no" || word == "off" || word == "false") return false;
+Result<bool> is_manager_candidate(const Labels& node_labels) {
+  const auto label = node_labels.find(kManagerCandidateLabel);
+  const std::string value = label == node_labels.end() ? "no" : lower(trim(label->second));
+  if (value == "yes" || value == "on" || value == "true") return true;
+  if (value == "no" || value == "off" || value == "false") return false;
   return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = invalid label " +
-                                  std::string(kMayManageLabel) + "=" + label->second +
+                                  std::string(kManagerCandidateLabel) + "=" + label->second +
                                   ": the value must be yes or no");
 }
 
-static bool may_manage(const Store& store, const Node& n) {
-  return allows_promotion(n.spec.labels).value_or(false) && n.spec.role == NodeRole::kWorker &&
-         n.raft_id == 0 && n.state == NodeState::kReady &&
-         check_may_manage(store, n.description.hostname, n.description.engine_version);
+static bool can_promote(const Store& store, const Node& node) {
+  return is_manager_candidate(node.spec.labels).value_or(false) && node.spec.role == NodeRole::kWorker &&
+         node.raft_id == 0 && node.state == NodeState::kReady &&
+         check_manager_release(store, node.description.hostname, node.description.engine_version);
 }
 
 // The one with the fewest tasks.
-static const Node* successor(const Draft& draft) {
+static const Node* choose_candidate(const Draft& draft) {
   const Node* best = nullptr;
-  for (const auto& [id, n] : draft.base.nodes) {
-    if (!may_manage(draft.base, n)) continue;
-    if (!best || draft.inventory.tasks_on(id) < draft.inventory.tasks_on(best->meta.id)) best = &n;
+  for (const auto& [id, node] : draft.base.nodes) {
+    if (!can_promote(draft.base, node)) continue;
+    if (!best || draft.inventory.task_count_on(id) < draft.inventory.task_count_on(best->meta.id))
+      best = &node;
   }
   return best;
 }
 
-void keep_managers(Draft& draft) {
-  const auto wished = wished_managers(draft.base.cluster.labels);
-  if (!wished || *wished == 0) return;
+void reconcile_manager_count(Draft& draft) {
+  const auto desired = desired_manager_count(draft.base.cluster.labels);
+  if (!desired || *desired == 0) return;
   size_t managers = 0;
-  const Node* gone = nullptr;
-  for (const auto& [id, n] : draft.base.nodes) {
-    const bool manages = n.spec.role == NodeRole::kManager;
-    if (manages != (n.raft_id != 0) && n.state == NodeState::kReady) return;  // a change is under way
-    managers += manages;
-    if (manages && n.state == NodeState::kDown && draft.passed(id, n.meta.updated, kGoneFor)) gone = &n;
+  const Node* lost = nullptr;
+  for (const auto& [id, node] : draft.base.nodes) {
+    const bool is_manager = node.spec.role == NodeRole::kManager;
+    if (is_manager != (node.raft_id != 0) && node.state == NodeState::kReady)
+      return;  // a change is under way
+    managers += is_manager;
+    if (is_manager && node.state == NodeState::kDown &&
+        draft.has_elapsed(id, node.meta.updated, kReplaceAfter))
+      lost = &node;
   }
   Node next;
-  if (managers > *wished && gone) {
-    next = *gone;
+  if (managers > *desired && lost) {
+    next = *lost;
     next.spec.role = NodeRole::kWorker;
-  } else if (const Node* heir = managers < *wished || gone ? successor(draft) : nullptr) {
-    next = *heir;
+  } else if (const Node* candidate = managers < *desired || lost ? choose_candidate(draft) : nullptr) {
+    next = *candidate;
     next.spec.role = NodeRole::kManager;
   } else {
     return;

@@ -6,12 +6,12 @@
 
 namespace panal {
 
-constexpr const char *kManagersLabel = "panal.managers", *kMayManageLabel = "panal.manager";
+constexpr const char *kManagersLabel = "panal.managers", *kManagerCandidateLabel = "panal.manager";
 
 /// 0: users promote and demote by themselves.
-Result<uint64_t> wished_managers(const Labels& of_swarm);
+Result<uint64_t> desired_manager_count(const Labels& swarm_labels);
 /// May the swarm make it a manager?
-Result<bool> allows_promotion(const Labels& of_node);
-void keep_managers(Draft& draft);
+Result<bool> is_manager_candidate(const Labels& node_labels);
+void reconcile_manager_count(Draft& draft);
 
 }  // namespace panal

@@ -7,34 +7,34 @@ using test::Cluster;
 
 namespace {
 
-struct Crew : Cluster {
-  explicit Crew(const std::string& wished) {
+struct ManagedCluster : Cluster {
+  explicit ManagedCluster(const std::string& desired) {
     ClusterSettings settings = store.cluster;
-    settings.labels[kManagersLabel] = wished;
+    settings.labels[kManagersLabel] = desired;
     put(Kind::kCluster, settings);
     for (const char* id : {"m1", "m2", "m3", "w1", "w2"}) {
-      node(id);
-      Node n = store.nodes.at(id);
+      add_node(id);
+      Node node = store.nodes.at(id);
       if (*id == 'm') {
-        n.spec.role = NodeRole::kManager;
-        n.raft_id = static_cast<uint64_t>(id[1]);
+        node.spec.role = NodeRole::kManager;
+        node.raft_id = static_cast<uint64_t>(id[1]);
       }
-      if (std::string(id) == "w2") n.spec.labels[kMayManageLabel] = "yes";
-      put(Kind::kNode, n);
+      if (std::string(id) == "w2") node.spec.labels[kManagerCandidateLabel] = "yes";
+      put(Kind::kNode, node);
     }
   }
   /// Who is promoted joins the group, who is demoted leaves it.
-  void seat() {
+  void sync_raft_members() {
     for (const auto& id : {"m1", "m2", "m3", "w1", "w2"}) {
-      Node n = store.nodes.at(id);
-      n.raft_id = n.spec.role == NodeRole::kManager ? static_cast<uint64_t>(id[0] * 10 + id[1]) : 0;
-      put(Kind::kNode, n);
+      Node node = store.nodes.at(id);
+      node.raft_id = node.spec.role == NodeRole::kManager ? static_cast<uint64_t>(id[0] * 10 + id[1]) : 0;
+      put(Kind::kNode, node);
     }
   }
   std::string managers() const {
     std::string out;
-    for (const auto& [id, n] : store.nodes)
-      if (n.spec.role == NodeRole::kManager) out += id + " ";
+    for (const auto& [id, node] : store.nodes)
+      if (node.spec.role == NodeRole::kManager) out += id + " ";
     return out;
   }
 };
@@ -42,33 +42,33 @@ struct Crew : Cluster {
 }  // namespace
 
 TEST_CASE("a manager that is gone is replaced by a node that may manage, and is a worker then") {
-  Crew c("3");
-  c.pass(30s);
-  c.state("m2", NodeState::kDown);
-  c.pass(50s);
+  ManagedCluster c("3");
+  c.advance(30s);
+  c.set_state("m2", NodeState::kDown);
+  c.advance(50s);
   CHECK(c.managers() == "m1 m2 m3 ");
-  c.pass(20s);
+  c.advance(20s);
   CHECK(c.managers() == "m1 m2 m3 w2 ");
-  c.seat();
-  c.state("m2", NodeState::kDown);
-  c.pass(2min);
+  c.sync_raft_members();
+  c.set_state("m2", NodeState::kDown);
+  c.advance(2min);
   CHECK(c.managers() == "m1 m3 w2 ");
-  c.seat();
-  c.state("m2", NodeState::kReady);
+  c.sync_raft_members();
+  c.set_state("m2", NodeState::kReady);
   c.settle();
   CHECK(c.managers() == "m1 m3 w2 ");
 }
 
 TEST_CASE("managers: what was not asked for stays as it is") {
-  Crew c("");
-  c.state("m2", NodeState::kDown);
+  ManagedCluster c("");
+  c.set_state("m2", NodeState::kDown);
   c.settle();
   CHECK(c.managers() == "m1 m2 m3 ");
-  CHECK(!wished_managers({{kManagersLabel, "4"}}));
-  CHECK(wished_managers({}) == 0);
-  CHECK(allows_promotion({{kMayManageLabel, "Yes"}}) == true);
-  CHECK(allows_promotion({}) == false);
-  CHECK(!allows_promotion({{kMayManageLabel, "maybe"}}));
+  CHECK(!desired_manager_count({{kManagersLabel, "4"}}));
+  CHECK(desired_manager_count({}) == 0);
+  CHECK(is_manager_candidate({{kManagerCandidateLabel, "Yes"}}) == true);
+  CHECK(is_manager_candidate({}) == false);
+  CHECK(!is_manager_candidate({{kManagerCandidateLabel, "maybe"}}));
 }
 
 }  // namespace panal

@@ -6,12 +6,12 @@
 
 namespace panal {
 
-void take_steps(Draft& draft, const Situation& situation, Findings& findings, MonoTime now) {
-  follow_timetables(draft);
-  findings.autoscaler.scale(draft, now);
-  findings.tags.follow(draft);
-  keep_managers(draft);
-  if (draft.empty()) rebalance(draft, situation);  // no step of another one is under way
+void run_policies(Draft& draft, const AgentProgress& agents, PolicyState& state, MonoTime now) {
+  run_scheduled_jobs(draft);
+  state.autoscaler.scale(draft, now);
+  state.tag_follower.update_services(draft);
+  reconcile_manager_count(draft);
+  if (draft.empty()) rebalance_services(draft, agents);  // no step of another one is under way
 }
 
 }  // namespace panal

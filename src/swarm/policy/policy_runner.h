@@ -7,11 +7,11 @@
 namespace panal {
 
 /// What one leader has found out, beside the tables.
-struct Findings {
+struct PolicyState {
   Autoscaler autoscaler;
-  Tags tags;
+  TagFollower tag_follower;
 };
 
-void take_steps(Draft& draft, const Situation& situation, Findings& findings, MonoTime now);
+void run_policies(Draft& draft, const AgentProgress& agents, PolicyState& state, MonoTime now);
 
 }  // namespace panal

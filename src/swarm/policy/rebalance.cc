@@ -8,112 +8,122 @@
 
 namespace panal {
 
-static constexpr Duration kAfterFailure = 5min;
+static constexpr Duration kFailureCooldown = 5min;
 
-Result<> check_movable(const Service& s) {
-  if (s.spec.mode != ServiceMode::kReplicated)
+Result<> check_rebalanceable(const Service& service) {
+  if (service.spec.mode != ServiceMode::kReplicated)
     return fail(Code::kInvalid, "only replicated services can be rebalanced");
-  if (replicas_of(s) != 1) return {};
-  const auto keeps_files = [](const Mount& m) { return m.type != "tmpfs"; };
-  if (std::ranges::any_of(s.spec.task.container.mounts, keeps_files))
-    return fail(Code::kInvalid, "the only task of service " + s.spec.name +
+  if (desired_replicas(service) != 1) return {};
+  const auto has_local_data = [](const Mount& mount) { return mount.type != "tmpfs"; };
+  if (std::ranges::any_of(service.spec.task.container.mounts, has_local_data))
+    return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because it mounts files on its node");
-  if (one_copy(s))
-    return fail(Code::kInvalid, "the only task of service " + s.spec.name +
+  if (is_singleton(service))
+    return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because that would interrupt the service: set "
                                     "--update-order start-first to allow it");
   return {};
 }
 
 // Each slot has its one task, and it runs well.
-static bool is_at_rest(const Draft& draft, const Service& s) {
-  if (has_open_update(s)) return false;
-  uint64_t well = 0;
-  for (const auto& id : draft.tasks_of(s.meta.id)) {
-    const ClusterTask& t = *draft.task(id);
-    if (terminal(t.status.state)) continue;
-    const Node* n = draft.node(t.node_id);
-    if (!is_wanted(t) || !t.serving || t.spec_version != s.spec_version || !running_well(t)) return false;
-    if (!n || n->state != NodeState::kReady) return false;
-    ++well;
+static bool is_converged(const Draft& draft, const Service& service) {
+  if (has_unfinished_update(service)) return false;
+  uint64_t healthy = 0;
+  for (const auto& id : draft.tasks_of(service.meta.id)) {
+    const ClusterTask& task = *draft.task(id);
+    if (is_terminal(task.status.state)) continue;
+    const Node* node = draft.node(task.node_id);
+    if (!should_run(task) || !task.serving || task.spec_version != service.spec_version ||
+        !is_running_healthy(task))
+      return false;
+    if (!node || node->state != NodeState::kReady) return false;
+    ++healthy;
   }
-  return well == replicas_of(s);
+  return healthy == desired_replicas(service);
 }
 
 // The node has been there for a while, and no task of the service has failed on it of late.
-static bool is_steady(Draft& draft, const Service& s, const std::string& node_id, Duration after) {
-  if (!draft.passed(s.meta.id, draft.node(node_id)->meta.updated, after)) return false;
-  return std::ranges::all_of(draft.tasks_of(s.meta.id), [&](const std::string& id) {
-    const ClusterTask& t = *draft.task(id);
-    const bool failed = ended_itself(t) && t.status.state != TaskState::kComplete && t.node_id == node_id;
-    return !failed || draft.passed(s.meta.id, t.status.time, kAfterFailure);
+static bool is_stable_target(Draft& draft, const Service& service, const std::string& node_id,
+                             Duration stable_for) {
+  if (!draft.has_elapsed(service.meta.id, draft.node(node_id)->meta.updated, stable_for)) return false;
+  return std::ranges::all_of(draft.tasks_of(service.meta.id), [&](const std::string& id) {
+    const ClusterTask& task = *draft.task(id);
+    const bool failed =
+        has_self_terminated(task) && task.status.state != TaskState::kComplete && task.node_id == node_id;
+    return !failed || draft.has_elapsed(service.meta.id, task.status.time, kFailureCooldown);
   });
 }
 
-static void move(Draft& draft, const Situation& situation, const Service& service, const BetterPlace& place) {
-  ServiceSlots slots(draft, situation, service);
-  const ClusterTask& old = *draft.task(place.task_id);
+static void start_move(Draft& draft, const AgentProgress& agents, const Service& service,
+                       const TaskMove& task_move) {
+  ServiceSlots slots(draft, agents, service);
+  const ClusterTask& old = *draft.task(task_move.task_id);
   ClusterTask next;
-  next.relieves = old.meta.id;
+  next.replaces = old.meta.id;
   next.not_before = draft.now;
   next.verdict = Verdict::kPassed;
   next.restarts = old.restarts;
-  Slot& slot = slots.numbered(old.slot);
-  ClusterTask made = *slots.make(slot, std::move(next));
-  made.node_id = place.node_id;
-  slots.put(slot, std::move(made));
+  Slot& slot = slots.slot_by_number(old.slot);
+  ClusterTask created = *slots.create_task(slot, std::move(next));
+  created.node_id = task_move.node_id;
+  slots.update_task(slot, std::move(created));
 }
 
 // ---- by hand
 
-static void end(Draft& draft, Service s, std::string failure) {
-  s.spreading->completed = draft.now;
-  s.spreading->failure = std::move(failure);
-  draft.put(std::move(s));
+static void finish_rebalance(Draft& draft, Service service, std::string failure) {
+  service.rebalance->completed = draft.now;
+  service.rebalance->failure = std::move(failure);
+  draft.put(std::move(service));
 }
 
 // Since the user asked: another one would fail there, too.
-static const ClusterTask* failed_on(const Draft& draft, const Service& s, const std::string& node_id) {
-  for (const auto& id : draft.tasks_of(s.meta.id)) {
-    const ClusterTask& t = *draft.task(id);
-    const bool failed = ended_itself(t) && t.status.state != TaskState::kComplete;
-    if (failed && t.node_id == node_id && t.status.time >= s.spreading->started) return &t;
+static const ClusterTask* find_failed_task(const Draft& draft, const Service& service,
+                                           const std::string& node_id) {
+  for (const auto& id : draft.tasks_of(service.meta.id)) {
+    const ClusterTask& task = *draft.task(id);
+    const bool failed = has_self_terminated(task) && task.status.state != TaskState::kComplete;
+    if (failed && task.node_id == node_id && task.status.time >= service.rebalance->started) return &task;
   }
   return nullptr;
 }
 
 // Nothing is changed while an update or a task that does not run well is waited for.
-static void spread(Draft& draft, const Situation& situation, const Service& s) {
-  if (const auto movable = check_movable(s); !movable) return end(draft, s, movable.error().message);
-  if (has_open_update(s) && is_paused(s)) return end(draft, s, "the service's update is paused");
-  if (!is_at_rest(draft, s)) return;
-  const auto place = better_place(draft, s);
-  if (!place) return end(draft, s, "");
-  if (const ClusterTask* failed = failed_on(draft, s, place->node_id))
-    return end(
-        draft, s,
-        "a task failed on " + draft.node(place->node_id)->description.hostname + ": " + failed->status.error);
-  Service next = s;
-  ++next.spreading->moved;
+static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, const Service& service) {
+  if (const auto allowed = check_rebalanceable(service); !allowed)
+    return finish_rebalance(draft, service, allowed.error().message);
+  if (has_unfinished_update(service) && is_rollout_paused(service))
+    return finish_rebalance(draft, service, "the service's update is paused");
+  if (!is_converged(draft, service)) return;
+  const auto task_move = find_better_node(draft, service);
+  if (!task_move) return finish_rebalance(draft, service, "");
+  if (const ClusterTask* failed = find_failed_task(draft, service, task_move->node_id))
+    return finish_rebalance(draft, service,
+                            "a task failed on " + draft.node(task_move->node_id)->description.hostname +
+                                ": " + failed->status.error);
+  Service next = service;
+  ++next.rebalance->moved;
   draft.put(std::move(next));
-  move(draft, situation, s, *place);
+  start_move(draft, agents, service, *task_move);
 }
 
-void rebalance(Draft& draft, const Situation& situation) {
-  if (!draft.base.by.relieving("").empty()) return;
-  for (const auto& id : draft.base.by.asking(kRebalance)) {
-    const Service& s = *draft.service(id);
-    if (s.spreading && s.spreading->completed == WallTime{}) {
-      spread(draft, situation, s);
+void rebalance_services(Draft& draft, const AgentProgress& agents) {
+  if (!draft.base.indexes.replacement_tasks("").empty()) return;
+  for (const auto& id : draft.base.indexes.services_by_label(kRebalanceLabel)) {
+    const Service& service = *draft.service(id);
+    if (service.rebalance && service.rebalance->completed == WallTime{}) {
+      step_manual_rebalance(draft, agents, service);
       if (!draft.empty()) return;
       continue;
     }
-    if (replicas_of(s) == 0 || !check_movable(s) || !is_at_rest(draft, s)) continue;
-    const auto asked = policies_of(s.spec);
-    if (!asked || !asked->rebalance) continue;
-    const auto place = better_place(draft, s);
-    if (!place || !is_steady(draft, s, place->node_id, asked->rebalance->after)) continue;
-    return move(draft, situation, s, *place);
+    if (desired_replicas(service) == 0 || !check_rebalanceable(service) || !is_converged(draft, service))
+      continue;
+    const auto policies = parse_policies(service.spec);
+    if (!policies || !policies->rebalance) continue;
+    const auto task_move = find_better_node(draft, service);
+    if (!task_move || !is_stable_target(draft, service, task_move->node_id, policies->rebalance->stable_for))
+      continue;
+    return start_move(draft, agents, service, *task_move);
   }
 }
 

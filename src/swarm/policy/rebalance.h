@@ -8,8 +8,8 @@
 namespace panal {
 
 /// kInvalid for a service whose tasks stay where they are, with the reason.
-Result<> check_movable(const Service& service);
+Result<> check_rebalanceable(const Service& service);
 
-void rebalance(Draft& draft, const Situation& situation);
+void rebalance_services(Draft& draft, const AgentProgress& agents);
 
 }  // namespace panal

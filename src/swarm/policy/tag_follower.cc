@@ -6,14 +6,14 @@
 
 namespace panal {
 
-static std::optional<FollowTag> wish_of(const Service& s) {
-  const auto asked = policies_of(s.spec);
-  return asked ? asked->follow_tag : std::nullopt;
+static std::optional<FollowTagPolicy> follow_policy(const Service& service) {
+  const auto policies = parse_policies(service.spec);
+  return policies ? policies->follow_tag : std::nullopt;
 }
 
-static bool is_open(const FollowTag& wish, WallTime now) {
-  if (!wish.opens) return true;
-  const auto opened = wish.opens->next(now - wish.open_for);
+static bool is_window_open(const FollowTagPolicy& policy, WallTime now) {
+  if (!policy.window_start) return true;
+  const auto opened = policy.window_start->next(now - policy.window_length);
   return opened && *opened <= now;
 }
 
@@ -22,8 +22,8 @@ struct TaggedImage {
   std::string digest;  // as the service has it; empty: none
   std::string name;    // without it
 };
-static std::optional<TaggedImage> image_of(const Service& s) {
-  auto ref = parse_tagged(s.spec.task.container.image);
+static std::optional<TaggedImage> tagged_image_of(const Service& service) {
+  auto ref = parse_tagged_reference(service.spec.task.container.image);
   if (!ref || ref->tag.empty()) return std::nullopt;
   TaggedImage out{*ref, ref->digest, {}};
   out.ref.digest.clear();
@@ -32,70 +32,73 @@ static std::optional<TaggedImage> image_of(const Service& s) {
 }
 
 // Without a digest of its own, a service runs what the tag led to when it was created.
-static bool would_update(const Service& s, const TaggedImage& image, const std::string& digest) {
-  if (digest == s.followed) return false;
-  return image.digest.empty() ? !s.followed.empty() : image.digest != digest;
+static bool would_update(const Service& service, const TaggedImage& image, const std::string& digest) {
+  if (digest == service.followed_digest) return false;
+  return image.digest.empty() ? !service.followed_digest.empty() : image.digest != digest;
 }
 
 static std::set<std::string> pinned_digests(const Store& store, const std::string& name) {
   std::set<std::string> digests;
   for (const auto& [id, service] : store.services)
-    if (const auto image = image_of(service); image && image->name == name && !image->digest.empty())
+    if (const auto image = tagged_image_of(service); image && image->name == name && !image->digest.empty())
       digests.insert(image->digest);
   return digests;
 }
 
-std::optional<Tags::Question> Tags::next_question(const Store& store, WallTime wall, MonoTime now) {
-  for (const auto& id : store.by.asking(kFollowTag)) {
-    const Service& s = *store.service(id);
-    const auto wish = wish_of(s);
-    const auto image = image_of(s);
-    if (!wish || !image || !is_open(*wish, wall)) continue;
+std::optional<TagFollower::LookupRequest> TagFollower::next_lookup(const Store& store, WallTime wall,
+                                                                   MonoTime now) {
+  for (const auto& id : store.indexes.services_by_label(kFollowTagLabel)) {
+    const Service& service = *store.service(id);
+    const auto policy = follow_policy(service);
+    const auto image = tagged_image_of(service);
+    if (!policy || !image || !is_window_open(*policy, wall)) continue;
     const auto last = lookups_.find(image->name);
-    if (last != lookups_.end() && now - last->second.started < wish->every) {
+    if (last != lookups_.end() && now - last->second.started < policy->interval) {
       // A result that is too old for a newer spec is confirmed at once.
       const auto result = results_.find(image->name);
-      const bool outdated = !last->second.covers(s, image->digest) && result != results_.end();
-      if (!outdated || !would_update(s, *image, result->second.digest)) continue;
+      const bool outdated = !last->second.covers(service, image->digest) && result != results_.end();
+      if (!outdated || !would_update(service, *image, result->second.digest)) continue;
     }
     lookups_[image->name] = {now, store.index, pinned_digests(store, image->name)};
-    return Question{image->name, s.registry_auth};
+    return LookupRequest{image->name, service.registry_auth};
   }
   return std::nullopt;
 }
 
-void Tags::answer(const std::string& image, const std::string& digest) {
+void TagFollower::record_result(const std::string& image, const std::string& digest) {
   const auto lookup = lookups_.find(image);
   results_[image] = {digest, lookup == lookups_.end() ? Lookup{{}, UINT64_MAX, {}} : lookup->second};
 }
 
-void Tags::finish_lookup(const std::string& image, const Result<std::string>& digest) {
+void TagFollower::finish_lookup(const std::string& image, const Result<std::string>& digest) {
   if (digest && lookups_.contains(image))
-    answer(image, *digest);
+    record_result(image, *digest);
   else
     results_.erase(image);
 }
 
-void Tags::follow(Draft& draft) const {
-  for (const auto& id : draft.base.by.asking(kFollowTag)) {
-    Service s = *draft.service(id);
-    const auto image = image_of(s);
+void TagFollower::update_services(Draft& draft) const {
+  for (const auto& id : draft.base.indexes.services_by_label(kFollowTagLabel)) {
+    Service service = *draft.service(id);
+    const auto image = tagged_image_of(service);
     const auto found = image ? results_.find(image->name) : results_.end();
-    if (found == results_.end() || found->second.digest == s.followed || has_open_update(s)) continue;
+    if (found == results_.end() || found->second.digest == service.followed_digest ||
+        has_unfinished_update(service))
+      continue;
     const std::string& digest = found->second.digest;
-    const bool is_news = would_update(s, *image, digest);
-    if (is_news && !found->second.lookup.covers(s, image->digest)) continue;
-    const auto wish = wish_of(s);
-    if (!wish || (is_news && !is_open(*wish, draft.now)) || !draft.may_change(id)) continue;
-    s.followed = digest;
-    if (is_news) {
-      ServiceSpec next = s.spec;
+    const bool needs_update = would_update(service, *image, digest);
+    if (needs_update && !found->second.lookup.covers(service, image->digest)) continue;
+    const auto policy = follow_policy(service);
+    if (!policy || (needs_update && !is_window_open(*policy, draft.now)) || !draft.can_change(id)) continue;
+    service.followed_digest = digest;
+    if (needs_update) {
+      ServiceSpec next = service.spec;
       ImageRef ref = image->ref;
       ref.digest = digest;
       next.task.container.image = ref.familiar();
-      change_spec(s, std::move(next), false, draft.now);
+      change_spec(service, std::move(next), false, draft.now);
     }
-    draft.put(std::move(s));
+    draft.put(std::move(service));
   }
 }
 

@@ -10,20 +10,20 @@
 
 namespace panal {
 
-class Tags {
+class TagFollower {
  public:
-  struct Question {
+  struct LookupRequest {
     std::string image;          // "nginx:1", without a digest
     std::string registry_auth;  // of a service that runs it
   };
   /// What is to be looked up now; it counts as asked.
-  std::optional<Question> next_question(const Store& store, WallTime wall, MonoTime now);
+  std::optional<LookupRequest> next_lookup(const Store& store, WallTime wall, MonoTime now);
   /// `digest`: where the tag leads.
-  void answer(const std::string& image, const std::string& digest);
+  void record_result(const std::string& image, const std::string& digest);
   /// After a failure no service follows the previous result, which may be outdated. A lookup that began in an
   /// earlier term as leader is ignored.
   void finish_lookup(const std::string& image, const Result<std::string>& digest);
-  void follow(Draft& draft) const;
+  void update_services(Draft& draft) const;
 
  private:
   struct Lookup {
@@ -31,7 +31,7 @@ class Tags {
     uint64_t index = 0;            // of the store at that time
     std::set<std::string> pinned;  // the digests that services had for the image at that time
     bool covers(const Service& service, const std::string& digest) const {
-      return service.meta.asked <= index || pinned.contains(digest);
+      return service.meta.user_version <= index || pinned.contains(digest);
     }
   };
   struct Resolved {

@@ -10,23 +10,23 @@ static const std::string kOld = "sha256:" + std::string(64, 'a'), kNew = "sha256
 
 namespace {
 
-struct Registry : Cluster {
-  Tags tags;
+struct FollowingCluster : Cluster {
+  TagFollower follower;
   std::string id;
-  explicit Registry(const std::string& label, const std::string& image = "web:1@" + kOld) {
-    node("a");
-    ServiceSpec s = spec("web", 2);
+  explicit FollowingCluster(const std::string& label, const std::string& image = "web:1@" + kOld) {
+    add_node("a");
+    ServiceSpec s = make_spec("web", 2);
     s.task.container.image = image;
-    s.labels[kFollowTag] = label;
-    id = service(s);
+    s.labels[kFollowTagLabel] = label;
+    id = add_service(s);
     settle();
   }
   const Service& web() const { return store.services.at(id); }
-  void hear(const std::string& digest) {
-    tags.answer("web:1", digest);
+  void resolve_to(const std::string& digest) {
+    follower.record_result("web:1", digest);
     Planner planner(store);
-    (void)planner.plan(now, random, situation());
-    Command c = planner.further(now, random, [&](Draft& d) { tags.follow(d); }).command;
+    (void)planner.plan(now, random, agent_progress());
+    Command c = planner.plan_policies(now, random, [&](Draft& d) { follower.update_services(d); }).command;
     if (!c.empty()) apply(std::move(c));
     settle();
   }
@@ -36,53 +36,53 @@ struct Registry : Cluster {
 }  // namespace
 
 TEST_CASE("a tag that leads elsewhere is rolled out once") {
-  Registry c("yes");
-  c.hear(kOld);
+  FollowingCluster c("yes");
+  c.resolve_to(kOld);
   CHECK(c.update_state(c.id).empty());
-  c.hear(kNew);
+  c.resolve_to(kNew);
   CHECK(c.image() == "web:1@" + kNew);
   CHECK(c.update_state(c.id) == "completed");
   for (const auto& t : c.running(c.id)) CHECK(t.spec.container.image == "web:1@" + kNew);
-  Service back = c.web();
-  change_spec(back, *c.web().previous, true, c.now);
-  c.put(Kind::kService, back);
+  Service rolled_back = c.web();
+  change_spec(rolled_back, *c.web().previous, true, c.now);
+  c.put(Kind::kService, rolled_back);
   c.settle();
-  c.hear(kNew);
+  c.resolve_to(kNew);
   CHECK(c.image() == "web:1@" + kOld);  // its user's last word
 }
 
 TEST_CASE("an image without a digest begins with what its tag leads to") {
-  Registry c("yes", "web:1");
-  c.hear(kOld);
+  FollowingCluster c("yes", "web:1");
+  c.resolve_to(kOld);
   CHECK(c.image() == "web:1");
-  c.hear(kNew);
+  c.resolve_to(kNew);
   CHECK(c.image() == "web:1@" + kNew);
 }
 
 TEST_CASE("tags: outside of its window nothing is asked and nothing rolled out") {
-  Registry c("window=10:00-11:30");  // the clock shows eight
-  CHECK(!c.tags.next_question(c.store, c.now, MonoTime(1h)));
-  c.hear(kNew);
+  FollowingCluster c("window=10:00-11:30");  // the clock shows eight
+  CHECK(!c.follower.next_lookup(c.store, c.now, MonoTime(1h)));
+  c.resolve_to(kNew);
   CHECK(c.image() == "web:1@" + kOld);
   c.now += 2h + 30min;
-  CHECK(c.tags.next_question(c.store, c.now, MonoTime(1h))->image == "web:1");
-  c.hear(kNew);
+  CHECK(c.follower.next_lookup(c.store, c.now, MonoTime(1h))->image == "web:1");
+  c.resolve_to(kNew);
   CHECK(c.image() == "web:1@" + kNew);
 }
 
 TEST_CASE("tags: one question for all services with the image, and again when it is time") {
-  Registry c("every=10m");
+  FollowingCluster c("every=10m");
   ServiceSpec s = c.web().spec;
   s.name = "other";
-  c.service(s);
-  CHECK(c.tags.next_question(c.store, c.now, MonoTime(1h))->image == "web:1");
-  CHECK(!c.tags.next_question(c.store, c.now, MonoTime(1h + 9min)));
-  CHECK(c.tags.next_question(c.store, c.now, MonoTime(1h + 10min)));
+  c.add_service(s);
+  CHECK(c.follower.next_lookup(c.store, c.now, MonoTime(1h))->image == "web:1");
+  CHECK(!c.follower.next_lookup(c.store, c.now, MonoTime(1h + 9min)));
+  CHECK(c.follower.next_lookup(c.store, c.now, MonoTime(1h + 10min)));
 }
 
 TEST_CASE("tags: a lookup does not apply to a spec that was written after it started") {
-  Registry c("yes");
-  REQUIRE(c.tags.next_question(c.store, c.now, MonoTime(1h)));
+  FollowingCluster c("yes");
+  REQUIRE(c.follower.next_lookup(c.store, c.now, MonoTime(1h)));
   Service updated = c.web();
   ServiceSpec next = updated.spec;
   next.task.container.image = "web:1@" + kNew;
@@ -91,26 +91,27 @@ TEST_CASE("tags: a lookup does not apply to a spec that was written after it sta
   by_user.put(Kind::kService, updated, updated.meta.version);
   c.apply(std::move(by_user));
   c.settle();
-  c.hear(kOld);
+  c.resolve_to(kOld);
   CHECK(c.image() == "web:1@" + kNew);
 
-  REQUIRE(c.tags.next_question(c.store, c.now, MonoTime(1h + 1s)));  // without waiting for the period
-  CHECK(!c.tags.next_question(c.store, c.now, MonoTime(1h + 2s)));
-  c.hear(kOld);  // the tag has really moved back
+  REQUIRE(c.follower.next_lookup(c.store, c.now, MonoTime(1h + 1s)));  // without waiting for the period
+  CHECK(!c.follower.next_lookup(c.store, c.now, MonoTime(1h + 2s)));
+  c.resolve_to(kOld);  // the tag has really moved back
   CHECK(c.image() == "web:1@" + kOld);
 }
 
 TEST_CASE("tags: no service follows a result that may be outdated") {
-  Registry c("yes");
+  FollowingCluster c("yes");
   SUBCASE("the next lookup fails") {
-    REQUIRE(c.tags.next_question(c.store, c.now, MonoTime(1h)));
-    c.tags.finish_lookup("web:1", kNew);
-    c.tags.finish_lookup("web:1", fail(Code::kUnavailable, "connection refused"));
+    REQUIRE(c.follower.next_lookup(c.store, c.now, MonoTime(1h)));
+    c.follower.finish_lookup("web:1", kNew);
+    c.follower.finish_lookup("web:1", fail(Code::kUnavailable, "connection refused"));
   }
-  SUBCASE("the lookup began in an earlier term") { c.tags.finish_lookup("web:1", kNew); }
+  SUBCASE("the lookup began in an earlier term") { c.follower.finish_lookup("web:1", kNew); }
   Planner planner(c.store);
-  (void)planner.plan(c.now, c.random, c.situation());  // further() needs a plan before it
-  CHECK(planner.further(c.now, c.random, [&](Draft& d) { c.tags.follow(d); }).command.empty());
+  (void)planner.plan(c.now, c.random, c.agent_progress());  // further() needs a plan before it
+  CHECK(planner.plan_policies(c.now, c.random, [&](Draft& d) { c.follower.update_services(d); })
+            .command.empty());
 }
 
 }  // namespace panal

@@ -13,9 +13,9 @@ struct Constraint {
   bool equal = true;
 };
 /// Docker's errors for what does not parse.
-Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>& texts);
+Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>& expressions);
 bool matches(const Constraint& constraint, const Node& node);
 /// Value of "node.labels.zone" and the like on a node; empty when it has none.
-std::string node_value(const std::string& key, const Node& node);
+std::string node_attribute(const std::string& key, const Node& node);
 
 }  // namespace panal

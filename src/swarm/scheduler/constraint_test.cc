@@ -4,16 +4,16 @@
 
 namespace panal {
 
-static Node node() {
-  Node n;
-  n.meta.id = "id1", n.description.hostname = "Host-1", n.spec.role = NodeRole::kManager,
-  n.description.architecture = "x86_64", n.address = "192.0.2.7";
-  n.spec.labels = {{"zone", "A"}, {"Case", "x"}}, n.description.engine_labels = {{"disk", "ssd"}};
-  return n;
+static Node sample_node() {
+  Node node;
+  node.meta.id = "id1", node.description.hostname = "Host-1", node.spec.role = NodeRole::kManager,
+  node.description.architecture = "x86_64", node.address = "192.0.2.7";
+  node.spec.labels = {{"zone", "A"}, {"Case", "x"}}, node.description.engine_labels = {{"disk", "ssd"}};
+  return node;
 }
-static bool holds(const char* text) {
-  const auto c = parse_constraints({text});
-  return c && matches(c->at(0), node());
+static bool is_satisfied(const char* text) {
+  const auto constraint = parse_constraints({text});
+  return constraint && matches(constraint->at(0), sample_node());
 }
 
 TEST_CASE("constraints on all that can be asked") {
@@ -23,11 +23,11 @@ TEST_CASE("constraints on all that can be asked") {
         "node.ip==192.0.2.7", "node.ip==192.0.2.0/24", "node.ip!=198.51.100.0/24", "node.ip!=192.0.2.70",
         "node.labels.zone==a", "node.labels.Case==x", "node.labels.none!=x", "engine.labels.disk==ssd",
         "NODE.ROLE==manager", "node.hostname!=other"})
-    CHECK_MESSAGE(holds(text), std::string(text));
+    CHECK_MESSAGE(is_satisfied(text), std::string(text));
   for (const auto* text : {"node.id==id2", "node.role==worker", "node.ip==198.51.100.0/24",
                            "node.ip==2001:db8::/32", "node.ip!=192.0.2.7/32", "node.labels.none==x",
                            "node.labels.case==x", "engine.labels.disk!=ssd", "node.platform.arch==arm64"})
-    CHECK_MESSAGE(!holds(text), std::string(text));
+    CHECK_MESSAGE(!is_satisfied(text), std::string(text));
 }
 
 TEST_CASE("bad constraints get Swarm's words") {
@@ -43,10 +43,10 @@ TEST_CASE("bad constraints get Swarm's words") {
 }
 
 TEST_CASE("the first operator counts") {
-  const auto c = parse_constraints({"node.labels.a!=b==c"});
-  REQUIRE(c.has_value());
-  CHECK(!c->at(0).equal);
-  CHECK(c->at(0).value == "b==c");
+  const auto constraint = parse_constraints({"node.labels.a!=b==c"});
+  REQUIRE(constraint.has_value());
+  CHECK(!constraint->at(0).equal);
+  CHECK(constraint->at(0).value == "b==c");
 }
 
 }  // namespace panal

@@ -14,7 +14,7 @@
 
 namespace panal {
 
-enum Refusal {
+enum SchedulingFilter {
   kAvailability,
   kRelease,
   kPlatform,
@@ -22,27 +22,28 @@ enum Refusal {
   kResources,
   kMaxReplicas,
   kHostPorts,
-  kRefusals
+  kFilterCount
 };
 
-class Refusals {
+class FilterReport {
  public:
   /// `detail`: of one node, as it is said of several: "lack label zone=a", "are drained".
-  void add(Refusal why, const std::string& detail);
+  void add(SchedulingFilter filter, const std::string& detail);
   /// What refuses most comes first.
-  std::string text() const;
+  std::string message() const;
 
  private:
-  std::array<int, kRefusals> counts_{};
+  std::array<int, kFilterCount> counts_{};
   std::map<std::string, int> details_;
 };
 
-std::string why_unavailable(const Node& node);
+std::string explain_availability(const Node& node);
 /// Of the first constraint that does not hold there.
-std::string why_unfit(const std::vector<Constraint>& constraints, const Node& node);
+std::string explain_constraints(const std::vector<Constraint>& constraints, const Node& node);
 /// What the node has too little of: processors, memory or a generic resource.
-std::string why_too_full(const ResourceLimits& wanted, const Node& node, const Needs& taken);
+std::string explain_resources(const ResourceLimits& requested, const Node& node,
+                              const Reservations& reserved);
 /// The first of these that is taken there.
-std::string why_port(const std::vector<PortConfig>& ports, const Needs& taken);
+std::string explain_ports(const std::vector<PortConfig>& ports, const Reservations& reserved);
 
 }  // namespace panal

@@ -7,8 +7,8 @@
 namespace panal {
 
 Result<std::vector<GenericResource>> parse_generic_resources(const std::vector<std::string>& texts) {
-  const auto bad = [](const std::string& why) {
-    return fail(Code::kInvalid, "could not parse GenericResource: " + why);
+  const auto invalid = [](const std::string& reason) {
+    return fail(Code::kInvalid, "could not parse GenericResource: " + reason);
   };
   std::vector<GenericResource> out;
   for (const auto& text : texts) {
@@ -16,51 +16,51 @@ Result<std::vector<GenericResource>> parse_generic_resources(const std::vector<s
     const std::string kind(trim(text.substr(0, equals)));
     const std::string value(equals == std::string::npos ? "" : trim(text.substr(equals + 1)));
     if (kind.empty() || value.empty() || value.contains('='))
-      return bad("incorrect term " + text + ", missing '=' or malformed expression");
+      return invalid("incorrect term " + text + ", missing '=' or malformed expression");
     const auto count = parse_int(value);
-    if (count && *count < 0) return bad("cannot ask for negative resource " + kind);
-    const GenericResource one{kind, count ? "" : value, count.value_or(0)};
+    if (count && *count < 0) return invalid("cannot ask for negative resource " + kind);
+    const GenericResource resource{kind, count ? "" : value, count.value_or(0)};
     for (const auto& other : out) {
       if (other.kind != kind) continue;
-      if (count || other.name.empty()) return bad("mixed discrete and named resources: " + kind);
-      if (other.name == value) return bad(kind + "=" + value + " is listed twice");
+      if (count || other.name.empty()) return invalid("mixed discrete and named resources: " + kind);
+      if (other.name == value) return invalid(kind + "=" + value + " is listed twice");
     }
-    out.push_back(one);
+    out.push_back(resource);
   }
   return out;
 }
 
-std::vector<GenericResource> without_resources(std::vector<GenericResource> all,
-                                               const std::vector<GenericResource>& held) {
-  for (const auto& h : held) {
+std::vector<GenericResource> subtract_resources(std::vector<GenericResource> all,
+                                                const std::vector<GenericResource>& held) {
+  for (const auto& claimed : held) {
     const auto it = std::ranges::find_if(
-        all, [&](const GenericResource& r) { return r.kind == h.kind && r.name == h.name; });
+        all, [&](const GenericResource& r) { return r.kind == claimed.kind && r.name == claimed.name; });
     if (it == all.end()) continue;  // the node has less than it had
-    it->count -= h.count;
-    if (!h.name.empty()) all.erase(it);
+    it->count -= claimed.count;
+    if (!claimed.name.empty()) all.erase(it);
   }
   return all;
 }
 
-std::optional<std::vector<GenericResource>> take_resources(const std::vector<GenericResource>& free,
-                                                           const std::vector<GenericResource>& wanted) {
-  std::vector<GenericResource> taken;
-  for (const auto& want : wanted) {
-    if (!want.name.empty()) {
-      if (std::ranges::find(free, want) == free.end()) return std::nullopt;
-      taken.push_back(want);
+std::optional<std::vector<GenericResource>> claim_resources(const std::vector<GenericResource>& free,
+                                                            const std::vector<GenericResource>& requested) {
+  std::vector<GenericResource> claimed;
+  for (const auto& request : requested) {
+    if (!request.name.empty()) {
+      if (std::ranges::find(free, request) == free.end()) return std::nullopt;
+      claimed.push_back(request);
       continue;
     }
-    int64_t missing = want.count;
+    int64_t missing = request.count;
     for (const auto& r : free) {
-      if (missing <= 0 || r.kind != want.kind) continue;
+      if (missing <= 0 || r.kind != request.kind) continue;
       if (r.name.empty() && r.count < missing) return std::nullopt;
-      taken.push_back(r.name.empty() ? GenericResource{r.kind, "", missing} : r);
+      claimed.push_back(r.name.empty() ? GenericResource{r.kind, "", missing} : r);
       missing = r.name.empty() ? 0 : missing - 1;
     }
     if (missing > 0) return std::nullopt;
   }
-  return taken;
+  return claimed;
 }
 
 }  // namespace panal

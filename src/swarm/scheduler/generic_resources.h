@@ -14,10 +14,10 @@ Result<std::vector<GenericResource>> parse_generic_resources(const std::vector<s
 
 /// Takes what is `wanted` out of what is free: a count, that number of named resources, or the one with the
 /// wanted name. Returns nullopt if there is not enough.
-std::optional<std::vector<GenericResource>> take_resources(const std::vector<GenericResource>& free,
-                                                           const std::vector<GenericResource>& wanted);
+std::optional<std::vector<GenericResource>> claim_resources(const std::vector<GenericResource>& free,
+                                                            const std::vector<GenericResource>& requested);
 /// What is left of `all` when these are held.
-std::vector<GenericResource> without_resources(std::vector<GenericResource> all,
-                                               const std::vector<GenericResource>& held);
+std::vector<GenericResource> subtract_resources(std::vector<GenericResource> all,
+                                                const std::vector<GenericResource>& held);
 
 }  // namespace panal

@@ -12,34 +12,34 @@ using Resources = std::vector<GenericResource>;
 TEST_CASE("generic resources are counted, or have names") {
   CHECK(parse_generic_resources({"disk=4", "gpu=A", " gpu = B "}).value() ==
         Resources{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}});
-  for (const std::vector<std::string>& bad : std::vector<std::vector<std::string>>{
+  for (const std::vector<std::string>& invalid : std::vector<std::vector<std::string>>{
            {"gpu"}, {"=1"}, {"gpu="}, {"gpu=-1"}, {"gpu=a=b"}, {"gpu=1", "gpu=A"}, {"gpu=A", "gpu=A"}})
-    CHECK(parse_generic_resources(bad).error().message.starts_with("could not parse GenericResource: "));
+    CHECK(parse_generic_resources(invalid).error().message.starts_with("could not parse GenericResource: "));
 }
 
 TEST_CASE("resources are given once and free again") {
   const Resources all{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}};
-  const auto taken = take_resources(all, {{"gpu", "", 1}, {"disk", "", 3}});
-  REQUIRE(taken.has_value());
-  CHECK(*taken == Resources{{"gpu", "A", 0}, {"disk", "", 3}});
-  const Resources left = without_resources(all, *taken);
-  CHECK(left == Resources{{"disk", "", 1}, {"gpu", "B", 0}});
-  CHECK(!take_resources(left, {{"gpu", "", 2}}));
-  CHECK(!take_resources(left, {{"disk", "", 2}}));
-  CHECK(!take_resources(left, {{"tape", "", 1}}));
-  CHECK(take_resources(left, {}).value().empty());
+  const auto claimed = claim_resources(all, {{"gpu", "", 1}, {"disk", "", 3}});
+  REQUIRE(claimed.has_value());
+  CHECK(*claimed == Resources{{"gpu", "A", 0}, {"disk", "", 3}});
+  const Resources remaining = subtract_resources(all, *claimed);
+  CHECK(remaining == Resources{{"disk", "", 1}, {"gpu", "B", 0}});
+  CHECK(!claim_resources(remaining, {{"gpu", "", 2}}));
+  CHECK(!claim_resources(remaining, {{"disk", "", 2}}));
+  CHECK(!claim_resources(remaining, {{"tape", "", 1}}));
+  CHECK(claim_resources(remaining, {}).value().empty());
 }
 
 TEST_CASE("tasks go where their resources are, and wait for them") {
   test::Cluster c;
-  c.node("n1");
-  c.node("n2");
-  Node with = c.store.nodes["n2"];
-  with.description.generic_resources = {{"gpu", "A", 0}, {"gpu", "B", 0}};
-  c.put(Kind::kNode, with);
-  ServiceSpec spec = c.spec("train", 3);
+  c.add_node("n1");
+  c.add_node("n2");
+  Node gpu_node = c.store.nodes["n2"];
+  gpu_node.description.generic_resources = {{"gpu", "A", 0}, {"gpu", "B", 0}};
+  c.put(Kind::kNode, gpu_node);
+  ServiceSpec spec = c.make_spec("train", 3);
   spec.task.reservations.generic = {{"gpu", "", 1}};
-  c.service(std::move(spec));
+  c.add_service(std::move(spec));
   c.settle();
   std::set<std::string> names;
   int waiting = 0;
@@ -59,28 +59,28 @@ TEST_CASE("tasks go where their resources are, and wait for them") {
 
 TEST_CASE("a node of an earlier release gets nothing that it does not know") {
   test::Cluster c;
-  c.node("old");
+  c.add_node("old");
   Node old = c.store.nodes["old"];
   old.description.engine_version = "0.2.0";
   old.spec.role = NodeRole::kManager;
   c.put(Kind::kNode, old);
   ClusterTask t;
-  CHECK(knows(old, t));
+  CHECK(supports_task(old, t));
   t.spec.networks = {{"host", {}}};
-  CHECK(!knows(old, t));
-  CHECK(knows(c.node("new"), t));
+  CHECK(!supports_task(old, t));
+  CHECK(supports_task(c.add_node("new"), t));
   ServiceSpec spec;
-  CHECK(check_managers_know(c.store, spec).has_value());
+  CHECK(check_managers_support(c.store, spec).has_value());
   spec.task.container.oom_score_adj = 5;
-  CHECK(check_managers_know(c.store, spec).error().message ==
+  CHECK(check_managers_support(c.store, spec).error().message ==
         "old runs Panal 0.2.0, which does not support OomScoreAdj: upgrade it first");
 }
 
 TEST_CASE("a generic resource can be reserved by its name") {
   const std::vector<GenericResource> free = {{"gpu", "A", 0}, {"gpu", "B", 0}};
-  CHECK(take_resources(free, {free[1]}) == std::vector{free[1]});
-  CHECK(!take_resources(free, {{"gpu", "C", 0}}));
-  CHECK(!take_resources(without_resources(free, {free[1]}), {free[1]}));
+  CHECK(claim_resources(free, {free[1]}) == std::vector{free[1]});
+  CHECK(!claim_resources(free, {{"gpu", "C", 0}}));
+  CHECK(!claim_resources(subtract_resources(free, {free[1]}), {free[1]}));
 }
 
 }  // namespace panal

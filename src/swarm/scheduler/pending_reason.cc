@@ -13,29 +13,30 @@
 
 namespace panal {
 
-std::optional<Waiting> WaitingReasons::of(const ClusterTask& t) {
-  if (t.status.state > TaskState::kPending || t.desired > TaskState::kRunning) return std::nullopt;
-  if (t.not_before > now_) return Waiting{.code = "pause", .until = t.not_before};
-  if (t.status.error.empty()) return std::nullopt;
-  if (const ClusterTask* other = in_the_way(t))
-    return Waiting{.code = "task-before", .node_id = other->node_id};
+std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
+  if (task.status.state > TaskState::kPending || task.desired_state > TaskState::kRunning)
+    return std::nullopt;
+  if (task.not_before > now_) return PendingReason{.code = "pause", .until = task.not_before};
+  if (task.status.error.empty()) return std::nullopt;
+  if (const ClusterTask* other = find_blocking_task(task))
+    return PendingReason{.code = "task-before", .node_id = other->node_id};
   // A global service's task waits for a node of its own.
-  const std::pair key(t.service_id + t.node_id, t.spec_version);
-  const auto known = of_services_.find(key);
-  Waiting out = known != of_services_.end() ? known->second : of_services_[key] = no_node(t);
-  if (out.code == "text") out.text = t.status.error;
+  const std::pair key(task.service_id + task.node_id, task.spec_version);
+  const auto cached = cache_.find(key);
+  PendingReason out = cached != cache_.end() ? cached->second : cache_[key] = explain_no_node(task);
+  if (out.code == "text") out.text = task.status.error;
   return out;
 }
 
 // What must not run beside this one and still does: the tasks of a single replica take turns.
-const ClusterTask* WaitingReasons::in_the_way(const ClusterTask& t) const {
-  const Service* s = store_.service(t.service_id);
-  if (!s || !one_copy(*s)) return nullptr;
-  for (const auto& id : store_.by.tasks_of(t.service_id)) {
+const ClusterTask* PendingReasons::find_blocking_task(const ClusterTask& task) const {
+  const Service* service = store_.service(task.service_id);
+  if (!service || !is_singleton(*service)) return nullptr;
+  for (const auto& id : store_.indexes.tasks_by_service(task.service_id)) {
     const ClusterTask* other = store_.task(id);
-    const Node* n = store_.node(other->node_id);
-    if (id != t.meta.id && is_placed(*other) && n &&
-        (n->state != NodeState::kDown || keeps_singles(*n, now_)))
+    const Node* node = store_.node(other->node_id);
+    if (id != task.meta.id && is_placed(*other) && node &&
+        (node->state != NodeState::kDown || is_in_restart_grace(*node, now_)))
       return other;
   }
   return nullptr;
@@ -43,65 +44,71 @@ const ClusterTask* WaitingReasons::in_the_way(const ClusterTask& t) const {
 
 // ---- nodes
 
-static std::optional<Obstacle> why_closed(const Node& n) {
-  if (n.state == NodeState::kDown) return Obstacle{"down"};
-  if (n.state != NodeState::kReady) return Obstacle{"not-ready"};
-  if (n.spec.availability == Availability::kDrain) return Obstacle{"drained"};
-  if (n.spec.availability == Availability::kPause) return Obstacle{"paused"};
+static std::optional<Obstacle> availability_obstacle(const Node& node) {
+  if (node.state == NodeState::kDown) return Obstacle{"down"};
+  if (node.state != NodeState::kReady) return Obstacle{"not-ready"};
+  if (node.spec.availability == Availability::kDrain) return Obstacle{"drained"};
+  if (node.spec.availability == Availability::kPause) return Obstacle{"paused"};
   return std::nullopt;
 }
 
-static std::string text_of(const Constraint& c) { return c.key + (c.equal ? "==" : "!=") + c.value; }
+static std::string format_constraint(const Constraint& constraint) {
+  return constraint.key + (constraint.equal ? "==" : "!=") + constraint.value;
+}
 
-std::vector<Obstacle> WaitingReasons::obstacles(const Wish& wish, const Node& n) {
-  const ClusterTask& t = wish.task;
+std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements, const Node& node) {
+  const ClusterTask& task = requirements.task;
   std::vector<Obstacle> out;
-  if (auto closed = why_closed(n)) out.push_back(std::move(*closed));
-  if (!knows(n, t)) out.push_back({"release", n.description.engine_version});
-  if (!suits(wish.platforms, n))
-    out.push_back({"platform", n.description.os + "/" + n.description.architecture});
-  for (const Constraint& c : wish.constraints)
-    if (!matches(c, n)) out.push_back({"constraint", text_of(c)});
-  if (takes_resources(t)) add_room(out, t, n);
-  const uint64_t most = t.spec.placement.max_replicas;
-  if (most == 0) return out;
+  if (auto unavailable = availability_obstacle(node)) out.push_back(std::move(*unavailable));
+  if (!supports_task(node, task)) out.push_back({"release", node.description.engine_version});
+  if (!satisfies_placement(requirements.platforms, node))
+    out.push_back({"platform", node.description.os + "/" + node.description.architecture});
+  for (const Constraint& constraint : requirements.constraints)
+    if (!matches(constraint, node)) out.push_back({"constraint", format_constraint(constraint)});
+  if (reserves_resources(task)) add_resource_obstacles(out, task, node);
+  const uint64_t max_replicas = task.spec.placement.max_replicas;
+  if (max_replicas == 0) return out;
   std::set<uint64_t> slots;
-  for (const auto& id : store_.by.tasks_of(t.service_id))
-    if (const ClusterTask& other = *store_.task(id); other.node_id == n.meta.id && is_placed(other))
+  for (const auto& id : store_.indexes.tasks_by_service(task.service_id))
+    if (const ClusterTask& other = *store_.task(id); other.node_id == node.meta.id && is_placed(other))
       slots.insert(other.slot);
-  slots.erase(t.slot);
-  if (slots.size() >= most) out.push_back({"replicas", "", 0, static_cast<double>(most)});
+  slots.erase(task.slot);
+  if (slots.size() >= max_replicas) out.push_back({"replicas", "", 0, static_cast<double>(max_replicas)});
   return out;
 }
 
-const Needs& WaitingReasons::taken_on(const std::string& node_id) {
-  const auto [it, fresh] = taken_.try_emplace(node_id);
-  if (fresh)
-    for (const auto& id : store_.by.tasks_on(node_id)) it->second.hold(*store_.task(id));
-  return it->second.needs_on(node_id);
+const Reservations& PendingReasons::reservations_on(const std::string& node_id) {
+  const auto [it, inserted] = inventories_.try_emplace(node_id);
+  if (inserted)
+    for (const auto& id : store_.indexes.tasks_by_node(node_id)) it->second.hold(*store_.task(id));
+  return it->second.reservations_on(node_id);
 }
 
-void WaitingReasons::add_room(std::vector<Obstacle>& out, const ClusterTask& t, const Node& n) {
-  const Needs& taken = taken_on(n.meta.id);
-  const ResourceLimits& want = t.spec.reservations;
-  const auto processors = [](int64_t nano) { return static_cast<double>(nano) / 1e9; };
-  const int64_t free_cpus = std::max<int64_t>(0, n.description.nano_cpus - taken.nano_cpus);
-  const int64_t free_memory = std::max<int64_t>(0, n.description.memory_bytes - taken.memory_bytes);
-  if (want.nano_cpus > free_cpus)
-    out.push_back({"processors", "", processors(free_cpus), processors(want.nano_cpus)});
-  if (want.memory_bytes > free_memory)
-    out.push_back({"memory", "", static_cast<double>(free_memory), static_cast<double>(want.memory_bytes)});
-  const auto free = without_resources(n.description.generic_resources, taken.generic);
-  for (const GenericResource& r : want.generic)
-    if (!take_resources(free, {r})) out.push_back({"resource", r.kind, 0, static_cast<double>(r.count)});
-  for (const PortConfig& p : t.ports)
-    if (p.mode == "host" && p.published && taken.host_ports.contains({p.protocol, p.published}))
-      out.push_back({"port", std::to_string(p.published) + "/" + p.protocol});
+void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const ClusterTask& task,
+                                            const Node& node) {
+  const Reservations& reserved = reservations_on(node.meta.id);
+  const ResourceLimits& requested = task.spec.reservations;
+  const auto to_cpus = [](int64_t nano) { return static_cast<double>(nano) / 1e9; };
+  const int64_t free_cpus = std::max<int64_t>(0, node.description.nano_cpus - reserved.nano_cpus);
+  const int64_t free_memory = std::max<int64_t>(0, node.description.memory_bytes - reserved.memory_bytes);
+  if (requested.nano_cpus > free_cpus)
+    out.push_back({"processors", "", to_cpus(free_cpus), to_cpus(requested.nano_cpus)});
+  if (requested.memory_bytes > free_memory)
+    out.push_back(
+        {"memory", "", static_cast<double>(free_memory), static_cast<double>(requested.memory_bytes)});
+  const auto free = subtract_resources(node.description.generic_resources, reserved.generic);
+  for (const GenericResource& resource : requested.generic)
+    if (!claim_resources(free, {resource}))
+      out.push_back({"resource", resource.kind, 0, static_cast<double>(resource.count)});
+  for (const PortConfig& port : task.ports)
+    if (port.mode == "host" && port.published &&
+        reserved.host_ports.contains({port.protocol, port.published}))
+      out.push_back({"port", std::to_string(port.published) + "/" + port.protocol});
 }
 
 // ---- what would help
 
-static std::string shell_word(const std::string& text) {
+static std::string quote_argument(const std::string& text) {
   const auto is_plain = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
            std::string_view("-_./:=@%+,").contains(c);
@@ -112,58 +119,65 @@ static std::string shell_word(const std::string& text) {
   return out + "'";
 }
 
-static std::string label_command(const Constraint& c, const std::string& node) {
+static std::string label_command(const Constraint& constraint, const std::string& node) {
   constexpr std::string_view kLabels = "node.labels.";
-  if (!lower(c.key).starts_with(kLabels)) return "";
-  const std::string label = c.key.substr(kLabels.size());
-  const std::string flag =
-      c.equal ? "--label-add " + shell_word(label + "=" + c.value) : "--label-rm " + shell_word(label);
+  if (!lower(constraint.key).starts_with(kLabels)) return "";
+  const std::string label = constraint.key.substr(kLabels.size());
+  const std::string flag = constraint.equal ? "--label-add " + quote_argument(label + "=" + constraint.value)
+                                            : "--label-rm " + quote_argument(label);
   return "docker node update " + flag + " " + node;
 }
 
-std::string WaitingReasons::command_against(const Obstacle& o, const ClusterTask& t, const Node& n) const {
-  const std::string node = shell_word(n.description.hostname.empty() ? n.meta.id : n.description.hostname);
-  if (o.code == "drained" || o.code == "paused") return "docker node update --availability active " + node;
-  if (o.code == "replicas")
-    return fmt::format("docker service update --replicas-max-per-node {} {}", o.needed + 1, t.service_name);
-  if (o.code == "memory" && o.free >= 4 << 20)
-    return fmt::format("docker service update --reserve-memory {}m {}", static_cast<int64_t>(o.free) >> 20,
-                       t.service_name);
-  if (const double cpus = std::floor(o.free * 100) / 100; o.code == "processors" && cpus > 0)
-    return fmt::format("docker service update --reserve-cpu {} {}", cpus, t.service_name);
-  if (o.code != "constraint") return "";
-  const auto constraint = parse_constraints({o.what});
+std::string PendingReasons::suggest_command(const Obstacle& obstacle, const ClusterTask& task,
+                                            const Node& n) const {
+  const std::string node =
+      quote_argument(n.description.hostname.empty() ? n.meta.id : n.description.hostname);
+  if (obstacle.code == "drained" || obstacle.code == "paused")
+    return "docker node update --availability active " + node;
+  if (obstacle.code == "replicas")
+    return fmt::format("docker service update --replicas-max-per-node {} {}", obstacle.needed + 1,
+                       task.service_name);
+  if (obstacle.code == "memory" && obstacle.free >= 4 << 20)
+    return fmt::format("docker service update --reserve-memory {}m {}",
+                       static_cast<int64_t>(obstacle.free) >> 20, task.service_name);
+  if (const double cpus = std::floor(obstacle.free * 100) / 100; obstacle.code == "processors" && cpus > 0)
+    return fmt::format("docker service update --reserve-cpu {} {}", cpus, task.service_name);
+  if (obstacle.code != "constraint") return "";
+  const auto constraint = parse_constraints({obstacle.detail});
   return constraint ? label_command(constraint->front(), node) : "";
 }
 
 // A node with one obstacle is the nearest: a command against it is enough. Once there are enough of them the
 // rest is only counted, so that many services that wait in a large cluster cost little.
-Waiting WaitingReasons::no_node(const ClusterTask& t) {
-  struct Place {
+PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
+  struct Candidate {
     const Node* node;
     std::vector<Obstacle> obstacles;
   };
-  Wish wish{t, parse_constraints(t.spec.placement.constraints).value_or(std::vector<Constraint>{}), {}};
-  wish.platforms.placement.platforms = t.spec.placement.platforms;
-  std::vector<Place> places;
-  size_t near = 0;
-  for (const auto& [id, n] : store_.nodes) {
-    if (!t.node_id.empty() && t.node_id != id) continue;
-    places.push_back({&n, obstacles(wish, n)});
-    if (places.back().obstacles.empty()) return {.code = "text"};  // it is something else
-    near += places.back().obstacles.size() == 1;
-    if (near == kNodes) break;
+  Requirements requirements{
+      task, parse_constraints(task.spec.placement.constraints).value_or(std::vector<Constraint>{}), {}};
+  requirements.platforms.placement.platforms = task.spec.placement.platforms;
+  std::vector<Candidate> candidates;
+  size_t single_obstacle_count = 0;
+  for (const auto& [id, node] : store_.nodes) {
+    if (!task.node_id.empty() && task.node_id != id) continue;
+    candidates.push_back({&node, obstacles(requirements, node)});
+    if (candidates.back().obstacles.empty()) return {.code = "text"};  // it is something else
+    single_obstacle_count += candidates.back().obstacles.size() == 1;
+    if (single_obstacle_count == kMaxNodes) break;
   }
-  std::ranges::stable_sort(places, {}, [](const Place& p) { return p.obstacles.size(); });
-  Waiting out{.code = "no-node"};
-  for (const Place& p : places) {
-    if (out.nodes.size() < kNodes) out.nodes.push_back({p.node->meta.id, p.obstacles.front()});
-    if (p.obstacles.size() > 1 || out.help.size() >= kHelp) continue;
-    const std::string command = command_against(p.obstacles.front(), t, *p.node);
-    if (!command.empty() && std::ranges::find(out.help, command) == out.help.end())
-      out.help.push_back(command);
+  std::ranges::stable_sort(candidates, {},
+                           [](const Candidate& candidate) { return candidate.obstacles.size(); });
+  PendingReason out{.code = "no-node"};
+  for (const Candidate& candidate : candidates) {
+    if (out.nodes.size() < kMaxNodes)
+      out.nodes.push_back({candidate.node->meta.id, candidate.obstacles.front()});
+    if (candidate.obstacles.size() > 1 || out.commands.size() >= kMaxCommands) continue;
+    const std::string command = suggest_command(candidate.obstacles.front(), task, *candidate.node);
+    if (!command.empty() && std::ranges::find(out.commands, command) == out.commands.end())
+      out.commands.push_back(command);
   }
-  out.more = (t.node_id.empty() ? store_.nodes.size() : places.size()) - out.nodes.size();
+  out.omitted_nodes = (task.node_id.empty() ? store_.nodes.size() : candidates.size()) - out.nodes.size();
   return out;
 }
 

@@ -13,13 +13,13 @@ namespace panal {
 class Cron {
  public:
   /// `zone`: a name of the system's time zones; empty: UTC.
-  static Result<Cron> parse(const std::string& words, const std::string& zone);
+  static Result<Cron> parse(const std::string& fields, const std::string& zone);
   /// The first minute after `moment`. A time that the clocks skip in spring is due when they have; one that
   /// they show twice in autumn is due once, unless it is due every hour.
-  std::optional<WallTime> next(WallTime moment) const;
+  std::optional<WallTime> next(WallTime after) const;
 
  private:
-  bool fits(std::chrono::sys_days day) const;
+  bool matches_day(std::chrono::sys_days day) const;
 
   std::array<uint64_t, 5> fields_{};  // a bit for each number that fits: minute, hour, day, month, weekday
   bool any_day_ = false, any_weekday_ = false, every_hour_ = false;

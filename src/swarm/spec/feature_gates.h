@@ -11,18 +11,19 @@ using Release = std::array<int64_t, 3>;
 constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0};
 
 /// Whether `version` is that of a later release than this one.
-bool is_newer(const std::string& version);
+bool is_newer_release(const std::string& version);
 /// Whether the node can run the task as its spec says.
-bool knows(const Node& node, const ClusterTask& task);
+bool supports_task(const Node& node, const ClusterTask& task);
 
 /// Managers replicate specs: one that does not know a field would lose it, or stop. Refused by name until all
 /// are new. `since`: the first release that knows it.
-Result<> check_managers_know(const Store& store, const ServiceSpec& spec);
-Result<> check_managers_know(const Store& store, const std::string& what, const Release& since = kRelease4);
+Result<> check_managers_support(const Store& store, const ServiceSpec& spec);
+Result<> check_managers_support(const Store& store, const std::string& feature,
+                                const Release& since = kRelease4);
 /// The same of what every node has to do.
-Result<> check_nodes_know(const Store& store, const std::string& what, const Release& since);
+Result<> check_nodes_support(const Store& store, const std::string& feature, const Release& since);
 
 /// Whether a node of this release may manage the swarm: it must know all that the swarm has.
-Result<> check_may_manage(const Store& store, const std::string& hostname, const std::string& version);
+Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version);
 
 }  // namespace panal

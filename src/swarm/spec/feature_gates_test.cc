@@ -6,8 +6,9 @@
 
 namespace panal {
 
-static void add(test::Cluster& c, const std::string& id, NodeRole role, const std::string& release) {
-  Node n = c.node(id);
+static void add_node_with_release(test::Cluster& c, const std::string& id, NodeRole role,
+                                  const std::string& release) {
+  Node n = c.add_node(id);
   n.spec.role = role;
   n.description.engine_version = release;
   c.put(Kind::kNode, n);
@@ -15,31 +16,31 @@ static void add(test::Cluster& c, const std::string& id, NodeRole role, const st
 
 TEST_CASE("what is new waits until those that need it know it") {
   test::Cluster c;
-  add(c, "new", NodeRole::kManager, "0.5.0");
-  add(c, "later", NodeRole::kManager, "0.10.1");
-  add(c, "worker", NodeRole::kWorker, "0.4.0");
-  CHECK(check_managers_know(c.store, "autolock", kRelease5));
-  const auto refused = check_nodes_know(c.store, "encrypted networks", kRelease5);
-  REQUIRE(!refused);
-  CHECK(refused.error().message ==
+  add_node_with_release(c, "new", NodeRole::kManager, "0.5.0");
+  add_node_with_release(c, "later", NodeRole::kManager, "0.10.1");
+  add_node_with_release(c, "worker", NodeRole::kWorker, "0.4.0");
+  CHECK(check_managers_support(c.store, "autolock", kRelease5));
+  const auto result = check_nodes_support(c.store, "encrypted networks", kRelease5);
+  REQUIRE(!result);
+  CHECK(result.error().message ==
         "worker runs Panal 0.4.0, which does not support encrypted networks: upgrade it first");
-  add(c, "old", NodeRole::kManager, "0.4.0");
-  CHECK(!check_managers_know(c.store, "autolock", kRelease5));
-  CHECK(check_managers_know(c.store, "jobs"));
+  add_node_with_release(c, "old", NodeRole::kManager, "0.4.0");
+  CHECK(!check_managers_support(c.store, "autolock", kRelease5));
+  CHECK(check_managers_support(c.store, "jobs"));
 }
 
 TEST_CASE("who manages a swarm knows all that it has") {
   test::Cluster c;
-  CHECK(check_may_manage(c.store, "old", "0.3.0"));
+  CHECK(check_manager_release(c.store, "old", "0.3.0"));
   c.store.cluster.unlock_key = "SWMKEY-1-x";
-  CHECK(check_may_manage(c.store, "new", "0.5.0"));
-  const auto refused = check_may_manage(c.store, "old", "0.4.0");
-  REQUIRE(!refused);
-  CHECK(refused.error().message == "old runs Panal 0.4.0, which does not support autolock: upgrade it first");
+  CHECK(check_manager_release(c.store, "new", "0.5.0"));
+  const auto result = check_manager_release(c.store, "old", "0.4.0");
+  REQUIRE(!result);
+  CHECK(result.error().message == "old runs Panal 0.4.0, which does not support autolock: upgrade it first");
   c.store.cluster.unlock_key.clear();
-  CHECK(check_may_manage(c.store, "old", "0.4.0"));
-  c.store.cluster.snapshot_every = 5000;
-  CHECK(!check_may_manage(c.store, "old", "0.4.0"));
+  CHECK(check_manager_release(c.store, "old", "0.4.0"));
+  c.store.cluster.snapshot_interval = 5000;
+  CHECK(!check_manager_release(c.store, "old", "0.4.0"));
 }
 
 }  // namespace panal

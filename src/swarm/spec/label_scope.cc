@@ -12,40 +12,41 @@ namespace panal {
 
 namespace {
 
-struct Place {
+struct ScopeLabels {
   std::string title;
   std::vector<std::string> labels;
 };
 
 }  // namespace
 
-static const std::map<LabelOf, Place>& places() {
-  static const std::map<LabelOf, Place> kPlaces = {
-      {LabelOf::kService, {"services", policy_labels()}},
-      {LabelOf::kNode, {"nodes", {kMayManageLabel}}},
-      {LabelOf::kFile, {"secrets and configs", {"panal.versions", "panal.version-of"}}},
-      {LabelOf::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
+static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
+  static const std::map<LabelScope, ScopeLabels> kScopes = {
+      {LabelScope::kService, {"services", policy_labels()}},
+      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel}}},
+      {LabelScope::kSecret, {"secrets and configs", {"panal.versions", "panal.version-of"}}},
+      {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
   };
-  return kPlaces;
+  return kScopes;
 }
 
-std::string why_idle(const std::string& label, LabelOf object) {
-  const std::string plain = lower(label);
-  if (!plain.starts_with("panal.")) return {};
-  const auto& own = places().at(object).labels;
-  if (std::ranges::find(own, label) != own.end()) return {};
-  const bool is_own = std::ranges::find(own, plain) != own.end();
-  for (const auto& [other, place] : places())
-    if (!is_own && std::ranges::find(place.labels, plain) != place.labels.end())
-      return "label " + label + " has no effect here: it applies only to " + place.title;
-  const std::string meant = is_own ? plain : nearest_word(plain, own);
-  return meant.empty() ? "" : "unknown label " + label + ": did you mean " + meant + "?";
+std::string explain_ineffective_label(const std::string& label, LabelScope scope) {
+  const std::string lowercase = lower(label);
+  if (!lowercase.starts_with("panal.")) return {};
+  const auto& allowed = labels_by_scope().at(scope).labels;
+  if (std::ranges::find(allowed, label) != allowed.end()) return {};
+  const bool is_allowed = std::ranges::find(allowed, lowercase) != allowed.end();
+  for (const auto& [other, entry] : labels_by_scope())
+    if (!is_allowed && std::ranges::find(entry.labels, lowercase) != entry.labels.end())
+      return "label " + label + " has no effect here: it applies only to " + entry.title;
+  const std::string suggestion = is_allowed ? lowercase : closest_match(lowercase, allowed);
+  return suggestion.empty() ? "" : "unknown label " + label + ": did you mean " + suggestion + "?";
 }
 
-Result<> check_places(const Labels& labels, const Labels& before, LabelOf object) {
+Result<> check_label_scope(const Labels& labels, const Labels& before, LabelScope scope) {
   for (const auto& [label, value] : labels)
-    if (const std::string why = before.contains(label) ? "" : why_idle(label, object); !why.empty())
-      return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + why);
+    if (const std::string reason = before.contains(label) ? "" : explain_ineffective_label(label, scope);
+        !reason.empty())
+      return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + reason);
   return {};
 }
 

@@ -6,11 +6,11 @@
 
 namespace panal {
 
-enum class LabelOf { kService, kNode, kFile, kSwarm };
+enum class LabelScope { kService, kNode, kSecret, kSwarm };
 
 /// Why this label does nothing there; empty: it may stand there.
-std::string why_idle(const std::string& label, LabelOf object);
+std::string explain_ineffective_label(const std::string& label, LabelScope scope);
 /// kInvalid for such a label, unless it was there before.
-Result<> check_places(const Labels& labels, const Labels& before, LabelOf object);
+Result<> check_label_scope(const Labels& labels, const Labels& before, LabelScope scope);
 
 }  // namespace panal

@@ -10,50 +10,50 @@
 
 namespace panal {
 
-constexpr const char *kRebalance = "panal.rebalance", *kAutoscale = "panal.autoscale",
-                     *kSchedule = "panal.schedule", *kFollowTag = "panal.follow-tag";
+constexpr const char *kRebalanceLabel = "panal.rebalance", *kAutoscaleLabel = "panal.autoscale",
+                     *kScheduleLabel = "panal.schedule", *kFollowTagLabel = "panal.follow-tag";
 
 const std::vector<std::string>& policy_labels();
 
 /// Its tasks are spread again, one at a time.
-struct Rebalance {
-  Duration after =
+struct RebalancePolicy {
+  Duration stable_for =
       30s;  // that a node has been there and as it is: one that comes and goes is none to move to
 };
 
 /// Each measure is a mean over the tasks; the one that asks for most decides.
-struct Autoscale {
-  uint64_t least = 1, most = 1;
-  std::optional<double> cpu, memory;  // of what a task may have: 0.7
-  std::optional<double> requests;     // answered a second, by each task
-  std::optional<double> connections;  // new ones a second, to each task
-  Duration up = 30s, down = 5min;     // after a change, before the next one
+struct AutoscalePolicy {
+  uint64_t min_replicas = 1, max_replicas = 1;
+  std::optional<double> cpu, memory;                       // of what a task may have: 0.7
+  std::optional<double> requests;                          // answered a second, by each task
+  std::optional<double> connections;                       // new ones a second, to each task
+  Duration scale_up_delay = 30s, scale_down_delay = 5min;  // after a change, before the next one
 };
 
 /// What happens when a job's moment comes and its last run has not ended.
-enum class StillRunning { kSkip, kWait, kReplace };
+enum class ConcurrencyPolicy { kSkip, kWait, kReplace };
 
-struct Timetable {
+struct JobSchedule {
   Cron cron;
-  StillRunning running = StillRunning::kSkip;
+  ConcurrencyPolicy concurrency = ConcurrencyPolicy::kSkip;
 };
 
 /// Its tag's image is looked up again and again, and a new one is rolled out.
-struct FollowTag {
-  Duration every = 10min;
-  std::optional<Cron> opens;  // a window in which updates may begin; none: always
-  Duration open_for{};
+struct FollowTagPolicy {
+  Duration interval = 10min;
+  std::optional<Cron> window_start;  // a window in which updates may begin; none: always
+  Duration window_length{};
 };
 
 struct Policies {
-  std::optional<Rebalance> rebalance;
-  std::optional<Autoscale> autoscale;
-  std::optional<Timetable> timetable;
-  std::optional<FollowTag> follow_tag;
+  std::optional<RebalancePolicy> rebalance;
+  std::optional<AutoscalePolicy> autoscale;
+  std::optional<JobSchedule> schedule;
+  std::optional<FollowTagPolicy> follow_tag;
 };
 
 /// kInvalid for settings that make no sense, also for this kind of service.
-Result<Policies> policies_of(const ServiceSpec& spec);
+Result<Policies> parse_policies(const ServiceSpec& spec);
 /// The same when a service is written: also for what is nearly such a label, stands at the containers
 /// instead, or is unknown to a manager. `before`: what the service had; an earlier release let everything
 /// pass.

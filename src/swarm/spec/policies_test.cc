@@ -6,7 +6,7 @@
 
 namespace panal {
 
-static ServiceSpec service(const char* label, const char* value) {
+static ServiceSpec labelled_spec(const char* label, const char* value) {
   ServiceSpec spec;
   spec.name = "web";
   spec.task.container.image = "nginx:1";
@@ -14,38 +14,42 @@ static ServiceSpec service(const char* label, const char* value) {
   spec.labels = {{label, value}, {"panal", "x"}, {"other", "y"}};
   return spec;
 }
-static std::string why(const ServiceSpec& spec) {
-  const auto read = policies_of(spec);
+static std::string parse_error(const ServiceSpec& spec) {
+  const auto read = parse_policies(spec);
   return read ? "" : read.error().message;
 }
-static std::string why(const char* label, const char* value) { return why(service(label, value)); }
+static std::string parse_error(const char* label, const char* value) {
+  return parse_error(labelled_spec(label, value));
+}
 
 TEST_CASE("a service without such labels asks for nothing") {
-  const auto none = policies_of(service("panalize", "yes"));
+  const auto none = parse_policies(labelled_spec("panalize", "yes"));
   REQUIRE(none.has_value());
   CHECK(!none->rebalance);
-  CHECK((!none->autoscale && !none->timetable && !none->follow_tag));
+  CHECK((!none->autoscale && !none->schedule && !none->follow_tag));
 }
 
 TEST_CASE("rebalance") {
-  CHECK(policies_of(service("panal.rebalance", " Yes "))->rebalance->after == 30s);
-  CHECK(policies_of(service("panal.rebalance", "yes after=2m"))->rebalance->after == 2min);
-  CHECK(!policies_of(service("panal.rebalance", "off"))->rebalance);
-  CHECK(why("panal.rebalance", "sometimes") == "label panal.rebalance: the value must be yes or no");
-  auto everywhere = service("panal.rebalance", "yes");
-  everywhere.mode = ServiceMode::kGlobal;
-  CHECK(why(everywhere) == "label panal.rebalance: only replicated services can be rebalanced");
+  CHECK(parse_policies(labelled_spec("panal.rebalance", " Yes "))->rebalance->stable_for == 30s);
+  CHECK(parse_policies(labelled_spec("panal.rebalance", "yes after=2m"))->rebalance->stable_for == 2min);
+  CHECK(!parse_policies(labelled_spec("panal.rebalance", "off"))->rebalance);
+  CHECK(parse_error("panal.rebalance", "sometimes") == "label panal.rebalance: the value must be yes or no");
+  auto global = labelled_spec("panal.rebalance", "yes");
+  global.mode = ServiceMode::kGlobal;
+  CHECK(parse_error(global) == "label panal.rebalance: only replicated services can be rebalanced");
 }
 
 TEST_CASE("autoscale") {
-  const auto a = policies_of(service("panal.autoscale", "2..10  cpu=70% connections=50 down=10m"))->autoscale;
+  const auto a =
+      parse_policies(labelled_spec("panal.autoscale", "2..10  cpu=70% connections=50 down=10m"))->autoscale;
   REQUIRE(a.has_value());
-  CHECK((a->least == 2 && a->most == 10 && a->cpu == 0.7 && a->connections == 50 && !a->memory));
-  CHECK((a->up == 30s && a->down == 10min));
-  auto busy = service("panal.autoscale", "2..10 requests=50");
-  CHECK(policies_of(busy)->autoscale->requests == 50);
+  CHECK(
+      (a->min_replicas == 2 && a->max_replicas == 10 && a->cpu == 0.7 && a->connections == 50 && !a->memory));
+  CHECK((a->scale_up_delay == 30s && a->scale_down_delay == 10min));
+  auto busy = labelled_spec("panal.autoscale", "2..10 requests=50");
+  CHECK(parse_policies(busy)->autoscale->requests == 50);
   busy.task.networks.emplace_back().target = "host";
-  CHECK(why(busy).contains("traffic cannot be measured"));
+  CHECK(parse_error(busy).contains("traffic cannot be measured"));
   for (const auto& [value, message] : std::map<const char*, const char*>{
            {"cpu=70%",
             "the value must begin with the minimum and maximum number of replicas, as in 2..10 cpu=70%"},
@@ -60,60 +64,64 @@ TEST_CASE("autoscale") {
            {"2..10 cpu=70% up=never", "up=never must be a duration from 1s to 240h"},
            {"2..10 memory=80%",
             "memory= is a percentage of the memory limit, but the service has no limit: set --limit-memory"}})
-    CHECK(why("panal.autoscale", value) == std::string("label panal.autoscale: ") + message);
+    CHECK(parse_error("panal.autoscale", value) == std::string("label panal.autoscale: ") + message);
 }
 
 TEST_CASE("schedule") {
-  auto job = service("panal.schedule", "0 3 * * * zone=Europe/Madrid running=replace");
-  CHECK(why(job) ==
+  auto job = labelled_spec("panal.schedule", "0 3 * * * zone=Europe/Madrid running=replace");
+  CHECK(parse_error(job) ==
         "label panal.schedule: only jobs can run on a schedule: use --mode replicated-job or global-job");
   job.mode = ServiceMode::kReplicatedJob;
-  const auto t = policies_of(job)->timetable;
+  const auto t = parse_policies(job)->schedule;
   REQUIRE(t.has_value());
-  CHECK(t->running == StillRunning::kReplace);
+  CHECK(t->concurrency == ConcurrencyPolicy::kReplace);
   CHECK(rfc3339(*t->cron.next(*parse_rfc3339("2026-12-20T05:44:34Z"))) == "2026-12-21T02:00:00Z");
   job.labels["panal.schedule"] = "0 3 * *";
-  CHECK(why(job).starts_with("label panal.schedule: \"0 3 * *\" is not a valid cron schedule"));
+  CHECK(parse_error(job).starts_with("label panal.schedule: \"0 3 * *\" is not a valid cron schedule"));
 }
 
 TEST_CASE("follow-tag") {
-  const auto f = policies_of(service("panal.follow-tag", "every=1h window=22:30-02:00"))->follow_tag;
+  const auto f = parse_policies(labelled_spec("panal.follow-tag", "every=1h window=22:30-02:00"))->follow_tag;
   REQUIRE(f.has_value());
-  CHECK((f->every == 1h && f->opens && f->open_for == 210min));
-  CHECK(policies_of(service("panal.follow-tag", "yes"))->follow_tag->every == 10min);
-  CHECK(why("panal.follow-tag", "every=5s") == "label panal.follow-tag: every= must be at least 1m");
-  CHECK(why("panal.follow-tag", "window=22-23") ==
+  CHECK((f->interval == 1h && f->window_start && f->window_length == 210min));
+  CHECK(parse_policies(labelled_spec("panal.follow-tag", "yes"))->follow_tag->interval == 10min);
+  CHECK(parse_error("panal.follow-tag", "every=5s") == "label panal.follow-tag: every= must be at least 1m");
+  CHECK(parse_error("panal.follow-tag", "window=22-23") ==
         "label panal.follow-tag: window=22-23 must be a time range such as 02:00-04:00");
-  auto fixed = service("panal.follow-tag", "yes");
+  auto fixed = labelled_spec("panal.follow-tag", "yes");
   fixed.task.container.image = "registry:5000/nginx@sha256:00";
-  CHECK(why(fixed).contains("has a digest but no tag"));
+  CHECK(parse_error(fixed).contains("has a digest but no tag"));
 }
 
-static std::string refusal(const Labels& labels, const Labels& of_containers = {}, bool had_them = false) {
+static std::string validation_error(const Labels& labels, const Labels& container_labels = {},
+                                    bool is_unchanged = false) {
   Store store;
   ServiceSpec spec;
   spec.labels = labels;
-  spec.task.container.labels = of_containers;
-  const auto checked = check_policies(store, spec, had_them ? &spec : nullptr);
-  return checked ? "" : checked.error().message;
+  spec.task.container.labels = container_labels;
+  const auto result = check_policies(store, spec, is_unchanged ? &spec : nullptr);
+  return result ? "" : result.error().message;
 }
 
 TEST_CASE("labels that are nearly ours, or stand in the wrong place") {
-  CHECK(refusal({{"panal.autoscal", ""}}) == "unknown label panal.autoscal: did you mean panal.autoscale?");
-  CHECK(refusal({{"Panal.Schedule", ""}}).ends_with("did you mean panal.schedule?"));
-  CHECK(refusal({{"panal.color", ""}, {"com.example", ""}}).empty());
-  CHECK(refusal({}, {{"panal.rebalance", "yes"}}).contains("deploy.labels in a stack file"));
-  CHECK(refusal({{"panal.versions", "3"}}) ==
+  CHECK(validation_error({{"panal.autoscal", ""}}) ==
+        "unknown label panal.autoscal: did you mean panal.autoscale?");
+  CHECK(validation_error({{"Panal.Schedule", ""}}).ends_with("did you mean panal.schedule?"));
+  CHECK(validation_error({{"panal.color", ""}, {"com.example", ""}}).empty());
+  CHECK(validation_error({}, {{"panal.rebalance", "yes"}}).contains("deploy.labels in a stack file"));
+  CHECK(validation_error({{"panal.versions", "3"}}) ==
         "label panal.versions has no effect here: it applies only to secrets and configs");
-  CHECK(why_idle("panal.managr", LabelOf::kNode).ends_with("did you mean panal.manager?"));
-  CHECK(why_idle("panal.manager", LabelOf::kNode).empty());
-  CHECK(!check_places({{"panal.version", "3"}}, {}, LabelOf::kFile));
-  CHECK(check_places({{"panal.version", "3"}}, {{"panal.version", "2"}}, LabelOf::kFile).has_value());
+  CHECK(
+      explain_ineffective_label("panal.managr", LabelScope::kNode).ends_with("did you mean panal.manager?"));
+  CHECK(explain_ineffective_label("panal.manager", LabelScope::kNode).empty());
+  CHECK(!check_label_scope({{"panal.version", "3"}}, {}, LabelScope::kSecret));
+  CHECK(
+      check_label_scope({{"panal.version", "3"}}, {{"panal.version", "2"}}, LabelScope::kSecret).has_value());
 }
 
 TEST_CASE("what a service of an earlier release has stands in no other change's way") {
-  CHECK(!refusal({{"panal.schedule", "nightly"}}).empty());
-  CHECK(refusal({{"panal.schedule", "nightly"}}, {}, true).empty());
+  CHECK(!validation_error({{"panal.schedule", "nightly"}}).empty());
+  CHECK(validation_error({{"panal.schedule", "nightly"}}, {}, true).empty());
 }
 
 TEST_CASE("a label of ours waits until every manager knows it") {
@@ -121,9 +129,9 @@ TEST_CASE("a label of ours waits until every manager knows it") {
   store.nodes["a"].spec.role = NodeRole::kManager;
   store.nodes["a"].description.hostname = "node1";
   store.nodes["a"].description.engine_version = "0.4.0";
-  const auto checked = check_policies(store, service("panal.rebalance", "yes"), nullptr);
-  REQUIRE(!checked);
-  CHECK(checked.error().message ==
+  const auto result = check_policies(store, labelled_spec("panal.rebalance", "yes"), nullptr);
+  REQUIRE(!result);
+  CHECK(result.error().message ==
         "node1 runs Panal 0.4.0, which does not support label panal.rebalance: upgrade it first");
 }
 

@@ -7,10 +7,10 @@
 namespace panal {
 
 // Of more restarts within a window the oldest are forgotten, so that such a service goes on.
-static constexpr size_t kMostRestarts = 1000;
+static constexpr size_t kMaxRecordedRestarts = 1000;
 
 static constexpr uint64_t kFailuresWithoutBackoff = 5;
-static constexpr Duration kShortestBackoff = 100ms;  // for a restart delay of zero
+static constexpr Duration kMinBackoff = 100ms;  // for a restart delay of zero
 static constexpr Duration kPlateau = 5min;
 static constexpr uint64_t kFailuresOnPlateau = 1h / kPlateau;
 static constexpr Duration kStableRun = 5min;  // a task that runs this long ends the series of failures
@@ -18,29 +18,29 @@ static constexpr Duration kStableRun = 5min;  // a task that runs this long ends
 // Backing off within `max_attempts` would spread the attempts beyond the policy's window, so that a service
 // that is meant to give up never would.
 Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures) {
-  const uint64_t free = std::max(kFailuresWithoutBackoff, policy.max_attempts);
-  if (failures <= free) return 0s;
-  Duration backoff = std::clamp(span(policy.delay), kShortestBackoff, kPlateau);
-  uint64_t remaining = failures - free;
+  const uint64_t exempt_failures = std::max(kFailuresWithoutBackoff, policy.max_attempts);
+  if (failures <= exempt_failures) return 0s;
+  Duration backoff = std::clamp(clamped_duration(policy.delay), kMinBackoff, kPlateau);
+  uint64_t remaining = failures - exempt_failures;
   for (; remaining > 0 && backoff < kPlateau; --remaining) backoff *= 2;
   return remaining < kFailuresOnPlateau ? std::min(backoff, kPlateau) : kMaxBackoff;
 }
 
 static uint64_t count_failures(const ClusterTask& last) {
   if (last.status.state == TaskState::kComplete) return 0;
-  return lived_longer(last, kStableRun.count()) ? 1 : last.failures + 1;
+  return ran_longer_than(last, kStableRun.count()) ? 1 : last.failures + 1;
 }
 
-std::optional<NextLife> next_life(const TaskRestartPolicy& policy, const ClusterTask& last) {
+std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const ClusterTask& last) {
   const bool failed = last.status.state != TaskState::kComplete;
   if (policy.condition == "none") return std::nullopt;
-  if (!failed && (policy.condition == "on-failure" || last.job)) return std::nullopt;
-  NextLife next;
+  if (!failed && (policy.condition == "on-failure" || last.belongs_to_job)) return std::nullopt;
+  Restart next;
   next.failures = count_failures(last);
-  const bool came_up = last.came_up != WallTime{};
-  const WallTime started = came_up ? std::min(last.came_up, last.status.time) : last.status.time;
-  next.not_before =
-      std::max(last.status.time + span(policy.delay), started + restart_backoff(policy, next.failures));
+  const bool has_started = last.started_at != WallTime{};
+  const WallTime started = has_started ? std::min(last.started_at, last.status.time) : last.status.time;
+  next.not_before = std::max(last.status.time + clamped_duration(policy.delay),
+                             started + restart_backoff(policy, next.failures));
   if (policy.window <= 0) {
     if (policy.max_attempts > 0 && last.attempt >= policy.max_attempts) return std::nullopt;
     next.attempt = last.attempt + 1;
@@ -51,7 +51,7 @@ std::optional<NextLife> next_life(const TaskRestartPolicy& policy, const Cluster
   for (const int64_t restart : last.restarts)
     if (restart <= ended && restart > ended - policy.window) next.restarts.push_back(restart);
   if (policy.max_attempts > 0 && next.restarts.size() >= policy.max_attempts) return std::nullopt;
-  if (next.restarts.size() >= kMostRestarts) next.restarts.erase(next.restarts.begin());
+  if (next.restarts.size() >= kMaxRecordedRestarts) next.restarts.erase(next.restarts.begin());
   next.restarts.push_back(ended);
   next.attempt = next.restarts.size();
   return next;

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-struct NextLife {
+struct Restart {
   WallTime not_before;
   uint64_t attempt = 0;
   std::vector<int64_t> restarts;
@@ -21,12 +21,12 @@ constexpr Duration kMaxBackoff = 15min;
 Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures);
 
 /// Nothing when the policy is done with the slot.
-std::optional<NextLife> next_life(const TaskRestartPolicy& policy, const ClusterTask& last);
+std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const ClusterTask& last);
 
 /// A time span that users give: so long at most that no sum of it and a moment leaves the calendar.
-inline Duration span(int64_t nanoseconds) {
-  constexpr int64_t kLongest = 3'000'000'000'000'000'000;  // 95 years
-  return Duration(std::min(nanoseconds, kLongest));
+inline Duration clamped_duration(int64_t nanoseconds) {
+  constexpr int64_t kMaxNanoseconds = 3'000'000'000'000'000'000;  // 95 years
+  return Duration(std::min(nanoseconds, kMaxNanoseconds));
 }
 
 }  // namespace panal

@@ -7,36 +7,37 @@ namespace panal {
 
 using Arguments = std::vector<Json>;
 
-static constexpr const char* kName = "expansion";  // as Docker's errors call it
+static constexpr const char* kTemplateName = "expansion";  // as Docker's errors call it
 
-static Json data_of(const TemplateScope& s) {
-  const ClusterTask& t = s.task;
-  const std::string slot = t.slot ? std::to_string(t.slot) : s.node_id;
-  const std::string& architecture = s.node.architecture;
+static Json template_data(const TemplateScope& scope) {
+  const ClusterTask& task = scope.task;
+  const std::string slot = task.slot ? std::to_string(task.slot) : scope.node_id;
+  const std::string& architecture = scope.node.architecture;
   const JsonObject platform{{"Architecture", architecture == "amd64"   ? "x86_64"
                                              : architecture == "arm64" ? "aarch64"
                                                                        : architecture},
-                            {"OS", s.node.os}};
+                            {"OS", scope.node.os}};
   return JsonObject{
       {"Service",
-       JsonObject{{"ID", t.service_id}, {"Name", t.service_name}, {"Labels", to_json(t.service_labels)}}},
-      {"Node", JsonObject{{"ID", s.node_id}, {"Hostname", s.node.hostname}, {"Platform", platform}}},
-      {"Task",
        JsonObject{
-           {"ID", t.meta.id}, {"Name", t.service_name + "." + slot + "." + t.meta.id}, {"Slot", slot}}}};
+           {"ID", task.service_id}, {"Name", task.service_name}, {"Labels", to_json(task.service_labels)}}},
+      {"Node", JsonObject{{"ID", scope.node_id}, {"Hostname", scope.node.hostname}, {"Platform", platform}}},
+      {"Task", JsonObject{{"ID", task.meta.id},
+                          {"Name", task.service_name + "." + slot + "." + task.meta.id},
+                          {"Slot", slot}}}};
 }
 
-static Result<std::string> text_of(const Arguments& a, size_t at) {
-  if (at < a.size() && a[at].is_string()) return str(a[at]);
+static Result<std::string> string_argument(const Arguments& args, size_t index) {
+  if (index < args.size() && args[index].is_string()) return str(args[index]);
   return fail(Code::kInvalid, "invalid arguments: expected strings");
 }
 
 // join SEPARATOR TEXT...
-static Result<Json> join_texts(const Arguments& a) {
-  TRY(const std::string separator, text_of(a, 0));
+static Result<Json> join_strings(const Arguments& args) {
+  TRY(const std::string separator, string_argument(args, 0));
   std::string out;
-  for (size_t i = 1; i < a.size(); ++i) {
-    TRY(const std::string text, text_of(a, i));
+  for (size_t i = 1; i < args.size(); ++i) {
+    TRY(const std::string text, string_argument(args, i));
     out += (i > 1 ? separator : "") + text;
   }
   return Json(std::string_view(out));
@@ -44,43 +45,43 @@ static Result<Json> join_texts(const Arguments& a) {
 
 static TemplateFunctions file_functions(const TemplateFiles& files) {
   const auto reader = [](const auto& get) {
-    return [get](const Arguments& a) -> Result<Json> {
-      TRY(const std::string name, text_of(a, 0));
+    return [get](const Arguments& args) -> Result<Json> {
+      TRY(const std::string name, string_argument(args, 0));
       TRY(const std::string text, get(name));
       return Json(std::string_view(text));
     };
   };
   const auto variable = [env = files.env](const std::string& name) -> Result<std::string> {
-    for (const auto& v : env)
-      if (const size_t equals = v.find('=');
-          equals != std::string::npos && lower(v.substr(0, equals)) == lower(name))
-        return v.substr(equals + 1);
+    for (const auto& entry : env)
+      if (const size_t equals = entry.find('=');
+          equals != std::string::npos && lower(entry.substr(0, equals)) == lower(name))
+        return entry.substr(equals + 1);
     return "";
   };
-  return {{"join", join_texts},
+  return {{"join", join_strings},
           {"env", reader(variable)},
           {"secret", reader(files.secret)},
           {"config", reader(files.config)}};
 }
 
-static Result<std::string> fill(const std::string& text, const TemplateScope& scope,
-                                TemplateFunctions functions) {
+static Result<std::string> expand(const std::string& text, const TemplateScope& scope,
+                                  TemplateFunctions functions) {
   if (!text.contains("{{")) return text;
-  TRY(const Template made, Template::parse(kName, text, std::move(functions)));
-  return made.run(data_of(scope));
+  TRY(const Template parsed, Template::parse(kTemplateName, text, std::move(functions)));
+  return parsed.run(template_data(scope));
 }
 
-Result<std::string> fill_template(const std::string& text, const TemplateScope& scope) {
-  return fill(text, scope, {{"join", join_texts}});
+Result<std::string> expand_template(const std::string& text, const TemplateScope& scope) {
+  return expand(text, scope, {{"join", join_strings}});
 }
 
-Result<std::string> fill_file(const std::string& text, const TemplateScope& scope,
-                              const TemplateFiles& files) {
-  return fill(text, scope, file_functions(files));
+Result<std::string> expand_file_template(const std::string& text, const TemplateScope& scope,
+                                         const TemplateFiles& files) {
+  return expand(text, scope, file_functions(files));
 }
 
 Result<> check_file_template(const std::string& text) {
-  TRYV(Template::parse(kName, text, file_functions({})));
+  TRYV(Template::parse(kTemplateName, text, file_functions({})));
   return {};
 }
 

@@ -14,7 +14,7 @@ struct TemplateScope {
   std::string node_id;
   const NodeDescription& node;
 };
-Result<std::string> fill_template(const std::string& text, const TemplateScope& scope);
+Result<std::string> expand_template(const std::string& text, const TemplateScope& scope);
 
 /// What templated secrets and configs may name besides: the task's variables, and its other secrets and
 /// configs by the file they are in.
@@ -22,8 +22,8 @@ struct TemplateFiles {
   std::vector<std::string> env;
   std::function<Result<std::string>(const std::string& file)> secret, config;
 };
-Result<std::string> fill_file(const std::string& text, const TemplateScope& scope,
-                              const TemplateFiles& files);
+Result<std::string> expand_file_template(const std::string& text, const TemplateScope& scope,
+                                         const TemplateFiles& files);
 /// Whether it can be one at all: its words and functions are known.
 Result<> check_file_template(const std::string& text);
 

@@ -5,28 +5,29 @@
 namespace panal::test {
 
 /// One step of a task's life, as its worker would report it; false when it stays as it is.
-inline bool advance(ClusterTask& t, bool breaks, bool ends) {
-  TaskState& s = t.status.state;
-  if (terminal(s) || (s == TaskState::kRunning && t.desired <= TaskState::kRunning && !breaks && !ends))
+inline bool advance_task(ClusterTask& task, bool should_fail, bool should_complete) {
+  TaskState& state = task.status.state;
+  if (is_terminal(state) || (state == TaskState::kRunning && task.desired_state <= TaskState::kRunning &&
+                             !should_fail && !should_complete))
     return false;
-  if (t.desired > TaskState::kRunning) {
-    s = TaskState::kShutdown;
-    t.status.healthy = false;
+  if (task.desired_state > TaskState::kRunning) {
+    state = TaskState::kShutdown;
+    task.status.healthy = false;
     return true;
   }
-  if (s == TaskState::kRunning) {
-    s = ends ? TaskState::kComplete : TaskState::kFailed;
-    t.status.healthy = false;
-    t.status.exit_code = ends ? 0 : 1;
+  if (state == TaskState::kRunning) {
+    state = should_complete ? TaskState::kComplete : TaskState::kFailed;
+    task.status.healthy = false;
+    task.status.exit_code = should_complete ? 0 : 1;
     return true;
   }
-  if (s == TaskState::kStarting && breaks) {
-    s = TaskState::kFailed;
-    t.status.exit_code = 1;
+  if (state == TaskState::kStarting && should_fail) {
+    state = TaskState::kFailed;
+    task.status.exit_code = 1;
     return true;
   }
-  s = static_cast<TaskState>(static_cast<int>(s) + 1);
-  t.status.healthy = s == TaskState::kRunning;
+  state = static_cast<TaskState>(static_cast<int>(state) + 1);
+  task.status.healthy = state == TaskState::kRunning;
   return true;
 }
 

@@ -22,162 +22,167 @@ class Cluster {
   SeededEntropy random;
   WallTime now{1'800'000'000s};
   /// Which tasks break when they should come up.
-  std::function<bool(const ClusterTask&)> breaks = [](const ClusterTask&) { return false; };
+  std::function<bool(const ClusterTask&)> should_fail = [](const ClusterTask&) { return false; };
   /// Which tasks end well once they run.
-  std::function<bool(const ClusterTask&)> ends = [](const ClusterTask&) { return false; };
+  std::function<bool(const ClusterTask&)> should_complete = [](const ClusterTask&) { return false; };
   /// Called after every change of the store.
-  std::function<void(const Store& before)> check = [](const Store&) {};
-  Findings findings;
+  std::function<void(const Store& before)> on_write = [](const Store&) {};
+  PolicyState policy_state;
   /// Nodes have the tables of this index.
-  uint64_t tables_at = 0;
+  uint64_t acknowledged_index = 0;
   /// Whether a single replica's next node has its image; without it nobody fetches ahead.
-  std::function<bool(const ClusterTask&)> next_has_image;
+  std::function<bool(const ClusterTask&)> is_image_prefetched;
 
-  Situation situation() {
-    return {[this](const ClusterTask& t) { return t.meta.version <= tables_at || now - t.meta.updated > 5s; },
-            next_has_image};
+  AgentProgress agent_progress() {
+    return {[this](const ClusterTask& task) {
+              return task.meta.version <= acknowledged_index || now - task.meta.updated > 5s;
+            },
+            is_image_prefetched};
   }
   /// By a planner that has followed every write. One made anew from the store has the same plan.
-  Plan look() {
-    SeededEntropy same = random;
-    if (!own_.planner) {
-      own_.planner = std::make_unique<Planner>(store);
-      own_.planner->follow(store);
+  Plan make_plan() {
+    SeededEntropy same_entropy = random;
+    if (!planner_.planner) {
+      planner_.planner = std::make_unique<Planner>(store);
+      planner_.planner->watch(store);
     }
-    Plan plan = own_.planner->plan(now, random, situation());
-    const Plan anew = reconcile(store, now, same, situation());
-    if (encode(plan.command) != encode(anew.command))
-      FAIL("the planner's plan is " << encode(plan.command) << "\nmade anew it is " << encode(anew.command));
-    if (plan.due != anew.due) FAIL("the planner's next moment is another than made anew");
+    Plan plan = planner_.planner->plan(now, random, agent_progress());
+    const Plan from_scratch = reconcile(store, now, same_entropy, agent_progress());
+    if (encode(plan.command) != encode(from_scratch.command))
+      FAIL("the planner's plan is " << encode(plan.command) << "\nmade anew it is "
+                                    << encode(from_scratch.command));
+    if (plan.deadline != from_scratch.deadline) FAIL("the planner's next moment is another than made anew");
     return plan;
   }
-  Command plan() { return look().command; }
+  Command plan() { return make_plan().command; }
   void apply(Command command) {
     const Store before = store;
     command.time = now += 1ms;  // no two writes at one time
     REQUIRE(store.apply(store.index + 1, command).has_value());
-    check(before);
+    on_write(before);
   }
   template <class T>
   void put(Kind kind, T object) {
-    Command c;
-    c.put(kind, std::move(object));
-    apply(std::move(c));
+    Command command;
+    command.put(kind, std::move(object));
+    apply(std::move(command));
   }
   void remove(Kind kind, const std::string& id) {
-    Command c;
-    c.remove(kind, id);
-    apply(std::move(c));
+    Command command;
+    command.remove(kind, id);
+    apply(std::move(command));
   }
 
-  Node& node(const std::string& id) {
-    Node n;
-    n.meta.id = id, n.spec.name = id, n.description.hostname = id, n.description.architecture = "x86_64",
-    n.state = NodeState::kReady;
-    n.description.nano_cpus = 4'000'000'000, n.description.memory_bytes = 8ll << 30,
-    n.address = "192.0.2." + std::to_string(store.nodes.size() + 1);
-    put(Kind::kNode, n);
+  Node& add_node(const std::string& id) {
+    Node node;
+    node.meta.id = id, node.spec.name = id, node.description.hostname = id,
+    node.description.architecture = "x86_64", node.state = NodeState::kReady;
+    node.description.nano_cpus = 4'000'000'000, node.description.memory_bytes = 8ll << 30,
+    node.address = "192.0.2." + std::to_string(store.nodes.size() + 1);
+    put(Kind::kNode, node);
     return store.nodes[id];
   }
-  ServiceSpec spec(const std::string& name, uint64_t replicas) {
-    ServiceSpec s;
-    s.name = name, s.replicas = replicas, s.task.container.image = "image:1";
-    return s;
+  ServiceSpec make_spec(const std::string& name, uint64_t replicas) {
+    ServiceSpec spec;
+    spec.name = name, spec.replicas = replicas, spec.task.container.image = "image:1";
+    return spec;
   }
-  std::string service(ServiceSpec spec) {
-    Service s;
-    s.meta.id = "service-" + spec.name;
-    take_first_spec(s, std::move(spec), now);
-    put(Kind::kService, s);
-    return s.meta.id;
+  std::string add_service(ServiceSpec spec) {
+    Service service;
+    service.meta.id = "service-" + spec.name;
+    set_initial_spec(service, std::move(spec), now);
+    put(Kind::kService, service);
+    return service.meta.id;
   }
   /// What the API does on POST /services/ID/update.
   void update(const std::string& id, ServiceSpec spec) {
-    Service s = store.services.at(id);
-    change_spec(s, std::move(spec), false, now);
-    put(Kind::kService, s);
+    Service service = store.services.at(id);
+    change_spec(service, std::move(spec), false, now);
+    put(Kind::kService, service);
   }
   void scale(const std::string& id, uint64_t replicas) {
     ServiceSpec next = store.services.at(id).spec;
     next.replicas = replicas;
     update(id, std::move(next));
   }
-  void keep_history(int64_t tasks) {
+  void set_history_limit(int64_t tasks) {
     ClusterSettings next = store.cluster;
     next.task_history = tasks;
     put(Kind::kCluster, next);
   }
-  void available(const std::string& id, Availability a) {
-    Node n = store.nodes.at(id);
-    n.spec.availability = a;
-    put(Kind::kNode, n);
+  void set_availability(const std::string& id, Availability availability) {
+    Node node = store.nodes.at(id);
+    node.spec.availability = availability;
+    put(Kind::kNode, node);
   }
-  void state(const std::string& id, NodeState s) {
-    Node n = store.nodes.at(id);
-    n.state = s;
-    put(Kind::kNode, n);
+  void set_state(const std::string& id, NodeState state) {
+    Node node = store.nodes.at(id);
+    node.state = state;
+    put(Kind::kNode, node);
   }
-  std::string network(const std::string& name, const std::string& subnet, bool ingress = false) {
-    ClusterNetwork n;
-    n.meta.id = "network-" + name, n.network.id = n.meta.id, n.network.name = name,
-    n.network.driver = "overlay", n.network.ingress = ingress;
-    if (!subnet.empty()) n.network.pools.push_back({subnet, "", ""});
-    REQUIRE(choose_overlay_subnet(store, n).has_value());
-    put(Kind::kNetwork, n);
-    return n.meta.id;
+  std::string add_network(const std::string& name, const std::string& subnet, bool ingress = false) {
+    ClusterNetwork network;
+    network.meta.id = "network-" + name, network.network.id = network.meta.id, network.network.name = name,
+    network.network.driver = "overlay", network.network.ingress = ingress;
+    if (!subnet.empty()) network.network.pools.push_back({subnet, "", ""});
+    REQUIRE(choose_overlay_subnet(store, network).has_value());
+    put(Kind::kNetwork, network);
+    return network.meta.id;
   }
 
   /// One pass of the leader; false when there was nothing to do.
-  bool decide() {
-    Command c = plan();
-    if (c.empty()) return false;
-    apply(std::move(c));
+  bool reconcile_once() {
+    Command command = plan();
+    if (command.empty()) return false;
+    apply(std::move(command));
     return true;
   }
   /// What services ask for by labels, once there is nothing else to do.
-  Plan further() {
-    if (!look().command.empty()) return {};
-    return own_.planner->further(now, random, [this](Draft& draft) {
-      take_steps(draft, situation(), findings, MonoTime(now.time_since_epoch()));
+  Plan plan_policies() {
+    if (!make_plan().command.empty()) return {};
+    return planner_.planner->plan_policies(now, random, [this](Draft& draft) {
+      run_policies(draft, agent_progress(), policy_state, MonoTime(now.time_since_epoch()));
     });
   }
-  bool take_step() {
-    Command c = further().command;
-    if (c.empty()) return false;
-    apply(std::move(c));
+  bool run_policies_once() {
+    Command command = plan_policies().command;
+    if (command.empty()) return false;
+    apply(std::move(command));
     return true;
   }
   /// When time alone gives the leader something to do.
-  std::optional<WallTime> next_due() {
-    const auto due = look().due, later = further().due;
-    return due && later ? std::min(due, later) : due ? due : later;
+  std::optional<WallTime> next_deadline() {
+    const auto deadline = make_plan().deadline, policy_deadline = plan_policies().deadline;
+    return deadline && policy_deadline ? std::min(deadline, policy_deadline)
+           : deadline                  ? deadline
+                                       : policy_deadline;
   }
   /// Every agent takes its tasks one step further (all the way with `stride`) and acknowledges its tables.
-  bool act(int stride = 1) {
-    Command c;
-    for (const auto& [id, t] : store.tasks) {
-      const Node* n = store.node(t.node_id);
-      if (!n || n->state != NodeState::kReady || t.status.state < TaskState::kAssigned ||
-          terminal(t.status.state))
+  bool step_agents(int steps = 1) {
+    Command command;
+    for (const auto& [id, task] : store.tasks) {
+      const Node* node = store.node(task.node_id);
+      if (!node || node->state != NodeState::kReady || task.status.state < TaskState::kAssigned ||
+          is_terminal(task.status.state))
         continue;
-      ClusterTask next = t;
-      for (int i = 0; i < stride; ++i) {
+      ClusterTask next = task;
+      for (int i = 0; i < steps; ++i) {
         ClusterTask ahead = next;
-        if (!advance(ahead, breaks(ahead), ends(ahead))) break;
-        note_status(next, ahead.status, now);
+        if (!advance_task(ahead, should_fail(ahead), should_complete(ahead))) break;
+        apply_task_status(next, ahead.status, now);
       }
-      if (!(next.status == t.status)) c.put(Kind::kTask, next);
+      if (!(next.status == task.status)) command.put(Kind::kTask, next);
     }
-    tables_at = store.index;
-    if (c.empty()) return false;
-    apply(std::move(c));
+    acknowledged_index = store.index;
+    if (command.empty()) return false;
+    apply(std::move(command));
     return true;
   }
   /// Until nothing moves at this moment. Fails when that takes more than `limit` rounds.
   void settle_now(int limit = 200) {
     for (int i = 0; i < limit; ++i) {
-      const bool decided = decide();
-      if (!act(8) && !decided && !decide() && !take_step()) return;
+      const bool decided = reconcile_once();
+      if (!step_agents(8) && !decided && !reconcile_once() && !run_policies_once()) return;
     }
     FAIL("no fixpoint: the plan is never empty");
   }
@@ -186,15 +191,15 @@ class Cluster {
     const WallTime end = now + limit;
     for (int i = 0; i < 3000; ++i) {
       settle_now();
-      const auto due = next_due();
-      if (!due || *due > end) return;
-      now = std::max(now, *due);
+      const auto deadline = next_deadline();
+      if (!deadline || *deadline > end) return;
+      now = std::max(now, *deadline);
     }
     FAIL("no fixpoint: deadlines never end");
   }
 
   /// As above, until so much time has passed.
-  void pass(Duration time) {
+  void advance(Duration time) {
     const WallTime end = now + time;
     settle(time);
     now = std::max(now, end);
@@ -202,32 +207,34 @@ class Cluster {
   }
 
   std::vector<ClusterTask> tasks(
-      const std::string& service,
-      const std::function<bool(const ClusterTask&)>& keep = [](const ClusterTask&) { return true; }) const {
+      const std::string& service_id,
+      const std::function<bool(const ClusterTask&)>& filter = [](const ClusterTask&) { return true; }) const {
     std::vector<ClusterTask> out;
-    for (const auto& [id, t] : store.tasks)
-      if ((service.empty() || t.service_id == service) && keep(t)) out.push_back(t);
+    for (const auto& [id, task] : store.tasks)
+      if ((service_id.empty() || task.service_id == service_id) && filter(task)) out.push_back(task);
     return out;
   }
   std::string update_state(const std::string& id) const {
     return store.services.at(id).update.value_or(UpdateStatus{}).state;
   }
-  static bool up(const ClusterTask& t) {
-    return t.status.state == TaskState::kRunning && t.desired == TaskState::kRunning;
+  static bool is_up(const ClusterTask& task) {
+    return task.status.state == TaskState::kRunning && task.desired_state == TaskState::kRunning;
   }
-  std::vector<ClusterTask> running(const std::string& service) const { return tasks(service, up); }
-  size_t on(const std::string& node, const std::string& service = "") const {
-    return tasks(service,
-                 [&](const ClusterTask& t) { return t.node_id == node && !terminal(t.status.state); })
+  std::vector<ClusterTask> running(const std::string& service_id) const { return tasks(service_id, is_up); }
+  size_t count_on(const std::string& node_id, const std::string& service_id = "") const {
+    return tasks(service_id,
+                 [&](const ClusterTask& task) {
+                   return task.node_id == node_id && !is_terminal(task.status.state);
+                 })
         .size();
   }
 
  private:
-  struct Own {  // a copy of the cluster makes its own
+  struct PlannerSlot {  // a copy of the cluster makes its own
     std::unique_ptr<Planner> planner;
-    Own() = default;
-    Own(const Own&) {}
-  } own_;
+    PlannerSlot() = default;
+    PlannerSlot(const PlannerSlot&) {}
+  } planner_;
 };
 
 }  // namespace panal::test

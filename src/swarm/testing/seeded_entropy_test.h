@@ -8,9 +8,9 @@
 namespace panal::test {
 
 /// PANAL_SEEDS=2000 for the long run.
-inline uint64_t seed_count(uint64_t usual) {
-  const char* asked = std::getenv("PANAL_SEEDS");
-  return asked && *asked ? std::strtoull(asked, nullptr, 10) : usual;
+inline uint64_t seed_count(uint64_t default_count) {
+  const char* value = std::getenv("PANAL_SEEDS");
+  return value && *value ? std::strtoull(value, nullptr, 10) : default_count;
 }
 
 class SeededEntropy final : public Entropy {

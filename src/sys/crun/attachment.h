@@ -5,11 +5,11 @@
 
 namespace panal {
 
-class ConmonAttachment final : public Attachment {
+class ConmonAttachment final : public AttachStream {
  public:
   ConmonAttachment(AsioLoop& loop, Fd fd, bool want_stdin)
       : fd_(loop, std::move(fd)), want_stdin_(want_stdin) {}
-  Task<Result<Piece>> read() override;
+  Task<Result<Chunk>> read() override;
   Task<Result<>> write(std::string_view data) override;
   void close_stdin() override;
   void close() override { fd_.close(); }
@@ -30,7 +30,7 @@ class LineReader {
  public:
   LineReader(AsioLoop& loop, Fd fd) : stream_(loop, std::move(fd)) {}
   /// Next line without its newline; an empty string at the end.
-  Task<Result<std::string>> line();
+  Task<Result<std::string>> read_line();
   void close() { stream_.close(); }
 
  private:
@@ -38,11 +38,11 @@ class LineReader {
   std::string buffer_;
 };
 
-struct ConmonAnswer {
+struct ConmonResponse {
   int64_t data = -1;
   std::string message;
 };
-Result<ConmonAnswer> parse_conmon_line(const std::string& line);
+Result<ConmonResponse> parse_conmon_line(const std::string& line);
 /// What a user should read of crun's stderr, as Docker words it around runc's. `program`: the word that was
 /// to be run.
 Error runtime_error(std::string message, const std::string& program);

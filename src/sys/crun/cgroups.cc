@@ -15,20 +15,20 @@ namespace panal {
 // (cgroup_threadgroup_rwsem, an RCU grace period): a third of a container's start. The kernel stays prepared
 // for about as long again, so this process moves to where it is already, while the runtime is still being
 // loaded.
-void open_groups_for_change() {
+void prepare_cgroup_migration() {
   for (const auto& line : split(read_file("/proc/self/cgroup", 65536).value_or(""), '\n')) {
-    const auto parts = split(line, ':');  // 4:memory:/path, 1:name=systemd:/path, 0::/path
-    if (parts.size() != 3) continue;
-    const std::string name = parts[1].starts_with("name=") ? parts[1].substr(5) : parts[1];
-    if (write_file("/sys/fs/cgroup/" + name + parts[2] + "/cgroup.procs", "0")) return;
+    const auto fields = split(line, ':');  // 4:memory:/path, 1:name=systemd:/path, 0::/path
+    if (fields.size() != 3) continue;
+    const std::string name = fields[1].starts_with("name=") ? fields[1].substr(5) : fields[1];
+    if (write_file("/sys/fs/cgroup/" + name + fields[2] + "/cgroup.procs", "0")) return;
   }
 }
 
-Result<> lift_limits(const std::string& cgroup, bool pids, bool cpu_quota, const std::string& groups) {
-  const bool unified = exists(groups + cgroup + "/cgroup.procs");
+Result<> remove_limits(const std::string& cgroup, bool pids, bool cpu_quota, const std::string& cgroup_root) {
+  const bool unified = exists(cgroup_root + cgroup + "/cgroup.procs");
   const auto write = [&](const char* controller, const char* file, const char* value) {
-    const std::string folder = groups + (unified ? "" : std::string("/") + controller) + cgroup;
-    return exists(folder) ? write_file(folder + "/" + file, value) : Result<>{};
+    const std::string dir = cgroup_root + (unified ? "" : std::string("/") + controller) + cgroup;
+    return exists(dir) ? write_file(dir + "/" + file, value) : Result<>{};
   };
   if (pids) TRYV(write("pids", "pids.max", "max"));
   if (cpu_quota) TRYV(unified ? write("cpu", "cpu.max", "max") : write("cpu", "cpu.cfs_quota_us", "-1"));
@@ -37,9 +37,9 @@ Result<> lift_limits(const std::string& cgroup, bool pids, bool cpu_quota, const
 
 // v1's file, where 0 lifts; v2's file and key.
 struct DeviceFiles {
-  const char *v1, *v2, *lift;
+  const char *v1, *v2, *unlimited;
 };
-static DeviceFiles files_of(DeviceLimit::Kind kind) {
+static DeviceFiles device_files(DeviceLimit::Kind kind) {
   using enum DeviceLimit::Kind;
   switch (kind) {
     case kWeight:
@@ -56,43 +56,44 @@ static DeviceFiles files_of(DeviceLimit::Kind kind) {
   CHECK(false);
 }
 
-Result<> lift_device_limits(const std::string& cgroup, const std::vector<DeviceLimit>& limits,
-                            const std::string& groups) {
-  const bool unified = exists(groups + cgroup + "/cgroup.procs");
+Result<> remove_device_limits(const std::string& cgroup, const std::vector<DeviceLimit>& limits,
+                              const std::string& cgroup_root) {
+  const bool unified = exists(cgroup_root + cgroup + "/cgroup.procs");
   for (const auto& limit : limits) {
-    const DeviceFiles files = files_of(limit.kind);
+    const DeviceFiles files = device_files(limit.kind);
     const std::string file =
-        unified ? groups + cgroup + "/" + files.v2 : groups + "/blkio" + cgroup + "/" + files.v1;
+        unified ? cgroup_root + cgroup + "/" + files.v2 : cgroup_root + "/blkio" + cgroup + "/" + files.v1;
     const std::string device = std::to_string(limit.major) + ":" + std::to_string(limit.minor) + " ";
-    if (exists(file)) TRYV(write_file(file, device + (unified ? files.lift : "0")));
+    if (exists(file)) TRYV(write_file(file, device + (unified ? files.unlimited : "0")));
   }
   return {};
 }
 
-static bool lives(int64_t pid, int64_t started) {
+static bool is_alive(int64_t pid, int64_t started) {
   const auto stat = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   const size_t close = stat ? stat->rfind(')') : std::string::npos;
   if (close == std::string::npos) return false;
-  const auto words = split(std::string_view(*stat).substr(close + 2), ' ');
-  return words.size() > 19 && parse_int(words[19]) == started;
+  const auto fields = split(std::string_view(*stat).substr(close + 2), ' ');
+  return fields.size() > 19 && parse_int(fields[19]) == started;
 }
 
-static bool gone(const std::string& folder) {
-  return ::rmdir(folder.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR;
+static bool remove_dir(const std::string& dir) {
+  return ::rmdir(dir.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR;
 }
 
-bool group_is_frozen(const std::string& cgroup, const std::string& groups) {
-  const auto says = [](const std::string& file) {
+bool is_cgroup_frozen(const std::string& cgroup, const std::string& cgroup_root) {
+  const auto read_value = [](const std::string& file) {
     return std::string(trim(read_file(file, 64).value_or("")));
   };
-  const std::string state = says(groups + "/freezer" + cgroup + "/freezer.state");
-  return state == "FROZEN" || state == "FREEZING" || says(groups + cgroup + "/cgroup.freeze") == "1";
+  const std::string state = read_value(cgroup_root + "/freezer" + cgroup + "/freezer.state");
+  return state == "FROZEN" || state == "FREEZING" ||
+         read_value(cgroup_root + cgroup + "/cgroup.freeze") == "1";
 }
 
-void remove_empty_groups(const std::string& cgroup, const std::string& groups) {
+void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_root) {
   if (cgroup.size() < 2 || cgroup[0] != '/' || cgroup.find("/..") != std::string::npos) return;
-  (void)gone(groups + cgroup);
-  for (const auto& name : list_dir(groups)) (void)gone(groups + "/" + name + cgroup);
+  (void)remove_dir(cgroup_root + cgroup);
+  for (const auto& name : list_dir(cgroup_root)) (void)remove_dir(cgroup_root + "/" + name + cgroup);
 }
 
 // The status goes last: cut short by the daemon's death, the next one goes on with it.
@@ -103,7 +104,7 @@ static bool remove_state(const std::string& state) {
   return ::rmdir(state.c_str()) == 0;
 }
 
-bool remove_ended(const std::string& state, const std::string& groups) {
+bool remove_exited_container(const std::string& state, const std::string& cgroup_root) {
   if (list_dir(state).empty()) return ::rmdir(state.c_str()) == 0;  // cut short after that
   const auto text = read_file(state + "/status", 65536);
   const auto json = text ? parse_json(*text) : fail(Code::kNotFound, "");
@@ -120,11 +121,11 @@ bool remove_ended(const std::string& state, const std::string& groups) {
       return false;
   const std::string path = str(*group);
   if (path.size() < 2 || path[0] != '/' || path.find("/..") != std::string::npos ||
-      lives(pid->get_int64(), started->get_int64()))
+      is_alive(pid->get_int64(), started->get_int64()))
     return false;
-  if (!gone(groups + path)) return false;  // the kernel keeps a group in which something lives
-  for (const auto& name : list_dir(groups))
-    if (!gone(groups + "/" + name + path)) return false;
+  if (!remove_dir(cgroup_root + path)) return false;  // the kernel keeps a group in which something lives
+  for (const auto& name : list_dir(cgroup_root))
+    if (!remove_dir(cgroup_root + "/" + name + path)) return false;
   return remove_state(state);
 }
 

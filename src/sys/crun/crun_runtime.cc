@@ -38,7 +38,7 @@ CrunRuntime::CrunRuntime(AsioLoop& loop, CrunPaths paths)
     : loop_(loop),
       paths_(std::move(paths)),
       program_(paths_.crun),
-      others_(paths_.others),
+      custom_runtimes_(paths_.custom_runtimes),
       capabilities_(own_capabilities()),
       slim_(loop, scope_, paths_.slim, {paths_.conmon, paths_.crun}) {}
 CrunRuntime::~CrunRuntime() = default;
@@ -50,49 +50,50 @@ static constexpr const char* kLocale = "LC_CTYPE=C.UTF-8";
 // conmon puts the socket over which the runtime hands it a terminal into TMPDIR, and leaves it there when it
 // is killed before it has the terminal. In its own folder it goes with the container or exec. Relative: a
 // socket's path has at most 107 characters.
-static constexpr const char* kTemporary = "TMPDIR=.";
+static constexpr const char* kTmpDir = "TMPDIR=.";
 
-std::vector<std::string> CrunRuntime::own_arguments() const {
+std::vector<std::string> CrunRuntime::crun_arguments() const {
   return {"--root=" + paths_.state, "--cgroup-manager=cgroupfs"};
 }
 
 // What a container's conmon and an exec's have in common. The runtime's own arguments may follow.
-Spawn CrunRuntime::conmon(const std::string& container, const std::string& dir, const StreamFix& fix) {
-  Spawn what;
-  what.cwd = dir;
-  const auto other = others_.of(container);
-  const std::string program = other ? other->path : program_.give(what, 6);
-  what.argv = {paths_.conmon,
-               "--api-version",
-               "-c",
-               container,
-               "-r",
-               runtime_program(fix, program),
-               "-b",
-               dir,
-               "-p",
-               dir + "/pidfile",
-               "--full-attach",
-               "--log-level",
-               "error"};
-  add_runtime_script(what.argv, fix, program);
-  for (const std::string& word : other ? other->args : own_arguments())
-    what.argv.insert(what.argv.end(), {"--runtime-arg", word});
-  what.env = {"_OCI_SYNCPIPE=3", kLocale, kTemporary};
-  if (!other) slim_.give(what);
-  return what;
+SpawnOptions CrunRuntime::conmon_command(const std::string& container, const std::string& dir,
+                                         const RuntimeWrapper& wrapper) {
+  SpawnOptions command;
+  command.cwd = dir;
+  const auto custom = custom_runtimes_.find(container);
+  const std::string program = custom ? custom->path : program_.add_to(command, 6);
+  command.argv = {paths_.conmon,
+                  "--api-version",
+                  "-c",
+                  container,
+                  "-r",
+                  runtime_program(wrapper, program),
+                  "-b",
+                  dir,
+                  "-p",
+                  dir + "/pidfile",
+                  "--full-attach",
+                  "--log-level",
+                  "error"};
+  add_runtime_script(command.argv, wrapper, program);
+  for (const std::string& arg : custom ? custom->args : crun_arguments())
+    command.argv.insert(command.argv.end(), {"--runtime-arg", arg});
+  command.env = {"_OCI_SYNCPIPE=3", kLocale, kTmpDir};
+  if (!custom) slim_.add_to(command);
+  return command;
 }
 
-void CrunRuntime::expect_start() {
-  if (std::exchange(expecting_, true)) return;
-  loop_.offload(open_groups_for_change, [this] { expecting_ = false; });
+void CrunRuntime::prepare_for_start() {
+  if (std::exchange(preparing_cgroups_, true)) return;
+  loop_.offload(prepare_cgroup_migration, [this] { preparing_cgroups_ = false; });
 }
 
 // The init waits on exec.fifo; opening it for writing, writing one byte and unlinking it is all that `crun
 // start` does. In this order: an init that has seen a writer come and go without a byte fails when the next
 // one comes, and one whose fifo is gone never starts.
 Task<Result<>> CrunRuntime::start(std::string id) {
-  if (others_.of(id)) co_return co_await verb(id, {"start"});
+  if (custom_runtimes_.find(id)) co_return co_await run_command(id, {"start"});
   const std::string fifo = paths_.state + "/" + id + "/exec.fifo";
   Fd fd(::open(fifo.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
   if (!fd) co_return fail(sys_error(errno, "start container", id));
@@ -112,11 +113,11 @@ static Task<void> wait_until_accepted(Loop& loop, std::string bundle) {
     co_await loop.sleep(100us);
 }
 
-Task<Result<std::unique_ptr<Attachment>>> CrunRuntime::attach(const std::string& bundle, bool want_stdin) {
+Task<Result<std::unique_ptr<AttachStream>>> CrunRuntime::attach(const std::string& bundle, bool want_stdin) {
   CO_TRY(Fd fd, co_await connect_attach(loop_, bundle + "/attach"));
   const bool awaits_start = exists(paths_.state + bundle.substr(bundle.rfind('/')) + "/exec.fifo");
   if (awaits_start) co_await wait_until_accepted(loop_, bundle);
-  co_return std::unique_ptr<Attachment>(new ConmonAttachment(loop_, std::move(fd), want_stdin));
+  co_return std::unique_ptr<AttachStream>(new ConmonAttachment(loop_, std::move(fd), want_stdin));
 }
 
 void CrunRuntime::resize(const std::string& bundle, int rows, int columns) {
@@ -129,52 +130,52 @@ Result<> CrunRuntime::signal(int pid, int signal) {
   return {};
 }
 
-Task<Result<>> CrunRuntime::verb(std::string id, std::vector<std::string> words) {
-  const RuntimeProgram program =
-      others_.of(id).value_or(RuntimeProgram{"crun", paths_.crun, own_arguments()});
+Task<Result<>> CrunRuntime::run_command(std::string id, std::vector<std::string> args) {
+  const NamedRuntime program =
+      custom_runtimes_.find(id).value_or(NamedRuntime{"crun", paths_.crun, crun_arguments()});
   std::vector<std::string> argv = {program.path};
   argv.insert(argv.end(), program.args.begin(), program.args.end());
-  argv.insert(argv.end(), words.begin(), words.end());
+  argv.insert(argv.end(), args.begin(), args.end());
   argv.push_back(id);
   CO_TRY(const auto output, co_await run_program(loop_, argv, {}, 30s));
   if (output.status != 0)
-    co_return fail(Code::kInternal, program.name + " " + words[0] + ": " + std::string(trim(output.err)));
+    co_return fail(Code::kInternal, program.name + " " + args[0] + ": " + std::string(trim(output.err)));
   co_return Result<>{};
 }
 
-Task<Result<>> CrunRuntime::pause(const std::string& id) { return verb(id, {"pause"}); }
-Task<Result<>> CrunRuntime::resume(const std::string& id) { return verb(id, {"resume"}); }
+Task<Result<>> CrunRuntime::pause(const std::string& id) { return run_command(id, {"pause"}); }
+Task<Result<>> CrunRuntime::resume(const std::string& id) { return run_command(id, {"resume"}); }
 
 Task<Result<>> CrunRuntime::update(Update update) {
   const std::string file = update.bundle + "/resources.json";
   CO_TRYV(write_file(file, update.resources_json, 0600));
-  CO_TRYV(co_await verb(update.id, {"update", "--resources=" + file}));
-  CO_TRYV(lift_device_limits(update.cgroup, update.lifted));
-  co_return lift_limits(update.cgroup, update.no_pids_limit, update.no_cpu_quota);
+  CO_TRYV(co_await run_command(update.id, {"update", "--resources=" + file}));
+  CO_TRYV(remove_device_limits(update.cgroup, update.removed_device_limits));
+  co_return remove_limits(update.cgroup, update.no_pids_limit, update.no_cpu_quota);
 }
 
 Task<Result<>> CrunRuntime::remove(const std::string& id, const std::string& cgroup) {
   clear_exit(id);
-  co_await gone(id);
-  if (others_.of(id)) co_return co_await remove_other(id, cgroup);
+  co_await wait_for_conmon_exit(id);
+  if (custom_runtimes_.find(id)) co_return co_await remove_with_custom_runtime(id, cgroup);
   const std::string state = paths_.state + "/" + id;
   if (!exists(state)) {  // crun forgets a container that could not be made, but not its groups
-    remove_empty_groups(cgroup);
+    remove_empty_cgroups(cgroup);
     co_return Result<>{};
   }
-  auto work = [state] { return remove_ended(state); };
+  auto work = [state] { return remove_exited_container(state); };
   if (co_await blocking(loop_, work)) co_return Result<>{};
-  co_return co_await verb(id, {"delete", "--force"});
+  co_return co_await run_command(id, {"delete", "--force"});
 }
 
 // A program that is not there any more cannot clean up; where nothing lives, nothing is lost by that.
-Task<Result<>> CrunRuntime::remove_other(std::string id, std::string cgroup) {
-  auto removed = co_await verb(id, {"delete", "--force"});
+Task<Result<>> CrunRuntime::remove_with_custom_runtime(std::string id, std::string cgroup) {
+  auto removed = co_await run_command(id, {"delete", "--force"});
   if (!removed && !processes(cgroup).empty()) co_return removed;
-  remove_empty_groups(cgroup);
-  co_return others_.forget(id);
+  remove_empty_cgroups(cgroup);
+  co_return custom_runtimes_.remove(id);
 }
 
-bool CrunRuntime::oom_seen(const std::string& bundle) { return exists(bundle + "/oom"); }
+bool CrunRuntime::was_oom_killed(const std::string& bundle) { return exists(bundle + "/oom"); }
 
 }  // namespace panal

@@ -9,42 +9,42 @@
 namespace panal {
 
 template <class A>
-void fields(A& a, RuntimeProgram& p) {
+void fields(A& a, NamedRuntime& p) {
   a("Name", p.name);
   a("Path", p.path);
   a("Args", p.args);
 }
 
-static constexpr const char* kRoot = "--root=";
+static constexpr const char* kRootFlag = "--root=";
 
-Result<> OtherRuntimes::take(const std::string& id, const RuntimeProgram& program) const {
-  RuntimeProgram found = program;
+Result<> CustomRuntimes::assign(const std::string& id, const NamedRuntime& program) const {
+  NamedRuntime found = program;
   found.path = find_program(program.path);
   if (found.path.empty())
     return fail(Code::kInvalid, "runtime " + program.name + ": exec: \"" + program.path +
                                     "\": executable file not found in $PATH");
-  const std::string folder = folder_ + "/" + id;
-  found.args.push_back(kRoot + folder);
-  TRYV(make_dirs(folder, 0700));
-  return write_file_atomic(folder + "/program", to_text(found));
+  const std::string dir = dir_ + "/" + id;
+  found.args.push_back(kRootFlag + dir);
+  TRYV(make_dirs(dir, 0700));
+  return write_file_atomic(dir + "/program", encode_json(found));
 }
 
-std::optional<RuntimeProgram> OtherRuntimes::of(const std::string& id) const {
-  const auto text = read_file(folder_ + "/" + id + "/program", 1 << 20);
+std::optional<NamedRuntime> CustomRuntimes::find(const std::string& id) const {
+  const auto text = read_file(dir_ + "/" + id + "/program", 1 << 20);
   if (!text) return std::nullopt;
-  auto program = from_text<RuntimeProgram>(*text);
+  auto program = decode_json<NamedRuntime>(*text);
   return program ? std::optional(std::move(*program)) : std::nullopt;
 }
 
-Result<> OtherRuntimes::forget(const std::string& id) const { return remove_tree(folder_ + "/" + id); }
+Result<> CustomRuntimes::remove(const std::string& id) const { return remove_tree(dir_ + "/" + id); }
 
 // The monitor notes the container's pid once it is made.
-std::string OtherRuntimes::being_made(const std::vector<std::string>& words) const {
-  const std::string mark = kRoot + folder_ + "/";
-  const auto root = std::ranges::find_if(words, [&](const auto& word) { return word.starts_with(mark); });
-  const auto noted = std::ranges::find_if(words, [](const auto& word) { return word.ends_with("/pidfile"); });
-  if (root == words.end() || noted == words.end() || exists(*noted)) return "";
-  return root->substr(mark.size());
+std::string CustomRuntimes::container_being_created(const std::vector<std::string>& args) const {
+  const std::string root_flag = kRootFlag + dir_ + "/";
+  const auto root = std::ranges::find_if(args, [&](const auto& arg) { return arg.starts_with(root_flag); });
+  const auto pid_file = std::ranges::find_if(args, [](const auto& arg) { return arg.ends_with("/pidfile"); });
+  if (root == args.end() || pid_file == args.end() || exists(*pid_file)) return "";
+  return root->substr(root_flag.size());
 }
 
 }  // namespace panal

@@ -11,19 +11,19 @@
 
 namespace panal {
 
-class OtherRuntimes {
+class CustomRuntimes {
  public:
-  explicit OtherRuntimes(std::string folder) : folder_(std::move(folder)) {}
+  explicit CustomRuntimes(std::string dir) : dir_(std::move(dir)) {}
   /// Before the container is made. Refuses a program that is not there.
-  Result<> take(const std::string& id, const RuntimeProgram& program) const;
+  Result<> assign(const std::string& id, const NamedRuntime& program) const;
   /// Its program, with the arguments that stand before those of each call; none: the engine's own.
-  std::optional<RuntimeProgram> of(const std::string& id) const;
-  Result<> forget(const std::string& id) const;
+  std::optional<NamedRuntime> find(const std::string& id) const;
+  Result<> remove(const std::string& id) const;
   /// The container of a process that was started with `words`, if it is one of these and is not made yet.
-  std::string being_made(const std::vector<std::string>& words) const;
+  std::string container_being_created(const std::vector<std::string>& args) const;
 
  private:
-  std::string folder_;  // ID/program, and the runtime's own state
+  std::string dir_;  // ID/program, and the runtime's own state
 };
 
 }  // namespace panal

@@ -12,7 +12,7 @@
 
 namespace panal {
 
-// See node/logs/log_files.h.
+// See engine/logs/log_files.h.
 static bool is_log_name(const std::string& name) { return name == "output" || name == "container.log"; }
 
 Result<> CrunRuntime::watch_exits() {
@@ -24,7 +24,7 @@ Result<> CrunRuntime::watch_exits() {
     return fail(sys_error(errno, "inotify_add_watch", paths_.exits));
   inotify_ = std::make_unique<AsyncFd>(loop_, std::move(fd));
   scope_.spawn(exit_loop());
-  slim_.prepare();
+  slim_.start_probe();
   return {};
 }
 
@@ -39,30 +39,30 @@ Task<void> CrunRuntime::exit_loop() {
 }
 
 void CrunRuntime::read_events(std::string_view events) {
-  std::set<std::string> ended, turned;
+  std::set<std::string> exited, rotated;
   while (!events.empty()) {
     const auto* event = reinterpret_cast<const inotify_event*>(events.data());
     events.remove_prefix(sizeof(inotify_event) + event->len);
     const std::string name = event->len ? event->name : "";
     if (event->mask & IN_Q_OVERFLOW) {  // some are lost: look at all
-      for (const auto& [id, life] : lives_) ended.insert(id);
-      for (const auto& [watch, id] : bundle_watches_) turned.insert(id);
+      for (const auto& [id, life] : runs_) exited.insert(id);
+      for (const auto& [watch_orphan, id] : bundle_watches_) rotated.insert(id);
     } else if (event->mask & IN_IGNORED) {
       bundle_watches_.erase(event->wd), memory_watches_.erase(event->wd);
     } else if (event->wd == exits_watch_) {
-      ended.insert(name);
+      exited.insert(name);
     } else if (memory_watches_.contains(event->wd)) {
-      tell_memory_kills(event->wd);
+      report_oom_kills(event->wd);
     } else if (const auto it = bundle_watches_.find(event->wd); it != bundle_watches_.end()) {
       if (is_log_name(name))
-        turned.insert(it->second);
+        rotated.insert(it->second);
       else if (name == "oom" && on_oom_)
         on_oom_(it->second);
     }
   }
-  for (const auto& id : turned)
-    if (on_log_turn_) on_log_turn_(id);
-  for (const auto& id : ended)
+  for (const auto& id : rotated)
+    if (on_log_rotation_) on_log_rotation_(id);
+  for (const auto& id : exited)
     if (auto code = recorded_exit(id); code && on_exit_) on_exit_(id, *code);
 }
 
@@ -71,7 +71,7 @@ void CrunRuntime::stop() {
 }
 
 void CrunRuntime::clear_exit(const std::string& id) {
-  lives_.erase(id);
+  runs_.erase(id);
   ::unlink((paths_.exits + "/" + id).c_str());
 }
 
@@ -82,61 +82,62 @@ std::optional<int> CrunRuntime::recorded_exit(const std::string& id) {
   return code ? std::optional<int>(static_cast<int>(*code)) : std::nullopt;
 }
 
-uint64_t CrunRuntime::process_start(int pid) {
+uint64_t CrunRuntime::process_start_time(int pid) {
   auto text = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   if (!text) return 0;
   const size_t close = text->rfind(')');
   if (close == std::string::npos) return 0;
-  const auto words = split(std::string_view(*text).substr(close + 2), ' ');
-  if (words.size() < 20 || words[0] == "Z" || words[0] == "X") return 0;
-  return std::strtoull(words[19].c_str(), nullptr, 10);
+  const auto fields = split(std::string_view(*text).substr(close + 2), ' ');
+  if (fields.size() < 20 || fields[0] == "Z" || fields[0] == "X") return 0;
+  return std::strtoull(fields[19].c_str(), nullptr, 10);
 }
 
 // Pid of the container's conmon; 0 when it is gone. Its command line names the container, so a reused pid is
 // found out.
-static int monitor_of(const std::string& id, const std::string& bundle) {
+static int conmon_pid(const std::string& id, const std::string& bundle) {
   const auto pid = parse_int(trim(read_file(bundle + "/conmon.pid", 64).value_or("")));
   if (!pid || *pid <= 0) return 0;
-  const auto words = read_file("/proc/" + std::to_string(*pid) + "/cmdline", 65536);
-  return words && words->find("conmon") != std::string::npos && words->find(id) != std::string::npos
+  const auto cmdline = read_file("/proc/" + std::to_string(*pid) + "/cmdline", 65536);
+  return cmdline && cmdline->find("conmon") != std::string::npos && cmdline->find(id) != std::string::npos
              ? static_cast<int>(*pid)
              : 0;
 }
 
-Task<int> CrunRuntime::ended_with(std::string id, std::string bundle) {
-  if (const int monitor = monitor_of(id, bundle); monitor && !recorded_exit(id))
-    (void)co_await wait_pid(loop_, monitor, 5s);
+Task<int> CrunRuntime::wait_for_exit_code(std::string id, std::string bundle) {
+  if (const int conmon = conmon_pid(id, bundle); conmon && !recorded_exit(id))
+    (void)co_await wait_pid(loop_, conmon, 5s);
   co_return recorded_exit(id).value_or(137);
 }
 
 // With cgroup v2 conmon 2.1 stops looking at the first event that is not a kill, and a group that reaches its
 // limit has such ones: it knows of a kill only when the container ends. The group tells at once.
 int CrunRuntime::watch_memory(const std::string& id, int pid) {
-  const std::string group = unified_group(read_file("/proc/" + std::to_string(pid) + "/cgroup").value_or(""));
-  const std::string file = "/sys/fs/cgroup" + group + "/memory.events";
-  const int watch = group.empty() ? -1 : ::inotify_add_watch(inotify_->get(), file.c_str(), IN_MODIFY);
+  const std::string cgroup =
+      unified_cgroup(read_file("/proc/" + std::to_string(pid) + "/cgroup").value_or(""));
+  const std::string file = "/sys/fs/cgroup" + cgroup + "/memory.events";
+  const int watch = cgroup.empty() ? -1 : ::inotify_add_watch(inotify_->get(), file.c_str(), IN_MODIFY);
   if (watch < 0) return watch;
   memory_watches_[watch] = {id, file};
-  tell_memory_kills(watch);  // while no daemon ran
+  report_oom_kills(watch);  // while no daemon ran
   return watch;
 }
 
-void CrunRuntime::tell_memory_kills(int watch) {
-  const auto group = memory_watches_.find(watch);
-  if (group != memory_watches_.end() && memory_kills(group->second.second) && on_oom_)
-    on_oom_(group->second.first);
+void CrunRuntime::report_oom_kills(int watch) {
+  const auto cgroup = memory_watches_.find(watch);
+  if (cgroup != memory_watches_.end() && oom_kill_count(cgroup->second.second) && on_oom_)
+    on_oom_(cgroup->second.first);
 }
 
 // A group that goes does not take its watch along, as folders do.
 void CrunRuntime::unwatch_memory(int watch) {
-  tell_memory_kills(watch);
+  report_oom_kills(watch);
   if (memory_watches_.erase(watch)) ::inotify_rm_watch(inotify_->get(), watch);
 }
 
-void CrunRuntime::watch(const std::string& id, const std::string& bundle, int pid) {
-  int memory = -1;
+void CrunRuntime::watch_orphan(const std::string& id, const std::string& bundle, int pid) {
+  int memory_watch = -1;
   if (inotify_) {
-    memory = watch_memory(id, pid);
+    memory_watch = watch_memory(id, pid);
     const int watch =
         ::inotify_add_watch(inotify_->get(), bundle.c_str(), IN_MOVED_TO | IN_CREATE | IN_ONLYDIR);
     if (watch >= 0)
@@ -145,23 +146,24 @@ void CrunRuntime::watch(const std::string& id, const std::string& bundle, int pi
       log::warn("msg=\"failed to watch for log rotation\" container={} error=\"{}\"", id,
                 sys_error(errno, "inotify_add_watch", bundle).message);
   }
-  lives_[id] = next_life_;
-  scope_.spawn(watch_end(id, bundle, pid, memory, next_life_++));
+  runs_[id] = next_run_;
+  scope_.spawn(watch_process(id, bundle, pid, memory_watch, next_run_++));
 }
 
-Task<void> CrunRuntime::watch_end(std::string id, std::string bundle, int pid, int memory, uint64_t life) {
-  const uint64_t start = process_start(pid);
-  while (start != 0 && process_start(pid) == start)
+Task<void> CrunRuntime::watch_process(std::string id, std::string bundle, int pid, int memory_watch,
+                                      uint64_t run) {
+  const uint64_t start = process_start_time(pid);
+  while (start != 0 && process_start_time(pid) == start)
     if (!co_await wait_pid(loop_, pid))
       co_await loop_.sleep(1s);  // no descriptor left to wait with: look now and then
-  unwatch_memory(memory);
+  unwatch_memory(memory_watch);
   // A monitor that lives reports, however long it drains the output; one that is gone without a record was
   // killed.
-  const auto untold = [&] { return lives_.contains(id) && lives_[id] == life; };
-  while (const int monitor = untold() ? monitor_of(id, bundle) : 0)
-    if (!co_await wait_pid(loop_, monitor)) co_await loop_.sleep(1s);
-  if (!untold()) co_return;
-  lives_.erase(id);
+  const auto is_unreported = [&] { return runs_.contains(id) && runs_[id] == run; };
+  while (const int conmon = is_unreported() ? conmon_pid(id, bundle) : 0)
+    if (!co_await wait_pid(loop_, conmon)) co_await loop_.sleep(1s);
+  if (!is_unreported()) co_return;
+  runs_.erase(id);
   if (recorded_exit(id)) co_return;  // on its way
   log::warn("msg=\"conmon was killed; the container's exit code is unknown\" container={}", id);
   if (auto written = write_file_atomic(paths_.exits + "/" + id, "137"); !written)

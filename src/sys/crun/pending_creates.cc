@@ -11,19 +11,20 @@
 namespace panal {
 
 // Containers that a monitor or the runtime works on, and that the runtime has not recorded as made.
-static std::set<std::string> being_made(const std::string& state, const OtherRuntimes& others) {
+static std::set<std::string> containers_being_created(const std::string& state,
+                                                      const CustomRuntimes& custom_runtimes) {
   std::set<std::string> out;
-  const std::string mark = std::string("--root=") + state;
+  const std::string root_flag = std::string("--root=") + state;
   for (const auto& pid : list_dir("/proc")) {
     if (!parse_int(pid)) continue;
     const auto text = read_file("/proc/" + pid + "/cmdline", 65536);
     if (!text || text->find("--root=") == std::string::npos) continue;
-    auto words = split(*text, '\0');
-    while (!words.empty() && words.back().empty()) words.pop_back();
-    if (const std::string id = others.being_made(words); !id.empty()) out.insert(id);
-    if (std::ranges::find(words, mark) == words.end()) continue;
-    const auto named = std::ranges::find(words, "-c");  // conmon; the runtime has it as its last word
-    const std::string id = named != words.end() && named + 1 != words.end() ? named[1] : words.back();
+    auto args = split(*text, '\0');
+    while (!args.empty() && args.back().empty()) args.pop_back();
+    if (const std::string id = custom_runtimes.container_being_created(args); !id.empty()) out.insert(id);
+    if (std::ranges::find(args, root_flag) == args.end()) continue;
+    const auto id_flag = std::ranges::find(args, "-c");  // conmon; the runtime has it as its last word
+    const std::string id = id_flag != args.end() && id_flag + 1 != args.end() ? id_flag[1] : args.back();
     if (id.size() == 64 && id.find_first_not_of("0123456789abcdef") == std::string::npos &&
         !exists(state + "/" + id + "/status"))
       out.insert(id);
@@ -31,14 +32,14 @@ static std::set<std::string> being_made(const std::string& state, const OtherRun
   return out;
 }
 
-Task<void> CrunRuntime::settle_creations() {
-  const MonoTime end = loop_.now() + 5s;
-  const auto look = [this] { return being_made(paths_.state, others_); };
-  for (auto left = look(); !left.empty(); left = look()) {
-    if (loop_.now() > end) {
+Task<void> CrunRuntime::wait_for_orphaned_creates() {
+  const MonoTime deadline = loop_.now() + 5s;
+  const auto find_pending = [this] { return containers_being_created(paths_.state, custom_runtimes_); };
+  for (auto pending = find_pending(); !pending.empty(); pending = find_pending()) {
+    if (loop_.now() > deadline) {
       log::warn(
           "msg=\"timed out waiting for a container that the previous daemon was creating\" container={}",
-          *left.begin());
+          *pending.begin());
       co_return;
     }
     co_await loop_.sleep(5ms);

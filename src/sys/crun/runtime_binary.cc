@@ -5,25 +5,25 @@
 
 namespace panal {
 
-bool same_file(const struct stat& a, const struct stat& b) {
+bool is_same_file(const struct stat& a, const struct stat& b) {
   return a.st_dev == b.st_dev && a.st_ino == b.st_ino && a.st_ctim.tv_sec == b.st_ctim.tv_sec &&
          a.st_ctim.tv_nsec == b.st_ctim.tv_nsec;
 }
 
-static Fd read_only(const std::string& path) {
+static Fd open_read_only_mount(const std::string& path) {
   Fd fd(::open_tree(AT_FDCWD, path.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC));
-  mount_attr wanted{.attr_set = MOUNT_ATTR_RDONLY};
-  if (fd && ::mount_setattr(fd.get(), "", AT_EMPTY_PATH, &wanted, sizeof wanted) != 0) fd.reset();
+  mount_attr attributes{.attr_set = MOUNT_ATTR_RDONLY};
+  if (fd && ::mount_setattr(fd.get(), "", AT_EMPTY_PATH, &attributes, sizeof attributes) != 0) fd.reset();
   return fd;
 }
 
-std::string RuntimeFile::give(Spawn& what, int number) {
-  struct stat now{};
-  if (::stat(path_.c_str(), &now) != 0) return path_;
-  if (!fd_ || !same_file(now, seen_)) fd_ = read_only(path_), seen_ = now;
+std::string RuntimeBinary::add_to(SpawnOptions& command, int fd_number) {
+  struct stat current{};
+  if (::stat(path_.c_str(), &current) != 0) return path_;
+  if (!fd_ || !is_same_file(current, opened_stat_)) fd_ = open_read_only_mount(path_), opened_stat_ = current;
   if (!fd_) return path_;  // an old kernel
-  what.fds.emplace_back(fd_.get(), number);
-  return "/proc/self/fd/" + std::to_string(number);
+  command.fds.emplace_back(fd_.get(), fd_number);
+  return "/proc/self/fd/" + std::to_string(fd_number);
 }
 
 }  // namespace panal

@@ -8,10 +8,10 @@
 
 namespace panal {
 
-static int run(RuntimeFile& file) {
-  Spawn what;
-  what.argv = {file.give(what, 5)};
-  const auto pid = spawn(what);
+static int run(RuntimeBinary& binary) {
+  SpawnOptions command;
+  command.argv = {binary.add_to(command, 5)};
+  const auto pid = spawn(command);
   REQUIRE(pid);
   int status = 0;
   ::waitpid(*pid, &status, 0);
@@ -19,27 +19,27 @@ static int run(RuntimeFile& file) {
 }
 
 TEST_CASE("the runtime's program runs, also after an upgrade, and cannot be written to") {
-  const std::string folder = std::filesystem::temp_directory_path() /
-                             ("panal-runtime-file-" + std::to_string(::getpid())),
-                    path = folder + "/program";
-  REQUIRE(make_dirs(folder));
-  RuntimeFile file(path);
+  const std::string dir = std::filesystem::temp_directory_path() /
+                          ("panal-runtime-file-" + std::to_string(::getpid())),
+                    path = dir + "/program";
+  REQUIRE(make_dirs(dir));
+  RuntimeBinary binary(path);
   REQUIRE(write_file(path, "#!/bin/sh\nexit 3\n", 0755));
-  CHECK(run(file) == 3);
-  CHECK(run(file) == 3);
-  Spawn what;
-  const std::string seen = file.give(what, 5);
-  if (!what.fds.empty()) {  // who may not mount has the path itself
-    const int fd = ::open(("/proc/self/fd/" + std::to_string(what.fds[0].first)).c_str(),
+  CHECK(run(binary) == 3);
+  CHECK(run(binary) == 3);
+  SpawnOptions command;
+  const std::string exec_path = binary.add_to(command, 5);
+  if (!command.fds.empty()) {  // who may not mount has the path itself
+    const int fd = ::open(("/proc/self/fd/" + std::to_string(command.fds[0].first)).c_str(),
                           O_WRONLY | O_CLOEXEC),
               error = errno;
     CHECK(fd == -1);
     CHECK(error == EROFS);
-    CHECK(seen == "/proc/self/fd/5");
+    CHECK(exec_path == "/proc/self/fd/5");
   }
   REQUIRE(write_file_atomic(path, "#!/bin/sh\nexit 4\n", 0755));  // as a package manager does it
-  CHECK(run(file) == 4);
-  (void)remove_tree(folder);
+  CHECK(run(binary) == 4);
+  (void)remove_tree(dir);
 }
 
 }  // namespace panal

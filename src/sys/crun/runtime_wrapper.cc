@@ -19,15 +19,15 @@ static std::string set_oom_score(int score) {
 }
 
 // The runtime applies any other score from the container's configuration.
-StreamFix fix_streams(const MonitorStart& spec, DaemonOomScore daemon) {
-  StreamFix fix;
-  if (daemon == DaemonOomScore::kAdjusted) fix.before = set_oom_score(0);
-  if (spec.mapped_users && (!spec.open_stdin || spec.tty))
-    fix.after = std::string(spec.tty ? " >&2" : "") + kEmptyPipe;
-  return fix;
+RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec, DaemonOomScore daemon) {
+  RuntimeWrapper wrapper;
+  if (daemon == DaemonOomScore::kAdjusted) wrapper.before = set_oom_score(0);
+  if (spec.has_user_namespace && (!spec.open_stdin || spec.tty))
+    wrapper.after = std::string(spec.tty ? " >&2" : "") + kEmptyPipe;
+  return wrapper;
 }
 
-static StreamFix fix_exec_streams(const ExecStart& spec) {
+static RuntimeWrapper exec_stream_wrapper(const RuntimeExecOptions& spec) {
   if (spec.root_uid)
     return {
         "for n in 0 1 2; do [ -p /proc/self/fd/$n ] && p=\"$p /proc/self/fd/$n\"; done; [ -z \"$p\" ] || "
@@ -39,23 +39,24 @@ static StreamFix fix_exec_streams(const ExecStart& spec) {
 }
 
 // crun 1.8 ignores an exec's oomScoreAdj, so the runtime gets the value and the process inherits it.
-StreamFix fix_streams(const ExecStart& spec, DaemonOomScore daemon) {
-  StreamFix fix = fix_exec_streams(spec);
+RuntimeWrapper make_runtime_wrapper(const RuntimeExecOptions& spec, DaemonOomScore daemon) {
+  RuntimeWrapper wrapper = exec_stream_wrapper(spec);
   if (spec.oom_score_adj != 0 || daemon == DaemonOomScore::kAdjusted)
-    fix.before += set_oom_score(spec.oom_score_adj);
-  return fix;
+    wrapper.before += set_oom_score(spec.oom_score_adj);
+  return wrapper;
 }
 
-std::string runtime_program(const StreamFix& fix, const std::string& program) {
-  return fix.none() ? program : "/bin/sh";
+std::string runtime_program(const RuntimeWrapper& wrapper, const std::string& program) {
+  return wrapper.empty() ? program : "/bin/sh";
 }
 
-void add_runtime_script(std::vector<std::string>& argv, const StreamFix& fix, const std::string& program) {
-  if (fix.none()) return;
+void add_runtime_script(std::vector<std::string>& argv, const RuntimeWrapper& wrapper,
+                        const std::string& program) {
+  if (wrapper.empty()) return;
   // The program is $0, so that the shell does not interpret its path.
-  const std::string script = fix.before + R"(exec "$0" "$@")" + fix.after;
-  for (const auto& word : {std::string("-c"), script, program})
-    argv.insert(argv.end(), {"--runtime-arg", word});
+  const std::string script = wrapper.before + R"(exec "$0" "$@")" + wrapper.after;
+  for (const auto& arg : {std::string("-c"), script, program})
+    argv.insert(argv.end(), {"--runtime-arg", arg});
 }
 
 }  // namespace panal

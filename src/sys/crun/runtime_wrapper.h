@@ -9,9 +9,9 @@ namespace panal {
 /// the host's /dev/null, whose mode that user could then change for everybody: root of a user namespace when
 /// a container starts, any user of an exec. And an exec's pipes stay the host's root's in a user namespace.
 /// Where this matters a shell stands before crun. Known of crun 1.8.
-struct StreamFix {
+struct RuntimeWrapper {
   std::string before, after;  // script around crun's command line
-  bool none() const { return before.empty() && after.empty(); }
+  bool empty() const { return before.empty() && after.empty(); }
 };
 
 /// Whether the daemon has an oom_score_adj other than 0. Some conmon versions pass it on to the runtime, so
@@ -19,12 +19,15 @@ struct StreamFix {
 enum class DaemonOomScore { kDefault, kAdjusted };
 DaemonOomScore daemon_oom_score();
 
-StreamFix fix_streams(const MonitorStart& spec, DaemonOomScore daemon = DaemonOomScore::kDefault);
-StreamFix fix_streams(const ExecStart& spec, DaemonOomScore daemon = DaemonOomScore::kDefault);
+RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec,
+                                    DaemonOomScore daemon = DaemonOomScore::kDefault);
+RuntimeWrapper make_runtime_wrapper(const RuntimeExecOptions& spec,
+                                    DaemonOomScore daemon = DaemonOomScore::kDefault);
 
 /// What conmon is to run as its runtime...
-std::string runtime_program(const StreamFix& fix, const std::string& program);
+std::string runtime_program(const RuntimeWrapper& wrapper, const std::string& program);
 /// ...and with which first arguments.
-void add_runtime_script(std::vector<std::string>& argv, const StreamFix& fix, const std::string& program);
+void add_runtime_script(std::vector<std::string>& argv, const RuntimeWrapper& wrapper,
+                        const std::string& program);
 
 }  // namespace panal

@@ -9,49 +9,49 @@
 namespace panal {
 
 // The loader parts LD_PRELOAD at these; and what somebody preloads into all that the daemon starts stays.
-static bool can_be_named(const std::string& path) {
+static bool can_preload(const std::string& path) {
   return path.find_first_of(" :") == std::string::npos && !std::getenv("LD_PRELOAD");
 }
 
 SlimLibrary::SlimLibrary(AsioLoop& loop, Scope& scope, std::string path, std::vector<std::string> programs)
     : loop_(loop), scope_(scope), path_(std::move(path)), programs_(std::move(programs)) {
-  if (!can_be_named(path_)) path_.clear();
+  if (!can_preload(path_)) path_.clear();
 }
 
-SlimLibrary::Seen SlimLibrary::look() const {
-  Seen out(programs_.size() + 1);
+SlimLibrary::FileStats SlimLibrary::stat_files() const {
+  FileStats out(programs_.size() + 1);
   if (::stat(path_.c_str(), &out[0]) != 0) return {};
   for (size_t i = 0; i < programs_.size(); ++i)
     if (::stat(programs_[i].c_str(), &out[i + 1]) != 0) return {};
   return out;
 }
 
-void SlimLibrary::prepare() {
-  if (!path_.empty() && !trying_) scope_.spawn(try_all());
+void SlimLibrary::start_probe() {
+  if (!path_.empty() && !probing_) scope_.spawn(probe_all());
 }
 
-void SlimLibrary::give(Spawn& what) {
-  if (path_.empty() || trying_) return;
-  if (!std::ranges::equal(look(), tried_, same_file)) return prepare();
-  if (usable_) what.env.push_back("LD_PRELOAD=" + path_);
+void SlimLibrary::add_to(SpawnOptions& command) {
+  if (path_.empty() || probing_) return;
+  if (!std::ranges::equal(stat_files(), probed_, is_same_file)) return start_probe();
+  if (usable_) command.env.push_back("LD_PRELOAD=" + path_);
 }
 
-Task<void> SlimLibrary::try_all() {
-  trying_ = true, usable_ = false;
-  Seen files = look();
-  bool all = !files.empty();
-  for (size_t i = 0; all && i < programs_.size(); ++i) {
-    all = co_await loads(programs_[i]);
-    if (!all)
+Task<void> SlimLibrary::probe_all() {
+  probing_ = true, usable_ = false;
+  FileStats files = stat_files();
+  bool all_load = !files.empty();
+  for (size_t i = 0; all_load && i < programs_.size(); ++i) {
+    all_load = co_await can_load(programs_[i]);
+    if (!all_load)
       log::info("msg=\"cannot preload {}; starting the program without it\" program={}", path_, programs_[i]);
   }
-  tried_ = std::move(files), usable_ = all, trying_ = false;
+  probed_ = std::move(files), usable_ = all_load, probing_ = false;
 }
 
-Task<bool> SlimLibrary::loads(std::string program) {
-  Spawn what;
-  what.argv = {std::move(program), "--version"}, what.env = {"LD_PRELOAD=" + path_, "LD_BIND_NOW=1"};
-  const auto child = spawn(what);
+Task<bool> SlimLibrary::can_load(std::string program) {
+  SpawnOptions command;
+  command.argv = {std::move(program), "--version"}, command.env = {"LD_PRELOAD=" + path_, "LD_BIND_NOW=1"};
+  const auto child = spawn(command);
   if (!child) co_return false;
   const auto status = co_await wait_status(loop_, *child, 10s);
   co_return status && *status == 0;

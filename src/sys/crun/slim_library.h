@@ -16,22 +16,22 @@ class SlimLibrary {
   /// path: "" for none. The trials are tasks of `scope`, and end within seconds.
   SlimLibrary(AsioLoop& loop, Scope& scope, std::string path, std::vector<std::string> programs);
   /// Begins a trial, unless there is nothing to try.
-  void prepare();
+  void start_probe();
   /// Adds to the environment of a program that is about to be spawned.
-  void give(Spawn& what);
+  void add_to(SpawnOptions& command);
 
  private:
-  using Seen = std::vector<struct stat>;
-  Seen look() const;
-  Task<void> try_all();
-  Task<bool> loads(std::string program);
+  using FileStats = std::vector<struct stat>;
+  FileStats stat_files() const;
+  Task<void> probe_all();
+  Task<bool> can_load(std::string program);
 
   AsioLoop& loop_;
   Scope& scope_;
   std::string path_;
   std::vector<std::string> programs_;
-  Seen tried_;  // the files at the last trial's beginning; empty: none yet
-  bool trying_ = false, usable_ = false;
+  FileStats probed_;  // the files at the last trial's beginning; empty: none yet
+  bool probing_ = false, usable_ = false;
 };
 
 }  // namespace panal

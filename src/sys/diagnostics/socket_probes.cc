@@ -98,7 +98,7 @@ class SocketProbes final : public NetworkProbes {
     // Without a filter, the socket would fill up with all of the host's UDP traffic.
     const sock_filter skip_nothing = BPF_STMT(BPF_LDX | BPF_IMM, 0);
     const sock_filter skip_ip_header = BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0);
-    sock_filter code[] = {
+    sock_filter filter[] = {
         local.is_ipv6() ? skip_nothing : skip_ip_header,
         BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),  // the destination port
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, address.port, 0, 3),
@@ -107,7 +107,7 @@ class SocketProbes final : public NetworkProbes {
         BPF_STMT(BPF_RET | BPF_K, 256),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
-    const sock_fprog program{std::size(code), code};
+    const sock_fprog program{std::size(filter), filter};
     const int buffer_bytes = 1 << 20;
     if (::setsockopt(fd.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0 ||
         ::setsockopt(fd.get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes) != 0)

@@ -12,9 +12,9 @@
 namespace panal {
 namespace {
 
-constexpr size_t kNonce = 12, kTag = 16, kSecret = 32, kSalt = 16, kId = 16;
+constexpr size_t kNonceBytes = 12, kTagBytes = 16, kSecretBytes = 32, kSaltBytes = 16, kKeyIdLength = 16;
 // The zero cannot begin a record of what was written before there were seals.
-constexpr std::string_view kBegin{"\0panal sealed 1 ", 16};
+constexpr std::string_view kSealNamePrefix{"\0panal sealed 1 ", 16};
 
 const uint8_t* bytes(std::string_view text) { return reinterpret_cast<const uint8_t*>(text.data()); }
 uint8_t* bytes(std::string& text) { return reinterpret_cast<uint8_t*>(text.data()); }
@@ -25,7 +25,7 @@ std::string random_bytes(size_t count) {
   return out;
 }
 
-std::string mix(std::string_view secret, std::string_view text) {
+std::string hmac(std::string_view secret, std::string_view text) {
   std::string out(EVP_MAX_MD_SIZE, '\0');
   unsigned size = 0;
   CHECK(HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()), bytes(text), text.size(),
@@ -49,38 +49,41 @@ class AesSeal final : public Seal {
   AesSeal(std::string name, std::string secret) : name_(std::move(name)), secret_(std::move(secret)) {}
   const std::string& name() const override { return name_; }
 
-  std::string close(uint64_t at, std::string_view text) const override {
-    std::string out = random_bytes(kNonce);
-    out.resize(kNonce + text.size() + kTag);
+  std::string encrypt(uint64_t position, std::string_view text) const override {
+    std::string out = random_bytes(kNonceBytes);
+    out.resize(kNonceBytes + text.size() + kTagBytes);
     const Context context(EVP_CIPHER_CTX_new());
-    const std::string place = std::to_string(at);
+    const std::string associated_data = std::to_string(position);
     int size = 0;
     CHECK(EVP_EncryptInit_ex2(context.get(), aes(), bytes(secret_), bytes(out), nullptr));
-    CHECK(EVP_EncryptUpdate(context.get(), nullptr, &size, bytes(place), static_cast<int>(place.size())));
-    CHECK(EVP_EncryptUpdate(context.get(), bytes(out) + kNonce, &size, bytes(text),
+    CHECK(EVP_EncryptUpdate(context.get(), nullptr, &size, bytes(associated_data),
+                            static_cast<int>(associated_data.size())));
+    CHECK(EVP_EncryptUpdate(context.get(), bytes(out) + kNonceBytes, &size, bytes(text),
                             static_cast<int>(text.size())));
-    CHECK(EVP_EncryptFinal_ex(context.get(), bytes(out) + kNonce + text.size(), &size));
-    CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_GET_TAG, kTag, out.data() + kNonce + text.size()));
+    CHECK(EVP_EncryptFinal_ex(context.get(), bytes(out) + kNonceBytes + text.size(), &size));
+    CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_GET_TAG, kTagBytes,
+                              out.data() + kNonceBytes + text.size()));
     return out;
   }
 
-  Result<std::string> open(uint64_t at, std::string_view sealed) const override {
-    const auto broken = [] {
+  Result<std::string> decrypt(uint64_t position, std::string_view sealed) const override {
+    const auto decrypt_error = [] {
       return fail(Code::kInternal, "failed to decrypt: the data was modified or is corrupt");
     };
-    if (sealed.size() < kSealBytes) return broken();
-    const std::string_view text = sealed.substr(kNonce, sealed.size() - kSealBytes);
-    std::string tag(sealed.substr(sealed.size() - kTag)), out(text.size(), '\0');
+    if (sealed.size() < kSealOverheadBytes) return decrypt_error();
+    const std::string_view text = sealed.substr(kNonceBytes, sealed.size() - kSealOverheadBytes);
+    std::string tag(sealed.substr(sealed.size() - kTagBytes)), out(text.size(), '\0');
     const Context context(EVP_CIPHER_CTX_new());
-    const std::string place = std::to_string(at);
+    const std::string associated_data = std::to_string(position);
     int size = 0;
-    const bool sound =
+    const bool is_authentic =
         EVP_DecryptInit_ex2(context.get(), aes(), bytes(secret_), bytes(sealed), nullptr) &&
-        EVP_DecryptUpdate(context.get(), nullptr, &size, bytes(place), static_cast<int>(place.size())) &&
+        EVP_DecryptUpdate(context.get(), nullptr, &size, bytes(associated_data),
+                          static_cast<int>(associated_data.size())) &&
         EVP_DecryptUpdate(context.get(), bytes(out), &size, bytes(text), static_cast<int>(text.size())) &&
-        EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kTag, tag.data()) &&
+        EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kTagBytes, tag.data()) &&
         EVP_DecryptFinal_ex(context.get(), bytes(tag), &size) > 0;
-    if (!sound) return broken();
+    if (!is_authentic) return decrypt_error();
     return out;
   }
 
@@ -88,25 +91,31 @@ class AesSeal final : public Seal {
   const std::string name_, secret_;
 };
 
-std::string salt_of(std::string_view name) { return std::string(name.substr(kBegin.size() + kId + 1)); }
+std::string salt_of(std::string_view name) {
+  return std::string(name.substr(kSealNamePrefix.size() + kKeyIdLength + 1));
+}
 
 }  // namespace
 
-VaultKey make_vault_key() { return {hex(random_bytes(kId / 2)), random_bytes(kSecret)}; }
+VaultKey generate_vault_key() { return {hex(random_bytes(kKeyIdLength / 2)), random_bytes(kSecretBytes)}; }
 
-VaultKey key_of_text(std::string_view text) { return {std::string(kId, '0'), mix("panal unlock key", text)}; }
-
-SealPtr make_seal(const VaultKey& key) {
-  return seal_of_name(key, std::string(kBegin) + key.id + " " + hex(random_bytes(kSalt)));
+VaultKey derive_vault_key(std::string_view text) {
+  return {std::string(kKeyIdLength, '0'), hmac("panal unlock key", text)};
 }
 
-std::optional<std::string> key_named(std::string_view name) {
-  if (!name.starts_with(kBegin) || name.size() != kBegin.size() + kId + 1 + 2 * kSalt) return std::nullopt;
-  return std::string(name.substr(kBegin.size(), kId));
+SealPtr create_seal(const VaultKey& key) {
+  return open_seal(key, std::string(kSealNamePrefix) + key.id + " " + hex(random_bytes(kSaltBytes)));
 }
 
-SealPtr seal_of_name(const VaultKey& key, std::string_view name) {
-  return std::make_shared<AesSeal>(std::string(name), mix(key.secret, salt_of(name)));
+std::optional<std::string> key_id_of_seal(std::string_view name) {
+  if (!name.starts_with(kSealNamePrefix) ||
+      name.size() != kSealNamePrefix.size() + kKeyIdLength + 1 + 2 * kSaltBytes)
+    return std::nullopt;
+  return std::string(name.substr(kSealNamePrefix.size(), kKeyIdLength));
+}
+
+SealPtr open_seal(const VaultKey& key, std::string_view name) {
+  return std::make_shared<AesSeal>(std::string(name), hmac(key.secret, salt_of(name)));
 }
 
 }  // namespace panal

@@ -8,20 +8,20 @@
 namespace panal {
 
 /// Bytes that a sealed record has more than its text: a nonce before it, a tag behind it.
-constexpr size_t kSealBytes = 12 + 16;
+constexpr size_t kSealOverheadBytes = 12 + 16;
 
 struct VaultKey {
   std::string id;      // 16 hex digits
   std::string secret;  // 32 bytes
 };
-VaultKey make_vault_key();
+VaultKey generate_vault_key();
 /// Of a text that nobody can guess.
-VaultKey key_of_text(std::string_view text);
+VaultKey derive_vault_key(std::string_view text);
 
-SealPtr make_seal(const VaultKey& key);
+SealPtr create_seal(const VaultKey& key);
 /// The id of the key that a seal of this name needs; nothing if it is no seal's name.
-std::optional<std::string> key_named(std::string_view name);
+std::optional<std::string> key_id_of_seal(std::string_view name);
 /// With the key of the id that the name says.
-SealPtr seal_of_name(const VaultKey& key, std::string_view name);
+SealPtr open_seal(const VaultKey& key, std::string_view name);
 
 }  // namespace panal

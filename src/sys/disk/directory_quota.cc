@@ -15,41 +15,42 @@ namespace panal {
 
 static constexpr int64_t kBlockBytes = 512;  // in which the kernel counts
 
-static int quota(const Fd& folder, int command, uint32_t id, void* data) {
+static int quotactl_project(const Fd& dir, int command, uint32_t id, void* data) {
   const auto encoded = static_cast<unsigned>(QCMD(static_cast<unsigned>(command), PRJQUOTA));
-  return static_cast<int>(::syscall(SYS_quotactl_fd, folder.get(), encoded, id, data));
+  return static_cast<int>(::syscall(SYS_quotactl_fd, dir.get(), encoded, id, data));
 }
 
-static bool has_quotas(const Fd& folder) {
+static bool has_quotas(const Fd& dir) {
   fs_quota_statv state{};
   state.qs_version = FS_QSTATV_VERSION1;
-  return quota(folder, Q_XGETQSTATV, 0, &state) == 0 && (state.qs_flags & FS_QUOTA_PDQ_ENFD);
+  return quotactl_project(dir, Q_XGETQSTATV, 0, &state) == 0 && (state.qs_flags & FS_QUOTA_PDQ_ENFD);
 }
 
 // Nobody keeps a list of projects. The folder's own number names one, in the upper half, since people count
 // theirs from 1; one that somebody has limited already is left out.
-static Result<uint32_t> free_project(const Fd& folder, const std::string& path) {
-  struct stat s{};
-  if (::fstat(folder.get(), &s) != 0) return fail(sys_error(errno, "stat", path));
-  const auto first = static_cast<uint32_t>(s.st_ino) | 0x80000000u;
+static Result<uint32_t> find_free_project_id(const Fd& dir, const std::string& path) {
+  struct stat info{};
+  if (::fstat(dir.get(), &info) != 0) return fail(sys_error(errno, "stat", path));
+  const auto first = static_cast<uint32_t>(info.st_ino) | 0x80000000u;
   for (uint32_t id = first; id != first + 1000; ++id) {
-    fs_disk_quota now{};
-    if (id != 0 && (quota(folder, Q_XGETQUOTA, id, &now) != 0 || now.d_blk_hardlimit == 0)) return id;
+    fs_disk_quota current{};
+    if (id != 0 && (quotactl_project(dir, Q_XGETQUOTA, id, &current) != 0 || current.d_blk_hardlimit == 0))
+      return id;
   }
   return fail(Code::kInternal, "cannot set a quota for " + path + ": no project ID is free");
 }
 
-Result<> limit_folder(const std::string& path, int64_t size_bytes) {
-  const Fd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder) return fail(sys_error(errno, "open", path));
-  if (!has_quotas(folder))
+Result<> set_directory_quota(const std::string& path, int64_t size_bytes) {
+  const Fd dir(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!dir) return fail(sys_error(errno, "open", path));
+  if (!has_quotas(dir))
     return fail(Code::kUnsupported, path + " is on a filesystem that does not have project quotas enabled");
   fsxattr attributes{};
-  if (::ioctl(folder.get(), FS_IOC_FSGETXATTR, &attributes) != 0)
+  if (::ioctl(dir.get(), FS_IOC_FSGETXATTR, &attributes) != 0)
     return fail(sys_error(errno, "read the quota project ID of", path));
   if (attributes.fsx_projid == 0) {
     if (size_bytes == 0) return {};
-    TRY(attributes.fsx_projid, free_project(folder, path));
+    TRY(attributes.fsx_projid, find_free_project_id(dir, path));
   }
   fs_disk_quota limit{};
   limit.d_version = FS_DQUOT_VERSION;
@@ -58,10 +59,10 @@ Result<> limit_folder(const std::string& path, int64_t size_bytes) {
   limit.d_id = attributes.fsx_projid;
   limit.d_blk_hardlimit = static_cast<uint64_t>((size_bytes + kBlockBytes - 1) / kBlockBytes);
   limit.d_blk_softlimit = limit.d_blk_hardlimit;
-  if (quota(folder, Q_XSETQLIM, limit.d_id, &limit) != 0)
+  if (quotactl_project(dir, Q_XSETQLIM, limit.d_id, &limit) != 0)
     return fail(sys_error(errno, "set a quota for", path));
   attributes.fsx_xflags |= FS_XFLAG_PROJINHERIT;
-  if (::ioctl(folder.get(), FS_IOC_FSSETXATTR, &attributes) != 0)
+  if (::ioctl(dir.get(), FS_IOC_FSSETXATTR, &attributes) != 0)
     return fail(sys_error(errno, "set the quota project ID of", path));
   return {};
 }

@@ -1,4 +1,4 @@
-// LimitFolder (ports/layers.h) on project quotas: the file system must be mounted with prjquota (xfs:
+// SetDirectoryQuota (io/layer_store.h) on project quotas: the file system must be mounted with prjquota (xfs:
 // pquota).
 #pragma once
 #include <cstdint>
@@ -8,6 +8,6 @@
 
 namespace panal {
 
-Result<> limit_folder(const std::string& folder, int64_t size_bytes);
+Result<> set_directory_quota(const std::string& dir, int64_t size_bytes);
 
 }  // namespace panal

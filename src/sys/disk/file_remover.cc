@@ -2,12 +2,12 @@
 
 namespace panal {
 
-void Removals::add(std::string path) {
+void FileRemover::add(std::string path) {
   paths_.push_back(std::move(path));
-  next();
+  remove_next();
 }
 
-void Removals::next() {
+void FileRemover::remove_next() {
   if (busy_ || paths_.empty()) return;
   busy_ = true;
   const auto done = std::make_shared<Result<>>();
@@ -17,17 +17,17 @@ void Removals::next() {
         *done = files->sync_dir(dir);
         if (*done) *done = files->remove(path);
       },
-      [this, here = std::weak_ptr<char>(here_), path, done] {
-        if (here.expired()) return;
+      [this, alive = std::weak_ptr<char>(alive_), path, done] {
+        if (alive.expired()) return;
         busy_ = false;
         if (!*done) return;  // again with the next one
         if (!paths_.empty() && paths_.front() == path) paths_.pop_front();
-        next();
+        remove_next();
       },
       Lane::kLong);
 }
 
-Result<> Removals::finish() {
+Result<> FileRemover::finish() {
   if (paths_.empty()) return {};
   for (; !paths_.empty(); paths_.pop_back()) TRYV(files_->remove(paths_.back()));
   return files_->sync_dir(dir_);

@@ -8,9 +8,9 @@
 
 namespace panal {
 
-class Removals {
+class FileRemover {
  public:
-  Removals(Loop& loop, std::shared_ptr<DurableFiles> files, std::string dir)
+  FileRemover(Loop& loop, std::shared_ptr<DurableFiles> files, std::string dir)
       : loop_(loop), files_(std::move(files)), dir_(std::move(dir)) {}
 
   /// A file of the folder. It goes once the folder is synced: what takes its place is sure to stay then.
@@ -19,14 +19,14 @@ class Removals {
   Result<> finish();
 
  private:
-  void next();
+  void remove_next();
 
   Loop& loop_;
   const std::shared_ptr<DurableFiles> files_;
   const std::string dir_;
   std::deque<std::string> paths_;
   bool busy_ = false;
-  std::shared_ptr<char> here_ = std::make_shared<char>();
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 }  // namespace panal

@@ -11,9 +11,9 @@
 namespace panal {
 namespace {
 
-constexpr size_t kMostKeysBytes = 1 << 20;
+constexpr size_t kMaxKeysFileBytes = 1 << 20;
 // Files name their key at their begin; the certificate's name it behind the certificate.
-constexpr size_t kLookedThrough = 64 << 10;
+constexpr size_t kKeySearchBytes = 64 << 10;
 
 struct KeyRow {
   std::string id, secret;
@@ -48,50 +48,50 @@ class FileVault final : public Vault {
     TRYV(files_->remove(path() + ".new"));  // what a crash left half done
     TRY(const auto names, files_->list(dir_));
     if (std::ranges::find(names, kName) == names.end()) {
-      keys_ = {make_vault_key()};
-      TRYV(write());
+      keys_ = {generate_vault_key()};
+      TRYV(save());
       opened_ = true;
       return {};
     }
-    TRY(const std::string text, files_->read(path(), kMostKeysBytes));
-    TRY(const auto file, from_text<KeysFile>(text));
+    TRY(const std::string text, files_->read(path(), kMaxKeysFileBytes));
+    TRY(const auto file, decode_json<KeysFile>(text));
     if (file.sealed.empty()) {
-      TRYV(take(file));
+      TRYV(load_keys(file));
     } else {
-      locked_ = file;
+      locked_file_ = file;
     }
     opened_ = true;
     return {};
   }
 
   bool locked() const override { return opened_ && keys_.empty(); }
-  bool locks() const override { return locked() || !unlock_key_.empty(); }
+  bool requires_unlock_key() const override { return locked() || !unlock_key_.empty(); }
 
   Result<> unlock(const std::string& unlock_key) override {
     if (!locked()) return {};
-    const std::string name = unbase64(locked_.seal).value_or("");
-    const std::string sealed = unbase64(locked_.sealed).value_or("");
-    if (!key_named(name)) return damaged();
-    const auto text = seal_of_name(key_of_text(unlock_key), name)->open(0, sealed);
+    const std::string name = base64_decode(locked_file_.seal).value_or("");
+    const std::string sealed = base64_decode(locked_file_.sealed).value_or("");
+    if (!key_id_of_seal(name)) return corrupt_error();
+    const auto text = open_seal(derive_vault_key(unlock_key), name)->decrypt(0, sealed);
     if (!text) return fail(Code::kForbidden, "the unlock key is incorrect");
-    TRY(const auto file, from_text<KeysFile>(*text));
-    TRYV(take(file));
+    TRY(const auto file, decode_json<KeysFile>(*text));
+    TRYV(load_keys(file));
     unlock_key_ = unlock_key;
     return {};
   }
 
-  bool is_news(const std::string& unlock_key, uint64_t version) const override {
+  bool is_newer_unlock_key(const std::string& unlock_key, uint64_t version) const override {
     return unlock_key != unlock_key_ && version > version_;
   }
 
-  Result<> lock_with(const std::string& unlock_key, uint64_t version) override {
+  Result<> set_unlock_key(const std::string& unlock_key, uint64_t version) override {
     TRYV(open());
-    if (locked()) return is_locked();
+    if (locked()) return locked_error();
     const auto before = std::tuple(keys_, unlock_key_, version_);
-    keys_.push_back(make_vault_key());
+    keys_.push_back(generate_vault_key());
     unlock_key_ = unlock_key;
     version_ = version;
-    if (auto written = write(); !written) {
+    if (auto written = save(); !written) {
       std::tie(keys_, unlock_key_, version_) = before;
       return written;
     }
@@ -99,93 +99,93 @@ class FileVault final : public Vault {
     return {};
   }
 
-  Result<SealPtr> make_seal() override {
+  Result<SealPtr> create_seal() override {
     TRYV(open());
-    if (locked()) return is_locked();
-    return panal::make_seal(keys_.back());
+    if (locked()) return locked_error();
+    return panal::create_seal(keys_.back());
   }
 
   Result<SealPtr> find_seal(std::string_view name) override {
     TRYV(open());
-    if (locked()) return is_locked();
-    const auto id = key_named(name);
+    if (locked()) return locked_error();
+    const auto id = key_id_of_seal(name);
     for (const auto& key : keys_)
-      if (key.id == id) return seal_of_name(key, name);
+      if (key.id == id) return open_seal(key, name);
     return fail(Code::kInternal,
                 "the data is encrypted with key " + id.value_or("?") + ", which is missing from " + path());
   }
 
   bool is_newest(const Seal& seal) const override {
-    return !keys_.empty() && key_named(seal.name()) == keys_.back().id;
+    return !keys_.empty() && key_id_of_seal(seal.name()) == keys_.back().id;
   }
 
-  void retire() override {
+  void remove_unused_keys() override {
     if (keys_.size() < 2) return;
-    std::string heads;
-    for (const std::string& folder : {dir_, dir_ + "/raft"})
-      if (!read_heads(folder, heads)) return;  // another time
+    std::string prefixes;
+    for (const std::string& directory : {dir_, dir_ + "/raft"})
+      if (!read_file_prefixes(directory, prefixes)) return;  // another time
     const auto before = keys_;
     std::erase_if(keys_, [&](const VaultKey& key) {
-      return key.id != before.back().id && heads.find(key.id) == std::string::npos;
+      return key.id != before.back().id && prefixes.find(key.id) == std::string::npos;
     });
     if (keys_.size() == before.size()) return;
-    if (auto written = write(); !written) {
+    if (auto written = save(); !written) {
       keys_ = before;
       log::warn("msg=\"failed to delete an old encryption key\" error=\"{}\"", written.error().message);
     }
   }
 
-  void forget() override {
+  void reset() override {
     opened_ = false;
     keys_.clear();
     unlock_key_.clear();
     version_ = 0;
-    locked_ = {};
+    locked_file_ = {};
   }
 
  private:
   static constexpr std::string_view kName = "keys.json";
   std::string path() const { return dir_ + "/" + std::string(kName); }
-  std::unexpected<Error> damaged() const { return fail(Code::kInternal, path() + " is damaged"); }
-  static std::unexpected<Error> is_locked() {
+  std::unexpected<Error> corrupt_error() const { return fail(Code::kInternal, path() + " is damaged"); }
+  static std::unexpected<Error> locked_error() {
     return fail(Code::kUnavailable, "this node's keys are locked");
   }
 
-  Result<> take(const KeysFile& file) {
+  Result<> load_keys(const KeysFile& file) {
     std::vector<VaultKey> keys;
-    for (const auto& row : file.keys) keys.push_back({row.id, unbase64(row.secret).value_or("")});
-    const auto is_whole = [](const VaultKey& k) { return k.id.size() == 16 && k.secret.size() == 32; };
-    if (keys.empty() || !std::ranges::all_of(keys, is_whole)) return damaged();
+    for (const auto& row : file.keys) keys.push_back({row.id, base64_decode(row.secret).value_or("")});
+    const auto is_valid = [](const VaultKey& k) { return k.id.size() == 16 && k.secret.size() == 32; };
+    if (keys.empty() || !std::ranges::all_of(keys, is_valid)) return corrupt_error();
     keys_ = std::move(keys);
     version_ = file.version;
     return {};
   }
 
-  Result<> write() {
+  Result<> save() {
     KeysFile file;
-    for (const auto& key : keys_) file.keys.push_back({key.id, base64(key.secret)});
+    for (const auto& key : keys_) file.keys.push_back({key.id, base64_encode(key.secret)});
     file.version = version_;
     if (!unlock_key_.empty()) {
-      const SealPtr seal = panal::make_seal(key_of_text(unlock_key_));
-      const std::string text = to_text(file);
+      const SealPtr seal = panal::create_seal(derive_vault_key(unlock_key_));
+      const std::string text = encode_json(file);
       file = {};
-      file.seal = base64(seal->name());
-      file.sealed = base64(seal->close(0, text));
+      file.seal = base64_encode(seal->name());
+      file.sealed = base64_encode(seal->encrypt(0, text));
     }
-    return replace_durably(*files_, path(), to_text(file));
+    return replace_durably(*files_, path(), encode_json(file));
   }
 
   // False: one of them could not be read.
-  bool read_heads(const std::string& folder, std::string& heads) const {
-    const auto names = files_->list(folder);
-    if (!names) return folder != dir_;            // no manager
-    if (!files_->sync_dir(folder)) return false;  // or a crash brings back a file that was replaced
+  bool read_file_prefixes(const std::string& directory, std::string& prefixes) const {
+    const auto names = files_->list(directory);
+    if (!names) return directory != dir_;            // no manager
+    if (!files_->sync_dir(directory)) return false;  // or a crash brings back a file that was replaced
     for (const auto& name : *names) {
       if (name == "raft" || name == kName) continue;
-      const auto file = files_->open_to_read(folder + "/" + name);
-      const auto head = file ? (*file)->read(0, kLookedThrough) : std::unexpected(file.error());
-      if (!head) return false;
-      heads += *head;
+      const auto file = files_->open_to_read(directory + "/" + name);
+      const auto prefix = file ? (*file)->read(0, kKeySearchBytes) : std::unexpected(file.error());
+      if (!prefix) return false;
+      prefixes += *prefix;
     }
     return true;
   }
@@ -194,7 +194,7 @@ class FileVault final : public Vault {
   const std::string dir_;
   bool opened_ = false;
   std::vector<VaultKey> keys_;  // none: not opened, or locked
-  KeysFile locked_;
+  KeysFile locked_file_;
   std::string unlock_key_;
   uint64_t version_ = 0;
 };

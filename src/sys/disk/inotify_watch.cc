@@ -13,17 +13,17 @@ namespace {
 class InotifyWatch final : public FileWatch {
  public:
   InotifyWatch(AsioLoop& loop, Fd fd) : loop_(loop), state_(std::make_shared<State>(loop, std::move(fd))) {
-    run(state_);
+    start(state_);
   }
   ~InotifyWatch() override { state_->fd.close(); }
 
-  Task<void> changed(Event& other) override {
+  Task<void> wait_for_change(Event& interrupt) override {
     // Whoever notifies first; a change seen while nobody waited counts.
     if (std::exchange(state_->dirty, false)) co_return;
-    state_->other = &other;
-    (void)co_await other.wait(
-        loop_, state_->fd.closed() ? 500ms : 5s);  // a lost wake-up costs a delay, not the reader
-    state_->other = nullptr;
+    state_->interrupt = &interrupt;
+    (void)co_await interrupt.wait(
+        loop_, state_->fd.is_closed() ? 500ms : 5s);  // a lost wake-up costs a delay, not the reader
+    state_->interrupt = nullptr;
     state_->dirty = false;
   }
 
@@ -33,11 +33,11 @@ class InotifyWatch final : public FileWatch {
     AsioLoop& loop;
     AsyncFd fd;
     bool dirty = false;
-    Event* other = nullptr;
+    Event* interrupt = nullptr;
     Scope scope;
   };
-  static void run(std::shared_ptr<State> state) { state->scope.spawn(loop_on(state)); }
-  static Task<void> loop_on(std::shared_ptr<State> state) {
+  static void start(std::shared_ptr<State> state) { state->scope.spawn(read_events(state)); }
+  static Task<void> read_events(std::shared_ptr<State> state) {
     alignas(inotify_event) std::array<char, 4096> buffer;
     for (;;) {
       const auto ready = co_await state->fd.readable();
@@ -45,7 +45,7 @@ class InotifyWatch final : public FileWatch {
       while (::read(state->fd.get(), buffer.data(), buffer.size()) > 0) {
       }
       state->dirty = true;
-      if (state->other) state->other->notify(state->loop);
+      if (state->interrupt) state->interrupt->notify(state->loop);
     }
   }
 

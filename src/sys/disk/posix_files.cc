@@ -34,25 +34,25 @@ class PosixFile final : public DurableFiles::File {
   const std::string path_;
 };
 
-constexpr size_t kMostAtOnce = 4 << 20;
+constexpr size_t kMaxReadBytes = 4 << 20;
 
 class PosixReader final : public DurableFiles::Reader {
  public:
   PosixReader(Fd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
   Result<std::string> read(uint64_t offset, size_t size) const override {
     std::string out;
-    size_t done = 0;
-    while (done < size) {
+    size_t total = 0;
+    while (total < size) {
       // Bit by bit: a damaged file may ask for more than there is memory.
-      if (done == out.size()) out.resize(std::min(size, done + kMostAtOnce));
+      if (total == out.size()) out.resize(std::min(size, total + kMaxReadBytes));
       const ssize_t n =
-          ::pread(fd_.get(), out.data() + done, out.size() - done, static_cast<off_t>(offset + done));
+          ::pread(fd_.get(), out.data() + total, out.size() - total, static_cast<off_t>(offset + total));
       if (n < 0 && errno == EINTR) continue;
       if (n < 0) return fail(sys_error(errno, "read", path_));
       if (n == 0) break;
-      done += static_cast<size_t>(n);
+      total += static_cast<size_t>(n);
     }
-    out.resize(done);
+    out.resize(total);
     return out;
   }
 
@@ -67,8 +67,8 @@ class PosixFiles final : public DurableFiles {
   Result<std::vector<std::string>> list(const std::string& dir) override {
     std::error_code error;
     std::vector<std::string> out;
-    for (std::filesystem::directory_iterator at(dir, error), end; !error && at != end; at.increment(error))
-      out.push_back(at->path().filename());
+    for (std::filesystem::directory_iterator it(dir, error), end; !error && it != end; it.increment(error))
+      out.push_back(it->path().filename());
     if (error) return fail(sys_error(error.value(), "read", dir));
     return out;
   }

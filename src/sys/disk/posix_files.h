@@ -1,4 +1,4 @@
-// ports/disk/durable_files.h on system calls.
+// io/durable_files.h on system calls.
 #pragma once
 #include "io/durable_files.h"
 

@@ -19,7 +19,7 @@ namespace {
 using raft::Entry;
 using raft::Index;
 
-constexpr size_t kSegmentBytes = 64 << 20, kMostWaiting = 256 << 20;
+constexpr size_t kSegmentBytes = 64 << 20, kMaxBufferedBytes = 256 << 20;
 
 class RaftFiles final : public raft::Disk {
  public:
@@ -28,7 +28,7 @@ class RaftFiles final : public raft::Disk {
 
   // What a process that was killed has left in the kernel's cache alone counts from here on: it is written
   // anew before it is believed.
-  Result<raft::Persistent> load() override {
+  Result<raft::PersistentState> load() override {
     if (vault_) TRYV(vault_->open());
     if (vault_ && vault_->locked())
       return fail(Code::kUnavailable, "raft: " + dir_ + " is locked by another process");
@@ -36,18 +36,18 @@ class RaftFiles final : public raft::Disk {
     TRYV(files_->sync_dir(dir_.substr(0, dir_.rfind('/') + 1)));
     TRYV(files_->sync_dir(dir_));
     TRY(const auto names, files_->list(dir_));
-    raft::Persistent p;
+    raft::PersistentState state;
     if (std::ranges::find(names, "vote") != names.end()) {
       TRY(const std::string file, files_->read(dir_ + "/vote", 4096));
-      size_t at = 0;
-      const auto words = split(unframe(file, at).value_or(""), ' ');
-      if (words.size() != 2) return fail(Code::kInternal, "raft: " + dir_ + "/vote is damaged");
-      p.term = std::strtoull(words[0].c_str(), nullptr, 10),
-      p.vote = std::strtoull(words[1].c_str(), nullptr, 10);
+      size_t offset = 0;
+      const auto parts = split(decode_record(file, offset).value_or(""), ' ');
+      if (parts.size() != 2) return fail(Code::kInternal, "raft: " + dir_ + "/vote is damaged");
+      state.term = std::strtoull(parts[0].c_str(), nullptr, 10),
+      state.vote = std::strtoull(parts[1].c_str(), nullptr, 10);
     }
     if (std::ranges::find(names, "snapshot") != names.end()) {
-      p.snapshot.emplace();
-      TRY(p.snapshot->state, RaftState::open(files_, vault_, dir_ + "/snapshot", *p.snapshot));
+      state.snapshot.emplace();
+      TRY(state.snapshot->file, RaftSnapshotFile::open(files_, vault_, dir_ + "/snapshot", *state.snapshot));
     }
     segments_.clear();
     for (const auto& name : names)  // what a crash left half done
@@ -56,93 +56,95 @@ class RaftFiles final : public raft::Disk {
       if (name.starts_with("log-") && !name.ends_with(".new"))
         segments_.push_back(std::strtoull(name.c_str() + 4, nullptr, 16));
     std::ranges::sort(segments_);
-    TRYV(drop_empty_end());
-    p.log_start = 0;
+    TRYV(remove_empty_tail_segments());
+    state.log_start = 0;
     for (size_t i = 0, count = segments_.size(); i < count; ++i) {
-      std::optional<uint64_t> counts;
+      std::optional<uint64_t> valid_bytes;
       if (i + 1 < count) {
-        TRY(counts, previous_bytes(*files_, vault_, segment_path(segments_[i + 1])));
+        TRY(valid_bytes, valid_bytes_of_previous_segment(*files_, vault_, segment_path(segments_[i + 1])));
       }
-      TRYV(load_segment(p, segments_[i], i + 1 == count, counts));
+      TRYV(load_segment(state, segments_[i], i + 1 == count, valid_bytes));
     }
-    if (p.log_start == 0) p.log_start = p.snapshot ? p.snapshot->index + 1 : 1;
-    next_ = p.log_start + p.entries.size();
-    if (p.snapshot) seal_anew(*p.snapshot);
+    if (state.log_start == 0) state.log_start = state.snapshot ? state.snapshot->index + 1 : 1;
+    next_index_ = state.log_start + state.entries.size();
+    if (state.snapshot) reencrypt_snapshot(*state.snapshot);
     if (vault_)
-      vault_->on_new_key = [this, here = std::weak_ptr<char>(here_)] {
-        if (!here.expired()) change_key();
+      vault_->on_new_key = [this, alive = std::weak_ptr<char>(alive_)] {
+        if (!alive.expired()) schedule_key_rotation();
       };
-    return p;
+    return state;
   }
 
   Result<> save_vote(raft::Term term, raft::Id vote) override {
-    return replace_durably(*files_, dir_ + "/vote", frame(std::to_string(term) + " " + std::to_string(vote)));
+    return replace_durably(*files_, dir_ + "/vote",
+                           encode_record(std::to_string(term) + " " + std::to_string(vote)));
   }
 
-  void append(Index from, std::vector<Entry> entries, When when,
-              std::function<void(Result<>)> done) override {
-    next_ = from + entries.size();
+  void append(Index from, std::vector<Entry> entries, WriteMode when,
+              std::function<void(Result<>)> on_done) override {
+    next_index_ = from + entries.size();
     if (buffer_.empty()) buffered_from_ = from;
     buffer_ += raft::encode_write(from, entries);
-    waiting_.push_back(std::move(done));
-    if (when == When::kLater) return flush();
-    auto calls = std::exchange(waiting_, {});
+    callbacks_.push_back(std::move(on_done));
+    if (when == WriteMode::kAsync) return flush();
+    auto callbacks = std::exchange(callbacks_, {});
     const std::string body = std::exchange(buffer_, {});
     Result<> written = file_ ? Result<>() : open_segment(from);
     if (written) written = write_durably(*file_, seal_record(seal_.get(), size_, body));
-    if (written) size_ += kRecordHead + body.size();
-    for (auto& call : calls) call(written);
+    if (written) size_ += kRecordHeaderBytes + body.size();
+    for (auto& callback : callbacks) callback(written);
   }
 
-  std::string trouble() const override { return trouble_ ? trouble_->message : ""; }
+  std::string write_error() const override { return write_error_ ? write_error_->message : ""; }
 
-  void aside(std::function<void()> work, std::function<void()> done) override {
-    const auto finish = [here = std::weak_ptr<char>(here_), done = std::move(done)] {
-      if (!here.expired()) done();
+  void run_in_background(std::function<void()> work, std::function<void()> on_done) override {
+    const auto finish = [alive = std::weak_ptr<char>(alive_), on_done = std::move(on_done)] {
+      if (!alive.expired()) on_done();
     };
     loop_.offload(std::move(work), finish, Lane::kLong);
   }
 
-  std::shared_ptr<raft::StateWriter> write_state(const raft::Snapshot& about) override {
-    const std::string path = dir_ + "/state-" + std::to_string(++states_) + ".new";
-    const auto file = write_raft_state(files_, new_seal(), path, about);
-    std::erase_if(on_their_way_, [](const auto& writer) { return writer.expired(); });
-    on_their_way_.push_back(file);
+  std::shared_ptr<raft::SnapshotWriter> write_state(const raft::Snapshot& metadata) override {
+    const std::string path = dir_ + "/state-" + std::to_string(++state_file_count_) + ".new";
+    const auto file = create_snapshot_writer(files_, new_seal(), path, metadata);
+    std::erase_if(state_writers_, [](const auto& writer) { return writer.expired(); });
+    state_writers_.push_back(file);
     return file;
   }
 
-  Result<std::shared_ptr<const raft::StoredState>> save_snapshot(const raft::Snapshot& snapshot,
-                                                                 bool reset) override {
-    auto state = snapshot.state;
+  Result<std::shared_ptr<const raft::SnapshotFile>> save_snapshot(const raft::Snapshot& snapshot,
+                                                                  bool reset) override {
+    auto state = snapshot.file;
     if (!state) {
       const auto file = write_state(snapshot);
-      TRYV(file->add(snapshot.data));
+      TRYV(file->add_chunk(snapshot.data));
       TRY(state, file->finish());
     }
-    TRYV(static_cast<const RaftState&>(*state).move_to(dir_ + "/snapshot"));
-    ++snapshots_;
-    if (!is_as_wanted(static_cast<const RaftState&>(*state).seal())) change_key();  // begun before
+    TRYV(static_cast<const RaftSnapshotFile&>(*state).move_to(dir_ + "/snapshot"));
+    ++snapshot_generation_;
+    if (!uses_newest_key(static_cast<const RaftSnapshotFile&>(*state).seal()))
+      schedule_key_rotation();  // begun before
     if (!reset) {
-      roll_ = true;
+      needs_new_segment_ = true;
       return state;
     }
     TRYV(files_->sync_dir(dir_));
-    ++logs_;
+    ++log_generation_;
     // The replica forgot what was on its way; a write under way ends in a file nobody reads.
     buffer_.clear();
-    waiting_.clear();
+    callbacks_.clear();
     file_.reset();
     size_ = 0;
     previous_bytes_.reset();
     // The newest first: what a crash leaves never looks as if it followed on the snapshot.
     for (; !segments_.empty(); segments_.pop_back()) TRYV(files_->remove(segment_path(segments_.back())));
-    TRYV(going_.finish());
+    TRYV(remover_.finish());
     return state;
   }
 
   void drop_prefix(Index index) override {
     for (; segments_.size() > 1 && segments_[1] <= index + 1; segments_.erase(segments_.begin()))
-      going_.add(segment_path(segments_.front()));
+      remover_.add(segment_path(segments_.front()));
   }
 
  private:
@@ -156,83 +158,86 @@ class RaftFiles final : public raft::Disk {
   // Of a vault that load() has opened.
   SealPtr new_seal() {
     if (!vault_) return nullptr;
-    auto seal = vault_->make_seal();
+    auto seal = vault_->create_seal();
     CHECK(seal);
     return std::move(*seal);
   }
-  bool is_as_wanted(const SealPtr& seal) const { return !vault_ || (seal && vault_->is_newest(*seal)); }
+  bool uses_newest_key(const SealPtr& seal) const { return !vault_ || (seal && vault_->is_newest(*seal)); }
 
   // Where there is no room for another one it stays as it is until the next snapshot.
-  void seal_anew(raft::Snapshot& snapshot) {
-    if (is_as_wanted(static_cast<const RaftState&>(*snapshot.state).seal())) return;
-    const auto write = [&]() -> Result<std::shared_ptr<const raft::StoredState>> {
-      TRY(const auto state, copy_state(*snapshot.state, *write_state(snapshot)));
-      TRYV(static_cast<const RaftState&>(*state).move_to(dir_ + "/snapshot"));
+  void reencrypt_snapshot(raft::Snapshot& snapshot) {
+    if (uses_newest_key(static_cast<const RaftSnapshotFile&>(*snapshot.file).seal())) return;
+    const auto write = [&]() -> Result<std::shared_ptr<const raft::SnapshotFile>> {
+      TRY(const auto state, copy_snapshot(*snapshot.file, *write_state(snapshot)));
+      TRYV(static_cast<const RaftSnapshotFile&>(*state).move_to(dir_ + "/snapshot"));
       TRYV(files_->sync_dir(dir_));
       return state;
     };
     if (auto state = write())
-      snapshot.state = std::move(*state);
+      snapshot.file = std::move(*state);
     else
       log::warn("msg=\"failed to encrypt the latest Raft snapshot\" error=\"{}\"", state.error().message);
   }
 
   // What nothing came of: what comes next may not be what it was named for.
-  Result<> drop_empty_end() {
+  Result<> remove_empty_tail_segments() {
     for (; !segments_.empty(); segments_.pop_back()) {
       const std::string path = segment_path(segments_.back());
-      TRY(const std::string data, files_->read(path, kMostFileBytes));
-      size_t at = 0;
-      if (const auto name = unframe(data, at); name && !key_named(*name)) break;
-      const size_t size = body_size(std::string_view(data).substr(at));
-      size_t next = at + kRecordHead + size;
-      if (at > 0 && unframe(data, at)) break;
-      if (size > 0 && next < data.size() && unframe(data, next)) return damaged_log(path);
+      TRY(const std::string data, files_->read(path, kMaxRaftFileBytes));
+      size_t offset = 0;
+      if (const auto name = decode_record(data, offset); name && !key_id_of_seal(*name)) break;
+      const size_t size = record_body_size(std::string_view(data).substr(offset));
+      size_t next = offset + kRecordHeaderBytes + size;
+      if (offset > 0 && decode_record(data, offset)) break;
+      if (size > 0 && next < data.size() && decode_record(data, next)) return corrupt_log_error(path);
       TRYV(files_->remove(path));
     }
     return {};
   }
 
-  Result<> load_segment(raft::Persistent& p, Index number, bool last, std::optional<uint64_t> counts) {
+  Result<> load_segment(raft::PersistentState& state, Index number, bool last,
+                        std::optional<uint64_t> valid_bytes) {
     const std::string path = segment_path(number);
-    TRY(const std::string data, files_->read(path, kMostFileBytes));
-    size_t at = 0;
-    uint64_t place = 0;  // as plain records
-    TRY(const SealPtr seal, find_seal(vault_, data, at));
-    const SealPtr fresh = new_seal();
-    const bool written_anew = last || !is_as_wanted(seal);
-    std::string anew;
-    while (at < data.size() && (!counts || place < *counts)) {
-      auto body = unframe(data, at);
+    TRY(const std::string data, files_->read(path, kMaxRaftFileBytes));
+    size_t offset = 0;
+    uint64_t position = 0;  // as plain records
+    TRY(const SealPtr seal, find_seal(vault_, data, offset));
+    const SealPtr current_seal = new_seal();
+    const bool must_rewrite = last || !uses_newest_key(seal);
+    std::string rewritten;
+    while (offset < data.size() && (!valid_bytes || position < *valid_bytes)) {
+      auto body = decode_record(data, offset);
       if (!body) {
-        const uint32_t size = body_size(std::string_view(data).substr(at));
-        size_t next = at + kRecordHead + size;
-        if (!last || (size > 0 && next < data.size() && unframe(data, next))) return damaged_log(path);
+        const uint32_t size = record_body_size(std::string_view(data).substr(offset));
+        size_t next = offset + kRecordHeaderBytes + size;
+        if (!last || (size > 0 && next < data.size() && decode_record(data, next)))
+          return corrupt_log_error(path);
         log::warn("msg=\"truncated an incomplete record at the end of the Raft log\" file={} bytes={}", path,
-                  data.size() - at);
+                  data.size() - offset);
         break;
       }
       if (seal) {
-        auto opened = seal->open(place, *body);
-        if (!opened) return damaged_log(path);
+        auto opened = seal->decrypt(position, *body);
+        if (!opened) return corrupt_log_error(path);
         body = std::move(*opened);
       }
-      if (written_anew) anew += seal_record(fresh.get(), place, *body);
-      place += kRecordHead + body->size();
+      if (must_rewrite) rewritten += seal_record(current_seal.get(), position, *body);
+      position += kRecordHeaderBytes + body->size();
       TRY(auto appends, raft::decode_write(*body));
       for (auto& [from, entries] : appends) {
-        if (from < p.log_start || p.log_start == 0)
-          p.log_start = from, p.entries.clear();  // all before it is cut, whatever of it is still there
-        if (from > p.log_start + p.entries.size())
+        if (from < state.log_start || state.log_start == 0)
+          state.log_start = from,
+          state.entries.clear();  // all before it is cut, whatever of it is still there
+        if (from > state.log_start + state.entries.size())
           return fail(Code::kInternal, "raft: " + path + ": entries are missing");
-        p.entries.resize(from - p.log_start);
-        std::ranges::move(entries, std::back_inserter(p.entries));
+        state.entries.resize(from - state.log_start);
+        std::ranges::move(entries, std::back_inserter(state.entries));
       }
     }
-    if (!written_anew) return {};
+    if (!must_rewrite) return {};
     // Of the last one a sync would not do: one that failed before has left pages that the kernel takes for
     // written.
-    const auto written = replace_durably(*files_, path, anew);
+    const auto written = replace_durably(*files_, path, rewritten);
     if (!last) {
       if (!written)
         log::warn("msg=\"failed to encrypt a Raft log segment\" file={} error=\"{}\"", path,
@@ -240,8 +245,8 @@ class RaftFiles final : public raft::Disk {
       return {};
     }
     TRYV(written);
-    size_ = place;
-    seal_ = fresh;
+    size_ = position;
+    seal_ = current_seal;
     TRY(file_, files_->open(path));
     return {};
   }
@@ -250,7 +255,7 @@ class RaftFiles final : public raft::Disk {
   // counts. One that holds nothing yet begins anew.
   Result<> open_segment(Index from) {
     Index number = segments_.empty() ? from : std::max(from, segments_.back() + 1);
-    if (trouble_ && size_ > 0) previous_bytes_ = size_;
+    if (write_error_ && size_ > 0) previous_bytes_ = size_;
     if (size_ == 0 && !segments_.empty()) number = segments_.back();
     TRY(auto file, files_->create(segment_path(number)));
     if (segments_.empty() || segments_.back() != number) segments_.push_back(number);
@@ -259,165 +264,171 @@ class RaftFiles final : public raft::Disk {
     TRYV(files_->sync_dir(dir_));
     file_ = std::move(file);
     seal_ = new_seal();
-    roll_ = false;
+    needs_new_segment_ = false;
     return {};
   }
 
   // One write at a time; what gathers meanwhile goes with the next one. A new segment begins only here, when
   // nothing is on its way to the old one.
   void flush() {
-    if (writing_ || retry_) return;
-    if (std::exchange(key_changed_, false)) use_new_key();
-    if (std::exchange(retires_, false)) finish_renewal();
-    if (waiting_.empty()) return;
-    if (file_ && size_ == 0) roll_ = false;  // it is a new one
-    if (!file_ || roll_ || size_ >= kSegmentBytes)
-      if (auto opened = open_segment(buffered_from_); !opened) return wait_for_room(opened.error());
+    if (writing_ || retry_pending_) return;
+    if (std::exchange(key_changed_, false)) start_key_rotation();
+    if (std::exchange(key_cleanup_pending_, false)) finish_key_rotation();
+    if (callbacks_.empty()) return;
+    if (file_ && size_ == 0) needs_new_segment_ = false;  // it is a new one
+    if (!file_ || needs_new_segment_ || size_ >= kSegmentBytes)
+      if (auto opened = open_segment(buffered_from_); !opened) return retry_write(opened.error());
     struct Write {
       std::string body;
       Index from;
-      std::vector<std::function<void(Result<>)>> calls;
+      std::vector<std::function<void(Result<>)>> callbacks;
       size_t size = 0;
       Result<> done;
     };
     writing_ = true;
     auto write =
-        std::make_shared<Write>(std::exchange(buffer_, {}), buffered_from_, std::exchange(waiting_, {}));
-    const std::string previous = previous_bytes_ ? raft::encode_previous(*previous_bytes_) : "";
+        std::make_shared<Write>(std::exchange(buffer_, {}), buffered_from_, std::exchange(callbacks_, {}));
+    const std::string previous = previous_bytes_ ? raft::encode_previous_size(*previous_bytes_) : "";
     loop_.offload(
-        [file = file_, seal = seal_, at = size_, previous, write] {
+        [file = file_, seal = seal_, offset = size_, previous, write] {
           const std::string body = previous + write->body;
-          write->size = kRecordHead + body.size();
-          write->done = write_durably(*file, seal_record(seal.get(), at, body));
+          write->size = kRecordHeaderBytes + body.size();
+          write->done = write_durably(*file, seal_record(seal.get(), offset, body));
         },
-        [this, here = std::weak_ptr<char>(here_), file = file_, write] {
-          if (here.expired()) return;  // its manager is gone
+        [this, alive = std::weak_ptr<char>(alive_), file = file_, write] {
+          if (alive.expired()) return;  // its manager is gone
           writing_ = false;
           if (file != file_) return flush();  // the log was replaced meanwhile
           if (!write->done) {
             // Behind it comes what has gathered since: together they are one write.
             buffer_.insert(0, write->body);
             buffered_from_ = write->from;
-            std::ranges::move(waiting_, std::back_inserter(write->calls));
-            waiting_ = std::move(write->calls);
+            std::ranges::move(callbacks_, std::back_inserter(write->callbacks));
+            callbacks_ = std::move(write->callbacks);
             file_.reset();
-            return wait_for_room(write->done.error());
+            return retry_write(write->done.error());
           }
           size_ += write->size;
           previous_bytes_.reset();
-          if (std::exchange(trouble_, std::nullopt))
+          if (std::exchange(write_error_, std::nullopt))
             log::info("msg=\"writes to the Raft log have resumed\" dir={}", dir_);
-          for (auto& call : write->calls) call({});
+          for (auto& callback : write->callbacks) callback({});
           flush();
         },
-        Lane::kLog);
+        Lane::kRaftLog);
   }
 
   // ---- another key
 
-  void change_key() {
+  void schedule_key_rotation() {
     key_changed_ = true;
-    loop_.call_after(0s, [this, here = std::weak_ptr<char>(here_)] {
-      if (!here.expired()) flush();
+    loop_.call_after(0s, [this, alive = std::weak_ptr<char>(alive_)] {
+      if (!alive.expired()) flush();
     });
   }
 
   // What comes next is sealed with it. What lies there is written anew aside, one file after the other.
-  void use_new_key() {
+  void start_key_rotation() {
     if (file_ && size_ == 0)
       seal_ = new_seal();
-    else if (file_ && !open_segment(next_))
-      roll_ = true;  // with the next write
-    old_ = segments_;
-    if (size_ == 0 || file_) old_.resize(old_.size() - std::min<size_t>(old_.size(), 1));
-    renew_next();
+    else if (file_ && !open_segment(next_index_))
+      needs_new_segment_ = true;  // with the next write
+    segments_to_reencrypt_ = segments_;
+    if (size_ == 0 || file_)
+      segments_to_reencrypt_.resize(segments_to_reencrypt_.size() -
+                                    std::min<size_t>(segments_to_reencrypt_.size(), 1));
+    reencrypt_next();
   }
 
-  void renew_next() {
-    if (renewing_) return;
-    while (!old_.empty()) {
-      const Index number = old_.back();
-      old_.pop_back();
-      if (std::ranges::find(segments_, number) != segments_.end() && renew_segment(number)) return;
+  void reencrypt_next() {
+    if (reencrypting_) return;
+    while (!segments_to_reencrypt_.empty()) {
+      const Index number = segments_to_reencrypt_.back();
+      segments_to_reencrypt_.pop_back();
+      if (std::ranges::find(segments_, number) != segments_.end() && start_reencrypting_segment(number))
+        return;
     }
-    if (!renew_snapshot()) finish_renewal();
+    if (!start_reencrypting_snapshot()) finish_key_rotation();
   }
 
   // False: there is nothing to do, or no way to.
-  bool renew_segment(Index number) {
+  bool start_reencrypting_segment(Index number) {
     const std::string path = segment_path(number);
     const auto reader = files_->open_to_read(path);
     const auto head = reader ? (*reader)->read(0, 4096) : std::unexpected(reader.error());
-    size_t at = 0;
-    const auto old = head ? find_seal(vault_, *head, at) : std::unexpected(head.error());
-    if (!old || is_as_wanted(*old)) return false;
+    size_t offset = 0;
+    const auto old = head ? find_seal(vault_, *head, offset) : std::unexpected(head.error());
+    if (!old || uses_newest_key(*old)) return false;
     const auto done = std::make_shared<Result<>>();
-    renewing_ = true;
+    reencrypting_ = true;
     loop_.offload(
-        [files = files_, path, old = *old, at, fresh = new_seal(), done] {
-          *done = copy_sealed(*files, path, path + ".new", old.get(), at, *fresh);
+        [files = files_, path, old = *old, offset, current_seal = new_seal(), done] {
+          *done = copy_reencrypted(*files, path, path + ".new", old.get(), offset, *current_seal);
         },
-        [this, here = std::weak_ptr<char>(here_), number, path, done, log = logs_] {
-          if (here.expired()) return;
-          renewing_ = false;
-          const bool is_there = log == logs_ && std::ranges::find(segments_, number) != segments_.end();
-          if (!*done || !is_there || !files_->rename(path + ".new", path) || !files_->sync_dir(dir_))
+        [this, alive = std::weak_ptr<char>(alive_), number, path, done, generation = log_generation_] {
+          if (alive.expired()) return;
+          reencrypting_ = false;
+          const bool is_current =
+              generation == log_generation_ && std::ranges::find(segments_, number) != segments_.end();
+          if (!*done || !is_current || !files_->rename(path + ".new", path) || !files_->sync_dir(dir_))
             (void)files_->remove(path + ".new");
-          renew_next();
+          reencrypt_next();
         },
         Lane::kLong);
     return true;
   }
 
-  bool renew_snapshot() {
-    raft::Snapshot about;
-    const auto old = RaftState::open(files_, vault_, dir_ + "/snapshot", about);
-    if (!old || is_as_wanted((*old)->seal())) return false;
+  bool start_reencrypting_snapshot() {
+    raft::Snapshot metadata;
+    const auto old = RaftSnapshotFile::open(files_, vault_, dir_ + "/snapshot", metadata);
+    if (!old || uses_newest_key((*old)->seal())) return false;
     struct Work {
-      std::shared_ptr<raft::StateWriter> file;
-      Result<std::shared_ptr<const raft::StoredState>> done;
+      std::shared_ptr<raft::SnapshotWriter> file;
+      Result<std::shared_ptr<const raft::SnapshotFile>> done;
     };
-    const auto work = std::make_shared<Work>(write_state(about));
-    renewing_ = true;
+    const auto work = std::make_shared<Work>(write_state(metadata));
+    reencrypting_ = true;
     loop_.offload(
         [old = *old, work] {
-          work->done = copy_state(*old, *work->file);
+          work->done = copy_snapshot(*old, *work->file);
           work->file.reset();
         },
-        [this, here = std::weak_ptr<char>(here_), work, number = snapshots_] {
-          if (here.expired()) return;
-          renewing_ = false;
-          if (!work->done) return finish_renewal();
-          if (number == snapshots_ && static_cast<const RaftState&>(**work->done).move_to(dir_ + "/snapshot"))
+        [this, alive = std::weak_ptr<char>(alive_), work, number = snapshot_generation_] {
+          if (alive.expired()) return;
+          reencrypting_ = false;
+          if (!work->done) return finish_key_rotation();
+          if (number == snapshot_generation_ &&
+              static_cast<const RaftSnapshotFile&>(**work->done).move_to(dir_ + "/snapshot"))
             (void)files_->sync_dir(dir_);
-          renew_next();
+          reencrypt_next();
         },
         Lane::kLong);
     return true;
   }
 
   // What is on its way to the disk may need an older key still.
-  void finish_renewal() {
-    const bool all = std::ranges::all_of(on_their_way_, &std::weak_ptr<raft::StateWriter>::expired);
-    retires_ = writing_;
-    if (all && !writing_ && !key_changed_ && going_.finish()) vault_->retire();
+  void finish_key_rotation() {
+    const bool writers_finished =
+        std::ranges::all_of(state_writers_, &std::weak_ptr<raft::SnapshotWriter>::expired);
+    key_cleanup_pending_ = writing_;
+    if (writers_finished && !writing_ && !key_changed_ && remover_.finish()) vault_->remove_unused_keys();
   }
 
   // A full disk, mostly: what could not be written is kept until it can.
-  void wait_for_room(const Error& why) {
-    if (!trouble_)
-      log::warn("msg=\"failed to write the Raft log; retrying every second\" error=\"{}\"", why.message);
-    trouble_ = why;
-    retry_ = true;
-    if (buffer_.size() > kMostWaiting) {  // for good
-      const auto calls = std::exchange(waiting_, {});
+  void retry_write(const Error& error) {
+    if (!write_error_)
+      log::warn("msg=\"failed to write the Raft log; retrying every second\" error=\"{}\"", error.message);
+    write_error_ = error;
+    retry_pending_ = true;
+    if (buffer_.size() > kMaxBufferedBytes) {  // for good
+      const auto callbacks = std::exchange(callbacks_, {});
       buffer_.clear();
-      for (auto& call : calls) call(std::unexpected(why));
+      for (auto& callback : callbacks) callback(std::unexpected(error));
       return;
     }
-    loop_.call_after(1s, [this, here = std::weak_ptr<char>(here_)] {
-      if (here.expired()) return;
-      retry_ = false;
+    loop_.call_after(1s, [this, alive = std::weak_ptr<char>(alive_)] {
+      if (alive.expired()) return;
+      retry_pending_ = false;
       flush();
     });
   }
@@ -428,23 +439,23 @@ class RaftFiles final : public raft::Disk {
   Vault* const vault_;
   std::string buffer_;
   Index buffered_from_ = 0;  // the first that buffer_ holds
-  std::vector<std::function<void(Result<>)>> waiting_;
+  std::vector<std::function<void(Result<>)>> callbacks_;
   std::shared_ptr<DurableFiles::File> file_;
   SealPtr seal_;     // of file_
   size_t size_ = 0;  // of file_, as plain records
   std::vector<Index> segments_;
-  Removals going_{loop_, files_, dir_};  // segments
-  Index next_ = 1;                       // behind the last entry
-  uint64_t states_ = 0;                  // that were begun
-  bool writing_ = false, roll_ = false, retry_ = false;
+  FileRemover remover_{loop_, files_, dir_};  // segments
+  Index next_index_ = 1;                      // behind the last entry
+  uint64_t state_file_count_ = 0;             // that were begun
+  bool writing_ = false, needs_new_segment_ = false, retry_pending_ = false;
   // Another key
-  bool key_changed_ = false, renewing_ = false, retires_ = false;
-  std::vector<Index> old_;             // segments that are to be written anew
-  uint64_t snapshots_ = 0, logs_ = 0;  // that others took the place of
-  std::vector<std::weak_ptr<raft::StateWriter>> on_their_way_;
-  std::optional<Error> trouble_;            // since a write failed, until one has not
+  bool key_changed_ = false, reencrypting_ = false, key_cleanup_pending_ = false;
+  std::vector<Index> segments_to_reencrypt_;               // segments that are to be written anew
+  uint64_t snapshot_generation_ = 0, log_generation_ = 0;  // that others took the place of
+  std::vector<std::weak_ptr<raft::SnapshotWriter>> state_writers_;
+  std::optional<Error> write_error_;        // since a write failed, until one has not
   std::optional<uint64_t> previous_bytes_;  // for the first record of the segment that is open
-  std::shared_ptr<char> here_ = std::make_shared<char>();
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 }  // namespace

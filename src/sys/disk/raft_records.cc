@@ -13,44 +13,44 @@ static uint32_t checksum(std::string_view data) {
       ::crc32(0, reinterpret_cast<const Bytef*>(data.data()), static_cast<uInt>(data.size())));
 }
 
-std::string frame(std::string_view body) {
-  std::string out(kRecordHead, '\0');
+std::string encode_record(std::string_view body) {
+  std::string out(kRecordHeaderBytes, '\0');
   const uint32_t size = static_cast<uint32_t>(body.size()), sum = checksum(body);
   std::memcpy(out.data(), &size, 4);
   std::memcpy(out.data() + 4, &sum, 4);
   return out.append(body);
 }
 
-uint32_t body_size(std::string_view head) {
+uint32_t record_body_size(std::string_view header) {
   uint32_t size = 0;
-  if (head.size() >= kRecordHead) std::memcpy(&size, head.data(), 4);
+  if (header.size() >= kRecordHeaderBytes) std::memcpy(&size, header.data(), 4);
   return size;
 }
 
-std::optional<std::string> unframe(std::string_view data, size_t& at) {
-  if (at + kRecordHead > data.size()) return std::nullopt;
-  const uint32_t size = body_size(data.substr(at));
+std::optional<std::string> decode_record(std::string_view data, size_t& offset) {
+  if (offset + kRecordHeaderBytes > data.size()) return std::nullopt;
+  const uint32_t size = record_body_size(data.substr(offset));
   uint32_t sum;
-  std::memcpy(&sum, data.data() + at + 4, 4);
-  if (size == 0 || at + kRecordHead + size > data.size()) return std::nullopt;
-  std::string body(data.substr(at + kRecordHead, size));
+  std::memcpy(&sum, data.data() + offset + 4, 4);
+  if (size == 0 || offset + kRecordHeaderBytes + size > data.size()) return std::nullopt;
+  std::string body(data.substr(offset + kRecordHeaderBytes, size));
   if (checksum(body) != sum) return std::nullopt;
-  at += kRecordHead + size;
+  offset += kRecordHeaderBytes + size;
   return body;
 }
 
-std::string seal_record(const Seal* seal, uint64_t at, std::string_view body) {
-  if (!seal) return frame(body);
-  const std::string sealed = frame(seal->close(at, body));
-  return at == 0 ? frame(seal->name()) + sealed : sealed;
+std::string seal_record(const Seal* seal, uint64_t position, std::string_view body) {
+  if (!seal) return encode_record(body);
+  const std::string sealed = encode_record(seal->encrypt(position, body));
+  return position == 0 ? encode_record(seal->name()) + sealed : sealed;
 }
 
-Result<SealPtr> find_seal(Vault* vault, std::string_view data, size_t& at) {
-  size_t behind = 0;
-  const auto name = unframe(data, behind);
-  if (!name || !key_named(*name)) return SealPtr();
+Result<SealPtr> find_seal(Vault* vault, std::string_view data, size_t& offset) {
+  size_t end = 0;
+  const auto name = decode_record(data, end);
+  if (!name || !key_id_of_seal(*name)) return SealPtr();
   if (!vault) return fail(Code::kInternal, "the data is encrypted, but no keys are available");
-  at = behind;
+  offset = end;
   return vault->find_seal(*name);
 }
 

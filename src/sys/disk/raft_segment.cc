@@ -4,16 +4,17 @@
 
 namespace panal {
 
-std::unexpected<Error> damaged_log(const std::string& path) {
+std::unexpected<Error> corrupt_log_error(const std::string& path) {
   return fail(Code::kInternal, "raft: " + path + " is damaged in the middle of the log");
 }
 
-Result<std::optional<uint64_t>> previous_bytes(DurableFiles& files, Vault* vault, const std::string& path) {
+Result<std::optional<uint64_t>> valid_bytes_of_previous_segment(DurableFiles& files, Vault* vault,
+                                                                const std::string& path) {
   TRY(const auto reader, files.open_to_read(path));
   uint64_t offset = 0;
   const auto next = [&]() -> Result<std::string> {
-    TRY(const std::string head, reader->read(offset, kRecordHead));
-    TRY(const std::string record, reader->read(offset, kRecordHead + body_size(head)));
+    TRY(const std::string header, reader->read(offset, kRecordHeaderBytes));
+    TRY(const std::string record, reader->read(offset, kRecordHeaderBytes + record_body_size(header)));
     offset += record.size();
     return record;
   };
@@ -24,25 +25,25 @@ Result<std::optional<uint64_t>> previous_bytes(DurableFiles& files, Vault* vault
     TRY(record, next());
   }
   at = 0;
-  auto body = unframe(record, at);
-  if (!body) return damaged_log(path);
+  auto body = decode_record(record, at);
+  if (!body) return corrupt_log_error(path);
   if (seal) {
-    TRY(*body, seal->open(0, *body));
+    TRY(*body, seal->decrypt(0, *body));
   }
-  return raft::previous_of(*body);
+  return raft::decode_previous_size(*body);
 }
 
-Result<> copy_sealed(DurableFiles& files, const std::string& from, const std::string& to, const Seal* old,
-                     size_t at, const Seal& fresh) {
-  TRY(const std::string data, files.read(from, kMostFileBytes));
+Result<> copy_reencrypted(DurableFiles& files, const std::string& from, const std::string& to,
+                          const Seal* old_seal, size_t at, const Seal& new_seal) {
+  TRY(const std::string data, files.read(from, kMaxRaftFileBytes));
   std::string copy;
-  uint64_t place = 0;
-  while (auto body = unframe(data, at)) {
-    if (old) {
-      TRY(*body, old->open(place, *body));
+  uint64_t position = 0;
+  while (auto body = decode_record(data, at)) {
+    if (old_seal) {
+      TRY(*body, old_seal->decrypt(position, *body));
     }
-    copy += seal_record(&fresh, place, *body);
-    place += kRecordHead + body->size();
+    copy += seal_record(&new_seal, position, *body);
+    position += kRecordHeaderBytes + body->size();
   }
   TRY(const auto file, files.create(to));
   return write_durably(*file, copy);

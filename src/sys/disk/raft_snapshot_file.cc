@@ -9,96 +9,100 @@ namespace panal {
 // What is written goes to the disk in portions: the log's own syncs do not wait for all of it at once.
 static constexpr size_t kSyncBytes = 1 << 20;
 
-static std::unexpected<Error> damaged() { return fail(Code::kInternal, "raft: the snapshot is damaged"); }
+static std::unexpected<Error> corrupt_snapshot_error() {
+  return fail(Code::kInternal, "raft: the snapshot is damaged");
+}
 
-Result<std::string> RaftState::record(const Place& place) const {
-  TRY(const std::string bytes, reader_->read(place.offset, kRecordHead + place.size));
-  size_t at = 0;
-  auto body = unframe(bytes, at);
-  if (!body) return damaged();
-  if (seal_) return seal_->open(place.number, *body);
+Result<std::string> RaftSnapshotFile::read_record(const RecordLocation& location) const {
+  TRY(const std::string bytes, reader_->read(location.offset, kRecordHeaderBytes + location.size));
+  size_t offset = 0;
+  auto body = decode_record(bytes, offset);
+  if (!body) return corrupt_snapshot_error();
+  if (seal_) return seal_->decrypt(location.number, *body);
   return std::move(*body);
 }
 
-Result<std::string> RaftState::read(size_t piece) const {
-  TRY(std::string body, record(pieces_.at(piece)));
-  if (in_one_) {
-    TRY(auto whole, raft::decode_snapshot(body));
-    return std::move(whole.data);
+Result<std::string> RaftSnapshotFile::read(size_t chunk) const {
+  TRY(std::string body, read_record(chunks_.at(chunk)));
+  if (is_single_record_) {
+    TRY(auto snapshot, raft::decode_snapshot(body));
+    return std::move(snapshot.data);
   }
-  TRY(auto data, raft::decode_piece(piece + 1, body));
-  if (!data) return damaged();
+  TRY(auto data, raft::decode_chunk(chunk + 1, body));
+  if (!data) return corrupt_snapshot_error();
   return std::move(*data);
 }
 
-Result<std::shared_ptr<const RaftState>> RaftState::open(std::shared_ptr<DurableFiles> files, Vault* vault,
-                                                         std::string path, raft::Snapshot& about) {
-  std::shared_ptr<RaftState> state(new RaftState(std::move(files), ""));
+Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shared_ptr<DurableFiles> files,
+                                                                       Vault* vault, std::string path,
+                                                                       raft::Snapshot& metadata) {
+  std::shared_ptr<RaftSnapshotFile> state(new RaftSnapshotFile(std::move(files), ""));
   TRY(state->reader_, state->files_->open_to_read(path));
-  std::vector<Place> places;
+  std::vector<RecordLocation> locations;
   for (;;) {
-    TRY(const std::string head, state->reader_->read(state->bytes_, kRecordHead));
-    if (head.empty()) break;
-    if (body_size(head) == 0) return damaged();
-    places.push_back({state->bytes_, body_size(head), places.size()});
-    state->bytes_ += kRecordHead + body_size(head);
+    TRY(const std::string header, state->reader_->read(state->bytes_, kRecordHeaderBytes));
+    if (header.empty()) break;
+    if (record_body_size(header) == 0) return corrupt_snapshot_error();
+    locations.push_back({state->bytes_, record_body_size(header), locations.size()});
+    state->bytes_ += kRecordHeaderBytes + record_body_size(header);
   }
-  if (places.empty()) return damaged();
-  TRY(const std::string begin, state->reader_->read(0, kRecordHead + places.front().size));
-  size_t behind = 0;
-  TRY(state->seal_, find_seal(vault, begin, behind));
+  if (locations.empty()) return corrupt_snapshot_error();
+  TRY(const std::string first_record, state->reader_->read(0, kRecordHeaderBytes + locations.front().size));
+  size_t name_end = 0;
+  TRY(state->seal_, find_seal(vault, first_record, name_end));
   if (state->seal_) {
-    places.erase(places.begin());
-    for (auto& place : places) --place.number;
-    if (places.empty()) return damaged();
+    locations.erase(locations.begin());
+    for (auto& location : locations) --location.number;
+    if (locations.empty()) return corrupt_snapshot_error();
   }
-  TRY(const std::string first, state->record(places.front()));
-  TRY(about, raft::decode_snapshot(first));
-  state->in_one_ = !std::exchange(about.apart, false);
-  about.data.clear();
-  if (!state->in_one_) {
-    TRY(const std::string last, state->record(places.back()));
-    TRY(const auto more, raft::decode_piece(places.size() - 1, last));
-    if (more) return damaged();
-    places.erase(places.begin());
-    places.pop_back();
+  TRY(const std::string first, state->read_record(locations.front()));
+  TRY(metadata, raft::decode_snapshot(first));
+  state->is_single_record_ = !std::exchange(metadata.is_chunked, false);
+  metadata.data.clear();
+  if (!state->is_single_record_) {
+    TRY(const std::string last, state->read_record(locations.back()));
+    TRY(const auto extra_chunk, raft::decode_chunk(locations.size() - 1, last));
+    if (extra_chunk) return corrupt_snapshot_error();
+    locations.erase(locations.begin());
+    locations.pop_back();
   }
-  state->pieces_ = std::move(places);
+  state->chunks_ = std::move(locations);
   return state;
 }
 
-RaftState::~RaftState() {
+RaftSnapshotFile::~RaftSnapshotFile() {
   if (!path_.empty()) (void)files_->remove(path_);
 }
 
-Result<> RaftState::move_to(const std::string& path) const {
+Result<> RaftSnapshotFile::move_to(const std::string& path) const {
   if (path_.empty()) return {};  // it lies there
   TRYV(files_->rename(path_, path));
   path_.clear();
   return {};
 }
 
-class RaftStateWriter final : public raft::StateWriter {
+class RaftSnapshotWriter final : public raft::SnapshotWriter {
  public:
-  RaftStateWriter(std::shared_ptr<DurableFiles> files, SealPtr seal, std::string path, raft::Snapshot about)
-      : about_(std::move(about)), state_(new RaftState(std::move(files), std::move(path))) {
+  RaftSnapshotWriter(std::shared_ptr<DurableFiles> files, SealPtr seal, std::string path,
+                     raft::Snapshot metadata)
+      : metadata_(std::move(metadata)), state_(new RaftSnapshotFile(std::move(files), std::move(path))) {
     state_->seal_ = std::move(seal);
-    about_.data.clear();
-    about_.apart = true;
+    metadata_.data.clear();
+    metadata_.is_chunked = true;
   }
 
-  Result<> add(const std::string& piece) override {
+  Result<> add_chunk(const std::string& chunk) override {
     if (!file_) {
       TRY(file_, state_->files_->create(state_->path_));
-      TRYV(put(raft::encode_snapshot(about_)));
-      state_->pieces_.clear();
+      TRYV(write_record(raft::encode_snapshot(metadata_)));
+      state_->chunks_.clear();
     }
-    return put(raft::encode_piece(state_->pieces_.size() + 1, piece));
+    return write_record(raft::encode_chunk(state_->chunks_.size() + 1, chunk));
   }
 
-  Result<std::shared_ptr<const raft::StoredState>> finish() override {
-    TRYV(put(raft::encode_piece(state_->pieces_.size() + 1, std::nullopt)));
-    state_->pieces_.pop_back();
+  Result<std::shared_ptr<const raft::SnapshotFile>> finish() override {
+    TRYV(write_record(raft::encode_chunk(state_->chunks_.size() + 1, std::nullopt)));
+    state_->chunks_.pop_back();
     TRYV(file_->sync());
     file_.reset();
     TRY(state_->reader_, state_->files_->open_to_read(state_->path_));
@@ -106,13 +110,13 @@ class RaftStateWriter final : public raft::StateWriter {
   }
 
  private:
-  Result<> put(const std::string& body) {
+  Result<> write_record(const std::string& body) {
     const Seal* seal = state_->seal_.get();
     const std::string record = seal_record(seal, records_, body);
     TRYV(write_all(*file_, record));
-    const size_t size = body.size() + (seal ? kSealBytes : 0);
-    const uint64_t offset = state_->bytes_ + record.size() - size - kRecordHead;
-    state_->pieces_.push_back({offset, static_cast<uint32_t>(size), records_++});
+    const size_t size = body.size() + (seal ? kSealOverheadBytes : 0);
+    const uint64_t offset = state_->bytes_ + record.size() - size - kRecordHeaderBytes;
+    state_->chunks_.push_back({offset, static_cast<uint32_t>(size), records_++});
     state_->bytes_ += record.size();
     unsynced_ += record.size();
     if (unsynced_ < kSyncBytes) return {};
@@ -120,25 +124,26 @@ class RaftStateWriter final : public raft::StateWriter {
     return file_->sync();
   }
 
-  raft::Snapshot about_;
-  std::shared_ptr<RaftState> state_;
+  raft::Snapshot metadata_;
+  std::shared_ptr<RaftSnapshotFile> state_;
   std::shared_ptr<DurableFiles::File> file_;
   uint64_t records_ = 0;
   size_t unsynced_ = 0;
 };
 
-Result<std::shared_ptr<const raft::StoredState>> copy_state(const raft::StoredState& from,
-                                                            raft::StateWriter& to) {
-  for (size_t i = 0; i < from.pieces(); ++i) {
-    TRY(const std::string piece, from.read(i));
-    TRYV(to.add(piece));
+Result<std::shared_ptr<const raft::SnapshotFile>> copy_snapshot(const raft::SnapshotFile& from,
+                                                                raft::SnapshotWriter& to) {
+  for (size_t i = 0; i < from.chunk_count(); ++i) {
+    TRY(const std::string chunk, from.read(i));
+    TRYV(to.add_chunk(chunk));
   }
   return to.finish();
 }
 
-std::shared_ptr<raft::StateWriter> write_raft_state(std::shared_ptr<DurableFiles> files, SealPtr seal,
-                                                    std::string path, const raft::Snapshot& about) {
-  return std::make_shared<RaftStateWriter>(std::move(files), std::move(seal), std::move(path), about);
+std::shared_ptr<raft::SnapshotWriter> create_snapshot_writer(std::shared_ptr<DurableFiles> files,
+                                                             SealPtr seal, std::string path,
+                                                             const raft::Snapshot& metadata) {
+  return std::make_shared<RaftSnapshotWriter>(std::move(files), std::move(seal), std::move(path), metadata);
 }
 
 }  // namespace panal

@@ -13,13 +13,13 @@ namespace {
 
 // On a full disk people remove things, and each removal must be written down first.
 constexpr off_t kReserveBytes = 1 << 20;
-constexpr Duration kGathering = 200ms;
+constexpr Duration kSyncDelay = 200ms;
 
 class SqliteDatabase final : public Database {
  public:
   SqliteDatabase(Loop& loop, sqlite3* db, const std::string& path)
-      : loop_(loop), db_(db), log_(path + "-wal"), reserve_(path + ".reserve") {
-    keep_reserve();
+      : loop_(loop), db_(db), wal_path_(path + "-wal"), reserve_path_(path + ".reserve") {
+    create_reserve();
   }
   ~SqliteDatabase() override {
     sqlite3_finalize(put_);
@@ -46,9 +46,9 @@ class SqliteDatabase final : public Database {
     sqlite3_bind_text(statement, 1, kind.data(), static_cast<int>(kind.size()), SQLITE_STATIC);
     sqlite3_bind_text(statement, 2, id.data(), static_cast<int>(id.size()), SQLITE_STATIC);
     if (json) sqlite3_bind_text(statement, 3, json->data(), static_cast<int>(json->size()), SQLITE_STATIC);
-    code_ = sqlite3_step(statement);
+    last_code_ = sqlite3_step(statement);
     Result<> result;
-    if (code_ != SQLITE_DONE) result = error("write");
+    if (last_code_ != SQLITE_DONE) result = error("write");
     sqlite3_reset(statement);
     sqlite3_clear_bindings(statement);
     return result;
@@ -57,21 +57,21 @@ class SqliteDatabase final : public Database {
   // On the loop's thread: with synchronous=NORMAL a write is a memcpy and one pwrite, tens of microseconds;
   // only a checkpoint (every 1000 pages) waits for the disk. So writes keep program order without a queue.
   Result<> put(const std::string& kind, const std::string& id, const std::string& json,
-               Lasts lasts) override {
-    if (lasts == Lasts::kBeyondCrash) sync_soon();
+               Durability durability) override {
+    if (durability == Durability::kDurable) schedule_sync();
     return step(put_, kind, id, &json);
   }
-  Result<> erase(const std::string& kind, const std::string& id, Lasts lasts) override {
+  Result<> erase(const std::string& kind, const std::string& id, Durability durability) override {
     auto erased = step(erase_, kind, id, nullptr);
-    if (!erased && code_ == SQLITE_FULL && ::unlink(reserve_.c_str()) == 0)
+    if (!erased && last_code_ == SQLITE_FULL && ::unlink(reserve_path_.c_str()) == 0)
       erased = step(erase_, kind, id, nullptr);
-    else if (erased && !exists(reserve_))
-      keep_reserve();
-    if (lasts == Lasts::kBeyondCrash) sync_soon();
+    else if (erased && !exists(reserve_path_))
+      create_reserve();
+    if (durability == Durability::kDurable) schedule_sync();
     return erased;
   }
 
-  Result<std::vector<std::pair<std::string, std::string>>> all(const std::string& kind) override {
+  Result<std::vector<std::pair<std::string, std::string>>> list(const std::string& kind) override {
     std::vector<std::pair<std::string, std::string>> out;
     sqlite3_stmt* statement = nullptr;
     if (sqlite3_prepare_v2(db_, "SELECT id,json FROM rows WHERE kind=?1 ORDER BY rowid", -1, &statement,
@@ -92,23 +92,23 @@ class SqliteDatabase final : public Database {
     return out;
   }
 
-  Written begin_sync() override {
-    wanted_ = written_;
-    if (wanted_ > synced_ && !syncing_) sync();
-    return wanted_;
+  WriteSequence begin_sync() override {
+    requested_ = written_;
+    if (requested_ > synced_ && !syncing_) sync();
+    return requested_;
   }
-  Task<Result<>> synced(Written until) override {
-    while (syncing_ && attempted_ < until) co_await turn_.wait(loop_);
+  Task<Result<>> wait_synced(WriteSequence until) override {
+    while (syncing_ && attempted_ < until) co_await sync_finished_.wait(loop_);
     if (synced_ >= until) co_return Result<>{};
     co_return fail(wrap("the change was applied, but may be lost if the host crashes", *failure_));
   }
 
  private:
-  void sync_soon() {
+  void schedule_sync() {
     ++written_;
-    if (std::exchange(sync_due_, true)) return;
-    loop_.call_after(kGathering, [this] {
-      sync_due_ = false;
+    if (std::exchange(sync_scheduled_, true)) return;
+    loop_.call_after(kSyncDelay, [this] {
+      sync_scheduled_ = false;
       (void)begin_sync();
     });
   }
@@ -118,12 +118,12 @@ class SqliteDatabase final : public Database {
     if (failure_) return finish_sync(written_, checkpoint());
     syncing_ = true;
     const auto result = std::make_shared<Result<>>();
-    const auto work = [log = log_, result] {
-      const Fd fd(::open(log.c_str(), O_RDONLY | O_CLOEXEC));
-      if (!fd || ::fdatasync(fd.get()) != 0) *result = fail(sys_error(errno, "fdatasync", log));
+    const auto work = [wal_path = wal_path_, result] {
+      const Fd fd(::open(wal_path.c_str(), O_RDONLY | O_CLOEXEC));
+      if (!fd || ::fdatasync(fd.get()) != 0) *result = fail(sys_error(errno, "fdatasync", wal_path));
     };
-    const auto done = [this, until = written_, result] { finish_sync(until, *result); };
-    loop_.offload(work, done, Lane::kQuick);
+    const auto on_done = [this, until = written_, result] { finish_sync(until, *result); };
+    loop_.offload(work, on_done, Lane::kQuick);
   }
 
   // After a failed fdatasync the kernel marks the pages clean, so a second call would succeed without writing
@@ -134,7 +134,7 @@ class SqliteDatabase final : public Database {
     return {};
   }
 
-  void finish_sync(Written until, const Result<>& result) {
+  void finish_sync(WriteSequence until, const Result<>& result) {
     syncing_ = false;
     attempted_ = until;
     if (result) {
@@ -144,25 +144,25 @@ class SqliteDatabase final : public Database {
       failure_ = result.error();
       log::error("msg=\"failed to sync the local database\" error=\"{}\"", failure_->message);
     }
-    if (wanted_ > attempted_) sync();
-    turn_.notify(loop_);
+    if (requested_ > attempted_) sync();
+    sync_finished_.notify(loop_);
   }
 
-  void keep_reserve() {
-    const Fd fd(::open(reserve_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-    if (fd && ::posix_fallocate(fd.get(), 0, kReserveBytes) != 0) ::unlink(reserve_.c_str());
+  void create_reserve() {
+    const Fd fd(::open(reserve_path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    if (fd && ::posix_fallocate(fd.get(), 0, kReserveBytes) != 0) ::unlink(reserve_path_.c_str());
   }
 
   Loop& loop_;
   sqlite3* db_;
-  const std::string log_;                          // where SQLite writes first
-  Written written_ = 0, wanted_ = 0, synced_ = 0;  // rows that last, counted
-  Written attempted_ = 0;         // the last row that a finished sync covered, even a failed one
+  const std::string wal_path_;                              // where SQLite writes first
+  WriteSequence written_ = 0, requested_ = 0, synced_ = 0;  // rows that last, counted
+  WriteSequence attempted_ = 0;   // the last row that a finished sync covered, even a failed one
   std::optional<Error> failure_;  // of the last sync
-  bool sync_due_ = false, syncing_ = false;
-  Event turn_;                 // a sync is over
-  const std::string reserve_;  // a file of no content
-  int code_ = SQLITE_OK;       // of the last write
+  bool sync_scheduled_ = false, syncing_ = false;
+  Event sync_finished_;             // a sync is over
+  const std::string reserve_path_;  // a file of no content
+  int last_code_ = SQLITE_OK;       // of the last write
   sqlite3_stmt *put_ = nullptr, *erase_ = nullptr;
 };
 

@@ -11,26 +11,26 @@
 namespace panal {
 namespace {
 
-struct Trial {
-  std::string folder = std::filesystem::temp_directory_path() / ("panal-rows-" + std::to_string(::getpid()));
+struct DatabaseFixture {
+  std::string dir = std::filesystem::temp_directory_path() / ("panal-rows-" + std::to_string(::getpid()));
   test::ManualLoop loop;  // its work is the disk's
   std::unique_ptr<Database> db;
   Scope scope;
-  int answered = 0;
+  int succeeded = 0;
   int failed = 0;
-  Trial() {
-    REQUIRE(make_dirs(folder));
-    db = open_database(loop, folder + "/node.db").value();
+  DatabaseFixture() {
+    REQUIRE(make_dirs(dir));
+    db = open_database(loop, dir + "/node.db").value();
   }
-  ~Trial() {
+  ~DatabaseFixture() {
     db.reset();
-    (void)remove_tree(folder);
+    (void)remove_tree(dir);
   }
   void create(const std::string& name) {
     REQUIRE(db->put("volume", name, "{}"));
-    scope.spawn([](Trial& t) -> Task<void> {
-      const auto synced = co_await t.db->synced(t.db->begin_sync());
-      ++(synced ? t.answered : t.failed);
+    scope.spawn([](DatabaseFixture& t) -> Task<void> {
+      const auto synced = co_await t.db->wait_synced(t.db->begin_sync());
+      ++(synced ? t.succeeded : t.failed);
     }(*this));
   }
 };
@@ -38,41 +38,41 @@ struct Trial {
 }  // namespace
 
 TEST_CASE("an answer waits until the disk has what it tells of, and one sync serves many") {
-  Trial t;
+  DatabaseFixture t;
   t.create("a");
-  CHECK(t.answered == 0);
+  CHECK(t.succeeded == 0);
   t.create("b");
   t.create("c");
   CHECK(t.loop.work.size() == 1);
   t.loop.run_one();  // may have missed what was written after its begin
-  CHECK(t.answered == 1);
+  CHECK(t.succeeded == 1);
   CHECK(t.loop.work.size() == 1);
   t.loop.run_one();
-  CHECK(t.answered == 3);
+  CHECK(t.succeeded == 3);
   CHECK(t.loop.work.empty());
 }
 
 TEST_CASE("a failed sync is reported, and the next one writes the rows again") {
-  Trial t;
-  const std::string log = t.folder + "/node.db-wal";
+  DatabaseFixture t;
+  const std::string wal_path = t.dir + "/node.db-wal";
   t.create("a");
-  std::filesystem::rename(log, log + ".away");
+  std::filesystem::rename(wal_path, wal_path + ".away");
   t.loop.run_one();
-  CHECK(t.answered == 0);
+  CHECK(t.succeeded == 0);
   CHECK(t.failed == 1);
 
-  std::filesystem::rename(log + ".away", log);
+  std::filesystem::rename(wal_path + ".away", wal_path);
   t.create("b");
-  CHECK(t.answered == 1);
-  CHECK(std::filesystem::file_size(log) == 0);
-  CHECK(t.db->all("volume")->size() == 2);
+  CHECK(t.succeeded == 1);
+  CHECK(std::filesystem::file_size(wal_path) == 0);
+  CHECK(t.db->list("volume")->size() == 2);
 }
 
 TEST_CASE("nobody waits for what is on the disk already, nor for what need not last") {
-  Trial t;
+  DatabaseFixture t;
   t.create("a");
   t.loop.run();
-  REQUIRE(t.db->put("container", "passing", "{}", Database::Lasts::kUntilCrash));
+  REQUIRE(t.db->put("container", "passing", "{}", Database::Durability::kVolatile));
   (void)t.db->begin_sync();
   CHECK(t.loop.work.empty());
 }

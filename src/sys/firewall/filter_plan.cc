@@ -42,26 +42,26 @@ bool is_catch_all(const FilterTable& table, const FilterRule& rule, std::set<std
 
 size_t first_catch_all(const FilterTable& table, const Rules& rules) {
   std::set<std::string> visited;
-  size_t at = 0;
-  while (at < rules.size() && !is_catch_all(table, rules[at], visited)) ++at;
-  return at;
+  size_t index = 0;
+  while (index < rules.size() && !is_catch_all(table, rules[index], visited)) ++index;
+  return index;
 }
 
 /// Where a firewall's default handling begins, including the rules that log what it is about to drop.
 size_t start_of_default(const FilterTable& table, const Rules& rules) {
-  size_t at = first_catch_all(table, rules);
-  for (size_t i = 0; i < at; ++i)
+  size_t index = first_catch_all(table, rules);
+  for (size_t i = 0; i < index; ++i)
     if (is_ufw_chain(rules[i].target) && rules[i].target.contains("-after-")) return i;
-  while (at > 0 && rules[at - 1].target == "LOG") --at;
-  return at;
+  while (index > 0 && rules[index - 1].target == "LOG") --index;
+  return index;
 }
 
 // ufw's stock rules accept forwarded pings, which the host did not forward before, so the drop precedes them.
 size_t drop_slot(const FilterTable& table, const Rules& rules) {
-  const size_t at = first_catch_all(table, rules);
-  for (size_t i = 0; i < at; ++i)
+  const size_t index = first_catch_all(table, rules);
+  for (size_t i = 0; i < index; ++i)
     if (is_ufw_chain(rules[i].target)) return i;
-  return at;
+  return index;
 }
 
 /// Bridges whose owner decides what may reach them. Panal's containers get no exception there.

@@ -19,9 +19,9 @@ FilterTable reconciled(FilterTable table, const FilterSpec& spec) {
     if (edit.kind == FilterEdit::Kind::kSetDropPolicy) table[edit.chain].policy_drop = true;
     if (edit.kind == FilterEdit::Kind::kInsert) {
       REQUIRE(edit.position <= rules.size() + 1);
-      const auto at = rules.begin() + static_cast<std::ptrdiff_t>(edit.position - 1);
-      CHECK(edit.before == (at == rules.end() ? 0 : at->id));
-      rules.insert(at, edit.rule)->id = next_id++;
+      const auto index = rules.begin() + static_cast<std::ptrdiff_t>(edit.position - 1);
+      CHECK(edit.before == (index == rules.end() ? 0 : index->id));
+      rules.insert(index, edit.rule)->id = next_id++;
     }
     if (edit.kind != FilterEdit::Kind::kRemoveChain) continue;
     CHECK(rules.empty());

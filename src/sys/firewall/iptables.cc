@@ -42,7 +42,8 @@ Backend default_backend() {
 
 Task<Result<std::string>> run_legacy(AsioLoop& loop, std::vector<std::string> argv, std::string input) {
   const std::string name = argv[0];
-  CO_TRY(Output output, co_await run_program(loop, std::move(argv), std::move(input), kProgramTimeout));
+  CO_TRY(ProgramOutput output,
+         co_await run_program(loop, std::move(argv), std::move(input), kProgramTimeout));
   if (output.status != 0) co_return fail(Code::kInternal, name + ": " + std::string(trim(output.err)));
   co_return std::move(output.out);
 }

@@ -198,24 +198,24 @@ void put_chain(nlmsghdr* h, const FilterEdit& edit) {
 }
 
 void add_edit(nft::Batch& batch, Family family, const FilterEdit& edit) {
-  constexpr size_t kRoom = 1024;
+  constexpr size_t kMaxAttributeBytes = 1024;
   const auto chain = [&edit](nlmsghdr* h) { put_chain(h, edit); };
   switch (edit.kind) {
     case Kind::kAddChain:
-      batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE, family, kRoom, put_table);
-      return batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE | NLM_F_EXCL, family, kRoom, chain);
+      batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE, family, kMaxAttributeBytes, put_table);
+      return batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE | NLM_F_EXCL, family, kMaxAttributeBytes, chain);
     case Kind::kRemoveChain:
-      return batch.add(NFT_MSG_DELCHAIN, NLM_F_NONREC, family, kRoom, chain);
+      return batch.add(NFT_MSG_DELCHAIN, NLM_F_NONREC, family, kMaxAttributeBytes, chain);
     case Kind::kSetDropPolicy:
-      return batch.add(NFT_MSG_NEWCHAIN, 0, family, kRoom, chain);
+      return batch.add(NFT_MSG_NEWCHAIN, 0, family, kMaxAttributeBytes, chain);
     case Kind::kInsert:
-      return batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | (edit.before ? 0 : NLM_F_APPEND), family, kRoom,
-                       [&edit](nlmsghdr* h) {
+      return batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | (edit.before ? 0 : NLM_F_APPEND), family,
+                       kMaxAttributeBytes, [&edit](nlmsghdr* h) {
                          RuleWriter(h, edit.chain).write(edit.rule);
                          if (edit.before) mnl_attr_put_u64(h, NFTA_RULE_POSITION, htobe64(edit.before));
                        });
     case Kind::kDelete:
-      return batch.add(NFT_MSG_DELRULE, 0, family, kRoom, [&edit](nlmsghdr* h) {
+      return batch.add(NFT_MSG_DELRULE, 0, family, kMaxAttributeBytes, [&edit](nlmsghdr* h) {
         mnl_attr_put_strz(h, NFTA_RULE_TABLE, kTable);
         mnl_attr_put_strz(h, NFTA_RULE_CHAIN, edit.chain.c_str());
         mnl_attr_put_u64(h, NFTA_RULE_HANDLE, htobe64(edit.rule.id));

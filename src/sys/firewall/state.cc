@@ -33,14 +33,14 @@ Result<FirewallState> load_state(const std::string& exec_root) {
   if (!exists(path_in(exec_root))) return FirewallState{};
   TRY(const std::string boot_id, read_boot_id());
   TRY(const std::string text, read_file(path_in(exec_root)));
-  const auto file = from_text<StateFile>(text);
+  const auto file = decode_json<StateFile>(text);
   if (!file) return fail(wrap("read " + path_in(exec_root), file.error()));
   return file->boot_id == boot_id ? file->state : FirewallState{};
 }
 
 Result<> save_state(const std::string& exec_root, const FirewallState& state) {
   TRY(const std::string boot_id, read_boot_id());
-  return write_file_atomic(path_in(exec_root), to_text(StateFile{boot_id, state}));
+  return write_file_atomic(path_in(exec_root), encode_json(StateFile{boot_id, state}));
 }
 
 }  // namespace panal::firewall

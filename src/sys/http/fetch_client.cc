@@ -45,33 +45,33 @@ static Result<std::string> proxy_url_for(const std::string& url) {
   return proxy->url();
 }
 
-Task<Result<HttpAnswer>> FetchClient::exchange(HttpCall call) {
-  if (call.halt && call.halt->halted()) co_return fail(Code::kCancelled, "context canceled");
-  CO_TRY(std::string proxy, proxy_url_for(call.url));
-  const std::string room = rooms_ + "/" + hex(entropy_.bytes(8));
-  CO_TRYV(make_dirs(room, 0700));
-  FetchJob job{call.method,
-               call.url,
-               call.body,
-               call.send_file,
-               call.save_file,
-               call.certs_dir,
-               room,
-               call.headers,
-               call.limit_bytes,
-               call.resume,
-               call.skip_verify,
-               call.gzip_of,
-               call.answer_within.count(),
-               call.authorities,
-               call.certificate,
-               call.key,
-               call.host_certs_dir,
+Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
+  if (request.cancel && request.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
+  CO_TRY(std::string proxy, proxy_url_for(request.url));
+  const std::string sandbox = sandboxes_dir_ + "/" + hex(entropy_.bytes(8));
+  CO_TRYV(make_dirs(sandbox, 0700));
+  FetchJob job{request.method,
+               request.url,
+               request.body,
+               request.send_file,
+               request.save_file,
+               request.certs_dir,
+               sandbox,
+               request.headers,
+               request.limit_bytes,
+               request.resume,
+               request.skip_verify,
+               request.uncompressed_digest,
+               request.response_timeout.count(),
+               request.ca_bundle,
+               request.certificate,
+               request.key,
+               request.host_certs_dir,
                std::move(proxy)};
-  const std::string text = to_text(job);
-  bool fed = false;
+  const std::string text = encode_json(job);
+  bool job_sent = false;
   const Source source = [&]() -> Task<Result<std::string>> {
-    co_return std::exchange(fed, true) ? std::string() : text;
+    co_return std::exchange(job_sent, true) ? std::string() : text;
   };
   std::string pending;
   FetchLine last;
@@ -80,33 +80,34 @@ Task<Result<HttpAnswer>> FetchClient::exchange(HttpCall call) {
       co_return fail(Code::kTooLarge, "the output of panal-unpack fetch exceeds the size limit");
     pending.append(data);
     for (size_t end; (end = pending.find('\n')) != std::string::npos; pending.erase(0, end + 1)) {
-      CO_TRY(auto line, from_text<FetchLine>(std::string_view(pending).substr(0, end)));
+      CO_TRY(auto line, decode_json<FetchLine>(std::string_view(pending).substr(0, end)));
       if (line.last)
         last = std::move(line);
-      else if (call.progress)
-        call.progress(line.at);
+      else if (request.progress)
+        request.progress(line.progress_bytes);
     }
     co_return Result<>{};
   };
-  const auto running = [&call](int pid) {  // reaped before running(0): never a stranger's pid
-    if (!call.halt) return;
+  const auto on_process = [&request](int pid) {  // reaped before running(0): never a stranger's pid
+    if (!request.cancel) return;
     if (pid)
-      call.halt->on_halt(&call, [pid] { ::kill(pid, SIGKILL); });
+      request.cancel->on_cancel(&request, [pid] { ::kill(pid, SIGKILL); });
     else
-      call.halt->forget(&call);
+      request.cancel->remove_callback(&request);
   };
-  auto done = co_await run_helper(loop_, {helper_, "fetch"}, source, sink, running);
-  (void)remove_tree(room);  // an empty directory that stays behind is harmless
-  if (call.halt && call.halt->halted()) co_return fail(Code::kCancelled, "context canceled");
+  auto done = co_await run_unpack(loop_, {unpack_path_, "fetch"}, source, sink, on_process);
+  (void)remove_tree(sandbox);  // an empty directory that stays behind is harmless
+  if (request.cancel && request.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
   if (!done) co_return std::unexpected(done.error());
   if (!last.last) co_return fail(Code::kInternal, "panal-unpack fetch exited without a result");
-  if (!last.error.empty()) co_return fail(code_of(last.kind), last.error);
-  co_return HttpAnswer{last.status, std::move(last.headers),     std::move(last.body), std::move(last.digest),
-                       last.size,   std::move(last.sent_digest), last.sent_size};
+  if (!last.error.empty()) co_return fail(code_of(last.error_kind), last.error);
+  co_return HttpResponse{
+      last.status, std::move(last.headers),     std::move(last.body), std::move(last.digest),
+      last.size,   std::move(last.sent_digest), last.sent_size};
 }
 
 Task<std::vector<std::string>> FetchClient::resolve(std::string host) {
-  const auto work = [host] { return addresses_of(host).value_or(std::vector<std::string>()); };
+  const auto work = [host] { return resolve_host(host).value_or(std::vector<std::string>()); };
   co_return co_await blocking(loop_, work, Lane::kRemote);
 }
 

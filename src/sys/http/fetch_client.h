@@ -9,15 +9,18 @@ namespace panal {
 class FetchClient final : public HttpClient {
  public:
   /// `rooms`: an existing folder for the empty ones.
-  FetchClient(AsioLoop& loop, Entropy& entropy, std::string helper, std::string rooms)
-      : loop_(loop), entropy_(entropy), helper_(std::move(helper)), rooms_(std::move(rooms)) {}
-  Task<Result<HttpAnswer>> exchange(HttpCall call) override;
+  FetchClient(AsioLoop& loop, Entropy& entropy, std::string unpack_path, std::string sandboxes_dir)
+      : loop_(loop),
+        entropy_(entropy),
+        unpack_path_(std::move(unpack_path)),
+        sandboxes_dir_(std::move(sandboxes_dir)) {}
+  Task<Result<HttpResponse>> round_trip(HttpClientRequest request) override;
   Task<std::vector<std::string>> resolve(std::string host) override;
 
  private:
   AsioLoop& loop_;
   Entropy& entropy_;
-  std::string helper_, rooms_;
+  std::string unpack_path_, sandboxes_dir_;
 };
 
 }  // namespace panal

@@ -66,7 +66,7 @@ struct HttpParser::State {
   Sink sink;
   std::unique_ptr<BeastParser<true>> request;
   std::unique_ptr<BeastParser<false>> response;
-  bool starved = false;  // what is there was not enough to go on with
+  bool needs_more = false;  // what is there was not enough to go on with
 };
 
 HttpParser::HttpParser(Kind kind) : state_(std::make_unique<State>()) {
@@ -79,36 +79,37 @@ HttpParser::~HttpParser() = default;
 
 // Beast, once it has seen the last chunk's "0\r\n", must not be asked again before all of "0\r\n\r\n" can be
 // there.
-static bool begun_last_chunk(std::string_view data) { return data.size() < 5 && data.starts_with('0'); }
+static bool is_partial_last_chunk(std::string_view data) { return data.size() < 5 && data.starts_with('0'); }
 
 template <class P>
-static Result<size_t> feed_parser(P& parser, std::string_view data, bool& starved) {
-  size_t taken = 0;
-  while (taken < data.size() && !parser.is_done()) {
-    if (starved && parser.is_header_done() && begun_last_chunk(data.substr(taken))) break;
+static Result<size_t> feed_parser(P& parser, std::string_view data, bool& needs_more) {
+  size_t consumed = 0;
+  while (consumed < data.size() && !parser.is_done()) {
+    if (needs_more && parser.is_header_done() && is_partial_last_chunk(data.substr(consumed))) break;
     boost::system::error_code error;
-    const size_t n = parser.put(boost::asio::const_buffer(data.data() + taken, data.size() - taken), error);
-    taken += n;
-    starved = error == http::error::need_more;
-    if (starved) break;
+    const size_t n =
+        parser.put(boost::asio::const_buffer(data.data() + consumed, data.size() - consumed), error);
+    consumed += n;
+    needs_more = error == http::error::need_more;
+    if (needs_more) break;
     if (error) return fail(Code::kInvalid, "malformed HTTP message: " + error.message());
     if (n == 0) break;
   }
-  return taken;
+  return consumed;
 }
 
 Result<size_t> HttpParser::feed(std::string_view data, const std::function<void(std::string_view)>& on_body) {
   state_->sink.on_body = &on_body;
-  auto result = state_->request ? feed_parser(*state_->request, data, state_->starved)
-                                : feed_parser(*state_->response, data, state_->starved);
+  auto result = state_->request ? feed_parser(*state_->request, data, state_->needs_more)
+                                : feed_parser(*state_->response, data, state_->needs_more);
   state_->sink.on_body = nullptr;
   return result;
 }
 
 Result<> HttpParser::finish() {
   boost::system::error_code error;
-  const bool begun = state_->request ? state_->request->got_some() : state_->response->got_some();
-  if (!begun) return fail(Code::kInvalid, "incomplete HTTP message");
+  const bool has_input = state_->request ? state_->request->got_some() : state_->response->got_some();
+  if (!has_input) return fail(Code::kInvalid, "incomplete HTTP message");
   if (state_->request)
     state_->request->put_eof(error);
   else

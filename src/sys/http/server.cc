@@ -78,13 +78,13 @@ namespace {
 class HijackedStream final : public Stream {
  public:
   /// `wrote` is told of the first byte that goes out.
-  HijackedStream(Stream& inner, std::string early, bool* wrote = nullptr)
-      : inner_(inner), early_(std::move(early)), wrote_(wrote) {}
-  Task<Result<size_t>> read(std::span<char> into) override {
-    if (early_.empty()) co_return co_await inner_.read(into);
-    const size_t n = std::min(into.size(), early_.size());
-    std::copy_n(early_.data(), n, into.data());
-    early_.erase(0, n);
+  HijackedStream(Stream& inner, std::string buffered, bool* wrote = nullptr)
+      : inner_(inner), buffered_(std::move(buffered)), wrote_(wrote) {}
+  Task<Result<size_t>> read(std::span<char> buffer) override {
+    if (buffered_.empty()) co_return co_await inner_.read(buffer);
+    const size_t n = std::min(buffer.size(), buffered_.size());
+    std::copy_n(buffered_.data(), n, buffer.data());
+    buffered_.erase(0, n);
     co_return n;
   }
   Task<Result<>> write(std::string_view data) override {
@@ -92,12 +92,12 @@ class HijackedStream final : public Stream {
     return inner_.write(data);
   }
   void close_write() override { inner_.close_write(); }
-  Task<void> hung_up() override { return inner_.hung_up(); }
+  Task<void> wait_for_hangup() override { return inner_.wait_for_hangup(); }
   void close() override { inner_.close(); }
 
  private:
   Stream& inner_;
-  std::string early_;
+  std::string buffered_;
   bool* const wrote_;
 };
 
@@ -112,11 +112,11 @@ class Exchange final : public HttpExchange {
        closed_ = false;
 
   const HttpRequest& request() const override { return request_; }
-  bool started() const override { return started_; }
-  bool closed() const override { return closed_ || broken_; }
+  bool has_started() const override { return started_; }
+  bool is_closed() const override { return closed_ || broken_; }
 
   /// Feeds what is buffered, or reads more; false at the end of the body.
-  Task<Result<bool>> pump() {
+  Task<Result<bool>> fill_body() {
     const auto on_body =
         std::function<void(std::string_view)>([this](std::string_view data) { body_ += data; });
     while (!parser_.done() && body_.empty()) {
@@ -130,9 +130,9 @@ class Exchange final : public HttpExchange {
         if (n == 0) co_return fail(Code::kInvalid, "unexpected EOF");
         buffer_.assign(chunk.data(), n);
       }
-      CO_TRY(const size_t taken, parser_.feed(buffer_, on_body));
-      buffer_.erase(0, taken);
-      if (taken == 0 && !parser_.done() && body_.empty() && !buffer_.empty()) {
+      CO_TRY(const size_t consumed, parser_.feed(buffer_, on_body));
+      buffer_.erase(0, consumed);
+      if (consumed == 0 && !parser_.done() && body_.empty() && !buffer_.empty()) {
         std::array<char, 32768> chunk;
         CO_TRY(const size_t n, co_await stream_.read(chunk));
         if (n == 0) co_return fail(Code::kInvalid, "unexpected EOF");
@@ -144,50 +144,53 @@ class Exchange final : public HttpExchange {
   }
 
   Task<Result<std::string>> read_body() override {
-    CO_TRY(const bool more, co_await pump());
+    CO_TRY(const bool more, co_await fill_body());
     co_return more ? std::exchange(body_, {}) : std::string();
   }
 
   Task<Result<std::string>> body(size_t limit_bytes) override {
     std::string all;
     for (;;) {
-      CO_TRY(std::string piece, co_await read_body());
-      if (piece.empty()) co_return all;
-      if (all.size() + piece.size() > limit_bytes)
+      CO_TRY(std::string chunk, co_await read_body());
+      if (chunk.empty()) co_return all;
+      if (all.size() + chunk.size() > limit_bytes)
         co_return fail(Code::kTooLarge, "http: request body too large");
-      all += piece;
+      all += chunk;
     }
   }
 
-  void add_header(std::string name, std::string value) override { extra_ += name + ": " + value + "\r\n"; }
+  void add_header(std::string name, std::string value) override {
+    extra_headers_ += name + ": " + value + "\r\n";
+  }
 
-  std::string head_text(int status) {
+  std::string response_head(int status) {
     std::string out = "HTTP/1.1 " + std::to_string(status) + " " + reason_of(status) +
-                      "\r\nApi-Version: 1.51\r\nOstype: linux\r\nServer: Docker/28.5.2 (linux)\r\n" + extra_;
-    if (!extra_.contains("Docker-Experimental:")) out += "Docker-Experimental: false\r\n";
+                      "\r\nApi-Version: 1.51\r\nOstype: linux\r\nServer: Docker/28.5.2 (linux)\r\n" +
+                      extra_headers_;
+    if (!extra_headers_.contains("Docker-Experimental:")) out += "Docker-Experimental: false\r\n";
     return out;
   }
 
   Task<void> reply(int status, std::string body, std::string content_type) override {
     if (started_) co_return;
     started_ = ended_ = true;
-    std::string out = head_text(status);
-    const bool empty_kind = status == 204 || status == 304;
-    if (!empty_kind)
+    std::string out = response_head(status);
+    const bool has_no_body = status == 204 || status == 304;
+    if (!has_no_body)
       out += "Content-Type: " + content_type + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
-    if (closes()) out += "Connection: close\r\n";
+    if (closes_connection()) out += "Connection: close\r\n";
     out += "\r\n";
-    if (!empty_kind && request_.method != "HEAD") out += body;
+    if (!has_no_body && request_.method != "HEAD") out += body;
     auto sent = co_await stream_.write(out);
     if (!sent) broken_ = true;
   }
 
-  Task<Result<>> begin(int status, std::string content_type) override {
+  Task<Result<>> begin_chunked(int status, std::string content_type) override {
     CHECK(!started_);
     started_ = chunked_ = true;
-    const std::string head = head_text(status) + "Content-Type: " + content_type +
+    const std::string head = response_head(status) + "Content-Type: " + content_type +
                              "\r\nTransfer-Encoding: chunked\r\n" +
-                             (closes() ? "Connection: close\r\n" : "") + "\r\n";
+                             (closes_connection() ? "Connection: close\r\n" : "") + "\r\n";
     auto sent = co_await stream_.write(head);
     if (!sent) broken_ = true;
     co_return sent;
@@ -195,7 +198,7 @@ class Exchange final : public HttpExchange {
 
   Task<Result<>> write(std::string_view data) override {
     if (data.empty()) co_return Result<>{};
-    if (closed()) co_return fail(Code::kCancelled, "the client disconnected");
+    if (is_closed()) co_return fail(Code::kCancelled, "the client disconnected");
     char size[24];
     std::snprintf(size, sizeof size, "%zx\r\n", data.size());
     std::string out = size;
@@ -205,7 +208,7 @@ class Exchange final : public HttpExchange {
     co_return sent;
   }
 
-  Task<Result<>> end() override {
+  Task<Result<>> end_chunked() override {
     if (ended_) co_return Result<>{};
     ended_ = true;
     auto sent = co_await stream_.write("0\r\n\r\n");
@@ -214,8 +217,8 @@ class Exchange final : public HttpExchange {
   }
 
   Task<Result<Stream*>> upgrade(std::string protocol) override {
-    return take_over("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + protocol +
-                     "\r\n" + extra_ + "\r\n");
+    return switch_protocol("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + protocol +
+                           "\r\n" + extra_headers_ + "\r\n");
   }
 
   Task<Result<Stream*>> hijack(std::string content_type) override {
@@ -225,22 +228,22 @@ class Exchange final : public HttpExchange {
             "\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n";
     else
       out = "HTTP/1.1 200 OK\r\nContent-Type: " + content_type + "\r\n\r\n";
-    return take_over(std::move(out));
+    return switch_protocol(std::move(out));
   }
 
-  Task<Result<Stream*>> take_over(std::string out) {
+  Task<Result<Stream*>> switch_protocol(std::string out) {
     CHECK(!started_);
     started_ = ended_ = hijacked_ = true;
     CO_TRYV(co_await stream_.write(out));
-    taken_over_ = std::make_unique<HijackedStream>(stream_, std::exchange(buffer_, {}));
-    co_return taken_over_.get();
+    hijacked_stream_ = std::make_unique<HijackedStream>(stream_, std::exchange(buffer_, {}));
+    co_return hijacked_stream_.get();
   }
 
-  Stream* pass_on() override {
+  Stream* take_connection() override {
     CHECK(!started_);
     hijacked_ = true;
-    taken_over_ = std::make_unique<HijackedStream>(stream_, std::exchange(buffer_, {}), &started_);
-    return taken_over_.get();
+    hijacked_stream_ = std::make_unique<HijackedStream>(stream_, std::exchange(buffer_, {}), &started_);
+    return hijacked_stream_.get();
   }
 
   void on_close(std::function<void()> fn) override {
@@ -263,7 +266,7 @@ class Exchange final : public HttpExchange {
   bool expects_continue_ = false;
 
  private:
-  bool closes() const { return !parser_.head().keep_alive || watching_ || hijacked_; }
+  bool closes_connection() const { return !parser_.head().keep_alive || watching_ || hijacked_; }
   Task<void> watch() {
     std::array<char, 4096> chunk;
     for (;;) {
@@ -279,11 +282,11 @@ class Exchange final : public HttpExchange {
   Stream& stream_;
   std::string& buffer_;
   HttpParser& parser_;
-  std::string extra_;
+  std::string extra_headers_;
   std::function<void()> on_close_;
   bool watching_ = false;
   Scope watch_;
-  std::unique_ptr<HijackedStream> taken_over_;
+  std::unique_ptr<HijackedStream> hijacked_stream_;
 };
 
 std::string error_body(std::string_view message) {
@@ -297,61 +300,61 @@ std::string error_body(std::string_view message) {
 
 }  // namespace
 
-static constexpr size_t kMostDropped = 1 << 20;
-static constexpr Duration kDropTime = 10s;
+static constexpr size_t kMaxDiscardBytes = 1 << 20;
+static constexpr Duration kDiscardTimeout = 10s;
 
 // What is left of a body is read and dropped, so that a client that is still sending comes to read the answer
 // and the connection can go on: closed before, the kernel would take the answer back. With a loop the limit
 // is a time, else a size. False: no end was reached.
-static Task<bool> drop_body(Stream& stream, Exchange& exchange, HttpParser& parser, Loop* loop) {
+static Task<bool> discard_body(Stream& stream, Exchange& exchange, HttpParser& parser, Loop* loop) {
   std::optional<TimerId> timer;
-  if (loop && !parser.done()) timer = loop->call_after(kDropTime, [&stream] { stream.close(); });
-  size_t dropped = std::exchange(exchange.body_, {}).size();
+  if (loop && !parser.done()) timer = loop->call_after(kDiscardTimeout, [&stream] { stream.close(); });
+  size_t discarded = std::exchange(exchange.body_, {}).size();
   bool ended = true;
   while (ended && !parser.done()) {
     auto more = co_await exchange.read_body();
     if (more && more->empty()) break;
-    ended = more && ((dropped += more->size()) <= kMostDropped || loop);
+    ended = more && ((discarded += more->size()) <= kMaxDiscardBytes || loop);
   }
   if (timer) loop->cancel(*timer);
   co_return ended;
 }
 
 // The body stays in the buffer as it came, for those that pass it on.
-static std::string_view head_in(std::string_view buffer) {
+static std::string_view request_head_of(std::string_view buffer) {
   static constexpr std::string_view kEnd = "\r\n\r\n";
   const size_t end = buffer.find(kEnd);
   return end == std::string_view::npos ? buffer : buffer.substr(0, end + kEnd.size());
 }
 
 // What every HTTP/2 connection begins with (RFC 9113, 3.4); in HTTP/1.1 it is no request.
-static constexpr std::string_view kHttp2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+static constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 Task<void> serve_http(Stream& stream, std::string remote,
                       const std::function<Task<void>(HttpExchange&)>& handler, Loop* loop,
-                      const std::function<void(bool)>& waiting, const ServeStream& http2) {
+                      const std::function<void(bool)>& set_idle, const ServeStream& http2) {
   std::string buffer;
   for (;;) {
     HttpParser parser(HttpParser::Kind::kRequest);
     Exchange exchange(stream, buffer, parser);
     const auto on_body =
         std::function<void(std::string_view)>([&](std::string_view data) { exchange.body_ += data; });
-    waiting(true);
+    set_idle(true);
     while (!parser.header_done()) {
-      if (http2 && buffer.starts_with(kHttp2)) {
-        waiting(false);
-        HijackedStream whole(stream, std::move(buffer));
-        co_await http2(whole);
+      if (http2 && buffer.starts_with(kHttp2Preface)) {
+        set_idle(false);
+        HijackedStream is_complete(stream, std::move(buffer));
+        co_await http2(is_complete);
         co_return;
       }
-      const bool may_be_http2 = http2 && !buffer.empty() && kHttp2.starts_with(buffer);
+      const bool may_be_http2 = http2 && !buffer.empty() && kHttp2Preface.starts_with(buffer);
       if (!buffer.empty() && !may_be_http2) {
-        auto taken = parser.feed(head_in(buffer), on_body);
-        if (!taken) {
-          co_await exchange.reply(400, error_body(taken.error().message), "application/json");
+        auto consumed = parser.feed(request_head_of(buffer), on_body);
+        if (!consumed) {
+          co_await exchange.reply(400, error_body(consumed.error().message), "application/json");
           co_return;
         }
-        buffer.erase(0, *taken);
+        buffer.erase(0, *consumed);
         if (parser.header_done()) break;
       }
       std::array<char, 16384> chunk;
@@ -360,7 +363,7 @@ Task<void> serve_http(Stream& stream, std::string remote,
       buffer.append(chunk.data(), *n);
       if (buffer.size() > 128 * 1024) co_return;
     }
-    waiting(false);
+    set_idle(false);
     HttpHead& head = parser.head();
     exchange.request_.method = head.method;
     exchange.request_.remote = remote;
@@ -380,13 +383,13 @@ Task<void> serve_http(Stream& stream, std::string remote,
     if (exchange.hijacked_ || exchange.broken_ || exchange.closed_) co_return;
     if (exchange.chunked_ && !exchange.ended_) co_return;  // cut in the middle: the client must see it
     exchange.expects_continue_ = false;                    // who still waits for leave to send has its answer
-    const bool whole = co_await drop_body(stream, exchange, parser, loop);
-    if (!whole || !head.keep_alive) co_return;
+    const bool is_complete = co_await discard_body(stream, exchange, parser, loop);
+    if (!is_complete || !head.keep_alive) co_return;
   }
 }
 
-void HttpServer::listen(Fd listener, From from, TlsContext tls) {
-  listeners_.emplace_back(loop_, std::move(listener), from, std::move(tls));
+void HttpServer::listen(Fd listener, Origin origin, TlsContext tls) {
+  listeners_.emplace_back(loop_, std::move(listener), origin, std::move(tls));
   scope_.spawn(accept_loop(listeners_.back()));
 }
 
@@ -407,51 +410,53 @@ Task<void> HttpServer::accept_loop(Listener& listener) {
       co_await loop_.sleep(100ms);  // out of descriptors: wait for some to come back
       continue;
     }
-    if (listener.open >= (listener.from == From::kHere ? kMaxConnections : kMaxRemoteConnections))
+    if (listener.open_connections >=
+        (listener.origin == Origin::kLocal ? kMaxConnections : kMaxRemoteConnections))
       continue;  // closes it
-    scope_.spawn(connection(listener, std::move(*fd), std::move(peer)));
+    scope_.spawn(serve_connection(listener, std::move(*fd), std::move(peer)));
   }
 }
 
-Task<void> HttpServer::connection(Listener& listener, Fd fd, std::string peer) {
-  ++listener.open;
+Task<void> HttpServer::serve_connection(Listener& listener, Fd fd, std::string peer) {
+  ++listener.open_connections;
   if (listener.tls) {
-    co_await secure_connection(listener, std::move(fd), std::move(peer));
+    co_await serve_tls_connection(listener, std::move(fd), std::move(peer));
   } else {
     FdStream stream(loop_, std::move(fd));
-    co_await serve(stream, listener.from, std::move(peer));
+    co_await serve(stream, listener.origin, std::move(peer));
   }
-  --listener.open;
+  --listener.open_connections;
 }
 
-Task<void> HttpServer::secure_connection(Listener& listener, Fd fd, std::string peer) {
+Task<void> HttpServer::serve_tls_connection(Listener& listener, Fd fd, std::string peer) {
   TlsStream stream(loop_, std::move(fd), listener.tls, TlsStream::Side::kWebServer);
-  stream.wait_for_reader(std::nullopt);
+  stream.set_write_timeout(std::nullopt);
   handshakes_.push_back(&stream);
   if (handshakes_.size() > kMaxHandshakes) {
     handshakes_.front()->close();
     handshakes_.pop_front();
   }
-  auto done = co_await stream.handshake(kHandshakeTime);
+  auto done = co_await stream.handshake(kHandshakeTimeout);
   std::erase(handshakes_, &stream);
   if (!done) {
     log::debug("msg=\"TLS handshake failed\" remote={} error=\"{}\"", peer, done.error().message);
     co_return;
   }
-  co_await serve(stream, listener.from, std::move(peer));
+  co_await serve(stream, listener.origin, std::move(peer));
 }
 
-Task<void> HttpServer::serve(Stream& stream, From from, std::string peer) {
-  const auto at = connections_.insert(connections_.end(), &stream);
+Task<void> HttpServer::serve(Stream& stream, Origin origin, std::string peer) {
+  const auto position = connections_.insert(connections_.end(), &stream);
   std::optional<TimerId> timer;
-  const std::function<void(bool)> waiting = [&](bool on) {
+  const std::function<void(bool)> set_idle = [&](bool is_idle) {
     if (timer) loop_.cancel(*std::exchange(timer, std::nullopt));
-    if (on && from == From::kAnywhere) timer = loop_.call_after(kHeadTime, [&stream] { stream.close(); });
+    if (is_idle && origin == Origin::kRemote)
+      timer = loop_.call_after(kHeaderTimeout, [&stream] { stream.close(); });
   };
-  co_await serve_http(stream, std::move(peer), handler_, &loop_, waiting, http2_);
-  waiting(false);
+  co_await serve_http(stream, std::move(peer), handler_, &loop_, set_idle, http2_);
+  set_idle(false);
   stream.close_write();
-  connections_.erase(at);
+  connections_.erase(position);
 }
 
 }  // namespace panal

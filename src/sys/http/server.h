@@ -21,37 +21,37 @@ bool parse_target(std::string_view target, HttpRequest& out);
 using ServeStream = std::function<Task<void>(Stream&)>;
 Task<void> serve_http(
     Stream& stream, std::string remote, const std::function<Task<void>(HttpExchange&)>& handler,
-    Loop* loop = nullptr, const std::function<void(bool)>& waiting = [](bool) {},
+    Loop* loop = nullptr, const std::function<void(bool)>& set_idle = [](bool) {},
     const ServeStream& http2 = nullptr);
 
 class HttpServer {
  public:
   static constexpr size_t kMaxConnections = 4096, kMaxRemoteConnections = 1024;  // of one listener
   static constexpr size_t kMaxHandshakes = 64;
-  static constexpr Duration kHandshakeTime = 10s, kHeadTime = 300s;  // both of remote connections
+  static constexpr Duration kHandshakeTimeout = 10s, kHeaderTimeout = 300s;  // both of remote connections
   HttpServer(AsioLoop& loop, std::function<Task<void>(HttpExchange&)> handler, ServeStream http2 = nullptr)
       : loop_(loop), handler_(std::move(handler)), http2_(std::move(http2)) {}
 
-  enum class From { kHere, kAnywhere };
+  enum class Origin { kLocal, kRemote };
   /// With a context its connections speak TLS. When more than kMaxHandshakes are under way the oldest is
   /// given up, so that strangers who connect and say nothing hold nobody up.
-  void listen(Fd listener, From from, TlsContext tls = nullptr);
+  void listen(Fd listener, Origin origin, TlsContext tls = nullptr);
   void stop();
   auto join() { return scope_.join(); }
 
  private:
   struct Listener {
-    Listener(AsioLoop& loop, Fd socket, From where, TlsContext context)
-        : fd(loop, std::move(socket)), from(where), tls(std::move(context)) {}
+    Listener(AsioLoop& loop, Fd socket, Origin listener_origin, TlsContext context)
+        : fd(loop, std::move(socket)), origin(listener_origin), tls(std::move(context)) {}
     AsyncFd fd;
-    From from;
+    Origin origin;
     TlsContext tls;
-    size_t open = 0;
+    size_t open_connections = 0;
   };
   Task<void> accept_loop(Listener& listener);
-  Task<void> connection(Listener& listener, Fd fd, std::string peer);
-  Task<void> secure_connection(Listener& listener, Fd fd, std::string peer);
-  Task<void> serve(Stream& stream, From from, std::string peer);
+  Task<void> serve_connection(Listener& listener, Fd fd, std::string peer);
+  Task<void> serve_tls_connection(Listener& listener, Fd fd, std::string peer);
+  Task<void> serve(Stream& stream, Origin origin, std::string peer);
 
   AsioLoop& loop_;
   std::function<Task<void>(HttpExchange&)> handler_;

@@ -22,30 +22,32 @@ static std::string hmac_sha256(const std::string& key, const std::string& text) 
 // Each direction of each pair has a key of its own, since AES-GCM must never see two packets with the same
 // key and number.
 static std::string derived_key(const std::string& secret, const std::string& from, const std::string& to) {
-  const std::string way = from + " > " + to;
-  const std::string cipher = hmac_sha256(secret, "panal overlay key " + way);
-  const std::string salt = hmac_sha256(secret, "panal overlay salt " + way);
+  const std::string direction = from + " > " + to;
+  const std::string cipher = hmac_sha256(secret, "panal overlay key " + direction);
+  const std::string salt = hmac_sha256(secret, "panal overlay salt " + direction);
   return (cipher + salt).substr(0, kKeyBytes);
 }
 
 uint32_t spi_of(uint16_t port, uint32_t sender, uint32_t key_number) {
-  constexpr uint32_t kOurs = 1u << 31;  // the first 256 are reserved
+  constexpr uint32_t kSpiBase = 1u << 31;  // the first 256 are reserved
   const uint32_t network = static_cast<uint32_t>(port - kFirstEncryptedPort) % kEncryptedPorts;
-  return kOurs | network << 18 | (key_number & 3) << 16 | (sender & 0xffff);
+  return kSpiBase | network << 18 | (key_number & 3) << 16 | (sender & 0xffff);
 }
 
-Association outgoing(const OverlaySecurity& s, const OverlaySecurity::Peer& to) {
-  return {s.self.address, to.address, spi_of(s.port, s.self.index, s.key_number),
-          derived_key(s.keys.at(1), s.self.address, to.address)};
+Association outgoing_association(const OverlayEncryption& encryption, const OverlayEncryption::Peer& to) {
+  return {encryption.self.address, to.address,
+          spi_of(encryption.port, encryption.self.index, encryption.key_number),
+          derived_key(encryption.keys.at(1), encryption.self.address, to.address)};
 }
 
-std::vector<Association> associations(const OverlaySecurity& s) {
+std::vector<Association> desired_associations(const OverlayEncryption& encryption) {
   std::vector<Association> out;
-  for (const auto& peer : s.peers) {
-    out.push_back(outgoing(s, peer));
-    for (uint32_t i = 0; i < s.keys.size(); ++i)
-      out.push_back({peer.address, s.self.address, spi_of(s.port, peer.index, s.key_number + i - 1),
-                     derived_key(s.keys[i], peer.address, s.self.address)});
+  for (const auto& peer : encryption.peers) {
+    out.push_back(outgoing_association(encryption, peer));
+    for (uint32_t i = 0; i < encryption.keys.size(); ++i)
+      out.push_back({peer.address, encryption.self.address,
+                     spi_of(encryption.port, peer.index, encryption.key_number + i - 1),
+                     derived_key(encryption.keys[i], peer.address, encryption.self.address)});
   }
   return out;
 }

@@ -17,8 +17,8 @@ constexpr size_t kKeyBytes = 36;
 /// Tells a receiver who sends, for which network, with which key.
 uint32_t spi_of(uint16_t port, uint32_t sender, uint32_t key_number);
 /// The one that packets to this node are sent with.
-Association outgoing(const OverlaySecurity& security, const OverlaySecurity::Peer& to);
+Association outgoing_association(const OverlayEncryption& encryption, const OverlayEncryption::Peer& to);
 /// Those that are to be there: what neighbours may send with, and what this node sends with.
-std::vector<Association> associations(const OverlaySecurity& security);
+std::vector<Association> desired_associations(const OverlayEncryption& encryption);
 
 }  // namespace panal::ipsec

@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* kCipher = "rfc4106(gcm(aes))";
 constexpr uint32_t kTagBits = 128;
-constexpr uint32_t kLead = 1000, kBlock = 2000;  // priorities: the lower number counts
+constexpr uint32_t kAllowPriority = 1000, kBlockPriority = 2000;  // priorities: the lower number counts
 
 /// A request with its answer, and a list of what there is.
 class Xfrm {
@@ -29,19 +29,19 @@ class Xfrm {
     return Xfrm(std::move(socket));
   }
 
-  Result<> talk(nlmsghdr* message, std::string_view what, std::initializer_list<int> fine = {}) {
+  Result<> request(nlmsghdr* message, std::string_view what, std::initializer_list<int> ignored_errors = {}) {
     TRYV(send(message));
     const ssize_t size = ::recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
     if (size < 0) return fail(sys_error(errno, what));
-    const auto* answer = reinterpret_cast<const nlmsghdr*>(buffer_.data());
-    if (answer->nlmsg_type != NLMSG_ERROR) return {};
-    const int error = -static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(answer))->error;
-    if (error == 0 || std::ranges::find(fine, error) != fine.end()) return {};
+    const auto* response = reinterpret_cast<const nlmsghdr*>(buffer_.data());
+    if (response->nlmsg_type != NLMSG_ERROR) return {};
+    const int error = -static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(response))->error;
+    if (error == 0 || std::ranges::find(ignored_errors, error) != ignored_errors.end()) return {};
     return fail(sys_error(error, what));
   }
 
   template <class F>
-  Result<> dump(int type, F each) {
+  Result<> dump(int type, F visit) {
     netlink::Message message(type);
     message.header->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
     TRYV(send(message.header));
@@ -54,7 +54,7 @@ class Xfrm {
         if (h->nlmsg_type == NLMSG_DONE) return {};
         if (h->nlmsg_type == NLMSG_ERROR)
           return fail(Code::kInternal, "list IPsec state: the kernel rejected the request");
-        each(h);
+        visit(h);
       }
     }
   }
@@ -82,7 +82,7 @@ std::string text_of(const xfrm_address_t& address, int family) {
   return ::inet_ntop(family, &address, out.data(), out.size()) ? out.data() : "";
 }
 
-xfrm_lifetime_cfg without_end() {
+xfrm_lifetime_cfg unlimited_lifetime() {
   return {.soft_byte_limit = XFRM_INF,
           .hard_byte_limit = XFRM_INF,
           .soft_packet_limit = XFRM_INF,
@@ -99,15 +99,15 @@ xfrm_lifetime_cfg without_end() {
 Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
   TRY(const auto from, netlink::parse_address(a.from));
   TRY(const auto to, netlink::parse_address(a.to));
-  netlink::Message m(XFRM_MSG_NEWSA, NLM_F_CREATE | NLM_F_EXCL);
-  auto* info = m.body<xfrm_usersa_info>();
+  netlink::Message message(XFRM_MSG_NEWSA, NLM_F_CREATE | NLM_F_EXCL);
+  auto* info = message.body<xfrm_usersa_info>();
   info->id = {.daddr = raw(to), .spi = htonl(a.spi), .proto = IPPROTO_ESP};
   info->saddr = raw(from);
   info->family = static_cast<uint16_t>(from.family);
   info->sel.family = info->family;
   info->reqid = port;
   info->mode = XFRM_MODE_TRANSPORT;
-  info->lft = without_end();
+  info->lft = unlimited_lifetime();
   std::array<char, sizeof(xfrm_algo_aead) + kKeyBytes> cipher{};
   xfrm_algo_aead head{};
   std::strcpy(head.alg_name, kCipher);
@@ -115,21 +115,21 @@ Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
   head.alg_icv_len = kTagBits;
   std::memcpy(cipher.data(), &head, sizeof head);
   std::memcpy(cipher.data() + sizeof head, a.key.data(), kKeyBytes);
-  mnl_attr_put(m.header, XFRMA_ALG_AEAD, cipher.size(), cipher.data());
-  return xfrm.talk(m.header, "add an IPsec association", {EEXIST});
+  mnl_attr_put(message.header, XFRMA_ALG_AEAD, cipher.size(), cipher.data());
+  return xfrm.request(message.header, "add an IPsec association", {EEXIST});
 }
 
 Result<> remove(Xfrm& xfrm, const Association& a) {
   TRY(const auto to, netlink::parse_address(a.to));
-  netlink::Message m(XFRM_MSG_DELSA);
-  *m.body<xfrm_usersa_id>() = {.daddr = raw(to),
-                               .spi = htonl(a.spi),
-                               .family = static_cast<uint16_t>(to.family),
-                               .proto = IPPROTO_ESP};
-  return xfrm.talk(m.header, "remove an IPsec association", {ESRCH});
+  netlink::Message message(XFRM_MSG_DELSA);
+  *message.body<xfrm_usersa_id>() = {.daddr = raw(to),
+                                     .spi = htonl(a.spi),
+                                     .family = static_cast<uint16_t>(to.family),
+                                     .proto = IPPROTO_ESP};
+  return xfrm.request(message.header, "remove an IPsec association", {ESRCH});
 }
 
-Result<std::set<Association>> associations_there(Xfrm& xfrm, uint16_t port) {
+Result<std::set<Association>> list_associations(Xfrm& xfrm, uint16_t port) {
   std::set<Association> out;
   TRYV(xfrm.dump(XFRM_MSG_GETSA, [&](const nlmsghdr* h) {
     const auto* info = static_cast<const xfrm_usersa_info*>(mnl_nlmsg_get_payload(h));
@@ -165,9 +165,9 @@ Result<xfrm_selector> selector_of(const Policy& policy, const std::string& self,
   out.dport = htons(port);
   out.dport_mask = 0xffff;
   if (policy.peer.empty()) return out;
-  const bool leaves = policy.direction == XFRM_POLICY_OUT;
-  TRY(const auto from, netlink::parse_address(leaves ? self : policy.peer));
-  TRY(const auto to, netlink::parse_address(leaves ? policy.peer : self));
+  const bool is_outgoing = policy.direction == XFRM_POLICY_OUT;
+  TRY(const auto from, netlink::parse_address(is_outgoing ? self : policy.peer));
+  TRY(const auto to, netlink::parse_address(is_outgoing ? policy.peer : self));
   out.saddr = raw(from);
   out.daddr = raw(to);
   out.prefixlen_s = out.prefixlen_d = static_cast<uint8_t>(from.prefix);
@@ -175,72 +175,73 @@ Result<xfrm_selector> selector_of(const Policy& policy, const std::string& self,
 }
 
 /// `spi` 0: whichever of the network's associations.
-Result<> put(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port, uint32_t spi) {
-  netlink::Message m(XFRM_MSG_UPDPOLICY);
-  auto* info = m.body<xfrm_userpolicy_info>();
+Result<> update_policy(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port,
+                       uint32_t spi) {
+  netlink::Message message(XFRM_MSG_UPDPOLICY);
+  auto* info = message.body<xfrm_userpolicy_info>();
   TRY(info->sel, selector_of(policy, self, port));
   info->dir = policy.direction;
-  info->lft = without_end();
+  info->lft = unlimited_lifetime();
   info->action = policy.peer.empty() ? XFRM_POLICY_BLOCK : XFRM_POLICY_ALLOW;
-  info->priority = policy.peer.empty() ? kBlock : kLead;
+  info->priority = policy.peer.empty() ? kBlockPriority : kAllowPriority;
   if (!policy.peer.empty()) {
-    xfrm_user_tmpl way{};
-    way.id = {.daddr = info->sel.daddr, .spi = htonl(spi), .proto = IPPROTO_ESP};
-    way.saddr = info->sel.saddr;
-    way.family = policy.family;
-    way.reqid = port;
-    way.mode = XFRM_MODE_TRANSPORT;
-    way.aalgos = way.ealgos = way.calgos = ~0u;
-    mnl_attr_put(m.header, XFRMA_TMPL, sizeof way, &way);
+    xfrm_user_tmpl transform{};
+    transform.id = {.daddr = info->sel.daddr, .spi = htonl(spi), .proto = IPPROTO_ESP};
+    transform.saddr = info->sel.saddr;
+    transform.family = policy.family;
+    transform.reqid = port;
+    transform.mode = XFRM_MODE_TRANSPORT;
+    transform.aalgos = transform.ealgos = transform.calgos = ~0u;
+    mnl_attr_put(message.header, XFRMA_TMPL, sizeof transform, &transform);
   }
-  return xfrm.talk(m.header, "add an IPsec policy");
+  return xfrm.request(message.header, "add an IPsec policy");
 }
 
 Result<> remove(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port) {
-  netlink::Message m(XFRM_MSG_DELPOLICY);
-  auto* id = m.body<xfrm_userpolicy_id>();
+  netlink::Message message(XFRM_MSG_DELPOLICY);
+  auto* id = message.body<xfrm_userpolicy_id>();
   TRY(id->sel, selector_of(policy, self, port));
   id->dir = policy.direction;
-  return xfrm.talk(m.header, "remove an IPsec policy", {ENOENT});
+  return xfrm.request(message.header, "remove an IPsec policy", {ENOENT});
 }
 
-struct PolicyThere {
+struct InstalledPolicy {
   std::string self;
   uint32_t spi = 0;
 };
 
-Result<std::map<Policy, PolicyThere>> policies_there(Xfrm& xfrm, uint16_t port) {
-  std::map<Policy, PolicyThere> out;
+Result<std::map<Policy, InstalledPolicy>> list_policies(Xfrm& xfrm, uint16_t port) {
+  std::map<Policy, InstalledPolicy> out;
   TRYV(xfrm.dump(XFRM_MSG_GETPOLICY, [&](const nlmsghdr* h) {
     const auto* info = static_cast<const xfrm_userpolicy_info*>(mnl_nlmsg_get_payload(h));
     const xfrm_selector& sel = info->sel;
     if (sel.proto != IPPROTO_UDP || sel.dport != htons(port)) return;
-    if (info->priority != kLead && info->priority != kBlock) return;  // somebody else's
+    if (info->priority != kAllowPriority && info->priority != kBlockPriority) return;  // somebody else's
     Policy policy{info->dir, "", sel.family};
-    PolicyThere there;
+    InstalledPolicy installed;
     if (sel.prefixlen_s != 0) {
-      const bool leaves = info->dir == XFRM_POLICY_OUT;
-      policy.peer = text_of(leaves ? sel.daddr : sel.saddr, sel.family);
-      there.self = text_of(leaves ? sel.saddr : sel.daddr, sel.family);
+      const bool is_outgoing = info->dir == XFRM_POLICY_OUT;
+      policy.peer = text_of(is_outgoing ? sel.daddr : sel.saddr, sel.family);
+      installed.self = text_of(is_outgoing ? sel.saddr : sel.daddr, sel.family);
     }
     each_attribute(h, sizeof(xfrm_userpolicy_info), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == XFRMA_TMPL && mnl_attr_get_payload_len(a) >= sizeof(xfrm_user_tmpl))
-        there.spi = ntohl(static_cast<const xfrm_user_tmpl*>(mnl_attr_get_payload(a))->id.spi);
+        installed.spi = ntohl(static_cast<const xfrm_user_tmpl*>(mnl_attr_get_payload(a))->id.spi);
     });
-    out.emplace(std::move(policy), std::move(there));
+    out.emplace(std::move(policy), std::move(installed));
   }));
   return out;
 }
 
 /// What stands there, with the association that packets leave by.
-std::map<Policy, uint32_t> policies(const OverlaySecurity& s) {
+std::map<Policy, uint32_t> desired_policies(const OverlayEncryption& encryption) {
   std::map<Policy, uint32_t> out;
   for (const uint16_t family : {AF_INET, AF_INET6})
     for (const uint8_t direction : {XFRM_POLICY_IN, XFRM_POLICY_OUT}) out[{direction, "", family}] = 0;
-  for (const auto& peer : s.peers) {
+  for (const auto& peer : encryption.peers) {
     const uint16_t family = peer.address.find(':') == std::string::npos ? AF_INET : AF_INET6;
     out[{XFRM_POLICY_IN, peer.address, family}] = 0;
-    out[{XFRM_POLICY_OUT, peer.address, family}] = outgoing(s, peer).spi;
+    out[{XFRM_POLICY_OUT, peer.address, family}] = outgoing_association(encryption, peer).spi;
   }
   return out;
 }
@@ -249,7 +250,7 @@ std::map<Policy, uint32_t> policies(const OverlaySecurity& s) {
 bool is_hidden(const std::string& key) { return key.find_first_not_of('\0') == std::string::npos; }
 
 /// Does this kernel know the cipher? Tried with an association that nothing uses.
-Result<> try_cipher(Xfrm& xfrm, uint16_t port) {
+Result<> probe_cipher(Xfrm& xfrm, uint16_t port) {
   const Association probe{"127.0.0.1", "127.0.0.2", spi_of(port, 0, 0), std::string(kKeyBytes, '\1')};
   auto added = add(xfrm, probe, port);
   if (added) return remove(xfrm, probe);
@@ -261,48 +262,48 @@ Result<> try_cipher(Xfrm& xfrm, uint16_t port) {
 }  // namespace
 
 // New associations come before packets are sent with them, and old ones go last.
-Result<bool> secure(const OverlaySecurity& s) {
+Result<bool> reconcile(const OverlayEncryption& encryption) {
   auto opened = Xfrm::open();
   if (!opened)
     return fail(Code::kUnsupported, "this node's kernel does not support IPsec: " + opened.error().message);
   Xfrm& xfrm = *opened;
-  TRY(const auto policies_before, policies_there(xfrm, s.port));
-  if (policies_before.empty()) TRYV(try_cipher(xfrm, s.port));
-  TRY(auto before, associations_there(xfrm, s.port));
+  TRY(const auto policies_before, list_policies(xfrm, encryption.port));
+  if (policies_before.empty()) TRYV(probe_cipher(xfrm, encryption.port));
+  TRY(auto before, list_associations(xfrm, encryption.port));
   bool changed = false;
-  for (const auto& a : associations(s)) {
-    const auto same_place = [&](const Association& b) { return b.to == a.to && b.spi == a.spi; };
-    const auto there = std::ranges::find_if(before, same_place);
-    const bool stands =
-        there != before.end() && there->from == a.from && (there->key == a.key || is_hidden(there->key));
-    if (!stands) {
+  for (const auto& a : desired_associations(encryption)) {
+    const auto has_same_id = [&](const Association& b) { return b.to == a.to && b.spi == a.spi; };
+    const auto installed = std::ranges::find_if(before, has_same_id);
+    const bool is_current = installed != before.end() && installed->from == a.from &&
+                            (installed->key == a.key || is_hidden(installed->key));
+    if (!is_current) {
       changed = true;
-      if (there != before.end()) TRYV(remove(xfrm, *there));  // of an earlier network at this port
-      TRYV(add(xfrm, a, s.port));
+      if (installed != before.end()) TRYV(remove(xfrm, *installed));  // of an earlier network at this port
+      TRYV(add(xfrm, a, encryption.port));
     }
-    if (there != before.end()) before.erase(there);
+    if (installed != before.end()) before.erase(installed);
   }
-  const auto wanted = policies(s);
+  const auto wanted = desired_policies(encryption);
   for (const auto& [policy, spi] : wanted) {
-    const auto there = policies_before.find(policy);
-    if (there != policies_before.end() && there->second.spi == spi &&
-        (policy.peer.empty() || there->second.self == s.self.address))
+    const auto installed = policies_before.find(policy);
+    if (installed != policies_before.end() && installed->second.spi == spi &&
+        (policy.peer.empty() || installed->second.self == encryption.self.address))
       continue;
     changed = true;
-    TRYV(put(xfrm, policy, s.self.address, s.port, spi));
+    TRYV(update_policy(xfrm, policy, encryption.self.address, encryption.port, spi));
   }
-  for (const auto& [policy, there] : policies_before)
-    if (!wanted.contains(policy) || (!policy.peer.empty() && there.self != s.self.address))
-      TRYV(remove(xfrm, policy, there.self, s.port));
+  for (const auto& [policy, installed] : policies_before)
+    if (!wanted.contains(policy) || (!policy.peer.empty() && installed.self != encryption.self.address))
+      TRYV(remove(xfrm, policy, installed.self, encryption.port));
   for (const auto& a : before) TRYV(remove(xfrm, a));
   return changed;
 }
 
-Result<> forget(uint16_t port) {
+Result<> remove_all(uint16_t port) {
   TRY(Xfrm xfrm, Xfrm::open());
-  TRY(const auto policies, policies_there(xfrm, port));
-  for (const auto& [policy, there] : policies) TRYV(remove(xfrm, policy, there.self, port));
-  TRY(const auto associations, associations_there(xfrm, port));
+  TRY(const auto policies, list_policies(xfrm, port));
+  for (const auto& [policy, installed] : policies) TRYV(remove(xfrm, policy, installed.self, port));
+  TRY(const auto associations, list_associations(xfrm, port));
   for (const auto& a : associations) TRYV(remove(xfrm, a));
   return {};
 }

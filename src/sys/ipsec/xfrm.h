@@ -7,7 +7,7 @@ namespace panal::ipsec {
 
 /// Makes it so; true: something was not as it is now. Before there are neighbours it forbids all packets to
 /// that port.
-Result<bool> secure(const OverlaySecurity& security);
-Result<> forget(uint16_t port);
+Result<bool> reconcile(const OverlayEncryption& encryption);
+Result<> remove_all(uint16_t port);
 
 }  // namespace panal::ipsec

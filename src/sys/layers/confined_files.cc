@@ -9,31 +9,31 @@
 
 namespace panal {
 
-static constexpr size_t kMaxStat = 64 << 10;
+static constexpr size_t kMaxOutputBytes = 64 << 10;
 
-static TreeJob job_of(const Tree& tree) {
+static TreeJob job_of(const RootfsView& rootfs) {
   TreeJob job;
-  job.root = tree.root, job.read_only = tree.read_only;
-  job.user_ns = tree.user_ns, job.root_uid = tree.root_uid, job.root_gid = tree.root_gid;
-  for (const auto& m : tree.mounts) job.binds.push_back({m.source, m.target, m.read_only});
+  job.root = rootfs.root, job.read_only = rootfs.read_only;
+  job.user_ns = rootfs.user_ns, job.root_uid = rootfs.root_uid, job.root_gid = rootfs.root_gid;
+  for (const auto& m : rootfs.mounts) job.binds.push_back({m.source, m.target, m.read_only});
   return job;
 }
 
 // The use of the tree ends with the process, even while a client is still to be heard out.
-static std::function<void(int)> holding(std::shared_ptr<TreeUse> use) {
-  return [use = std::move(use)](int pid) mutable {
-    if (!use) return;
+static std::function<void(int)> track_process(std::shared_ptr<RootfsLease> lease) {
+  return [lease = std::move(lease)](int pid) mutable {
+    if (!lease) return;
     if (pid)
-      use->stop = [pid] { ::kill(pid, SIGKILL); };
+      lease->stop = [pid] { ::kill(pid, SIGKILL); };
     else
-      use->stop = nullptr, use.reset();
+      lease->stop = nullptr, lease.reset();
   };
 }
 
 // A short answer of one verb.
-static Sink line_into(std::string& text, const char* verb) {
+static Sink collect_output(std::string& text, const char* verb) {
   return [&text, verb](std::string_view data) -> Task<Result<>> {
-    if (text.size() + data.size() > kMaxStat)
+    if (text.size() + data.size() > kMaxOutputBytes)
       co_return fail(Code::kInternal,
                      std::string("panal-unpack ") + verb + ": the output exceeds the size limit");
     text.append(data);
@@ -41,106 +41,109 @@ static Sink line_into(std::string& text, const char* verb) {
   };
 }
 
-Task<Result<std::string>> ConfinedFiles::stat(Tree tree, std::string path) {
+Task<Result<std::string>> ConfinedFiles::stat(RootfsView rootfs, std::string path) {
   std::string text;
-  const Sink sink = line_into(text, "stat");
-  const std::string job = to_text(job_of(tree));
-  CO_TRYV(co_await run_helper(loop_, {helper_, "stat", job, path}, {}, sink, holding(std::move(tree.use))));
+  const Sink sink = collect_output(text, "stat");
+  const std::string job = encode_json(job_of(rootfs));
+  CO_TRYV(co_await run_unpack(loop_, {unpack_path_, "stat", job, path}, {}, sink,
+                              track_process(std::move(rootfs.lease))));
   co_return text.substr(0, text.find('\n'));
 }
 
-Task<Result<>> ConfinedFiles::read(Tree tree, std::string path,
-                                   std::function<Task<Result<>>(std::string stat)> begin, Sink sink) {
-  std::string head;  // the first line is the path stat, the archive follows
-  bool begun = false;
-  const Sink split_off = [&](std::string_view data) -> Task<Result<>> {
-    if (begun) co_return co_await sink(data);
+Task<Result<>> ConfinedFiles::read_archive(RootfsView rootfs, std::string path,
+                                           std::function<Task<Result<>>(std::string stat)> on_stat,
+                                           Sink sink) {
+  std::string stat_line;  // the first line is the path stat, the archive follows
+  bool has_stat = false;
+  const Sink split_stat_line = [&](std::string_view data) -> Task<Result<>> {
+    if (has_stat) co_return co_await sink(data);
     const size_t end = data.find('\n');
-    head.append(data.substr(0, end));
-    if (head.size() > kMaxStat)
+    stat_line.append(data.substr(0, end));
+    if (stat_line.size() > kMaxOutputBytes)
       co_return fail(Code::kInternal, "panal-unpack get: the output exceeds the size limit");
     if (end == std::string_view::npos) co_return Result<>{};
-    begun = true;
-    CO_TRYV(co_await begin(head));
+    has_stat = true;
+    CO_TRYV(co_await on_stat(stat_line));
     if (data.size() > end + 1) co_return co_await sink(data.substr(end + 1));
     co_return Result<>{};
   };
-  const std::string job = to_text(job_of(tree));
-  co_return co_await run_helper(loop_, {helper_, "get", job, path}, {}, split_off,
-                                holding(std::move(tree.use)));
+  const std::string job = encode_json(job_of(rootfs));
+  co_return co_await run_unpack(loop_, {unpack_path_, "get", job, path}, {}, split_stat_line,
+                                track_process(std::move(rootfs.lease)));
 }
 
-static Task<Result<>> nothing(std::string_view) { co_return Result<>{}; }
+static Task<Result<>> discard_output(std::string_view) { co_return Result<>{}; }
 
-Task<Result<>> ConfinedFiles::write(Tree tree, std::string path, Placing placing, Source source) {
-  TreeJob job = job_of(tree);
-  job.keep_kinds = placing.keep_kinds;
-  if (placing.owner) job.set_owner = true, job.uid = placing.owner->first, job.gid = placing.owner->second;
-  co_return co_await run_helper(loop_, {helper_, "put", to_text(job), path}, std::move(source), nothing,
-                                holding(std::move(tree.use)));
+Task<Result<>> ConfinedFiles::extract_archive(RootfsView rootfs, std::string path, ExtractOptions options,
+                                              Source source) {
+  TreeJob job = job_of(rootfs);
+  job.no_overwrite_dir_non_dir = options.no_overwrite_dir_non_dir;
+  if (options.owner) job.set_owner = true, job.uid = options.owner->first, job.gid = options.owner->second;
+  co_return co_await run_unpack(loop_, {unpack_path_, "put", encode_json(job), path}, std::move(source),
+                                discard_output, track_process(std::move(rootfs.lease)));
 }
 
-Task<Result<>> ConfinedFiles::export_root(Tree tree, Sink sink) {
-  const std::string job = to_text(job_of(tree));
-  co_return co_await run_helper(loop_, {helper_, "export", job}, {}, std::move(sink),
-                                holding(std::move(tree.use)));
+Task<Result<>> ConfinedFiles::export_rootfs(RootfsView rootfs, Sink sink) {
+  const std::string job = encode_json(job_of(rootfs));
+  co_return co_await run_unpack(loop_, {unpack_path_, "export", job}, {}, std::move(sink),
+                                track_process(std::move(rootfs.lease)));
 }
 
-Task<Result<>> ConfinedFiles::layer(std::string upper, std::optional<int64_t> epoch, Sink sink) {
+Task<Result<>> ConfinedFiles::export_layer(std::string upper, std::optional<int64_t> epoch, Sink sink) {
   TreeJob job;
   job.epoch = epoch;
   job.root = std::move(upper), job.read_only = true;
-  co_return co_await run_helper(loop_, {helper_, "upper", to_text(job)}, {}, std::move(sink));
+  co_return co_await run_unpack(loop_, {unpack_path_, "upper", encode_json(job)}, {}, std::move(sink));
 }
 
-Task<Result<>> ConfinedFiles::changes(std::string upper, std::vector<std::string> layers, Sink sink) {
+Task<Result<>> ConfinedFiles::list_changes(std::string upper, std::vector<std::string> layers, Sink sink) {
   TreeJob job;
   job.root = std::move(upper), job.layers = std::move(layers);
-  co_return co_await run_helper(loop_, {helper_, "changes", to_text(job)}, {}, std::move(sink));
+  co_return co_await run_unpack(loop_, {unpack_path_, "changes", encode_json(job)}, {}, std::move(sink));
 }
 
-static CopyJob copy_job(const CopyWish& wish) {
+static CopyJob copy_job(const CopyRequest& request) {
   CopyJob job;
-  for (const auto& t : wish.trees) job.trees.push_back({t.ignore, t.stage});
-  for (const auto& s : wish.sources)
+  for (const auto& t : request.trees) job.trees.push_back({t.ignore, t.is_stage});
+  for (const auto& s : request.sources)
     job.sources.push_back({static_cast<int64_t>(s.tree), s.pattern, s.unpack});
-  for (const auto& [name, content] : wish.texts) job.texts.push_back({name, base64(content)});
-  job.destination = wish.destination, job.exclude = wish.exclude, job.parents = wish.parents;
-  job.one_by_one = wish.one_by_one;
-  job.uid = wish.owner.first, job.gid = wish.owner.second, job.owned = wish.owned;
-  job.chmod = wish.chmod,
-  job.now = std::chrono::floor<std::chrono::seconds>(wish.now).time_since_epoch().count(),
-  job.epoch = wish.epoch;
+  for (const auto& [name, content] : request.heredocs) job.heredocs.push_back({name, base64_encode(content)});
+  job.destination = request.destination, job.exclude = request.exclude, job.parents = request.parents;
+  job.buildkit_semantics = request.buildkit_semantics;
+  job.uid = request.owner.first, job.gid = request.owner.second, job.set_owner = request.has_owner;
+  job.chmod = request.chmod,
+  job.now = std::chrono::floor<std::chrono::seconds>(request.now).time_since_epoch().count(),
+  job.epoch = request.epoch;
   return job;
 }
 
 // An empty root in memory, and in it what is copied and, when there is one, what it is copied to. All of it
 // read-only.
-static TreeJob trees_of(const CopyWish& wish, const std::string& base) {
+static TreeJob trees_of(const CopyRequest& request, const std::string& base) {
   TreeJob job;
   job.read_only = true;
-  for (const auto& t : wish.trees) job.binds.push_back({t.root, copy_tree_at(job.binds.size()), true});
+  for (const auto& t : request.trees) job.binds.push_back({t.root, copy_tree_path(job.binds.size()), true});
   if (!base.empty()) job.binds.push_back({base, kCopyBase, true});
   return job;
 }
 
-static Source once(std::string text) {
+static Source single_chunk_source(std::string text) {
   return
       [text = std::move(text)]() mutable -> Task<Result<std::string>> { co_return std::exchange(text, {}); };
 }
 
-Task<Result<CopyDigest>> ConfinedFiles::digest(CopyWish wish) {
+Task<Result<CopyDigest>> ConfinedFiles::copy_digest(CopyRequest request) {
   std::string text;
-  const Sink sink = line_into(text, "digest");
-  CO_TRYV(co_await run_helper(loop_, {helper_, "digest", to_text(trees_of(wish, ""))},
-                              once(to_text(copy_job(wish))), sink));
-  CO_TRY(const auto line, from_text<CopyDigestLine>(text));
+  const Sink sink = collect_output(text, "digest");
+  CO_TRYV(co_await run_unpack(loop_, {unpack_path_, "digest", encode_json(trees_of(request, ""))},
+                              single_chunk_source(encode_json(copy_job(request))), sink));
+  CO_TRY(const auto line, decode_json<CopyDigestLine>(text));
   co_return CopyDigest{line.kind, line.digest};
 }
 
-Task<Result<>> ConfinedFiles::copy_layer(std::string base, CopyWish wish, Sink sink) {
-  co_return co_await run_helper(loop_, {helper_, "copy", to_text(trees_of(wish, base))},
-                                once(to_text(copy_job(wish))), std::move(sink));
+Task<Result<>> ConfinedFiles::copy_layer(std::string base, CopyRequest request, Sink sink) {
+  co_return co_await run_unpack(loop_, {unpack_path_, "copy", encode_json(trees_of(request, base))},
+                                single_chunk_source(encode_json(copy_job(request))), std::move(sink));
 }
 
 }  // namespace panal

@@ -5,22 +5,24 @@
 
 namespace panal {
 
-class ConfinedFiles final : public Files {
+class ConfinedFiles final : public RootfsFiles {
  public:
-  ConfinedFiles(AsioLoop& loop, std::string helper) : loop_(loop), helper_(std::move(helper)) {}
-  Task<Result<std::string>> stat(Tree tree, std::string path) override;
-  Task<Result<>> read(Tree tree, std::string path, std::function<Task<Result<>>(std::string stat)> begin,
-                      Sink sink) override;
-  Task<Result<>> write(Tree tree, std::string path, Placing placing, Source source) override;
-  Task<Result<>> export_root(Tree tree, Sink sink) override;
-  Task<Result<>> layer(std::string upper, std::optional<int64_t> epoch, Sink sink) override;
-  Task<Result<>> changes(std::string upper, std::vector<std::string> layers, Sink sink) override;
-  Task<Result<CopyDigest>> digest(CopyWish wish) override;
-  Task<Result<>> copy_layer(std::string base, CopyWish wish, Sink sink) override;
+  ConfinedFiles(AsioLoop& loop, std::string unpack_path)
+      : loop_(loop), unpack_path_(std::move(unpack_path)) {}
+  Task<Result<std::string>> stat(RootfsView rootfs, std::string path) override;
+  Task<Result<>> read_archive(RootfsView rootfs, std::string path,
+                              std::function<Task<Result<>>(std::string stat)> on_stat, Sink sink) override;
+  Task<Result<>> extract_archive(RootfsView rootfs, std::string path, ExtractOptions options,
+                                 Source source) override;
+  Task<Result<>> export_rootfs(RootfsView rootfs, Sink sink) override;
+  Task<Result<>> export_layer(std::string upper, std::optional<int64_t> epoch, Sink sink) override;
+  Task<Result<>> list_changes(std::string upper, std::vector<std::string> layers, Sink sink) override;
+  Task<Result<CopyDigest>> copy_digest(CopyRequest request) override;
+  Task<Result<>> copy_layer(std::string base, CopyRequest request, Sink sink) override;
 
  private:
   AsioLoop& loop_;
-  std::string helper_;
+  std::string unpack_path_;
 };
 
 }  // namespace panal

@@ -18,7 +18,7 @@
 
 namespace panal {
 
-static constexpr size_t kMaxHelperOutput = 64 << 20;
+static constexpr size_t kMaxUnpackOutputBytes = 64 << 20;
 
 std::string sha256_hex(std::string_view data) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest;
@@ -26,18 +26,19 @@ std::string sha256_hex(std::string_view data) {
   return hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
-DiskLayers::DiskLayers(AsioLoop& loop, Entropy& entropy, std::string root, std::string helper)
-    : loop_(loop), entropy_(entropy), root_(std::move(root)), helper_(std::move(helper)) {}
+DiskLayerStore::DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root,
+                               std::string run_unpack_command)
+    : loop_(loop), entropy_(entropy), root_(std::move(root)), unpack_path_(std::move(run_unpack_command)) {}
 
 // Nobody waits for what a killed daemon has left. A full disk has no room for a new folder, so the old one
 // stays.
-Result<> DiskLayers::open() {
+Result<> DiskLayerStore::open() {
   const std::string ingest = root_ + "/ingest";
-  std::vector<std::string> left;
-  for (const auto& name : list_dir(ingest)) left.push_back(ingest + "/" + name);
+  std::vector<std::string> leftovers;
+  for (const auto& name : list_dir(ingest)) leftovers.push_back(ingest + "/" + name);
   for (const auto& name : list_dir(root_))
-    if (name.starts_with("ingest-")) left.push_back(root_ + "/" + name);
-  for (const auto& old : left) loop_.offload([old] { (void)remove_tree(old); }, [] {}, Lane::kLong);
+    if (name.starts_with("ingest-")) leftovers.push_back(root_ + "/" + name);
+  for (const auto& old : leftovers) loop_.offload([old] { (void)remove_tree(old); }, [] {}, Lane::kLong);
   for (const char* dir : {"/blobs/sha256", "/layers", "/ingest"}) {
     const std::string path = root_ + dir;
     TRYV(make_dirs(path, 0711));
@@ -47,16 +48,16 @@ Result<> DiskLayers::open() {
   return {};
 }
 
-Task<Result<std::string>> DiskLayers::helper(std::vector<std::string> words, Source source) {
-  words.insert(words.begin(), helper_);
+Task<Result<std::string>> DiskLayerStore::run_unpack_command(std::vector<std::string> args, Source source) {
+  args.insert(args.begin(), unpack_path_);
   std::string output;
   Sink sink = [&output](std::string_view data) -> Task<Result<>> {
-    if (output.size() + data.size() > kMaxHelperOutput)
+    if (output.size() + data.size() > kMaxUnpackOutputBytes)
       co_return fail(Code::kTooLarge, "the output of panal-unpack exceeds the size limit");
     output.append(data);
     co_return Result<>{};
   };
-  auto done = co_await run_helper(loop_, std::move(words), std::move(source), sink);
+  auto done = co_await run_unpack(loop_, std::move(args), std::move(source), sink);
   if (done) co_return output;
   if (done.error().code != Code::kInvalid)
     done.error().code = Code::kInternal;  // no client has named these files
@@ -75,42 +76,43 @@ void fields(A& a, UnpackLine& l) {
   a.opt("blob_size", l.blob_size);
 }
 
-Task<Result<std::vector<ArchiveFile>>> DiskLayers::open_archive(Source source, std::string ingest_dir) {
-  CO_TRY(const std::string output, co_await helper({"archive", ingest_dir}, std::move(source)));
+Task<Result<std::vector<ArchiveFile>>> DiskLayerStore::open_archive(Source source, std::string ingest_dir) {
+  CO_TRY(const std::string output, co_await run_unpack_command({"archive", ingest_dir}, std::move(source)));
   std::vector<ArchiveFile> files;
   for (const auto& line : split(output, '\n')) {
     if (files.size() % 1000 == 999) co_await loop_.yield();
     if (line.empty()) continue;
-    CO_TRY(auto parsed, from_text<UnpackLine>(line));
+    CO_TRY(auto parsed, decode_json<UnpackLine>(line));
     files.push_back({parsed.path, parsed.link, parsed.file, parsed.digest, parsed.size});
   }
   co_return files;
 }
 
-Task<Result<ArchiveFile>> DiskLayers::save_blob(Source source, std::string file) {
-  CO_TRY(const std::string output, co_await helper({"blob", file}, std::move(source)));
-  CO_TRY(auto parsed, from_text<UnpackLine>(output));
+Task<Result<ArchiveFile>> DiskLayerStore::save_blob(Source source, std::string file) {
+  CO_TRY(const std::string output, co_await run_unpack_command({"blob", file}, std::move(source)));
+  CO_TRY(auto parsed, decode_json<UnpackLine>(output));
   co_return ArchiveFile{"", "", file, parsed.digest, parsed.size};
 }
 
-Task<Result<StoredLayer>> DiskLayers::fill_layer(std::vector<std::string> words, int64_t number,
-                                                 Source source, std::function<void(int64_t)> progress) {
+Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::string> args, int64_t number,
+                                                            Source source,
+                                                            std::function<void(int64_t)> progress) {
   const std::string dir = layer_dir(number);
   CO_TRYV(remove_tree(dir));  // files of an earlier attempt must not become part of the layer
   CO_TRYV(make_dirs(dir, 0755));
-  words.insert(words.begin(), helper_);
-  words.push_back(dir);
+  args.insert(args.begin(), unpack_path_);
+  args.push_back(dir);
   std::string pending;
   UnpackLine last;
   const Sink sink = [&](std::string_view data) -> Task<Result<>> {
     pending.append(data);
     for (size_t end; (end = pending.find('\n')) != std::string::npos; pending.erase(0, end + 1)) {
-      CO_TRY(last, from_text<UnpackLine>(std::string_view(pending).substr(0, end)));
+      CO_TRY(last, decode_json<UnpackLine>(std::string_view(pending).substr(0, end)));
       if (progress && last.digest.empty()) progress(last.at);
     }
     co_return Result<>{};
   };
-  auto done = co_await run_helper(loop_, std::move(words), std::move(source), sink);
+  auto done = co_await run_unpack(loop_, std::move(args), std::move(source), sink);
   if (done && last.digest.empty())
     done = fail(Code::kInternal, "panal-unpack exited without a result for the layer");
   if (done) co_return StoredLayer{{"", "", "", last.blob, last.blob_size}, {last.digest, last.size}};
@@ -120,42 +122,42 @@ Task<Result<StoredLayer>> DiskLayers::fill_layer(std::vector<std::string> words,
   co_return std::unexpected(done.error());
 }
 
-Task<Result<UnpackedLayer>> DiskLayers::unpack(std::string blob_file, std::string digest, int64_t number,
-                                               std::function<void(int64_t)> progress) {
-  CO_TRY(auto done, co_await fill_layer({"layer", std::move(blob_file), std::move(digest)}, number, {},
-                                        std::move(progress)));
+Task<Result<UnpackedLayer>> DiskLayerStore::unpack(std::string blob_file, std::string digest, int64_t number,
+                                                   std::function<void(int64_t)> progress) {
+  CO_TRY(auto done, co_await unpack_into_layer({"layer", std::move(blob_file), std::move(digest)}, number, {},
+                                               std::move(progress)));
   co_return std::move(done.unpacked);
 }
 
-Task<Result<StoredLayer>> DiskLayers::save_layer(Source source, std::string file, int64_t number) {
-  CO_TRY(auto done, co_await fill_layer({"store", file}, number, std::move(source), {}));
+Task<Result<StoredLayer>> DiskLayerStore::save_layer(Source source, std::string file, int64_t number) {
+  CO_TRY(auto done, co_await unpack_into_layer({"store", file}, number, std::move(source), {}));
   done.blob.file = std::move(file);
   co_return std::move(done);
 }
 
-Task<Result<>> DiskLayers::pack(std::vector<ArchiveFile> files, Sink sink) {
+Task<Result<>> DiskLayerStore::write_archive(std::vector<ArchiveFile> files, Sink sink) {
   std::string list;
   for (auto& f : files) {
     UnpackLine line;
     line.path = f.path;
     line.link = f.link;
     line.file = f.file;
-    list += to_text(line) + "\n";
+    list += encode_json(line) + "\n";
   }
-  bool fed = false;
-  const Source source = [&list, &fed]() -> Task<Result<std::string>> {
-    co_return std::exchange(fed, true) ? std::string() : list;
+  bool list_sent = false;
+  const Source source = [&list, &list_sent]() -> Task<Result<std::string>> {
+    co_return std::exchange(list_sent, true) ? std::string() : list;
   };
-  co_return co_await run_helper(loop_, {helper_, "pack", root_}, source, sink);
+  co_return co_await run_unpack(loop_, {unpack_path_, "pack", root_}, source, sink);
 }
 
-std::string DiskLayers::blob_path(const std::string& digest) const {
+std::string DiskLayerStore::blob_path(const std::string& digest) const {
   return root_ + "/blobs/sha256/" + digest.substr(digest.find(':') + 1);
 }
-bool DiskLayers::has_blob(const std::string& digest) const { return exists(blob_path(digest)); }
-void DiskLayers::remove_blob(const std::string& digest) { ::unlink(blob_path(digest).c_str()); }
+bool DiskLayerStore::has_blob(const std::string& digest) const { return exists(blob_path(digest)); }
+void DiskLayerStore::remove_blob(const std::string& digest) { ::unlink(blob_path(digest).c_str()); }
 
-Result<> DiskLayers::adopt_blob(const std::string& file, const std::string& digest) {
+Result<> DiskLayerStore::adopt_blob(const std::string& file, const std::string& digest) {
   if (has_blob(digest)) {
     ::unlink(file.c_str());
     return {};
@@ -164,17 +166,18 @@ Result<> DiskLayers::adopt_blob(const std::string& file, const std::string& dige
   return {};
 }
 
-Result<> DiskLayers::write_blob(const std::string& digest, std::string_view data) {
+Result<> DiskLayerStore::write_blob(const std::string& digest, std::string_view data) {
   if (has_blob(digest)) return {};
   // Whole or not there for everybody; whether it outlives a crash of the machine, its row tells, as for
   // layers.
-  const std::string fresh = blob_path(digest) + ".new";
-  TRYV(write_file(fresh, data));
-  if (::rename(fresh.c_str(), blob_path(digest).c_str()) != 0) return fail(sys_error(errno, "rename", fresh));
+  const std::string temporary = blob_path(digest) + ".new";
+  TRYV(write_file(temporary, data));
+  if (::rename(temporary.c_str(), blob_path(digest).c_str()) != 0)
+    return fail(sys_error(errno, "rename", temporary));
   return {};
 }
 
-Task<Result<>> DiskLayers::sync() {
+Task<Result<>> DiskLayerStore::sync() {
   auto work = [root = root_]() -> Result<> {
     for (const char* part : {"/blobs", "/layers"}) {
       const Fd fd(::open((root + part).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -185,51 +188,51 @@ Task<Result<>> DiskLayers::sync() {
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
-Task<Result<>> DiskLayers::remove_layer(int64_t number) {
-  const std::string dir = layer_dir(number), aside = new_ingest_dir();
-  const bool moved = ::rename(dir.c_str(), (aside + "/layer").c_str()) == 0;
-  co_await drop_ingest(aside);
+Task<Result<>> DiskLayerStore::remove_layer(int64_t number) {
+  const std::string dir = layer_dir(number), trash = new_ingest_dir();
+  const bool moved = ::rename(dir.c_str(), (trash + "/layer").c_str()) == 0;
+  co_await remove_ingest_dir(trash);
   if (moved || !exists(dir)) co_return Result<>{};
   auto work = [dir] { return remove_tree(dir); };
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
-std::vector<int64_t> DiskLayers::stored_layers() const {
+std::vector<int64_t> DiskLayerStore::stored_layers() const {
   std::vector<int64_t> out;
   for (const auto& name : list_dir(root_ + "/layers"))
     if (const auto number = parse_int(name)) out.push_back(*number);
   return out;
 }
 
-std::vector<std::string> DiskLayers::stored_blobs() const {
+std::vector<std::string> DiskLayerStore::stored_blobs() const {
   std::vector<std::string> out;
   for (const auto& name : list_dir(root_ + "/blobs/sha256")) out.push_back("sha256:" + name);
   return out;
 }
 
-Result<> DiskLayers::mount_shm(const std::string& dir, int64_t size_bytes, Ids ids) {
+Result<> DiskLayerStore::mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) {
   TRYV(make_dirs(dir, 0700));
   unmount_shm(dir);
   const std::string options = "mode=1777,size=" + std::to_string(size_bytes) +
-                              ",uid=" + std::to_string(map_of(ids).root_uid()) +
-                              ",gid=" + std::to_string(map_of(ids).root_gid());
+                              ",uid=" + std::to_string(id_map_for(mapping).root_uid()) +
+                              ",gid=" + std::to_string(id_map_for(mapping).root_gid());
   if (::mount("shm", dir.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, options.c_str()) != 0)
     return fail(sys_error(errno, "mount tmpfs", dir));
   return {};
 }
 
-void DiskLayers::unmount_shm(const std::string& dir) {
+void DiskLayerStore::unmount_shm(const std::string& dir) {
   while (::umount2(dir.c_str(), MNT_DETACH) == 0) {
   }
 }
 
-std::string DiskLayers::new_ingest_dir() {
+std::string DiskLayerStore::new_ingest_dir() {
   const std::string dir = root_ + "/ingest/" + hex(entropy_.bytes(8));
   (void)make_dirs(dir, 0700);  // the first write to the directory reports the failure
   return dir;
 }
 
-Task<void> DiskLayers::drop_ingest(std::string dir) {
+Task<void> DiskLayerStore::remove_ingest_dir(std::string dir) {
   auto work = [dir] { return remove_tree(dir); };
   (void)co_await blocking(loop_, work, Lane::kLong);  // open() removes what is left
 }
@@ -237,71 +240,80 @@ Task<void> DiskLayers::drop_ingest(std::string dir) {
 // A folder that the kernel makes in a mount's work folder says that what it wrote may not be on the disk. It
 // is there still after the mount's own end; after a crash of the machine the container is removed and its
 // folder is not mounted any more.
-static constexpr const char* kNotForced = "/work/work/incompat/volatile";
+static constexpr const char* kVolatileMarker = "/work/work/incompat/volatile";
 
-static constexpr std::string_view kVolatile = ",volatile";
-static constexpr size_t kMostOptions = 4096;
+static constexpr std::string_view kVolatileOption = ",volatile";
+static constexpr size_t kMaxMountOptionsBytes = 4096;
 
-static Result<> mount_overlay(const std::string& dir, std::string options, bool lasts, const IdMap& ids) {
+static Result<> mount_overlay(const std::string& dir, std::string options, bool is_durable,
+                              const IdMap& id_map) {
   for (const char* part : {"/diff", "/work", "/merged"}) TRYV(make_dirs(dir + part, 0755));
   const std::string merged = dir + "/merged";
   struct stat inside, outside;
   if (::stat(merged.c_str(), &inside) == 0 && ::stat(dir.c_str(), &outside) == 0 &&
       inside.st_dev != outside.st_dev)
     return {};
-  TRYV(remove_tree(dir + kNotForced));
+  TRYV(remove_tree(dir + kVolatileMarker));
   // Overlayfs writes as who has mounted it: somebody whom the map knows.
-  const AsUser mapped(ids.root_uid(), ids.root_gid());
-  const auto mounted = [&] { return ::mount("overlay", merged.c_str(), "overlay", 0, options.c_str()) == 0; };
-  if (!lasts) {
-    const std::string as_ever = std::exchange(options, options + std::string(kVolatile));
-    if (mounted()) return {};
-    options = as_ever;  // Linux 5.10 knows that word
+  const ScopedFsUser mapped(id_map.root_uid(), id_map.root_gid());
+  const auto try_mount = [&] {
+    return ::mount("overlay", merged.c_str(), "overlay", 0, options.c_str()) == 0;
+  };
+  if (!is_durable) {
+    const std::string durable_options = std::exchange(options, options + std::string(kVolatileOption));
+    if (try_mount()) return {};
+    options = durable_options;  // Linux 5.10 knows that word
   }
-  if (!mounted()) return fail(sys_error(errno, "mount overlay", merged));
+  if (!try_mount()) return fail(sys_error(errno, "mount overlay", merged));
   return {};
 }
 
-Task<Result<>> DiskLayers::mount_rootfs(std::string dir, std::vector<int64_t> layers, Lasts lasts, Ids ids) {
-  const auto seen = [&](const std::string& path) { return ids == Ids::kMapped ? mapped(path) : path; };
-  std::string lower = exists(dir + "/init") ? seen(dir + "/init") : "";
+Task<Result<>> DiskLayerStore::mount_rootfs(std::string dir, std::vector<int64_t> layers,
+                                            Durability durability, IdMapping mapping) {
+  const auto visible_path = [&](const std::string& path) {
+    return mapping == IdMapping::kMapped ? mapped_path(path) : path;
+  };
+  std::string lower = exists(dir + "/init") ? visible_path(dir + "/init") : "";
   for (auto it = layers.rbegin(); it != layers.rend(); ++it)
-    lower += (lower.empty() ? "" : ":") + seen(layer_dir(*it));
+    lower += (lower.empty() ? "" : ":") + visible_path(layer_dir(*it));
   if (lower.empty()) {  // an image without layers: an empty lower directory
     CO_TRYV(make_dirs(dir + "/empty", 0755));
-    lower = seen(dir + "/empty");
+    lower = visible_path(dir + "/empty");
   }
-  co_return co_await mount_layers(std::move(dir), std::move(lower), lasts, ids);
+  co_return co_await mount_layers(std::move(dir), std::move(lower), durability, mapping);
 }
 
-Task<Result<>> DiskLayers::mount_over(std::string dir, std::string lower) {
-  co_return co_await mount_layers(std::move(dir), mapped(lower), Lasts::kUntilCrash, Ids::kMapped);
+Task<Result<>> DiskLayerStore::mount_directory_overlay(std::string dir, std::string lower) {
+  co_return co_await mount_layers(std::move(dir), mapped_path(lower), Durability::kVolatile,
+                                  IdMapping::kMapped);
 }
 
-Task<Result<>> DiskLayers::mount_layers(std::string dir, std::string lower, Lasts lasts, Ids ids) {
-  const std::string own = ids == Ids::kMapped ? mapped(dir) : dir;
+Task<Result<>> DiskLayerStore::mount_layers(std::string dir, std::string lower, Durability durability,
+                                            IdMapping mapping) {
+  const std::string visible_dir = mapping == IdMapping::kMapped ? mapped_path(dir) : dir;
   // With index=on, the default of some kernels, the topmost lower layer may not change between two mounts.
-  const std::string upper = ",index=off,upperdir=" + own + "/diff,workdir=" + own + "/work" +
+  const std::string upper = ",index=off,upperdir=" + visible_dir + "/diff,workdir=" + visible_dir + "/work" +
                             (in_user_namespace() ? ",userxattr" : "");
-  auto work = [dir, lower, upper, lasts, map = map_of(ids)]() -> Result<> {
+  auto work = [dir, lower, upper, durability, map = id_map_for(mapping)]() -> Result<> {
     const std::string options = "lowerdir=" + lower + upper;
-    if (options.size() + kVolatile.size() < kMostOptions)
-      return mount_overlay(dir, options, lasts == Lasts::kBeyondCrash, map);
-    std::vector<Fd> open;  // the page that the kernel takes has room for short names of many layers
-    std::string shorter;
+    if (options.size() + kVolatileOption.size() < kMaxMountOptionsBytes)
+      return mount_overlay(dir, options, durability == Durability::kDurable, map);
+    std::vector<Fd> lower_fds;  // the page that the kernel takes has room for short names of many layers
+    std::string short_paths;
     for (const auto& path : split(lower, ':')) {
-      open.emplace_back(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-      if (!open.back()) return fail(sys_error(errno, "open", path));
-      shorter += (shorter.empty() ? "" : ":") + ("/proc/self/fd/" + std::to_string(open.back().get()));
+      lower_fds.emplace_back(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+      if (!lower_fds.back()) return fail(sys_error(errno, "open", path));
+      short_paths +=
+          (short_paths.empty() ? "" : ":") + ("/proc/self/fd/" + std::to_string(lower_fds.back().get()));
     }
-    if (shorter.size() + upper.size() + kVolatile.size() + 9 >= kMostOptions)
+    if (short_paths.size() + upper.size() + kVolatileOption.size() + 9 >= kMaxMountOptionsBytes)
       return fail(Code::kInvalid, "max depth exceeded: the image has too many layers");
-    return mount_overlay(dir, "lowerdir=" + shorter + upper, lasts == Lasts::kBeyondCrash, map);
+    return mount_overlay(dir, "lowerdir=" + short_paths + upper, durability == Durability::kDurable, map);
   };
   co_return co_await blocking(loop_, work);
 }
 
-// In the pool: the kernel forces the whole disk's changes out first (a kUntilCrash one's not), which takes
+// In the pool: the kernel forces the whole disk's changes out first (a kVolatile one's not), which takes
 // seconds where others write much.
 static Result<> unmount_overlay(const std::string& dir) {
   if (::umount2((dir + "/merged").c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
@@ -309,12 +321,12 @@ static Result<> unmount_overlay(const std::string& dir) {
   return {};
 }
 
-Task<Result<>> DiskLayers::unmount_rootfs(std::string dir) {
+Task<Result<>> DiskLayerStore::unmount_rootfs(std::string dir) {
   auto work = [dir] { return unmount_overlay(dir); };
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<>> DiskLayers::remove_rootfs(std::string dir) {
+Task<Result<>> DiskLayerStore::remove_rootfs(std::string dir) {
   auto work = [dir] {
     (void)unmount_overlay(dir);  // remove_tree() fails if the mount is still there
     return remove_tree(dir);
@@ -322,9 +334,9 @@ Task<Result<>> DiskLayers::remove_rootfs(std::string dir) {
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
-Result<std::string> DiskLayers::read_in_root(const std::string& root, const std::string& path) {
-  TRY(const Fd top, open_root(root));
-  TRY(const Fd fd, open_file_in_root(top.get(), path));
+Result<std::string> DiskLayerStore::read_in_root(const std::string& root, const std::string& path) {
+  TRY(const Fd root_fd, open_root(root));
+  TRY(const Fd fd, open_file_in_root(root_fd.get(), path));
   return read_all(fd.get(), 4 << 20);
 }
 
@@ -335,33 +347,34 @@ static Result<std::string> path_of(const Fd& fd) {
   return real.string();
 }
 
-Result<std::string> DiskLayers::make_dir_in_root(const std::string& root, const std::string& path, Ids ids) {
-  TRY(const Fd top, open_root(root));
-  const AsUser maker(map_of(ids).root_uid(), map_of(ids).root_gid());
-  TRY(const Fd fd, make_dirs_in_root(top.get(), path));
+Result<std::string> DiskLayerStore::make_dir_in_root(const std::string& root, const std::string& path,
+                                                     IdMapping mapping) {
+  TRY(const Fd root_fd, open_root(root));
+  const ScopedFsUser as_root(id_map_for(mapping).root_uid(), id_map_for(mapping).root_gid());
+  TRY(const Fd fd, make_dirs_in_root(root_fd.get(), path));
   return path_of(fd);
 }
 
 // A copy that was cut short must not pass for a volume with data of its own: while it lasts a file stands
 // beside the target.
-static std::string copy_mark(const std::string& target) {
+static std::string copy_marker_path(const std::string& target) {
   const size_t slash = target.rfind('/');
   return target.substr(0, slash + 1) + ".filling-" + target.substr(slash + 1);
 }
 
 // A mark that stays would make the next start delete the volume's data.
-static Result<> remove_mark(const std::string& mark) {
-  if (::unlink(mark.c_str()) != 0) return fail(sys_error(errno, "unlink", mark));
+static Result<> remove_marker(const std::string& marker) {
+  if (::unlink(marker.c_str()) != 0) return fail(sys_error(errno, "unlink", marker));
   return {};
 }
 
-static Result<> empty_folder(const std::string& folder) {
-  for (const auto& name : list_dir(folder)) TRYV(remove_tree(folder + "/" + name));
+static Result<> empty_directory(const std::string& dir) {
+  for (const auto& name : list_dir(dir)) TRYV(remove_tree(dir + "/" + name));
   return {};
 }
 
 // Containers that share a new volume may start at the same time. Each waits for the first one's copy.
-Task<Result<>> DiskLayers::copy_up(std::string root, std::string path, std::string target) {
+Task<Result<>> DiskLayerStore::copy_up(std::string root, std::string path, std::string target) {
   while (!populating_.insert(target).second) (void)co_await populated_.wait(loop_);
   auto done = co_await populate_if_empty(std::move(root), std::move(path), target);
   populating_.erase(target);
@@ -369,34 +382,34 @@ Task<Result<>> DiskLayers::copy_up(std::string root, std::string path, std::stri
   co_return done;
 }
 
-Task<Result<>> DiskLayers::populate_if_empty(std::string root, std::string path, std::string target) {
-  const std::string mark = copy_mark(target);
-  auto clear = [target] { return empty_folder(target); };
-  if (exists(mark)) {
+Task<Result<>> DiskLayerStore::populate_if_empty(std::string root, std::string path, std::string target) {
+  const std::string marker = copy_marker_path(target);
+  auto clear = [target] { return empty_directory(target); };
+  if (exists(marker)) {
     CO_TRYV(co_await blocking(loop_, clear, Lane::kLong));
-    CO_TRYV(remove_mark(mark));
+    CO_TRYV(remove_marker(marker));
   }
   std::error_code error;
   if (!std::filesystem::is_empty(target, error) || error) co_return Result<>{};
-  CO_TRY(const Fd top, open_root(root));
-  if (!open_in_root(top.get(), path, O_PATH | O_DIRECTORY))
+  CO_TRY(const Fd root_fd, open_root(root));
+  if (!open_in_root(root_fd.get(), path, O_PATH | O_DIRECTORY))
     co_return Result<>{};  // the image has nothing there
 
-  CO_TRYV(write_file(mark, ""));
-  const auto copied = co_await helper({"populate", root, path, target}, {});
+  CO_TRYV(write_file(marker, ""));
+  const auto copied = co_await run_unpack_command({"populate", root, path, target}, {});
   // If the partial copy cannot be removed, the mark stays, and the next start tries again.
-  if (copied || co_await blocking(loop_, clear, Lane::kLong)) CO_TRYV(remove_mark(mark));
+  if (copied || co_await blocking(loop_, clear, Lane::kLong)) CO_TRYV(remove_marker(marker));
   if (!copied)
     co_return fail(Code::kInternal, "copy " + path + " into the volume: " + copied.error().message);
   co_return Result<>{};
 }
 
-std::string DiskLayers::sha256(std::string_view data) const { return "sha256:" + sha256_hex(data); }
+std::string DiskLayerStore::sha256(std::string_view data) const { return "sha256:" + sha256_hex(data); }
 
 // Each level that is open takes a descriptor; what a hostile container has made deeper is not counted.
-static constexpr int kDeepest = 1000;
+static constexpr int kMaxWalkDepth = 1000;
 
-Task<int64_t> DiskLayers::disk_usage(std::string dir) {
+Task<int64_t> DiskLayerStore::disk_usage(std::string dir) {
   auto work = [dir] {
     int64_t total = 0;
     std::error_code error;
@@ -405,7 +418,7 @@ Task<int64_t> DiskLayers::disk_usage(std::string dir) {
          !error && it != std::filesystem::recursive_directory_iterator(); it.increment(error)) {
       struct stat info;
       if (::lstat(it->path().c_str(), &info) == 0 && S_ISREG(info.st_mode)) total += info.st_size;
-      if (it.depth() >= kDeepest) it.disable_recursion_pending();
+      if (it.depth() >= kMaxWalkDepth) it.disable_recursion_pending();
     }
     return total;
   };

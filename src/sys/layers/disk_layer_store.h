@@ -12,22 +12,22 @@
 
 namespace panal {
 
-class DiskLayers final : public Layers {
+class DiskLayerStore final : public LayerStore {
  public:
-  DiskLayers(AsioLoop& loop, Entropy& entropy, std::string root, std::string helper);
+  DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root, std::string run_unpack_command);
   /// Makes the folders and clears unfinished ingests.
   Result<> open();
   /// After open(): how owners appear where kMapped is asked for. `dir`: a folder for that, made new.
-  Result<> map_ids(const IdMap& ids, const std::string& dir);
+  Result<> map_ids(const IdMap& id_map, const std::string& dir);
 
   Task<Result<std::vector<ArchiveFile>>> open_archive(Source source, std::string ingest_dir) override;
   Task<Result<ArchiveFile>> save_blob(Source source, std::string file) override;
   Task<Result<UnpackedLayer>> unpack(std::string blob_file, std::string digest, int64_t number,
                                      std::function<void(int64_t)> progress) override;
   Task<Result<StoredLayer>> save_layer(Source source, std::string file, int64_t number) override;
-  Task<Result<>> pack(std::vector<ArchiveFile> files, Sink sink) override;
+  Task<Result<>> write_archive(std::vector<ArchiveFile> files, Sink sink) override;
   Task<Result<>> sync() override;
-  Task<bool> blob_is_whole(std::string digest) override;
+  Task<bool> verify_blob(std::string digest) override;
   Result<> adopt_blob(const std::string& file, const std::string& digest) override;
   Result<> write_blob(const std::string& digest, std::string_view data) override;
   std::string blob_path(const std::string& digest) const override;
@@ -38,20 +38,22 @@ class DiskLayers final : public Layers {
   std::vector<int64_t> stored_layers() const override;
   std::vector<std::string> stored_blobs() const override;
   std::string new_ingest_dir() override;
-  Task<void> drop_ingest(std::string dir) override;
-  Task<Result<>> mount_rootfs(std::string dir, std::vector<int64_t> layers, Lasts lasts, Ids ids) override;
-  Task<Result<>> mount_over(std::string dir, std::string lower) override;
-  std::string mapped(const std::string& path) const override;
+  Task<void> remove_ingest_dir(std::string dir) override;
+  Task<Result<>> mount_rootfs(std::string dir, std::vector<int64_t> layers, Durability durability,
+                              IdMapping mapping) override;
+  Task<Result<>> mount_directory_overlay(std::string dir, std::string lower) override;
+  std::string mapped_path(const std::string& path) const override;
   Task<Result<>> unmount_rootfs(std::string dir) override;
   Task<Result<>> remove_rootfs(std::string dir) override;
-  Result<> mount_shm(const std::string& dir, int64_t size_bytes, Ids ids) override;
+  Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) override;
   void unmount_shm(const std::string& dir) override;
   Task<Result<>> mount_device(std::string device, std::string type, std::string options,
                               std::string target) override;
   Result<> unmount(const std::string& target) override;
   Result<> bind_in_root(const std::string& root, const std::string& path, const std::string& target) override;
   Result<std::string> read_in_root(const std::string& root, const std::string& path) override;
-  Result<std::string> make_dir_in_root(const std::string& root, const std::string& path, Ids ids) override;
+  Result<std::string> make_dir_in_root(const std::string& root, const std::string& path,
+                                       IdMapping mapping) override;
   Task<Result<>> unmount_device(std::string target) override;
   Task<Result<>> copy_up(std::string root, std::string path, std::string target) override;
   std::string sha256(std::string_view data) const override;
@@ -60,19 +62,19 @@ class DiskLayers final : public Layers {
 
  private:
   /// `words`: a verb of the helper and what it takes before the layer's folder.
-  Task<Result<StoredLayer>> fill_layer(std::vector<std::string> words, int64_t number, Source source,
-                                       std::function<void(int64_t)> progress);
+  Task<Result<StoredLayer>> unpack_into_layer(std::vector<std::string> args, int64_t number, Source source,
+                                              std::function<void(int64_t)> progress);
   Task<Result<>> populate_if_empty(std::string root, std::string path, std::string target);
   /// Runs the helper, feeding `source` to its standard input; its standard output comes back.
-  Task<Result<std::string>> helper(std::vector<std::string> words, Source source);
-  const IdMap& map_of(Ids ids) const;
-  Task<Result<>> mount_layers(std::string dir, std::string lower, Lasts lasts, Ids ids);
+  Task<Result<std::string>> run_unpack_command(std::vector<std::string> args, Source source);
+  const IdMap& id_map_for(IdMapping mapping) const;
+  Task<Result<>> mount_layers(std::string dir, std::string lower, Durability durability, IdMapping mapping);
 
   AsioLoop& loop_;
   Entropy& entropy_;
-  std::string root_, helper_;
-  IdMap ids_;
-  std::string view_;                  // the data root with owners mapped
+  std::string root_, unpack_path_;
+  IdMap id_map_;
+  std::string mapped_root_;           // the data root with owners mapped
   std::set<std::string> populating_;  // targets of copy_up() in progress
   Event populated_;
 };

@@ -29,7 +29,7 @@ static Result<> mount_mapped(const std::string& source, const std::string& user_
   return {};
 }
 
-Result<> DiskLayers::map_ids(const IdMap& ids, const std::string& dir) {
+Result<> DiskLayerStore::map_ids(const IdMap& ids, const std::string& dir) {
   const std::string user = dir + "/user", view = dir + "/view";
   TRYV(
       unmount(view));  // of an earlier daemon, perhaps with another map; containers keep what they have of it
@@ -37,20 +37,21 @@ Result<> DiskLayers::map_ids(const IdMap& ids, const std::string& dir) {
   if (ids.empty()) return {};
   TRYV(make_dirs(dir, 0700));
   TRYV(make_dirs(view, 0700));
-  if (auto made = make_user_namespace(ids, "", user, ""); !made)
-    return fail(wrap("userns-remap", made.error()));
+  if (auto created = create_user_namespace(ids, "", user, ""); !created)
+    return fail(wrap("userns-remap", created.error()));
   TRYV(mount_mapped(root_, user, view));
-  ids_ = ids, view_ = view;
+  id_map_ = ids, mapped_root_ = view;
   return {};
 }
 
-const IdMap& DiskLayers::map_of(Ids ids) const {
+const IdMap& DiskLayerStore::id_map_for(IdMapping ids) const {
   static const IdMap kNone;
-  return ids == Ids::kMapped ? ids_ : kNone;
+  return ids == IdMapping::kMapped ? id_map_ : kNone;
 }
 
-std::string DiskLayers::mapped(const std::string& path) const {
-  return view_.empty() || !path.starts_with(root_ + "/") ? path : view_ + path.substr(root_.size());
+std::string DiskLayerStore::mapped_path(const std::string& path) const {
+  return mapped_root_.empty() || !path.starts_with(root_ + "/") ? path
+                                                                : mapped_root_ + path.substr(root_.size());
 }
 
 }  // namespace panal

@@ -13,55 +13,55 @@ namespace panal {
 
 namespace {
 
-struct MountWords {
+struct MountOptions {
   unsigned long flags = 0, propagation = 0;
   std::string data;  // what the file system itself understands
 };
 
-MountWords parse_options(const std::string& text) {
-  struct Word {
+MountOptions parse_options(const std::string& text) {
+  struct MountFlag {
     const char* name;
     unsigned long flag;
     bool clear;
   };
-  static constexpr Word kFlags[] = {{"defaults", 0, true},
-                                    {"ro", MS_RDONLY, false},
-                                    {"rw", MS_RDONLY, true},
-                                    {"nosuid", MS_NOSUID, false},
-                                    {"suid", MS_NOSUID, true},
-                                    {"nodev", MS_NODEV, false},
-                                    {"dev", MS_NODEV, true},
-                                    {"noexec", MS_NOEXEC, false},
-                                    {"exec", MS_NOEXEC, true},
-                                    {"sync", MS_SYNCHRONOUS, false},
-                                    {"async", MS_SYNCHRONOUS, true},
-                                    {"dirsync", MS_DIRSYNC, false},
-                                    {"remount", MS_REMOUNT, false},
-                                    {"mand", MS_MANDLOCK, false},
-                                    {"nomand", MS_MANDLOCK, true},
-                                    {"noatime", MS_NOATIME, false},
-                                    {"atime", MS_NOATIME, true},
-                                    {"nodiratime", MS_NODIRATIME, false},
-                                    {"diratime", MS_NODIRATIME, true},
-                                    {"bind", MS_BIND, false},
-                                    {"rbind", MS_BIND | MS_REC, false},
-                                    {"relatime", MS_RELATIME, false},
-                                    {"norelatime", MS_RELATIME, true},
-                                    {"strictatime", MS_STRICTATIME, false},
-                                    {"nostrictatime", MS_STRICTATIME, true}};
-  static constexpr Word kPropagation[] = {
+  static constexpr MountFlag kFlags[] = {{"defaults", 0, true},
+                                         {"ro", MS_RDONLY, false},
+                                         {"rw", MS_RDONLY, true},
+                                         {"nosuid", MS_NOSUID, false},
+                                         {"suid", MS_NOSUID, true},
+                                         {"nodev", MS_NODEV, false},
+                                         {"dev", MS_NODEV, true},
+                                         {"noexec", MS_NOEXEC, false},
+                                         {"exec", MS_NOEXEC, true},
+                                         {"sync", MS_SYNCHRONOUS, false},
+                                         {"async", MS_SYNCHRONOUS, true},
+                                         {"dirsync", MS_DIRSYNC, false},
+                                         {"remount", MS_REMOUNT, false},
+                                         {"mand", MS_MANDLOCK, false},
+                                         {"nomand", MS_MANDLOCK, true},
+                                         {"noatime", MS_NOATIME, false},
+                                         {"atime", MS_NOATIME, true},
+                                         {"nodiratime", MS_NODIRATIME, false},
+                                         {"diratime", MS_NODIRATIME, true},
+                                         {"bind", MS_BIND, false},
+                                         {"rbind", MS_BIND | MS_REC, false},
+                                         {"relatime", MS_RELATIME, false},
+                                         {"norelatime", MS_RELATIME, true},
+                                         {"strictatime", MS_STRICTATIME, false},
+                                         {"nostrictatime", MS_STRICTATIME, true}};
+  static constexpr MountFlag kPropagation[] = {
       {"private", MS_PRIVATE, false},       {"rprivate", MS_PRIVATE | MS_REC, false},
       {"shared", MS_SHARED, false},         {"rshared", MS_SHARED | MS_REC, false},
       {"slave", MS_SLAVE, false},           {"rslave", MS_SLAVE | MS_REC, false},
       {"unbindable", MS_UNBINDABLE, false}, {"runbindable", MS_UNBINDABLE | MS_REC, false}};
-  MountWords out;
-  for (const auto& word : split(text, ',')) {
-    bool known = word.empty();
+  MountOptions out;
+  for (const auto& option : split(text, ',')) {
+    bool known = option.empty();
     for (const auto& f : kFlags)
-      if (word == f.name) known = true, out.flags = f.clear ? out.flags & ~f.flag : out.flags | f.flag;
+      if (option == f.name) known = true, out.flags = f.clear ? out.flags & ~f.flag : out.flags | f.flag;
     for (const auto& p : kPropagation)
-      if (word == p.name) known = true, out.propagation = p.flag;
-    if (!known) out.data += (out.data.empty() ? "" : ",") + word;
+      if (option == p.name) known = true, out.propagation = p.flag;
+    if (!known) out.data += (out.data.empty() ? "" : ",") + option;
   }
   return out;
 }
@@ -79,30 +79,31 @@ std::string without_password(std::string data) {
 static Result<> resolve_address(const std::string& type, std::string& data) {
   if (!type.starts_with("nfs") && type != "cifs") return {};
   std::string out;
-  for (auto word : split(data, ',')) {
-    if (word.starts_with("addr=")) {
-      auto found = addresses_of(word.substr(5));
+  for (auto option : split(data, ',')) {
+    if (option.starts_with("addr=")) {
+      auto found = resolve_host(option.substr(5));
       if (!found) return fail(wrap("error resolving passed in network volume address", found.error()));
-      word = "addr=" + found->front();
+      option = "addr=" + found->front();
     }
-    out += (out.empty() ? "" : ",") + word;
+    out += (out.empty() ? "" : ",") + option;
   }
   data = std::move(out);
   return {};
 }
 
-Task<Result<>> DiskLayers::mount_device(std::string device, std::string type, std::string options,
-                                        std::string target) {
+Task<Result<>> DiskLayerStore::mount_device(std::string device, std::string type, std::string options,
+                                            std::string target) {
   const auto work = [&]() -> Result<> {
-    MountWords words = parse_options(options);
-    TRYV(resolve_address(type, words.data));
+    MountOptions parsed = parse_options(options);
+    TRYV(resolve_address(type, parsed.data));
     TRYV(unmount(target));  // left over from an earlier run of the daemon
-    if (::mount(device.c_str(), target.c_str(), type.c_str(), words.flags, words.data.c_str()) != 0)
+    if (::mount(device.c_str(), target.c_str(), type.c_str(), parsed.flags, parsed.data.c_str()) != 0)
       return fail(
-          sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(words.data)));
-    const bool changed = words.flags & MS_BIND && words.flags & ~static_cast<unsigned long>(MS_BIND | MS_REC);
-    if ((changed && ::mount("", target.c_str(), "", words.flags | MS_REMOUNT, nullptr) != 0) ||
-        (words.propagation && ::mount("", target.c_str(), "", words.propagation, nullptr) != 0)) {
+          sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(parsed.data)));
+    const bool needs_remount =
+        parsed.flags & MS_BIND && parsed.flags & ~static_cast<unsigned long>(MS_BIND | MS_REC);
+    if ((needs_remount && ::mount("", target.c_str(), "", parsed.flags | MS_REMOUNT, nullptr) != 0) ||
+        (parsed.propagation && ::mount("", target.c_str(), "", parsed.propagation, nullptr) != 0)) {
       auto error = sys_error(errno, "mount " + device + ":" + target);
       (void)unmount(target);  // the mount has already failed, so no container uses it
       return fail(std::move(error));
@@ -112,22 +113,22 @@ Task<Result<>> DiskLayers::mount_device(std::string device, std::string type, st
   co_return co_await blocking(loop_, work, Lane::kRemote);
 }
 
-Result<> DiskLayers::unmount(const std::string& target) {
+Result<> DiskLayerStore::unmount(const std::string& target) {
   while (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
   }
   if (errno != EINVAL && errno != ENOENT) return fail(sys_error(errno, "umount", target));
   return {};
 }
 
-Task<Result<>> DiskLayers::unmount_device(std::string target) {
+Task<Result<>> DiskLayerStore::unmount_device(std::string target) {
   const auto work = [this, &target] { return unmount(target); };
   co_return co_await blocking(loop_, work, Lane::kRemote);
 }
 
-Result<> DiskLayers::bind_in_root(const std::string& root, const std::string& path,
-                                  const std::string& target) {
-  TRY(const Fd top, open_root(root));
-  TRY(const Fd found, open_in_root(top.get(), path, O_PATH));
+Result<> DiskLayerStore::bind_in_root(const std::string& root, const std::string& path,
+                                      const std::string& target) {
+  TRY(const Fd root_fd, open_root(root));
+  TRY(const Fd found, open_in_root(root_fd.get(), path, O_PATH));
   struct stat s{};
   if (::fstat(found.get(), &s) != 0) return fail(sys_error(errno, "stat", path));
   TRYV(unmount(target));

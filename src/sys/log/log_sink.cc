@@ -11,49 +11,49 @@ namespace panal {
 
 namespace {
 
-constexpr size_t kLongestAnswer = 4096;
+constexpr size_t kMaxAckBytes = 4096;
 
 class SocketSink final : public LogSink {
  public:
   /// `end`: what follows an entry in a stream; nullopt: these are datagrams.
-  SocketSink(AsioLoop& loop, Fd fd, std::optional<std::string> end, Duration patience)
-      : fd_(loop, std::move(fd)), end_(std::move(end)), patience_(patience) {}
+  SocketSink(AsioLoop& loop, Fd fd, std::optional<std::string> terminator, Duration timeout)
+      : fd_(loop, std::move(fd)), terminator_(std::move(terminator)), timeout_(timeout) {}
 
-  Task<Result<>> send(std::string_view entry, std::string_view answer) override {
+  Task<Result<>> send(std::string_view entry, std::string_view expected_ack) override {
     std::string data(entry);
-    if (char next; end_ && ::recv(fd_.get(), &next, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
+    if (char next; terminator_ && ::recv(fd_.get(), &next, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
       co_return fail(Code::kUnavailable,
                      "send: the log server closed the connection");  // what is sent now is lost
-    data += end_.value_or("");
-    for (std::string_view left = data; !left.empty();) {
-      const ssize_t n = ::send(fd_.get(), left.data(), left.size(), MSG_NOSIGNAL);
+    data += terminator_.value_or("");
+    for (std::string_view remaining = data; !remaining.empty();) {
+      const ssize_t n = ::send(fd_.get(), remaining.data(), remaining.size(), MSG_NOSIGNAL);
       if (n >= 0) {
-        left.remove_prefix(end_ ? static_cast<size_t>(n) : left.size());
+        remaining.remove_prefix(terminator_ ? static_cast<size_t>(n) : remaining.size());
         continue;
       }
       if (errno == EINTR) continue;
       if (errno == EMSGSIZE)
         co_return Result<>{};  // no datagram carries it: it stays in the container's own log
       if (errno != EAGAIN && errno != ENOBUFS) co_return fail(sys_error(errno, "send"));
-      if (co_await fd_.writable(patience_) != AsyncFd::Ready::kYes)
+      if (co_await fd_.writable(timeout_) != AsyncFd::Ready::kYes)
         co_return fail(Code::kTimeout, "send: the log server is not accepting data");
     }
-    if (answer.empty()) co_return Result<>{};
-    co_return co_await hear(answer);
+    if (expected_ack.empty()) co_return Result<>{};
+    co_return co_await read_ack(expected_ack);
   }
 
  private:
-  Task<Result<>> hear(std::string_view answer) {
-    for (std::string heard; heard.find(answer) == std::string::npos;) {
+  Task<Result<>> read_ack(std::string_view expected_ack) {
+    for (std::string received; received.find(expected_ack) == std::string::npos;) {
       char block[512];
       const ssize_t n = ::recv(fd_.get(), block, sizeof block, MSG_DONTWAIT);
       if (n > 0) {
-        heard.append(block, static_cast<size_t>(n));
-        if (heard.size() > kLongestAnswer)
+        received.append(block, static_cast<size_t>(n));
+        if (received.size() > kMaxAckBytes)
           co_return fail(Code::kUnavailable, "the log server sent an unexpected response");
       } else if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
         co_return fail(Code::kUnavailable, "the log server closed the connection without responding");
-      } else if (co_await fd_.readable(patience_) != AsyncFd::Ready::kYes) {
+      } else if (co_await fd_.readable(timeout_) != AsyncFd::Ready::kYes) {
         co_return fail(Code::kTimeout, "the log server is not responding");
       }
     }
@@ -61,33 +61,34 @@ class SocketSink final : public LogSink {
   }
 
   AsyncFd fd_;
-  const std::optional<std::string> end_;
-  const Duration patience_;
+  const std::optional<std::string> terminator_;
+  const Duration timeout_;
 };
 
 class TlsSink final : public LogSink {
  public:
   TlsSink(AsioLoop& loop, std::unique_ptr<TlsStream> stream, LogAddress address)
       : loop_(loop), stream_(std::move(stream)), address_(std::move(address)) {}
-  Task<Result<>> send(std::string_view entry, std::string_view answer) override {
-    if (answer.empty() && stream_->has_ended())
+  Task<Result<>> send(std::string_view entry, std::string_view expected_ack) override {
+    if (expected_ack.empty() && stream_->has_peer_closed())
       co_return fail(Code::kUnavailable, "send: the log server closed the connection");
     std::string data(entry);
-    data += address_.end;
-    if (address_.counted) data.insert(0, std::to_string(data.size()) + " ");
+    data += address_.delimiter;
+    if (address_.octet_counting) data.insert(0, std::to_string(data.size()) + " ");
     CO_TRYV(co_await stream_->write(data));
-    const TimerId late = loop_.call_after(address_.patience, [this] { stream_->close(); });
-    Result<> heard;
-    for (std::string all; heard && !answer.empty() && all.find(answer) == std::string::npos;) {
+    const TimerId deadline = loop_.call_after(address_.timeout, [this] { stream_->close(); });
+    Result<> result;
+    for (std::string received;
+         result && !expected_ack.empty() && received.find(expected_ack) == std::string::npos;) {
       char block[512];
       const auto n = co_await stream_->read(block);
-      if (!n || *n == 0 || all.size() > kLongestAnswer)
-        heard = fail(Code::kUnavailable, "the log server has not responded");
+      if (!n || *n == 0 || received.size() > kMaxAckBytes)
+        result = fail(Code::kUnavailable, "the log server has not responded");
       else
-        all.append(block, *n);
+        received.append(block, *n);
     }
-    loop_.cancel(late);
-    co_return heard;
+    loop_.cancel(deadline);
+    co_return result;
   }
 
  private:
@@ -97,24 +98,24 @@ class TlsSink final : public LogSink {
 };
 
 Result<Fd> connect_udp(const std::string& host, const std::string& port) {
-  addrinfo wish{}, *found = nullptr;
-  wish.ai_socktype = SOCK_DGRAM;
-  if (const int error = ::getaddrinfo(host.c_str(), port.c_str(), &wish, &found); error != 0)
+  addrinfo hints{}, *found = nullptr;
+  hints.ai_socktype = SOCK_DGRAM;
+  if (const int error = ::getaddrinfo(host.c_str(), port.c_str(), &hints, &found); error != 0)
     return fail(Code::kUnavailable, "lookup " + host + ": " + ::gai_strerror(error));
   Fd fd(::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  const bool good = fd && ::connect(fd.get(), found->ai_addr, found->ai_addrlen) == 0;
+  const bool connected = fd && ::connect(fd.get(), found->ai_addr, found->ai_addrlen) == 0;
   const int error = errno;
   ::freeaddrinfo(found);
-  if (!good) return fail(sys_error(error, "connect", host + ":" + port));
+  if (!connected) return fail(sys_error(error, "connect", host + ":" + port));
   return fd;
 }
 
-Task<Result<Fd>> connect_by_name(AsioLoop& loop, std::string host, uint16_t port, Duration patience) {
-  const auto work = [&host] { return addresses_of(host); };
+Task<Result<Fd>> connect_by_name(AsioLoop& loop, std::string host, uint16_t port, Duration timeout) {
+  const auto work = [&host] { return resolve_host(host); };
   CO_TRY(const auto addresses, co_await blocking(loop, work, Lane::kRemote));
   Result<Fd> fd = fail(Code::kUnavailable, "lookup " + host + ": no addresses found");
   for (const auto& address : addresses)
-    if ((fd = co_await connect_tcp(loop, address, port, patience))) break;
+    if ((fd = co_await connect_tcp(loop, address, port, timeout))) break;
   co_return fd;
 }
 
@@ -128,7 +129,7 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
     if (!fd && scheme == "unix") fd = connect_unix(target, SOCK_STREAM | SOCK_NONBLOCK), stream = true;
     if (!fd) co_return std::unexpected(fd.error());
     co_return std::make_unique<SocketSink>(
-        loop, std::move(*fd), stream ? std::optional(address.end) : std::nullopt, address.patience);
+        loop, std::move(*fd), stream ? std::optional(address.delimiter) : std::nullopt, address.timeout);
   }
   const size_t colon = target.rfind(':');
   std::string host = target.substr(0, colon), port = target.substr(colon + 1);
@@ -136,7 +137,7 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
   if (scheme == "udp") {
     const auto work = [&host, &port] { return connect_udp(host, port); };
     CO_TRY(Fd fd, co_await blocking(loop, work, Lane::kRemote));
-    co_return std::make_unique<SocketSink>(loop, std::move(fd), std::nullopt, address.patience);
+    co_return std::make_unique<SocketSink>(loop, std::move(fd), std::nullopt, address.timeout);
   }
   TlsContext context;
   if (scheme == "tcp+tls") {
@@ -144,11 +145,12 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
                                         address.skip_verify));
   }
   const auto number = static_cast<uint16_t>(parse_int(port).value_or(514));
-  CO_TRY(Fd fd, co_await connect_by_name(loop, host, number, address.patience));
-  if (!context) co_return std::make_unique<SocketSink>(loop, std::move(fd), address.end, address.patience);
+  CO_TRY(Fd fd, co_await connect_by_name(loop, host, number, address.timeout));
+  if (!context)
+    co_return std::make_unique<SocketSink>(loop, std::move(fd), address.delimiter, address.timeout);
   auto stream = std::make_unique<TlsStream>(loop, std::move(fd), context, TlsStream::Side::kClient);
-  stream->expect(host);
-  CO_TRYV(co_await stream->handshake(address.patience));
+  stream->expect_host(host);
+  CO_TRYV(co_await stream->handshake(address.timeout));
   co_return std::make_unique<TlsSink>(loop, std::move(stream), std::move(address));
 }
 

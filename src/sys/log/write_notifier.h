@@ -1,4 +1,4 @@
-// RingOnWrite (ports/file_watch.h) on one inotify(7) descriptor, of which the kernel gives a user only 128.
+// NotifyOnWrite (io/file_watch.h) on one inotify(7) descriptor, of which the kernel gives a user only 128.
 #pragma once
 #include <functional>
 #include <map>
@@ -9,21 +9,21 @@
 
 namespace panal {
 
-class LogBells {
+class WriteNotifier {
  public:
-  explicit LogBells(AsioLoop& loop);
-  void set(const std::string& path, std::function<void()> ring);
+  explicit WriteNotifier(AsioLoop& loop);
+  void watch_once(const std::string& path, std::function<void()> notify);
 
  private:
   Task<void> listen();
-  void ring(int watch);
+  void notify(int watch);
   AsioLoop& loop_;
   AsyncFd events_;
-  std::map<int, std::function<void()>> bells_;
+  std::map<int, std::function<void()>> callbacks_;
   bool listening_ = false;
   Scope scope_;
 };
 
-RingOnWrite ring_on_write(AsioLoop& loop);
+NotifyOnWrite make_write_notifier(AsioLoop& loop);
 
 }  // namespace panal

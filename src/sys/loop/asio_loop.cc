@@ -10,9 +10,9 @@
 
 namespace panal {
 
-struct Pool {
-  explicit Pool(size_t most) : most(most) {}
-  const size_t most;  // threads; they come when there is work for them
+struct ThreadPool {
+  explicit ThreadPool(size_t max_threads) : max_threads(max_threads) {}
+  const size_t max_threads;  // threads; they come when there is work for them
   std::mutex mutex;
   std::condition_variable wake;
   std::deque<std::function<void()>> jobs;
@@ -24,7 +24,7 @@ struct Pool {
     {
       std::lock_guard lock(mutex);
       jobs.push_back(std::move(job));
-      if (threads.size() < most && jobs.size() > idle) threads.emplace_back([this] { work(); });
+      if (threads.size() < max_threads && jobs.size() > idle) threads.emplace_back([this] { work(); });
     }
     wake.notify_one();
   }
@@ -41,7 +41,7 @@ struct Pool {
       job();
     }
   }
-  ~Pool() {
+  ~ThreadPool() {
     {
       std::lock_guard lock(mutex);
       stopping = true;
@@ -55,8 +55,8 @@ struct AsioLoop::State {
   LoopContext context;
   std::unordered_map<TimerId, std::unique_ptr<asio::steady_timer>> timers;
   TimerId next_timer = 1;
-  Pool quick{3}, slow{2}, remote{4}, log{1};
-  Pool& of(Lane lane) {
+  ThreadPool quick{3}, slow{2}, remote{4}, raft_log{1};
+  ThreadPool& pool_for(Lane lane) {
     switch (lane) {
       case Lane::kQuick:
         return quick;
@@ -64,8 +64,8 @@ struct AsioLoop::State {
         return slow;
       case Lane::kRemote:
         return remote;
-      case Lane::kLog:
-        return log;
+      case Lane::kRaftLog:
+        return raft_log;
     }
     CHECK(false);
   }
@@ -105,8 +105,8 @@ TimerId AsioLoop::call_at(MonoTime when, std::function<void()> fn) {
 void AsioLoop::cancel(TimerId timer) { state_->timers.erase(timer); }
 
 void AsioLoop::offload(std::function<void()> work, std::function<void()> done, Lane lane) {
-  state_->of(lane).add([this, work = std::move(work), done = std::move(done),
-                        guard = asio::make_work_guard(state_->context.io)]() mutable {
+  state_->pool_for(lane).add([this, work = std::move(work), done = std::move(done),
+                              guard = asio::make_work_guard(state_->context.io)]() mutable {
     work();
     asio::post(state_->context.io, std::move(done));
   });

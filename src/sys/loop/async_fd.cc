@@ -25,12 +25,12 @@ struct AsyncFd::State {
     descriptor.assign(fd, error);
     if (error) {  // a regular file, or no descriptor at all: never ready
       if (fd >= 0) ::close(fd);
-      closed = true;
+      is_closed = true;
     }
   }
   AsioLoop& loop;
   asio::posix::stream_descriptor descriptor;
-  bool closed = false;
+  bool is_closed = false;
 };
 
 AsyncFd::AsyncFd(AsioLoop& loop, Fd fd) : state_(std::make_shared<State>(loop, fd.release())) {
@@ -39,11 +39,11 @@ AsyncFd::AsyncFd(AsioLoop& loop, Fd fd) : state_(std::make_shared<State>(loop, f
 }
 AsyncFd::~AsyncFd() { close(); }
 int AsyncFd::get() const { return state_->descriptor.native_handle(); }
-bool AsyncFd::closed() const { return state_->closed; }
+bool AsyncFd::is_closed() const { return state_->is_closed; }
 
 void AsyncFd::close() {
-  if (state_->closed) return;
-  state_->closed = true;
+  if (state_->is_closed) return;
+  state_->is_closed = true;
   boost::system::error_code ignored;
   state_->descriptor.close(ignored);
 }
@@ -65,8 +65,8 @@ static Task<AsyncFd::Ready> wait_ready(std::shared_ptr<State> state,
     std::optional<Duration> timeout;
     std::shared_ptr<Shared> shared = std::make_shared<Shared>();
     bool await_ready() {
-      if (state->closed) shared->result = AsyncFd::Ready::kClosed;
-      return state->closed;
+      if (state->is_closed) shared->result = AsyncFd::Ready::kClosed;
+      return state->is_closed;
     }
     void await_suspend(std::coroutine_handle<> handle) {
       shared->handle = handle;
@@ -75,7 +75,7 @@ static Task<AsyncFd::Ready> wait_ready(std::shared_ptr<State> state,
             if (shared->done) return;
             shared->done = true;
             if (shared->timer) state->loop.cancel(shared->timer);
-            shared->result = error || state->closed ? AsyncFd::Ready::kClosed : AsyncFd::Ready::kYes;
+            shared->result = error || state->is_closed ? AsyncFd::Ready::kClosed : AsyncFd::Ready::kYes;
             shared->handle.resume();
           });
       if (timeout)
@@ -99,23 +99,23 @@ Task<AsyncFd::Ready> AsyncFd::writable(std::optional<Duration> timeout) {
   return wait_ready(state_, asio::posix::stream_descriptor::wait_write, timeout);
 }
 
-Task<void> AsyncFd::hung_up() {
+Task<void> AsyncFd::wait_for_hangup() {
   for (;;) {
-    if (closed()) co_return;
-    pollfd look{.fd = get()};
-    if (::poll(&look, 1, 0) > 0 && (look.revents & (POLLHUP | POLLERR))) co_return;
+    if (is_closed()) co_return;
+    pollfd poll_request{.fd = get()};
+    if (::poll(&poll_request, 1, 0) > 0 && (poll_request.revents & (POLLHUP | POLLERR))) co_return;
     if (co_await wait_ready(state_, asio::posix::stream_descriptor::wait_error, std::nullopt) ==
         Ready::kClosed)
       co_return;
-    if (::poll(&look, 1, 0) == 0)
+    if (::poll(&poll_request, 1, 0) == 0)
       co_await state_->loop.sleep(1s);  // urgent data, which nobody here reads, wakes too
   }
 }
 
-Task<Result<size_t>> FdStream::read(std::span<char> into) {
+Task<Result<size_t>> FdStream::read(std::span<char> buffer) {
   for (;;) {
-    if (fd_.closed()) co_return fail(Code::kCancelled, "read: closed");
-    const ssize_t n = ::read(fd_.get(), into.data(), into.size());
+    if (fd_.is_closed()) co_return fail(Code::kCancelled, "read: closed");
+    const ssize_t n = ::read(fd_.get(), buffer.data(), buffer.size());
     if (n >= 0) co_return static_cast<size_t>(n);
     if (errno == EINTR) continue;
     if (errno == EIO) co_return size_t{0};  // a pty whose other side is gone
@@ -127,7 +127,7 @@ Task<Result<size_t>> FdStream::read(std::span<char> into) {
 
 Task<Result<>> FdStream::write(std::string_view data) {
   while (!data.empty()) {
-    if (fd_.closed()) co_return fail(Code::kCancelled, "write: closed");
+    if (fd_.is_closed()) co_return fail(Code::kCancelled, "write: closed");
     const ssize_t n = ::send(fd_.get(), data.data(), data.size(), MSG_NOSIGNAL);
     if (n < 0 && errno == ENOTSOCK) {
       const ssize_t w = ::write(fd_.get(), data.data(), data.size());
@@ -148,7 +148,7 @@ Task<Result<>> FdStream::write(std::string_view data) {
 }
 
 void FdStream::close_write() {
-  if (!fd_.closed()) ::shutdown(fd_.get(), SHUT_WR);
+  if (!fd_.is_closed()) ::shutdown(fd_.get(), SHUT_WR);
 }
 
 static sockaddr_un unix_address(const std::string& path) {
@@ -164,17 +164,17 @@ static Result<std::pair<std::string, Fd>> short_path(const std::string& path) {
   const size_t slash = path.rfind('/');
   Fd dir(::open(path.substr(0, slash).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!dir) return fail(sys_error(errno, "open", path.substr(0, slash)));
-  std::string shorter = "/proc/self/fd/" + std::to_string(dir.get()) + path.substr(slash);
-  if (shorter.size() >= sizeof(sockaddr_un::sun_path))
+  std::string short_name = "/proc/self/fd/" + std::to_string(dir.get()) + path.substr(slash);
+  if (short_name.size() >= sizeof(sockaddr_un::sun_path))
     return fail(Code::kInvalid, "socket path too long: " + path);
-  return std::pair{std::move(shorter), std::move(dir)};
+  return std::pair{std::move(short_name), std::move(dir)};
 }
 
 Result<Fd> connect_unix(const std::string& path, int type) {
   Fd fd(::socket(AF_UNIX, type | SOCK_CLOEXEC, 0));
   if (!fd) return fail(sys_error(errno, "socket"));
-  TRY(auto at, short_path(path));
-  const sockaddr_un address = unix_address(at.first);
+  TRY(auto reachable, short_path(path));
+  const sockaddr_un address = unix_address(reachable.first);
   if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     const int code = errno;
     Error error = sys_error(code, "connect", path);
@@ -190,8 +190,8 @@ Result<Fd> listen_unix(const std::string& path, int mode, const std::string& gro
   ::unlink(path.c_str());
   Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) return fail(sys_error(errno, "socket"));
-  TRY(auto at, short_path(path));
-  const sockaddr_un address = unix_address(at.first);
+  TRY(auto reachable, short_path(path));
+  const sockaddr_un address = unix_address(reachable.first);
   const struct group* named = group.empty() ? nullptr : ::getgrnam(group.c_str());
   const auto number = parse_int(group);
   const bool is_group_id = number && *number >= 0 && *number < int64_t{UINT32_MAX};
@@ -242,7 +242,7 @@ Result<Fd> listen_tcp(const std::string& host, uint16_t port) {
 
 Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer) {
   for (;;) {
-    if (listener.closed()) co_return fail(Code::kCancelled, "accept: closed");
+    if (listener.is_closed()) co_return fail(Code::kCancelled, "accept: closed");
     sockaddr_storage address{};
     socklen_t length = sizeof address;
     Fd fd(::accept4(listener.get(), reinterpret_cast<sockaddr*>(&address), &length,
@@ -269,10 +269,10 @@ Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer) {
   }
 }
 
-Result<std::vector<std::string>> addresses_of(const std::string& host) {
-  addrinfo wish{}, *found = nullptr;
-  wish.ai_socktype = SOCK_STREAM;
-  if (const int error = ::getaddrinfo(host.c_str(), nullptr, &wish, &found); error != 0)
+Result<std::vector<std::string>> resolve_host(const std::string& host) {
+  addrinfo hints{}, *found = nullptr;
+  hints.ai_socktype = SOCK_STREAM;
+  if (const int error = ::getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0)
     return fail(Code::kUnavailable, "lookup " + host + ": " + ::gai_strerror(error));
   std::vector<std::string> out;
   char text[NI_MAXHOST];
@@ -295,8 +295,8 @@ Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Du
   if (errno != EINPROGRESS) co_return fail(Code::kUnavailable, sys_error(errno, "dial tcp", name).message);
   Fd copy(::fcntl(fd.get(), F_DUPFD_CLOEXEC, 0));
   if (!copy) co_return fail(sys_error(errno, "dial tcp", name));
-  AsyncFd waiting(loop, std::move(copy));
-  const auto ready = co_await waiting.writable(timeout);
+  AsyncFd pending(loop, std::move(copy));
+  const auto ready = co_await pending.writable(timeout);
   if (ready == AsyncFd::Ready::kTimeout) co_return fail(Code::kTimeout, "dial tcp " + name + ": i/o timeout");
   if (ready == AsyncFd::Ready::kClosed)
     co_return fail(Code::kUnavailable, "dial tcp " + name + ": failed to poll the socket");

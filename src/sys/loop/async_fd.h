@@ -23,10 +23,10 @@ class AsyncFd {
   Task<Ready> readable(std::optional<Duration> timeout = std::nullopt);
   Task<Ready> writable(std::optional<Duration> timeout = std::nullopt);
   /// Returns when the other side is gone in both directions, broken, or this one closed.
-  Task<void> hung_up();
+  Task<void> wait_for_hangup();
   /// Cancels waits (they see kClosed) and refuses new ones; the descriptor is closed at once.
   void close();
-  bool closed() const;
+  bool is_closed() const;
 
  private:
   struct State;
@@ -36,10 +36,10 @@ class AsyncFd {
 class FdStream final : public Stream {
  public:
   FdStream(AsioLoop& loop, Fd fd) : fd_(loop, std::move(fd)) {}
-  Task<Result<size_t>> read(std::span<char> into) override;
+  Task<Result<size_t>> read(std::span<char> buffer) override;
   Task<Result<>> write(std::string_view data) override;
   void close_write() override;
-  Task<void> hung_up() override { return fd_.hung_up(); }
+  Task<void> wait_for_hangup() override { return fd_.wait_for_hangup(); }
   void close() override { fd_.close(); }
   AsyncFd& fd() { return fd_; }
 
@@ -52,7 +52,7 @@ Result<Fd> listen_unix(const std::string& path, int mode, const std::string& gro
 Result<Fd> listen_tcp(const std::string& host, uint16_t port);
 Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer);
 /// The numbers of a name or number; blocks.
-Result<std::vector<std::string>> addresses_of(const std::string& host);
+Result<std::vector<std::string>> resolve_host(const std::string& host);
 Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout);
 /// `type`: SOCK_STREAM and the like. With SOCK_NONBLOCK a listener whose queue is full is kUnavailable;
 /// without it is waited for, without end.

@@ -2,33 +2,33 @@
 
 namespace panal {
 
-static constexpr size_t kMostConnections = 64;
+static constexpr size_t kMaxConnections = 64;
 
-Task<void> UnixListener::accept() {
-  while (!socket_.closed()) {
+Task<void> UnixListener::accept_loop() {
+  while (!socket_.is_closed()) {
     auto fd = co_await accept_fd(socket_, nullptr);
     if (!fd && fd.error().code == Code::kCancelled) co_return;
-    if (fd && open_.size() < kMostConnections)
-      scope_.spawn(connection(std::move(*fd)));
+    if (fd && connections_.size() < kMaxConnections)
+      scope_.spawn(serve_connection(std::move(*fd)));
     else if (!fd)
       co_await loop_.sleep(100ms);
   }
 }
 
-Task<void> UnixListener::connection(Fd fd) {
+Task<void> UnixListener::serve_connection(Fd fd) {
   FdStream stream(loop_, std::move(fd));
-  const auto at = open_.insert(open_.end(), &stream);
+  const auto position = connections_.insert(connections_.end(), &stream);
   co_await serve_(stream);
-  open_.erase(at);
+  connections_.erase(position);
 }
 
-Task<void> UnixListener::end() {
+Task<void> UnixListener::shutdown() {
   socket_.close();
-  for (auto* stream : open_) stream->close();
+  for (auto* stream : connections_) stream->close();
   co_await scope_.join();
 }
 
-ListenLocal listen_locally(AsioLoop& loop) {
+ListenLocal unix_listener_factory(AsioLoop& loop) {
   return [&loop](const std::string& path,
                  std::function<Task<void>(Stream&)> serve) -> Result<std::unique_ptr<LocalListener>> {
     TRY(Fd socket, listen_unix(path, 0600, ""));

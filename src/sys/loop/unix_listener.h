@@ -10,22 +10,22 @@ class UnixListener final : public LocalListener {
  public:
   UnixListener(AsioLoop& loop, Fd socket, std::function<Task<void>(Stream&)> serve)
       : loop_(loop), socket_(loop, std::move(socket)), serve_(std::move(serve)) {
-    scope_.spawn(accept());
+    scope_.spawn(accept_loop());
   }
-  Task<void> end() override;
+  Task<void> shutdown() override;
 
  private:
-  Task<void> accept();
-  Task<void> connection(Fd fd);
+  Task<void> accept_loop();
+  Task<void> serve_connection(Fd fd);
 
   AsioLoop& loop_;
   AsyncFd socket_;
   std::function<Task<void>(Stream&)> serve_;
-  std::list<Stream*> open_;
+  std::list<Stream*> connections_;
   Scope scope_;
 };
 
-/// ListenLocal (ports/stream.h) on `loop`.
-ListenLocal listen_locally(AsioLoop& loop);
+/// ListenLocal (io/stream.h) on `loop`.
+ListenLocal unix_listener_factory(AsioLoop& loop);
 
 }  // namespace panal

@@ -30,15 +30,15 @@ struct Mac {
 };
 inline Mac parse_mac(const std::string& text) {
   Mac mac;
-  const char* at = text.c_str();
+  const char* cursor = text.c_str();
   for (uint8_t& byte : mac.bytes) {
     char* end = nullptr;
-    byte = static_cast<uint8_t>(std::strtoul(at, &end, 16));
-    at = *end == ':' ? end + 1 : end;
+    byte = static_cast<uint8_t>(std::strtoul(cursor, &end, 16));
+    cursor = *end == ':' ? end + 1 : end;
   }
   return mac;
 }
-inline std::string mac_text(const uint8_t* b) {
+inline std::string format_mac(const uint8_t* b) {
   static constexpr std::string_view kDigits = "0123456789abcdef";
   std::string text(17, ':');
   for (size_t i = 0; i < 6; ++i) {
@@ -52,7 +52,7 @@ inline std::string mac_text(const uint8_t* b) {
 inline std::string mesh_mac(const std::string& address) {
   std::array<uint8_t, 6> bytes{0x02, 0x42};
   ::inet_pton(AF_INET, address.c_str(), &bytes[2]);
-  return mac_text(bytes.data());
+  return format_mac(bytes.data());
 }
 
 struct Address {

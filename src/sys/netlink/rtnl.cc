@@ -23,18 +23,18 @@ namespace panal {
 
 using namespace netlink;
 
-Result<InNamespace> InNamespace::enter(const std::string& path) {
-  if (path.empty()) return InNamespace(Fd());
-  Fd home(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!home) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
+Result<NamespaceGuard> NamespaceGuard::enter(const std::string& path) {
+  if (path.empty()) return NamespaceGuard(Fd());
+  Fd original(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+  if (!original) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
   Fd target(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!target) return fail(sys_error(errno, "open", path));
   if (::setns(target.get(), CLONE_NEWNET) != 0) return fail(sys_error(errno, "setns", path));
-  return InNamespace(std::move(home));
+  return NamespaceGuard(std::move(original));
 }
 
-InNamespace::~InNamespace() {
-  if (home_ && ::setns(home_.get(), CLONE_NEWNET) != 0)
+NamespaceGuard::~NamespaceGuard() {
+  if (original_ && ::setns(original_.get(), CLONE_NEWNET) != 0)
     std::abort();  // a thread lost in a namespace must not go on
 }
 
@@ -55,12 +55,12 @@ Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const
 Result<> create_net_namespace(const std::string& path) {
   Fd file(::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0444));
   if (!file) return fail(sys_error(errno, "open", path));
-  Fd home(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!home) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
+  Fd original(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+  if (!original) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
   if (::unshare(CLONE_NEWNET) != 0) return fail(sys_error(errno, "unshare"));
   const int mounted = ::mount("/proc/thread-self/ns/net", path.c_str(), "", MS_BIND, nullptr);
   const int error = errno;
-  if (::setns(home.get(), CLONE_NEWNET) != 0) std::abort();
+  if (::setns(original.get(), CLONE_NEWNET) != 0) std::abort();
   if (mounted != 0) return fail(sys_error(error, "mount", path));
   return {};
 }
@@ -87,8 +87,8 @@ Rtnl::~Rtnl() {
 
 int Rtnl::index(const std::string& name) { return static_cast<int>(::if_nametoindex(name.c_str())); }
 
-Result<> Rtnl::talk(nlmsghdr* message, std::string_view what, const std::string& object,
-                    std::initializer_list<int> fine) {
+Result<> Rtnl::request(nlmsghdr* message, std::string_view what, const std::string& object,
+                       std::initializer_list<int> ignored_errors) {
   message->nlmsg_seq = ++sequence_;
   if (mnl_socket_sendto(socket_, message, message->nlmsg_len) < 0)
     return fail(sys_error(errno, what, object));
@@ -98,15 +98,15 @@ Result<> Rtnl::talk(nlmsghdr* message, std::string_view what, const std::string&
   if (mnl_cb_run(buffer.data(), static_cast<size_t>(n), sequence_, mnl_socket_get_portid(socket_), nullptr,
                  nullptr) < 0) {
     const int error = errno;
-    for (const int f : fine)
-      if (error == f) return {};
+    for (const int ignored : ignored_errors)
+      if (error == ignored) return {};
     return fail(sys_error(error, what, object));
   }
   return {};
 }
 
 template <class F>
-Result<> Rtnl::dump(nlmsghdr* message, F each) {
+Result<> Rtnl::dump(nlmsghdr* message, F visit) {
   message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
   message->nlmsg_seq = ++sequence_;
   if (mnl_socket_sendto(socket_, message, message->nlmsg_len) < 0)
@@ -120,7 +120,7 @@ Result<> Rtnl::dump(nlmsghdr* message, F each) {
     const ssize_t n = mnl_socket_recvfrom(socket_, buffer.data(), buffer.size());
     if (n < 0) return fail(sys_error(errno, "netlink dump"));
     const int code = mnl_cb_run(buffer.data(), static_cast<size_t>(n), sequence_,
-                                mnl_socket_get_portid(socket_), callback, &each);
+                                mnl_socket_get_portid(socket_), callback, &visit);
     if (code == MNL_CB_STOP) return {};
     if (code < 0) return fail(sys_error(errno, "netlink dump"));
   }
@@ -128,24 +128,24 @@ Result<> Rtnl::dump(nlmsghdr* message, F each) {
 
 Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
   TRY(const Address a, parse_address(cidr));
-  Message m(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
-  auto* body = m.body<ifaddrmsg>();
+  Message message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
+  auto* body = message.body<ifaddrmsg>();
   body->ifa_family = static_cast<uint8_t>(a.family), body->ifa_prefixlen = static_cast<uint8_t>(a.prefix);
   body->ifa_index = static_cast<uint32_t>(index(name));
   if (a.family == AF_INET6) body->ifa_flags = IFA_F_NODAD;
-  mnl_attr_put(m.header, IFA_LOCAL, a.size(), a.bytes.data());
-  mnl_attr_put(m.header, IFA_ADDRESS, a.size(), a.bytes.data());
+  mnl_attr_put(message.header, IFA_LOCAL, a.size(), a.bytes.data());
+  mnl_attr_put(message.header, IFA_ADDRESS, a.size(), a.bytes.data());
   if (a.family == AF_INET && a.prefix < 31) {
     uint32_t ip;
     std::memcpy(&ip, a.bytes.data(), 4);
     const uint32_t broadcast = ip | htonl(0xffffffffu >> a.prefix);
-    mnl_attr_put(m.header, IFA_BROADCAST, 4, &broadcast);
+    mnl_attr_put(message.header, IFA_BROADCAST, 4, &broadcast);
   }
-  return talk(m.header, "add address " + cidr + " to", name, {EEXIST});
+  return request(message.header, "add address " + cidr + " to", name, {EEXIST});
 }
 
-static Result<> fill_route(Rtnl& rtnl, Message& m, const Route& route) {
-  auto* body = m.body<rtmsg>();
+static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
+  auto* body = message.body<rtmsg>();
   Address destination;
   destination.prefix = 0;
   if (!route.destination.empty()) {
@@ -160,49 +160,51 @@ static Result<> fill_route(Rtnl& rtnl, Message& m, const Route& route) {
   body->rtm_type = route.unreachable ? RTN_UNREACHABLE : RTN_UNICAST;
   body->rtm_scope = route.link_scope ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
   if (route.onlink) body->rtm_flags = RTNH_F_ONLINK;
-  mnl_attr_put_u32(m.header, RTA_TABLE, route.table);
-  if (destination.prefix > 0) mnl_attr_put(m.header, RTA_DST, destination.size(), destination.bytes.data());
+  mnl_attr_put_u32(message.header, RTA_TABLE, route.table);
+  if (destination.prefix > 0)
+    mnl_attr_put(message.header, RTA_DST, destination.size(), destination.bytes.data());
   if (!route.via.empty()) {
     TRY(const Address via, parse_address(route.via));
-    mnl_attr_put(m.header, RTA_GATEWAY, via.size(), via.bytes.data());
+    mnl_attr_put(message.header, RTA_GATEWAY, via.size(), via.bytes.data());
   }
   if (!route.device.empty())
-    mnl_attr_put_u32(m.header, RTA_OIF, static_cast<uint32_t>(rtnl.index(route.device)));
-  if (route.metric) mnl_attr_put_u32(m.header, RTA_PRIORITY, route.metric);
+    mnl_attr_put_u32(message.header, RTA_OIF, static_cast<uint32_t>(rtnl.index(route.device)));
+  if (route.metric) mnl_attr_put_u32(message.header, RTA_PRIORITY, route.metric);
   return {};
 }
 
 Result<> Rtnl::add_route(const Route& route) {
-  Message m(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE);
-  TRYV(fill_route(*this, m, route));
-  return talk(m.header, "add route", route.destination.empty() ? "default" : route.destination, {EEXIST});
+  Message message(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE);
+  TRYV(fill_route(*this, message, route));
+  return request(message.header, "add route", route.destination.empty() ? "default" : route.destination,
+                 {EEXIST});
 }
 Result<> Rtnl::remove_route(const Route& route) {
-  Message m(RTM_DELROUTE);
-  TRYV(fill_route(*this, m, route));
-  return talk(m.header, "remove route", route.destination, {ESRCH, ENODEV});
+  Message message(RTM_DELROUTE);
+  TRYV(fill_route(*this, message, route));
+  return request(message.header, "remove route", route.destination, {ESRCH, ENODEV});
 }
 
 Result<> Rtnl::add_rule(const PolicyRule& rule) {
   TRY(const Address source, parse_address(rule.source.empty() ? "0.0.0.0/0" : rule.source));
-  Message m(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
-  *m.body<fib_rule_hdr>() = {.family = static_cast<uint8_t>(source.family),
-                             .src_len = static_cast<uint8_t>(source.prefix),
-                             .action = FR_ACT_TO_TBL};
-  if (source.prefix > 0) mnl_attr_put(m.header, FRA_SRC, source.size(), source.bytes.data());
+  Message message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
+  *message.body<fib_rule_hdr>() = {.family = static_cast<uint8_t>(source.family),
+                                   .src_len = static_cast<uint8_t>(source.prefix),
+                                   .action = FR_ACT_TO_TBL};
+  if (source.prefix > 0) mnl_attr_put(message.header, FRA_SRC, source.size(), source.bytes.data());
   if (rule.mark != 0) {
-    mnl_attr_put_u32(m.header, FRA_FWMARK, rule.mark);
-    mnl_attr_put_u32(m.header, FRA_FWMASK, rule.mark);
+    mnl_attr_put_u32(message.header, FRA_FWMARK, rule.mark);
+    mnl_attr_put_u32(message.header, FRA_FWMASK, rule.mark);
   }
-  mnl_attr_put_u32(m.header, FRA_TABLE, rule.table);
-  mnl_attr_put_u32(m.header, FRA_PRIORITY, 100);
-  return talk(m.header, "add rule", std::to_string(rule.table), {EEXIST});
+  mnl_attr_put_u32(message.header, FRA_TABLE, rule.table);
+  mnl_attr_put_u32(message.header, FRA_PRIORITY, 100);
+  return request(message.header, "add rule", std::to_string(rule.table), {EEXIST});
 }
 
-Result<> Rtnl::neighbour(int type, int family, const std::string& name, const std::string& address,
-                         const std::string& mac, bool fdb) {
-  Message m(type, type == RTM_NEWNEIGH ? NLM_F_CREATE | NLM_F_REPLACE : 0);
-  auto* body = m.body<ndmsg>();
+Result<> Rtnl::change_neighbor(int type, int family, const std::string& name, const std::string& address,
+                               const std::string& mac, bool fdb) {
+  Message message(type, type == RTM_NEWNEIGH ? NLM_F_CREATE | NLM_F_REPLACE : 0);
+  auto* body = message.body<ndmsg>();
   *body = {.ndm_ifindex = index(name),
            .ndm_state = NUD_PERMANENT,
            .ndm_flags = static_cast<uint8_t>(fdb ? NTF_SELF : 0)};
@@ -211,23 +213,23 @@ Result<> Rtnl::neighbour(int type, int family, const std::string& name, const st
     TRY(a, parse_address(address));
   }
   body->ndm_family = static_cast<uint8_t>(fdb ? AF_BRIDGE : a ? a->family : family);
-  if (a) mnl_attr_put(m.header, NDA_DST, a->size(), a->bytes.data());
-  if (!mac.empty()) mnl_attr_put(m.header, NDA_LLADDR, 6, parse_mac(mac).bytes.data());
-  if (type == RTM_NEWNEIGH) return talk(m.header, "set neighbour " + address + " on", name);
-  return talk(m.header, "remove neighbour " + address + " on", name, {ENOENT});
+  if (a) mnl_attr_put(message.header, NDA_DST, a->size(), a->bytes.data());
+  if (!mac.empty()) mnl_attr_put(message.header, NDA_LLADDR, 6, parse_mac(mac).bytes.data());
+  if (type == RTM_NEWNEIGH) return request(message.header, "set neighbour " + address + " on", name);
+  return request(message.header, "remove neighbour " + address + " on", name, {ENOENT});
 }
 
-Result<> Rtnl::set_neighbour(const std::string& name, const std::string& address, const std::string& mac) {
-  return neighbour(RTM_NEWNEIGH, AF_INET, name, address, mac, false);
+Result<> Rtnl::set_neighbor(const std::string& name, const std::string& address, const std::string& mac) {
+  return change_neighbor(RTM_NEWNEIGH, AF_INET, name, address, mac, false);
 }
-Result<> Rtnl::remove_neighbour(const std::string& name, const std::string& address) {
-  return neighbour(RTM_DELNEIGH, AF_INET, name, address, "", false);
+Result<> Rtnl::remove_neighbor(const std::string& name, const std::string& address) {
+  return change_neighbor(RTM_DELNEIGH, AF_INET, name, address, "", false);
 }
 Result<> Rtnl::set_fdb(const std::string& name, const std::string& mac, const std::string& destination) {
-  return neighbour(RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, true);
+  return change_neighbor(RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, true);
 }
 Result<> Rtnl::remove_fdb(const std::string& name, const std::string& mac, const std::string& destination) {
-  return neighbour(RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, true);
+  return change_neighbor(RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, true);
 }
 
 static std::string address_text(const nlattr* attribute, int family) {
@@ -236,17 +238,17 @@ static std::string address_text(const nlattr* attribute, int family) {
 }
 
 Result<std::set<FdbEntry>> Rtnl::fdb(const std::string& name) {
-  Message m(RTM_GETNEIGH);
-  m.body<ndmsg>()->ndm_family = AF_BRIDGE;
+  Message message(RTM_GETNEIGH);
+  message.body<ndmsg>()->ndm_family = AF_BRIDGE;
   std::set<FdbEntry> out;
   const int wanted = index(name);
-  TRYV(dump(m.header, [&](const nlmsghdr* h) {
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
     if (body->ndm_ifindex != wanted || !(body->ndm_flags & NTF_SELF)) return;
     FdbEntry entry;
     each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == NDA_LLADDR)
-        entry.mac = mac_text(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
+        entry.mac = format_mac(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
       if (mnl_attr_get_type(a) == NDA_DST)
         entry.destination = address_text(a, mnl_attr_get_payload_len(a) == 4 ? AF_INET : AF_INET6);
     });
@@ -255,18 +257,18 @@ Result<std::set<FdbEntry>> Rtnl::fdb(const std::string& name) {
   return out;
 }
 
-Result<std::map<std::string, std::string>> Rtnl::neighbours(const std::string& name) {
-  Message m(RTM_GETNEIGH);
-  m.body<ndmsg>()->ndm_family = AF_UNSPEC;
+Result<std::map<std::string, std::string>> Rtnl::neighbors(const std::string& name) {
+  Message message(RTM_GETNEIGH);
+  message.body<ndmsg>()->ndm_family = AF_UNSPEC;
   std::map<std::string, std::string> out;
   const int wanted = index(name);
-  TRYV(dump(m.header, [&](const nlmsghdr* h) {
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
     if (body->ndm_ifindex != wanted || !(body->ndm_state & NUD_PERMANENT)) return;
     std::string address, mac;
     each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == NDA_LLADDR)
-        mac = mac_text(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
+        mac = format_mac(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
       if (mnl_attr_get_type(a) == NDA_DST) address = address_text(a, body->ndm_family);
     });
     out[address] = mac;
@@ -274,12 +276,12 @@ Result<std::map<std::string, std::string>> Rtnl::neighbours(const std::string& n
   return out;
 }
 
-Result<std::vector<std::string>> Rtnl::routes_via(const std::string& name, int family) {
-  Message m(RTM_GETROUTE);
-  m.body<rtmsg>()->rtm_family = static_cast<uint8_t>(family);
+Result<std::vector<std::string>> Rtnl::routes_through(const std::string& name, int family) {
+  Message message(RTM_GETROUTE);
+  message.body<rtmsg>()->rtm_family = static_cast<uint8_t>(family);
   std::vector<std::string> out;
   const uint32_t wanted = name.empty() ? 0 : static_cast<uint32_t>(index(name));
-  TRYV(dump(m.header, [&](const nlmsghdr* h) {
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const rtmsg*>(mnl_nlmsg_get_payload(h));
     if (body->rtm_table != RT_TABLE_MAIN || body->rtm_dst_len == 0 || body->rtm_type != RTN_UNICAST) return;
     std::string destination;
@@ -293,13 +295,13 @@ Result<std::vector<std::string>> Rtnl::routes_via(const std::string& name, int f
   }));
   return out;
 }
-Result<std::vector<std::string>> Rtnl::routes() { return routes_via(""); }
+Result<std::vector<std::string>> Rtnl::routes() { return routes_through(""); }
 
-Result<std::vector<std::string>> Rtnl::links(const std::string& prefix) {
-  Message m(RTM_GETLINK);
-  m.body<ifinfomsg>();
+Result<std::vector<std::string>> Rtnl::link_names(const std::string& prefix) {
+  Message message(RTM_GETLINK);
+  message.body<ifinfomsg>();
   std::vector<std::string> out;
-  TRYV(dump(m.header, [&](const nlmsghdr* h) {
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
     each_attribute(h, sizeof(ifinfomsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) != IFLA_IFNAME) return;
       const std::string name = mnl_attr_get_str(a);
@@ -310,26 +312,26 @@ Result<std::vector<std::string>> Rtnl::links(const std::string& prefix) {
 }
 
 Result<std::vector<LinkInfo>> Rtnl::list_links() {
-  Message m(RTM_GETLINK);
-  m.body<ifinfomsg>();
+  Message message(RTM_GETLINK);
+  message.body<ifinfomsg>();
   std::vector<LinkInfo> out;
-  TRYV(dump(m.header, [&](const nlmsghdr* h) { out.push_back(parse_link(h)); }));
+  TRYV(dump(message.header, [&](const nlmsghdr* h) { out.push_back(parse_link(h)); }));
   return out;
 }
 
-Result<std::map<std::string, std::string>> Rtnl::kinds() {
-  TRY(const auto links, list_links());
+Result<std::map<std::string, std::string>> Rtnl::link_kinds() {
+  TRY(const auto link_names, list_links());
   std::map<std::string, std::string> out;
-  for (const auto& link : links) out[link.name] = link.kind;
+  for (const auto& link : link_names) out[link.name] = link.kind;
   return out;
 }
 
 Result<std::vector<std::string>> Rtnl::addresses(const std::string& name) {
-  Message m(RTM_GETADDR);
-  m.body<ifaddrmsg>();
+  Message message(RTM_GETADDR);
+  message.body<ifaddrmsg>();
   std::vector<std::string> out;
   const auto wanted = static_cast<uint32_t>(index(name));
-  TRYV(dump(m.header, [&](const nlmsghdr* h) {
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(h));
     if (body->ifa_index != wanted || body->ifa_scope >= RT_SCOPE_LINK) return;
     std::string local, address;  // where both are there, the second is the other end's

@@ -18,15 +18,15 @@ struct nlmsghdr;
 namespace panal {
 
 /// Moves the calling thread into a network namespace until it is destroyed. Pool threads only.
-class InNamespace {
+class NamespaceGuard {
  public:
-  static Result<InNamespace> enter(const std::string& path);
-  InNamespace(InNamespace&& other) noexcept : home_(std::move(other.home_)) {}
-  ~InNamespace();
+  static Result<NamespaceGuard> enter(const std::string& path);
+  NamespaceGuard(NamespaceGuard&& other) noexcept : original_(std::move(other.original_)) {}
+  ~NamespaceGuard();
 
  private:
-  explicit InNamespace(Fd home) : home_(std::move(home)) {}
-  Fd home_;  // empty: nothing to restore
+  explicit NamespaceGuard(Fd original) : original_(std::move(original)) {}
+  Fd original_;  // empty: nothing to restore
 };
 
 /// Does the file hold a namespace? A plain file is what a reboot leaves of one.
@@ -82,7 +82,7 @@ class Rtnl {
                      bool proxy, const std::string& mac);
   /// Leads nowhere.
   Result<> add_dummy(const std::string& name);
-  Result<> add_vlan(const std::string& name, const std::string& on, int id);
+  Result<> add_vlan(const std::string& name, const std::string& parent, int id);
   /// An interface that shares `parent`, born in the namespace behind `ns`. `mtu` 0: the parent's. Linux 6.1
   /// refuses a name that an interface of this namespace has.
   Result<> add_macvlan(const std::string& name, const std::string& parent, int ns, uint32_t mode,
@@ -109,32 +109,32 @@ class Rtnl {
   Result<> add_route(const Route& route);
   Result<> remove_route(const Route& route);
   Result<> add_rule(const PolicyRule& rule);
-  Result<> set_neighbour(const std::string& name, const std::string& address, const std::string& mac);
-  Result<> remove_neighbour(const std::string& name, const std::string& address);
+  Result<> set_neighbor(const std::string& name, const std::string& address, const std::string& mac);
+  Result<> remove_neighbor(const std::string& name, const std::string& address);
   Result<> set_fdb(const std::string& name, const std::string& mac, const std::string& destination);
   Result<> remove_fdb(const std::string& name, const std::string& mac, const std::string& destination);
   Result<std::set<FdbEntry>> fdb(const std::string& name);
   /// Permanent neighbours: address -> MAC.
-  Result<std::map<std::string, std::string>> neighbours(const std::string& name);
+  Result<std::map<std::string, std::string>> neighbors(const std::string& name);
   /// Destinations of the main table's IPv4 routes, in CIDR form, default left out.
   Result<std::vector<std::string>> routes();
-  Result<std::vector<std::string>> routes_via(const std::string& name, int family = AF_INET);
-  Result<std::vector<std::string>> links(const std::string& prefix);
+  Result<std::vector<std::string>> routes_through(const std::string& name, int family = AF_INET);
+  Result<std::vector<std::string>> link_names(const std::string& prefix);
   Result<std::vector<LinkInfo>> list_links();
   /// What it is ("bridge", "macvlan"), by name; an interface of the hardware has no kind.
-  Result<std::map<std::string, std::string>> kinds();
+  Result<std::map<std::string, std::string>> link_kinds();
   /// CIDR, of both families, those that only count on the link left out.
   Result<std::vector<std::string>> addresses(const std::string& name);
 
  private:
   explicit Rtnl(mnl_socket* socket) : socket_(socket) {}
-  Result<> talk(nlmsghdr* message, std::string_view what, const std::string& object,
-                std::initializer_list<int> fine = {});
+  Result<> request(nlmsghdr* message, std::string_view what, const std::string& object,
+                   std::initializer_list<int> ignored_errors = {});
   template <class F>
-  Result<> dump(nlmsghdr* message, F each);
+  Result<> dump(nlmsghdr* message, F visit);
   Result<> set_port_flag(const std::string& name, uint16_t flag, std::string_view what);
-  Result<> neighbour(int type, int family, const std::string& name, const std::string& address,
-                     const std::string& mac, bool fdb);
+  Result<> change_neighbor(int type, int family, const std::string& name, const std::string& address,
+                           const std::string& mac, bool fdb);
 
   mnl_socket* socket_ = nullptr;
   uint32_t sequence_ = 0;

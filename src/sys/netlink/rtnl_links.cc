@@ -15,208 +15,209 @@ using namespace netlink;
 
 // What a link is, and what only its kind knows.
 template <class F>
-static void put_kind(Message& m, const char* kind, F put_data) {
-  nlattr* info = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
-  mnl_attr_put_strz(m.header, IFLA_INFO_KIND, kind);
-  nlattr* data = mnl_attr_nest_start(m.header, IFLA_INFO_DATA);
+static void put_kind(Message& message, const char* kind, F put_data) {
+  nlattr* info = mnl_attr_nest_start(message.header, IFLA_LINKINFO);
+  mnl_attr_put_strz(message.header, IFLA_INFO_KIND, kind);
+  nlattr* data = mnl_attr_nest_start(message.header, IFLA_INFO_DATA);
   put_data();
-  mnl_attr_nest_end(m.header, data);
-  mnl_attr_nest_end(m.header, info);
+  mnl_attr_nest_end(message.header, data);
+  mnl_attr_nest_end(message.header, info);
 }
 
 Result<> Rtnl::add_bridge(const std::string& name, uint32_t group, int mtu) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  m.body<ifinfomsg>();
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
-  if (group) mnl_attr_put_u32(m.header, IFLA_GROUP, group);
-  mnl_attr_put_u32(m.header, IFLA_MTU, static_cast<uint32_t>(mtu));
-  put_kind(m, "bridge", [&] {
-    mnl_attr_put_u32(m.header, IFLA_BR_STP_STATE, 0);
-    mnl_attr_put_u32(m.header, IFLA_BR_FORWARD_DELAY, 0);
-    mnl_attr_put_u8(m.header, IFLA_BR_MCAST_SNOOPING, 0);
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  message.body<ifinfomsg>();
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  if (group) mnl_attr_put_u32(message.header, IFLA_GROUP, group);
+  mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
+  put_kind(message, "bridge", [&] {
+    mnl_attr_put_u32(message.header, IFLA_BR_STP_STATE, 0);
+    mnl_attr_put_u32(message.header, IFLA_BR_FORWARD_DELAY, 0);
+    mnl_attr_put_u8(message.header, IFLA_BR_MCAST_SNOOPING, 0);
   });
-  return talk(m.header, "create bridge", name, {EEXIST});
+  return request(message.header, "create bridge", name, {EEXIST});
 }
 
 Result<> Rtnl::add_veth(const std::string& name, const std::string& peer, int peer_ns,
                         const std::string& peer_mac, int mtu, const std::string& master) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  m.body<ifinfomsg>()->ifi_flags = IFF_UP;
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
-  mnl_attr_put_u32(m.header, IFLA_MTU, static_cast<uint32_t>(mtu));
-  if (!master.empty()) mnl_attr_put_u32(m.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
-  put_kind(m, "veth", [&] {
-    nlattr* other = mnl_attr_nest_start(m.header, VETH_INFO_PEER);
-    m.body<ifinfomsg>();  // the peer cannot be up before it is connected: its namespace does that
-    mnl_attr_put_strz(m.header, IFLA_IFNAME, peer.c_str());
-    mnl_attr_put_u32(m.header, IFLA_MTU, static_cast<uint32_t>(mtu));
-    mnl_attr_put_u32(m.header, IFLA_NET_NS_FD, static_cast<uint32_t>(peer_ns));
-    if (!peer_mac.empty()) mnl_attr_put(m.header, IFLA_ADDRESS, 6, parse_mac(peer_mac).bytes.data());
-    mnl_attr_nest_end(m.header, other);
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  message.body<ifinfomsg>()->ifi_flags = IFF_UP;
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
+  if (!master.empty()) mnl_attr_put_u32(message.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
+  put_kind(message, "veth", [&] {
+    nlattr* peer_info = mnl_attr_nest_start(message.header, VETH_INFO_PEER);
+    message.body<ifinfomsg>();  // the peer cannot be up before it is connected: its namespace does that
+    mnl_attr_put_strz(message.header, IFLA_IFNAME, peer.c_str());
+    mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
+    mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(peer_ns));
+    if (!peer_mac.empty()) mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(peer_mac).bytes.data());
+    mnl_attr_nest_end(message.header, peer_info);
   });
-  return talk(m.header, "create veth", name);
+  return request(message.header, "create veth", name);
 }
 
 Result<> Rtnl::add_vxlan(const std::string& name, uint32_t vni, uint16_t port, const std::string& local,
                          bool proxy, const std::string& mac) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  m.body<ifinfomsg>();
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
-  if (!mac.empty()) mnl_attr_put(m.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
-  put_kind(m, "vxlan", [&] {
-    mnl_attr_put_u32(m.header, IFLA_VXLAN_ID, vni);
-    mnl_attr_put_u16(m.header, IFLA_VXLAN_PORT, htons(port));
-    mnl_attr_put_u8(m.header, IFLA_VXLAN_LEARNING, 0);
-    if (proxy) mnl_attr_put_u8(m.header, IFLA_VXLAN_PROXY, 1);
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  message.body<ifinfomsg>();
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  if (!mac.empty()) mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
+  put_kind(message, "vxlan", [&] {
+    mnl_attr_put_u32(message.header, IFLA_VXLAN_ID, vni);
+    mnl_attr_put_u16(message.header, IFLA_VXLAN_PORT, htons(port));
+    mnl_attr_put_u8(message.header, IFLA_VXLAN_LEARNING, 0);
+    if (proxy) mnl_attr_put_u8(message.header, IFLA_VXLAN_PROXY, 1);
     if (const auto a = parse_address(local))
-      mnl_attr_put(m.header, a->family == AF_INET ? IFLA_VXLAN_LOCAL : IFLA_VXLAN_LOCAL6, a->size(),
+      mnl_attr_put(message.header, a->family == AF_INET ? IFLA_VXLAN_LOCAL : IFLA_VXLAN_LOCAL6, a->size(),
                    a->bytes.data());
   });
-  return talk(m.header, "create vxlan", name, {EEXIST});
+  return request(message.header, "create vxlan", name, {EEXIST});
 }
 
 Result<> Rtnl::add_dummy(const std::string& name) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  m.body<ifinfomsg>();
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
-  put_kind(m, "dummy", [] {});
-  return talk(m.header, "create dummy interface", name, {EEXIST});
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  message.body<ifinfomsg>();
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  put_kind(message, "dummy", [] {});
+  return request(message.header, "create dummy interface", name, {EEXIST});
 }
 
-Result<> Rtnl::add_vlan(const std::string& name, const std::string& on, int id) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  m.body<ifinfomsg>();
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
-  mnl_attr_put_u32(m.header, IFLA_LINK, static_cast<uint32_t>(index(on)));
-  put_kind(m, "vlan", [&] { mnl_attr_put_u16(m.header, IFLA_VLAN_ID, static_cast<uint16_t>(id)); });
-  return talk(m.header, "create vlan link", name, {EEXIST});
+Result<> Rtnl::add_vlan(const std::string& name, const std::string& parent, int id) {
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  message.body<ifinfomsg>();
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  mnl_attr_put_u32(message.header, IFLA_LINK, static_cast<uint32_t>(index(parent)));
+  put_kind(message, "vlan",
+           [&] { mnl_attr_put_u16(message.header, IFLA_VLAN_ID, static_cast<uint16_t>(id)); });
+  return request(message.header, "create vlan link", name, {EEXIST});
 }
 
-static void begin_on_parent(Message& m, const std::string& name, int parent, int ns, int mtu) {
-  m.body<ifinfomsg>();
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
-  mnl_attr_put_u32(m.header, IFLA_LINK, static_cast<uint32_t>(parent));
-  mnl_attr_put_u32(m.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
-  if (mtu > 0) mnl_attr_put_u32(m.header, IFLA_MTU, static_cast<uint32_t>(mtu));
+static void begin_on_parent(Message& message, const std::string& name, int parent, int ns, int mtu) {
+  message.body<ifinfomsg>();
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  mnl_attr_put_u32(message.header, IFLA_LINK, static_cast<uint32_t>(parent));
+  mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
+  if (mtu > 0) mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
 }
 
 Result<> Rtnl::add_macvlan(const std::string& name, const std::string& parent, int ns, uint32_t mode,
                            const std::string& mac, int mtu) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  begin_on_parent(m, name, index(parent), ns, mtu);
-  if (!mac.empty()) mnl_attr_put(m.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
-  put_kind(m, "macvlan", [&] { mnl_attr_put_u32(m.header, IFLA_MACVLAN_MODE, mode); });
-  return talk(m.header, "create the macvlan port on", parent);
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  begin_on_parent(message, name, index(parent), ns, mtu);
+  if (!mac.empty()) mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
+  put_kind(message, "macvlan", [&] { mnl_attr_put_u32(message.header, IFLA_MACVLAN_MODE, mode); });
+  return request(message.header, "create the macvlan port on", parent);
 }
 
 Result<> Rtnl::add_ipvlan(const std::string& name, const std::string& parent, int ns, uint16_t mode,
                           uint16_t flags, int mtu) {
-  Message m(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-  begin_on_parent(m, name, index(parent), ns, mtu);
-  put_kind(m, "ipvlan", [&] {
-    mnl_attr_put_u16(m.header, IFLA_IPVLAN_MODE, mode);
-    mnl_attr_put_u16(m.header, IFLA_IPVLAN_FLAGS, flags);
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  begin_on_parent(message, name, index(parent), ns, mtu);
+  put_kind(message, "ipvlan", [&] {
+    mnl_attr_put_u16(message.header, IFLA_IPVLAN_MODE, mode);
+    mnl_attr_put_u16(message.header, IFLA_IPVLAN_FLAGS, flags);
   });
-  return talk(m.header, "create the ipvlan port on", parent);
+  return request(message.header, "create the ipvlan port on", parent);
 }
 
 Result<> Rtnl::move(const std::string& name, int ns, const std::string& new_name) {
-  Message m(RTM_NEWLINK);
-  m.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(m.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, new_name.c_str());
-  return talk(m.header, "move link", name);
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, new_name.c_str());
+  return request(message.header, "move link", name);
 }
 
 Result<> Rtnl::rename(const std::string& name, const std::string& new_name) {
-  Message m(RTM_NEWLINK);
-  m.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_strz(m.header, IFLA_IFNAME, new_name.c_str());
-  return talk(m.header, "rename link", name);
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, new_name.c_str());
+  return request(message.header, "rename link", name);
 }
 
 Result<> Rtnl::remove(const std::string& name) {
-  Message m(RTM_DELLINK);
+  Message message(RTM_DELLINK);
   const int at = index(name);
   if (at == 0) return {};
-  m.body<ifinfomsg>()->ifi_index = at;
-  return talk(m.header, "remove link", name, {ENODEV});
+  message.body<ifinfomsg>()->ifi_index = at;
+  return request(message.header, "remove link", name, {ENODEV});
 }
 
-static void put_altname(Message& m, int index, const std::string& altname) {
-  m.body<ifinfomsg>()->ifi_index = index;
-  nlattr* list = mnl_attr_nest_start(m.header, IFLA_PROP_LIST | NLA_F_NESTED);
-  mnl_attr_put_strz(m.header, IFLA_ALT_IFNAME, altname.c_str());
-  mnl_attr_nest_end(m.header, list);
+static void put_altname(Message& message, int index, const std::string& altname) {
+  message.body<ifinfomsg>()->ifi_index = index;
+  nlattr* list = mnl_attr_nest_start(message.header, IFLA_PROP_LIST | NLA_F_NESTED);
+  mnl_attr_put_strz(message.header, IFLA_ALT_IFNAME, altname.c_str());
+  mnl_attr_nest_end(message.header, list);
 }
 
 Result<> Rtnl::add_altname(const std::string& name, const std::string& altname) {
-  Message m(RTM_NEWLINKPROP, NLM_F_CREATE | NLM_F_EXCL | NLM_F_APPEND);
-  put_altname(m, index(name), altname);
-  return talk(m.header, "add alternative name " + altname + " to", name);
+  Message message(RTM_NEWLINKPROP, NLM_F_CREATE | NLM_F_EXCL | NLM_F_APPEND);
+  put_altname(message, index(name), altname);
+  return request(message.header, "add alternative name " + altname + " to", name);
 }
 
 Result<> Rtnl::remove_altname(const std::string& name, const std::string& altname) {
-  Message m(RTM_DELLINKPROP);
-  put_altname(m, index(name), altname);
-  return talk(m.header, "remove alternative name " + altname + " from", name, {ENOENT});
+  Message message(RTM_DELLINKPROP);
+  put_altname(message, index(name), altname);
+  return request(message.header, "remove alternative name " + altname + " from", name, {ENOENT});
 }
 
 Result<> Rtnl::set_up(const std::string& name) {
-  Message m(RTM_NEWLINK);
-  auto* body = m.body<ifinfomsg>();
+  Message message(RTM_NEWLINK);
+  auto* body = message.body<ifinfomsg>();
   body->ifi_index = index(name);
   body->ifi_flags = IFF_UP;
   body->ifi_change = IFF_UP;
-  return talk(m.header, "set link up", name);
+  return request(message.header, "set link up", name);
 }
 
 Result<> Rtnl::set_down(const std::string& name) {
-  Message m(RTM_NEWLINK);
-  auto* body = m.body<ifinfomsg>();
+  Message message(RTM_NEWLINK);
+  auto* body = message.body<ifinfomsg>();
   body->ifi_index = index(name);
   body->ifi_flags = 0;
   body->ifi_change = IFF_UP;
-  return talk(m.header, "set link down", name);
+  return request(message.header, "set link down", name);
 }
 
 Result<> Rtnl::set_master(const std::string& name, const std::string& master) {
-  Message m(RTM_NEWLINK);
-  m.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(m.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
-  return talk(m.header, "set master of", name);
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
+  return request(message.header, "set master of", name);
 }
 
 Result<> Rtnl::set_mtu(const std::string& name, int mtu) {
-  Message m(RTM_NEWLINK);
-  m.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(m.header, IFLA_MTU, static_cast<uint32_t>(mtu));
-  return talk(m.header, "set mtu of", name);
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
+  return request(message.header, "set mtu of", name);
 }
 
 Result<> Rtnl::set_mac(const std::string& name, const std::string& mac) {
-  Message m(RTM_NEWLINK);
-  m.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put(m.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
-  return talk(m.header, "set address of", name);
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
+  return request(message.header, "set address of", name);
 }
 
 Result<> Rtnl::set_group(const std::string& name, uint32_t group) {
-  Message m(RTM_NEWLINK);
-  m.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(m.header, IFLA_GROUP, group);
-  return talk(m.header, "set group of", name);
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_GROUP, group);
+  return request(message.header, "set group of", name);
 }
 
 Result<> Rtnl::set_port_flag(const std::string& name, uint16_t flag, std::string_view what) {
-  Message m(RTM_SETLINK);
-  auto* body = m.body<ifinfomsg>();
+  Message message(RTM_SETLINK);
+  auto* body = message.body<ifinfomsg>();
   body->ifi_family = AF_BRIDGE;
   body->ifi_index = index(name);
-  nlattr* port = mnl_attr_nest_start(m.header, IFLA_PROTINFO | NLA_F_NESTED);
-  mnl_attr_put_u8(m.header, flag, 1);
-  mnl_attr_nest_end(m.header, port);
-  return talk(m.header, what, name);
+  nlattr* port = mnl_attr_nest_start(message.header, IFLA_PROTINFO | NLA_F_NESTED);
+  mnl_attr_put_u8(message.header, flag, 1);
+  mnl_attr_nest_end(message.header, port);
+  return request(message.header, what, name);
 }
 
 Result<> Rtnl::set_isolated(const std::string& name) {

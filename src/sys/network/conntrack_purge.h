@@ -9,6 +9,6 @@ namespace panal {
 
 /// A packet that was on its way while the rules changed may have left an entry behind, which would hold its
 /// connection to where nobody answers.
-Task<void> purge_again(Loop& loop, std::string ns_path, std::set<std::string> addresses);
+Task<void> purge_conntrack_later(Loop& loop, std::string ns_path, std::set<std::string> addresses);
 
 }  // namespace panal

@@ -18,21 +18,21 @@
 namespace panal {
 
 struct LinuxNetwork::DnsServer {
-  DnsServer(AsioLoop& loop, Fd u, Fd t, DnsAnswer a)
-      : udp(loop, std::move(u)), tcp(loop, std::move(t)), answer(std::move(a)) {}
+  DnsServer(AsioLoop& loop, Fd u, Fd t, DnsHandler a)
+      : udp(loop, std::move(u)), tcp(loop, std::move(t)), handler(std::move(a)) {}
   AsyncFd udp, tcp;
-  DnsAnswer answer;
+  DnsHandler handler;
   int in_flight = 0;
 };
 
 static constexpr int kMaxDnsInFlight = 256;
 
 // Over TCP a message's length goes before it.
-static std::string framed(const std::string& message) {
+static std::string add_length_prefix(const std::string& message) {
   std::string out = {static_cast<char>(message.size() >> 8), static_cast<char>(message.size())};
   return out + message;
 }
-static std::optional<std::string> unframed(std::string_view data) {
+static std::optional<std::string> take_length_prefixed(std::string_view data) {
   if (data.size() < 2) return std::nullopt;
   const size_t size = static_cast<size_t>(static_cast<uint8_t>(data[0]) << 8 | static_cast<uint8_t>(data[1]));
   if (size == 0 || data.size() < 2 + size) return std::nullopt;
@@ -71,7 +71,7 @@ Result<DnsSockets> open_for_iptables() {
 
 }  // namespace
 
-Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsAnswer answer, DnsIptables iptables) {
+Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) {
   if (dns_.contains(ns_path)) co_return Result<>{};
   struct Opened {
     std::vector<DnsSockets> sockets;
@@ -79,7 +79,7 @@ Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsAnswer answer, Dn
     uint32_t generation = 0;
   };
   auto open = [ns_path, iptables]() -> Result<Opened> {
-    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
     TRY(auto udp, bound_socket(SOCK_DGRAM, 0));
     TRY(auto tcp, bound_socket(SOCK_STREAM, 0));
     Opened out;
@@ -106,9 +106,9 @@ Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsAnswer answer, Dn
   };
   CO_TRY(auto opened, co_await blocking(loop_, open));
   rules_[ns_path] = {opened.ports, opened.generation};
-  to_guard_.notify(loop_);
+  state_changed_.notify(loop_);
   for (auto& sockets : opened.sockets) {
-    auto server = std::make_shared<DnsServer>(loop_, std::move(sockets.udp), std::move(sockets.tcp), answer);
+    auto server = std::make_shared<DnsServer>(loop_, std::move(sockets.udp), std::move(sockets.tcp), handler);
     dns_[ns_path].push_back(server);
     scope_.spawn(dns_udp(server));
     scope_.spawn(dns_tcp(server));
@@ -128,9 +128,9 @@ void LinuxNetwork::stop_dns(const std::string& ns_path) {
 
 void LinuxNetwork::stop() {
   stopped_ = true;
-  to_guard_.notify(loop_);
+  state_changed_.notify(loop_);
   while (!dns_.empty()) stop_dns(std::string(dns_.begin()->first));
-  held_.stop();
+  host_ports_.stop();
   firewall_->stop();
   docker0_.assign("");
   for (const auto& watch : {node_watch_, mesh_watch_})
@@ -147,24 +147,24 @@ Task<void> LinuxNetwork::dns_udp(std::shared_ptr<DnsServer> server) {
     const ssize_t n = ::recvfrom(server->udp.get(), packet.data(), packet.size(), MSG_DONTWAIT,
                                  reinterpret_cast<sockaddr*>(&peer), &length);
     if (n < 12 || server->in_flight >= kMaxDnsInFlight) continue;
-    scope_.spawn(dns_reply(server, std::string(packet.data(), static_cast<size_t>(n)),
-                           std::string(reinterpret_cast<char*>(&peer), sizeof peer)));
+    scope_.spawn(dns_respond(server, std::string(packet.data(), static_cast<size_t>(n)),
+                             std::string(reinterpret_cast<char*>(&peer), sizeof peer)));
   }
 }
 
-Task<void> LinuxNetwork::dns_reply(std::shared_ptr<DnsServer> server, std::string query, std::string peer) {
+Task<void> LinuxNetwork::dns_respond(std::shared_ptr<DnsServer> server, std::string query, std::string peer) {
   ++server->in_flight;
-  const std::string reply = co_await server->answer(std::move(query), DnsVia::kUdp);
+  const std::string response = co_await server->handler(std::move(query), DnsTransport::kUdp);
   --server->in_flight;
-  if (!reply.empty() && !server->udp.closed())
-    ::sendto(server->udp.get(), reply.data(), reply.size(), MSG_DONTWAIT,
+  if (!response.empty() && !server->udp.is_closed())
+    ::sendto(server->udp.get(), response.data(), response.size(), MSG_DONTWAIT,
              reinterpret_cast<const sockaddr*>(peer.data()), static_cast<socklen_t>(peer.size()));
 }
 
 Task<void> LinuxNetwork::dns_tcp(std::shared_ptr<DnsServer> server) {
   for (;;) {
     auto fd = co_await accept_fd(server->tcp, nullptr);
-    if (!fd && server->tcp.closed()) co_return;
+    if (!fd && server->tcp.is_closed()) co_return;
     if (!fd) {  // no descriptor left, say
       co_await loop_.sleep(100ms);
       continue;
@@ -180,10 +180,10 @@ Task<void> LinuxNetwork::dns_connection(std::shared_ptr<DnsServer> server, Fd fd
   std::string data;
   std::array<char, 4096> chunk;
   for (;;) {
-    if (auto query = unframed(data)) {
+    if (auto query = take_length_prefixed(data)) {
       data.erase(0, 2 + query->size());
-      const std::string reply = co_await server->answer(std::move(*query), DnsVia::kTcp);
-      auto sent = co_await stream.write(framed(reply));
+      const std::string response = co_await server->handler(std::move(*query), DnsTransport::kTcp);
+      auto sent = co_await stream.write(add_length_prefix(response));
       if (!sent) break;
       continue;
     }
@@ -213,14 +213,14 @@ static Result<sockaddr_storage> server_address(const std::string& server, sockle
   return fail(Code::kInvalid, "invalid DNS server address: " + server);
 }
 
-static bool answers(std::string_view reply, std::string_view query) {
-  return reply.size() >= 12 && reply.substr(0, 2) == query.substr(0, 2) && (reply[2] & 0x80);
+static bool is_response_to(std::string_view response, std::string_view query) {
+  return response.size() >= 12 && response.substr(0, 2) == query.substr(0, 2) && (response[2] & 0x80);
 }
 
 // For TCP, the connection may still be in progress: the first write waits for it.
 static Task<Result<Fd>> connect_upstream(AsioLoop& loop, KernelNetwork::DnsUpstream server, int type) {
   auto open = [server, type]() -> Result<Fd> {
-    TRY(auto inside, InNamespace::enter(server.ns_path));
+    TRY(auto ns, NamespaceGuard::enter(server.ns_path));
     socklen_t length = 0;
     TRY(const auto address, server_address(server.address, length));
     Fd fd(::socket(address.ss_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -233,58 +233,59 @@ static Task<Result<Fd>> connect_upstream(AsioLoop& loop, KernelNetwork::DnsUpstr
   co_return co_await blocking(loop, open);
 }
 
-static Task<Result<std::string>> ask_udp(AsioLoop& loop, std::string query,
-                                         KernelNetwork::DnsUpstream upstream, Duration timeout) {
+static Task<Result<std::string>> query_udp(AsioLoop& loop, std::string query,
+                                           KernelNetwork::DnsUpstream upstream, Duration timeout) {
   const std::string server = upstream.address;
   CO_TRY(Fd fd, co_await connect_upstream(loop, upstream, SOCK_DGRAM));
   if (::send(fd.get(), query.data(), query.size(), 0) < 0) co_return fail(sys_error(errno, "send", server));
   AsyncFd socket(loop, std::move(fd));
   const MonoTime deadline = loop.now() + timeout;
-  std::string reply(65535, '\0');
+  std::string response(65535, '\0');
   while (loop.now() < deadline) {
     if (co_await socket.readable(deadline - loop.now()) != AsyncFd::Ready::kYes) break;
-    const ssize_t n = ::recv(socket.get(), reply.data(), reply.size(), MSG_DONTWAIT);
+    const ssize_t n = ::recv(socket.get(), response.data(), response.size(), MSG_DONTWAIT);
     if (n < 0 && errno != EAGAIN) co_return fail(sys_error(errno, "recv", server));
-    if (n > 0 && answers({reply.data(), static_cast<size_t>(n)}, query))
-      co_return reply.substr(0, static_cast<size_t>(n));
+    if (n > 0 && is_response_to({response.data(), static_cast<size_t>(n)}, query))
+      co_return response.substr(0, static_cast<size_t>(n));
   }
   co_return fail(Code::kTimeout, "DNS server " + server + " did not respond");
 }
 
-static Task<Result<std::string>> ask_tcp(AsioLoop& loop, std::string query,
-                                         KernelNetwork::DnsUpstream upstream, Duration timeout) {
+static Task<Result<std::string>> query_tcp(AsioLoop& loop, std::string query,
+                                           KernelNetwork::DnsUpstream upstream, Duration timeout) {
   const std::string server = upstream.address;
   CO_TRY(Fd fd, co_await connect_upstream(loop, upstream, SOCK_STREAM));
   FdStream stream(loop, std::move(fd));
   const TimerId deadline = loop.call_after(timeout, [&stream] { stream.close(); });
-  const auto talk = [&]() -> Task<Result<std::string>> {
-    CO_TRYV(co_await stream.write(framed(query)));
+  const auto exchange = [&]() -> Task<Result<std::string>> {
+    CO_TRYV(co_await stream.write(add_length_prefix(query)));
     std::string data;
     std::array<char, 4096> chunk;
     for (;;) {
-      if (const auto whole = unframed(data)) co_return *whole;
+      if (const auto message = take_length_prefixed(data)) co_return *message;
       CO_TRY(const size_t n, co_await stream.read(chunk));
       if (n == 0) co_return fail(Code::kUnavailable, "DNS server " + server + " closed the connection");
       data.append(chunk.data(), n);
     }
   };
-  auto reply = co_await talk();
+  auto response = co_await exchange();
   loop.cancel(deadline);
-  if (reply && !answers(*reply, query))
+  if (response && !is_response_to(*response, query))
     co_return fail(Code::kUnavailable, "DNS server " + server + " sent an invalid response");
-  co_return reply;
+  co_return response;
 }
 
 Task<Result<std::string>> LinuxNetwork::forward_dns(std::string query, std::vector<DnsUpstream> servers,
-                                                    DnsVia via) {
+                                                    DnsTransport transport) {
   std::optional<std::string> refusal;
   for (const auto& server : servers) {
-    auto reply = via == DnsVia::kTcp ? co_await ask_tcp(loop_, query, server, 4s)
-                                     : co_await ask_udp(loop_, query, server, 2s);
-    if (!reply) continue;
-    const int code = (*reply)[3] & 15;
-    if (code != 2 && code != 5) co_return std::move(*reply);  // SERVFAIL and REFUSED: the next one may know
-    if (!refusal) refusal = std::move(*reply);
+    auto response = transport == DnsTransport::kTcp ? co_await query_tcp(loop_, query, server, 4s)
+                                                    : co_await query_udp(loop_, query, server, 2s);
+    if (!response) continue;
+    const int code = (*response)[3] & 15;
+    if (code != 2 && code != 5)
+      co_return std::move(*response);  // SERVFAIL and REFUSED: the next one may know
+    if (!refusal) refusal = std::move(*response);
   }
   if (refusal) co_return std::move(*refusal);
   co_return fail(Code::kUnavailable, "no DNS server responded");

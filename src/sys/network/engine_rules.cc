@@ -28,10 +28,10 @@ using nft::Family;
 using nft::Transaction;
 
 static const nft::TableName kEngineTable{Family::kInet, "engine"}, kIsolationTable{Family::kBridge, "engine"};
-static constexpr Duration kBetweenRepairs =
+static constexpr Duration kRepairInterval =
     200ms;  // who fights over our tables does not get all of a processor
 
-static bool is_six(const std::string& address) { return address.find(':') != std::string::npos; }
+static bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
 
 LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall)
     : loop_(loop),
@@ -61,12 +61,12 @@ Task<Result<>> LinuxNetwork::run_nft(std::string ns_path, std::string text) {
     if (w && w->ns_path == ns_path) watch = w;
   std::vector<std::string> argv = {"nft", "-f", "-"};
   if (!ns_path.empty()) argv.insert(argv.begin(), {"nsenter", "--net=" + ns_path});
-  if (watch) ++watch->loading;
+  if (watch) ++watch->pending_loads;
   auto output = co_await run_program(loop_, argv, std::move(text), 60s);
   if (watch) {
-    --watch->loading;
+    --watch->pending_loads;
     // Changes to our tables were our own.
-    if (!watch->fd.closed() && nft::read_changes(watch->fd.get(), watch->tables).chains &&
+    if (!watch->fd.is_closed() && nft::read_changes(watch->fd.get(), watch->tables).other_chains_changed &&
         watch == node_watch_)
       firewall_->recheck();
   }
@@ -78,68 +78,70 @@ Task<Result<>> LinuxNetwork::run_nft(std::string ns_path, std::string text) {
 Task<Result<std::shared_ptr<LinuxNetwork::RulesWatch>>> LinuxNetwork::watch_rules(
     std::string ns_path, std::set<nft::TableName> tables, Repair repair) {
   auto open = [ns_path]() -> Result<Fd> {
-    TRY(auto inside, InNamespace::enter(ns_path));
-    return nft::hear_changes();
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
+    return nft::subscribe_to_changes();
   };
   CO_TRY(Fd socket, co_await blocking(loop_, open));
   auto watch =
       std::make_shared<RulesWatch>(loop_, std::move(socket), ns_path, std::move(tables), std::move(repair));
-  scope_.spawn(guard_rules(watch));
+  scope_.spawn(watch_loop(watch));
   co_return watch;
 }
 
-Task<void> LinuxNetwork::guard_rules(std::shared_ptr<RulesWatch> watch) {
-  bool damage = false;
-  MonoTime silent_until{};  // who fights over our tables does not fill the log
-  while (!watch->fd.closed()) {
-    if (!damage && co_await watch->fd.readable() == AsyncFd::Ready::kClosed) co_return;
-    const nft::News news = nft::read_changes(watch->fd.get(), watch->tables);
-    damage |= (news.damage || news.lost) && watch->loading == 0;
-    if (news.chains && watch == node_watch_) firewall_->recheck();
-    Duration pause = kBetweenRepairs;
-    if (damage) {
-      auto held = co_await rules_mutex_.lock(loop_);
-      if (watch->fd.closed()) co_return;
+Task<void> LinuxNetwork::watch_loop(std::shared_ptr<RulesWatch> watch) {
+  bool needs_repair = false;
+  MonoTime next_log_at{};  // who fights over our tables does not fill the log
+  while (!watch->fd.is_closed()) {
+    if (!needs_repair && co_await watch->fd.readable() == AsyncFd::Ready::kClosed) co_return;
+    const nft::RulesetChanges changes = nft::read_changes(watch->fd.get(), watch->tables);
+    needs_repair |= (changes.own_tables_changed || changes.overflowed) && watch->pending_loads == 0;
+    if (changes.other_chains_changed && watch == node_watch_) firewall_->recheck();
+    Duration delay = kRepairInterval;
+    if (needs_repair) {
+      auto lock = co_await rules_mutex_.lock(loop_);
+      if (watch->fd.is_closed()) co_return;
       auto done = co_await watch->repair();
       const std::string where = watch->ns_path.empty() ? "host" : watch->ns_path;
       if (!done) {
         log::error(
             "msg=\"failed to restore firewall rules that another program changed\" namespace={} error=\"{}\"",
             where, done.error().message);
-        pause = 1s;
-      } else if (loop_.now() >= silent_until) {
+        delay = 1s;
+      } else if (loop_.now() >= next_log_at) {
         log::warn("msg=\"restored firewall rules that another program changed\" namespace={}", where);
-        silent_until = loop_.now() + 10s;
+        next_log_at = loop_.now() + 10s;
       }
       // What is lost here was told of our own loading. Taken for damage, it would make us load for ever.
-      const nft::News meanwhile = nft::read_changes(watch->fd.get(), watch->tables);
-      damage = !done || meanwhile.damage;
-      if (meanwhile.chains && watch == node_watch_) firewall_->recheck();
+      const nft::RulesetChanges new_changes = nft::read_changes(watch->fd.get(), watch->tables);
+      needs_repair = !done || new_changes.own_tables_changed;
+      if (new_changes.other_chains_changed && watch == node_watch_) firewall_->recheck();
       // Taken away once more while we loaded, where its notification counted as ours?
-      auto look = [watch]() -> bool {
-        auto inside = InNamespace::enter(watch->ns_path);
-        return !inside ||
-               std::ranges::all_of(watch->tables, [](const auto& t) { return nft::table_exists(t); });
+      auto tables_exist = [watch]() -> bool {
+        auto ns = NamespaceGuard::enter(watch->ns_path);
+        return !ns || std::ranges::all_of(watch->tables, [](const auto& transaction) {
+          return nft::table_exists(transaction);
+        });
       };
-      damage |= !co_await blocking(loop_, look);
+      needs_repair |= !co_await blocking(loop_, tables_exist);
     }
-    co_await loop_.sleep(pause);
+    co_await loop_.sleep(delay);
   }
 }
 
 Task<Result<>> LinuxNetwork::load_engine_rules() {
   CO_TRYV(co_await run_nft("", nft::engine_table()));
   auto work = [elements = elements_]() -> Result<> {
-    Transaction t;
-    for (const auto& [name, data] : elements) t.add(Family::kInet, "engine", name.first, name.second, data);
-    return t.commit();
+    Transaction transaction;
+    for (const auto& [name, data] : elements)
+      transaction.add(Family::kInet, "engine", name.first, name.second, data);
+    return transaction.commit();
   };
   co_return co_await blocking(loop_, work);
 }
 
 // The table is loaded only once it is needed, because its hook sees the frames of all bridges on the host.
 Task<bool> LinuxNetwork::ensure_isolation_rules() {
-  auto held = co_await rules_mutex_.lock(loop_);
+  auto lock = co_await rules_mutex_.lock(loop_);
   if (node_watch_->tables.contains(kIsolationTable)) co_return true;
   const auto loaded = co_await run_nft("", nft::isolation_table());
   if (loaded)
@@ -153,23 +155,25 @@ Task<bool> LinuxNetwork::ensure_isolation_rules() {
 Task<Result<>> LinuxNetwork::repair_node() {
   if (node_watch_->tables.contains(kIsolationTable)) CO_TRYV(co_await run_nft("", nft::isolation_table()));
   CO_TRYV(co_await load_engine_rules());
-  co_return co_await repair_mesh();
+  co_return co_await repair_mesh_rules();
 }
 
 Task<Result<>> LinuxNetwork::setup() {
   CO_TRYV(make_dirs(dir_, 0700));
   if (::chmod(dir_.c_str(), 0700) != 0) co_return fail(sys_error(errno, "chmod", dir_));
-  auto held = co_await rules_mutex_.lock(loop_);
+  auto lock = co_await rules_mutex_.lock(loop_);
   CO_TRY(node_watch_, co_await watch_rules("", {kEngineTable}, [this] { return repair_node(); }));
-  auto present = [] { return nft::table_comment(kEngineTable) == nft::comment_in(nft::engine_table()); };
-  const bool there = co_await blocking(loop_, present);
-  if (!there) CO_TRYV(co_await load_engine_rules());
-  held.release();
+  auto present = [] {
+    return nft::table_comment(kEngineTable) == nft::version_comment_of(nft::engine_table());
+  };
+  const bool is_loaded = co_await blocking(loop_, present);
+  if (!is_loaded) CO_TRYV(co_await load_engine_rules());
+  lock.release();
   CO_TRY(const bool needs_isolation_rules, co_await blocking(loop_, adopt_isolated_ports));
   if (needs_isolation_rules) co_await ensure_isolation_rules();  // it logs a failure
   CO_TRYV(firewall_->start());
   co_await firewall_->sync();
-  scope_.spawn(guard_links());
+  scope_.spawn(check_loop());
   co_return Result<>{};
 }
 
@@ -178,21 +182,21 @@ Task<Result<>> LinuxNetwork::setup() {
 /// Removes those of {set, key} that the table inet engine has. Any other would fail the whole transaction.
 static Result<> remove_if_present(const std::vector<std::pair<std::string, std::string>>& names) {
   std::map<std::string, std::set<std::string>> keys;  // by set
-  Transaction t;
+  Transaction transaction;
   for (const auto& [set, key] : names) {
     if (!keys.contains(set)) {
-      TRY(const auto found, nft::keys_in(Family::kInet, "engine", set));
+      TRY(const auto found, nft::list_set_keys(Family::kInet, "engine", set));
       keys[set].insert(found.begin(), found.end());
     }
-    if (keys[set].erase(key) > 0) t.remove(Family::kInet, "engine", set, key);
+    if (keys[set].erase(key) > 0) transaction.remove(Family::kInet, "engine", set, key);
   }
-  return t.commit();
+  return transaction.commit();
 }
 
 // A removal, of what is there or not, makes the kernel wait for all processors (10 to 20 ms): one transaction
 // for all of them, none before an addition.
 Task<Result<>> LinuxNetwork::change_elements(Elements add, std::vector<ElementName> remove) {
-  auto held = co_await rules_mutex_.lock(loop_);
+  auto lock = co_await rules_mutex_.lock(loop_);
   std::vector<ElementName> known, unknown;  // unknown: of an earlier life, perhaps
   for (auto& name : remove) (elements_.erase(name) ? known : unknown).push_back(std::move(name));
   for (const auto& [name, data] : add) elements_[name] = data;
@@ -201,23 +205,24 @@ Task<Result<>> LinuxNetwork::change_elements(Elements add, std::vector<ElementNa
     for (const auto& name : known) removal.remove(Family::kInet, "engine", name.first, name.second);
     if (!removal.commit()) TRYV(remove_if_present(known));
     TRYV(remove_if_present(unknown));
-    const auto put_in = [&add] {
-      Transaction t;
-      for (const auto& [name, data] : add) t.add(Family::kInet, "engine", name.first, name.second, data);
-      return t.commit();
+    const auto add_elements = [&add] {
+      Transaction transaction;
+      for (const auto& [name, data] : add)
+        transaction.add(Family::kInet, "engine", name.first, name.second, data);
+      return transaction.commit();
     };
-    if (put_in()) return {};
+    if (add_elements()) return {};
     std::vector<ElementName> names;  // an earlier daemon may have left them with other values
     for (const auto& [name, data] : add) names.push_back(name);
     TRYV(remove_if_present(names));
-    return put_in();
+    return add_elements();
   };
   auto done = co_await blocking(loop_, work);
   if (done) co_return done;
-  auto again = co_await load_engine_rules();  // the table may be gone, and its guard be waiting for us
-  if (!again)
+  auto reloaded = co_await load_engine_rules();  // the table may be gone, and its guard be waiting for us
+  if (!reloaded)
     for (const auto& [name, data] : add) elements_.erase(name);
-  co_return again;
+  co_return reloaded;
 }
 
 LinuxNetwork::Elements LinuxNetwork::elements_of(const BridgePlan& plan) {
@@ -236,21 +241,21 @@ LinuxNetwork::Elements LinuxNetwork::elements_of(const BridgePlan& plan) {
 
 LinuxNetwork::Elements LinuxNetwork::elements_of(const std::vector<PublishedPort>& ports) {
   Elements out;
-  for (const auto& p : ports) {
-    const bool six = is_six(p.to);
-    const char* family = six ? "6" : "4";
-    if (p.routed) {
+  for (const auto& port : ports) {
+    const bool ipv6 = is_ipv6(port.container_ip);
+    const char* family = ipv6 ? "6" : "4";
+    if (port.routed) {
       out[{std::string("open") + family,
-           Bytes().ip(p.to).protocol(p.protocol).pad().port(p.port).pad().data()}] = "";
+           Bytes().ip(port.container_ip).protocol(port.protocol).pad().port(port.port).pad().data()}] = "";
       continue;
     }
-    if (is_six(p.host_ip) != six) continue;  // relayed
-    const bool any = p.host_ip == "0.0.0.0" || p.host_ip == "::";
+    if (is_ipv6(port.host_ip) != ipv6) continue;  // relayed
+    const bool any = port.host_ip == "0.0.0.0" || port.host_ip == "::";
     Bytes key;
-    if (!any) key.ip(p.host_ip);
+    if (!any) key.ip(port.host_ip);
     out[{std::string(any ? "pub_any" : "pub_ip") + family,
-         key.protocol(p.protocol).pad().port(p.host_port).pad().data()}] =
-        Bytes().ip(p.to).port(p.port).pad().data();
+         key.protocol(port.protocol).pad().port(port.host_port).pad().data()}] =
+        Bytes().ip(port.container_ip).port(port.port).pad().data();
   }
   return out;
 }
@@ -271,19 +276,19 @@ static Result<> pin_mac_address(Rtnl& rtnl, const std::string& bridge) {
     if (::getrandom(mac.bytes.data(), mac.bytes.size(), 0) < 0) return fail(sys_error(errno, "getrandom"));
     mac.bytes[0] = 0x02;  // unicast, locally administered
   }
-  return rtnl.set_mac(bridge, netlink::mac_text(mac.bytes.data()));
+  return rtnl.set_mac(bridge, netlink::format_mac(mac.bytes.data()));
 }
 
 Task<Result<>> LinuxNetwork::ensure_bridge(BridgePlan plan) {
-  const bool has_ipv6_gateway = std::ranges::any_of(plan.gateways, is_six);
+  const bool has_ipv6_gateway = std::ranges::any_of(plan.gateways, is_ipv6);
   auto work = [plan, has_ipv6_gateway]() -> Result<> {
     TRY(auto rtnl, Rtnl::open());
-    const bool lent = plan.borrowed && rtnl.index(plan.name) != 0;
-    TRYV(lent ? rtnl.set_group(plan.name, nft::kBridgeGroup)
-              : rtnl.add_bridge(plan.name, nft::kBridgeGroup, plan.mtu));
-    if (!lent) TRYV(pin_mac_address(rtnl, plan.name));
+    const bool is_external = plan.is_external && rtnl.index(plan.name) != 0;
+    TRYV(is_external ? rtnl.set_group(plan.name, nft::kBridgeGroup)
+                     : rtnl.add_bridge(plan.name, nft::kBridgeGroup, plan.mtu));
+    if (!is_external) TRYV(pin_mac_address(rtnl, plan.name));
     // Otherwise a container could become the host's IPv6 router.
-    if (!lent) TRYV(ipv6_sysctl(plan.name, "accept_ra", "0"));
+    if (!is_external) TRYV(ipv6_sysctl(plan.name, "accept_ra", "0"));
     if (has_ipv6_gateway) TRYV(ipv6_sysctl(plan.name, "disable_ipv6", "0"));
     for (const auto& gateway : plan.gateways) TRYV(rtnl.add_address(plan.name, gateway));
     TRYV(rtnl.set_up(plan.name));
@@ -292,15 +297,15 @@ Task<Result<>> LinuxNetwork::ensure_bridge(BridgePlan plan) {
   CO_TRYV(co_await blocking(loop_, work));
   CO_TRYV(co_await change_elements(elements_of(plan), {}));
   // attach() waits for the firewall, so that a daemon with many networks opens them all at once.
-  firewall_->add_interface(plan.name,
-                           plan.borrowed ? HostFirewall::Ownership::kShared : HostFirewall::Ownership::kOwn);
+  firewall_->add_interface(
+      plan.name, plan.is_external ? HostFirewall::Ownership::kShared : HostFirewall::Ownership::kOwn);
   if (has_ipv6_gateway) firewall_->require_forwarding(firewall::IpVersion::k6);
   co_return Result<>{};
 }
 
-Result<std::vector<std::string>> LinuxNetwork::interfaces(const std::string& prefix) {
+Result<std::vector<std::string>> LinuxNetwork::list_interfaces(const std::string& prefix) {
   TRY(auto rtnl, Rtnl::open());
-  return rtnl.links(prefix);
+  return rtnl.link_names(prefix);
 }
 
 Task<Result<>> LinuxNetwork::remove_interface(std::string name) {
@@ -311,31 +316,31 @@ Task<Result<>> LinuxNetwork::remove_interface(std::string name) {
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<>> LinuxNetwork::forget_bridge(std::string name) {
-  std::vector<ElementName> gone;  // setup has seen to all bridges: what is not known is not there
-  const BridgePlan everything{.name = name,
-                              .internal = true,
-                              .masquerade4 = false,
-                              .masquerade6 = false,
-                              .unprotected4 = true,
-                              .unprotected6 = true,
-                              .snat4 = "0.0.0.0",
-                              .snat6 = "::"};
-  for (const auto& [element, data] : elements_of(everything))
-    if (elements_.contains(element)) gone.push_back(element);
+Task<Result<>> LinuxNetwork::remove_bridge_rules(std::string name) {
+  std::vector<ElementName> stale;  // setup has seen to all bridges: what is not known is not there
+  const BridgePlan all_options{.name = name,
+                               .internal = true,
+                               .masquerade4 = false,
+                               .masquerade6 = false,
+                               .unprotected4 = true,
+                               .unprotected6 = true,
+                               .snat4 = "0.0.0.0",
+                               .snat6 = "::"};
+  for (const auto& [element, data] : elements_of(all_options))
+    if (elements_.contains(element)) stale.push_back(element);
   firewall_->remove_interface(name);
-  auto removed = co_await change_elements({}, std::move(gone));
+  auto removed = co_await change_elements({}, std::move(stale));
   co_await firewall_->sync();
   co_return removed;
 }
 
 Task<Result<>> LinuxNetwork::remove_bridge(std::string name) {
-  CO_TRYV(co_await forget_bridge(name));
+  CO_TRYV(co_await remove_bridge_rules(name));
   co_return co_await remove_interface(name);
 }
 
-Task<Result<>> LinuxNetwork::leave_bridge(std::string name) {
-  CO_TRYV(co_await forget_bridge(name));
+Task<Result<>> LinuxNetwork::release_bridge(std::string name) {
+  CO_TRYV(co_await remove_bridge_rules(name));
   auto work = [name]() -> Result<> {
     TRY(auto rtnl, Rtnl::open());
     if (rtnl.index(name) == 0) return {};
@@ -348,7 +353,7 @@ Task<Result<>> LinuxNetwork::leave_bridge(std::string name) {
 Result<std::vector<std::string>> LinuxNetwork::bridge_addresses(const std::string& name) {
   TRY(auto rtnl, Rtnl::open());
   if (rtnl.index(name) == 0) return std::vector<std::string>{};
-  TRY(const auto kinds, rtnl.kinds());
+  TRY(const auto kinds, rtnl.link_kinds());
   if (const auto it = kinds.find(name); it == kinds.end() || it->second != "bridge")
     return fail(Code::kInvalid, "existing interface " + name + " is not a bridge");
   return rtnl.addresses(name);
@@ -363,16 +368,17 @@ Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers peers) {
   if (peers.port != 0) wanted[{"vxlan_port", Bytes().port(peers.port).data()}] = "";
   for (const auto& address : peers.addresses)
     if (netlink::parse_address(address))
-      wanted[{is_six(address) ? "nodes6" : "nodes4", Bytes().ip(address).data()}] = "";
+      wanted[{is_ipv6(address) ? "nodes6" : "nodes4", Bytes().ip(address).data()}] = "";
   auto list = [] {
     std::vector<ElementName> out;
     for (const char* set : {"vxlan_port", "nodes4", "nodes6"})  // without the table, its repair follows
-      for (const auto& key : nft::keys_in(Family::kInet, "engine", set).value_or(std::vector<std::string>{}))
+      for (const auto& key :
+           nft::list_set_keys(Family::kInet, "engine", set).value_or(std::vector<std::string>{}))
         out.emplace_back(set, key);
     return out;
   };
   std::set<ElementName> stale;
-  if (peers.current) {
+  if (peers.is_current) {
     for (auto& name : co_await blocking(loop_, list)) stale.insert(std::move(name));
     for (const auto& [name, data] : elements_)
       if (name.first == "vxlan_port" || name.first.starts_with("nodes")) stale.insert(name);
@@ -390,8 +396,8 @@ Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers peers) {
 Task<Result<>> LinuxNetwork::publish(std::vector<PublishedPort> ports) {
   CO_TRYV(co_await change_elements(elements_of(ports), {}));
   std::set<uint16_t> udp;
-  for (const auto& p : ports)
-    if (p.protocol == "udp" && !p.routed) udp.insert(p.host_port);
+  for (const auto& port : ports)
+    if (port.protocol == "udp" && !port.routed) udp.insert(port.host_port);
   auto work = [udp]() -> Result<> {
     (void)nft::purge_udp_ports(udp);  // stale entries expire by themselves
     return {};
@@ -400,13 +406,13 @@ Task<Result<>> LinuxNetwork::publish(std::vector<PublishedPort> ports) {
 }
 
 Task<Result<>> LinuxNetwork::unpublish(std::vector<PublishedPort> ports) {
-  std::vector<ElementName> gone;
-  for (const auto& [element, data] : elements_of(ports)) gone.push_back(element);
-  CO_TRYV(co_await change_elements({}, std::move(gone)));
+  std::vector<ElementName> stale;
+  for (const auto& [element, data] : elements_of(ports)) stale.push_back(element);
+  CO_TRYV(co_await change_elements({}, std::move(stale)));
   auto work = [ports]() -> Result<> {
     std::set<std::string> addresses;
-    for (const auto& p : ports)
-      if (p.protocol == "udp") addresses.insert(p.to);
+    for (const auto& port : ports)
+      if (port.protocol == "udp") addresses.insert(port.container_ip);
     return nft::purge_conntrack(addresses);
   };
   co_return co_await blocking(loop_, work);

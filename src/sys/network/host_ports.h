@@ -12,7 +12,7 @@ class HostPorts {
  public:
   HostPorts(AsioLoop& loop, Scope& scope) : loop_(loop), scope_(scope) {}
   /// Fails with the kernel's reason, in lower case as Docker prints it.
-  Result<> hold(const PublishedPort& port);
+  Result<> bind(const PublishedPort& port);
   void release(const PublishedPort& port);
   void stop();
 
@@ -21,19 +21,19 @@ class HostPorts {
   struct Connections;
   struct Client;
   struct Flow;
-  Task<void> accept(std::shared_ptr<Relay> relay);
-  Task<void> carry(std::shared_ptr<Connections> of, Fd client);
-  Task<void> receive(std::shared_ptr<Relay> relay);
+  Task<void> accept_loop(std::shared_ptr<Relay> relay);
+  Task<void> relay_tcp(std::shared_ptr<Connections> connections, Fd client);
+  Task<void> relay_udp_requests(std::shared_ptr<Relay> relay);
   void forward(const std::shared_ptr<Relay>& relay, const Client& client, std::string_view datagram);
-  Task<void> send_back(std::shared_ptr<Relay> relay, std::shared_ptr<Connections> of,
-                       std::shared_ptr<Flow> flow);
+  Task<void> relay_udp_responses(std::shared_ptr<Relay> relay, std::shared_ptr<Connections> connections,
+                                 std::shared_ptr<Flow> flow);
 
   AsioLoop& loop_;
   Scope& scope_;
   std::map<std::tuple<std::string, std::string, uint16_t>, std::variant<Fd, std::shared_ptr<Relay>>>
-      held_;              // protocol, host address, port
-  int carried_ = 0;       // connections, and clients of UDP that were heard of lately
-  std::string datagram_;  // the one in hand
+      bindings_;           // protocol, host address, port
+  int relayed_count_ = 0;  // connections, and clients of UDP that were heard of lately
+  std::string datagram_;   // the one in hand
 };
 
 }  // namespace panal

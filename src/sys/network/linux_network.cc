@@ -18,16 +18,16 @@
 
 namespace panal {
 
-static constexpr uint32_t kAnswerTables = 1000;  // of routes in a container, one for each interface
+static constexpr uint32_t kFirstReplyTable = 1000;  // of routes in a container, one for each interface
 
 Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<NamespaceOwner> owner) {
   vips_.erase(path);
   rules_.erase(path);
   auto work = [path, owner]() -> Result<> {
     if (!is_namespace(path))
-      TRYV(owner ? make_user_namespace(owner->ids, owner->joined, user_namespace_of(path), path)
+      TRYV(owner ? create_user_namespace(owner->ids, owner->joined_path, user_namespace_of(path), path)
                  : create_net_namespace(path));
-    TRY(auto inside, InNamespace::enter(path));
+    TRY(auto ns, NamespaceGuard::enter(path));
     TRY(auto rtnl, Rtnl::open());
     (void)sysctl("net/ipv4/ip_unprivileged_port_start",
                  "0");  // as Docker: a container's root need not be root
@@ -50,14 +50,14 @@ Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
 }
 
 /// A pair of interfaces, one end at the bridge.
-static Result<> plug_into_bridge(const AttachPlan& plan, int container, PortIsolation isolation) {
-  TRY(auto at_bridge, InNamespace::enter(plan.bridge_ns));
+static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortIsolation isolation) {
+  TRY(auto bridge_ns, NamespaceGuard::enter(plan.bridge_ns));
   TRY(auto rtnl, Rtnl::open());
   if (rtnl.index(plan.bridge) == 0)  // the kernel would take a 0 for "none"
     return fail(Code::kInternal,
                 "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
   TRYV(rtnl.remove(plan.host_name));
-  TRYV(rtnl.add_veth(plan.host_name, plan.name, container, plan.mac, plan.mtu, plan.bridge));
+  TRYV(rtnl.add_veth(plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
   auto configured = configure_bridge_port(rtnl, plan, isolation);
   if (!configured) TRYV(rtnl.remove(plan.host_name));  // a running container could bring it up unisolated
   return configured;
@@ -71,11 +71,12 @@ static Route default_route(const std::string& gateway, const std::string& device
 }
 
 /// Addresses and routes of an interface that is in the container already.
-static Result<> configure(const AttachPlan& plan) {
+static Result<> configure_interface(const AttachPlan& plan) {
   TRY(auto rtnl, Rtnl::open());
-  const bool six = std::ranges::any_of(plan.addresses,
-                                       [](const std::string& a) { return a.find(':') != std::string::npos; });
-  TRYV(ipv6_sysctl(plan.name, "disable_ipv6", six ? "0" : "1"));  // no IPv6 at all where the network has none
+  const bool ipv6 = std::ranges::any_of(
+      plan.addresses, [](const std::string& a) { return a.find(':') != std::string::npos; });
+  TRYV(
+      ipv6_sysctl(plan.name, "disable_ipv6", ipv6 ? "0" : "1"));  // no IPv6 at all where the network has none
   for (const auto& address : plan.addresses) TRYV(rtnl.add_address(plan.name, address));
   TRYV(rtnl.set_up(plan.name));
   for (auto [key, value] : plan.sysctls) {
@@ -85,10 +86,10 @@ static Result<> configure(const AttachPlan& plan) {
   for (const auto& subnet : plan.on_link)
     TRYV(rtnl.add_route({.destination = subnet, .device = plan.name, .link_scope = true}));
   for (const auto& gateway : plan.gateways) TRYV(rtnl.add_route(default_route(gateway, plan.name)));
-  if (plan.answer_gateway.empty()) return {};
-  const uint32_t table = kAnswerTables + static_cast<uint32_t>(rtnl.index(plan.name));
-  TRYV(rtnl.add_route({.via = plan.answer_gateway, .device = plan.name, .table = table}));
-  return rtnl.add_rule({.source = plan.answer_address + "/32", .table = table});
+  if (plan.reply_gateway.empty()) return {};
+  const uint32_t table = kFirstReplyTable + static_cast<uint32_t>(rtnl.index(plan.name));
+  TRYV(rtnl.add_route({.via = plan.reply_gateway, .device = plan.name, .table = table}));
+  return rtnl.add_rule({.source = plan.reply_address + "/32", .table = table});
 }
 
 Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
@@ -97,12 +98,12 @@ Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
   if (plan.isolated && plan.publishes_ports && co_await ensure_isolation_rules())
     isolation = PortIsolation::kRules;
   auto work = [plan, isolation]() -> Result<> {
-    Fd container(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!container) return fail(sys_error(errno, "open", plan.ns_path));
-    TRYV(plan.parent.kind.empty() ? plug_into_bridge(plan, container.get(), isolation)
-                                  : plug_onto_parent(plan, container.get()));
-    TRY(auto inside, InNamespace::enter(plan.ns_path));
-    auto done = configure(plan);
+    Fd container_ns(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!container_ns) return fail(sys_error(errno, "open", plan.ns_path));
+    TRYV(plan.parent.kind.empty() ? attach_to_bridge(plan, container_ns.get(), isolation)
+                                  : attach_to_parent(plan, container_ns.get()));
+    TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
+    auto done = configure_interface(plan);
     if (!done)  // a container that goes on has no half of an interface
       if (auto rtnl = Rtnl::open()) (void)rtnl->remove(plan.name);
     return done;
@@ -112,7 +113,7 @@ Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
 
 Task<Result<>> LinuxNetwork::detach(std::string ns_path, std::string name) {
   auto work = [=]() -> Result<> {
-    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
     TRY(auto rtnl, Rtnl::open());
     return rtnl.remove(name);
   };
@@ -122,7 +123,7 @@ Task<Result<>> LinuxNetwork::detach(std::string ns_path, std::string name) {
 Task<Result<>> LinuxNetwork::set_gateways(std::string ns_path, std::string name,
                                           std::vector<std::string> gateways) {
   auto work = [=]() -> Result<> {
-    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
     TRY(auto rtnl, Rtnl::open());
     for (const auto& gateway : gateways) TRYV(rtnl.add_route(default_route(gateway, name)));
     return {};
@@ -146,9 +147,9 @@ Result<std::vector<std::pair<std::string, std::string>>> LinuxNetwork::host_addr
     const int family = i->ifa_addr->sa_family;
     const void* address = &reinterpret_cast<sockaddr_in*>(i->ifa_addr)->sin_addr;
     if (family == AF_INET6) {
-      const in6_addr& six = reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_addr;
-      if (IN6_IS_ADDR_LINKLOCAL(&six)) continue;
-      address = &six;
+      const in6_addr& ipv6 = reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_addr;
+      if (IN6_IS_ADDR_LINKLOCAL(&ipv6)) continue;
+      address = &ipv6;
     }
     char text[INET6_ADDRSTRLEN];
     if ((family == AF_INET || family == AF_INET6) && ::inet_ntop(family, address, text, sizeof text))

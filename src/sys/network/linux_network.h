@@ -28,22 +28,22 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<>> remove_namespace(std::string path) override;
   Task<Result<>> ensure_bridge(BridgePlan plan) override;
   Task<Result<>> remove_bridge(std::string name) override;
-  Task<Result<>> leave_bridge(std::string name) override;
+  Task<Result<>> release_bridge(std::string name) override;
   void alias_as_docker0(const std::string& bridge) override { docker0_.assign(bridge); }
   Result<std::vector<std::string>> bridge_addresses(const std::string& name) override;
-  Task<Result<>> ensure_vlan(std::string name, std::string on, int id) override;
+  Task<Result<>> ensure_vlan(std::string name, std::string parent, int id) override;
   Task<Result<>> ensure_dummy(std::string name) override;
   Task<Result<>> attach(AttachPlan plan) override;
   Task<Result<>> detach(std::string ns_path, std::string name) override;
-  Task<Result<std::vector<std::string>>> on_parents(std::string ns_path) override;
+  Task<Result<std::vector<std::string>>> list_subinterfaces(std::string ns_path) override;
   Task<Result<>> set_gateways(std::string ns_path, std::string name,
                               std::vector<std::string> gateways) override;
   Task<Result<>> publish(std::vector<PublishedPort> ports) override;
   Task<Result<>> unpublish(std::vector<PublishedPort> ports) override;
-  Result<> hold_port(const PublishedPort& port) override { return held_.hold(port); }
-  void release_port(const PublishedPort& port) override { held_.release(port); }
+  Result<> bind_host_port(const PublishedPort& port) override { return host_ports_.bind(port); }
+  void release_host_port(const PublishedPort& port) override { host_ports_.release(port); }
   bool interface_exists(const std::string& name) override;
-  Result<std::vector<std::string>> interfaces(const std::string& prefix) override;
+  Result<std::vector<std::string>> list_interfaces(const std::string& prefix) override;
   Task<Result<>> remove_interface(std::string name) override;
   Result<std::vector<std::string>> host_routes() override;
   bool has_ipv6() override;
@@ -56,25 +56,25 @@ class LinuxNetwork final : public KernelNetwork {
   Result<std::vector<std::pair<std::string, std::string>>> host_addresses() override;
   Task<Result<bool>> ensure_overlay(OverlayPlan plan) override;
   Task<Result<>> remove_overlay(OverlayPlan plan) override;
-  Task<Result<>> secure_overlay(OverlaySecurity security) override;
-  Task<Result<>> forget_security(uint16_t port) override;
+  Task<Result<>> encrypt_overlay(OverlayEncryption encryption) override;
+  Task<Result<>> remove_encryption(uint16_t port) override;
   Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers) override;
   Task<Result<>> set_vips(std::map<std::string, VipTable> tables) override;
   Task<Result<uint64_t>> count_requests(std::string ns_path) override;
-  Task<std::set<std::string>> refusing(std::string ns_path) override;
+  Task<std::set<std::string>> refusing_addresses(std::string ns_path) override;
   Task<Result<bool>> ensure_mesh(MeshTable table) override;
   Task<Result<>> set_mesh(MeshTable table) override;
   Task<Result<>> remove_mesh() override;
-  Task<Result<std::set<std::string>>> sent_to() override;
-  Task<Result<std::set<std::string>>> ask_neighbours(std::vector<std::string> nodes,
-                                                     Duration patience) override;
-  Task<Result<>> hush_mesh() override;
+  Task<Result<std::set<std::string>>> recent_destinations() override;
+  Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string> nodes,
+                                                      Duration timeout) override;
+  Task<Result<>> stop_answering_probes() override;
   Task<Result<>> attach_mesh(std::string ns_path, std::string host_name, std::string name,
                              std::string address) override;
-  Task<Result<>> serve_dns(std::string ns_path, DnsAnswer answer, DnsIptables iptables) override;
+  Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) override;
   void stop_dns(const std::string& ns_path) override;
   Task<Result<std::string>> forward_dns(std::string query, std::vector<DnsUpstream> servers,
-                                        DnsVia via) override;
+                                        DnsTransport transport) override;
 
   void stop();
   auto join() { return scope_.join(); }
@@ -83,7 +83,7 @@ class LinuxNetwork final : public KernelNetwork {
   struct DnsServer;
   Task<void> dns_udp(std::shared_ptr<DnsServer> server);
   Task<void> dns_tcp(std::shared_ptr<DnsServer> server);
-  Task<void> dns_reply(std::shared_ptr<DnsServer> server, std::string query, std::string peer);
+  Task<void> dns_respond(std::shared_ptr<DnsServer> server, std::string query, std::string peer);
   Task<void> dns_connection(std::shared_ptr<DnsServer> server, Fd fd);
 
   /// An element of the table inet engine: {set, key}, data.
@@ -92,7 +92,7 @@ class LinuxNetwork final : public KernelNetwork {
   static Elements elements_of(const BridgePlan& plan);
   static Elements elements_of(const std::vector<PublishedPort>& ports);
   Task<Result<>> change_elements(Elements add, std::vector<ElementName> remove);
-  Task<Result<>> forget_bridge(std::string name);
+  Task<Result<>> remove_bridge_rules(std::string name);
   Task<Result<>> load_engine_rules();
   /// Returns false if the kernel cannot filter in bridges.
   Task<bool> ensure_isolation_rules();
@@ -103,19 +103,19 @@ class LinuxNetwork final : public KernelNetwork {
   using Repair = std::function<Task<Result<>>()>;
   Task<Result<std::shared_ptr<RulesWatch>>> watch_rules(std::string ns_path, std::set<nft::TableName> tables,
                                                         Repair repair);
-  Task<void> guard_rules(std::shared_ptr<RulesWatch> watch);
+  Task<void> watch_loop(std::shared_ptr<RulesWatch> watch);
   /// Loads text; the watch of that namespace takes it for ours.
   Task<Result<>> run_nft(std::string ns_path, std::string text);
   Task<Result<>> load_mesh_rules(MeshTable table);
-  Task<Result<>> repair_mesh();
+  Task<Result<>> repair_mesh_rules();
 
   /// Looks, now and then, whether all stands that nobody tells of: interfaces, neighbours, routes,
   /// containers' rules. Each of the others mends one thing, and says whether it had to.
-  Task<void> guard_links();
-  Task<Result<bool>> mend_overlay(std::string sandbox);
-  Task<Result<bool>> mend_mesh();
-  Task<Result<bool>> mend_security();  // of one network, the next one at each call
-  Task<Result<bool>> mend_rules(std::string ns_path);
+  Task<void> check_loop();
+  Task<Result<bool>> repair_overlay(std::string sandbox);
+  Task<Result<bool>> repair_mesh_links();
+  Task<Result<bool>> repair_encryption();  // of one network, the next one at each call
+  Task<Result<bool>> repair_namespace_rules(std::string ns_path);
   Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
 
   AsioLoop& loop_;
@@ -132,21 +132,21 @@ class LinuxNetwork final : public KernelNetwork {
   std::map<std::string, NamespaceRules> rules_;            // by namespace
   std::map<std::string, OverlayPlan> overlays_;            // by sandbox
   std::map<std::string, std::vector<OverlayPeer>> peers_;  // by sandbox, as the kernel has them
-  std::map<uint16_t, OverlaySecurity> secured_;            // by port
-  uint16_t last_mended_ = 0;
+  std::map<uint16_t, OverlayEncryption> encrypted_;        // by port
+  uint16_t last_checked_port_ = 0;
   AsyncMutex links_mutex_;  // over the six above and what follows from them
   AsyncMutex rules_mutex_;  // over the node's and the mesh's rules and what follows here
   Elements elements_;       // what the table inet engine should hold
   MeshTable mesh_;
-  bool mesh_is_set_ = false;       // in the kernel
-  std::shared_ptr<Fd> questions_;  // to neighbours; empty until some are asked
+  bool mesh_is_set_ = false;          // in the kernel
+  std::shared_ptr<Fd> probe_socket_;  // to neighbours; empty until some are asked
   std::shared_ptr<RulesWatch> node_watch_, mesh_watch_;
   std::optional<VxlanPeers> vxlan_peers_;  // as the kernel has them
   bool stopped_ = false;
-  Event to_guard_;                                                      // there is something to look after
+  Event state_changed_;                                                 // there is something to look after
   std::map<std::string, std::vector<std::shared_ptr<DnsServer>>> dns_;  // by namespace
   Scope scope_;
-  HostPorts held_{loop_, scope_};
+  HostPorts host_ports_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};
   std::unique_ptr<firewall::HostFirewall> firewall_;
 };

@@ -35,7 +35,7 @@ static constexpr uint32_t kMeshVni = 4095, kMarkBase = 0x10000;
 static constexpr uint32_t kResponseTable = 999;  // routing table in a task's namespace
 
 /// Inside the sandbox: its two legs and the ways out of them.
-static Result<> address_sandbox(const MeshTable& table) {
+static Result<> configure_sandbox(const MeshTable& table) {
   TRY(auto rtnl, Rtnl::open());
   for (const char* name : {"gw0", "mesh0"})
     TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
@@ -46,25 +46,25 @@ static Result<> address_sandbox(const MeshTable& table) {
   TRYV(rtnl.add_address("mesh0", table.self.mesh_address + "/32"));
   TRYV(rtnl.set_up("mesh0"));
   const std::string hop = table.subnet.substr(0, table.subnet.rfind('.')) + ".254";
-  TRYV(rtnl.set_neighbour("mesh0", hop, kDummyHopMac));
+  TRYV(rtnl.set_neighbor("mesh0", hop, kDummyHopMac));
   TRYV(rtnl.add_rule({.mark = kMarkBase, .table = 100}));
   TRYV(rtnl.add_route({.via = hop, .device = "mesh0", .table = 100, .onlink = true}));
   TRYV(rtnl.add_route({.destination = table.subnet, .metric = 4000, .unreachable = true}));
-  return mesh6::address_sandbox(rtnl, table, hop, kDummyHopMac);
+  return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
 }
 
-struct MeshFound {
+struct MeshStatus {
   bool rules, links;
 };
 
 /// The sandbox with its two legs. What was there already?
-static Result<MeshFound> make_mesh(const std::string& sandbox, const MeshTable& table) {
+static Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table) {
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
   Fd ns(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
   if (!ns) return fail(sys_error(errno, "open", sandbox));
   bool have_gateway, have_mesh;
   {
-    TRY(auto inside, InNamespace::enter(sandbox));
+    TRY(auto inside, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     have_gateway = rtnl.index("gw0") != 0;
     have_mesh = rtnl.index("mesh0") != 0;
@@ -81,7 +81,7 @@ static Result<MeshFound> make_mesh(const std::string& sandbox, const MeshTable& 
     TRYV(node.add_address("panal-gw", std::string(kGateway) + "/30"));
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
-  TRYV(mesh6::address_node(node));
+  TRYV(mesh6::configure_node(node));
   if (!have_mesh) {
     TRYV(node.remove("panal-mesh"));
     TRYV(node.add_vxlan("panal-mesh", kMeshVni, table.port, table.self.node_address, false,
@@ -89,43 +89,44 @@ static Result<MeshFound> make_mesh(const std::string& sandbox, const MeshTable& 
     TRYV(node.move("panal-mesh", ns.get(), "mesh0"));
   }
   const bool node_rules = nft::table_comment(kMeshTable) ==
-                          nft::comment_in(nft::mesh_node_table(kSandbox, table.subnet, table.port));
-  TRY(auto inside, InNamespace::enter(sandbox));
-  TRYV(address_sandbox(table));
-  const bool rules = node_rules && nft::table_comment(kMeshTable) ==
-                                       nft::comment_in(nft::mesh_sandbox_tables(table.subnet, kGateway));
-  return MeshFound{rules, have_gateway && have_mesh};
+                          nft::version_comment_of(nft::mesh_node_table(kSandbox, table.subnet, table.port));
+  TRY(auto inside, NamespaceGuard::enter(sandbox));
+  TRYV(configure_sandbox(table));
+  const bool rules =
+      node_rules && nft::table_comment(kMeshTable) ==
+                        nft::version_comment_of(nft::mesh_sandbox_tables(table.subnet, kGateway));
+  return MeshStatus{rules, have_gateway && have_mesh};
 }
 
 Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
   const std::string sandbox = dir_ + "/ingress";
-  auto held = co_await rules_mutex_.lock(loop_);
-  auto work = [=]() -> Result<MeshFound> {
-    TRY(const MeshFound found, make_mesh(sandbox, table));
+  auto lock = co_await rules_mutex_.lock(loop_);
+  auto work = [=]() -> Result<MeshStatus> {
+    TRY(const MeshStatus status, create_mesh(sandbox, table));
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.set_group("panal-gw", nft::kBridgeGroup));  // earlier releases created it without a group
-    return found;
+    return status;
   };
-  CO_TRY(const MeshFound found, co_await blocking(loop_, work));
-  if (!found.rules) CO_TRYV(co_await load_mesh_rules(table));
+  CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
+  if (!status.rules) CO_TRYV(co_await load_mesh_rules(table));
   if (!mesh_watch_) {
     CO_TRY(mesh_watch_, co_await watch_rules(sandbox, {kMeshTable, {Family::kNetdev, "steer"}},
-                                             [this] { return repair_mesh(); }));
+                                             [this] { return repair_mesh_rules(); }));
   }
   node_watch_->tables.insert(kMeshTable);
   firewall_->add_interface("panal-gw", firewall::HostFirewall::Ownership::kOwn);
-  const bool all = found.rules && found.links;
-  if (all) {
+  const bool is_complete = status.rules && status.links;
+  if (is_complete) {
     mesh_ = table;  // as far as is known: a repair puts it back
   } else if (mesh_.subnet.empty()) {
     mesh_.subnet = table.subnet;
     mesh_.port = table.port;
   }
-  co_return all;
+  co_return is_complete;
 }
 
 // The kernel rejects overlapping ranges, and a removed network can briefly overlap its successor.
-static void put_overlay_subnets(Transaction& t, const std::vector<std::string>& subnets) {
+static void add_overlay_subnets(Transaction& transaction, const std::vector<std::string>& subnets) {
   std::map<uint32_t, uint64_t> ranges;  // first address -> end
   for (const auto& text : subnets) {
     const auto subnet = netlink::parse_address(text);
@@ -141,27 +142,28 @@ static void put_overlay_subnets(Transaction& t, const std::vector<std::string>& 
   for (auto it = ranges.begin(); it != ranges.end();) {
     auto [first, end] = *it;
     for (++it; it != ranges.end() && it->first <= end; ++it) end = std::max(end, it->second);
-    t.add_range(Family::kInet, "mesh", "overlays4", key(first), key(end));
+    transaction.add_range(Family::kInet, "mesh", "overlays4", key(first), key(end));
   }
 }
 
-static void put_mesh(Transaction& t, const MeshTable& table) {
+static void add_mesh_elements(Transaction& transaction, const MeshTable& table) {
   for (const char* set : {"zone", "node", "svc", "ep4tcp", "ep4udp", "ep4sctp", "live4", "refusing4",
                           "ep6tcp", "ep6udp", "ep6sctp", "live6", "refusing6", "vips4", "overlays4"})
-    t.flush(Family::kInet, "mesh", set);
-  t.flush(Family::kNetdev, "steer", "mac");
+    transaction.flush(Family::kInet, "mesh", set);
+  transaction.flush(Family::kNetdev, "steer", "mac");
   for (const auto& node : table.nodes) {
     const std::string mac = Bytes().mac(mesh_mac(node.mesh_address)).data();
-    t.add(Family::kInet, "mesh", "zone", mac, Bytes().u16(static_cast<uint16_t>(node.index)).data());
-    t.add(Family::kInet, "mesh", "node", mac, Bytes().u32(kMarkBase + node.index).data());
-    t.add(Family::kNetdev, "steer", "mac", Bytes().u32(kMarkBase + node.index).data(), mac);
+    transaction.add(Family::kInet, "mesh", "zone", mac,
+                    Bytes().u16(static_cast<uint16_t>(node.index)).data());
+    transaction.add(Family::kInet, "mesh", "node", mac, Bytes().u32(kMarkBase + node.index).data());
+    transaction.add(Family::kNetdev, "steer", "mac", Bytes().u32(kMarkBase + node.index).data(), mac);
   }
   for (const auto& task : table.tasks) {
-    t.add(Family::kInet, "mesh", "live4", Bytes().ip4(task.address).data());
-    t.add(Family::kInet, "mesh", "live6", Bytes().ip(mesh6::six_of(task.address)).data());
+    transaction.add(Family::kInet, "mesh", "live4", Bytes().ip4(task.address).data());
+    transaction.add(Family::kInet, "mesh", "live6", Bytes().ip(mesh6::ipv6_of(task.address)).data());
   }
-  for (const auto& vip : table.vips) t.add(Family::kInet, "mesh", "vips4", Bytes().ip4(vip).data());
-  put_overlay_subnets(t, table.overlay_subnets);
+  for (const auto& vip : table.vips) transaction.add(Family::kInet, "mesh", "vips4", Bytes().ip4(vip).data());
+  add_overlay_subnets(transaction, table.overlay_subnets);
   for (const auto& port : table.ports) {
     if (port.targets.empty()) continue;
     const int slots = nft::slots_for(port.targets.size());
@@ -169,32 +171,32 @@ static void put_mesh(Transaction& t, const MeshTable& table) {
     for (int slot = 0; slot < slots; ++slot) {
       const auto& target = port.targets[static_cast<size_t>(slot) % port.targets.size()];
       const std::string key = Bytes().port(port.published).pad().u32(static_cast<uint32_t>(slot)).data();
-      t.add(Family::kInet, "mesh", "ep4" + port.protocol, key,
-            Bytes().ip4(target.address).port(target.port).pad().data());
+      transaction.add(Family::kInet, "mesh", "ep4" + port.protocol, key,
+                      Bytes().ip4(target.address).port(target.port).pad().data());
       if (port.ipv6)
-        t.add(Family::kInet, "mesh", "ep6" + port.protocol, key,
-              Bytes().ip(mesh6::six_of(target.address)).port(target.port).pad().data());
+        transaction.add(Family::kInet, "mesh", "ep6" + port.protocol, key,
+                        Bytes().ip(mesh6::ipv6_of(target.address)).port(target.port).pad().data());
     }
-    t.add_goto(Family::kInet, "mesh", "svc",
-               Bytes().protocol(port.protocol).pad().port(port.published).pad().data(),
-               "n" + std::to_string(slots));
+    transaction.add_goto(Family::kInet, "mesh", "svc",
+                         Bytes().protocol(port.protocol).pad().port(port.published).pad().data(),
+                         "n" + std::to_string(slots));
   }
 }
 
 // There may be thousands of nodes: the kernel is told only what it does not know yet.
-static Result<> put_mesh_links(Rtnl& rtnl, const MeshTable& table) {
+static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   TRY(auto fdb, rtnl.fdb("mesh0"));
-  TRY(const mesh6::Known known, rtnl.neighbours("mesh0"));
+  TRY(const mesh6::NeighborTable known, rtnl.neighbors("mesh0"));
   std::map<uint32_t, std::string> mesh_address;
   for (const auto& node : table.nodes) {
     mesh_address[node.index] = node.mesh_address;
     const FdbEntry entry{mesh_mac(node.mesh_address), node.node_address};
     if (!fdb.erase(entry)) TRYV(rtnl.set_fdb("mesh0", entry.mac, entry.destination));
-    if (!mesh6::is_known(known, node.mesh_address, entry.mac))
-      TRYV(rtnl.set_neighbour("mesh0", node.mesh_address, entry.mac));
+    if (!mesh6::has_neighbor(known, node.mesh_address, entry.mac))
+      TRYV(rtnl.set_neighbor("mesh0", node.mesh_address, entry.mac));
   }
   for (const auto& entry : fdb) TRYV(rtnl.remove_fdb("mesh0", entry.mac, entry.destination));
-  TRY(auto old, rtnl.routes_via("mesh0"));
+  TRY(auto old, rtnl.routes_through("mesh0"));
   std::set<std::string> stale(old.begin(), old.end());
   for (const auto& task : table.tasks) {
     if (task.local) continue;
@@ -206,37 +208,37 @@ static Result<> put_mesh_links(Rtnl& rtnl, const MeshTable& table) {
   }
   for (const auto& destination : stale)
     TRYV(rtnl.remove_route({.destination = destination, .device = "mesh0"}));
-  return mesh6::put_links(rtnl, table, known);
+  return mesh6::program_routes(rtnl, table, known);
 }
 
-/// Does everything lead where put_mesh_links() would make it lead?
-static Result<bool> mesh_links_stand(Rtnl& rtnl, const MeshTable& table) {
+/// Does everything lead where program_mesh_routes() would make it lead?
+static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) {
   TRY(const auto fdb, rtnl.fdb("mesh0"));
-  TRY(const auto neighbours, rtnl.neighbours("mesh0"));
-  TRY(const auto routes, rtnl.routes_via("mesh0"));
+  TRY(const auto neighbors, rtnl.neighbors("mesh0"));
+  TRY(const auto routes, rtnl.routes_through("mesh0"));
   for (const auto& node : table.nodes) {
     const std::string mac = mesh_mac(node.mesh_address);
-    const auto known = neighbours.find(node.mesh_address);
-    if (!fdb.contains({mac, node.node_address}) || known == neighbours.end() || known->second != mac)
+    const auto known = neighbors.find(node.mesh_address);
+    if (!fdb.contains({mac, node.node_address}) || known == neighbors.end() || known->second != mac)
       return false;
   }
-  const std::set<std::string> reached(routes.begin(), routes.end());
+  const std::set<std::string> routed(routes.begin(), routes.end());
   return std::ranges::all_of(table.tasks, [&](const MeshTask& task) {
-    return task.local || reached.contains(task.address + "/32") ||
+    return task.local || routed.contains(task.address + "/32") ||
            std::ranges::none_of(table.nodes, [&](const MeshNode& n) { return n.index == task.node_index; });
   });
 }
 
-static Result<> put_node_ports(const MeshTable& table) {
-  Transaction t;
-  for (const char* set : {"pub", "pub6", "host_loopback"}) t.flush(Family::kInet, "mesh", set);
+static Result<> program_node_ports(const MeshTable& table) {
+  Transaction transaction;
+  for (const char* set : {"pub", "pub6", "host_loopback"}) transaction.flush(Family::kInet, "mesh", set);
   for (const auto& port : table.ports) {
     const std::string key = Bytes().protocol(port.protocol).pad().port(port.published).pad().data();
-    t.add(Family::kInet, "mesh", "pub", key);
-    if (port.ipv6) t.add(Family::kInet, "mesh", "pub6", key);
-    if (port.skips_loopback) t.add(Family::kInet, "mesh", "host_loopback", key);
+    transaction.add(Family::kInet, "mesh", "pub", key);
+    if (port.ipv6) transaction.add(Family::kInet, "mesh", "pub6", key);
+    if (port.skips_loopback) transaction.add(Family::kInet, "mesh", "host_loopback", key);
   }
-  return t.commit();
+  return transaction.commit();
 }
 
 static std::set<uint16_t> udp_ports(const MeshTable& table) {
@@ -249,38 +251,38 @@ static std::set<uint16_t> udp_ports(const MeshTable& table) {
 Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
   if (mesh_is_set_ && mesh_ == table) co_return Result<>{};  // each change would wait for all processors
   const std::string sandbox = dir_ + "/ingress";
-  std::set<std::string> gone;
+  std::set<std::string> removed;
   for (const auto& port : mesh_.ports)
-    for (const auto& target : port.targets) gone.insert(target.address);
+    for (const auto& target : port.targets) removed.insert(target.address);
   for (const auto& port : table.ports)
-    for (const auto& target : port.targets) gone.erase(target.address);
-  for (const auto& address : std::set(gone)) gone.insert(mesh6::six_of(address));
-  std::set<uint16_t> fresh =
+    for (const auto& target : port.targets) removed.erase(target.address);
+  for (const auto& address : std::set(removed)) removed.insert(mesh6::ipv6_of(address));
+  std::set<uint16_t> new_udp_ports =
       udp_ports(table);  // who sent datagrams there before is remembered with an answer from the node
-  for (const uint16_t port : udp_ports(mesh_)) fresh.erase(port);
-  if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::is_reached())
+  for (const uint16_t port : udp_ports(mesh_)) new_udp_ports.erase(port);
+  if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::has_global_address())
     firewall_->require_forwarding(firewall::IpVersion::k6);
   co_await firewall_->sync();
-  auto held = co_await rules_mutex_.lock(loop_);
+  auto lock = co_await rules_mutex_.lock(loop_);
   auto work = [=]() -> Result<> {
-    TRYV(put_node_ports(table));
-    (void)nft::purge_udp_ports(fresh);
-    TRY(auto inside, InNamespace::enter(sandbox));
+    TRYV(program_node_ports(table));
+    (void)nft::purge_udp_ports(new_udp_ports);
+    TRY(auto inside, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
-    TRYV(put_mesh_links(rtnl, table));
-    Transaction t;
-    put_mesh(t, table);
-    TRYV(t.commit());
-    (void)nft::purge_udp_ports(fresh);
-    (void)nft::purge_conntrack(gone);
+    TRYV(program_mesh_routes(rtnl, table));
+    Transaction transaction;
+    add_mesh_elements(transaction, table);
+    TRYV(transaction.commit());
+    (void)nft::purge_udp_ports(new_udp_ports);
+    (void)nft::purge_conntrack(removed);
     return {};
   };
   mesh_ = std::move(table);  // also when it fails: a repair brings the newest
   mesh_is_set_ = false;
   auto done = co_await blocking(loop_, work);
   mesh_is_set_ = done.has_value();
-  to_guard_.notify(loop_);
-  if (!gone.empty()) scope_.spawn(purge_again(loop_, sandbox, gone));
+  state_changed_.notify(loop_);
+  if (!removed.empty()) scope_.spawn(purge_conntrack_later(loop_, sandbox, removed));
   co_return done;
 }
 
@@ -290,44 +292,44 @@ Task<Result<>> LinuxNetwork::load_mesh_rules(MeshTable table) {
 }
 
 /// With rules_mutex_ held, both sides.
-Task<Result<>> LinuxNetwork::repair_mesh() {
+Task<Result<>> LinuxNetwork::repair_mesh_rules() {
   if (mesh_.subnet.empty()) co_return Result<>{};
   CO_TRYV(co_await load_mesh_rules(mesh_));
   auto work = [table = mesh_, sandbox = dir_ + "/ingress"]() -> Result<> {
-    TRYV(put_node_ports(table));
-    TRY(auto inside, InNamespace::enter(sandbox));
-    Transaction t;
-    put_mesh(t, table);
-    return t.commit();
+    TRYV(program_node_ports(table));
+    TRY(auto inside, NamespaceGuard::enter(sandbox));
+    Transaction transaction;
+    add_mesh_elements(transaction, table);
+    return transaction.commit();
   };
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<bool>> LinuxNetwork::mend_mesh() {
-  auto held = co_await rules_mutex_.lock(loop_);
+Task<Result<bool>> LinuxNetwork::repair_mesh_links() {
+  auto lock = co_await rules_mutex_.lock(loop_);
   if (!mesh_is_set_) co_return false;
-  auto work = [table = mesh_, sandbox = dir_ + "/ingress"]() -> Result<MeshFound> {
-    TRY(MeshFound found, make_mesh(sandbox, table));
-    found.rules &= found.links;  // some go with the interface they are for
-    TRY(auto inside, InNamespace::enter(sandbox));
+  auto work = [table = mesh_, sandbox = dir_ + "/ingress"]() -> Result<MeshStatus> {
+    TRY(MeshStatus status, create_mesh(sandbox, table));
+    status.rules &= status.links;  // some go with the interface they are for
+    TRY(auto inside, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
-    TRY(const bool stand, mesh_links_stand(rtnl, table));
-    found.links &= stand;
-    if (!found.links) TRYV(put_mesh_links(rtnl, table));
-    return found;
+    TRY(const bool is_current, are_mesh_routes_current(rtnl, table));
+    status.links &= is_current;
+    if (!status.links) TRYV(program_mesh_routes(rtnl, table));
+    return status;
   };
-  CO_TRY(const MeshFound found, co_await blocking(loop_, work));
-  if (!found.rules) CO_TRYV(co_await repair_mesh());
-  co_return !found.links;
+  CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
+  if (!status.rules) CO_TRYV(co_await repair_mesh_rules());
+  co_return !status.links;
 }
 
 Task<Result<>> LinuxNetwork::remove_mesh() {
   const std::string sandbox = dir_ + "/ingress";
   if (!exists(sandbox)) co_return Result<>{};
-  auto held = co_await rules_mutex_.lock(loop_);
+  auto lock = co_await rules_mutex_.lock(loop_);
   mesh_ = {};
   mesh_is_set_ = false;
-  questions_.reset();
+  probe_socket_.reset();
   firewall_->remove_interface("panal-gw");
   node_watch_->tables.erase(kMeshTable);
   if (mesh_watch_) mesh_watch_->fd.close();
@@ -335,9 +337,9 @@ Task<Result<>> LinuxNetwork::remove_mesh() {
   auto work = [sandbox]() -> Result<> {
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove("panal-gw"));
-    if (auto inside = InNamespace::enter(sandbox)) {
-      auto there = Rtnl::open();
-      if (there) (void)there->remove("mesh0");
+    if (auto inside = NamespaceGuard::enter(sandbox)) {
+      auto sandbox_rtnl = Rtnl::open();
+      if (sandbox_rtnl) (void)sandbox_rtnl->remove("mesh0");
     }
     return remove_net_namespace(sandbox);
   };
@@ -353,13 +355,14 @@ static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& devi
 }
 
 /// Between the sandbox and a task: the only neighbour of each is the other.
-static Result<> add_leg(const std::string& sandbox, const std::string& ns_path, const std::string& host_name,
-                        const std::string& name, const std::string& address) {
+static Result<> connect_task(const std::string& sandbox, const std::string& ns_path,
+                             const std::string& host_name, const std::string& name,
+                             const std::string& address) {
   Fd container(::open(ns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!container) return fail(sys_error(errno, "open", ns_path));
   const std::string gateway = address.substr(0, address.rfind('.')) + ".1";
   {
-    TRY(auto inside, InNamespace::enter(sandbox));
+    TRY(auto inside, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(host_name));
     TRYV(rtnl.add_veth(host_name, name, container.get(), mesh_mac(address), 1450, ""));
@@ -368,14 +371,14 @@ static Result<> add_leg(const std::string& sandbox, const std::string& ns_path, 
     TRYV(rtnl.add_address(host_name, gateway + "/32"));
     TRYV(rtnl.set_up(host_name));
     TRYV(rtnl.add_route({.destination = address + "/32", .device = host_name, .link_scope = true}));
-    TRYV(rtnl.set_neighbour(host_name, address, mesh_mac(address)));
+    TRYV(rtnl.set_neighbor(host_name, address, mesh_mac(address)));
     TRYV(mesh6::add_sandbox_end(rtnl, host_name, address));
   }
-  TRY(auto inside, InNamespace::enter(ns_path));
+  TRY(auto inside, NamespaceGuard::enter(ns_path));
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.add_address(name, address + "/32"));
   TRYV(rtnl.set_up(name));
-  TRYV(rtnl.set_neighbour(name, gateway, mesh_mac(gateway)));
+  TRYV(rtnl.set_neighbor(name, gateway, mesh_mac(gateway)));
   TRYV(rtnl.add_route({.via = gateway, .device = name, .onlink = true}));
   TRYV(route_responses_through_mesh(rtnl, name, address, gateway));
   return mesh6::add_task_end(rtnl, name, address, gateway);
@@ -384,7 +387,8 @@ static Result<> add_leg(const std::string& sandbox, const std::string& ns_path, 
 Task<Result<>> LinuxNetwork::attach_mesh(std::string ns_path, std::string host_name, std::string name,
                                          std::string address) {
   const std::string sandbox = dir_ + "/ingress";
-  co_return co_await blocking(loop_, [=] { return add_leg(sandbox, ns_path, host_name, name, address); });
+  co_return co_await blocking(loop_,
+                              [=] { return connect_task(sandbox, ns_path, host_name, name, address); });
 }
 
 }  // namespace panal

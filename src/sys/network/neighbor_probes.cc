@@ -42,8 +42,8 @@ in_addr address_of(const std::string& text) {
   return out;
 }
 
-Result<Fd> open_questions(const std::string& sandbox) {
-  TRY(auto inside, InNamespace::enter(sandbox));
+Result<Fd> open_probe_socket(const std::string& sandbox) {
+  TRY(auto ns, NamespaceGuard::enter(sandbox));
   Fd socket(::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(ETH_P_ARP)));
   if (!socket) return fail(sys_error(errno, "open a packet socket"));
   const sockaddr_ll device{.sll_family = AF_PACKET,
@@ -55,7 +55,7 @@ Result<Fd> open_questions(const std::string& sandbox) {
   return socket;
 }
 
-Result<> ask(const Fd& socket, const std::string& self, const std::vector<std::string>& nodes) {
+Result<> send_probes(const Fd& socket, const std::string& self, const std::vector<std::string>& nodes) {
   ArpFrame frame;
   frame.from = frame.sender_mac = netlink::parse_mac(netlink::mesh_mac(self));
   frame.sender = address_of(self);
@@ -68,7 +68,7 @@ Result<> ask(const Fd& socket, const std::string& self, const std::vector<std::s
   return {};
 }
 
-Result<std::set<std::string>> read_answers(const Fd& socket) {
+Result<std::set<std::string>> read_probe_responses(const Fd& socket) {
   std::set<std::string> out;
   for (;;) {
     ArpFrame frame;
@@ -84,29 +84,29 @@ Result<std::set<std::string>> read_answers(const Fd& socket) {
 
 }  // namespace
 
-Task<Result<std::set<std::string>>> LinuxNetwork::ask_neighbours(std::vector<std::string> nodes,
-                                                                 Duration patience) {
+Task<Result<std::set<std::string>>> LinuxNetwork::probe_neighbors(std::vector<std::string> nodes,
+                                                                  Duration timeout) {
   const std::string self = mesh_.self.mesh_address;
   if (self.empty()) co_return fail(Code::kNotFound, "this node has not joined the routing mesh yet");
-  if (!questions_) {
+  if (!probe_socket_) {
     CO_TRY(Fd socket,
-           co_await blocking(loop_, [sandbox = dir_ + "/ingress"] { return open_questions(sandbox); }));
-    questions_ = std::make_shared<Fd>(std::move(socket));
+           co_await blocking(loop_, [sandbox = dir_ + "/ingress"] { return open_probe_socket(sandbox); }));
+    probe_socket_ = std::make_shared<Fd>(std::move(socket));
   }
-  const auto socket = questions_;
-  auto asked = co_await blocking(loop_, [=] { return ask(*socket, self, nodes); });
-  co_await loop_.sleep(patience);
-  auto answers = read_answers(*socket);
-  if (asked && answers) co_return answers;
-  if (questions_ == socket) questions_.reset();  // the mesh may have been made anew
-  co_return std::unexpected(asked ? answers.error() : asked.error());
+  const auto socket = probe_socket_;
+  auto sent = co_await blocking(loop_, [=] { return send_probes(*socket, self, nodes); });
+  co_await loop_.sleep(timeout);
+  auto responses = read_probe_responses(*socket);
+  if (sent && responses) co_return responses;
+  if (probe_socket_ == socket) probe_socket_.reset();  // the mesh may have been made anew
+  co_return std::unexpected(sent ? responses.error() : sent.error());
 }
 
-Task<Result<std::set<std::string>>> LinuxNetwork::sent_to() {
+Task<Result<std::set<std::string>>> LinuxNetwork::recent_destinations() {
   auto work = []() -> Result<std::set<std::string>> {
     std::set<std::string> out;
     for (const auto& [set, family] : {std::pair{nft::kSent4, AF_INET}, std::pair{nft::kSent6, AF_INET6}}) {
-      TRY(const auto keys, nft::keys_in(nft::Family::kInet, "mesh", set));
+      TRY(const auto keys, nft::list_set_keys(nft::Family::kInet, "mesh", set));
       for (const auto& key : keys) {
         std::array<char, INET6_ADDRSTRLEN> text;
         if (::inet_ntop(family, key.data(), text.data(), text.size())) out.insert(text.data());
@@ -117,11 +117,11 @@ Task<Result<std::set<std::string>>> LinuxNetwork::sent_to() {
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<>> LinuxNetwork::hush_mesh() {
+Task<Result<>> LinuxNetwork::stop_answering_probes() {
   const std::string sandbox = dir_ + "/ingress";
   if (!exists(sandbox)) co_return Result<>{};
   auto work = [sandbox]() -> Result<> {
-    TRY(auto inside, InNamespace::enter(sandbox));
+    TRY(auto ns, NamespaceGuard::enter(sandbox));
     return sysctl("net/ipv4/conf/mesh0/arp_ignore", "8");  // for all addresses
   };
   co_return co_await blocking(loop_, work);

@@ -5,8 +5,8 @@
 
 namespace panal {
 
-static constexpr Duration kBetweenLooks = 3s,
-                          kForEachNode = 10ms;  // a look takes 6 us for each
+static constexpr Duration kCheckInterval = 3s,
+                          kCheckIntervalPerNode = 10ms;  // a look takes 6 us for each
 
 template <class Map>
 static std::vector<std::string> keys_of(const Map& map) {
@@ -15,24 +15,24 @@ static std::vector<std::string> keys_of(const Map& map) {
   return out;
 }
 
-Task<void> LinuxNetwork::guard_links() {
-  MonoTime silent_until{};  // who takes it away again and again does not fill the log
-  const auto note = [&](const std::string& where, const Result<bool>& mended) {
-    if ((mended && !*mended) || loop_.now() < silent_until) return;
-    silent_until = loop_.now() + 10s;
-    if (mended)
+Task<void> LinuxNetwork::check_loop() {
+  MonoTime next_log_at{};  // who takes it away again and again does not fill the log
+  const auto report = [&](const std::string& where, const Result<bool>& repaired) {
+    if ((repaired && !*repaired) || loop_.now() < next_log_at) return;
+    next_log_at = loop_.now() + 10s;
+    if (repaired)
       log::warn("msg=\"restored a container network that another program changed\" where={}", where);
     else
       log::error("msg=\"failed to check or restore a container network\" where={} error=\"{}\"", where,
-                 mended.error().message);
+                 repaired.error().message);
   };
   while (!stopped_) {
-    if (overlays_.empty() && rules_.empty() && !mesh_is_set_) (void)co_await to_guard_.wait(loop_);
-    co_await loop_.sleep(kBetweenLooks + mesh_.nodes.size() * kForEachNode);
-    for (const auto& sandbox : keys_of(overlays_)) note(sandbox, co_await mend_overlay(sandbox));
-    note("ingress", co_await mend_mesh());
-    note("encryption", co_await mend_security());
-    for (const auto& ns_path : keys_of(rules_)) note(ns_path, co_await mend_rules(ns_path));
+    if (overlays_.empty() && rules_.empty() && !mesh_is_set_) (void)co_await state_changed_.wait(loop_);
+    co_await loop_.sleep(kCheckInterval + mesh_.nodes.size() * kCheckIntervalPerNode);
+    for (const auto& sandbox : keys_of(overlays_)) report(sandbox, co_await repair_overlay(sandbox));
+    report("ingress", co_await repair_mesh_links());
+    report("encryption", co_await repair_encryption());
+    for (const auto& ns_path : keys_of(rules_)) report(ns_path, co_await repair_namespace_rules(ns_path));
   }
 }
 

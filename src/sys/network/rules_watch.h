@@ -11,7 +11,7 @@ struct LinuxNetwork::RulesWatch {
   std::string ns_path;
   std::set<nft::TableName> tables;
   Repair repair;
-  int loading = 0;  // our own nft runs: what it changes is no damage
+  int pending_loads = 0;  // our own nft runs: what it changes is no damage
 };
 
 }  // namespace panal

@@ -5,6 +5,6 @@
 namespace panal {
 
 /// Makes plan.name in the container's namespace. On a thread of the pool, in the node's namespace.
-Result<> plug_onto_parent(const AttachPlan& plan, int container);
+Result<> attach_to_parent(const AttachPlan& plan, int container_ns);
 
 }  // namespace panal

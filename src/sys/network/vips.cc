@@ -17,27 +17,27 @@ using nft::Bytes;
 using nft::Family;
 using nft::Transaction;
 
-enum class TableIs { kNew, kUsed };
+enum class TableState { kNew, kUsed };
 
-static Result<> put_vips(const VipTable& table, TableIs state) {
-  Transaction t;
-  if (state == TableIs::kUsed)
+static Result<> program_vips(const VipTable& table, TableState state) {
+  Transaction transaction;
+  if (state == TableState::kUsed)
     for (const char* set : {nft::kVipServices, nft::kVipEndpoints, nft::kVipDown})
-      t.flush(Family::kIp, nft::kVipTable, set);
+      transaction.flush(Family::kIp, nft::kVipTable, set);
   for (const auto& [vip, endpoints] : table.services) {
     if (endpoints.empty()) {
-      t.add(Family::kIp, nft::kVipTable, nft::kVipDown, Bytes().ip4(vip).data());
+      transaction.add(Family::kIp, nft::kVipTable, nft::kVipDown, Bytes().ip4(vip).data());
       continue;
     }
     const int slots = nft::slots_for(endpoints.size());
     for (int slot = 0; slot < slots; ++slot)
-      t.add(Family::kIp, nft::kVipTable, nft::kVipEndpoints,
-            Bytes().ip4(vip).u32(static_cast<uint32_t>(slot)).data(),
-            Bytes().ip4(endpoints[static_cast<size_t>(slot) % endpoints.size()]).data());
-    t.add_goto(Family::kIp, nft::kVipTable, nft::kVipServices, Bytes().ip4(vip).data(),
-               "n" + std::to_string(slots));
+      transaction.add(Family::kIp, nft::kVipTable, nft::kVipEndpoints,
+                      Bytes().ip4(vip).u32(static_cast<uint32_t>(slot)).data(),
+                      Bytes().ip4(endpoints[static_cast<size_t>(slot) % endpoints.size()]).data());
+    transaction.add_goto(Family::kIp, nft::kVipTable, nft::kVipServices, Bytes().ip4(vip).data(),
+                         "n" + std::to_string(slots));
   }
-  return t.commit();
+  return transaction.commit();
 }
 
 static std::set<std::string> endpoints_of(const VipTable& table) {
@@ -46,15 +46,15 @@ static std::set<std::string> endpoints_of(const VipTable& table) {
   return out;
 }
 
-static Result<> put_vips_anew(const VipTable& table) {
-  TRY(const bool made, nft::create_vip_table());
-  return put_vips(table, made ? TableIs::kNew : TableIs::kUsed);
+static Result<> recreate_vips(const VipTable& table) {
+  TRY(const bool created, nft::create_vip_table());
+  return program_vips(table, created ? TableState::kNew : TableState::kUsed);
 }
 
-Task<void> purge_again(Loop& loop, std::string ns_path, std::set<std::string> addresses) {
+Task<void> purge_conntrack_later(Loop& loop, std::string ns_path, std::set<std::string> addresses) {
   co_await loop.sleep(300ms);
   auto work = [ns_path, addresses]() -> Result<> {
-    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
     return nft::purge_conntrack(addresses);
   };
   (void)co_await blocking(loop, work);
@@ -63,56 +63,57 @@ Task<void> purge_again(Loop& loop, std::string ns_path, std::set<std::string> ad
 // At a container's start, too: no process is started, and what is right is left alone, since whatever takes
 // an element away makes the kernel wait for all processors.
 Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
-  auto& place = vips_[ns_path];
-  if (!place) place = std::make_shared<std::optional<VipTable>>();
-  const auto last = place;
-  const bool known = last->has_value();
-  if (known && **last == table) co_return Result<>{};
-  std::set<std::string> gone;
-  if (known) gone = endpoints_of(**last);
-  for (const auto& address : endpoints_of(table)) gone.erase(address);
+  auto& entry = vips_[ns_path];
+  if (!entry) entry = std::make_shared<std::optional<VipTable>>();
+  const auto programmed = entry;
+  const bool known = programmed->has_value();
+  if (known && **programmed == table) co_return Result<>{};
+  std::set<std::string> removed;
+  if (known) removed = endpoints_of(**programmed);
+  for (const auto& address : endpoints_of(table)) removed.erase(address);
   auto work = [=]() -> Result<uint32_t> {
-    TRY(auto inside, InNamespace::enter(ns_path));
-    if (!known || !put_vips(table, TableIs::kUsed))  // a program in there may have taken the table away
-      TRYV(put_vips_anew(table));
-    (void)nft::purge_conntrack(gone);
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
+    if (!known ||
+        !program_vips(table, TableState::kUsed))  // a program in there may have taken the table away
+      TRYV(recreate_vips(table));
+    (void)nft::purge_conntrack(removed);
     return nft::generation();
   };
   CO_TRY(const uint32_t generation, co_await blocking(loop_, work));
   if (vips_.contains(ns_path)) rules_[ns_path].generation = generation;
-  *last = std::move(table);
-  if (!gone.empty()) scope_.spawn(purge_again(loop_, ns_path, gone));
+  *programmed = std::move(table);
+  if (!removed.empty()) scope_.spawn(purge_conntrack_later(loop_, ns_path, removed));
   co_return Result<>{};
 }
 
 // Side by side, since each waits for all processors.
 Task<Result<>> LinuxNetwork::set_vips(std::map<std::string, VipTable> tables) {
-  auto held = co_await links_mutex_.lock(loop_);
+  auto lock = co_await links_mutex_.lock(loop_);
   Result<> outcome;
   const auto set = [this, &outcome](std::string ns_path, VipTable table) -> Task<void> {
     auto done = co_await set_vips_in(ns_path, std::move(table));
     if (!done && outcome && exists(ns_path)) outcome = std::move(done);
   };
-  Scope all;
-  for (auto& [ns_path, table] : tables) all.spawn(set(ns_path, std::move(table)));
-  co_await all.join();
+  Scope updates;
+  for (auto& [ns_path, table] : tables) updates.spawn(set(ns_path, std::move(table)));
+  co_await updates.join();
   co_return outcome;
 }
 
 Task<Result<uint64_t>> LinuxNetwork::count_requests(std::string ns_path) {
   auto read = [ns_path]() -> Result<std::optional<uint64_t>> {
-    TRY(auto inside, InNamespace::enter(ns_path));
-    return nft::requests_so_far();
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
+    return nft::read_request_counter();
   };
   CO_TRY(const std::optional<uint64_t> known, co_await blocking(loop_, read));
   if (known) co_return *known;
-  auto held = co_await links_mutex_.lock(loop_);
+  auto lock = co_await links_mutex_.lock(loop_);
   const auto generation = [ns_path]() -> Result<uint32_t> {
-    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
     return nft::generation();
   };
   CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
-  CO_TRYV(co_await run_nft(ns_path, nft::request_counter()));
+  CO_TRYV(co_await run_nft(ns_path, nft::request_counter_table()));
   CO_TRY(const uint32_t now, co_await blocking(loop_, generation));
   // Or this would be taken for another program's change.
   if (const auto rules = rules_.find(ns_path); rules != rules_.end() && rules->second.generation == before)
@@ -120,37 +121,37 @@ Task<Result<uint64_t>> LinuxNetwork::count_requests(std::string ns_path) {
   co_return 0;
 }
 
-Task<std::set<std::string>> LinuxNetwork::refusing(std::string ns_path) {
+Task<std::set<std::string>> LinuxNetwork::refusing_addresses(std::string ns_path) {
   auto work = [ns_path]() -> std::set<std::string> {
-    auto inside = InNamespace::enter(ns_path);
-    return inside ? nft::refusing() : std::set<std::string>{};
+    auto ns = NamespaceGuard::enter(ns_path);
+    return ns ? nft::refusing_addresses() : std::set<std::string>{};
   };
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<bool>> LinuxNetwork::mend_rules(std::string ns_path) {
-  auto held = co_await links_mutex_.lock(loop_);
+Task<Result<bool>> LinuxNetwork::repair_namespace_rules(std::string ns_path) {
+  auto lock = co_await links_mutex_.lock(loop_);
   const auto known = rules_.find(ns_path);
   if (known == rules_.end()) co_return false;
   const auto vips = vips_.find(ns_path);
   auto work = [ns_path, before = known->second,
                table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<uint32_t> {
-    TRY(auto inside, InNamespace::enter(ns_path));
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
     TRY(const uint32_t now, nft::generation());
     if (now == before.generation) return now;
     if (before.dns.udp != 0) TRYV(nft::redirect_dns(before.dns.udp, before.dns.tcp));
-    if (table) TRYV(put_vips_anew(*table));
+    if (table) TRYV(recreate_vips(*table));
     return nft::generation();
   };
   const auto now = co_await blocking(loop_, work);
-  const auto still = rules_.find(ns_path);
-  if (still == rules_.end()) co_return false;  // the container has gone meanwhile
+  const auto current = rules_.find(ns_path);
+  if (current == rules_.end()) co_return false;  // the container has gone meanwhile
   if (!now && !exists(ns_path)) {
-    rules_.erase(still);
+    rules_.erase(current);
     co_return false;
   }
   if (!now) co_return std::unexpected(now.error());
-  co_return std::exchange(still->second.generation, *now) != *now;
+  co_return std::exchange(current->second.generation, *now) != *now;
 }
 
 }  // namespace panal

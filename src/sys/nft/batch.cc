@@ -32,18 +32,18 @@ static void put_family(nlmsghdr* h, Family family, uint16_t resource) {
 }
 
 // Unbound it would be given the process's id, or any number when that is taken.
-static void bind_ours(int socket) {
+static void bind_own_port(int socket) {
   static std::atomic<uint32_t> next{0};
-  for (int tries = 0; tries < 1024; ++tries) {
-    const sockaddr_nl self{.nl_family = AF_NETLINK, .nl_pid = kOurPort | (next++ & ~kOurPortMask)};
+  for (int attempt = 0; attempt < 1024; ++attempt) {
+    const sockaddr_nl self{.nl_family = AF_NETLINK, .nl_pid = kOwnPortBase | (next++ & ~kOwnPortMask)};
     if (::bind(socket, reinterpret_cast<const sockaddr*>(&self), sizeof self) == 0) return;
   }
 }
 
-Batch::Batch() { edge(NFNL_MSG_BATCH_BEGIN); }
+Batch::Batch() { add_delimiter(NFNL_MSG_BATCH_BEGIN); }
 
-nlmsghdr* Batch::begin(size_t at, int type, int flags, Family family) {
-  nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + at);
+nlmsghdr* Batch::begin(size_t offset, int type, int flags, Family family) {
+  nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + offset);
   h->nlmsg_type = static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type),
   h->nlmsg_flags = static_cast<uint16_t>(NLM_F_REQUEST | flags);
   h->nlmsg_seq = static_cast<uint32_t>(++count_);
@@ -51,41 +51,41 @@ nlmsghdr* Batch::begin(size_t at, int type, int flags, Family family) {
   return h;
 }
 
-void Batch::edge(int type) {
-  const size_t at = out_.size();
-  out_.resize(at + MNL_NLMSG_HDRLEN + sizeof(nfgenmsg));
-  nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + at);
+void Batch::add_delimiter(int type) {
+  const size_t offset = out_.size();
+  out_.resize(offset + MNL_NLMSG_HDRLEN + sizeof(nfgenmsg));
+  nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + offset);
   h->nlmsg_type = static_cast<uint16_t>(type), h->nlmsg_flags = NLM_F_REQUEST, h->nlmsg_seq = 0;
   put_family(h, Family::kAny, NFNL_SUBSYS_NFTABLES);
 }
 
-std::expected<void, Batch::Refusal> Batch::commit() {
-  edge(NFNL_MSG_BATCH_END);
+std::expected<void, Batch::Failure> Batch::commit() {
+  add_delimiter(NFNL_MSG_BATCH_END);
   auto socket = netfilter_socket();
-  if (!socket) return std::unexpected(Refusal{socket.error()});
-  bind_ours(socket->get());
+  if (!socket) return std::unexpected(Failure{socket.error()});
+  bind_own_port(socket->get());
   if (::sendto(socket->get(), out_.data(), out_.size(), 0, reinterpret_cast<const sockaddr*>(&kKernel),
                sizeof kKernel) < 0)
-    return std::unexpected(Refusal{sys_error(errno, "nftables")});
+    return std::unexpected(Failure{sys_error(errno, "nftables")});
   // The kernel has run the whole batch inside sendto(); what it queued are errors only.
-  alignas(8) std::array<char, 65536> answer;
+  alignas(8) std::array<char, 65536> response;
   for (;;) {
-    const ssize_t n = ::recv(socket->get(), answer.data(), answer.size(), MSG_DONTWAIT);
+    const ssize_t n = ::recv(socket->get(), response.data(), response.size(), MSG_DONTWAIT);
     if (n <= 0) return {};
     int left = static_cast<int>(n);
-    for (auto* h = reinterpret_cast<nlmsghdr*>(answer.data()); mnl_nlmsg_ok(h, left);
+    for (auto* h = reinterpret_cast<nlmsghdr*>(response.data()); mnl_nlmsg_ok(h, left);
          h = mnl_nlmsg_next(h, &left)) {
       if (h->nlmsg_type != NLMSG_ERROR) continue;
       const auto* error = static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(h));
       if (error->error == 0) continue;
-      const uint32_t at = error->msg.nlmsg_seq;
-      return std::unexpected(Refusal{sys_error(-error->error, "nftables"), at > 0 ? at - 1 : 0});
+      const uint32_t sequence = error->msg.nlmsg_seq;
+      return std::unexpected(Failure{sys_error(-error->error, "nftables"), sequence > 0 ? sequence - 1 : 0});
     }
   }
 }
 
 static Result<> request(int subsystem, int type, uint16_t flags, Family family,
-                        const std::function<void(const nlmsghdr*)>& each,
+                        const std::function<void(const nlmsghdr*)>& visit,
                         const std::function<void(nlmsghdr*)>& fill = nullptr) {
   TRY(const Fd socket, netfilter_socket());
   alignas(8) std::array<char, 65536> buffer;
@@ -108,17 +108,17 @@ static Result<> request(int subsystem, int type, uint16_t flags, Family family,
         const int error = -static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(h))->error;
         return error == 0 ? Result<>{} : fail(sys_error(error, "netfilter dump"));
       }
-      each(h);
+      visit(h);
     }
   }
 }
 
-Result<> dump(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& each,
+Result<> dump(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& visit,
               const std::function<void(nlmsghdr*)>& fill) {
-  return request(subsystem, type, NLM_F_DUMP, family, each, fill);
+  return request(subsystem, type, NLM_F_DUMP, family, visit, fill);
 }
-Result<> ask(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& each) {
-  return request(subsystem, type, NLM_F_ACK, family, each);
+Result<> query(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& visit) {
+  return request(subsystem, type, NLM_F_ACK, family, visit);
 }
 
 }  // namespace panal::nft

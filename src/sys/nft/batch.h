@@ -19,35 +19,35 @@ class Batch {
   Batch();
   /// Adds a message of nftables (NFT_MSG_*); `fill` puts its attributes, at most `room` bytes of them.
   template <class F>
-  void add(int type, int flags, Family family, size_t room, F fill) {
+  void add(int type, int flags, Family family, size_t max_bytes, F fill) {
     const size_t start = out_.size();
-    out_.resize(start + 64 + room);
+    out_.resize(start + 64 + max_bytes);
     nlmsghdr* h = begin(start, type, flags, family);
     fill(h);
     out_.resize(start + MNL_ALIGN(h->nlmsg_len));
   }
   size_t size() const { return count_; }
-  struct Refusal {
+  struct Failure {
     Error error;
-    size_t message = 0;  // which of the added
+    size_t message_index = 0;  // which of the added
   };
-  std::expected<void, Refusal> commit();
+  std::expected<void, Failure> commit();
 
  private:
-  nlmsghdr* begin(size_t at, int type, int flags, Family family);
-  void edge(int type);
+  nlmsghdr* begin(size_t offset, int type, int flags, Family family);
+  void add_delimiter(int type);
   std::string out_;
   size_t count_ = 0;
 };
 
 /// Did a batch of ours cause this notification? Batches are sent from netlink ports of this range, far from
 /// all process ids.
-constexpr uint32_t kOurPort = 0x50a00000, kOurPortMask = 0xfff00000;
+constexpr uint32_t kOwnPortBase = 0x50a00000, kOwnPortMask = 0xfff00000;
 
 /// Sends a dump request and hands over each answer. `fill` puts attributes that say of what.
-Result<> dump(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& each,
+Result<> dump(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& visit,
               const std::function<void(nlmsghdr*)>& fill = nullptr);
 /// The same of a request for one thing.
-Result<> ask(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& each);
+Result<> query(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& visit);
 
 }  // namespace panal::nft

@@ -25,7 +25,7 @@ struct Flow {
   uint8_t family = AF_INET;
   std::string original;  // the whole CTA_TUPLE_ORIG attribute
   std::string zone, id;
-  Tuple there, back;
+  Tuple original_tuple, reply_tuple;
   uint32_t status = 0;
 };
 
@@ -49,19 +49,21 @@ Flow flow_of(const nlmsghdr* h) {
   Flow flow;
   flow.family = static_cast<const nfgenmsg*>(mnl_nlmsg_get_payload(h))->nfgen_family;
   each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-    const auto whole = [&] { return std::string(reinterpret_cast<const char*>(a), MNL_ALIGN(a->nla_len)); };
+    const auto raw_attribute = [&] {
+      return std::string(reinterpret_cast<const char*>(a), MNL_ALIGN(a->nla_len));
+    };
     switch (mnl_attr_get_type(a)) {
       case CTA_TUPLE_ORIG:
-        flow.original = whole(), flow.there = tuple_of(a);
+        flow.original = raw_attribute(), flow.original_tuple = tuple_of(a);
         break;
       case CTA_TUPLE_REPLY:
-        flow.back = tuple_of(a);
+        flow.reply_tuple = tuple_of(a);
         break;
       case CTA_ZONE:
-        flow.zone = whole();
+        flow.zone = raw_attribute();
         break;
       case CTA_ID:
-        flow.id = whole();
+        flow.id = raw_attribute();
         break;
       case CTA_STATUS:
         flow.status = ntohl(mnl_attr_get_u32(a));
@@ -72,11 +74,11 @@ Flow flow_of(const nlmsghdr* h) {
 }
 
 template <class F>
-Result<> purge(Family family, F wanted) {
+Result<> purge(Family family, F predicate) {
   std::vector<Flow> flows;
   TRYV(dump(NFNL_SUBSYS_CTNETLINK, IPCTNL_MSG_CT_GET, family, [&](const nlmsghdr* h) {
     Flow flow = flow_of(h);
-    if (wanted(flow)) flows.push_back(std::move(flow));
+    if (predicate(flow)) flows.push_back(std::move(flow));
   }));
   if (flows.empty()) return {};
   TRY(const Fd socket, netfilter_socket());
@@ -102,29 +104,29 @@ Result<> purge(Family family, F wanted) {
 }  // namespace
 
 Result<> purge_conntrack(const std::set<std::string>& addresses) {
-  std::set<std::string> four, six;
+  std::set<std::string> ipv4, ipv6;
   for (const auto& address : addresses) {
-    const bool long_one = address.find(':') != std::string::npos;
-    std::string bytes(long_one ? 16 : 4, '\0');
-    if (::inet_pton(long_one ? AF_INET6 : AF_INET, address.c_str(), bytes.data()) != 1)
+    const bool is_ipv6 = address.find(':') != std::string::npos;
+    std::string bytes(is_ipv6 ? 16 : 4, '\0');
+    if (::inet_pton(is_ipv6 ? AF_INET6 : AF_INET, address.c_str(), bytes.data()) != 1)
       return fail(Code::kInvalid, "invalid address: " + address);
-    (long_one ? six : four).insert(std::move(bytes));
+    (is_ipv6 ? ipv6 : ipv4).insert(std::move(bytes));
   }
   const auto purge_from = [](Family family, const std::set<std::string>& wanted) -> Result<> {
     if (wanted.empty()) return {};
     return purge(family, [&](const Flow& f) {
-      return wanted.contains(f.back.source) &&
-             (f.there.protocol == IPPROTO_UDP || !(f.status & IPS_SEEN_REPLY));
+      return wanted.contains(f.reply_tuple.source) &&
+             (f.original_tuple.protocol == IPPROTO_UDP || !(f.status & IPS_SEEN_REPLY));
     });
   };
-  TRYV(purge_from(Family::kIp, four));
-  return purge_from(Family::kIp6, six);
+  TRYV(purge_from(Family::kIp, ipv4));
+  return purge_from(Family::kIp6, ipv6);
 }
 
 Result<> purge_udp_ports(const std::set<uint16_t>& ports) {
   if (ports.empty()) return {};
   return purge(Family::kAny, [&](const Flow& f) {
-    return f.there.protocol == IPPROTO_UDP && ports.contains(f.there.destination_port);
+    return f.original_tuple.protocol == IPPROTO_UDP && ports.contains(f.original_tuple.destination_port);
   });
 }
 

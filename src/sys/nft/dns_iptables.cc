@@ -121,7 +121,7 @@ Result<> add_dns_iptables_rules() {
     add_rule([protocol](nlmsghdr* h) { IptablesRule(h, kDockerOutput).redirect_port_53(protocol); });
 
   const auto done = batch.commit();
-  if (done || done.error().message == 0) return {};  // the first message fails if the table exists
+  if (done || done.error().message_index == 0) return {};  // the first message fails if the table exists
   return fail(wrap("add iptables rules for 127.0.0.11", done.error().error));
 }
 

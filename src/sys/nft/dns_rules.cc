@@ -12,7 +12,7 @@ namespace panal::nft {
 namespace {
 
 constexpr const char* kTable = "panal-dns";
-constexpr uint32_t kAddressFrom = 12, kAddressTo = 16;  // in the IPv4 header
+constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // in the IPv4 header
 
 class DnsRule : public Rule {
  public:
@@ -55,7 +55,7 @@ class DnsRule : public Rule {
 
 }  // namespace
 
-static std::expected<void, Batch::Refusal> load_rules(uint16_t udp_port, uint16_t tcp_port, bool replace) {
+static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_t tcp_port, bool replace) {
   Batch batch;
   const auto table = [&](int type, int flags) {
     batch.add(type, flags, Family::kIp, 64,
@@ -85,21 +85,21 @@ static std::expected<void, Batch::Refusal> load_rules(uint16_t udp_port, uint16_
   };
   constexpr uint32_t kUdpChecksum = 6, kTcpChecksum = 16, kIcmpChecksum = 2;
   rule([&](DnsRule& r) {
-    r.address(kAddressTo).protocol(IPPROTO_UDP).rewrite(2, 53, udp_port, kUdpChecksum);
+    r.address(kDestinationAddressOffset).protocol(IPPROTO_UDP).rewrite(2, 53, udp_port, kUdpChecksum);
   });
   rule([&](DnsRule& r) {
-    r.address(kAddressTo).protocol(IPPROTO_TCP).rewrite(2, 53, tcp_port, kTcpChecksum);
+    r.address(kDestinationAddressOffset).protocol(IPPROTO_TCP).rewrite(2, 53, tcp_port, kTcpChecksum);
   });
   rule([&](DnsRule& r) {
-    r.address(kAddressFrom).protocol(IPPROTO_UDP).rewrite(0, udp_port, 53, kUdpChecksum);
+    r.address(kSourceAddressOffset).protocol(IPPROTO_UDP).rewrite(0, udp_port, 53, kUdpChecksum);
   });
   rule([&](DnsRule& r) {
-    r.address(kAddressFrom).protocol(IPPROTO_TCP).rewrite(0, tcp_port, 53, kTcpChecksum);
+    r.address(kSourceAddressOffset).protocol(IPPROTO_TCP).rewrite(0, tcp_port, 53, kTcpChecksum);
   });
   // "Port unreachable" quotes the datagram: its sender must recognise it, or it waits while no daemon runs.
   constexpr uint32_t kQuotedPort = 8 + 20 + 2;
   rule([&](DnsRule& r) {
-    r.address(kAddressFrom)
+    r.address(kSourceAddressOffset)
         .protocol(IPPROTO_ICMP)
         .byte(0, 3)
         .rewrite(kQuotedPort, udp_port, 53, kIcmpChecksum);
@@ -110,7 +110,8 @@ static std::expected<void, Batch::Refusal> load_rules(uint16_t udp_port, uint16_
 // A removal makes the kernel wait for all processors (10 to 20 ms); a new namespace has nothing to remove.
 Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port) {
   auto done = load_rules(udp_port, tcp_port, false);
-  if (!done && done.error().message == 0) done = load_rules(udp_port, tcp_port, true);  // the table is there
+  if (!done && done.error().message_index == 0)
+    done = load_rules(udp_port, tcp_port, true);  // the table is there
   if (!done) return fail(wrap("redirect 127.0.0.11:53", done.error().error));
   return {};
 }

@@ -56,26 +56,27 @@ Bytes& Bytes::pad() {
   return *this;
 }
 
-Result<std::vector<std::string>> keys_in(Family family, const std::string& table, const std::string& set) {
+Result<std::vector<std::string>> list_set_keys(Family family, const std::string& table,
+                                               const std::string& set) {
   std::vector<std::string> out;
-  const auto take_key = [&out](const nlattr* part) {
+  const auto read_key = [&out](const nlattr* part) {
     if (mnl_attr_get_type(part) != NFTA_SET_ELEM_KEY) return;
     each_nested(part, [&](const nlattr* value) {
       out.emplace_back(static_cast<const char*>(mnl_attr_get_payload(value)),
                        mnl_attr_get_payload_len(value));
     });
   };
-  const auto take = [&](const nlmsghdr* h) {
+  const auto read_message = [&](const nlmsghdr* h) {
     each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) != NFTA_SET_ELEM_LIST_ELEMENTS) return;
-      each_nested(a, [&](const nlattr* element) { each_nested(element, take_key); });
+      each_nested(a, [&](const nlattr* element) { each_nested(element, read_key); });
     });
   };
   const auto name = [&](nlmsghdr* h) {
     mnl_attr_put_strz(h, NFTA_SET_ELEM_LIST_TABLE, table.c_str());
     mnl_attr_put_strz(h, NFTA_SET_ELEM_LIST_SET, set.c_str());
   };
-  TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM, family, take, name));
+  TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM, family, read_message, name));
   return out;
 }
 
@@ -128,8 +129,8 @@ Result<> Transaction::commit() {
   if (items_.empty()) return {};
   Batch batch;
   for (const auto& item : items_) {
-    const bool adding = item.kind == Item::Kind::kAdd;
-    batch.add(adding ? NFT_MSG_NEWSETELEM : NFT_MSG_DELSETELEM, adding ? NLM_F_CREATE : 0, item.family,
+    const bool is_add = item.kind == Item::Kind::kAdd;
+    batch.add(is_add ? NFT_MSG_NEWSETELEM : NFT_MSG_DELSETELEM, is_add ? NLM_F_CREATE : 0, item.family,
               448 + item.key.size() + item.data.size(), [&](nlmsghdr* h) {
                 mnl_attr_put_strz(h, NFTA_SET_ELEM_LIST_TABLE, item.table.c_str());
                 mnl_attr_put_strz(h, NFTA_SET_ELEM_LIST_SET, item.set.c_str());
@@ -137,9 +138,10 @@ Result<> Transaction::commit() {
               });
   }
   if (auto done = batch.commit(); !done) {
-    const size_t at = done.error().message;
-    return fail(at < items_.size() ? wrap(items_[at].table + "." + items_[at].set, done.error().error)
-                                   : done.error().error);
+    const size_t index = done.error().message_index;
+    return fail(index < items_.size()
+                    ? wrap(items_[index].table + "." + items_[index].set, done.error().error)
+                    : done.error().error);
   }
   return {};
 }

@@ -32,7 +32,8 @@ class Bytes {
 };
 
 /// Keys of a set's elements, as raw bytes.
-Result<std::vector<std::string>> keys_in(Family family, const std::string& table, const std::string& set);
+Result<std::vector<std::string>> list_set_keys(Family family, const std::string& table,
+                                               const std::string& set);
 
 class Transaction {
  public:

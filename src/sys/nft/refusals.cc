@@ -15,26 +15,27 @@ namespace panal::nft {
 namespace {
 
 constexpr const char* kRefusing = "refusing";
-constexpr uint64_t kForgottenAfterMs = 5000;  // as long as managers may need to see that a task is gone
+constexpr uint64_t kRefusalTimeoutMs = 5000;  // as long as managers may need to see that a task is gone
 constexpr uint32_t kFirstWord = NFT_REG32_00, kSecondWord = NFT_REG32_01;
-constexpr uint32_t kAddressFrom = 12, kAddressTo = 16;                      // in the IPv4 header
-constexpr uint32_t kPortFrom = 0, kPortTo = 2, kSequence = 4, kFlags = 13;  // in TCP's
-constexpr uint8_t kSynRstAck = 0x16, kRstAck = 0x14;                        // of its flags
-constexpr uint32_t kAddressType = 7, kPortType = 13, kTypeBits = 6;         // nft's own
-constexpr uint8_t kReply = 1;                                               // IP_CT_DIR_REPLY
+constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // in the IPv4 header
+constexpr uint32_t kSourcePortOffset = 0, kDestinationPortOffset = 2, kSequenceOffset = 4,
+                   kFlagsOffset = 13;                                // in TCP's
+constexpr uint8_t kSynRstAck = 0x16, kRstAck = 0x14;                 // of its flags
+constexpr uint32_t kAddressType = 7, kPortType = 13, kTypeBits = 6;  // nft's own
+constexpr uint8_t kReply = 1;                                        // IP_CT_DIR_REPLY
 
 /// Among how many slots a rule draws, and from which one on.
-struct Draw {
+struct SlotRange {
   int slots, first = 0;
 };
 
 // A few endpoints are all looked at in the end. Of many, hardly ever do all that were drawn refuse.
-std::vector<Draw> draws_for(int slots) {
-  constexpr int kFew = 6;
-  std::vector<Draw> out;
+std::vector<SlotRange> attempts_for(int slots) {
+  constexpr int kMaxExhaustiveSlots = 6;
+  std::vector<SlotRange> out;
   if (slots == 1) return out;
   out.push_back({slots});
-  if (slots > kFew) {
+  if (slots > kMaxExhaustiveSlots) {
     out.push_back({slots});
     return out;
   }
@@ -54,12 +55,12 @@ class RefusalRule : public Rule {
       u32(NFTA_PAYLOAD_LEN, size);
     });
   }
-  void draw_slot(Draw draw) {
+  void choose_slot(SlotRange range) {
     expression("numgen", [&] {
       u32(NFTA_NG_DREG, kSecondWord);
-      u32(NFTA_NG_MODULUS, static_cast<uint32_t>(draw.slots));
+      u32(NFTA_NG_MODULUS, static_cast<uint32_t>(range.slots));
       u32(NFTA_NG_TYPE, NFT_NG_RANDOM);
-      u32(NFTA_NG_OFFSET, static_cast<uint32_t>(draw.first));
+      u32(NFTA_NG_OFFSET, static_cast<uint32_t>(range.first));
     });
   }
   void find_endpoint() {
@@ -76,7 +77,7 @@ class RefusalRule : public Rule {
       u32(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV);
     });
   }
-  void lead_there() {
+  void dnat_to_endpoint() {
     expression("nat", [&] {
       u32(NFTA_NAT_TYPE, NFT_NAT_DNAT);
       u32(NFTA_NAT_FAMILY, NFPROTO_IPV4);
@@ -86,29 +87,29 @@ class RefusalRule : public Rule {
 
   // What a kernel says to a first packet when nobody listens: its sequence number is 0, which that of a
   // connection that was open never is but by chance.
-  void is_refusal() {
+  void match_refusal() {
     protocol(IPPROTO_TCP);
-    load(NFT_PAYLOAD_TRANSPORT_HEADER, kFlags, 1);
+    load(NFT_PAYLOAD_TRANSPORT_HEADER, kFlagsOffset, 1);
     expression("bitwise", [&] {
-      const uint8_t nothing = 0;
+      const uint8_t zero = 0;
       u32(NFTA_BITWISE_SREG, NFT_REG_1);
       u32(NFTA_BITWISE_DREG, NFT_REG_1);
       u32(NFTA_BITWISE_LEN, 1);
       data(NFTA_BITWISE_MASK, &kSynRstAck, 1);
-      data(NFTA_BITWISE_XOR, &nothing, 1);
+      data(NFTA_BITWISE_XOR, &zero, 1);
     });
     equals(&kRstAck, 1);
-    const uint32_t none = 0;
-    load(NFT_PAYLOAD_TRANSPORT_HEADER, kSequence, 4).equals(&none, sizeof none);
+    const uint32_t zero_sequence = 0;
+    load(NFT_PAYLOAD_TRANSPORT_HEADER, kSequenceOffset, 4).equals(&zero_sequence, sizeof zero_sequence);
     expression("ct", [&] {
       u32(NFTA_CT_DREG, NFT_REG_1);
       u32(NFTA_CT_KEY, NFT_CT_DIRECTION);
     });
     equals(&kReply, 1);
   }
-  void remember_sender() {
-    load_word(kFirstWord, NFT_PAYLOAD_NETWORK_HEADER, kAddressFrom, 4);
-    load_word(kSecondWord, NFT_PAYLOAD_TRANSPORT_HEADER, kPortFrom, 2);
+  void record_sender() {
+    load_word(kFirstWord, NFT_PAYLOAD_NETWORK_HEADER, kSourceAddressOffset, 4);
+    load_word(kSecondWord, NFT_PAYLOAD_TRANSPORT_HEADER, kSourcePortOffset, 2);
     expression("dynset", [&] {
       text(NFTA_DYNSET_SET_NAME, kRefusing);
       u32(NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE);
@@ -117,23 +118,23 @@ class RefusalRule : public Rule {
   }
 };
 
-void put_draw(RefusalRule& rule, Draw draw) {
+void add_attempt(RefusalRule& rule, SlotRange range) {
   rule.protocol(IPPROTO_TCP);
-  rule.load_word(kFirstWord, NFT_PAYLOAD_NETWORK_HEADER, kAddressTo, 4);
-  rule.draw_slot(draw);
+  rule.load_word(kFirstWord, NFT_PAYLOAD_NETWORK_HEADER, kDestinationAddressOffset, 4);
+  rule.choose_slot(range);
   rule.find_endpoint();
-  rule.load_word(kSecondWord, NFT_PAYLOAD_TRANSPORT_HEADER, kPortTo, 2);
+  rule.load_word(kSecondWord, NFT_PAYLOAD_TRANSPORT_HEADER, kDestinationPortOffset, 2);
   rule.unless_refusing();
-  rule.lead_there();
+  rule.dnat_to_endpoint();
 }
 
 }  // namespace
 
-void pass_over_refusing(Batch& batch, const std::string& chain, int slots) {
-  for (const Draw draw : draws_for(slots))
+void add_skip_refusing_rules(Batch& batch, const std::string& chain, int slots) {
+  for (const SlotRange range : attempts_for(slots))
     batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, Family::kIp, 768, [&](nlmsghdr* h) {
       RefusalRule rule(h, kVipTable, chain.c_str());
-      put_draw(rule, draw);
+      add_attempt(rule, range);
       rule.end();
     });
 }
@@ -149,13 +150,13 @@ void add_refusing_set(Batch& batch, uint32_t number) {
     put(NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
     put(NFTA_SET_KEY_TYPE, kAddressType << kTypeBits | kPortType);
     put(NFTA_SET_KEY_LEN, 8);
-    mnl_attr_put_u64(h, NFTA_SET_TIMEOUT, htobe64(kForgottenAfterMs));
+    mnl_attr_put_u64(h, NFTA_SET_TIMEOUT, htobe64(kRefusalTimeoutMs));
   });
 }
 
-std::set<std::string> refusing() {
+std::set<std::string> refusing_addresses() {
   std::set<std::string> out;
-  const auto keys = keys_in(Family::kIp, kVipTable, kRefusing);
+  const auto keys = list_set_keys(Family::kIp, kVipTable, kRefusing);
   if (!keys) return out;
   for (const auto& key : *keys) {
     std::array<char, INET_ADDRSTRLEN> text;
@@ -164,11 +165,11 @@ std::set<std::string> refusing() {
   return out;
 }
 
-void note_refusals(Batch& batch) {
+void add_refusal_recording_rule(Batch& batch) {
   batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, Family::kIp, 1024, [](nlmsghdr* h) {
     RefusalRule rule(h, kVipTable, "refusals");
-    rule.is_refusal();
-    rule.remember_sender();
+    rule.match_refusal();
+    rule.record_sender();
     rule.end();
   });
 }

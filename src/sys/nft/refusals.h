@@ -12,10 +12,10 @@ namespace panal::nft {
 /// The set of {address, TCP port} that have refused of late.
 void add_refusing_set(Batch& batch, uint32_t number);
 /// The rule that fills it, for the chain "refusals".
-void note_refusals(Batch& batch);
+void add_refusal_recording_rule(Batch& batch);
 /// The addresses in the set.
-std::set<std::string> refusing();
+std::set<std::string> refusing_addresses();
 /// Rules for a chain that chooses among so many slots, before those that take whichever comes.
-void pass_over_refusing(Batch& batch, const std::string& chain, int slots);
+void add_skip_refusing_rules(Batch& batch, const std::string& chain, int slots);
 
 }  // namespace panal::nft

@@ -14,7 +14,7 @@ static constexpr std::string_view kTable = "requests";
 
 // A program's last packet of what it says at once bears the flag psh, one without content never does. A
 // connection that was asked something has the bit until the answer. Its other bits are the container's own.
-std::string request_counter() {
+std::string request_counter_table() {
   return R"(table inet requests { }
 delete table inet requests
 table inet requests {
@@ -39,19 +39,19 @@ static uint64_t packets_of(const nlattr* data) {
   return packets;
 }
 
-Result<std::optional<uint64_t>> requests_so_far() {
-  std::optional<uint64_t> answered;
-  const auto take = [&](const nlmsghdr* h) {
-    bool ours = false;
+Result<std::optional<uint64_t>> read_request_counter() {
+  std::optional<uint64_t> count;
+  const auto read_message = [&](const nlmsghdr* h) {
+    bool is_own = false;
     const nlattr* data = nullptr;
     each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NFTA_OBJ_TABLE) ours = mnl_attr_get_str(a) == kTable;
+      if (mnl_attr_get_type(a) == NFTA_OBJ_TABLE) is_own = mnl_attr_get_str(a) == kTable;
       if (mnl_attr_get_type(a) == NFTA_OBJ_DATA) data = a;
     });
-    if (ours && data) answered = packets_of(data);
+    if (is_own && data) count = packets_of(data);
   };
-  TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETOBJ, Family::kInet, take));
-  return answered;
+  TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETOBJ, Family::kInet, read_message));
+  return count;
 }
 
 }  // namespace panal::nft

@@ -14,8 +14,8 @@
 namespace panal::nft {
 
 /// The rules, for nft.
-std::string request_counter();
+std::string request_counter_table();
 /// nullopt: nobody counts here.
-Result<std::optional<uint64_t>> requests_so_far();
+Result<std::optional<uint64_t>> read_request_counter();
 
 }  // namespace panal::nft

@@ -57,7 +57,7 @@ std::optional<std::string> table_comment(const TableName& table) {
 
 Result<uint32_t> generation() {
   uint32_t out = 0;
-  TRYV(ask(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, Family::kAny, [&](const nlmsghdr* h) {
+  TRYV(query(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, Family::kAny, [&](const nlmsghdr* h) {
     each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == NFTA_GEN_ID) out = ntohl(mnl_attr_get_u32(a));
     });
@@ -65,37 +65,38 @@ Result<uint32_t> generation() {
   return out;
 }
 
-Result<Fd> hear_changes() { return netfilter_socket(1u << (NFNLGRP_NFTABLES - 1)); }
+Result<Fd> subscribe_to_changes() { return netfilter_socket(1u << (NFNLGRP_NFTABLES - 1)); }
 
-News news_in(std::string_view messages, const std::set<TableName>& ours) {
-  News news;
+RulesetChanges parse_changes(std::string_view messages, const std::set<TableName>& own_tables) {
+  RulesetChanges changes;
   int left = static_cast<int>(messages.size());
   for (const auto* h = reinterpret_cast<const nlmsghdr*>(messages.data()); mnl_nlmsg_ok(h, left);
        h = mnl_nlmsg_next(h, &left)) {
     const int type = type_of(h);
     if (type < 0 || type == NFT_MSG_NEWGEN || h->nlmsg_len < sizeof(nlmsghdr) + sizeof(nfgenmsg)) continue;
-    if ((h->nlmsg_pid & kOurPortMask) == kOurPort) continue;
-    if (ours.contains(table_of(h)))
-      news.damage = true;
+    if ((h->nlmsg_pid & kOwnPortMask) == kOwnPortBase) continue;
+    if (own_tables.contains(table_of(h)))
+      changes.own_tables_changed = true;
     else if (type == NFT_MSG_NEWCHAIN || type == NFT_MSG_DELCHAIN || type == NFT_MSG_NEWRULE ||
              type == NFT_MSG_DELRULE)
-      news.chains = true;
+      changes.other_chains_changed = true;
   }
-  return news;
+  return changes;
 }
 
-News read_changes(int fd, const std::set<TableName>& ours) {
-  News news;
+RulesetChanges read_changes(int fd, const std::set<TableName>& own_tables) {
+  RulesetChanges changes;
   alignas(8) std::array<char, 65536> buffer;
   for (;;) {
     const ssize_t n = ::recv(fd, buffer.data(), buffer.size(), MSG_DONTWAIT);
     if (n < 0 && errno == ENOBUFS) {
-      news.lost = news.chains = true;
+      changes.overflowed = changes.other_chains_changed = true;
       continue;
     }
-    if (n <= 0) return news;
-    const News more = news_in({buffer.data(), static_cast<size_t>(n)}, ours);
-    news.damage |= more.damage, news.chains |= more.chains;
+    if (n <= 0) return changes;
+    const RulesetChanges more = parse_changes({buffer.data(), static_cast<size_t>(n)}, own_tables);
+    changes.own_tables_changed |= more.own_tables_changed,
+        changes.other_chains_changed |= more.other_chains_changed;
   }
 }
 
@@ -107,20 +108,20 @@ struct ForwardChain {
   TableName table;
   std::string name;
   bool drops = false;
-  bool last_rule_ends = false;  // the last rule stops everything that came so far
-  int accepted = 0;             // sides of our bridges that a rule accepts
+  bool last_rule_drops_all = false;  // the last rule stops everything that came so far
+  int accepted = 0;                  // sides of our bridges that a rule accepts
 };
 
-struct RuleSense {
-  bool ends = false;  // drops or rejects whatever comes
-  int accepted = 0;   // sides of our bridges it accepts
+struct RuleEffect {
+  bool drops_all = false;  // drops or rejects whatever comes
+  int accepted = 0;        // sides of our bridges it accepts
 };
 
 // An interface group is compared as an nft expression, or inside iptables' match of that name.
-RuleSense sense_of(const nlattr* expressions) {
-  RuleSense out;
+RuleEffect effect_of(const nlattr* expressions) {
+  RuleEffect out;
   bool conditions = false, stops = false, accepts = false;
-  int side = 0, ours = 0;
+  int side = 0, own_sides = 0;
   each_expression(expressions, [&](const std::string& name, const nlattr* content) {
     if (name == "counter" || name == "log") return;
     if (name == "reject") {
@@ -134,12 +135,12 @@ RuleSense sense_of(const nlattr* expressions) {
       conditions = true;
       if (name == "meta") {
         const nlattr* key = find_attribute(content, NFTA_META_KEY);
-        const uint32_t what = key ? ntohl(mnl_attr_get_u32(key)) : 0;
-        side = what == NFT_META_IIFGROUP ? kInSide : what == NFT_META_OIFGROUP ? kOutSide : 0;
+        const uint32_t meta_key = key ? ntohl(mnl_attr_get_u32(key)) : 0;
+        side = meta_key == NFT_META_IIFGROUP ? kInSide : meta_key == NFT_META_OIFGROUP ? kOutSide : 0;
       } else if (name == "cmp") {
         const nlattr* value = find_attribute(find_attribute(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
         if (value && mnl_attr_get_payload_len(value) == 4 && mnl_attr_get_u32(value) == kBridgeGroup)
-          ours |= side;
+          own_sides |= side;
       } else if (name == "match") {
         const nlattr *match = find_attribute(content, NFTA_MATCH_NAME),
                      *info = find_attribute(content, NFTA_MATCH_INFO);
@@ -149,12 +150,12 @@ RuleSense sense_of(const nlattr* expressions) {
         std::array<uint32_t, 5>
             v;  // struct xt_devgroup_info: flags, source group and mask, destination group and mask
         std::memcpy(v.data(), mnl_attr_get_payload(info), sizeof v);
-        if ((v[0] & 1) && v[1] == kBridgeGroup) ours |= kInSide;
-        if ((v[0] & 4) && v[3] == kBridgeGroup) ours |= kOutSide;
+        if ((v[0] & 1) && v[1] == kBridgeGroup) own_sides |= kInSide;
+        if ((v[0] & 4) && v[3] == kBridgeGroup) own_sides |= kOutSide;
       }
     }
   });
-  out.ends = stops && !conditions, out.accepted = accepts ? ours : 0;
+  out.drops_all = stops && !conditions, out.accepted = accepts ? own_sides : 0;
   return out;
 }
 
@@ -180,17 +181,18 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, Family::kAny, [&](const nlmsghdr* h) {
     const TableName table = table_of(h);
     std::string chain;
-    RuleSense sense;
+    RuleEffect effect;
     each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == NFTA_RULE_CHAIN) chain = mnl_attr_get_str(a);
-      if (mnl_attr_get_type(a) == NFTA_RULE_EXPRESSIONS) sense = sense_of(a);
+      if (mnl_attr_get_type(a) == NFTA_RULE_EXPRESSIONS) effect = effect_of(a);
     });
     for (auto& c : chains)
-      if (c.table == table && c.name == chain) c.last_rule_ends = sense.ends, c.accepted |= sense.accepted;
+      if (c.table == table && c.name == chain)
+        c.last_rule_drops_all = effect.drops_all, c.accepted |= effect.accepted;
   }));
   std::vector<ClosedChain> out;
   for (const auto& c : chains) {
-    if ((!c.drops && !c.last_rule_ends) || c.accepted == (kInSide | kOutSide)) continue;
+    if ((!c.drops && !c.last_rule_drops_all) || c.accepted == (kInSide | kOutSide)) continue;
     const std::string family = family_text(c.table.first), table = family + " " + c.table.second;
     const bool iptables = c.table.second == "filter" && c.name == "FORWARD" && c.table.first != Family::kInet;
     std::string remedy;

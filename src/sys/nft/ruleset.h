@@ -19,16 +19,16 @@ inline bool table_exists(const TableName& table) { return table_comment(table).h
 Result<uint32_t> generation();
 
 /// A socket that hears every change of nftables in this namespace.
-Result<Fd> hear_changes();
-struct News {
-  bool damage = false;  // somebody else changed one of our tables
-  bool chains = false;  // somebody else's chains came, went or changed
-  bool lost = false;    // more came than was read: anything may have happened
+Result<Fd> subscribe_to_changes();
+struct RulesetChanges {
+  bool own_tables_changed = false;    // somebody else changed one of our tables
+  bool other_chains_changed = false;  // somebody else's chains came, went or changed
+  bool overflowed = false;            // more came than was read: anything may have happened
 };
 /// All that has come since the last time.
-News read_changes(int fd, const std::set<TableName>& ours);
+RulesetChanges read_changes(int fd, const std::set<TableName>& own_tables);
 /// What one read says; pure.
-News news_in(std::string_view messages, const std::set<TableName>& ours);
+RulesetChanges parse_changes(std::string_view messages, const std::set<TableName>& own_tables);
 
 struct ClosedChain {
   TableName table;

@@ -17,28 +17,29 @@ static std::string notification(int type, Family family, const std::string& tabl
 }
 
 TEST_CASE("a change of our table by somebody else is damage, nothing else is") {
-  const std::set<TableName> ours{{Family::kInet, "engine"}};
-  const auto news = [&](const std::string& text) { return news_in(text, ours); };
+  const std::set<TableName> own_tables{{Family::kInet, "engine"}};
+  const auto changes = [&](const std::string& text) { return parse_changes(text, own_tables); };
   for (const int type : {NFT_MSG_DELTABLE, NFT_MSG_NEWTABLE, NFT_MSG_DELRULE, NFT_MSG_NEWRULE,
                          NFT_MSG_DELSETELEM, NFT_MSG_NEWCHAIN})
-    CHECK(news(notification(type, Family::kInet, "engine", 7)).damage);
-  CHECK(!news(notification(NFT_MSG_NEWSETELEM, Family::kInet, "engine", kOurPort + 3)).damage);
-  CHECK(!news(notification(NFT_MSG_DELTABLE, Family::kIp, "engine", 7)).damage);
-  CHECK(!news(notification(NFT_MSG_DELTABLE, Family::kInet, "engine2", 7)).damage);
-  CHECK(!news(notification(NFT_MSG_NEWGEN, Family::kInet, "engine", 7)).damage);
-  CHECK(!news("").damage);
-  const auto foreign = news(notification(NFT_MSG_NEWCHAIN, Family::kIp, "filter", 7));
-  CHECK((foreign.chains && !foreign.damage));
-  CHECK(!news(notification(NFT_MSG_NEWSETELEM, Family::kIp, "filter", 7)).chains);
-  const auto both = news(notification(NFT_MSG_NEWRULE, Family::kIp, "filter", 7) +
-                         notification(NFT_MSG_DELTABLE, Family::kInet, "engine", 8));
-  CHECK((both.chains && both.damage));
+    CHECK(changes(notification(type, Family::kInet, "engine", 7)).own_tables_changed);
+  CHECK(!changes(notification(NFT_MSG_NEWSETELEM, Family::kInet, "engine", kOwnPortBase + 3))
+             .own_tables_changed);
+  CHECK(!changes(notification(NFT_MSG_DELTABLE, Family::kIp, "engine", 7)).own_tables_changed);
+  CHECK(!changes(notification(NFT_MSG_DELTABLE, Family::kInet, "engine2", 7)).own_tables_changed);
+  CHECK(!changes(notification(NFT_MSG_NEWGEN, Family::kInet, "engine", 7)).own_tables_changed);
+  CHECK(!changes("").own_tables_changed);
+  const auto foreign = changes(notification(NFT_MSG_NEWCHAIN, Family::kIp, "filter", 7));
+  CHECK((foreign.other_chains_changed && !foreign.own_tables_changed));
+  CHECK(!changes(notification(NFT_MSG_NEWSETELEM, Family::kIp, "filter", 7)).other_chains_changed);
+  const auto combined = changes(notification(NFT_MSG_NEWRULE, Family::kIp, "filter", 7) +
+                                notification(NFT_MSG_DELTABLE, Family::kInet, "engine", 8));
+  CHECK((combined.other_chains_changed && combined.own_tables_changed));
 }
 
 TEST_CASE("notifications cut short are read to their end and no further") {
-  const std::string whole = notification(NFT_MSG_DELTABLE, Family::kInet, "engine", 7);
-  for (size_t size = 0; size < whole.size(); ++size)
-    CHECK(!news_in(whole.substr(0, size), {{Family::kInet, "engine"}}).damage);
+  const std::string message = notification(NFT_MSG_DELTABLE, Family::kInet, "engine", 7);
+  for (size_t size = 0; size < message.size(); ++size)
+    CHECK(!parse_changes(message.substr(0, size), {{Family::kInet, "engine"}}).own_tables_changed);
 }
 
 }  // namespace panal::nft

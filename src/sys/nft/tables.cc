@@ -13,7 +13,7 @@ int slots_for(size_t endpoints) {
   return 4096;
 }
 
-void each_chain(const std::function<void(int slots)>& fn) {
+void for_each_slot_count(const std::function<void(int slots)>& fn) {
   for (int n = 1; n <= kExactChains; ++n) fn(n);
   for (const int n : {256, 1024, 4096}) fn(n);
 }
@@ -25,7 +25,7 @@ static std::string versioned(std::string_view table, const std::string& body) {
   return fmt::format("table {0} {{ }}\ndelete table {0}\ntable {0} {{\n  comment \"{1}{2:016x}\"\n{3}}}\n",
                      table, kCommentPrefix, hash, body);
 }
-std::string comment_in(const std::string& text) {
+std::string version_comment_of(const std::string& text) {
   const size_t at = text.find(kCommentPrefix);
   return text.substr(at, kCommentPrefix.size() + 16);
 }
@@ -156,14 +156,14 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
     iifname != "lo" ip saddr 127.0.0.0/8 drop
   }}
 )",
-                                            sandbox.four, data_port, kFirstEncryptedPort,
-                                            kFirstEncryptedPort + kEncryptedPorts - 1, sandbox.six, subnet));
+                                            sandbox.ipv4, data_port, kFirstEncryptedPort,
+                                            kFirstEncryptedPort + kEncryptedPorts - 1, sandbox.ipv6, subnet));
 }
 
 // A slot is drawn into the packet's mark, and the connection keeps it: whoever refuses is known by it.
-static std::string mesh_choice(int slots) {
-  constexpr int kFew = 6;
-  const std::string draw = fmt::format("    meta mark set numgen random mod {}\n", slots);
+static std::string mesh_endpoint_rules(int slots) {
+  constexpr int kMaxExhaustiveSlots = 6;
+  const std::string random_slot = fmt::format("    meta mark set numgen random mod {}\n", slots);
   std::string unless_refusing;
   for (const char* family : {"4", "6"})
     unless_refusing += fmt::format(
@@ -172,12 +172,12 @@ static std::string mesh_choice(int slots) {
         "dport . meta mark map @ep{0}tcp\n",
         family, *family == '6' ? "6" : "");
   std::string out;
-  if (slots > 1) out += draw + unless_refusing;
-  if (slots > kFew) out += draw + unless_refusing;
-  for (int slot = 0; slots > 1 && slots <= kFew && slot < slots; ++slot)
+  if (slots > 1) out += random_slot + unless_refusing;
+  if (slots > kMaxExhaustiveSlots) out += random_slot + unless_refusing;
+  for (int slot = 0; slots > 1 && slots <= kMaxExhaustiveSlots && slot < slots; ++slot)
     out += fmt::format("    meta mark set {}\n", slot) + unless_refusing;
   // All refuse, or it is not TCP. The slot that was drawn may be gone by now, the first one is not.
-  for (const std::string& last : {draw, std::string("    meta mark set 0\n")}) {
+  for (const std::string& last : {random_slot, std::string("    meta mark set 0\n")}) {
     out += last + "    ct mark set meta mark\n";
     for (const char* protocol : {"tcp", "udp", "sctp"}) {
       out += fmt::format("    dnat ip to {0} dport . meta mark map @ep4{0}\n", protocol);
@@ -206,7 +206,8 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
         "  set refusing{} {{ typeof tcp dport . meta mark; flags dynamic,timeout; timeout 5s; size 65535; "
         "}}\n",
         family);
-  each_chain([&](int slots) { out += fmt::format("  chain n{} {{\n{}  }}\n", slots, mesh_choice(slots)); });
+  for_each_slot_count(
+      [&](int slots) { out += fmt::format("  chain n{} {{\n{}  }}\n", slots, mesh_endpoint_rules(slots)); });
   out += fmt::format(R"(  chain raw {{
     type filter hook prerouting priority -300; policy accept;
     iifname "mesh0" ct original zone set ether saddr map @zone

@@ -21,7 +21,7 @@ std::string engine_table();
 /// Drops frames between isolated bridge ports, except those that were sent to the gateway.
 std::string isolation_table();
 /// The comment that tells this text's version.
-std::string comment_in(const std::string& text);
+std::string version_comment_of(const std::string& text);
 /// Sets of nodes that packets of the cluster's networks were sent to of late, by IPv4 and by IPv6.
 constexpr const char *kSent4 = "sent4", *kSent6 = "sent6";
 /// Addresses of IPv6 in the mesh: this, and that of IPv4.
@@ -30,7 +30,7 @@ constexpr std::string_view kMeshPrefix = "fd70:616e:616c::";
 /// between nodes. Clients with an address in the ingress `subnet` are masqueraded, because the sandbox routes
 /// that subnet to tasks.
 struct SandboxAddress {
-  std::string four, six;
+  std::string ipv4, ipv6;
 };
 std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet, int data_port);
 /// The sandbox: to a task on any node, with the client's address kept. So a client may meet one task through
@@ -44,6 +44,6 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
 std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side);
 /// Number of slots of the chain that serves `endpoints` endpoints (1..64 exact, then 256, 1024, 4096).
 int slots_for(size_t endpoints);
-void each_chain(const std::function<void(int slots)>& fn);
+void for_each_slot_count(const std::function<void(int slots)>& fn);
 
 }  // namespace panal::nft

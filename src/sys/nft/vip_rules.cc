@@ -12,40 +12,40 @@ namespace panal::nft {
 
 namespace {
 
-constexpr uint32_t kAddressTo = 16;                                  // in the IPv4 header
+constexpr uint32_t kDestinationAddressOffset = 16;                   // in the IPv4 header
 constexpr uint32_t kAddressType = 7, kMarkType = 19, kTypeBits = 6;  // nft's own, for those who list them
 constexpr uint32_t kAfterAddress = NFT_REG32_01;                     // the second word of register 1
 
 class VipRule : public Rule {
  public:
   VipRule(nlmsghdr* h, const char* chain) : Rule(h, kVipTable, chain) {
-    load(NFT_PAYLOAD_NETWORK_HEADER, kAddressTo, 4);
+    load(NFT_PAYLOAD_NETWORK_HEADER, kDestinationAddressOffset, 4);
   }
 
-  void lead_to_endpoint(uint32_t slots) {
+  void dnat_to_endpoint(uint32_t slots) {
     expression("numgen", [&] {
       u32(NFTA_NG_DREG, kAfterAddress);
       u32(NFTA_NG_MODULUS, slots);
       u32(NFTA_NG_TYPE, NFT_NG_RANDOM);
       u32(NFTA_NG_OFFSET, 0);
     });
-    look_up(kVipEndpoints, NFT_REG_1);
+    lookup(kVipEndpoints, NFT_REG_1);
     expression("nat", [&] {
       u32(NFTA_NAT_TYPE, NFT_NAT_DNAT);
       u32(NFTA_NAT_FAMILY, NFPROTO_IPV4);
       u32(NFTA_NAT_REG_ADDR_MIN, NFT_REG_1);
     });
   }
-  void lead_to_chain() { look_up(kVipServices, NFT_REG_VERDICT); }
-  VipRule& is_down() {
-    look_up(kVipDown, std::nullopt);
+  void goto_service_chain() { lookup(kVipServices, NFT_REG_VERDICT); }
+  VipRule& match_down() {
+    lookup(kVipDown, std::nullopt);
     return *this;
   }
   void reset_tcp() {
     protocol(IPPROTO_TCP);
     expression("reject", [&] { u32(NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST); });
   }
-  void refuse() {
+  void reject_unreachable() {
     constexpr uint8_t kPortUnreachable = 3;
     expression("reject", [&] {
       u32(NFTA_REJECT_TYPE, NFT_REJECT_ICMP_UNREACH);
@@ -54,7 +54,7 @@ class VipRule : public Rule {
   }
 
  private:
-  void look_up(const char* set, std::optional<uint32_t> result) {
+  void lookup(const char* set, std::optional<uint32_t> result) {
     expression("lookup", [&] {
       text(NFTA_LOOKUP_SET, set);
       u32(NFTA_LOOKUP_SREG, NFT_REG_1);
@@ -63,7 +63,7 @@ class VipRule : public Rule {
   }
 };
 
-struct SetShape {
+struct SetSpec {
   const char* name;
   uint32_t key_type, key_bytes;
   std::optional<uint32_t> data_type = std::nullopt;
@@ -73,24 +73,24 @@ void put_u32(nlmsghdr* h, uint16_t attribute, uint32_t value) {
   mnl_attr_put_u32(h, attribute, htonl(value));
 }
 
-void add_set(Batch& batch, uint32_t number, const SetShape& shape) {
+void add_set(Batch& batch, uint32_t number, const SetSpec& spec) {
   batch.add(NFT_MSG_NEWSET, NLM_F_CREATE, Family::kIp, 128, [&](nlmsghdr* h) {
     mnl_attr_put_strz(h, NFTA_SET_TABLE, kVipTable);
-    mnl_attr_put_strz(h, NFTA_SET_NAME, shape.name);
+    mnl_attr_put_strz(h, NFTA_SET_NAME, spec.name);
     put_u32(h, NFTA_SET_ID, number);
-    put_u32(h, NFTA_SET_FLAGS, shape.data_type ? NFT_SET_MAP : 0);
-    put_u32(h, NFTA_SET_KEY_TYPE, shape.key_type);
-    put_u32(h, NFTA_SET_KEY_LEN, shape.key_bytes);
-    if (!shape.data_type) return;
-    put_u32(h, NFTA_SET_DATA_TYPE, *shape.data_type);
-    if (*shape.data_type != NFT_DATA_VERDICT) put_u32(h, NFTA_SET_DATA_LEN, 4);
+    put_u32(h, NFTA_SET_FLAGS, spec.data_type ? NFT_SET_MAP : 0);
+    put_u32(h, NFTA_SET_KEY_TYPE, spec.key_type);
+    put_u32(h, NFTA_SET_KEY_LEN, spec.key_bytes);
+    if (!spec.data_type) return;
+    put_u32(h, NFTA_SET_DATA_TYPE, *spec.data_type);
+    if (*spec.data_type != NFT_DATA_VERDICT) put_u32(h, NFTA_SET_DATA_LEN, 4);
   });
 }
 
 struct Hook {
   const char* type;
   int priority;
-  uint32_t place = NF_INET_LOCAL_OUT;
+  uint32_t number = NF_INET_LOCAL_OUT;
 };
 
 void add_chain(Batch& batch, const char* name, std::optional<Hook> hook = std::nullopt) {
@@ -100,7 +100,7 @@ void add_chain(Batch& batch, const char* name, std::optional<Hook> hook = std::n
     if (!hook) return;
     mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, hook->type);
     nlattr* nest = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);
-    put_u32(h, NFTA_HOOK_HOOKNUM, hook->place);
+    put_u32(h, NFTA_HOOK_HOOKNUM, hook->number);
     put_u32(h, NFTA_HOOK_PRIORITY, static_cast<uint32_t>(hook->priority));
     mnl_attr_nest_end(h, nest);
   });
@@ -125,33 +125,33 @@ Result<bool> create_vip_table() {
   add_set(batch, 2, {kVipServices, kAddressType, 4, NFT_DATA_VERDICT});
   add_set(batch, 3, {kVipDown, kAddressType, 4});
   add_refusing_set(batch, 4);
-  each_chain([&](int slots) {
+  for_each_slot_count([&](int slots) {
     const std::string name = "n" + std::to_string(slots);
     add_chain(batch, name.c_str());
-    pass_over_refusing(batch, name, slots);
+    add_skip_refusing_rules(batch, name, slots);
     // A transaction is not atomic for a packet that makes two lookups: the slot that it has drawn may be
     // gone, the first one is not.
     for (const int wanted : slots > 1 ? std::vector{slots, 1} : std::vector{1})
       add_rule(batch, name.c_str(),
-               [&](VipRule& rule) { rule.lead_to_endpoint(static_cast<uint32_t>(wanted)); });
+               [&](VipRule& rule) { rule.dnat_to_endpoint(static_cast<uint32_t>(wanted)); });
   });
   // A container that routes for others, such as a VPN server, gives them the virtual IPs too.
   for (const auto& [chain, hook] :
        {std::pair{"output", NF_INET_LOCAL_OUT}, {"prerouting", NF_INET_PRE_ROUTING}}) {
     add_chain(batch, chain, Hook{"nat", -100, hook});
-    add_rule(batch, chain, [](VipRule& rule) { rule.lead_to_chain(); });
+    add_rule(batch, chain, [](VipRule& rule) { rule.goto_service_chain(); });
   }
   for (const auto& [chain, hook] :
        {std::pair{"refuse", NF_INET_LOCAL_OUT}, {"refuse_forward", NF_INET_FORWARD}}) {
     add_chain(batch, chain, Hook{"filter", 0, hook});
-    add_rule(batch, chain, [](VipRule& rule) { rule.is_down().reset_tcp(); });
-    add_rule(batch, chain, [](VipRule& rule) { rule.is_down().refuse(); });
+    add_rule(batch, chain, [](VipRule& rule) { rule.match_down().reset_tcp(); });
+    add_rule(batch, chain, [](VipRule& rule) { rule.match_down().reject_unreachable(); });
   }
   add_chain(batch, "refusals", Hook{"filter", -140, NF_INET_PRE_ROUTING});
-  note_refusals(batch);
+  add_refusal_recording_rule(batch);
   const auto done = batch.commit();
   if (done) return true;
-  if (done.error().message == 0) return false;
+  if (done.error().message_index == 0) return false;
   return fail(wrap("failed to set up the nftables rules for service virtual IPs", done.error().error));
 }
 

@@ -11,9 +11,9 @@ namespace panal {
 std::string find_program(const std::string& program) {
   if (program.contains('/')) return ::access(program.c_str(), X_OK) == 0 ? program : "";
   const char* path = std::getenv("PATH");
-  for (const auto& folder : split(path ? path : "", ':')) {
-    const std::string candidate = folder + "/" + program;
-    if (!folder.empty() && !program.empty() && ::access(candidate.c_str(), X_OK) == 0) return candidate;
+  for (const auto& dir : split(path ? path : "", ':')) {
+    const std::string candidate = dir + "/" + program;
+    if (!dir.empty() && !program.empty() && ::access(candidate.c_str(), X_OK) == 0) return candidate;
   }
   return "";
 }

@@ -7,8 +7,8 @@
 namespace panal {
 
 // The header is in a file so that no command line shows it, and it is sent to this repository only.
-static Result<std::string> write_credentials(const RepositoryWish& wish) {
-  if (wish.authorization.empty()) return "/dev/null";
+static Result<std::string> write_credentials(const GitCheckoutOptions& options) {
+  if (options.authorization.empty()) return "/dev/null";
   const auto quoted = [](const std::string& text) {
     std::string out = "\"";
     for (const char c : text) {
@@ -17,34 +17,34 @@ static Result<std::string> write_credentials(const RepositoryWish& wish) {
     }
     return out + "\"";
   };
-  if ((wish.url + wish.authorization).find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos)
+  if ((options.url + options.authorization).find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos)
     return fail(Code::kInvalid,
                 "the URL or the authorization header of a Git repository contains a line break");
-  const std::string file = wish.private_dir + "/config";
-  TRYV(write_file(file, "[http " + quoted(wish.url) +
-                            "]\nextraheader = " + quoted("Authorization: " + wish.authorization) + "\n"));
+  const std::string file = options.private_dir + "/config";
+  TRYV(write_file(file, "[http " + quoted(options.url) +
+                            "]\nextraheader = " + quoted("Authorization: " + options.authorization) + "\n"));
   return file;
 }
 
-static Result<std::vector<std::string>> git_environment(const RepositoryWish& wish) {
-  TRY(const std::string config, write_credentials(wish));
+static Result<std::vector<std::string>> git_environment(const GitCheckoutOptions& options) {
+  TRY(const std::string config, write_credentials(options));
   std::vector<std::string> out = {"GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_NOSYSTEM=1",
                                   "GIT_CONFIG_GLOBAL=" + config};
   std::string ssh = "GIT_SSH_COMMAND=ssh -oBatchMode=yes";
-  if (!wish.ssh_agent.empty()) {
+  if (!options.ssh_agent.empty()) {
     // Like BuildKit, a build with the client's agent accepts a host that is not known yet. It remembers none.
     ssh +=
         " -oStrictHostKeyChecking=accept-new \"-oUserKnownHostsFile='$PANAL_KNOWN_HOSTS' "
         "~/.ssh/known_hosts\"";
-    out.push_back("PANAL_KNOWN_HOSTS=" + wish.private_dir + "/known_hosts");
-    out.push_back("SSH_AUTH_SOCK=" + wish.ssh_agent);
+    out.push_back("PANAL_KNOWN_HOSTS=" + options.private_dir + "/known_hosts");
+    out.push_back("SSH_AUTH_SOCK=" + options.ssh_agent);
   }
   out.push_back(std::move(ssh));
   return out;
 }
 
-static Task<Result<std::string>> git(AsioLoop& loop, std::vector<std::string> environment, std::string dir,
-                                     std::vector<std::string> words) {
+static Task<Result<std::string>> run_git(AsioLoop& loop, std::vector<std::string> environment,
+                                         std::string dir, std::vector<std::string> args) {
   std::vector<std::string> argv = {"git",
                                    "-C",
                                    dir,
@@ -60,53 +60,53 @@ static Task<Result<std::string>> git(AsioLoop& loop, std::vector<std::string> en
                                    "advice.detachedHead=false"};
   argv.insert(argv.begin(), environment.begin(), environment.end());
   argv.insert(argv.begin(), "env");
-  argv.insert(argv.end(), words.begin(), words.end());
-  CO_TRY(const Output done, co_await run_program(loop, std::move(argv), {}, 600s));
-  if (done.status == 127)
+  argv.insert(argv.end(), args.begin(), args.end());
+  CO_TRY(const ProgramOutput output, co_await run_program(loop, std::move(argv), {}, 600s));
+  if (output.status == 127)
     co_return fail(
         Code::kInvalid,
         "building from a Git repository requires git on the daemon's host: install it and try again");
-  if (done.status != 0)
-    co_return fail(Code::kInvalid, "git " + words[0] + ": " + std::string(trim(done.err)).substr(0, 1000));
-  co_return std::string(trim(done.out));
+  if (output.status != 0)
+    co_return fail(Code::kInvalid, "git " + args[0] + ": " + std::string(trim(output.err)).substr(0, 1000));
+  co_return std::string(trim(output.out));
 }
 
-Task<Result<>> GitProgram::check_out(RepositoryWish wish) {
-  const std::string ref = wish.ref.empty() ? "HEAD" : wish.ref;
-  if (ref.starts_with('-') || wish.url.starts_with('-'))
-    co_return fail(Code::kInvalid, "invalid git reference: " + wish.ref.substr(0, 128));
-  CO_TRY(const auto environment, git_environment(wish));
-  const auto run = [this, &wish, &environment](std::vector<std::string> words) {
-    return git(loop_, environment, wish.dir, std::move(words));
+Task<Result<>> GitCli::checkout(GitCheckoutOptions options) {
+  const std::string ref = options.ref.empty() ? "HEAD" : options.ref;
+  if (ref.starts_with('-') || options.url.starts_with('-'))
+    co_return fail(Code::kInvalid, "invalid git reference: " + options.ref.substr(0, 128));
+  CO_TRY(const auto environment, git_environment(options));
+  const auto run = [this, &options, &environment](std::vector<std::string> args) {
+    return run_git(loop_, environment, options.dir, std::move(args));
   };
   CO_TRYV(co_await run({"init", "-q"}));
-  auto fetched = co_await run({"fetch", "-q", "--depth", "1", "--no-tags", wish.url, ref});
-  std::string what = "FETCH_HEAD";
-  if (!fetched && wish.ref.empty()) {  // a plain web server knows no shallow clones
-    if (co_await run({"fetch", "-q", "--no-tags", wish.url, ref})) fetched = "";
+  auto fetched = co_await run({"fetch", "-q", "--depth", "1", "--no-tags", options.url, ref});
+  std::string revision = "FETCH_HEAD";
+  if (!fetched && options.ref.empty()) {  // a plain web server knows no shallow clones
+    if (co_await run({"fetch", "-q", "--no-tags", options.url, ref})) fetched = "";
   } else if (!fetched) {  // a commit that the server gives only with its history
-    if (!co_await run({"fetch", "-q", "--no-tags", "--update-head-ok", wish.url, "+refs/heads/*:refs/heads/*",
-                       "+refs/tags/*:refs/tags/*"}))
+    if (!co_await run({"fetch", "-q", "--no-tags", "--update-head-ok", options.url,
+                       "+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*"}))
       co_return fail(fetched.error());
     if (!co_await run({"rev-parse", "-q", "--verify", ref + "^{commit}"}))
       co_return fail(Code::kInvalid, "repository does not contain ref " + ref.substr(0, 128));
-    what = ref;
+    revision = ref;
     fetched = "";
   }
   CO_TRYV(fetched);
-  CO_TRYV(co_await run({"checkout", "-q", "--force", what}));
-  if (!wish.commit.empty()) {
+  CO_TRYV(co_await run({"checkout", "-q", "--force", revision}));
+  if (!options.commit.empty()) {
     CO_TRY(const std::string commit, co_await run({"rev-parse", "HEAD"}));
-    if (!commit.starts_with(wish.commit))
-      co_return fail(Code::kInvalid, "expected checksum to match " + wish.commit + ", got " + commit);
+    if (!commit.starts_with(options.commit))
+      co_return fail(Code::kInvalid, "expected checksum to match " + options.commit + ", got " + commit);
   }
-  if (wish.submodules && exists(wish.dir + "/.gitmodules")) {
-    CO_TRYV(co_await run({"remote", "add", "origin", wish.url}));
+  if (options.submodules && exists(options.dir + "/.gitmodules")) {
+    CO_TRYV(co_await run({"remote", "add", "origin", options.url}));
     CO_TRYV(co_await run({"submodule", "update", "-q", "--init", "--recursive", "--depth", "1"}));
   }
-  const std::string kept = wish.dir + "/.git";
-  if (wish.keep_git_dir) co_return Result<>{};
-  const auto remove = [kept] { return remove_tree(kept); };
+  const std::string git_dir = options.dir + "/.git";
+  if (options.keep_git_dir) co_return Result<>{};
+  const auto remove = [git_dir] { return remove_tree(git_dir); };
   co_return co_await blocking(loop_, remove, Lane::kLong);
 }
 

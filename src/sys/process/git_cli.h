@@ -6,10 +6,10 @@ namespace panal {
 
 /// Nothing of the machine's or the user's configuration counts, no program is asked for a password, and no
 /// address leads to local files.
-class GitProgram final : public Repositories {
+class GitCli final : public GitClient {
  public:
-  explicit GitProgram(AsioLoop& loop) : loop_(loop) {}
-  Task<Result<>> check_out(RepositoryWish wish) override;
+  explicit GitCli(AsioLoop& loop) : loop_(loop) {}
+  Task<Result<>> checkout(GitCheckoutOptions options) override;
 
  private:
   AsioLoop& loop_;

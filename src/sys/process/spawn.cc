@@ -34,27 +34,27 @@ static int start_program(pid_t& pid, const posix_spawn_file_actions_t& actions,
   return error;
 }
 
-Result<int> spawn(const Spawn& what) {
+Result<int> spawn(const SpawnOptions& options) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   std::array<bool, 3> given{};
-  for (const auto& [ours, theirs] : what.fds)
-    if (theirs < 3) given[static_cast<size_t>(theirs)] = true;
+  for (const auto& [ours, child_fd] : options.fds)
+    if (child_fd < 3) given[static_cast<size_t>(child_fd)] = true;
   for (int n = 0; n < 3; ++n)
     if (!given[static_cast<size_t>(n)])
       posix_spawn_file_actions_addopen(&actions, n, "/dev/null", n == 0 ? O_RDONLY : O_WRONLY, 0);
   // Targets may collide with sources: first move everything out of the way, then to its place.
-  std::vector<Fd> high;
-  for (const auto& [ours, theirs] : what.fds) {
-    high.emplace_back(::fcntl(ours, F_DUPFD_CLOEXEC, 100));
-    if (!high.back()) {
+  std::vector<Fd> moved_fds;
+  for (const auto& [parent_fd, child_fd] : options.fds) {
+    moved_fds.emplace_back(::fcntl(parent_fd, F_DUPFD_CLOEXEC, 100));
+    if (!moved_fds.back()) {
       const int error = errno;
       posix_spawn_file_actions_destroy(&actions);
-      return fail(sys_error(error, "exec", what.argv[0]));
+      return fail(sys_error(error, "exec", options.argv[0]));
     }
-    posix_spawn_file_actions_adddup2(&actions, high.back().get(), theirs);
+    posix_spawn_file_actions_adddup2(&actions, moved_fds.back().get(), child_fd);
   }
-  if (!what.cwd.empty()) posix_spawn_file_actions_addchdir_np(&actions, what.cwd.c_str());
+  if (!options.cwd.empty()) posix_spawn_file_actions_addchdir_np(&actions, options.cwd.c_str());
 
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
@@ -64,80 +64,81 @@ Result<int> spawn(const Spawn& what) {
   for (const int s : {SIGPIPE, SIGTERM, SIGINT, SIGHUP, SIGCHLD}) sigaddset(&defaults, s);
   posix_spawnattr_setsigmask(&attributes, &none);
   posix_spawnattr_setsigdefault(&attributes, &defaults);
-  posix_spawnattr_setflags(&attributes, static_cast<short>(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
-                                                           (what.own_group ? POSIX_SPAWN_SETPGROUP : 0)));
+  posix_spawnattr_setflags(&attributes,
+                           static_cast<short>(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
+                                              (options.new_process_group ? POSIX_SPAWN_SETPGROUP : 0)));
 
   std::vector<char*> argv, env;
-  for (const auto& a : what.argv) argv.push_back(const_cast<char*>(a.c_str()));
+  for (const auto& a : options.argv) argv.push_back(const_cast<char*>(a.c_str()));
   argv.push_back(nullptr);
-  const auto replaced = [&what](std::string_view ours) {
-    return std::ranges::any_of(what.env, [&](const std::string& e) {
-      return ours.starts_with(std::string_view(e).substr(0, e.find('=') + 1));
+  const auto replaced = [&options](std::string_view parent_fd) {
+    return std::ranges::any_of(options.env, [&](const std::string& e) {
+      return parent_fd.starts_with(std::string_view(e).substr(0, e.find('=') + 1));
     });
   };
   for (char** e = environ; *e; ++e)
     if (!replaced(*e)) env.push_back(*e);
-  for (const auto& e : what.env) env.push_back(const_cast<char*>(e.c_str()));
+  for (const auto& e : options.env) env.push_back(const_cast<char*>(e.c_str()));
   env.push_back(nullptr);
   pid_t pid = 0;
   const int error = start_program(pid, actions, attributes, argv.data(), env.data());
   posix_spawn_file_actions_destroy(&actions);
   posix_spawnattr_destroy(&attributes);
-  if (error) return fail(sys_error(error, "exec", what.argv[0]));
+  if (error) return fail(sys_error(error, "exec", options.argv[0]));
   return pid;
 }
 
 Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> timeout) {
-  auto ended = co_await wait_pid(loop, pid, timeout);
-  if (!ended && ended.error().code == Code::kTimeout) {
+  auto exited = co_await wait_pid(loop, pid, timeout);
+  if (!exited && exited.error().code == Code::kTimeout) {
     ::kill(pid, SIGKILL);
     (void)co_await wait_pid(loop, pid);
     int status = 0;
     ::waitpid(pid, &status, 0);
-    co_return std::unexpected(ended.error());
+    co_return std::unexpected(exited.error());
   }
   int status = 0;
-  while (!ended &&
+  while (!exited &&
          ::waitpid(pid, &status, WNOHANG) == 0) {  // no descriptor left to wait with: look now and then
     co_await loop.sleep(20ms);
     if (::waitpid(pid, &status, WNOHANG) == pid)
       co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   }
-  if (ended && ::waitpid(pid, &status, 0) != pid) co_return fail(sys_error(errno, "waitpid"));
+  if (exited && ::waitpid(pid, &status, 0) != pid) co_return fail(sys_error(errno, "waitpid"));
   co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static Task<void> drain(AsioLoop& loop, Fd fd, std::string& into) {
+static Task<void> read_output(AsioLoop& loop, Fd fd, std::string& output) {
   FdStream stream(loop, std::move(fd));
   std::array<char, 16384> chunk;
   for (;;) {
     auto n = co_await stream.read(chunk);
     if (!n || *n == 0) co_return;
-    if (into.size() < 16u << 20) into.append(chunk.data(), *n);
+    if (output.size() < 16u << 20) output.append(chunk.data(), *n);
   }
 }
 
-static Task<void> fill(AsioLoop& loop, Fd fd, std::string data) {
+static Task<void> write_input(AsioLoop& loop, Fd fd, std::string data) {
   FdStream stream(loop, std::move(fd));
   (void)co_await stream.write(data);
 }
 
-Task<Result<Output>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input,
-                                 Duration timeout) {
+Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input,
+                                        Duration timeout) {
   CO_TRY(auto in, make_pipe());
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
-  Spawn what;
-  what.argv = std::move(argv), what.own_group = true;
-  const std::string name = what.argv[0];
-  what.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
-  CO_TRY(const int pid, spawn(what));
+  SpawnOptions options;
+  options.argv = std::move(argv), options.new_process_group = true;
+  const std::string name = options.argv[0];
+  options.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
+  CO_TRY(const int pid, spawn(options));
   in.first.reset(), out.second.reset(), err.second.reset();
-  Output result;
+  ProgramOutput result;
   Scope scope;
-  scope.spawn(fill(loop, std::move(in.second), std::move(input)));
-  scope.spawn(drain(loop, std::move(out.first), result.out));
-  scope.spawn(drain(loop, std::move(err.first), result.err));
+  scope.spawn(write_input(loop, std::move(in.second), std::move(input)));
+  scope.spawn(read_output(loop, std::move(out.first), result.out));
+  scope.spawn(read_output(loop, std::move(err.first), result.err));
   auto status = co_await wait_status(loop, pid, timeout);
   if (!status) ::kill(-pid, SIGKILL);  // whom it has started hold its pipes
   co_await scope.join();

@@ -13,12 +13,12 @@ namespace panal {
 TEST_CASE("a child's environment is the daemon's, and what is named for it wins") {
   ::setenv("PANAL_SPAWN_TEST", "daemon's", 1);
   ::setenv("PANAL_SPAWN_TEST_TOO", "stays", 1);
-  Spawn what;
-  what.argv = {
+  SpawnOptions options;
+  options.argv = {
       "/bin/sh", "-c",
       R"sh([ "$PANAL_SPAWN_TEST/$PANAL_SPAWN_TEST_TOO" = "child's/stays" ] && [ "$(env | grep -c '^PANAL_SPAWN_TEST=')" = 1 ])sh"};
-  what.env = {"PANAL_SPAWN_TEST=child's"};
-  const auto pid = spawn(what);
+  options.env = {"PANAL_SPAWN_TEST=child's"};
+  const auto pid = spawn(options);
   REQUIRE(pid);
   int status = -1;
   ::waitpid(*pid, &status, 0);
@@ -27,9 +27,9 @@ TEST_CASE("a child's environment is the daemon's, and what is named for it wins"
 
 TEST_CASE("a child has the usual umask, the daemon keeps its own") {
   const mode_t before = ::umask(077);
-  Spawn what;
-  what.argv = {"/bin/sh", "-c", R"sh([ "$(umask)" = 0022 ])sh"};
-  const auto pid = spawn(what);
+  SpawnOptions options;
+  options.argv = {"/bin/sh", "-c", R"sh([ "$(umask)" = 0022 ])sh"};
+  const auto pid = spawn(options);
   const mode_t after = ::umask(before);
   REQUIRE(pid);
   int status = -1;

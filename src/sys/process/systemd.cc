@@ -13,19 +13,19 @@
 
 namespace panal {
 
-static constexpr int kFirstFd = 3, kMostFds = 256;
+static constexpr int kFirstFd = 3, kMaxListenFds = 256;
 
 static std::string variable(const char* name) {
   const char* value = std::getenv(name);
   return value ? value : "";
 }
 
-Supervisor Supervisor::from_environment() {
-  Supervisor out;
+Systemd Systemd::from_environment() {
+  Systemd out;
   if (parse_int(variable("LISTEN_PID")) == ::getpid()) {
     const auto names = split(variable("LISTEN_FDNAMES"), ':');
-    const int count =
-        static_cast<int>(std::clamp<int64_t>(parse_int(variable("LISTEN_FDS")).value_or(0), 0, kMostFds));
+    const int count = static_cast<int>(
+        std::clamp<int64_t>(parse_int(variable("LISTEN_FDS")).value_or(0), 0, kMaxListenFds));
     for (int i = 0; i < count; ++i) {
       const int fd = kFirstFd + i;
       if (::fcntl(fd, F_SETFD, FD_CLOEXEC) != 0) continue;
@@ -34,18 +34,18 @@ Supervisor Supervisor::from_environment() {
     }
   }
   out.notify_path_ = variable("NOTIFY_SOCKET");
-  const std::string watched = variable("WATCHDOG_PID");
+  const std::string watchdog_pid = variable("WATCHDOG_PID");
   if (const auto limit = parse_int(variable("WATCHDOG_USEC"));
       limit && *limit > 0 && *limit < INT64_MAX / 1000 &&
-      (watched.empty() || parse_int(watched) == ::getpid()))
-    out.watchdog_ = std::chrono::microseconds(*limit) / 2;
+      (watchdog_pid.empty() || parse_int(watchdog_pid) == ::getpid()))
+    out.watchdog_interval_ = std::chrono::microseconds(*limit) / 2;
   for (const char* name :
        {"LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"})
     ::unsetenv(name);
   return out;
 }
 
-void Supervisor::notify(std::string_view state) const {
+void Systemd::notify(std::string_view state) const {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (notify_path_.empty() || notify_path_.size() >= sizeof address.sun_path) return;

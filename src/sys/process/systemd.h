@@ -11,25 +11,25 @@
 
 namespace panal {
 
-class Supervisor {
+class Systemd {
  public:
   struct Socket {
     Fd fd;
     std::string name;  // FileDescriptorName=, or empty
   };
-  static Supervisor from_environment();
+  static Systemd from_environment();
 
   /// Sockets that were handed over, in order; each may be taken once.
   std::vector<Socket>& sockets() { return sockets_; }
   /// Half of what WatchdogSec= allows; nullopt: nobody watches.
-  std::optional<Duration> watchdog() const { return watchdog_; }
+  std::optional<Duration> watchdog_interval() const { return watchdog_interval_; }
   /// "READY=1", several lines at once. Without a service manager nothing happens.
   void notify(std::string_view state) const;
 
  private:
   std::vector<Socket> sockets_;
   std::string notify_path_;
-  std::optional<Duration> watchdog_;
+  std::optional<Duration> watchdog_interval_;
 };
 
 }  // namespace panal

@@ -12,32 +12,32 @@ namespace panal {
 
 static constexpr int kPipeBytes = 1 << 20;
 
-static Task<void> feed(AsioLoop& loop, Fd fd, Source source, std::optional<Error>& error) {
+static Task<void> feed_stdin(AsioLoop& loop, Fd fd, Source source, std::optional<Error>& error) {
   FdStream stream(loop, std::move(fd));
   for (;;) {
-    auto piece = co_await source();
-    if (!piece) {
-      error = piece.error();
+    auto chunk = co_await source();
+    if (!chunk) {
+      error = chunk.error();
       co_return;
     }
-    if (piece->empty()) co_return;
-    if (auto sent = co_await stream.write(*piece); !sent)
+    if (chunk->empty()) co_return;
+    if (auto sent = co_await stream.write(*chunk); !sent)
       co_return;            // the helper stopped reading: its error says why
     co_await loop.yield();  // a fast client must not keep the others waiting
   }
 }
 
-static Task<void> gather(AsioLoop& loop, Fd fd, std::string& into) {
+static Task<void> collect_stderr(AsioLoop& loop, Fd fd, std::string& output) {
   FdStream stream(loop, std::move(fd));
   std::array<char, 4096> chunk;
   for (;;) {
     auto n = co_await stream.read(chunk);
     if (!n || *n == 0) co_return;
-    if (into.size() < 65536) into.append(chunk.data(), *n);
+    if (output.size() < 65536) output.append(chunk.data(), *n);
   }
 }
 
-static Task<void> drain(AsioLoop& loop, Fd fd, Sink sink, Result<>& sent) {
+static Task<void> drain_stdout(AsioLoop& loop, Fd fd, Sink sink, Result<>& sent) {
   FdStream stream(loop, std::move(fd));
   std::string chunk(1 << 18, '\0');
   while (sent) {
@@ -61,30 +61,30 @@ static Code code_of(int status) {
   }
 }
 
-Task<Result<>> run_helper(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
-                          std::function<void(int)> running) {
+Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
+                          std::function<void(int)> on_process) {
   CO_TRY(auto in, make_pipe());
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
   for (const Fd* end : {&in.second, &out.second}) (void)::fcntl(end->get(), F_SETPIPE_SZ, kPipeBytes);
-  Spawn what;
-  what.argv = std::move(argv);
-  what.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
-  CO_TRY(const int pid, spawn(what));
-  if (running) running(pid);
+  SpawnOptions options;
+  options.argv = std::move(argv);
+  options.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
+  CO_TRY(const int pid, spawn(options));
+  if (on_process) on_process(pid);
   in.first.reset(), out.second.reset(), err.second.reset();
   std::string errors;
   std::optional<Error> source_error;
   Result<> sent;
   Scope scope;
   if (source)
-    scope.spawn(feed(loop, std::move(in.second), std::move(source), source_error));
+    scope.spawn(feed_stdin(loop, std::move(in.second), std::move(source), source_error));
   else
     in.second.reset();
-  scope.spawn(gather(loop, std::move(err.first), errors));
-  scope.spawn(drain(loop, std::move(out.first), std::move(sink), sent));
+  scope.spawn(collect_stderr(loop, std::move(err.first), errors));
+  scope.spawn(drain_stdout(loop, std::move(out.first), std::move(sink), sent));
   const auto status = co_await wait_status(loop, pid);
-  if (running) running(0);
+  if (on_process) on_process(0);
   co_await scope.join();
   if (!sent) co_return sent;
   if (source_error) co_return std::unexpected(*source_error);

@@ -12,7 +12,7 @@ namespace panal {
 
 /// `source` may be null: no input. A sink or a source that fails ends the program. `running(pid)` when it has
 /// started, `running(0)` when it has ended; the call itself may last longer, until source and sink are done.
-Task<Result<>> run_helper(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
-                          std::function<void(int)> running = {});
+Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
+                          std::function<void(int)> on_process = {});
 
 }  // namespace panal

@@ -15,56 +15,57 @@ namespace {
 
 /// In the child of a process with threads: system calls only. A byte from the parent says go on, an error
 /// number tells it how that went.
-[[noreturn]] void be_member(int parent, int joined, bool with_net) {
-  const auto tell = [parent](int result) {
+[[noreturn]] void run_namespace_child(int parent, int joined, bool with_net) {
+  const auto report = [parent](int result) {
     const int error = result == 0 ? 0 : errno;
-    char go = 0;
-    if (::write(parent, &error, sizeof error) != sizeof error || error || ::read(parent, &go, 1) != 1)
+    char signal = 0;
+    if (::write(parent, &error, sizeof error) != sizeof error || error || ::read(parent, &signal, 1) != 1)
       ::_exit(1);
   };
-  tell(joined >= 0 ? ::setns(joined, CLONE_NEWUSER) : ::unshare(CLONE_NEWUSER));
-  tell(with_net ? ::unshare(CLONE_NEWNET) : 0);
+  report(joined >= 0 ? ::setns(joined, CLONE_NEWUSER) : ::unshare(CLONE_NEWUSER));
+  report(with_net ? ::unshare(CLONE_NEWNET) : 0);
   ::_exit(0);
 }
 
-class Member {
+class NamespaceChild {
  public:
-  static Result<Member> start(int joined, bool with_net) {
+  static Result<NamespaceChild> start(int joined, bool with_net) {
     int ends[2];
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
       return fail(sys_error(errno, "socketpair"));
-    Fd ours(ends[0]), theirs(ends[1]);
+    Fd parent_end(ends[0]), child_end(ends[1]);
     const pid_t pid = ::fork();
     if (pid < 0) return fail(sys_error(errno, "fork"));
     if (pid == 0) {
-      ::close(ours.get());
-      be_member(theirs.get(), joined, with_net);
+      ::close(parent_end.get());
+      run_namespace_child(child_end.get(), joined, with_net);
     }
-    return Member(pid, std::move(ours));
+    return NamespaceChild(pid, std::move(parent_end));
   }
-  Member(Member&& other) noexcept : pid_(std::exchange(other.pid_, 0)), end_(std::move(other.end_)) {}
-  ~Member() {
+  NamespaceChild(NamespaceChild&& other) noexcept
+      : pid_(std::exchange(other.pid_, 0)), socket_(std::move(other.socket_)) {}
+  ~NamespaceChild() {
     if (pid_ == 0) return;
     ::kill(pid_, SIGKILL);
     ::waitpid(pid_, nullptr, 0);
   }
-  Result<> hear(const char* what) {
+  Result<> wait_for_step(const char* step) {
     int error = 0;
-    if (::read(end_.get(), &error, sizeof error) != sizeof error)
-      return fail(Code::kInternal, std::string(what) + ": the helper process exited unexpectedly");
-    if (error) return fail(sys_error(error, what));
+    if (::read(socket_.get(), &error, sizeof error) != sizeof error)
+      return fail(Code::kInternal, std::string(step) + ": the helper process exited unexpectedly");
+    if (error) return fail(sys_error(error, step));
     return {};
   }
-  Result<> go_on() { return write_all(end_.get(), "x"); }
+  Result<> resume() { return write_all(socket_.get(), "x"); }
   std::string proc() const { return "/proc/" + std::to_string(pid_); }
 
  private:
-  Member(pid_t pid, Fd end) : pid_(pid), end_(std::move(end)) {}
+  NamespaceChild(pid_t pid, Fd end) : pid_(pid), socket_(std::move(end)) {}
   pid_t pid_;
-  Fd end_;
+  Fd socket_;
 };
 
-Result<> keep(const std::string& ns, const std::string& path) {
+Result<> pin_namespace(const std::string& ns, const std::string& path) {
   const Fd file(::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0444));
   if (!file) return fail(sys_error(errno, "open", path));
   if (::mount(ns.c_str(), path.c_str(), "", MS_BIND, nullptr) != 0)
@@ -74,23 +75,23 @@ Result<> keep(const std::string& ns, const std::string& path) {
 
 }  // namespace
 
-Result<> make_user_namespace(const IdMap& ids, const std::string& joined, const std::string& user_path,
-                             const std::string& net_path) {
-  Fd other;
+Result<> create_user_namespace(const IdMap& ids, const std::string& joined, const std::string& user_path,
+                               const std::string& net_path) {
+  Fd joined_fd;
   if (!joined.empty()) {
-    other = Fd(::open(joined.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!other) return fail(sys_error(errno, "open", joined));
+    joined_fd = Fd(::open(joined.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!joined_fd) return fail(sys_error(errno, "open", joined));
   }
-  TRY(Member member, Member::start(other.get(), !net_path.empty()));
-  TRYV(member.hear("create a user namespace"));
-  if (!other) {
-    TRYV(write_file(member.proc() + "/uid_map", id_map_text(ids.uids)));
-    TRYV(write_file(member.proc() + "/gid_map", id_map_text(ids.gids)));
+  TRY(NamespaceChild child, NamespaceChild::start(joined_fd.get(), !net_path.empty()));
+  TRYV(child.wait_for_step("create a user namespace"));
+  if (!joined_fd) {
+    TRYV(write_file(child.proc() + "/uid_map", format_id_map(ids.uids)));
+    TRYV(write_file(child.proc() + "/gid_map", format_id_map(ids.gids)));
   }
-  TRYV(member.go_on());
-  TRYV(member.hear("create a network namespace"));
-  TRYV(keep(member.proc() + "/ns/user", user_path));
-  return net_path.empty() ? Result<>{} : keep(member.proc() + "/ns/net", net_path);
+  TRYV(child.resume());
+  TRYV(child.wait_for_step("create a network namespace"));
+  TRYV(pin_namespace(child.proc() + "/ns/user", user_path));
+  return net_path.empty() ? Result<>{} : pin_namespace(child.proc() + "/ns/net", net_path);
 }
 
 }  // namespace panal

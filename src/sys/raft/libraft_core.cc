@@ -29,7 +29,7 @@ class LibraftCore final : public Core {
     std::string configuration;
     praft_snapshot s{};
     if (snapshot) {
-      TRY(configuration, pack(snapshot->configuration));
+      TRY(configuration, encode_configuration(snapshot->configuration));
       s = {snapshot->index, snapshot->term, snapshot->configuration_index, configuration.data(),
            configuration.size()};
     }
@@ -55,11 +55,11 @@ class LibraftCore final : public Core {
       }
     }
     std::string configuration;
-    if (auto sound = check_changes(m.entries); !sound) return refused(m, sound.error());
+    if (auto valid = check_changes(m.entries); !valid) return reject(m, valid.error());
     if (m.type == MessageType::kInstall) {
-      auto packed = pack(m.snapshot.configuration);
-      if (!packed) return refused(m, packed.error());
-      configuration = std::move(*packed);
+      auto encoded = encode_configuration(m.snapshot.configuration);
+      if (!encoded) return reject(m, encoded.error());
+      configuration = std::move(*encoded);
       flat.snapshot = {m.snapshot.index, m.snapshot.term, m.snapshot.configuration_index,
                        configuration.data(), configuration.size()};
       incoming_ = &m.snapshot;
@@ -118,16 +118,16 @@ class LibraftCore final : public Core {
   }
 
   std::string encode(const Configuration& configuration) const override {
-    auto packed = pack(configuration);
-    CHECK(packed);
-    return *packed;
+    auto encoded = encode_configuration(configuration);
+    CHECK(encoded);
+    return *encoded;
   }
   Result<Configuration> decode(const std::string& bytes) const override {
     Configuration out;
     const auto each = [](void* context, praft_server s) {
       static_cast<Configuration*>(context)->push_back({s.id, s.address, static_cast<Role>(s.role)});
     };
-    if (!well_formed(bytes)) return fail(Code::kInvalid, "raft: malformed configuration");
+    if (!is_well_formed(bytes)) return fail(Code::kInvalid, "raft: malformed configuration");
     if (const int code = praft_decode(bytes.data(), bytes.size(), each, &out); code != 0)
       return fail(Code::kInvalid, std::string("raft: ") + praft_error(code));
     return out;
@@ -135,17 +135,17 @@ class LibraftCore final : public Core {
 
  private:
   // What another manager, or the disk, says may be anything.
-  static std::unexpected<Error> refused(const Message& m, const Error& why) {
+  static std::unexpected<Error> reject(const Message& m, const Error& reason) {
     log::warn("msg=\"rejected a Raft message from another manager\" raft_id={} error=\"{}\"", m.from,
-              why.message);
-    return fail(Code::kInvalid, why.message);
+              reason.message);
+    return fail(Code::kInvalid, reason.message);
   }
   Result<> check_changes(const std::vector<Entry>& entries) const {
     for (const auto& e : entries)
       if (e.type == EntryType::kChange) TRYV(decode(e.data));
     return {};
   }
-  static Result<std::string> pack(const Configuration& configuration) {
+  static Result<std::string> encode_configuration(const Configuration& configuration) {
     std::vector<praft_server> servers;
     for (const auto& s : configuration)
       servers.push_back({s.id, s.address.c_str(), static_cast<int>(s.role)});
@@ -160,22 +160,22 @@ class LibraftCore final : public Core {
   }
 
   // libraft's decoder checks no bounds: version 1, count, then per server id, NUL-terminated address, role.
-  static bool well_formed(const std::string& bytes) {
+  static bool is_well_formed(const std::string& bytes) {
     if (bytes.size() < 9 || bytes[0] != 1) return false;
-    uint64_t left = 0;
+    uint64_t remaining = 0;
     for (int i = 0; i < 8; ++i)
-      left |= static_cast<uint64_t>(static_cast<unsigned char>(bytes[1 + i])) << (8 * i);
-    size_t at = 9;
-    for (; left > 0; --left) {
-      if (bytes.size() - at < 8 + 1 + 1) return false;
-      const size_t end = bytes.find('\0', at + 8);
+      remaining |= static_cast<uint64_t>(static_cast<unsigned char>(bytes[1 + i])) << (8 * i);
+    size_t offset = 9;
+    for (; remaining > 0; --remaining) {
+      if (bytes.size() - offset < 8 + 1 + 1) return false;
+      const size_t end = bytes.find('\0', offset + 8);
       if (end == std::string::npos || end + 1 >= bytes.size() ||
           static_cast<unsigned char>(bytes[end + 1]) > 1)
         return false;
-      at = end + 2;
+      offset = end + 2;
     }
-    for (; at < bytes.size(); ++at)  // libraft pads to whole words
-      if (bytes[at] != 0) return false;
+    for (; offset < bytes.size(); ++offset)  // libraft pads to whole words
+      if (bytes[offset] != 0) return false;
     return true;
   }
   static std::vector<praft_entry> flatten(const std::vector<Entry>& entries) {

@@ -4,29 +4,30 @@
 
 namespace panal {
 
-Visitors::Ticket Visitors::enter(const std::string& who, std::function<void()> close) {
-  if (const auto theirs = of_.find(who); theirs != of_.end() && theirs->second.size() >= most_of_one_)
-    send_away(*theirs->second.begin());
-  else if (all_.size() >= most_)
-    send_away(all_.begin()->first);
-  const Ticket ticket = ++last_;
-  all_[ticket] = {who, std::move(close)};
-  of_[who].insert(ticket);
+ConnectionLimiter::Ticket ConnectionLimiter::add(const std::string& key, std::function<void()> close) {
+  if (const auto tickets = tickets_by_key_.find(key);
+      tickets != tickets_by_key_.end() && tickets->second.size() >= max_per_key_)
+    evict(*tickets->second.begin());
+  else if (connections_.size() >= max_total_)
+    evict(connections_.begin()->first);
+  const Ticket ticket = ++last_ticket_;
+  connections_[ticket] = {key, std::move(close)};
+  tickets_by_key_[key].insert(ticket);
   return ticket;
 }
 
-void Visitors::leave(Ticket ticket) {
-  const auto visit = all_.find(ticket);
-  if (visit == all_.end()) return;  // sent away
-  const auto theirs = of_.find(visit->second.who);
-  theirs->second.erase(ticket);
-  if (theirs->second.empty()) of_.erase(theirs);
-  all_.erase(visit);
+void ConnectionLimiter::remove(Ticket ticket) {
+  const auto connection = connections_.find(ticket);
+  if (connection == connections_.end()) return;  // sent away
+  const auto tickets = tickets_by_key_.find(connection->second.key);
+  tickets->second.erase(ticket);
+  if (tickets->second.empty()) tickets_by_key_.erase(tickets);
+  connections_.erase(connection);
 }
 
-void Visitors::send_away(Ticket ticket) {
-  const auto close = std::move(all_.at(ticket).close);
-  leave(ticket);
+void ConnectionLimiter::evict(Ticket ticket) {
+  const auto close = std::move(connections_.at(ticket).close);
+  remove(ticket);
   close();
 }
 

@@ -9,27 +9,28 @@
 
 namespace panal {
 
-class Visitors {
+class ConnectionLimiter {
  public:
-  Visitors(size_t most, size_t most_of_one) : most_(most), most_of_one_(most_of_one) {}
+  ConnectionLimiter(size_t max_total, size_t max_per_key)
+      : max_total_(max_total), max_per_key_(max_per_key) {}
 
   using Ticket = uint64_t;
   /// `who`: an address, or a node. `close` is called when it has to go; it leaves all the same.
-  Ticket enter(const std::string& who, std::function<void()> close);
-  void leave(Ticket ticket);
-  size_t count() const { return all_.size(); }
+  Ticket add(const std::string& key, std::function<void()> close);
+  void remove(Ticket ticket);
+  size_t count() const { return connections_.size(); }
 
  private:
-  struct Visit {
-    std::string who;
+  struct Connection {
+    std::string key;
     std::function<void()> close;
   };
-  void send_away(Ticket ticket);
+  void evict(Ticket ticket);
 
-  const size_t most_, most_of_one_;
-  Ticket last_ = 0;
-  std::map<Ticket, Visit> all_;  // in order of coming
-  std::map<std::string, std::set<Ticket>> of_;
+  const size_t max_total_, max_per_key_;
+  Ticket last_ticket_ = 0;
+  std::map<Ticket, Connection> connections_;  // in order of coming
+  std::map<std::string, std::set<Ticket>> tickets_by_key_;
 };
 
 }  // namespace panal

@@ -22,7 +22,9 @@ class GrpcTransport final : public Transport {
   void serve_stream(std::string method, std::vector<std::string> roles, StreamHandler handler) override {
     methods_.serve_stream(std::move(method), std::move(roles), std::move(handler));
   }
-  Task<void> unserve(std::string method) override { return methods_.unserve(loop_, std::move(method)); }
+  Task<void> stop_serving(std::string method) override {
+    return methods_.stop_serving(loop_, std::move(method));
+  }
   Task<Result<std::string>> call(std::string address, std::string method, std::string request,
                                  Duration timeout) override;
   Task<Result<std::unique_ptr<RpcStream>>> open(std::string address, std::string method) override;
@@ -31,8 +33,8 @@ class GrpcTransport final : public Transport {
   Result<> set_identity(const std::string& certificate, const std::string& key,
                         const std::string& ca) override;
   void clear_identity() override;
-  void follow(std::shared_ptr<const Roster> roster) override;
-  void look_again() override;
+  void set_roster(std::shared_ptr<const Roster> roster) override;
+  void recheck_peers() override;
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
   /// Receives all listening ports whenever they change.
@@ -44,30 +46,33 @@ class GrpcTransport final : public Transport {
  private:
   Task<void> accept_loop(std::shared_ptr<AsyncFd> listener);
   Task<void> serve_connection(Fd fd, std::string address);
-  Task<void> serve_one(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream, Peer peer);
-  struct Attempt {
-    Event ended;
+  Task<void> serve_call(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
+                        Peer peer);
+  struct DialAttempt {
+    Event finished;
     std::optional<Result<std::shared_ptr<H2Connection>>> result;
   };
   Task<Result<std::shared_ptr<H2Connection>>> connection_to(std::string address, Duration timeout);
-  Task<void> attempt(std::string address, std::shared_ptr<Attempt> result);
+  Task<void> run_dial_attempt(std::string address, std::shared_ptr<DialAttempt> result);
   Task<Result<std::shared_ptr<H2Connection>>> connect(std::string address, TlsContext context,
                                                       std::string pin);
   Task<Result<std::string>> unary(std::shared_ptr<H2Connection> connection, std::string address,
                                   std::string method, std::string request, Duration timeout);
 
   AsioLoop& loop_;
-  TlsContext context_, anonymous_;
+  TlsContext context_, anonymous_context_;
   RpcMethods methods_;
   std::map<std::string, std::shared_ptr<H2Connection>> connections_;
-  std::map<std::string, std::shared_ptr<Attempt>> connecting_;  // under way
-  std::list<std::weak_ptr<H2Connection>> served_;
+  std::map<std::string, std::shared_ptr<DialAttempt>> connecting_;  // under way
+  std::list<std::weak_ptr<H2Connection>> accepted_;
   std::shared_ptr<const Roster> roster_;
-  const std::function<bool()> forgives_ended_ = [this] { return roster_ && roster_->forgives_ended(); };
-  Visitors greeting_{1024, 256};  // their handshake is under way
+  const std::function<bool()> accepts_expired_ = [this] {
+    return roster_ && roster_->accepts_expired_certificates();
+  };
+  ConnectionLimiter handshake_limiter_{1024, 256};  // their handshake is under way
   // With a certificate, by node: one has a connection to each of our ports, and more for a moment when it has
   // become another. Without one, by address: who comes to join.
-  Visitors members_{20000, 32}, strangers_{256, 32};
+  ConnectionLimiter member_limiter_{20000, 32}, anonymous_limiter_{256, 32};
   std::vector<std::shared_ptr<AsyncFd>> listeners_;
   std::set<uint16_t> listening_ports_;
   Scope scope_;

@@ -6,9 +6,9 @@ namespace panal {
 
 namespace {
 
-class Caller final : public GrpcCaller {
+class H2GrpcClient final : public GrpcClient {
  public:
-  explicit Caller(std::shared_ptr<H2Connection> connection) : connection_(std::move(connection)) {}
+  explicit H2GrpcClient(std::shared_ptr<H2Connection> connection) : connection_(std::move(connection)) {}
   Task<void> run() override { return connection_->run(); }
   Result<std::unique_ptr<RpcStream>> open(std::string method, RpcHeaders headers) override {
     TRY(auto stream, connection_->open("localhost", method, headers));
@@ -27,39 +27,39 @@ std::shared_ptr<Stream> borrowed(Stream& stream) {
 
 }  // namespace
 
-Task<void> GrpcWire::serve(Stream& stream, Answer answer) {
+Task<void> GrpcWire::serve(Stream& stream, Handler handler) {
   const auto connection =
       std::make_shared<H2Connection>(loop_, borrowed(stream), H2Connection::Side::kServer);
   Scope calls;
   connection->on_stream = [&](std::shared_ptr<H2Stream> s) {
-    calls.spawn(serve_one(connection, std::move(s), answer));
+    calls.spawn(serve_call(connection, std::move(s), handler));
   };
   co_await connection->run();
   co_await calls.join();
   connection->on_stream = nullptr;
 }
 
-Task<void> GrpcWire::serve_one(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
-                               const Answer& answer) {
+Task<void> GrpcWire::serve_call(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
+                                const Handler& handler) {
   co_await loop_.yield();  // not from inside nghttp2's callback
   connection->start_response(*stream);
   ServerStream rpc(connection, stream);
-  IncomingCall call{stream->path, stream->headers, rpc, std::make_shared<Halt>()};
+  IncomingCall call{stream->path, stream->headers, rpc, std::make_shared<CancelToken>()};
   Scope watch;
-  const auto look = [&]() -> Task<void> {
-    while (!stream->closed && !stream->answered) (void)co_await stream->event.wait(loop_);
-    if (!stream->answered) call.halt->halt();
+  const auto cancel_on_close = [&]() -> Task<void> {
+    while (!stream->closed && !stream->handler_finished) (void)co_await stream->event.wait(loop_);
+    if (!stream->handler_finished) call.cancel->cancel();
   };
-  watch.spawn(look());
-  const RpcEnd end = co_await answer(call);
-  stream->answered = true;
+  watch.spawn(cancel_on_close());
+  const RpcStatus status = co_await handler(call);
+  stream->handler_finished = true;
   stream->event.notify(loop_);
-  connection->reply(*stream, end.status, end.message, end.details);
+  connection->reply(*stream, status.status, status.message, status.details);
   co_await watch.join();
 }
 
-std::shared_ptr<GrpcCaller> GrpcWire::caller(Stream& stream) {
-  return std::make_shared<Caller>(
+std::shared_ptr<GrpcClient> GrpcWire::create_client(Stream& stream) {
+  return std::make_shared<H2GrpcClient>(
       std::make_shared<H2Connection>(loop_, borrowed(stream), H2Connection::Side::kClient));
 }
 

@@ -8,12 +8,12 @@ namespace panal {
 class GrpcWire final : public Grpc {
  public:
   explicit GrpcWire(AsioLoop& loop) : loop_(loop) {}
-  Task<void> serve(Stream& stream, Answer answer) override;
-  std::shared_ptr<GrpcCaller> caller(Stream& stream) override;
+  Task<void> serve(Stream& stream, Handler handler) override;
+  std::shared_ptr<GrpcClient> create_client(Stream& stream) override;
 
  private:
-  Task<void> serve_one(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
-                       const Answer& answer);
+  Task<void> serve_call(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
+                        const Handler& handler);
 
   AsioLoop& loop_;
 };

@@ -11,13 +11,13 @@
 namespace panal {
 
 // nghttp2 accepts headers of up to 64 KiB each. A request may have one for each line of a .dockerignore file.
-static constexpr size_t kMaxHeaderBytes = 2 << 20, kHeaderOverheadBytes = 128, kMostSentHeaders = 16 << 20;
+static constexpr size_t kMaxHeaderBytes = 2 << 20, kHeaderOverheadBytes = 128, kMaxSentHeaderBytes = 16 << 20;
 static constexpr size_t kStreamWindow = 1 << 20, kConnectionWindow = 16 << 20, kMaxQueued = 256 << 10;
 // A manager has thousands of streams that say little.
-static constexpr size_t kKeptBuffer = 4 << 10;
+static constexpr size_t kMaxRetainedBytes = 4 << 10;
 
-static void empty(std::string& buffer) {
-  if (buffer.capacity() > kKeptBuffer)
+static void clear_buffer(std::string& buffer) {
+  if (buffer.capacity() > kMaxRetainedBytes)
     std::string().swap(buffer);
   else
     buffer.clear();
@@ -68,18 +68,18 @@ static nghttp2_nv header(std::string_view name, std::string_view value) {
 }
 
 struct Callbacks {
-  static H2Connection& self(void* p) { return *static_cast<H2Connection*>(p); }
-  static std::shared_ptr<H2Stream> find(H2Connection& c, int32_t id) {
-    auto it = c.streams_.find(id);
-    return it == c.streams_.end() ? nullptr : it->second;
+  static H2Connection& self(void* user_data) { return *static_cast<H2Connection*>(user_data); }
+  static std::shared_ptr<H2Stream> find(H2Connection& connection, int32_t id) {
+    auto it = connection.streams_.find(id);
+    return it == connection.streams_.end() ? nullptr : it->second;
   }
 
-  static int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* p) {
-    auto& c = self(p);
+  static int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
+    auto& connection = self(user_data);
     if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-      auto s = std::make_shared<H2Stream>();
-      s->id = frame->hd.stream_id;
-      c.streams_[s->id] = s;
+      auto stream = std::make_shared<H2Stream>();
+      stream->id = frame->hd.stream_id;
+      connection.streams_[stream->id] = stream;
     }
     return 0;
   }
@@ -88,117 +88,121 @@ struct Callbacks {
            name == "grpc-message";
   }
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, const uint8_t* n, size_t nlen,
-                       const uint8_t* v, size_t vlen, uint8_t, void* p) {
-    auto s = find(self(p), frame->hd.stream_id);
-    if (!s) return 0;
+                       const uint8_t* v, size_t vlen, uint8_t, void* user_data) {
+    auto stream = find(self(user_data), frame->hd.stream_id);
+    if (!stream) return 0;
     const std::string_view name(reinterpret_cast<const char*>(n), nlen),
         value(reinterpret_cast<const char*>(v), vlen);
-    s->header_bytes += nlen + vlen + kHeaderOverheadBytes;
-    if (s->header_bytes > kMaxHeaderBytes) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // resets the stream
+    stream->header_bytes += nlen + vlen + kHeaderOverheadBytes;
+    if (stream->header_bytes > kMaxHeaderBytes)
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // resets the stream
     if (name == ":path")
-      s->path = std::string(value.substr(0, 256));
+      stream->path = std::string(value.substr(0, 256));
     else if (!is_protocol_header(name))
-      s->headers.emplace(name, value);
-    if (name == "grpc-status") s->grpc_status = static_cast<int>(parse_int(value).value_or(2));
-    if (name == "grpc-message") s->grpc_message = url_decode(value);
+      stream->headers.emplace(name, value);
+    if (name == "grpc-status") stream->grpc_status = static_cast<int>(parse_int(value).value_or(2));
+    if (name == "grpc-message") stream->grpc_message = url_decode(value);
     return 0;
   }
-  static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* p) {
-    auto& c = self(p);
-    auto s = find(c, frame->hd.stream_id);
-    if (!s) return 0;
+  static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
+    auto& connection = self(user_data);
+    auto stream = find(connection, frame->hd.stream_id);
+    if (!stream) return 0;
     if ((frame->hd.type == NGHTTP2_DATA || frame->hd.type == NGHTTP2_HEADERS) &&
         frame->hd.flags & NGHTTP2_FLAG_END_STREAM)
-      s->remote_done = true;
-    if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST && c.on_stream)
-      c.on_stream(s);
-    s->event.notify(c.loop_);
+      stream->remote_done = true;
+    if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST &&
+        connection.on_stream)
+      connection.on_stream(stream);
+    stream->event.notify(connection.loop_);
     return 0;
   }
   static int on_data(nghttp2_session* session, uint8_t, int32_t id, const uint8_t* data, size_t size,
-                     void* p) {
-    auto& c = self(p);
-    auto s = find(c, id);
-    if (!s || s->reply_status >= 0) {  // whoever has been answered is not listened to
+                     void* user_data) {
+    auto& connection = self(user_data);
+    auto stream = find(connection, id);
+    if (!stream || stream->reply_status >= 0) {  // whoever has been answered is not listened to
       nghttp2_session_consume(session, id, size);
       return 0;
     }
-    if (c.held_ + size > c.limits_.held_bytes) {
+    if (connection.buffered_ + size > connection.limits_.buffered_bytes) {
       nghttp2_session_consume(session, id, size);
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_ENHANCE_YOUR_CALM);
       return 0;
     }
-    s->partial.append(reinterpret_cast<const char*>(data), size);
-    s->held += size;
-    c.held_ += size;
-    s->unconsumed += size;
-    if (c.side_ == H2Connection::Side::kClient) nghttp2_session_consume_connection(session, size);
+    stream->partial.append(reinterpret_cast<const char*>(data), size);
+    stream->buffered += size;
+    connection.buffered_ += size;
+    stream->unconsumed += size;
+    if (connection.side_ == H2Connection::Side::kClient) nghttp2_session_consume_connection(session, size);
     size_t used = 0;  // of `partial`: whole messages
-    while (s->partial.size() - used >= 5) {
-      const auto* b = reinterpret_cast<const uint8_t*>(s->partial.data() + used);
+    while (stream->partial.size() - used >= 5) {
+      const auto* b = reinterpret_cast<const uint8_t*>(stream->partial.data() + used);
       const size_t length = static_cast<size_t>(b[1]) << 24 | static_cast<size_t>(b[2]) << 16 |
                             static_cast<size_t>(b[3]) << 8 | b[4];
-      if (b[0] != 0 || length > c.limits_.message_bytes) {
+      if (b[0] != 0 || length > connection.limits_.message_bytes) {
         nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_PROTOCOL_ERROR);
         return 0;
       }
-      if (s->partial.size() - used < 5 + length) {
+      if (stream->partial.size() - used < 5 + length) {
         // A message larger than the window could never arrive: what is buffered of it is given back as it
         // comes.
-        if (length > kStreamWindow / 2 && s->unconsumed > 0) c.give_back(*s, s->unconsumed);
+        if (length > kStreamWindow / 2 && stream->unconsumed > 0)
+          connection.return_flow_credit(*stream, stream->unconsumed);
         break;
       }
-      s->inbox.push_back(s->partial.substr(used + 5, length));
+      stream->inbox.push_back(stream->partial.substr(used + 5, length));
       used += 5 + length;
     }
-    if (used == s->partial.size())
-      empty(s->partial);
+    if (used == stream->partial.size())
+      clear_buffer(stream->partial);
     else
-      s->partial.erase(0, used);
-    s->event.notify(c.loop_);
+      stream->partial.erase(0, used);
+    stream->event.notify(connection.loop_);
     return 0;
   }
-  static int on_close(nghttp2_session*, int32_t id, uint32_t, void* p) {
-    auto& c = self(p);
-    auto s = find(c, id);
-    if (!s) return 0;
-    if (s->unconsumed > 0 && c.side_ == H2Connection::Side::kServer)
-      nghttp2_session_consume_connection(c.session_, std::exchange(s->unconsumed, 0));
-    c.let_go(*s, s->held);
-    s->partial.clear();  // no more of it comes
-    s->closed = s->remote_done = true;
-    s->event.notify(c.loop_);
-    c.streams_.erase(id);
+  static int on_close(nghttp2_session*, int32_t id, uint32_t, void* user_data) {
+    auto& connection = self(user_data);
+    auto stream = find(connection, id);
+    if (!stream) return 0;
+    if (stream->unconsumed > 0 && connection.side_ == H2Connection::Side::kServer)
+      nghttp2_session_consume_connection(connection.session_, std::exchange(stream->unconsumed, 0));
+    connection.release_buffered(*stream, stream->buffered);
+    stream->partial.clear();  // no more of it comes
+    stream->closed = stream->remote_done = true;
+    stream->event.notify(connection.loop_);
+    connection.streams_.erase(id);
     return 0;
   }
-  static ssize_t read_out(nghttp2_session* session, int32_t, uint8_t* buffer, size_t length, uint32_t* flags,
-                          nghttp2_data_source* source, void* p) {
-    auto& c = self(p);
-    auto* s = static_cast<H2Stream*>(source->ptr);
-    const size_t n = std::min(length, s->out.size() - s->taken);
-    std::memcpy(buffer, s->out.data() + s->taken, n);
-    s->taken += n;
-    if (s->taken < s->out.size()) return static_cast<ssize_t>(n);
-    empty(s->out);
-    s->taken = 0;
-    if (s->reply_status >= 0) {
+  static ssize_t read_output(nghttp2_session* session, int32_t, uint8_t* buffer, size_t length,
+                             uint32_t* flags, nghttp2_data_source* source, void* user_data) {
+    auto& connection = self(user_data);
+    auto* stream = static_cast<H2Stream*>(source->ptr);
+    const size_t n = std::min(length, stream->out.size() - stream->out_offset);
+    std::memcpy(buffer, stream->out.data() + stream->out_offset, n);
+    stream->out_offset += n;
+    if (stream->out_offset < stream->out.size()) return static_cast<ssize_t>(n);
+    clear_buffer(stream->out);
+    stream->out_offset = 0;
+    if (stream->reply_status >= 0) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-      const std::string status = std::to_string(s->reply_status), message = url_encode(s->reply_message);
-      const std::string details = base64(s->reply_details);
+      const std::string status = std::to_string(stream->reply_status),
+                        message = url_encode(stream->reply_message);
+      const std::string details = base64_encode(stream->reply_details);
       std::vector<nghttp2_nv> trailers = {header("grpc-status", status), header("grpc-message", message)};
       if (!details.empty()) trailers.push_back(header("grpc-status-details-bin", details));
-      nghttp2_submit_trailer(session, s->id, trailers.data(), trailers.size());
+      nghttp2_submit_trailer(session, stream->id, trailers.data(), trailers.size());
       return static_cast<ssize_t>(n);
     }
-    if (s->local_done) {
+    if (stream->local_done) {
       *flags |= NGHTTP2_DATA_FLAG_EOF;
       return static_cast<ssize_t>(n);
     }
     if (n == 0) {
-      s->deferred = true;
+      stream->deferred = true;
       return NGHTTP2_ERR_DEFERRED;
     }
-    s->event.notify(c.loop_);
+    stream->event.notify(connection.loop_);
     return static_cast<ssize_t>(n);
   }
 };
@@ -215,7 +219,7 @@ H2Connection::H2Connection(AsioLoop& loop, std::shared_ptr<Stream> stream, Side 
   nghttp2_option* option;
   nghttp2_option_new(&option);
   nghttp2_option_set_no_auto_window_update(option, 1);
-  nghttp2_option_set_max_send_header_block_length(option, kMostSentHeaders);
+  nghttp2_option_set_max_send_header_block_length(option, kMaxSentHeaderBytes);
   if (side == Side::kClient)
     nghttp2_session_client_new2(&session_, callbacks, this, option);
   else
@@ -230,7 +234,7 @@ H2Connection::H2Connection(AsioLoop& loop, std::shared_ptr<Stream> stream, Side 
 }
 H2Connection::~H2Connection() { nghttp2_session_del(session_); }
 
-void H2Connection::pump() {
+void H2Connection::flush() {
   if (closed_) return;  // the streams that nghttp2 would read from are gone
   for (;;) {
     const uint8_t* data;
@@ -238,35 +242,35 @@ void H2Connection::pump() {
     if (n <= 0) break;
     outgoing_.append(reinterpret_cast<const char*>(data), static_cast<size_t>(n));
   }
-  if (!outgoing_.empty()) more_.notify(loop_);
+  if (!outgoing_.empty()) output_ready_.notify(loop_);
 }
 
-Task<void> H2Connection::writer() {
-  auto keep = shared_from_this();
+Task<void> H2Connection::write_loop() {
+  auto self = shared_from_this();
   while (!closed_) {
     if (outgoing_.empty()) {
-      (void)co_await more_.wait(loop_);
+      (void)co_await output_ready_.wait(loop_);
       continue;
     }
     const std::string data = std::exchange(outgoing_, {});
     auto sent = co_await stream_->write(data);
     if (!sent) break;
-    pump();
+    flush();
   }
   close();
 }
 
 Task<void> H2Connection::run() {
-  auto keep = shared_from_this();
-  pump();
-  scope_.spawn(writer());
+  auto self = shared_from_this();
+  flush();
+  scope_.spawn(write_loop());
   std::vector<char> chunk(limits_.read_bytes);
   while (!closed_) {
     auto n = co_await stream_->read(chunk);
     if (!n || *n == 0) break;
     if (closed_) break;
     if (nghttp2_session_mem_recv(session_, reinterpret_cast<const uint8_t*>(chunk.data()), *n) < 0) break;
-    pump();
+    flush();
     // After a protocol error nghttp2 ends the session without an error code, and leaves the streams open.
     if (!closed_ && !nghttp2_session_want_read(session_) && !nghttp2_session_want_write(session_)) break;
   }
@@ -278,133 +282,136 @@ void H2Connection::close() {
   if (closed_) return;
   closed_ = true;
   stream_->close();
-  more_.notify(loop_);
-  for (auto& [id, s] : std::exchange(streams_, {})) {
-    s->closed = s->remote_done = true;
-    s->event.notify(loop_);
+  output_ready_.notify(loop_);
+  for (auto& [id, stream] : std::exchange(streams_, {})) {
+    stream->closed = stream->remote_done = true;
+    stream->event.notify(loop_);
   }
 }
 
-void H2Connection::resume(H2Stream& s) {
-  if (s.deferred) {
-    s.deferred = false;
-    nghttp2_session_resume_data(session_, s.id);
+void H2Connection::resume(H2Stream& stream) {
+  if (stream.deferred) {
+    stream.deferred = false;
+    nghttp2_session_resume_data(session_, stream.id);
   }
-  pump();
+  flush();
 }
 
-Result<std::shared_ptr<H2Stream>> H2Connection::open(const std::string& authority, const std::string& path,
-                                                     const std::multimap<std::string, std::string>& more) {
+Result<std::shared_ptr<H2Stream>> H2Connection::open(
+    const std::string& authority, const std::string& path,
+    const std::multimap<std::string, std::string>& extra_headers) {
   if (closed_) return fail(Code::kUnavailable, "connection closed");
-  auto s = std::make_shared<H2Stream>();
-  s->path = path;
+  auto stream = std::make_shared<H2Stream>();
+  stream->path = path;
   std::vector<nghttp2_nv> headers = {header(":method", "POST"),
                                      header(":scheme", "https"),
                                      header(":path", path),
                                      header(":authority", authority),
                                      header("content-type", "application/grpc"),
                                      header("te", "trailers")};
-  for (const auto& [name, value] : more) headers.push_back(header(name, value));
-  nghttp2_data_provider provider{{.ptr = s.get()}, &Callbacks::read_out};
-  s->id = nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(), &provider, nullptr);
-  if (s->id < 0) return fail(Code::kUnavailable, std::string("http2: ") + nghttp2_strerror(s->id));
-  streams_[s->id] = s;
-  pump();
-  return s;
+  for (const auto& [name, value] : extra_headers) headers.push_back(header(name, value));
+  nghttp2_data_provider provider{{.ptr = stream.get()}, &Callbacks::read_output};
+  stream->id = nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(), &provider, nullptr);
+  if (stream->id < 0) return fail(Code::kUnavailable, std::string("http2: ") + nghttp2_strerror(stream->id));
+  streams_[stream->id] = stream;
+  flush();
+  return stream;
 }
 
-void H2Connection::start_response(H2Stream& s) {
-  if (closed_ || s.closed) return;
+void H2Connection::start_response(H2Stream& stream) {
+  if (closed_ || stream.closed) return;
   const std::array<nghttp2_nv, 2> headers = {header(":status", "200"),
                                              header("content-type", "application/grpc")};
-  nghttp2_data_provider provider{{.ptr = &s}, &Callbacks::read_out};
-  nghttp2_submit_response(session_, s.id, headers.data(), headers.size(), &provider);
-  pump();
+  nghttp2_data_provider provider{{.ptr = &stream}, &Callbacks::read_output};
+  nghttp2_submit_response(session_, stream.id, headers.data(), headers.size(), &provider);
+  flush();
 }
 
 // A server's window over all streams bounds what peers can make it hold. A client has opened its streams
 // itself, and one that it reads later must not hold up the others.
-void H2Connection::give_back(H2Stream& s, size_t bytes) {
-  s.unconsumed -= bytes;
+void H2Connection::return_flow_credit(H2Stream& stream, size_t bytes) {
+  stream.unconsumed -= bytes;
   if (side_ == Side::kServer)
-    nghttp2_session_consume(session_, s.id, bytes);
+    nghttp2_session_consume(session_, stream.id, bytes);
   else
-    nghttp2_session_consume_stream(session_, s.id, bytes);
+    nghttp2_session_consume_stream(session_, stream.id, bytes);
 }
 
-void H2Connection::let_go(H2Stream& s, size_t bytes) {
-  bytes = std::min(bytes, s.held);
-  s.held -= bytes;
-  held_ -= bytes;
+void H2Connection::release_buffered(H2Stream& stream, size_t bytes) {
+  bytes = std::min(bytes, stream.buffered);
+  stream.buffered -= bytes;
+  buffered_ -= bytes;
 }
 
-Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2Stream> s) {
-  auto keep = shared_from_this();
+Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2Stream> stream) {
+  auto self = shared_from_this();
   for (;;) {
-    if (s->unheard) co_return fail(Code::kCancelled, "the stream is closed for reading");
-    if (!s->inbox.empty()) {
-      std::string message = std::move(s->inbox.front());
-      s->inbox.pop_front();
-      let_go(*s, message.size() + 5);
-      if (!s->closed && !closed_ && s->unconsumed > 0) {
-        give_back(*s, std::min(s->unconsumed, message.size() + 5));
-        pump();
+    if (stream->reading_stopped) co_return fail(Code::kCancelled, "the stream is closed for reading");
+    if (!stream->inbox.empty()) {
+      std::string message = std::move(stream->inbox.front());
+      stream->inbox.pop_front();
+      release_buffered(*stream, message.size() + 5);
+      if (!stream->closed && !closed_ && stream->unconsumed > 0) {
+        return_flow_credit(*stream, std::min(stream->unconsumed, message.size() + 5));
+        flush();
       }
       co_return std::optional<std::string>(std::move(message));
     }
-    if (s->grpc_status > 0)
-      co_return fail(code_of_grpc(s->grpc_status), s->grpc_message.empty() ? "rpc failed" : s->grpc_message);
-    if (s->grpc_status == 0 || (side_ == Side::kServer && s->remote_done && !s->closed))
+    if (stream->grpc_status > 0)
+      co_return fail(code_of_grpc(stream->grpc_status),
+                     stream->grpc_message.empty() ? "rpc failed" : stream->grpc_message);
+    if (stream->grpc_status == 0 || (side_ == Side::kServer && stream->remote_done && !stream->closed))
       co_return std::optional<std::string>();
-    if (s->closed || closed_) co_return fail(Code::kUnavailable, "connection lost");
-    (void)co_await s->event.wait(loop_);
+    if (stream->closed || closed_) co_return fail(Code::kUnavailable, "connection lost");
+    (void)co_await stream->event.wait(loop_);
   }
 }
 
-Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> s, std::string message) {
-  auto keep = shared_from_this();
-  while (s->out.size() - s->taken > kMaxQueued && !s->closed && !closed_) (void)co_await s->event.wait(loop_);
-  if (s->closed || closed_ || s->local_done || s->reply_status >= 0)
+Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string message) {
+  auto self = shared_from_this();
+  while (stream->out.size() - stream->out_offset > kMaxQueued && !stream->closed && !closed_)
+    (void)co_await stream->event.wait(loop_);
+  if (stream->closed || closed_ || stream->local_done || stream->reply_status >= 0)
     co_return fail(Code::kUnavailable, "connection lost");
   const size_t n = message.size();
-  const std::array<char, 5> head = {0, static_cast<char>(n >> 24), static_cast<char>(n >> 16),
-                                    static_cast<char>(n >> 8), static_cast<char>(n)};
-  if (s->taken > s->out.size() / 2) s->out.erase(0, std::exchange(s->taken, 0));
-  s->out.append(head.data(), head.size());
-  s->out += message;
-  resume(*s);
+  const std::array<char, 5> prefix = {0, static_cast<char>(n >> 24), static_cast<char>(n >> 16),
+                                      static_cast<char>(n >> 8), static_cast<char>(n)};
+  if (stream->out_offset > stream->out.size() / 2) stream->out.erase(0, std::exchange(stream->out_offset, 0));
+  stream->out.append(prefix.data(), prefix.size());
+  stream->out += message;
+  resume(*stream);
   co_return Result<>{};
 }
 
-void H2Connection::finish(H2Stream& s) {
-  if (closed_ || s.closed) return;
-  s.local_done = true;
-  resume(s);
+void H2Connection::finish(H2Stream& stream) {
+  if (closed_ || stream.closed) return;
+  stream.local_done = true;
+  resume(stream);
 }
-void H2Connection::reply(H2Stream& s, const Result<>& result) {
-  reply(s, result ? 0 : grpc_status_of(result.error().code), result ? "" : result.error().message);
+void H2Connection::reply(H2Stream& stream, const Result<>& result) {
+  reply(stream, result ? 0 : grpc_status_of(result.error().code), result ? "" : result.error().message);
 }
-void H2Connection::reply(H2Stream& s, int status, std::string message, std::string details) {
-  if (closed_ || s.closed) return;
-  s.reply_status = status;
-  s.reply_message = std::move(message);
-  s.reply_details = std::move(details);
-  resume(s);
+void H2Connection::reply(H2Stream& stream, int status, std::string message, std::string details) {
+  if (closed_ || stream.closed) return;
+  stream.reply_status = status;
+  stream.reply_message = std::move(message);
+  stream.reply_details = std::move(details);
+  resume(stream);
 }
-void H2Connection::stop_reading(H2Stream& s) {
-  s.unheard = true;
-  s.event.notify(loop_);
+void H2Connection::stop_reading(H2Stream& stream) {
+  stream.reading_stopped = true;
+  stream.event.notify(loop_);
 }
-Task<void> H2Connection::ended(std::shared_ptr<H2Stream> s) {
-  auto keep = shared_from_this();
+Task<void> H2Connection::wait_closed(std::shared_ptr<H2Stream> stream) {
+  auto self = shared_from_this();
   const bool client = side_ == Side::kClient;
-  while (!closed_ && !s->closed && !s->unheard && !(client && s->remote_done))
-    (void)co_await s->event.wait(loop_);
+  while (!closed_ && !stream->closed && !stream->reading_stopped && !(client && stream->remote_done))
+    (void)co_await stream->event.wait(loop_);
 }
-void H2Connection::cancel(H2Stream& s) {
-  if (closed_ || s.closed) return;
-  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, s.id, NGHTTP2_CANCEL);
-  pump();
+void H2Connection::cancel(H2Stream& stream) {
+  if (closed_ || stream.closed) return;
+  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream.id, NGHTTP2_CANCEL);
+  flush();
 }
 
 }  // namespace panal

@@ -14,9 +14,9 @@ class H2RpcStream : public RpcStream {
   }
   void cancel() override { connection_->cancel(*stream_); }
   void stop_reading() override { connection_->stop_reading(*stream_); }
-  Task<void> ended() override { return connection_->ended(stream_); }
-  void ask_after(Duration silence) override {
-    if (connection_->ask_after) connection_->ask_after(silence);
+  Task<void> wait_closed() override { return connection_->wait_closed(stream_); }
+  void set_keepalive(Duration silence) override {
+    if (connection_->set_keepalive) connection_->set_keepalive(silence);
   }
 
  protected:

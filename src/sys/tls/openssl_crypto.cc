@@ -13,7 +13,7 @@
 namespace panal {
 namespace {
 
-constexpr int64_t kBackdated = 3600;  // clocks of nodes differ
+constexpr int64_t kBackdateSeconds = 3600;  // clocks of nodes differ
 
 template <class T, void (*F)(T*)>
 struct Free {
@@ -24,7 +24,7 @@ using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
 using Cert = std::unique_ptr<X509, Free<X509, X509_free>>;
 using Request = std::unique_ptr<X509_REQ, Free<X509_REQ, X509_REQ_free>>;
 
-std::unexpected<Error> broken(const char* what) {
+std::unexpected<Error> openssl_error(const char* what) {
   char text[256] = "unknown error";
   if (const auto code = ERR_get_error()) ERR_error_string_n(code, text, sizeof text);
   ERR_clear_error();
@@ -36,7 +36,7 @@ std::string text_of(BIO* bio) {
   const long size = BIO_get_mem_data(bio, &data);
   return {data, static_cast<size_t>(size)};
 }
-Bio memory(const std::string& text) {
+Bio memory_bio(const std::string& text) {
   return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
@@ -52,7 +52,7 @@ std::string pem(X509* certificate) {
   return text_of(out.get());
 }
 Cert read_certificate(const std::string& text) {
-  return Cert(PEM_read_bio_X509(memory(text).get(), nullptr, nullptr, nullptr));
+  return Cert(PEM_read_bio_X509(memory_bio(text).get(), nullptr, nullptr, nullptr));
 }
 
 void add_name(X509_NAME* name, const char* field, const std::string& value) {
@@ -77,14 +77,14 @@ void set_serial(X509* certificate) {
 }
 
 // PEM is ASCII: marks of byte order, the zeros of UTF-16 and whatever else an editor adds are none of it.
-std::string plain(const std::string& text) {
+std::string sanitize_pem(const std::string& text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '\r')
+    const char cert = text[i];
+    if (cert == '\r')
       out += i + 1 < text.size() && text[i + 1] == '\n' ? "" : "\n";
-    else if (c == '\n' || c == '\t' || (c >= ' ' && c <= '~'))
-      out += c;
+    else if (cert == '\n' || cert == '\t' || (cert >= ' ' && cert <= '~'))
+      out += cert;
   }
   return out;
 }
@@ -92,44 +92,45 @@ std::string plain(const std::string& text) {
 // What a self-made form of signature needs: some kinds of keys bring their own digest.
 const EVP_MD* digest_for(EVP_PKEY* key) {
   int nid = NID_undef;
-  const bool own = EVP_PKEY_get_default_digest_nid(key, &nid) == 2 && nid == NID_undef;
-  return own ? nullptr : EVP_sha256();
+  const bool has_builtin_digest = EVP_PKEY_get_default_digest_nid(key, &nid) == 2 && nid == NID_undef;
+  return has_builtin_digest ? nullptr : EVP_sha256();
 }
 
-std::unexpected<Error> unfit(std::string why) {
+std::unexpected<Error> invalid_ca(std::string reason) {
   ERR_clear_error();
-  return fail(Code::kInvalid, std::move(why));
+  return fail(Code::kInvalid, std::move(reason));
 }
 
 class OpensslCrypto final : public Crypto {
  public:
-  Result<KeyPair> make_ca(const std::string& number) override {
+  Result<KeyPair> create_ca(const std::string& serial_number) override {
     const Key key = new_key();
-    const Cert c(X509_new());
-    if (!key || !c) return broken("create CA");
-    X509_set_version(c.get(), 2);
-    set_serial(c.get());
-    X509_gmtime_adj(X509_getm_notBefore(c.get()), -3600);
-    X509_gmtime_adj(X509_getm_notAfter(c.get()), 20L * 365 * 86400);
-    add_name(X509_get_subject_name(c.get()), "CN", "swarm-ca");
-    if (!number.empty()) add_name(X509_get_subject_name(c.get()), "serialNumber", number);
-    X509_set_issuer_name(c.get(), X509_get_subject_name(c.get()));
-    X509_set_pubkey(c.get(), key.get());
-    add_extension(c.get(), c.get(), NID_basic_constraints, "critical,CA:TRUE");
-    add_extension(c.get(), c.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
-    add_extension(c.get(), c.get(), NID_subject_key_identifier, "hash");
-    if (!X509_sign(c.get(), key.get(), EVP_sha256())) return broken("sign CA");
-    return KeyPair{pem(c.get()), pem(key.get())};
+    const Cert cert(X509_new());
+    if (!key || !cert) return openssl_error("create CA");
+    X509_set_version(cert.get(), 2);
+    set_serial(cert.get());
+    X509_gmtime_adj(X509_getm_notBefore(cert.get()), -3600);
+    X509_gmtime_adj(X509_getm_notAfter(cert.get()), 20L * 365 * 86400);
+    add_name(X509_get_subject_name(cert.get()), "CN", "swarm-ca");
+    if (!serial_number.empty()) add_name(X509_get_subject_name(cert.get()), "serialNumber", serial_number);
+    X509_set_issuer_name(cert.get(), X509_get_subject_name(cert.get()));
+    X509_set_pubkey(cert.get(), key.get());
+    add_extension(cert.get(), cert.get(), NID_basic_constraints, "critical,CA:TRUE");
+    add_extension(cert.get(), cert.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
+    add_extension(cert.get(), cert.get(), NID_subject_key_identifier, "hash");
+    if (!X509_sign(cert.get(), key.get(), EVP_sha256())) return openssl_error("sign CA");
+    return KeyPair{pem(cert.get()), pem(key.get())};
   }
 
-  Result<KeyPair> make_request(const std::string& given) override {
+  Result<KeyPair> create_csr(const std::string& given) override {
     const Key key = given.empty()
                         ? new_key()
-                        : Key(PEM_read_bio_PrivateKey(memory(given).get(), nullptr, nullptr, nullptr));
+                        : Key(PEM_read_bio_PrivateKey(memory_bio(given).get(), nullptr, nullptr, nullptr));
     const Request request(X509_REQ_new());
-    if (!key || !request) return broken("create certificate request");
+    if (!key || !request) return openssl_error("create certificate request");
     X509_REQ_set_pubkey(request.get(), key.get());
-    if (!X509_REQ_sign(request.get(), key.get(), EVP_sha256())) return broken("sign certificate request");
+    if (!X509_REQ_sign(request.get(), key.get(), EVP_sha256()))
+      return openssl_error("sign certificate request");
     Bio out(BIO_new(BIO_s_mem()));
     PEM_write_bio_X509_REQ(out.get(), request.get());
     return KeyPair{text_of(out.get()), pem(key.get())};
@@ -138,60 +139,61 @@ class OpensslCrypto final : public Crypto {
   Result<std::string> sign(const std::string& request_pem, const KeyPair& ca, const std::string& node_id,
                            const std::string& role, const std::string& cluster, WallTime now,
                            Duration validity) override {
-    const Request request(PEM_read_bio_X509_REQ(memory(request_pem).get(), nullptr, nullptr, nullptr));
-    if (!request) return broken("certificate request");
+    const Request request(PEM_read_bio_X509_REQ(memory_bio(request_pem).get(), nullptr, nullptr, nullptr));
+    if (!request) return openssl_error("certificate request");
     EVP_PKEY* public_key = X509_REQ_get0_pubkey(request.get());
-    if (!public_key || X509_REQ_verify(request.get(), public_key) != 1) return broken("certificate request");
-    if (!authority_ || authority_->text.key != ca.key || authority_->text.certificate != ca.certificate)
-      authority_ = std::make_unique<Authority>(ca);
-    const Cert& issuer = authority_->certificate;
-    const Key& issuer_key = authority_->key;
-    const Cert c(X509_new());
-    if (!issuer || !issuer_key || !c) return broken("sign certificate");
-    X509_set_version(c.get(), 2);
-    set_serial(c.get());
-    time_t from = now.time_since_epoch() / 1s - kBackdated,
+    if (!public_key || X509_REQ_verify(request.get(), public_key) != 1)
+      return openssl_error("certificate request");
+    if (!cached_ca_ || cached_ca_->text.key != ca.key || cached_ca_->text.certificate != ca.certificate)
+      cached_ca_ = std::make_unique<ParsedCa>(ca);
+    const Cert& issuer = cached_ca_->certificate;
+    const Key& issuer_key = cached_ca_->key;
+    const Cert cert(X509_new());
+    if (!issuer || !issuer_key || !cert) return openssl_error("sign certificate");
+    X509_set_version(cert.get(), 2);
+    set_serial(cert.get());
+    time_t from = now.time_since_epoch() / 1s - kBackdateSeconds,
            until = now.time_since_epoch() / 1s + validity / 1s;
-    X509_time_adj_ex(X509_getm_notBefore(c.get()), 0, 0, &from);
-    X509_time_adj_ex(X509_getm_notAfter(c.get()), 0, 0, &until);
-    X509_NAME* name = X509_get_subject_name(c.get());
+    X509_time_adj_ex(X509_getm_notBefore(cert.get()), 0, 0, &from);
+    X509_time_adj_ex(X509_getm_notAfter(cert.get()), 0, 0, &until);
+    X509_NAME* name = X509_get_subject_name(cert.get());
     add_name(name, "O", cluster);
     add_name(name, "OU", "swarm-" + role);
     add_name(name, "CN", node_id);
-    X509_set_issuer_name(c.get(), X509_get_subject_name(issuer.get()));
-    X509_set_pubkey(c.get(), public_key);
-    add_extension(c.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
-    add_extension(c.get(), issuer.get(), NID_key_usage, "critical,digitalSignature,keyEncipherment");
-    add_extension(c.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
-    add_extension(c.get(), issuer.get(), NID_subject_alt_name,
+    X509_set_issuer_name(cert.get(), X509_get_subject_name(issuer.get()));
+    X509_set_pubkey(cert.get(), public_key);
+    add_extension(cert.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
+    add_extension(cert.get(), issuer.get(), NID_key_usage, "critical,digitalSignature,keyEncipherment");
+    add_extension(cert.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
+    add_extension(cert.get(), issuer.get(), NID_subject_alt_name,
                   ("DNS:" + node_id + ",DNS:swarm-" + role).c_str());
-    if (!X509_sign(c.get(), issuer_key.get(), digest_for(issuer_key.get())))
-      return broken("sign certificate");
-    return pem(c.get());
+    if (!X509_sign(cert.get(), issuer_key.get(), digest_for(issuer_key.get())))
+      return openssl_error("sign certificate");
+    return pem(cert.get());
   }
 
-  bool proves(const std::string& request_pem, const std::string& certificate) override {
-    const Request request(PEM_read_bio_X509_REQ(memory(request_pem).get(), nullptr, nullptr, nullptr));
-    const Cert c = read_certificate(certificate);
+  bool csr_matches_certificate(const std::string& request_pem, const std::string& certificate) override {
+    const Request request(PEM_read_bio_X509_REQ(memory_bio(request_pem).get(), nullptr, nullptr, nullptr));
+    const Cert cert = read_certificate(certificate);
     EVP_PKEY* key = request ? X509_REQ_get0_pubkey(request.get()) : nullptr;
-    const bool same = key && c && EVP_PKEY_eq(key, X509_get0_pubkey(c.get())) == 1 &&
+    const bool same = key && cert && EVP_PKEY_eq(key, X509_get0_pubkey(cert.get())) == 1 &&
                       X509_REQ_verify(request.get(), key) == 1;
     ERR_clear_error();
     return same;
   }
 
   Result<std::string> fingerprint(const std::string& certificate) override {
-    const Cert c = read_certificate(certificate);
-    if (!c) return broken("certificate");
+    const Cert cert = read_certificate(certificate);
+    if (!cert) return openssl_error("certificate");
     std::array<unsigned char, EVP_MAX_MD_SIZE> digest;
     unsigned size = 0;
-    X509_digest(c.get(), EVP_sha256(), digest.data(), &size);
+    X509_digest(cert.get(), EVP_sha256(), digest.data(), &size);
     return hex({reinterpret_cast<const char*>(digest.data()), size});
   }
 
-  Result<std::string> issuer(const std::string& certificate, const std::string& authorities) override {
+  Result<std::string> find_issuer(const std::string& certificate, const std::string& ca_bundle) override {
     const Cert leaf = read_certificate(certificate);
-    const Bio all = memory(authorities);
+    const Bio all = memory_bio(ca_bundle);
     while (leaf) {
       const Cert next(PEM_read_bio_X509(all.get(), nullptr, nullptr, nullptr));
       if (!next) break;
@@ -201,50 +203,51 @@ class OpensslCrypto final : public Crypto {
     return fail(Code::kInvalid, "the node's certificate was not issued by any of the swarm's CAs");
   }
 
-  Result<Names> names(const std::string& certificate) override {
-    const Cert c = read_certificate(certificate);
-    if (!c) return broken("certificate");
+  Result<IssuerInfo> issuer_info(const std::string& certificate) override {
+    const Cert cert = read_certificate(certificate);
+    if (!cert) return openssl_error("certificate");
     const auto der = [](int size, unsigned char* bytes) {
       std::string out(reinterpret_cast<const char*>(bytes), size > 0 ? static_cast<size_t>(size) : 0);
       OPENSSL_free(bytes);
       return out;
     };
     unsigned char *subject = nullptr, *key = nullptr;
-    const int subject_size = i2d_X509_NAME(X509_get_subject_name(c.get()), &subject),
-              key_size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(c.get()), &key);
-    return Names{der(subject_size, subject), der(key_size, key)};
+    const int subject_size = i2d_X509_NAME(X509_get_subject_name(cert.get()), &subject),
+              key_size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(cert.get()), &key);
+    return IssuerInfo{der(subject_size, subject), der(key_size, key)};
   }
 
-  Result<KeyPair> read_ca(const std::string& certificate, const std::string& key) override {
-    const std::string given = plain(certificate);
-    const Bio text = memory(given);
-    const Cert c(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr));
-    if (!c) return unfit("the CA certificate cannot be read: it must be in PEM format");
+  Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) override {
+    const std::string given = sanitize_pem(certificate);
+    const Bio text = memory_bio(given);
+    const Cert cert(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr));
+    if (!cert) return invalid_ca("the CA certificate cannot be read: it must be in PEM format");
     if (Cert(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)))
-      return unfit("the desired CA certificate cannot contain multiple certificates");
+      return invalid_ca("the desired CA certificate cannot contain multiple certificates");
     ERR_clear_error();  // of the one that is not there
-    if (X509_check_ca(c.get()) == 0 || !(X509_get_key_usage(c.get()) & KU_KEY_CERT_SIGN))
-      return unfit("the certificate is not a CA certificate, so it cannot sign other certificates");
-    if (key.empty()) return KeyPair{pem(c.get()), ""};
+    if (X509_check_ca(cert.get()) == 0 || !(X509_get_key_usage(cert.get()) & KU_KEY_CERT_SIGN))
+      return invalid_ca("the certificate is not a CA certificate, so it cannot sign other certificates");
+    if (key.empty()) return KeyPair{pem(cert.get()), ""};
     bool locked = false;
-    const auto ask = [](char*, int, int, void* asked) {
-      *static_cast<bool*>(asked) = true;
+    const auto on_passphrase = [](char*, int, int, void* requested) {
+      *static_cast<bool*>(requested) = true;
       return -1;
     };
-    const Key k(PEM_read_bio_PrivateKey(memory(plain(key)).get(), nullptr, ask, &locked));
-    if (locked) return unfit("the CA key is protected by a passphrase: remove it first");
-    if (!k) return unfit("the CA key cannot be read: it must be in PEM format");
-    if (X509_check_private_key(c.get(), k.get()) != 1)
-      return unfit("certificate key mismatch: the CA key does not belong to the CA certificate");
-    return KeyPair{pem(c.get()), pem(k.get())};
+    const Key k(
+        PEM_read_bio_PrivateKey(memory_bio(sanitize_pem(key)).get(), nullptr, on_passphrase, &locked));
+    if (locked) return invalid_ca("the CA key is protected by a passphrase: remove it first");
+    if (!k) return invalid_ca("the CA key cannot be read: it must be in PEM format");
+    if (X509_check_private_key(cert.get(), k.get()) != 1)
+      return invalid_ca("certificate key mismatch: the CA key does not belong to the CA certificate");
+    return KeyPair{pem(cert.get()), pem(k.get())};
   }
 
   Result<Subject> subject(const std::string& certificate) override {
-    const Cert c = read_certificate(certificate);
-    if (!c) return broken("certificate");
+    const Cert cert = read_certificate(certificate);
+    if (!cert) return openssl_error("certificate");
     const auto part = [&](int nid) {
       char text[256] = "";
-      X509_NAME_get_text_by_NID(X509_get_subject_name(c.get()), nid, text, sizeof text);
+      X509_NAME_get_text_by_NID(X509_get_subject_name(cert.get()), nid, text, sizeof text);
       return std::string(text);
     };
     Subject s{part(NID_commonName), part(NID_organizationalUnitName), part(NID_organizationName), {}, {}};
@@ -255,27 +258,28 @@ class OpensslCrypto final : public Crypto {
       return timegm(&parts);
     };
     // Beyond what nanoseconds can count, "never" is far enough.
-    static constexpr int64_t kFar = 9'000'000'000;
-    const int64_t from = seconds(X509_get0_notBefore(c.get())),
-                  until = std::min<int64_t>(seconds(X509_get0_notAfter(c.get())), kFar);
+    static constexpr int64_t kMaxUnixSeconds = 9'000'000'000;
+    const int64_t from = seconds(X509_get0_notBefore(cert.get())),
+                  until = std::min<int64_t>(seconds(X509_get0_notAfter(cert.get())), kMaxUnixSeconds);
     // Other authorities may date back less, and give less than that.
-    s.issued = WallTime(std::chrono::seconds(from + kBackdated < until ? from + kBackdated : from));
+    s.issued =
+        WallTime(std::chrono::seconds(from + kBackdateSeconds < until ? from + kBackdateSeconds : from));
     s.expires = WallTime(std::chrono::seconds(until));
     return s;
   }
 
  private:
   /// To read a key takes ten times as long as to sign with it, and thousands of nodes may come at once.
-  struct Authority {
-    explicit Authority(const KeyPair& ca)
+  struct ParsedCa {
+    explicit ParsedCa(const KeyPair& ca)
         : text(ca),
           certificate(read_certificate(ca.certificate)),
-          key(PEM_read_bio_PrivateKey(memory(ca.key).get(), nullptr, nullptr, nullptr)) {}
+          key(PEM_read_bio_PrivateKey(memory_bio(ca.key).get(), nullptr, nullptr, nullptr)) {}
     const KeyPair text;
     const Cert certificate;
     const Key key;
   };
-  std::unique_ptr<Authority> authority_;  // that signed last
+  std::unique_ptr<ParsedCa> cached_ca_;  // that signed last
 };
 
 }  // namespace

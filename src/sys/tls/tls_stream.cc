@@ -48,32 +48,33 @@ static std::unique_ptr<T, F> owned(T* p, F f) {
   return {p, f};
 }
 
-static bool has_ended(const X509* certificate) {
+static bool is_expired(const X509* certificate) {
   return certificate && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
 }
 
 // A certificate that is valid only from tomorrow on says that clocks differ: nobody but the swarm has signed
 // it. And whose own one has ended does not hold that against others: a swarm that was off as a whole could
 // never elect a leader again, and without one no manager can tell who belongs to it. A manager without a
-// leader forgives it, too (Roster::forgives_ended).
-static int pass_by_time(int good, X509_STORE_CTX* check) {
-  if (good) return good;
-  const int error = X509_STORE_CTX_get_error(check);
+// leader forgives it, too (Roster::accepts_expired_certificates).
+static int verify_validity_period(int is_valid, X509_STORE_CTX* store) {
+  if (is_valid) return is_valid;
+  const int error = X509_STORE_CTX_get_error(store);
   const auto* ssl =
-      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  const auto* forgives =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const auto* accepts_expired =
       static_cast<const std::function<bool()>*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
-  const bool forgiven = error == X509_V_ERR_CERT_HAS_EXPIRED &&
-                        (has_ended(SSL_get_certificate(ssl)) || (forgives && (*forgives)()));
-  if (error != X509_V_ERR_CERT_NOT_YET_VALID && !forgiven) return good;
-  X509_STORE_CTX_set_error(check, X509_V_OK);
+  const bool is_accepted =
+      error == X509_V_ERR_CERT_HAS_EXPIRED &&
+      (is_expired(SSL_get_certificate(ssl)) || (accepts_expired && (*accepts_expired)()));
+  if (error != X509_V_ERR_CERT_NOT_YET_VALID && !is_accepted) return is_valid;
+  X509_STORE_CTX_set_error(store, X509_V_OK);
   return 1;
 }
 
 Result<TlsContext> make_tls_context(const std::string& certificate, const std::string& key,
-                                    const std::string& ca, const std::function<bool()>* forgives_ended) {
+                                    const std::string& ca, const std::function<bool()>* accepts_expired) {
   TlsContext context = new_context();
-  SSL_CTX_set_app_data(context.get(), const_cast<std::function<bool()>*>(forgives_ended));
+  SSL_CTX_set_app_data(context.get(), const_cast<std::function<bool()>*>(accepts_expired));
   const auto bio = [](const std::string& text) {
     return owned(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free_all);
   };
@@ -96,7 +97,7 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
   }
   ERR_clear_error();
   if (count == 0) return fail(Code::kInvalid, "node certificate: no trusted CA is configured");
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, pass_by_time);
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, verify_validity_period);
   static constexpr unsigned char kId[] = "panal";
   SSL_CTX_set_session_id_context(context.get(), kId, sizeof kId);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
@@ -160,7 +161,7 @@ Result<TlsContext> make_client_context(const std::string& ca, const std::string&
   ERR_clear_error();
   (void)SSL_CTX_set_default_verify_paths(c);
   const auto failed = [](const std::string& what, const std::string& file) {
-    if (auto there = read_file(file, 1 << 20); !there) return fail(wrap(what, there.error()));
+    if (auto readable = read_file(file, 1 << 20); !readable) return fail(wrap(what, readable.error()));
     return std::unexpected(tls_error(what.c_str()));
   };
   if (!ca.empty() && SSL_CTX_load_verify_locations(c, ca.c_str(), nullptr) != 1)
@@ -183,29 +184,29 @@ TlsStream::TlsStream(AsioLoop& loop, Fd fd, const TlsContext& context, Side side
 }
 TlsStream::~TlsStream() { SSL_free(ssl_); }
 
-void TlsStream::expect(const std::string& host) {
+void TlsStream::expect_host(const std::string& host) {
   host_ = host;
-  X509_VERIFY_PARAM* rules = SSL_get0_param(ssl_);
-  if (X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) != 1)
-    X509_VERIFY_PARAM_set1_host(rules, host.c_str(), 0), SSL_set_tlsext_host_name(ssl_, host.c_str());
+  X509_VERIFY_PARAM* parameters = SSL_get0_param(ssl_);
+  if (X509_VERIFY_PARAM_set1_ip_asc(parameters, host.c_str()) != 1)
+    X509_VERIFY_PARAM_set1_host(parameters, host.c_str(), 0), SSL_set_tlsext_host_name(ssl_, host.c_str());
   ERR_clear_error();
 }
 
-bool TlsStream::has_ended() {
+bool TlsStream::has_peer_closed() {
   char next;
   ERR_clear_error();
-  const int done = SSL_peek(ssl_, &next, 1);
-  return done <= 0 && SSL_get_error(ssl_, done) != SSL_ERROR_WANT_READ;
+  const int status = SSL_peek(ssl_, &next, 1);
+  return status <= 0 && SSL_get_error(ssl_, status) != SSL_ERROR_WANT_READ;
 }
 
 // Of a certificate that was refused, in Docker's words.
-static std::string why_refused(long verdict, const std::string& host) {
-  std::string why = "certificate signed by unknown authority";
-  if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
-    why = "certificate is not valid for " + host;
-  else if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID)
-    why = "certificate has expired or is not yet valid";
-  return "tls: failed to verify certificate: x509: " + why;
+static std::string verification_error(long verify_result, const std::string& host) {
+  std::string reason = "certificate signed by unknown authority";
+  if (verify_result == X509_V_ERR_HOSTNAME_MISMATCH || verify_result == X509_V_ERR_IP_ADDRESS_MISMATCH)
+    reason = "certificate is not valid for " + host;
+  else if (verify_result == X509_V_ERR_CERT_HAS_EXPIRED || verify_result == X509_V_ERR_CERT_NOT_YET_VALID)
+    reason = "certificate has expired or is not yet valid";
+  return "tls: failed to verify certificate: x509: " + reason;
 }
 
 // Data that arrives at a closed socket resets the connection, and the client then reports the reset instead
@@ -214,7 +215,7 @@ static Task<void> wait_for_peer_to_close(Loop& loop, AsyncFd& fd) {
   ::shutdown(fd.get(), SHUT_WR);
   const MonoTime deadline = loop.now() + 1s;
   std::array<char, 4096> discarded{};
-  for (Duration left = 1s; left > 0s && !fd.closed(); left = deadline - loop.now()) {
+  for (Duration left = 1s; left > 0s && !fd.is_closed(); left = deadline - loop.now()) {
     const ssize_t size = ::recv(fd.get(), discarded.data(), discarded.size(), MSG_DONTWAIT);
     if (size == 0 || (size < 0 && errno != EAGAIN)) break;
     co_await fd.readable(left);
@@ -222,13 +223,13 @@ static Task<void> wait_for_peer_to_close(Loop& loop, AsyncFd& fd) {
 }
 
 Task<Result<>> TlsStream::handshake(Duration timeout) {
-  const MonoTime end = loop_.now() + timeout;
+  const MonoTime deadline = loop_.now() + timeout;
   for (;;) {
-    if (fd_.closed()) co_return fail(Code::kCancelled, "closed");
+    if (fd_.is_closed()) co_return fail(Code::kCancelled, "closed");
     ERR_clear_error();
-    const int done = SSL_do_handshake(ssl_);
-    if (done == 1) break;
-    const int want = SSL_get_error(ssl_, done);
+    const int status = SSL_do_handshake(ssl_);
+    if (status == 1) break;
+    const int want = SSL_get_error(ssl_, status);
     if (const auto code = ERR_peek_error(); side_ == Side::kWebServer && ERR_GET_LIB(code) == ERR_LIB_SSL &&
                                             ERR_GET_REASON(code) == SSL_R_HTTP_REQUEST) {
       static constexpr std::string_view kPlain =
@@ -236,14 +237,14 @@ Task<Result<>> TlsStream::handshake(Duration timeout) {
       (void)!::send(fd_.get(), kPlain.data(), kPlain.size(), MSG_NOSIGNAL);
     }
     if (want != SSL_ERROR_WANT_READ && want != SSL_ERROR_WANT_WRITE) {
-      const long verdict = SSL_get_verify_result(ssl_);
-      if (!host_.empty() && verdict != X509_V_OK)
-        co_return fail(Code::kUnavailable, why_refused(verdict, host_));
+      const long verify_result = SSL_get_verify_result(ssl_);
+      if (!host_.empty() && verify_result != X509_V_OK)
+        co_return fail(Code::kUnavailable, verification_error(verify_result, host_));
       Error error = tls_error("tls handshake");
       if (side_ == Side::kWebServer) co_await wait_for_peer_to_close(loop_, fd_);
       co_return std::unexpected(std::move(error));
     }
-    const Duration left = end - loop_.now();
+    const Duration left = deadline - loop_.now();
     if (left <= 0s) co_return fail(Code::kTimeout, "tls handshake: i/o timeout");
     const auto ready =
         want == SSL_ERROR_WANT_READ ? co_await fd_.readable(left) : co_await fd_.writable(left);
@@ -253,14 +254,14 @@ Task<Result<>> TlsStream::handshake(Duration timeout) {
   co_return Result<>{};
 }
 
-Task<Result<size_t>> TlsStream::read(std::span<char> into) {
+Task<Result<size_t>> TlsStream::read(std::span<char> buffer) {
   for (;;) {
-    if (fd_.closed()) co_return fail(Code::kCancelled, "read: closed");
+    if (fd_.is_closed()) co_return fail(Code::kCancelled, "read: closed");
     ERR_clear_error();
     size_t n = 0;
-    const int done = SSL_read_ex(ssl_, into.data(), into.size(), &n);
-    if (done == 1) co_return n;
-    const int want = SSL_get_error(ssl_, done);
+    const int status = SSL_read_ex(ssl_, buffer.data(), buffer.size(), &n);
+    if (status == 1) co_return n;
+    const int want = SSL_get_error(ssl_, status);
     if (want == SSL_ERROR_ZERO_RETURN) co_return size_t{0};
     if (want != SSL_ERROR_WANT_READ) co_return std::unexpected(tls_error("tls read"));
     const auto ready = co_await fd_.readable();
@@ -270,23 +271,24 @@ Task<Result<size_t>> TlsStream::read(std::span<char> into) {
 
 Task<Result<>> TlsStream::write(std::string_view data) {
   while (!data.empty()) {
-    if (fd_.closed()) co_return fail(Code::kCancelled, "write: closed");
+    if (fd_.is_closed()) co_return fail(Code::kCancelled, "write: closed");
     ERR_clear_error();
     size_t n = 0;
-    const int done = SSL_write_ex(ssl_, data.data(), data.size(), &n);
-    if (done == 1) {
+    const int status = SSL_write_ex(ssl_, data.data(), data.size(), &n);
+    if (status == 1) {
       data.remove_prefix(n);
       continue;
     }
-    if (SSL_get_error(ssl_, done) != SSL_ERROR_WANT_WRITE) co_return std::unexpected(tls_error("tls write"));
-    const auto ready = co_await fd_.writable(longest_write_);
+    if (SSL_get_error(ssl_, status) != SSL_ERROR_WANT_WRITE)
+      co_return std::unexpected(tls_error("tls write"));
+    const auto ready = co_await fd_.writable(write_timeout_);
     if (ready != AsyncFd::Ready::kYes) co_return fail(Code::kUnavailable, "write: the peer is not reading");
   }
   co_return Result<>{};
 }
 
 void TlsStream::close_write() {
-  if (fd_.closed() || !SSL_is_init_finished(ssl_)) return;
+  if (fd_.is_closed() || !SSL_is_init_finished(ssl_)) return;
   ERR_clear_error();
   (void)SSL_shutdown(ssl_);  // says that no more comes: without it the peer takes the end for a cut
   ERR_clear_error();
@@ -298,7 +300,7 @@ static std::string name_part(X509* certificate, int nid) {
   return text;
 }
 
-std::string TlsStream::shown_role() const {
+std::string TlsStream::unverified_role() const {
   X509* certificate = SSL_get0_peer_certificate(ssl_);
   const std::string role = certificate ? name_part(certificate, NID_organizationalUnitName) : "";
   return role.starts_with("swarm-") ? role.substr(6) : role;
@@ -307,8 +309,8 @@ std::string TlsStream::shown_role() const {
 Peer TlsStream::peer() const {
   X509* certificate = SSL_get0_peer_certificate(ssl_);
   if (!certificate || SSL_get_verify_result(ssl_) != X509_V_OK) return {};
-  return {name_part(certificate, NID_commonName), shown_role(), name_part(certificate, NID_organizationName),
-          ""};
+  return {name_part(certificate, NID_commonName), unverified_role(),
+          name_part(certificate, NID_organizationName), ""};
 }
 
 std::string TlsStream::chain_root_fingerprint() const {

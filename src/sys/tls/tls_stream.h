@@ -17,7 +17,7 @@ using TlsContext = std::shared_ptr<ssl_ctx_st>;
 /// Server: own certificate; peers may show one, checked against `ca`. Client: the same, and the server must
 /// be of the cluster. `forgives_ended` outlives the context; it is asked about certificates that have ended.
 Result<TlsContext> make_tls_context(const std::string& certificate, const std::string& key,
-                                    const std::string& ca, const std::function<bool()>* forgives_ended);
+                                    const std::string& ca, const std::function<bool()>* accepts_expired);
 /// Client without identity that accepts any server (the caller checks what it presents).
 Result<TlsContext> make_anonymous_context();
 
@@ -39,23 +39,23 @@ class TlsStream final : public Stream {
   ~TlsStream() override;
 
   /// Before the handshake: the server's certificate must name this host, if it is checked at all.
-  void expect(const std::string& host);
+  void expect_host(const std::string& host);
   /// Whole, within `timeout`.
   Task<Result<>> handshake(Duration timeout);
-  Task<Result<size_t>> read(std::span<char> into) override;
+  Task<Result<size_t>> read(std::span<char> buffer) override;
   Task<Result<>> write(std::string_view data) override;
   void close_write() override;
-  Task<void> hung_up() override { return fd_.hung_up(); }
+  Task<void> wait_for_hangup() override { return fd_.wait_for_hangup(); }
   void close() override { fd_.close(); }
   int fd() const { return fd_.get(); }
   /// Whether the peer has said that it is gone; what it says besides is not read.
-  bool has_ended();
+  bool has_peer_closed();
   /// A peer that reads nothing is waited for this long; nullopt: as long as it stays.
-  void wait_for_reader(std::optional<Duration> longest) { longest_write_ = longest; }
+  void set_write_timeout(std::optional<Duration> timeout) { write_timeout_ = timeout; }
   /// From the peer's certificate; empty fields when it showed none.
   Peer peer() const;
   /// What the peer's certificate calls it, whoever has signed that: for whoever checks the chain's root.
-  std::string shown_role() const;
+  std::string unverified_role() const;
   /// Hex SHA-256 of the last certificate of the chain the peer presented (the CA).
   std::string chain_root_fingerprint() const;
 
@@ -66,7 +66,7 @@ class TlsStream final : public Stream {
   TlsContext context_;
   Side side_;
   std::string host_;
-  std::optional<Duration> longest_write_ = 20s;
+  std::optional<Duration> write_timeout_ = 20s;
 };
 
 }  // namespace panal

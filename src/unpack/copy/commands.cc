@@ -12,14 +12,14 @@ namespace {
 
 Result<CopyJob> read_job() {
   TRY(const std::string text, read_all(0, 256 << 20));
-  return from_text<CopyJob>(text);
+  return decode_json<CopyJob>(text);
 }
 
 Result<std::vector<Fd>> open_trees(const CopyJob& job) {
   std::vector<Fd> trees;
   for (size_t i = 0; i < job.trees.size(); ++i) {
-    trees.emplace_back(::open(copy_tree_at(i).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!trees.back()) return fail(Code::kInternal, sys_error(errno, "open", copy_tree_at(i)).message);
+    trees.emplace_back(::open(copy_tree_path(i).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!trees.back()) return fail(Code::kInternal, sys_error(errno, "open", copy_tree_path(i)).message);
   }
   return trees;
 }
@@ -28,15 +28,15 @@ Result<std::vector<Fd>> open_trees(const CopyJob& job) {
 
 Result<> digest_sources(const TreeJob& tree) {
   TRY(const CopyJob job, read_job());
-  TRYV(lock_in(tree));
+  TRYV(enter_sandbox(tree));
   TRY(const auto trees, open_trees(job));
   TRY(const auto line, digest_copy(job, trees));
-  return write_all(1, to_text(line) + "\n");
+  return write_all(1, encode_json(line) + "\n");
 }
 
 Result<> copy_sources(const TreeJob& tree) {
   TRY(const CopyJob job, read_job());
-  TRYV(lock_in(tree));
+  TRYV(enter_sandbox(tree));
   TRY(const auto trees, open_trees(job));
   const Fd base(::open(kCopyBase, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!base) return fail(Code::kInternal, sys_error(errno, "open", kCopyBase).message);

@@ -12,6 +12,6 @@ namespace panal {
 Result<CopyDigestLine> digest_copy(const CopyJob& job, const std::vector<Fd>& trees);
 /// The layer that the copy adds to the root file system `base`, as a tar; nothing at all when it changes
 /// nothing.
-Result<> write_copy(const CopyJob& job, const std::vector<Fd>& trees, int base, int to);
+Result<> write_copy(const CopyJob& job, const std::vector<Fd>& trees, int base, int output_fd);
 
 }  // namespace panal

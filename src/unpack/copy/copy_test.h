@@ -15,49 +15,50 @@
 
 namespace panal::copy_test {
 
-struct Written {
+struct LayerEntry {
   mode_t mode = 0;
   int64_t uid = 0, gid = 0, mtime = 0;
-  std::string content, link, hard;
+  std::string content, link, hard_link;
   std::map<std::string, std::string> attributes;
 };
-using Layer = std::map<std::string, Written>;
+using LayerEntries = std::map<std::string, LayerEntry>;
 
 // Two trees, /base and a context, and what a copy makes of them.
-struct Desk {
+struct CopyFixture {
   std::string dir;
   CopyJob job;
   std::string stream;  // the last layer, as bytes
   std::vector<std::string> order;
 
-  Desk() {
+  CopyFixture() {
     char name[] = "/tmp/panal-copy-XXXXXX";
     dir = ::mkdtemp(name);
-    folder("src"), folder("base");
+    make_dir("src"), make_dir("base");
     job.trees.emplace_back(), job.destination = "/", job.now = 1'700'000'000;
   }
-  ~Desk() { (void)remove_tree(dir); }
-  std::string at(const std::string& path) const { return dir + "/" + path; }
-  void folder(const std::string& path, mode_t mode = 0755, uid_t owner = 0) {
-    REQUIRE(make_dirs(at(path), 0755));
-    REQUIRE(::chown(at(path).c_str(), owner, owner) == 0);
-    REQUIRE(::chmod(at(path).c_str(), mode) == 0);
+  ~CopyFixture() { (void)remove_tree(dir); }
+  std::string path_of(const std::string& path) const { return dir + "/" + path; }
+  void make_dir(const std::string& path, mode_t mode = 0755, uid_t owner = 0) {
+    REQUIRE(make_dirs(path_of(path), 0755));
+    REQUIRE(::chown(path_of(path).c_str(), owner, owner) == 0);
+    REQUIRE(::chmod(path_of(path).c_str(), mode) == 0);
   }
-  void file(const std::string& path, const std::string& content = "", mode_t mode = 0644, uid_t owner = 0) {
-    REQUIRE(make_dirs(at(path).substr(0, at(path).rfind('/'))));
-    REQUIRE(write_file(at(path), content, 0644));
-    REQUIRE(::chown(at(path).c_str(), owner, owner) == 0);
-    REQUIRE(::chmod(at(path).c_str(), mode) == 0);
-    time(path, 1'600'000'000);
+  void make_file(const std::string& path, const std::string& content = "", mode_t mode = 0644,
+                 uid_t owner = 0) {
+    REQUIRE(make_dirs(path_of(path).substr(0, path_of(path).rfind('/'))));
+    REQUIRE(write_file(path_of(path), content, 0644));
+    REQUIRE(::chown(path_of(path).c_str(), owner, owner) == 0);
+    REQUIRE(::chmod(path_of(path).c_str(), mode) == 0);
+    set_time(path, 1'600'000'000);
   }
-  void time(const std::string& path, int64_t seconds) {
+  void set_time(const std::string& path, int64_t seconds) {
     const timespec times[2]{{seconds, 5}, {seconds, 5}};
-    REQUIRE(::utimensat(AT_FDCWD, at(path).c_str(), times, AT_SYMLINK_NOFOLLOW) == 0);
+    REQUIRE(::utimensat(AT_FDCWD, path_of(path).c_str(), times, AT_SYMLINK_NOFOLLOW) == 0);
   }
-  void link(const std::string& target, const std::string& path) {
-    REQUIRE(::symlink(target.c_str(), at(path).c_str()) == 0);
+  void make_symlink(const std::string& target, const std::string& path) {
+    REQUIRE(::symlink(target.c_str(), path_of(path).c_str()) == 0);
   }
-  Desk& from(std::vector<std::string> patterns, const std::string& destination) {
+  CopyFixture& set_sources(std::vector<std::string> patterns, const std::string& destination) {
     job.sources.clear(), job.destination = destination;
     for (auto& p : patterns) job.sources.push_back({0, std::move(p)});
     return *this;
@@ -66,11 +67,11 @@ struct Desk {
     std::vector<Fd> out;
     for (size_t i = 0; i < job.trees.size(); ++i)
       out.emplace_back(
-          ::open(at(i ? "src" + std::to_string(i) : "src").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+          ::open(path_of(i ? "src" + std::to_string(i) : "src").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     return out;
   }
   Result<> write(int to) const {
-    const Fd base(::open(at("base").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const Fd base(::open(path_of("base").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     return write_copy(job, trees(), base.get(), to);
   }
   std::string error() const {
@@ -79,18 +80,18 @@ struct Desk {
     if (!written) CHECK(written.error().code == Code::kInvalid);
     return written ? "" : written.error().message;
   }
-  Layer layer() {
+  LayerEntries layer() {
     const Fd to(::memfd_create("layer", MFD_CLOEXEC));
     const auto written = write(to.get());
     INFO((written ? "" : written.error().message));
     REQUIRE(written);
     return read(to.get());
   }
-  Layer read(int fd) {
+  LayerEntries read(int fd) {
     ::lseek(fd, 0, SEEK_SET);
     stream = *read_all(fd, 1 << 30);
     order.clear();
-    Layer out;
+    LayerEntries out;
     if (stream.empty()) return out;
     archive* reader = archive_read_new();
     archive_read_support_format_tar(reader);
@@ -102,19 +103,20 @@ struct Desk {
       order.push_back(path);
       if (path.ends_with('/')) path.pop_back();
       CHECK_MESSAGE(!out.contains(path), path << " is there twice");
-      Written& w = out[path];
-      w = {archive_entry_mode(e), archive_entry_uid(e), archive_entry_gid(e), archive_entry_mtime(e)};
-      if (const char* link = archive_entry_symlink(e)) w.link = link;
-      if (const char* hard = archive_entry_hardlink(e)) w.hard = hard;
-      w.content.resize(static_cast<size_t>(archive_entry_size(e)));
-      if (w.hard.empty())
-        CHECK(archive_read_data(reader, w.content.data(), w.content.size()) == std::ssize(w.content));
+      LayerEntry& written = out[path];
+      written = {archive_entry_mode(e), archive_entry_uid(e), archive_entry_gid(e), archive_entry_mtime(e)};
+      if (const char* link = archive_entry_symlink(e)) written.link = link;
+      if (const char* hard_link = archive_entry_hardlink(e)) written.hard_link = hard_link;
+      written.content.resize(static_cast<size_t>(archive_entry_size(e)));
+      if (written.hard_link.empty())
+        CHECK(archive_read_data(reader, written.content.data(), written.content.size()) ==
+              std::ssize(written.content));
       const char* key;
       const void* value;
       size_t size;
       archive_entry_xattr_reset(e);
       while (archive_entry_xattr_next(e, &key, &value, &size) == ARCHIVE_OK)
-        w.attributes[key] = {static_cast<const char*>(value), size};
+        written.attributes[key] = {static_cast<const char*>(value), size};
     }
     archive_read_free(reader);
     return out;
@@ -129,27 +131,27 @@ struct Desk {
 
 using Paths = std::vector<std::string>;
 
-struct Member {
-  std::string path, content, link, hard;
+struct TarMember {
+  std::string path, content, link, hard_link;
   mode_t mode = S_IFREG | 0640;
 };
 // A tar in the context, packed by `filter` (libarchive's archive_write_add_filter_...).
-inline void tar(const std::string& file, const std::vector<Member>& members,
-                int (*filter)(archive*) = archive_write_add_filter_none) {
+inline void write_tar(const std::string& file, const std::vector<TarMember>& members,
+                      int (*filter)(archive*) = archive_write_add_filter_none) {
   archive* writer = archive_write_new();
   archive_write_set_format_pax_restricted(writer);
   filter(writer);
   REQUIRE(archive_write_open_filename(writer, file.c_str()) == ARCHIVE_OK);
   for (const auto& m : members) {
-    const Entry entry = new_entry();
+    const EntryHandle entry = new_entry();
     struct stat info{};
     info.st_mode = m.mode, info.st_uid = 7, info.st_gid = 8, info.st_size = std::ssize(m.content),
     info.st_mtim.tv_sec = 1'500'000'000;
     if (!m.link.empty()) info.st_mode = S_IFLNK | 0777;
     set_entry(entry.get(), m.path, info);
     if (!m.link.empty()) archive_entry_set_symlink(entry.get(), m.link.c_str());
-    if (!m.hard.empty())
-      archive_entry_set_hardlink(entry.get(), m.hard.c_str()), archive_entry_unset_size(entry.get());
+    if (!m.hard_link.empty())
+      archive_entry_set_hardlink(entry.get(), m.hard_link.c_str()), archive_entry_unset_size(entry.get());
     REQUIRE(archive_write_header(writer, entry.get()) >= ARCHIVE_WARN);
     REQUIRE(archive_write_data(writer, m.content.data(), m.content.size()) >= 0);
   }

@@ -9,8 +9,8 @@
 
 namespace panal {
 
-bool is_archive(int fd) {
-  const auto reader = tar_reader();
+bool is_tar_archive(int fd) {
+  const auto reader = make_tar_reader();
   archive_entry* entry = nullptr;
   const int code = archive_read_open_fd(reader.get(), fd, 1 << 16) == ARCHIVE_OK
                        ? archive_read_next_header(reader.get(), &entry)
@@ -20,45 +20,47 @@ bool is_archive(int fd) {
   return code == ARCHIVE_OK || code == ARCHIVE_WARN;
 }
 
-std::unexpected<Error> ArchiveReader::failed() { return fail(wrap(name_, bad_tar(reader_.get()))); }
+std::unexpected<Error> LocalArchiveReader::last_error() {
+  return fail(wrap(name_, invalid_tar_error(reader_.get())));
+}
 
-Result<> ArchiveReader::open(int fd, const std::string& name) {
-  reader_ = tar_reader();
+Result<> LocalArchiveReader::open(int fd, const std::string& name) {
+  reader_ = make_tar_reader();
   headers_ = {};
   name_ = name;
-  entries_ = 0;
-  bytes_ = 0;
+  entry_count_ = 0;
+  declared_bytes_ = 0;
   struct stat info;
   if (::fstat(fd, &info) != 0 || ::lseek(fd, 0, SEEK_SET) != 0) return fail(sys_error(errno, "lseek", name));
-  packed_bytes_ = info.st_size;
-  if (archive_read_open_fd(reader_.get(), fd, 1 << 18) != ARCHIVE_OK) return failed();
+  compressed_bytes_ = info.st_size;
+  if (archive_read_open_fd(reader_.get(), fd, 1 << 18) != ARCHIVE_OK) return last_error();
   return {};
 }
 
 // The layer holds what is sparse in full, so an entry is as large as it says.
-Result<archive_entry*> ArchiveReader::next() {
+Result<archive_entry*> LocalArchiveReader::next() {
   archive_entry* entry = nullptr;
   const int code = headers_.next(reader_.get(), &entry);
   if (code == ARCHIVE_EOF) return nullptr;
-  if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return failed();
+  if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return last_error();
   const int64_t size = archive_entry_size(entry);
-  if (++entries_ > kMaxEntries) return fail(Code::kInvalid, name_ + ": too many entries");
-  if (size < 0 || size > kMaxLayerBytes || (bytes_ += size) > kMaxLayerBytes)
+  if (++entry_count_ > kMaxEntries) return fail(Code::kInvalid, name_ + ": too many entries");
+  if (size < 0 || size > kMaxLayerBytes || (declared_bytes_ += size) > kMaxLayerBytes)
     return fail(Code::kInvalid, name_ + ": the content exceeds the size limit");
-  if (bytes_ > kFreeExpansion && bytes_ / kMaxExpansion > packed_bytes_)
+  if (declared_bytes_ > kUncheckedExpansionBytes && declared_bytes_ / kMaxExpansion > compressed_bytes_)
     return fail(Code::kInvalid, name_ + ": the archive expands to more than " +
                                     std::to_string(kMaxExpansion) + " times its compressed size");
   return entry;
 }
 
-Result<> ArchiveReader::content(TarWriter& to, int64_t size) {
+Result<> LocalArchiveReader::copy_content(TarWriter& writer, int64_t size) {
   while (size > 0) {
     const la_ssize_t n = archive_read_data(reader_.get(), chunk_.data(),
                                            static_cast<size_t>(std::min(size, std::ssize(chunk_) + 0L)));
-    if (n < 0) return failed();
-    if (n == 0) return to.zeros(size);
+    if (n < 0) return last_error();
+    if (n == 0) return writer.write_zeros(size);
     size -= n;
-    TRYV(to.data({chunk_.data(), static_cast<size_t>(n)}));
+    TRYV(writer.write_data({chunk_.data(), static_cast<size_t>(n)}));
   }
   return {};
 }

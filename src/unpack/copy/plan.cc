@@ -12,9 +12,9 @@
 namespace panal {
 namespace {
 
-using From = CopyItem::From;
+using Origin = CopyItem::Origin;
 
-std::unexpected<Error> no_folder(const std::string& path) {
+std::unexpected<Error> not_a_directory_error(const std::string& path) {
   return fail(Code::kInvalid, "cannot copy to non-directory: /" + path);
 }
 
@@ -23,70 +23,73 @@ std::unexpected<Error> no_folder(const std::string& path) {
 Result<CopyPlan> CopyPlan::make(const CopyJob& job, const std::vector<Fd>& trees, int base) {
   CopyPlan plan(trees, base);
   if (base < 0) {
-    plan.is_folder_ = true;
+    plan.is_dir_ = true;
     return plan;
   }
-  const std::string asked = absolute_path(job.destination);
-  bool planned = false;
-  TRY(plan.destination_,
-      follow_links(asked, [&](const std::string& at) { return plan.link_at(at, planned); }));
-  TRY(const There there, plan.look(plan.destination_));
-  plan.is_folder_ = there.kind == S_IFDIR || asked.ends_with('/') || base_name(asked) == "." || job.parents;
-  if (job.sources.empty() && job.texts.empty()) {
-    if (there.kind && there.kind != S_IFDIR)
+  const std::string requested_path = absolute_path(job.destination);
+  bool via_planned_link = false;
+  TRY(plan.destination_, follow_links(requested_path, [&](const std::string& prefix) {
+        return plan.read_link(prefix, via_planned_link);
+      }));
+  TRY(const Existing existing, plan.find_existing(plan.destination_));
+  plan.is_dir_ = existing.kind == S_IFDIR || requested_path.ends_with('/') ||
+                 base_name(requested_path) == "." || job.parents;
+  if (job.sources.empty() && job.heredocs.empty()) {
+    if (existing.kind && existing.kind != S_IFDIR)
       return fail(Code::kInvalid, "Cannot mkdir: " + job.destination + " is not a directory");
-    TRYV(plan.make_destination());
+    TRYV(plan.add_destination());
   }
   return plan;
 }
 
 bool CopyPlan::changes_nothing() const {
-  return std::ranges::all_of(items_, [](const auto& item) { return item.second.from == From::kBase; });
+  return std::ranges::all_of(items_, [](const auto& item) { return item.second.origin == Origin::kBase; });
 }
 
 /// Whether what the root has in a folder is there still; the folder has no links in its path.
-bool CopyPlan::base_shows_in(const std::string& folder) const {
-  if (folder.empty()) return base_ >= 0;
-  if (const auto it = items_.find(folder); it != items_.end()) return it->second.shows_base;
-  return base_shows_in(folder_of(folder));
+bool CopyPlan::is_base_visible_in(const std::string& dir) const {
+  if (dir.empty()) return base_ >= 0;
+  if (const auto it = items_.find(dir); it != items_.end()) return it->second.base_visible;
+  return is_base_visible_in(parent_dir(dir));
 }
 
-Result<CopyPlan::There> CopyPlan::look(const std::string& path) const {
-  if (path.empty()) return There{S_IFDIR, base_ >= 0};
+Result<CopyPlan::Existing> CopyPlan::find_existing(const std::string& path) const {
+  if (path.empty()) return Existing{S_IFDIR, base_ >= 0};
   if (const auto it = items_.find(path); it != items_.end())
-    return There{it->second.kind, it->second.shows_base};
-  if (!base_shows_in(folder_of(path))) return There{};
+    return Existing{it->second.kind, it->second.base_visible};
+  if (!is_base_visible_in(parent_dir(path))) return Existing{};
   struct stat info;
   if (::fstatat(base_, path.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0)
-    return There{info.st_mode & S_IFMT, S_ISDIR(info.st_mode)};
-  if (errno == ENOENT || errno == ENOTDIR) return There{};
+    return Existing{info.st_mode & S_IFMT, S_ISDIR(info.st_mode)};
+  if (errno == ENOENT || errno == ENOTDIR) return Existing{};
   return fail(sys_error(errno, "stat", "/" + path));
 }
 
-std::optional<std::string> CopyPlan::link_at(const std::string& path, bool& planned) const {
+std::optional<std::string> CopyPlan::read_link(const std::string& path, bool& via_planned_link) const {
   if (const auto it = items_.find(path); it != items_.end()) {
     if (!S_ISLNK(it->second.kind)) return std::nullopt;
-    planned = true;
+    via_planned_link = true;
     return it->second.link;
   }
-  return base_shows_in(folder_of(path)) ? link_target(base_, path) : std::nullopt;
+  return is_base_visible_in(parent_dir(path)) ? read_link_target(base_, path) : std::nullopt;
 }
 
 /// Every folder above `path` is in the layer: one of the root as it is there, so that the layer changes
 /// nothing about it.
-Result<> CopyPlan::make_folders_above(const std::string& path) {
-  const std::string folder = folder_of(path);
-  if (folder.empty()) return {};
-  if (const auto it = items_.find(folder); it != items_.end())
-    return S_ISDIR(it->second.kind) ? Result<>{} : no_folder(folder);
-  TRYV(make_folders_above(folder));
-  TRY(const There there, look(folder));
-  if (there.kind && there.kind != S_IFDIR) return no_folder(folder);
-  return put(folder, {.from = there.kind ? From::kBase : From::kMade, .shows_base = there.kind != 0});
+Result<> CopyPlan::add_parent_dirs(const std::string& path) {
+  const std::string dir = parent_dir(path);
+  if (dir.empty()) return {};
+  if (const auto it = items_.find(dir); it != items_.end())
+    return S_ISDIR(it->second.kind) ? Result<>{} : not_a_directory_error(dir);
+  TRYV(add_parent_dirs(dir));
+  TRY(const Existing existing, find_existing(dir));
+  if (existing.kind && existing.kind != S_IFDIR) return not_a_directory_error(dir);
+  return add_item(
+      dir, {.origin = existing.kind ? Origin::kBase : Origin::kCreated, .base_visible = existing.kind != 0});
 }
 
-Result<> CopyPlan::put(const std::string& path, CopyItem item) {
-  if (item.from != From::kBase && path.compare(path.rfind('/') + 1, 4, ".wh.") == 0)
+Result<> CopyPlan::add_item(const std::string& path, CopyItem item) {
+  if (item.origin != Origin::kBase && path.compare(path.rfind('/') + 1, 4, ".wh.") == 0)
     return fail(Code::kInvalid, "/" + path + ": a layer cannot contain a file whose name begins with .wh.");
   if (!S_ISDIR(item.kind))
     items_.erase(items_.lower_bound(path + "/"), items_.lower_bound(path + "0"));  // '0' follows '/'
@@ -94,54 +97,55 @@ Result<> CopyPlan::put(const std::string& path, CopyItem item) {
   return {};
 }
 
-Result<> CopyPlan::make_destination() {
-  TRY(const There there, look(destination_));
-  if (there.kind == S_IFDIR) return {};
-  if (there.kind) return no_folder(destination_);
-  TRYV(make_folders_above(destination_));
-  return put(destination_, {.from = From::kMade, .has_mode = true});
+Result<> CopyPlan::add_destination() {
+  TRY(const Existing existing, find_existing(destination_));
+  if (existing.kind == S_IFDIR) return {};
+  if (existing.kind) return not_a_directory_error(destination_);
+  TRYV(add_parent_dirs(destination_));
+  return add_item(destination_, {.origin = Origin::kCreated, .has_mode = true});
 }
 
-Result<> CopyPlan::add_node(const CopyTaken& taken, const CopyNode& node, const std::string& path) {
-  TRY(const There there, look(path));
-  if (node.kind == S_IFDIR && there.kind && there.kind != S_IFDIR) return no_folder(path);
-  if (node.kind != S_IFDIR && there.kind == S_IFDIR)
+Result<> CopyPlan::add_node(const ResolvedSource& source, const CopyNode& node, const std::string& path) {
+  TRY(const Existing existing, find_existing(path));
+  if (node.kind == S_IFDIR && existing.kind && existing.kind != S_IFDIR) return not_a_directory_error(path);
+  if (node.kind != S_IFDIR && existing.kind == S_IFDIR)
     return fail(Code::kInvalid, "cannot replace to directory /" + path + " with file");
-  if (node.implied && there.kind) return {};
-  TRYV(make_folders_above(path));
-  CopyItem item{.from = taken.kind == CopyTaken::Kind::kText ? From::kText : From::kTree,
-                .source = taken.from,
+  if (node.implied && existing.kind) return {};
+  TRYV(add_parent_dirs(path));
+  CopyItem item{.origin = source.kind == ResolvedSource::Kind::kHeredoc ? Origin::kHeredoc : Origin::kTree,
+                .source = source.index,
                 .path = node.path,
                 .kind = node.kind,
-                .shows_base = there.shows_base};
+                .base_visible = existing.base_visible};
   if (S_ISLNK(node.kind)) {
-    auto target = link_target(trees_[taken.from].get(), node.path);
+    auto target = read_link_target(trees_[source.index].get(), node.path);
     if (!target) return {};  // it has gone meanwhile
     item.link = std::move(*target);
   }
-  return put(path, std::move(item));
+  return add_item(path, std::move(item));
 }
 
-Result<> CopyPlan::add(const CopyTaken& taken) {
-  using Kind = CopyTaken::Kind;
-  if (taken.kind == Kind::kArchive) return add_archive(taken);
-  if (taken.kind == Kind::kFile || taken.kind == Kind::kText)
-    return add_node(taken, taken.nodes[0],
-                    is_folder_ ? below(destination_, taken.nodes[0].place) : destination_);
-  TRYV(make_destination());
-  is_folder_ = true;
-  for (const auto& node : taken.nodes)
-    if (!node.place.empty()) TRYV(add_node(taken, node, below(destination_, node.place)));
+Result<> CopyPlan::add(const ResolvedSource& source) {
+  using Kind = ResolvedSource::Kind;
+  if (source.kind == Kind::kArchive) return add_archive(source);
+  if (source.kind == Kind::kFile || source.kind == Kind::kHeredoc)
+    return add_node(source, source.nodes[0],
+                    is_dir_ ? join_relative(destination_, source.nodes[0].destination) : destination_);
+  TRYV(add_destination());
+  is_dir_ = true;
+  for (const auto& node : source.nodes)
+    if (!node.destination.empty())
+      TRYV(add_node(source, node, join_relative(destination_, node.destination)));
   return {};
 }
 
-Result<> CopyPlan::add_archive(const CopyTaken& taken) {
-  TRYV(make_destination());
-  is_folder_ = true;
-  archives_.push_back(
-      {open_plain(trees_[taken.from].get(), taken.nodes[0].path, O_RDONLY), taken.nodes[0].place});
-  if (!archives_.back().file) return fail(sys_error(errno, "open", taken.nodes[0].path));
-  ArchiveReader reader;
+Result<> CopyPlan::add_archive(const ResolvedSource& source) {
+  TRYV(add_destination());
+  is_dir_ = true;
+  archives_.push_back({open_no_follow(trees_[source.index].get(), source.nodes[0].path, O_RDONLY),
+                       source.nodes[0].destination});
+  if (!archives_.back().file) return fail(sys_error(errno, "open", source.nodes[0].path));
+  LocalArchiveReader reader;
   TRYV(reader.open(archives_.back().file.get(), archives_.back().name));
   for (int64_t number = 0;; ++number) {
     TRY(archive_entry* const entry, reader.next());
@@ -153,33 +157,34 @@ Result<> CopyPlan::add_archive(const CopyTaken& taken) {
 
 /// Where an entry's name leads: links in it are followed, but for its last part.
 Result<std::string> CopyPlan::entry_path(const std::string& name) const {
-  const auto inside = inside_path(name);
-  bool planned = false;
-  const std::string whole = inside ? below(destination_, *inside) : "";
-  TRY(const std::string folder, follow_links(inside ? folder_of(whole) : "",
-                                             [&](const std::string& at) { return link_at(at, planned); }));
-  const bool leads_out =
-      planned && !destination_.empty() && folder != destination_ && !folder.starts_with(destination_ + "/");
-  if (!inside || leads_out) return fail(Code::kInvalid, name + " is outside of /" + destination_);
-  return inside->empty() ? destination_ : below(folder, whole.substr(whole.rfind('/') + 1));
+  const auto relative = confined_path(name);
+  bool via_planned_link = false;
+  const std::string full_path = relative ? join_relative(destination_, *relative) : "";
+  TRY(const std::string dir,
+      follow_links(relative ? parent_dir(full_path) : "",
+                   [&](const std::string& prefix) { return read_link(prefix, via_planned_link); }));
+  const bool escapes = via_planned_link && !destination_.empty() && dir != destination_ &&
+                       !dir.starts_with(destination_ + "/");
+  if (!relative || escapes) return fail(Code::kInvalid, name + " is outside of /" + destination_);
+  return relative->empty() ? destination_ : join_relative(dir, full_path.substr(full_path.rfind('/') + 1));
 }
 
 Result<> CopyPlan::add_hard_link(const std::string& path, const std::string& target) {
   TRY(const std::string first, entry_path(target));
-  TRY(const There there, look(first));
-  if (!there.kind || there.kind == S_IFDIR)
+  TRY(const Existing existing, find_existing(first));
+  if (!existing.kind || existing.kind == S_IFDIR)
     return fail(Code::kInvalid, "link " + target + " /" + path + ": no such file or directory");
   if (first == path) return {};
   auto it = items_.find(first);
   if (it == items_.end()) {  // a file of the root comes into the layer, so that its names stay one file
-    TRYV(make_folders_above(first));
-    CopyItem file{.from = From::kLink, .path = first, .kind = there.kind};
-    if (S_ISLNK(file.kind)) file.link = link_target(base_, first).value_or("");
-    TRYV(put(first, std::move(file)));
+    TRYV(add_parent_dirs(first));
+    CopyItem file{.origin = Origin::kBaseHardLink, .path = first, .kind = existing.kind};
+    if (S_ISLNK(file.kind)) file.link = read_link_target(base_, first).value_or("");
+    TRYV(add_item(first, std::move(file)));
     it = items_.find(first);
   }
-  CopyItem same = it->second;
-  return put(path, std::move(same));
+  CopyItem linked = it->second;
+  return add_item(path, std::move(linked));
 }
 
 Result<> CopyPlan::add_entry(archive_entry* entry, int64_t number) {
@@ -187,9 +192,10 @@ Result<> CopyPlan::add_entry(archive_entry* entry, int64_t number) {
   if (!name) return fail(Code::kInvalid, "archive/tar: invalid tar header");
   TRY(const std::string path, entry_path(name));
   if (path.empty()) return {};  // the root itself stays as it is
-  TRYV(make_folders_above(path));
-  if (const char* hard = archive_entry_hardlink(entry)) return add_hard_link(path, hard);
-  CopyItem item{.from = From::kArchive,
+  TRYV(add_parent_dirs(path));
+  if (const char* hard_link_target = archive_entry_hardlink(entry))
+    return add_hard_link(path, hard_link_target);
+  CopyItem item{.origin = Origin::kArchive,
                 .source = archives_.size() - 1,
                 .entry = number,
                 .kind = static_cast<mode_t>(archive_entry_filetype(entry))};
@@ -198,10 +204,10 @@ Result<> CopyPlan::add_entry(archive_entry* entry, int64_t number) {
     return fail(Code::kInvalid, "unsupported file type in the archive: " + std::string(name));
   if (const char* target = archive_entry_symlink(entry); target && S_ISLNK(item.kind)) item.link = target;
   if (item.kind == S_IFDIR) {
-    TRY(const There there, look(path));
-    item.shows_base = there.kind == S_IFDIR && there.shows_base;
+    TRY(const Existing existing, find_existing(path));
+    item.base_visible = existing.kind == S_IFDIR && existing.base_visible;
   }
-  return put(path, std::move(item));
+  return add_item(path, std::move(item));
 }
 
 }  // namespace panal

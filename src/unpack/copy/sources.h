@@ -13,22 +13,22 @@
 namespace panal {
 
 struct CopyNode {
-  std::string path;      // in its tree, without links; no leading slash
-  std::string place;     // where below the destination; "" is the destination itself
-  mode_t kind = 0;       // S_IFREG ...
-  bool implied = false;  // a folder that is only there for what lies in it: one that exists stays as it is
+  std::string path;         // in its tree, without links; no leading slash
+  std::string destination;  // where below the destination; "" is the destination itself
+  mode_t kind = 0;          // S_IFREG ...
+  bool implied = false;     // a folder that is only there for what lies in it: one that exists stays as it is
 };
 
-struct CopyTaken {
-  enum class Kind { kFile, kFolder, kParents, kArchive, kText };
+struct ResolvedSource {
+  enum class Kind { kFile, kDirectory, kParents, kArchive, kHeredoc };
   Kind kind = Kind::kFile;
-  size_t from = 0;  // which tree, or which text
+  size_t index = 0;  // which tree, or which text
   std::vector<CopyNode> nodes;
 };
 
 /// What the sources and texts of `job` name in `trees`, in their order.
-Result<std::vector<CopyTaken>> take_sources(const CopyJob& job, const std::vector<Fd>& trees);
+Result<std::vector<ResolvedSource>> resolve_sources(const CopyJob& job, const std::vector<Fd>& trees);
 /// A file, folder or link of a tree, itself; nothing in `path` is followed.
-Fd open_plain(int root, const std::string& path, uint64_t flags);
+Fd open_no_follow(int root, const std::string& path, uint64_t flags);
 
 }  // namespace panal

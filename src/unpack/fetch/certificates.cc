@@ -10,7 +10,7 @@ static constexpr const char* kSystemCas = "/etc/ssl/certs/ca-certificates.crt";
 // OpenSSL would skip a certificate that follows a byte order mark.
 static Result<std::string> read_pem(const std::string& path) {
   TRY(const std::string bytes, read_file(path));
-  return plain_text(bytes).value_or(bytes) + "\n";
+  return decode_text_file(bytes).value_or(bytes) + "\n";
 }
 
 static Result<> add_cas(const std::string& dir, std::string& cas) {
@@ -42,7 +42,7 @@ static Result<> add_client_certificate(const std::string& dir, Certificates& cer
 }
 
 Result<Certificates> load_certificates(const FetchJob& job) {
-  const bool has_own_cas = !job.authorities.empty();
+  const bool has_own_cas = !job.ca_certificates.empty();
   const bool server_uses_cas = job.url.starts_with("https:") && !has_own_cas;
   const bool proxy_uses_cas = job.proxy.starts_with("https:");
 
@@ -57,7 +57,7 @@ Result<Certificates> load_certificates(const FetchJob& job) {
   Certificates certificates;
   if (proxy_uses_cas) certificates.proxy_cas = cas;
   if (has_own_cas) {
-    certificates.server_cas = job.authorities;
+    certificates.server_cas = job.ca_certificates;
     certificates.client_certificate = job.certificate;
     certificates.client_key = job.key;
   } else if (server_uses_cas) {

@@ -27,9 +27,9 @@
 namespace panal {
 namespace {
 
-constexpr size_t kMaxJob = 16 << 20, kMaxErrorBody = 64 << 10, kMaxHeaders = 128 << 10;
-constexpr long kConnectSeconds = 15, kStillSeconds = 60;
-constexpr const char* kStalled = "timeout: the server stopped responding";
+constexpr size_t kMaxJobBytes = 16 << 20, kMaxErrorBodyBytes = 64 << 10, kMaxHeaderBytes = 128 << 10;
+constexpr long kConnectSeconds = 15, kStallSeconds = 60;
+constexpr const char* kStalledMessage = "timeout: the server stopped responding";
 
 // clang-format off: it never settles on this list
 #define CURL_CALLS(X) \
@@ -58,23 +58,23 @@ struct Curl {
 
 using Clock = std::chrono::steady_clock;
 
-struct Exchange {
+struct HttpExchange {
   FetchJob job;
   Curl curl;
   CURL* easy = nullptr;
   Fd save, send;
-  int64_t held = 0, size = 0, shown = -1, send_size = 0, header_bytes = 0;
-  std::unique_ptr<Digest> digest = std::make_unique<Digest>();
-  std::unique_ptr<GzipReader> packer;  // of send, when that is packed on its way
-  int64_t moved = 0;                   // bytes that have come and gone, when they were looked at last
-  Clock::time_point moved_at = Clock::now();
-  FetchLine answer;
+  int64_t resumed_bytes = 0, size = 0, reported_bytes = -1, send_size = 0, header_bytes = 0;
+  std::unique_ptr<Sha256Digest> digest = std::make_unique<Sha256Digest>();
+  std::unique_ptr<GzipReader> compressor;  // of send, when that is packed on its way
+  int64_t transferred_bytes = 0;           // bytes that have come and gone, when they were looked at last
+  Clock::time_point last_activity = Clock::now();
+  FetchLine response;
   std::string failure, failure_kind;
-  bool begun = false;  // the body of the final answer
-  Clock::time_point told;
+  bool body_started = false;  // the body of the final answer
+  Clock::time_point last_report;
 
-  bool fails(std::string kind, std::string why) {
-    if (failure.empty()) failure = std::move(why), failure_kind = std::move(kind);
+  bool record_failure(std::string kind, std::string reason) {
+    if (failure.empty()) failure = std::move(reason), failure_kind = std::move(kind);
     return false;
   }
   long status() const {
@@ -82,118 +82,122 @@ struct Exchange {
     curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &code);
     return code;
   }
-  bool tell(int64_t at) {
+  bool report_progress(int64_t bytes) {
     const auto now = Clock::now();
-    if (at == shown || now - told < std::chrono::milliseconds(100)) return true;
-    told = now, shown = at;
-    std::printf("{\"at\":%lld}\n", static_cast<long long>(at));
+    if (bytes == reported_bytes || now - last_report < std::chrono::milliseconds(100)) return true;
+    last_report = now, reported_bytes = bytes;
+    std::printf("{\"at\":%lld}\n", static_cast<long long>(bytes));
     return std::fflush(stdout) == 0;  // nobody listens any more
   }
   bool begin_body();
-  bool take(std::string_view data);
+  bool on_body_data(std::string_view data);
   bool all_sent(int64_t sent) const;
-  bool goes_on(int64_t received, int64_t sent);
+  bool check_stall(int64_t received, int64_t sent);
 };
 
 // What save_file holds already counts only when the server goes on just behind it.
-bool Exchange::begin_body() {
-  begun = true;
+bool HttpExchange::begin_body() {
+  body_started = true;
   if (!save || (status() != 200 && status() != 206)) return true;
-  bool goes_on = false;
-  if (auto range = answer.headers.find("content-range"); status() == 206 && range != answer.headers.end())
-    goes_on = range->second.starts_with("bytes " + std::to_string(held) + "-");
-  if (status() == 206 && !goes_on)
-    return fails("broken", "the server sent a different byte range than requested");
-  if (status() == 200 && held > 0) {
+  bool resumes = false;
+  if (auto range = response.headers.find("content-range"); status() == 206 && range != response.headers.end())
+    resumes = range->second.starts_with("bytes " + std::to_string(resumed_bytes) + "-");
+  if (status() == 206 && !resumes)
+    return record_failure("broken", "the server sent a different byte range than requested");
+  if (status() == 200 && resumed_bytes > 0) {
     if (::ftruncate(save.get(), 0) != 0 || ::lseek(save.get(), 0, SEEK_SET) != 0)
-      return fails("local", sys_error(errno, "truncate", job.save_file).message);
-    digest = std::make_unique<Digest>(), held = 0;
+      return record_failure("local", sys_error(errno, "truncate", job.save_file).message);
+    digest = std::make_unique<Sha256Digest>(), resumed_bytes = 0;
   }
-  size = held;
+  size = resumed_bytes;
   return true;
 }
 
-bool Exchange::take(std::string_view data) {
-  if (!begun && !begin_body()) return false;
-  const bool good = status() == 200 || status() == 206, saves = save && good;
-  if (!good) {
-    answer.body += data.substr(0, kMaxErrorBody - answer.body.size());  // an error's text is long enough
+bool HttpExchange::on_body_data(std::string_view data) {
+  if (!body_started && !begin_body()) return false;
+  const bool is_success = status() == 200 || status() == 206, to_file = save && is_success;
+  if (!is_success) {
+    response.body +=
+        data.substr(0, kMaxErrorBodyBytes - response.body.size());  // an error's text is long enough
     return true;
   }
   if (size + static_cast<int64_t>(data.size()) > job.limit_bytes)
-    return fails("large",
-                 "the response is larger than the limit of " + std::to_string(job.limit_bytes) + " bytes");
+    return record_failure(
+        "large", "the response is larger than the limit of " + std::to_string(job.limit_bytes) + " bytes");
   size += static_cast<int64_t>(data.size());
-  if (!saves) {
-    answer.body += data;
+  if (!to_file) {
+    response.body += data;
     return true;
   }
   digest->add(data);
   if (auto written = write_all(save.get(), data); !written)
-    return fails("local", wrap(job.save_file, written.error()).message);
-  return tell(size);
+    return record_failure("local", wrap(job.save_file, written.error()).message);
+  return report_progress(size);
 }
 
 size_t on_body(char* data, size_t, size_t count, void* user) {
-  return static_cast<Exchange*>(user)->take({data, count}) ? count : CURL_WRITEFUNC_ERROR;
+  return static_cast<HttpExchange*>(user)->on_body_data({data, count}) ? count : CURL_WRITEFUNC_ERROR;
 }
 
 size_t on_header(char* data, size_t, size_t count, void* user) {
-  auto* x = static_cast<Exchange*>(user);
+  auto* exchange = static_cast<HttpExchange*>(user);
   const std::string_view line = trim({data, count});
-  if (line.starts_with("HTTP/")) x->answer.headers.clear(), x->header_bytes = 0;
-  x->header_bytes += static_cast<int64_t>(count);
-  if (x->header_bytes > static_cast<int64_t>(kMaxHeaders))
-    return x->fails("large", "the response headers are too large"), 0;
+  if (line.starts_with("HTTP/")) exchange->response.headers.clear(), exchange->header_bytes = 0;
+  exchange->header_bytes += static_cast<int64_t>(count);
+  if (exchange->header_bytes > static_cast<int64_t>(kMaxHeaderBytes))
+    return exchange->record_failure("large", "the response headers are too large"), 0;
   if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
-    std::string& value = x->answer.headers[lower(line.substr(0, colon))];
+    std::string& value = exchange->response.headers[lower(line.substr(0, colon))];
     value += (value.empty() ? "" : ", ") + std::string(trim(line.substr(colon + 1)));
   }
   return count;
 }
 
-size_t on_send(char* into, size_t, size_t room, void* user) {
-  auto* x = static_cast<Exchange*>(user);
-  if (x->packer) {
-    const auto packed = x->packer->read(into, room);
-    if (packed) return *packed;
-    x->fails("local", packed.error().message);
+size_t on_send(char* buffer, size_t, size_t capacity, void* user) {
+  auto* exchange = static_cast<HttpExchange*>(user);
+  if (exchange->compressor) {
+    const auto compressed = exchange->compressor->read(buffer, capacity);
+    if (compressed) return *compressed;
+    exchange->record_failure("local", compressed.error().message);
     return CURL_READFUNC_ABORT;
   }
-  const ssize_t n = ::read(x->send.get(), into, room);
+  const ssize_t n = ::read(exchange->send.get(), buffer, capacity);
   return n < 0 ? CURL_READFUNC_ABORT : static_cast<size_t>(n);
 }
 
 int on_seek(void* user, curl_off_t offset, int whence) {
-  auto* x = static_cast<Exchange*>(user);
-  if (x->packer)
-    return offset == 0 && whence == SEEK_SET && x->packer->open() ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_FAIL;
-  return ::lseek(x->send.get(), offset, whence) < 0 ? CURL_SEEKFUNC_FAIL : CURL_SEEKFUNC_OK;
+  auto* exchange = static_cast<HttpExchange*>(user);
+  if (exchange->compressor)
+    return offset == 0 && whence == SEEK_SET && exchange->compressor->open() ? CURL_SEEKFUNC_OK
+                                                                             : CURL_SEEKFUNC_FAIL;
+  return ::lseek(exchange->send.get(), offset, whence) < 0 ? CURL_SEEKFUNC_FAIL : CURL_SEEKFUNC_OK;
 }
 
-bool Exchange::all_sent(int64_t sent) const {
-  if (packer) return packer->at_end() && sent >= packer->packed_bytes();
+bool HttpExchange::all_sent(int64_t sent) const {
+  if (compressor) return compressor->at_end() && sent >= compressor->compressed_bytes();
   return sent >= (send ? send_size : static_cast<int64_t>(job.body.size()));
 }
 
 // A server that has everything may have work to do before it answers; until then, and later, bytes must flow.
-bool Exchange::goes_on(int64_t received, int64_t sent) {
+bool HttpExchange::check_stall(int64_t received, int64_t sent) {
   const auto now = Clock::now();
-  if (const int64_t bytes = received + sent + header_bytes; bytes != moved) {
-    moved = bytes;
-    moved_at = now;
+  if (const int64_t bytes = received + sent + header_bytes; bytes != transferred_bytes) {
+    transferred_bytes = bytes;
+    last_activity = now;
   }
-  const bool answers = received + header_bytes > 0;
-  const int64_t patience = !answers && all_sent(sent) ? job.answer_seconds : kStillSeconds;
-  return now - moved_at < std::chrono::seconds(patience) || fails("broken", kStalled);
+  const bool responding = received + header_bytes > 0;
+  const int64_t timeout_seconds =
+      !responding && all_sent(sent) ? job.response_timeout_seconds : kStallSeconds;
+  return now - last_activity < std::chrono::seconds(timeout_seconds) ||
+         record_failure("broken", kStalledMessage);
 }
 
 // libcurl calls it once a second, also when nothing moves.
 int on_progress(void* user, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
-  auto* x = static_cast<Exchange*>(user);
-  if (!x->goes_on(received, sent)) return 1;
-  if (!x->send || sent == 0) return 0;
-  return x->tell(x->packer ? x->packer->taken_bytes() : sent) ? 0 : 1;
+  auto* exchange = static_cast<HttpExchange*>(user);
+  if (!exchange->check_stall(received, sent)) return 1;
+  if (!exchange->send || sent == 0) return 0;
+  return exchange->report_progress(exchange->compressor ? exchange->compressor->input_bytes() : sent) ? 0 : 1;
 }
 
 struct Blob : curl_blob {
@@ -201,13 +205,15 @@ struct Blob : curl_blob {
       : curl_blob{const_cast<char*>(text.data()), text.size(), CURL_BLOB_COPY} {}
 };
 
-void set_tls(const Exchange& x, const Certificates& certificates) {
-  const auto set = [&](CURLoption option, auto value) { x.curl.easy_setopt(x.easy, option, value); };
+void set_tls(const HttpExchange& exchange, const Certificates& certificates) {
+  const auto set = [&](CURLoption option, auto value) {
+    exchange.curl.easy_setopt(exchange.easy, option, value);
+  };
   const auto set_pem = [&](CURLoption option, const std::string& pem) {
     Blob blob(pem);
     if (!trim(pem).empty()) set(option, &blob);
   };
-  if (x.job.skip_verify)
+  if (exchange.job.skip_verify)
     for (const CURLoption option : {CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST,
                                     CURLOPT_PROXY_SSL_VERIFYPEER, CURLOPT_PROXY_SSL_VERIFYHOST})
       set(option, 0L);
@@ -222,14 +228,14 @@ void set_tls(const Exchange& x, const Certificates& certificates) {
   set_pem(CURLOPT_SSLKEY_BLOB, certificates.client_key);
 }
 
-long info_of(const Exchange& x, CURLINFO info) {
+long curl_info(const HttpExchange& exchange, CURLINFO info) {
   long value = 0;
-  x.curl.easy_getinfo(x.easy, info, &value);
+  exchange.curl.easy_getinfo(exchange.easy, info, &value);
   return value;
 }
 
-std::string certificate_problem(const std::string& detail, long verdict, const std::string& host) {
-  if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID)
+std::string certificate_problem(const std::string& detail, long verify_result, const std::string& host) {
+  if (verify_result == X509_V_ERR_CERT_HAS_EXPIRED || verify_result == X509_V_ERR_CERT_NOT_YET_VALID)
     return "certificate has expired or is not yet valid";
   if (detail.contains("host name") || detail.contains("hostname") || detail.contains("subject name"))
     return "certificate is not valid for " + host;
@@ -237,50 +243,53 @@ std::string certificate_problem(const std::string& detail, long verdict, const s
 }
 
 // The messages are Go's, which Docker's users know. `peer` is the proxy, if there is one.
-void describe(Exchange& x, CURLcode code, const char* detail, const HostPort& peer) {
-  const std::string text = *detail ? detail : x.curl.easy_strerror(code);
-  const std::string via = x.job.proxy.empty() ? "" : "proxyconnect tcp: ";
-  const long tunnel_status = info_of(x, CURLINFO_HTTP_CONNECTCODE);
-  const bool proxy_tls = x.job.proxy.starts_with("https:") && tunnel_status == 0;
+void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail, const HostPort& peer) {
+  const std::string text = *detail ? detail : exchange.curl.easy_strerror(code);
+  const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";
+  const long tunnel_status = curl_info(exchange, CURLINFO_HTTP_CONNECTCODE);
+  const bool proxy_tls = exchange.job.proxy.starts_with("https:") && tunnel_status == 0;
   if (tunnel_status >= 300)
-    return void(x.fails("connect", via + "the proxy " + peer.text() +
-                                       " rejected the connection with status " +
-                                       std::to_string(tunnel_status)));
+    return void(exchange.record_failure("connect", via + "the proxy " + peer.text() +
+                                                       " rejected the connection with status " +
+                                                       std::to_string(tunnel_status)));
   // With TLS 1.3, a server rejects a client certificate after the handshake.
   if (const size_t alert = text.find(" alert ");
       (code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) && alert != std::string::npos)
-    return void(x.fails("connect",
-                        "remote error: tls: " + text.substr(alert + 1, text.find(',', alert) - alert - 1)));
+    return void(exchange.record_failure(
+        "connect", "remote error: tls: " + text.substr(alert + 1, text.find(',', alert) - alert - 1)));
 
   switch (code) {
     case CURLE_COULDNT_RESOLVE_HOST:
     case CURLE_COULDNT_RESOLVE_PROXY:
-      return void(x.fails("connect", via + "dial tcp: lookup " + peer.host + ": no such host"));
+      return void(
+          exchange.record_failure("connect", via + "dial tcp: lookup " + peer.host + ": no such host"));
     case CURLE_PROXY:
-      return void(x.fails("connect", via + text));
+      return void(exchange.record_failure("connect", via + text));
     case CURLE_COULDNT_CONNECT: {
-      const auto error = static_cast<int>(info_of(x, CURLINFO_OS_ERRNO));
-      return void(x.fails("connect", via + "dial tcp " + peer.text() +
-                                         ": connect: " + (error ? lower(std::strerror(error)) : text)));
+      const auto error = static_cast<int>(curl_info(exchange, CURLINFO_OS_ERRNO));
+      return void(exchange.record_failure("connect", via + "dial tcp " + peer.text() + ": connect: " +
+                                                         (error ? lower(std::strerror(error)) : text)));
     }
     case CURLE_OPERATION_TIMEDOUT: {
       double connected = 0;
-      x.curl.easy_getinfo(x.easy, CURLINFO_CONNECT_TIME, &connected);
-      if (connected == 0) return void(x.fails("connect", via + "dial tcp " + peer.text() + ": i/o timeout"));
-      return void(x.fails("broken", kStalled));
+      exchange.curl.easy_getinfo(exchange.easy, CURLINFO_CONNECT_TIME, &connected);
+      if (connected == 0)
+        return void(exchange.record_failure("connect", via + "dial tcp " + peer.text() + ": i/o timeout"));
+      return void(exchange.record_failure("broken", kStalledMessage));
     }
     case CURLE_PEER_FAILED_VERIFICATION: {
-      const long verdict =
-          info_of(x, proxy_tls ? CURLINFO_PROXY_SSL_VERIFYRESULT : CURLINFO_SSL_VERIFYRESULT);
-      const std::string host = proxy_tls ? peer.host : endpoint_of(x.job.url).value_or(peer).host;
-      return void(x.fails("verify", (proxy_tls ? via : "") + "tls: failed to verify certificate: x509: " +
-                                        certificate_problem(text, verdict, host)));
+      const long verify_result =
+          curl_info(exchange, proxy_tls ? CURLINFO_PROXY_SSL_VERIFYRESULT : CURLINFO_SSL_VERIFYRESULT);
+      const std::string host = proxy_tls ? peer.host : endpoint_of(exchange.job.url).value_or(peer).host;
+      return void(exchange.record_failure("verify", (proxy_tls ? via : "") +
+                                                        "tls: failed to verify certificate: x509: " +
+                                                        certificate_problem(text, verify_result, host)));
     }
     case CURLE_SSL_CONNECT_ERROR: {
       const bool plain = text.contains("wrong version number") || text.contains("packet length too long");
-      return void(x.fails("connect",
-                          (proxy_tls ? via : "") +
-                              (plain ? "http: server gave HTTP response to HTTPS client" : "tls: " + text)));
+      return void(exchange.record_failure(
+          "connect", (proxy_tls ? via : "") +
+                         (plain ? "http: server gave HTTP response to HTTPS client" : "tls: " + text)));
     }
     case CURLE_PARTIAL_FILE:
     case CURLE_GOT_NOTHING:
@@ -289,123 +298,131 @@ void describe(Exchange& x, CURLcode code, const char* detail, const HostPort& pe
     case CURLE_HTTP2:
     case CURLE_HTTP2_STREAM:
       // A server may redirect or reject an upload and close the connection without reading the body.
-      if (x.send && x.status() >= 300) return;
-      return void(x.fails("broken", "unexpected EOF: " + text));
+      if (exchange.send && exchange.status() >= 300) return;
+      return void(exchange.record_failure("broken", "unexpected EOF: " + text));
     default:
-      x.fails("local", text);
+      exchange.record_failure("local", text);
   }
 }
 
-Result<> open_files(Exchange& x) {
-  if (!x.job.save_file.empty()) {
-    x.save = Fd(
-        ::open(x.job.save_file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | (x.job.resume ? 0 : O_TRUNC), 0600));
-    if (!x.save) return fail(sys_error(errno, "open", x.job.save_file));
+Result<> open_files(HttpExchange& exchange) {
+  if (!exchange.job.save_file.empty()) {
+    exchange.save = Fd(::open(exchange.job.save_file.c_str(),
+                              O_RDWR | O_CREAT | O_CLOEXEC | (exchange.job.resume ? 0 : O_TRUNC), 0600));
+    if (!exchange.save) return fail(sys_error(errno, "open", exchange.job.save_file));
     std::string chunk(1 << 18, '\0');
-    for (ssize_t n; (n = ::read(x.save.get(), chunk.data(), chunk.size())) != 0;) {
-      if (n < 0) return fail(sys_error(errno, "read", x.job.save_file));
-      x.digest->add({chunk.data(), static_cast<size_t>(n)}), x.held += n;
+    for (ssize_t n; (n = ::read(exchange.save.get(), chunk.data(), chunk.size())) != 0;) {
+      if (n < 0) return fail(sys_error(errno, "read", exchange.job.save_file));
+      exchange.digest->add({chunk.data(), static_cast<size_t>(n)}), exchange.resumed_bytes += n;
     }
   }
-  if (!x.job.send_file.empty()) {
-    x.send = Fd(::open(x.job.send_file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!exchange.job.send_file.empty()) {
+    exchange.send = Fd(::open(exchange.job.send_file.c_str(), O_RDONLY | O_CLOEXEC));
     struct stat info;
-    if (!x.send || ::fstat(x.send.get(), &info) != 0) return fail(sys_error(errno, "open", x.job.send_file));
-    x.send_size = info.st_size;
-    if (!x.job.gzip_of.empty()) {
-      x.packer = std::make_unique<GzipReader>(x.send.get(), x.job.gzip_of);
+    if (!exchange.send || ::fstat(exchange.send.get(), &info) != 0)
+      return fail(sys_error(errno, "open", exchange.job.send_file));
+    exchange.send_size = info.st_size;
+    if (!exchange.job.gzip_of.empty()) {
+      exchange.compressor = std::make_unique<GzipReader>(exchange.send.get(), exchange.job.gzip_of);
     }
   }
   return {};
 }
 
-void set_up(Exchange& x, curl_slist*& list) {
-  const auto set = [&](CURLoption option, auto value) { x.curl.easy_setopt(x.easy, option, value); };
-  const FetchJob& j = x.job;
-  set(CURLOPT_URL, j.url.c_str());
+void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
+  const auto set = [&](CURLoption option, auto value) {
+    exchange.curl.easy_setopt(exchange.easy, option, value);
+  };
+  const FetchJob& job = exchange.job;
+  set(CURLOPT_URL, job.url.c_str());
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_USERAGENT, (std::string("panal/") + kVersion).c_str());
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
   set(CURLOPT_TCP_KEEPALIVE, 1L);  // ends a wait for a machine that is gone
-  set(CURLOPT_WRITEFUNCTION, on_body), set(CURLOPT_WRITEDATA, &x), set(CURLOPT_HEADERFUNCTION, on_header),
-      set(CURLOPT_HEADERDATA, &x);
-  set(CURLOPT_NOPROGRESS, 0L), set(CURLOPT_XFERINFOFUNCTION, on_progress), set(CURLOPT_XFERINFODATA, &x);
+  set(CURLOPT_WRITEFUNCTION, on_body), set(CURLOPT_WRITEDATA, &exchange),
+      set(CURLOPT_HEADERFUNCTION, on_header), set(CURLOPT_HEADERDATA, &exchange);
+  set(CURLOPT_NOPROGRESS, 0L), set(CURLOPT_XFERINFOFUNCTION, on_progress),
+      set(CURLOPT_XFERINFODATA, &exchange);
   // Empty values keep libcurl from reading the environment.
-  set(CURLOPT_PROXY, j.proxy.c_str());
+  set(CURLOPT_PROXY, job.proxy.c_str());
   set(CURLOPT_NOPROXY, "");
   set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-  if (x.held > 0) set(CURLOPT_RANGE, (std::to_string(x.held) + "-").c_str());
-  if (j.method == "HEAD") {
+  if (exchange.resumed_bytes > 0) set(CURLOPT_RANGE, (std::to_string(exchange.resumed_bytes) + "-").c_str());
+  if (job.method == "HEAD") {
     set(CURLOPT_NOBODY, 1L);
-  } else if (x.send) {
-    set(CURLOPT_UPLOAD, 1L), set(CURLOPT_READFUNCTION, on_send), set(CURLOPT_READDATA, &x),
-        set(CURLOPT_SEEKFUNCTION, on_seek), set(CURLOPT_SEEKDATA, &x);
-    set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(x.packer ? -1 : x.send_size)),
-        set(CURLOPT_CUSTOMREQUEST, j.method.c_str());
-  } else if (j.method != "GET") {
-    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(j.body.size())),
-        set(CURLOPT_POSTFIELDS, j.body.c_str()), set(CURLOPT_CUSTOMREQUEST, j.method.c_str());
+  } else if (exchange.send) {
+    set(CURLOPT_UPLOAD, 1L), set(CURLOPT_READFUNCTION, on_send), set(CURLOPT_READDATA, &exchange),
+        set(CURLOPT_SEEKFUNCTION, on_seek), set(CURLOPT_SEEKDATA, &exchange);
+    set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(exchange.compressor ? -1 : exchange.send_size)),
+        set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
+  } else if (job.method != "GET") {
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(job.body.size())),
+        set(CURLOPT_POSTFIELDS, job.body.c_str()), set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
   }
-  const auto header = [&](const std::string& line) { list = x.curl.slist_append(list, line.c_str()); };
-  for (const auto& [name, value] : j.headers) header(name + ": " + value);
+  const auto header = [&](const std::string& line) {
+    headers = exchange.curl.slist_append(headers, line.c_str());
+  };
+  for (const auto& [name, value] : job.headers) header(name + ": " + value);
   header("Expect:");
-  if (!x.send && j.method != "GET" && !j.headers.contains("Content-Type")) header("Content-Type:");
-  set(CURLOPT_HTTPHEADER, list);
+  if (!exchange.send && job.method != "GET" && !job.headers.contains("Content-Type")) header("Content-Type:");
+  set(CURLOPT_HTTPHEADER, headers);
 }
 
 }  // namespace
 
 Result<> fetch() {
-  Exchange x;
-  TRY(const std::string text, read_all(0, kMaxJob));
-  TRY(x.job, from_text<FetchJob>(text));
-  for (const auto& [name, value] : x.job.headers)
+  HttpExchange exchange;
+  TRY(const std::string text, read_all(0, kMaxJobBytes));
+  TRY(exchange.job, decode_json<FetchJob>(text));
+  for (const auto& [name, value] : exchange.job.headers)
     if ((name + value).find_first_of("\r\n") != std::string::npos)
       return fail(Code::kInvalid, "invalid header " + name);
-  TRYV(open_files(x));
-  TRYV(x.curl.load());
-  TRY(const Certificates certificates, load_certificates(x.job));
-  const auto peer = endpoint_of(x.job.proxy.empty() ? x.job.url : x.job.proxy);
-  if (!peer) return fail(Code::kInvalid, "invalid URL " + redacted_url(x.job.url));
+  TRYV(open_files(exchange));
+  TRYV(exchange.curl.load());
+  TRY(const Certificates certificates, load_certificates(exchange.job));
+  const auto peer = endpoint_of(exchange.job.proxy.empty() ? exchange.job.url : exchange.job.proxy);
+  if (!peer) return fail(Code::kInvalid, "invalid URL " + redacted_url(exchange.job.url));
   const auto resolved = resolve_for_curl(*peer);
   if (!resolved) {
-    const std::string via = x.job.proxy.empty() ? "" : "proxyconnect tcp: ";
+    const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";
     std::puts(
-        to_text(FetchLine{.last = true, .error = via + resolved.error().message, .kind = "connect"}).c_str());
+        encode_json(FetchLine{.last = true, .error = via + resolved.error().message, .error_kind = "connect"})
+            .c_str());
     return {};
   }
-  TRYV(lock_in_online(x.job.dir));
-  if (x.packer) TRYV(x.packer->open());
+  TRYV(enter_network_sandbox(exchange.job.dir));
+  if (exchange.compressor) TRYV(exchange.compressor->open());
   char detail[CURL_ERROR_SIZE] = "";
-  curl_slist* list = nullptr;
-  x.easy = x.curl.easy_init();
-  if (!x.easy) return fail(Code::kInternal, "failed to create a libcurl handle");
-  set_up(x, list);
-  set_tls(x, certificates);
-  curl_slist* addresses = resolved->empty() ? nullptr : x.curl.slist_append(nullptr, resolved->c_str());
-  x.curl.easy_setopt(x.easy, CURLOPT_RESOLVE, addresses);
-  x.curl.easy_setopt(x.easy, CURLOPT_ERRORBUFFER, detail);
-  const CURLcode code = x.curl.easy_perform(x.easy);
+  curl_slist* headers = nullptr;
+  exchange.easy = exchange.curl.easy_init();
+  if (!exchange.easy) return fail(Code::kInternal, "failed to create a libcurl handle");
+  set_request_options(exchange, headers);
+  set_tls(exchange, certificates);
+  curl_slist* addresses =
+      resolved->empty() ? nullptr : exchange.curl.slist_append(nullptr, resolved->c_str());
+  exchange.curl.easy_setopt(exchange.easy, CURLOPT_RESOLVE, addresses);
+  exchange.curl.easy_setopt(exchange.easy, CURLOPT_ERRORBUFFER, detail);
+  const CURLcode code = exchange.curl.easy_perform(exchange.easy);
   if (code != CURLE_OK)
-    describe(x, code, detail, *peer);
-  else if (!x.begun)
-    (void)x.begin_body();  // for an empty body; a failure is recorded in x.failure
-  if (!x.failure.empty()) {
-    x.answer.error = x.failure, x.answer.kind = x.failure_kind;
+    record_curl_error(exchange, code, detail, *peer);
+  else if (!exchange.body_started)
+    (void)exchange.begin_body();  // for an empty body; a failure is recorded in x.failure
+  if (!exchange.failure.empty()) {
+    exchange.response.error = exchange.failure, exchange.response.error_kind = exchange.failure_kind;
   } else {
-    x.answer.status = static_cast<int>(x.status()), x.answer.size = x.size;
-    if (x.save) x.answer.digest = x.digest->text();
-    if (x.packer && x.packer->at_end()) {
-      x.answer.sent_size = x.packer->packed_bytes();
-      x.answer.sent_digest = x.packer->digest();
+    exchange.response.status = static_cast<int>(exchange.status()), exchange.response.size = exchange.size;
+    if (exchange.save) exchange.response.digest = exchange.digest->finish();
+    if (exchange.compressor && exchange.compressor->at_end()) {
+      exchange.response.sent_size = exchange.compressor->compressed_bytes();
+      exchange.response.sent_digest = exchange.compressor->digest();
     }
   }
-  x.answer.last = true;
-  std::puts(to_text(x.answer).c_str());
-  x.curl.easy_cleanup(x.easy);
-  x.curl.slist_free_all(list);
-  x.curl.slist_free_all(addresses);
+  exchange.response.last = true;
+  std::puts(encode_json(exchange.response).c_str());
+  exchange.curl.easy_cleanup(exchange.easy);
+  exchange.curl.slist_free_all(headers);
+  exchange.curl.slist_free_all(addresses);
   return {};
 }
 

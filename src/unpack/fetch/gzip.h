@@ -19,29 +19,29 @@ class GzipReader {
   /// new digest.
   GzipReader(int fd, std::string plain_digest) : fd_(fd), plain_digest_(std::move(plain_digest)) {}
   GzipReader(const GzipReader&) = delete;
-  ~GzipReader() { ::deflateEnd(&packer_); }
+  ~GzipReader() { ::deflateEnd(&deflate_); }
   /// To the beginning; also once more.
   Result<> open();
   /// Up to `room` packed bytes; none at the end.
-  Result<size_t> read(char* into, size_t room);
-  bool at_end() const { return packed_all_; }
+  Result<size_t> read(char* buffer, size_t capacity);
+  bool at_end() const { return output_finished_; }
   /// Of the file, so far.
-  int64_t taken_bytes() const;
-  int64_t packed_bytes() const { return packed_bytes_; }
+  int64_t input_bytes() const;
+  int64_t compressed_bytes() const { return compressed_bytes_; }
   /// Of everything that was read, once, at the end.
-  std::string digest() { return packed_->text(); }
+  std::string digest() { return output_digest_->finish(); }
 
  private:
   Result<> fill();
 
   int fd_;
   std::string plain_digest_;
-  Reader reader_{nullptr, archive_read_free};
-  z_stream packer_{};
+  ArchiveHandle reader_{nullptr, archive_read_free};
+  z_stream deflate_{};
   std::string plain_ = std::string(1 << 18, '\0');
-  std::unique_ptr<Digest> unpacked_, packed_;
-  int64_t packed_bytes_ = 0;
-  bool read_all_ = false, packed_all_ = false;
+  std::unique_ptr<Sha256Digest> input_digest_, output_digest_;
+  int64_t compressed_bytes_ = 0;
+  bool input_finished_ = false, output_finished_ = false;
 };
 
 }  // namespace panal

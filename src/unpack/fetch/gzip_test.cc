@@ -8,61 +8,61 @@
 
 namespace panal {
 
-static Fd file_of(const std::string& content) {
+static Fd memory_file(const std::string& content) {
   Fd fd(::memfd_create("test", MFD_CLOEXEC));
   REQUIRE(write_all(fd.get(), content));
   return fd;
 }
 
 static std::string digest_of(const std::string& content) {
-  Digest digest;
+  Sha256Digest digest;
   digest.add(content);
-  return digest.text();
+  return digest.finish();
 }
 
-static Result<std::string> read_packed(GzipReader& reader, size_t room) {
-  std::string out, piece(room, '\0');
+static Result<std::string> read_compressed(GzipReader& reader, size_t capacity) {
+  std::string out, chunk(capacity, '\0');
   for (;;) {
-    TRY(const size_t size, reader.read(piece.data(), piece.size()));
+    TRY(const size_t size, reader.read(chunk.data(), chunk.size()));
     if (size == 0) return out;
-    out.append(piece, 0, size);
+    out.append(chunk, 0, size);
   }
 }
 
 TEST_CASE("a layer is packed the same way each time, whatever it was packed with before") {
   std::string plain;
   for (int i = 0; i < 200'000; ++i) plain += std::to_string(i * 7919 % 1000) + " ";
-  const Fd file = file_of(plain);
+  const Fd file = memory_file(plain);
   GzipReader reader(file.get(), digest_of(plain));
   REQUIRE(reader.open());
-  const auto once = read_packed(reader, 1 << 16);
+  const auto once = read_compressed(reader, 1 << 16);
   REQUIRE(once);
   CHECK(once->starts_with("\x1f\x8b"));
   CHECK(once->size() < plain.size() / 2);
   CHECK(reader.at_end());
-  CHECK(reader.taken_bytes() == static_cast<int64_t>(plain.size()));
-  CHECK(reader.packed_bytes() == static_cast<int64_t>(once->size()));
+  CHECK(reader.input_bytes() == static_cast<int64_t>(plain.size()));
+  CHECK(reader.compressed_bytes() == static_cast<int64_t>(once->size()));
   CHECK(reader.digest() == digest_of(*once));
   REQUIRE(reader.open());
-  CHECK(read_packed(reader, 777).value() == *once);
-  const Fd packed = file_of(*once);
-  GzipReader again(packed.get(), digest_of(plain));
+  CHECK(read_compressed(reader, 777).value() == *once);
+  const Fd compressed = memory_file(*once);
+  GzipReader again(compressed.get(), digest_of(plain));
   REQUIRE(again.open());
-  CHECK(read_packed(again, 1 << 16).value() == *once);
+  CHECK(read_compressed(again, 1 << 16).value() == *once);
 }
 
 TEST_CASE("a damaged layer does not go out") {
-  const Fd file = file_of("something else");
+  const Fd file = memory_file("something else");
   GzipReader reader(file.get(), digest_of("a layer"));
   REQUIRE(reader.open());
-  CHECK(read_packed(reader, 1 << 16).error().message.find("is damaged") != std::string::npos);
+  CHECK(read_compressed(reader, 1 << 16).error().message.find("is damaged") != std::string::npos);
 }
 
 TEST_CASE("an empty layer") {
-  const Fd file = file_of("");
+  const Fd file = memory_file("");
   GzipReader reader(file.get(), digest_of(""));
   REQUIRE(reader.open());
-  CHECK(read_packed(reader, 1 << 16)->size() == 20);
+  CHECK(read_compressed(reader, 1 << 16)->size() == 20);
 }
 
 }  // namespace panal

@@ -4,67 +4,69 @@
 
 namespace panal::sim {
 
-static Node labelled(Node n, bool may_manage) {
-  n.spec.labels[kMayManageLabel] = may_manage ? "yes" : "no";
-  return n;
+static Node with_candidate_label(Node node, bool is_candidate) {
+  node.spec.labels[kManagerCandidateLabel] = is_candidate ? "yes" : "no";
+  return node;
 }
 
-std::optional<Command> ask_for_managers(SimNode& at, Random& random) {
-  const Store& store = at.manager()->store();
+std::optional<Command> random_manager_policy_write(SimNode& manager_node, Random& random) {
+  const Store& store = manager_node.manager()->store();
   if (store.cluster.meta.version == 0 || store.nodes.empty()) return std::nullopt;  // it has not caught up
-  Command c;
+  Command command;
   if (random.chance(0.3)) {
     ClusterSettings next = store.cluster;
-    const uint64_t wished = random.below(4);
+    const uint64_t desired = random.below(4);
     next.labels.erase(kManagersLabel);
-    if (wished > 0) next.labels[kManagersLabel] = std::to_string(wished * 2 - 1);
-    c.put(Kind::kCluster, std::move(next), store.cluster.meta.version);
-    return c;
+    if (desired > 0) next.labels[kManagersLabel] = std::to_string(desired * 2 - 1);
+    command.put(Kind::kCluster, std::move(next), store.cluster.meta.version);
+    return command;
   }
   auto it = store.nodes.begin();
   std::advance(it, static_cast<long>(random.below(store.nodes.size())));
-  c.put(Kind::kNode, labelled(it->second, random.chance(0.7)), it->second.meta.version);
-  return c;
+  command.put(Kind::kNode, with_candidate_label(it->second, random.chance(0.7)), it->second.meta.version);
+  return command;
 }
 
-std::optional<Command> let_all_manage(const Store& store) {
+std::optional<Command> make_all_nodes_candidates(const Store& store) {
   if (store.cluster.meta.version == 0) return std::nullopt;
-  Command c;
+  Command command;
   ClusterSettings next = store.cluster;
   next.labels[kManagersLabel] = "3";
-  c.put(Kind::kCluster, std::move(next), store.cluster.meta.version);
-  for (const auto& [id, n] : store.nodes) c.put(Kind::kNode, labelled(n, true), n.meta.version);
-  return c;
+  command.put(Kind::kCluster, std::move(next), store.cluster.meta.version);
+  for (const auto& [id, node] : store.nodes)
+    command.put(Kind::kNode, with_candidate_label(node, true), node.meta.version);
+  return command;
 }
 
 static uint64_t count_managers(const Store& store) {
   return static_cast<uint64_t>(std::ranges::count_if(
-      store.nodes, [](const auto& n) { return n.second.spec.role == NodeRole::kManager; }));
+      store.nodes, [](const auto& node) { return node.second.spec.role == NodeRole::kManager; }));
 }
 
-std::string managers_lack(const Store& store) {
-  const uint64_t wished = wished_managers(store.cluster.labels).value_or(0), there = count_managers(store);
-  if (there >= wished) return {};
-  for (const auto& [id, n] : store.nodes)
-    if (n.spec.role == NodeRole::kWorker && n.state == NodeState::kReady &&
-        allows_promotion(n.spec.labels).value_or(false))
-      return "there are " + std::to_string(there) + " managers of " + std::to_string(wished) + ", and " +
-             n.description.hostname + " may be one";
+std::string explain_missing_managers(const Store& store) {
+  const uint64_t desired = desired_manager_count(store.cluster.labels).value_or(0),
+                 actual = count_managers(store);
+  if (actual >= desired) return {};
+  for (const auto& [id, node] : store.nodes)
+    if (node.spec.role == NodeRole::kWorker && node.state == NodeState::kReady &&
+        is_manager_candidate(node.spec.labels).value_or(false))
+      return "there are " + std::to_string(actual) + " managers of " + std::to_string(desired) + ", and " +
+             node.description.hostname + " may be one";
   return {};
 }
 
-void ManagerChecker::before(const Store& store, const Command& command) const {
+void ManagerCountChecker::before(const Store& store, const Command& command) const {
   if (!command.base_index) return;  // a user's wish
-  for (const auto& c : command.changes) {
-    const auto* next = c.object ? std::get_if<Node>(&*c.object) : nullptr;
-    const Node* old = next ? store.node(c.id) : nullptr;
+  for (const auto& change : command.changes) {
+    const auto* next = change.object ? std::get_if<Node>(&*change.object) : nullptr;
+    const Node* old = next ? store.node(change.id) : nullptr;
     if (!old || old->spec.role == next->spec.role) continue;
-    const std::string who = "the swarm makes " + old->description.hostname + " a ";
-    world_.note(who + std::string(name_of(next->spec.role)));
-    if (next->spec.role == NodeRole::kManager && !allows_promotion(old->spec.labels).value_or(false))
-      world_.violate(who + "manager, which its labels do not allow");
+    const std::string prefix = "the swarm makes " + old->description.hostname + " a ";
+    world_.note(prefix + std::string(name_of(next->spec.role)));
+    if (next->spec.role == NodeRole::kManager && !is_manager_candidate(old->spec.labels).value_or(false))
+      world_.violate(prefix + "manager, which its labels do not allow");
     if (next->spec.role == NodeRole::kWorker && old->state != NodeState::kDown)
-      world_.violate(who + "worker, and it is there");
+      world_.violate(prefix + "worker, and it is there");
   }
 }
 

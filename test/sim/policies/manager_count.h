@@ -6,16 +6,16 @@
 namespace panal::sim {
 
 /// panal swarm managers, and docker node update --label-add.
-std::optional<Command> ask_for_managers(SimNode& at, Random& random);
+std::optional<Command> random_manager_policy_write(SimNode& manager_node, Random& random);
 /// Three managers at least, and every node may be one.
-std::optional<Command> let_all_manage(const Store& store);
+std::optional<Command> make_all_nodes_candidates(const Store& store);
 /// Why there are fewer managers than wished though a node may be one; empty when there are not.
-std::string managers_lack(const Store& store);
+std::string explain_missing_managers(const Store& store);
 
 /// The swarm promotes only who may be promoted, and demotes only who is gone.
-class ManagerChecker {
+class ManagerCountChecker {
  public:
-  explicit ManagerChecker(SimWorld& world) : world_(world) {}
+  explicit ManagerCountChecker(SimWorld& world) : world_(world) {}
   void before(const Store& store, const Command& command) const;
 
  private:

@@ -7,12 +7,12 @@
 
 namespace panal::sim {
 
-void ask_something(ServiceSpec& spec, Random& random);
+void add_random_policies(ServiceSpec& spec, Random& random);
 
 /// Each minute of a job's timetable has one run, whoever leads. Runs that a user forces come on top.
-class TimetableChecker {
+class ScheduleChecker {
  public:
-  explicit TimetableChecker(SimWorld& world) : world_(world) {}
+  explicit ScheduleChecker(SimWorld& world) : world_(world) {}
   void before(const Store& store, const Command& command);
   void after();
 
@@ -23,23 +23,23 @@ class TimetableChecker {
 };
 
 /// All that must hold of a write. It is told of what the log has; after() only if that counted.
-class AskingChecker {
+class PolicyChecker {
  public:
-  explicit AskingChecker(SimWorld& world)
-      : timetables_(world), files_(world), managers_(world), moves_(world), rest_(world) {}
+  explicit PolicyChecker(SimWorld& world)
+      : schedules_(world), secrets_(world), managers_(world), moves_(world), quiescence_(world) {}
   void before(const Store& store, const Command& command);
   void after(const Store& store);
-  const RestChecker& rest() const { return rest_; }
+  const QuiescenceChecker& quiescence() const { return quiescence_; }
 
  private:
-  TimetableChecker timetables_;
-  FileChecker files_;
-  ManagerChecker managers_;
-  MoveChecker moves_;
-  RestChecker rest_;
+  ScheduleChecker schedules_;
+  SecretVersionChecker secrets_;
+  ManagerCountChecker managers_;
+  RebalanceChecker moves_;
+  QuiescenceChecker quiescence_;
 };
 
 /// What is asked for and not there; to be asked when the cluster has come to rest.
-std::string asking_lacks(const SimWorld& world, const Store& store);
+std::string explain_unmet_policies(const SimWorld& world, const Store& store);
 
 }  // namespace panal::sim

@@ -5,24 +5,25 @@
 
 namespace panal::sim {
 
-static constexpr size_t kShown = 4;
+static constexpr size_t kMaxRecordedWrites = 4;
 
-static bool is_by_the_clock(const Store& store, const Change& c) {
-  const auto* next = c.object ? std::get_if<ClusterTask>(&*c.object) : nullptr;
-  const ClusterTask* task = next ? next : store.task(c.id);
-  const Service* s = store.service(task ? task->service_id : c.id);
-  return s && has_timetable(s->spec);
+static bool is_scheduled_write(const Store& store, const Change& change) {
+  const auto* next = change.object ? std::get_if<ClusterTask>(&*change.object) : nullptr;
+  const ClusterTask* task = next ? next : store.task(change.id);
+  const Service* service = store.service(task ? task->service_id : change.id);
+  return service && has_schedule(service->spec);
 }
 
-void RestChecker::before(const Store& store, const Command& command) {
-  if (std::ranges::all_of(command.changes, [&](const Change& c) { return is_by_the_clock(store, c); }))
+void QuiescenceChecker::before(const Store& store, const Command& command) {
+  if (std::ranges::all_of(command.changes,
+                          [&](const Change& change) { return is_scheduled_write(store, change); }))
     return;
   since_ = world_.timeline.now;
   writes_.push_back(command);
-  if (writes_.size() > kShown) writes_.pop_front();
+  if (writes_.size() > kMaxRecordedWrites) writes_.pop_front();
 }
 
-std::string RestChecker::last_writes() const {
+std::string QuiescenceChecker::last_writes() const {
   std::string out;
   for (const auto& command : writes_) out += "\n  " + encode(command).substr(0, 300);
   return out;

@@ -5,12 +5,12 @@
 
 namespace panal::sim {
 
-class RestChecker {
+class QuiescenceChecker {
  public:
-  explicit RestChecker(const SimWorld& world) : world_(world) {}
+  explicit QuiescenceChecker(const SimWorld& world) : world_(world) {}
   void before(const Store& store, const Command& command);
   /// How long nothing has been written.
-  Duration lasts() const { return world_.timeline.now - since_; }
+  Duration idle_time() const { return world_.timeline.now - since_; }
   /// The last writes, for the one who looks for who does not rest.
   std::string last_writes() const;
 

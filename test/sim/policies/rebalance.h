@@ -6,20 +6,20 @@
 namespace panal::sim {
 
 /// panal service update --rebalance.
-std::optional<Command> ask_to_spread(SimNode& at, Random& random);
+std::optional<Command> random_rebalance_request(SimNode& node, Random& random);
 
 /// One task moves at a time. The only task of a service that keeps files stays where it runs well, whatever
 /// the swarm decides.
-class MoveChecker {
+class RebalanceChecker {
  public:
-  explicit MoveChecker(SimWorld& world) : world_(world) {}
+  explicit RebalanceChecker(SimWorld& world) : world_(world) {}
   void before(const Store& store, const Command& command);
   void after(const Store& store) const;
 
  private:
   SimWorld& world_;
-  bool moves_ = false;
-  std::set<std::string> anchored_;  // tasks that the write changes
+  bool starts_move_ = false;
+  std::set<std::string> pinned_;  // tasks that the write changes
 };
 
 }  // namespace panal::sim

@@ -24,7 +24,7 @@ std::string Registry::digest(const std::string& image) const {
 
 void Registry::pin(ServiceSpec& spec) {
   std::string& image = spec.task.container.image;
-  if (!spec.labels.contains(kFollowTag) || image.contains('@') || random_.chance(0.3)) return;
+  if (!spec.labels.contains(kFollowTagLabel) || image.contains('@') || random_.chance(0.3)) return;
   if (random_.chance(0.7)) push(image);  // the user builds, pushes and deploys
   image += "@" + digest(image);
 }
@@ -39,44 +39,47 @@ void Registry::check_no_downgrade(const Store& store, const Command& command) co
   for (const auto& change : command.changes) {
     const auto* next = change.object ? std::get_if<Service>(&*change.object) : nullptr;
     const Service* old = next ? store.service(change.id) : nullptr;
-    if (!old || old->followed == next->followed) continue;
+    if (!old || old->followed_digest == next->followed_digest) continue;
     if (push_order(next->spec.task.container.image) < push_order(old->spec.task.container.image))
       world_.violate("service " + old->spec.name + " follows its tag back to an older image");
   }
 }
 
 // A new leader knows nothing of the last one's answers.
-void Registry::note(const SimNode& asker, const std::string& image) {
+void Registry::record_lookup(const SimNode& caller, const std::string& image) {
   const MonoTime now = world_.timeline.now;
-  const Store& store = asker.manager()->store();
-  const Question question{asker.index, asker.boots, asker.manager()->replica().term(), now, store.index};
-  const Question last = std::exchange(asked_[image], question);
-  const bool same = last.node == question.node && last.boot == question.boot && last.term == question.term;
+  const Store& store = caller.manager()->store();
+  const Lookup lookup{caller.index, caller.boots, caller.manager()->replica().term(), now, store.index};
+  const Lookup last = std::exchange(last_lookups_[image], lookup);
+  const bool is_same_leader =
+      last.node == lookup.node && last.boot == lookup.boot && last.term == lookup.term;
   const bool has_newer_spec = std::ranges::any_of(store.services, [&](const auto& entry) {
     return entry.second.meta.asked > last.index && entry.second.spec.task.container.image.starts_with(image);
   });
-  if (same && !has_newer_spec && now - last.at < kEvery)
+  if (is_same_leader && !has_newer_spec && now - last.at < kLookupInterval)
     world_.violate("the registry is asked for " + image + " again after " +
                    std::to_string((now - last.at) / 1ms) + " ms");
-  if (!asker.manager()->leads()) world_.violate("a manager that does not lead asks the registry");
+  if (!caller.manager()->is_leader()) world_.violate("a manager that does not lead asks the registry");
 }
 
-Task<Result<std::string>> Registry::look_up(SimNode* asker, std::string image, std::shared_ptr<Halt> halt) {
-  note(*asker, image);
-  const bool answers = !random_.chance(trouble);
-  co_await asker->process->loop.sleep(
-      random_.between(Duration(10ms), answers ? Duration(500ms) : Duration(10s)));
-  if (halt->halted()) co_return fail(Code::kCancelled, "context canceled");
-  if (!answers) co_return fail(Code::kUnavailable, "the registry does not answer");
+Task<Result<std::string>> Registry::look_up(SimNode* caller, std::string image,
+                                            std::shared_ptr<CancelToken> cancel) {
+  record_lookup(*caller, image);
+  const bool responds = !random_.chance(failure_rate);
+  co_await caller->process->loop.sleep(
+      random_.between(Duration(10ms), responds ? Duration(500ms) : Duration(10s)));
+  if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
+  if (!responds) co_return fail(Code::kUnavailable, "the registry does not answer");
   co_return digest(image);
 }
 
-std::string Registry::lacks(const Service& s) const {
-  const auto asked = policies_of(s.spec);
-  if (!asked || !asked->follow_tag || has_open_update(s)) return {};
-  const std::string image = s.spec.task.container.image.substr(0, s.spec.task.container.image.find('@'));
-  if (s.followed == digest(image)) return {};
-  return "service " + s.spec.name + " has not followed " + image + " to " + digest(image).substr(7, 8);
+std::string Registry::explain_unconverged(const Service& service) const {
+  const auto policies = parse_policies(service.spec);
+  if (!policies || !policies->follow_tag || has_unfinished_update(service)) return {};
+  const std::string image =
+      service.spec.task.container.image.substr(0, service.spec.task.container.image.find('@'));
+  if (service.followed_digest == digest(image)) return {};
+  return "service " + service.spec.name + " has not followed " + image + " to " + digest(image).substr(7, 8);
 }
 
 }  // namespace panal::sim

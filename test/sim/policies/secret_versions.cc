@@ -5,112 +5,115 @@
 
 namespace panal::sim {
 
-static constexpr const char* kMadeOf = "made-of";  // label: the tables' index that the writer saw
+static constexpr const char* kSeenIndexLabel = "made-of";  // label: the tables' index that the writer saw
 
-static const std::map<std::string, SecretObject>& files_of(const Store& store, Kind kind) {
+static const std::map<std::string, SecretObject>& secrets_of(const Store& store, Kind kind) {
   return kind == Kind::kSecret ? store.secrets : store.configs;
 }
-static const std::vector<NamedReference>& named_by(const ServiceSpec& spec, Kind kind) {
+static const std::vector<NamedReference>& references_of(const ServiceSpec& spec, Kind kind) {
   return kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs;
 }
 
-static std::vector<const SecretObject*> current(const Store& store, Kind kind) {
+static std::vector<const SecretObject*> current_versions(const Store& store, Kind kind) {
   std::vector<const SecretObject*> out;
-  for (const auto& [id, file] : files_of(store, kind))
-    if (!file.labels.contains(kVersionOfLabel)) out.push_back(&file);
+  for (const auto& [id, secret] : secrets_of(store, kind))
+    if (!secret.labels.contains(kVersionOfLabel)) out.push_back(&secret);
   return out;
 }
 
-std::optional<Command> ask_for_file(SimNode& at, Random& random) {
-  const Store& store = at.manager()->store();
-  Entropy& entropy = at.process->entropy;
+std::optional<Command> random_secret_write(SimNode& node, Random& random) {
+  const Store& store = node.manager()->store();
+  Entropy& entropy = node.process->entropy;
   const Kind kind = random.chance(0.5) ? Kind::kSecret : Kind::kConfig;
-  const auto files = current(store, kind);
+  const auto secrets = current_versions(store, kind);
   SecretObject next;
   next.labels = {{kVersionsLabel, std::to_string(random.between(1, 3))}};
   next.data = hex(entropy.bytes(4));
-  if (files.size() < 2) {
+  if (secrets.size() < 2) {
     next.meta.id = entropy.swarm_id();
-    next.name = "file" + std::to_string(files.size());
-    Command c;
-    c.put(kind, std::move(next), 0);
-    return c;
+    next.name = "file" + std::to_string(secrets.size());
+    Command command;
+    command.put(kind, std::move(next), 0);
+    return command;
   }
-  const SecretObject& now = *random.pick(files);
-  const SecretObject* before = version_before(store, kind, now);
+  const SecretObject& current = *random.pick(secrets);
+  const SecretObject* before = previous_version(store, kind, current);
   if (before && random.chance(0.3)) next.data = before->data;
-  next.name = now.name;
-  next.labels[kMadeOf] = std::to_string(store.index);
-  auto changed = change_content(store, kind, now, std::move(next), entropy, at.process->loop.wall_now());
+  next.name = current.name;
+  next.labels[kSeenIndexLabel] = std::to_string(store.index);
+  auto changed =
+      change_content(store, kind, current, std::move(next), entropy, node.process->loop.wall_now());
   return changed ? std::optional(std::move(*changed)) : std::nullopt;
 }
 
-std::optional<Command> remove_unused(SimNode& at, Random& random) {
-  const Store& store = at.manager()->store();
+std::optional<Command> random_removal(SimNode& node, Random& random) {
+  const Store& store = node.manager()->store();
   std::vector<Change> removals;
   for (const auto& [id, secret] : store.secrets)
-    if (store.by.using_secret(id).empty()) removals.push_back({Kind::kSecret, id});
+    if (store.indexes.services_by_secret(id).empty()) removals.push_back({Kind::kSecret, id});
   for (const auto& [id, config] : store.configs)
-    if (store.by.using_config(id).empty()) removals.push_back({Kind::kConfig, id});
+    if (store.indexes.services_by_config(id).empty()) removals.push_back({Kind::kConfig, id});
   for (const auto& [id, network] : store.networks)
-    if (!network.network.ingress && !service_holding(store, network) && !task_holding(store, network))
+    if (!network.network.ingress && !find_service_using(store, network) && !find_task_using(store, network))
       removals.push_back({Kind::kNetwork, id});
   if (removals.empty()) return std::nullopt;
-  Command c;
-  c.changes.push_back(random.pick(removals));
-  return c;
+  Command command;
+  command.changes.push_back(random.pick(removals));
+  return command;
 }
 
-void use_files(ServiceSpec& spec, Random& random, const Store& store) {
+void add_random_secrets(ServiceSpec& spec, Random& random, const Store& store) {
   for (const Kind kind : {Kind::kSecret, Kind::kConfig})
-    for (const SecretObject* file : current(store, kind)) {
+    for (const SecretObject* secret : current_versions(store, kind)) {
       if (!random.chance(0.3)) continue;
-      auto& named = kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs;
-      named.push_back({.file_name = file->name, .id = file->meta.id, .name = file->name});
+      auto& references = kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs;
+      references.push_back({.file_name = secret->name, .id = secret->meta.id, .name = secret->name});
     }
 }
 
 // ---- what must hold
 
-void FileChecker::before(const Store& store, const Command& command) {
+void SecretVersionChecker::before(const Store& store, const Command& command) {
   written_.clear();
   if (command.changes.size() == 1 && !command.changes.front().object)
     removed_by_users_.insert(command.changes.front().id);
-  for (const auto& c : command.changes) {
-    const auto* file = c.object ? std::get_if<SecretObject>(&*c.object) : nullptr;
-    if (file && file->labels.contains(kMadeOf) && !files_of(store, c.kind).contains(c.id))
-      written_.emplace_back(c.kind, *file);
+  for (const auto& change : command.changes) {
+    const auto* secret = change.object ? std::get_if<SecretObject>(&*change.object) : nullptr;
+    if (secret && secret->labels.contains(kSeenIndexLabel) &&
+        !secrets_of(store, change.kind).contains(change.id))
+      written_.emplace_back(change.kind, *secret);
   }
 }
 
-void FileChecker::after(const Store& store) {
-  for (const auto& [id, s] : store.services) {
-    const std::string lost = "service " + s.spec.name + " has lost its ";
+void SecretVersionChecker::after(const Store& store) {
+  for (const auto& [id, service] : store.services) {
+    const std::string lost = "service " + service.spec.name + " has lost its ";
     for (const Kind kind : {Kind::kSecret, Kind::kConfig})
-      for (const auto& r : named_by(s.spec, kind))
-        if (!files_of(store, kind).contains(r.id)) world_.violate(lost + r.name);
-    for (const auto& n : s.spec.task.networks)
-      if (!find_network(store, n.target)) world_.violate(lost + "network " + n.target);
+      for (const auto& reference : references_of(service.spec, kind))
+        if (!secrets_of(store, kind).contains(reference.id)) world_.violate(lost + reference.name);
+    for (const auto& attachment : service.spec.task.networks)
+      if (!find_network(store, attachment.target)) world_.violate(lost + "network " + attachment.target);
   }
-  for (const auto& [kind, file] : written_) {
-    world_.note("another content of " + file.name);
-    look_at(store, kind, file);
+  for (const auto& [kind, secret] : written_) {
+    world_.note("another content of " + secret.name);
+    check_propagation(store, kind, secret);
   }
 }
 
 // Who writes a service at the same moment may name what was there before.
-void FileChecker::look_at(const Store& store, Kind kind, const SecretObject& written) const {
-  const auto seen = std::strtoull(written.labels.at(kMadeOf).c_str(), nullptr, 10);
-  for (const auto& [id, s] : store.services) {
-    if (s.meta.version > seen && s.meta.version < store.index) continue;
-    const std::string who = "service " + s.spec.name + " ";
-    for (const auto& r : named_by(s.spec, kind))
-      if (r.name == written.name && r.id != written.meta.id)
-        world_.violate(who + "keeps another content of " + r.name + " than the one just written");
-    if (!s.previous) continue;
-    for (const auto& r : named_by(*s.previous, kind))
-      if (!files_of(store, kind).contains(r.id) && !removed_by_users_.contains(r.id))
-        world_.violate(who + "cannot go back to its " + r.name + " any more");
+void SecretVersionChecker::check_propagation(const Store& store, Kind kind,
+                                             const SecretObject& written) const {
+  const auto seen = std::strtoull(written.labels.at(kSeenIndexLabel).c_str(), nullptr, 10);
+  for (const auto& [id, service] : store.services) {
+    if (service.meta.version > seen && service.meta.version < store.index) continue;
+    const std::string prefix = "service " + service.spec.name + " ";
+    for (const auto& reference : references_of(service.spec, kind))
+      if (reference.name == written.name && reference.id != written.meta.id)
+        world_.violate(prefix + "keeps another content of " + reference.name + " than the one just written");
+    if (!service.previous) continue;
+    for (const auto& reference : references_of(*service.previous, kind))
+      if (!secrets_of(store, kind).contains(reference.id) && !removed_by_users_.contains(reference.id))
+        world_.violate(prefix + "cannot go back to its " + reference.name + " any more");
   }
 }
 

@@ -7,21 +7,21 @@
 namespace panal::sim {
 
 /// docker config create, panal config update, panal config rollback; the same for secrets.
-std::optional<Command> ask_for_file(SimNode& at, Random& random);
+std::optional<Command> random_secret_write(SimNode& node, Random& random);
 /// docker secret rm, config rm and network rm of one that is not in use, as far as this manager knows.
-std::optional<Command> remove_unused(SimNode& at, Random& random);
+std::optional<Command> random_removal(SimNode& node, Random& random);
 /// Some of those that there are, by their names.
-void use_files(ServiceSpec& spec, Random& random, const Store& store);
+void add_random_secrets(ServiceSpec& spec, Random& random, const Store& store);
 
 /// A new content goes to every service that its writer could know, and no service loses what it names.
-class FileChecker {
+class SecretVersionChecker {
  public:
-  explicit FileChecker(SimWorld& world) : world_(world) {}
+  explicit SecretVersionChecker(SimWorld& world) : world_(world) {}
   void before(const Store& store, const Command& command);
   void after(const Store& store);
 
  private:
-  void look_at(const Store& store, Kind kind, const SecretObject& written) const;
+  void check_propagation(const Store& store, Kind kind, const SecretObject& written) const;
 
   SimWorld& world_;
   std::vector<std::pair<Kind, SecretObject>> written_;  // that took another one's name

@@ -6,60 +6,67 @@
 
 namespace panal::sim {
 
-static constexpr int64_t kUsualMonitor = 5'000'000'000;
+static constexpr int64_t kDefaultMonitor = 5'000'000'000;
 
-static std::string slot_of(const ClusterTask& t) { return t.slot ? std::to_string(t.slot) : t.node_id; }
-static bool is_to_run(const ClusterTask& t) { return t.desired <= TaskState::kRunning; }
-static bool runs_well(const ClusterTask& t) {
-  return t.status.state == TaskState::kRunning && t.status.healthy;
+static std::string slot_of(const ClusterTask& task) {
+  return task.slot ? std::to_string(task.slot) : task.node_id;
 }
-static bool has_ended_itself(const ClusterTask& t) {
-  const TaskState state = t.status.state;
+static bool is_desired(const ClusterTask& task) { return task.desired_state <= TaskState::kRunning; }
+static bool is_healthy(const ClusterTask& task) {
+  return task.status.state == TaskState::kRunning && task.status.healthy;
+}
+static bool has_exited(const ClusterTask& task) {
+  const TaskState state = task.status.state;
   return state == TaskState::kComplete || state == TaskState::kFailed || state == TaskState::kRejected;
 }
 
-static bool rolls_back(const Service& s) { return s.update && s.update->state.starts_with("rollback"); }
-static bool is_moving(const Service& s) {
-  return s.update && (s.update->state == "updating" || s.update->state == "rollback_started");
+static bool is_rollback(const Service& service) {
+  return service.update && service.update->state.starts_with("rollback");
 }
-static bool has_open_rollout(const Service& s) {
-  return s.update && s.update->completed == WallTime{} && !is_job(s.spec.mode);
+static bool is_in_progress(const Service& service) {
+  return service.update &&
+         (service.update->state == "updating" || service.update->state == "rollback_started");
+}
+static bool has_open_rollout(const Service& service) {
+  return service.update && service.update->completed == WallTime{} && !is_job(service.spec.mode);
 }
 
-bool takes_tasks(const Node* n, const TaskSpec& spec) {
-  return n && n->state == NodeState::kReady && n->spec.availability == Availability::kActive &&
-         constraints_hold(spec, *n);
+bool accepts_tasks(const Node* node, const TaskSpec& spec) {
+  return node && node->state == NodeState::kReady && node->spec.availability == Availability::kActive &&
+         satisfies_constraints(spec, *node);
 }
 
 // ---- before a write
 
-RolloutChecker::View RolloutChecker::look_at(const Store& store, const Service& service) {
+RolloutChecker::View RolloutChecker::make_view(const Store& store, const Service& service) {
   View view{service,
-            (rolls_back(service) ? service.spec.rollback : service.spec.update).value_or(UpdateConfig{})};
-  if (view.config.monitor == 0) view.config.monitor = kUsualMonitor;
+            (is_rollback(service) ? service.spec.rollback : service.spec.update).value_or(UpdateConfig{})};
+  if (view.config.monitor == 0) view.config.monitor = kDefaultMonitor;
   std::map<std::string, const ClusterTask*> last;
   std::set<std::string> held;
-  for (const auto& id : store.by.tasks_of(service.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    const std::string name = slot_of(t);
+  for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    const std::string name = slot_of(task);
     const ClusterTask*& newest = last[name];
-    if (!newest || t.meta.born >= newest->meta.born) newest = &t;
-    if (t.desired == TaskState::kRemove) continue;
+    if (!newest || task.meta.create_index >= newest->meta.create_index) newest = &task;
+    if (task.desired_state == TaskState::kRemove) continue;
     SlotView& slot = view.slots[name];
-    if (is_to_run(t) || !terminal(t.status.state)) held.insert(name);
-    if (t.spec_version == service.spec_version) {
-      slot.renewed = true;
-      if (t.verdict == Verdict::kOpen) view.unjudged.insert(id);
+    if (is_desired(task) || !is_terminal(task.status.state)) held.insert(name);
+    if (task.spec_version == service.spec_version) {
+      slot.has_current_task = true;
+      if (task.verdict == Verdict::kPending) view.unevaluated.insert(id);
       continue;
     }
     slot.older.insert(id);
-    const Node* node = store.node(t.node_id);
-    const bool fits = takes_tasks(node, t.spec) && (t.slot || takes_tasks(node, service.spec.task));
-    if (fits && is_to_run(t) && t.serving && runs_well(t)) slot.standing.insert(id);
+    const Node* node = store.node(task.node_id);
+    const bool is_eligible =
+        accepts_tasks(node, task.spec) && (task.slot || accepts_tasks(node, service.spec.task));
+    if (is_eligible && is_desired(task) && task.serving && is_healthy(task)) slot.serving.insert(id);
   }
   for (const auto& [name, task] : last)
-    if (task->desired != TaskState::kRemove) held.insert(name);
-  view.surplus = service.spec.mode == ServiceMode::kReplicated && held.size() > replicas_of(service);
+    if (task->desired_state != TaskState::kRemove) held.insert(name);
+  view.is_scaling_down =
+      service.spec.mode == ServiceMode::kReplicated && held.size() > desired_replicas(service);
   return view;
 }
 
@@ -67,48 +74,51 @@ RolloutChecker::View RolloutChecker::look_at(const Store& store, const Service& 
 // spec.
 static bool gets_new_spec(const Store& store, const Command& command, const std::string& service_id) {
   const Service* old = store.service(service_id);
-  return std::ranges::any_of(command.changes, [&](const Change& c) {
-    const auto* next = c.object ? std::get_if<Service>(&*c.object) : nullptr;
-    if (c.id != service_id || !old || !next) return c.id == service_id && !command.base_index;
-    const auto asked = [](const Service& s) { return s.spreading ? s.spreading->started : WallTime{}; };
-    return command.base_index ? next->followed != old->followed : asked(*next) == asked(*old);
+  return std::ranges::any_of(command.changes, [&](const Change& change) {
+    const auto* next = change.object ? std::get_if<Service>(&*change.object) : nullptr;
+    if (change.id != service_id || !old || !next) return change.id == service_id && !command.base_index;
+    const auto requested_at = [](const Service& service) {
+      return service.rebalance ? service.rebalance->started : WallTime{};
+    };
+    return command.base_index ? next->followed_digest != old->followed_digest
+                              : requested_at(*next) == requested_at(*old);
   });
 }
 
 void RolloutChecker::before(const Store& store, const Command& command) {
   views_.clear();
-  given_.clear();
+  respecified_.clear();
   std::set<std::string> services;
-  for (const auto& c : command.changes) {
-    if (c.kind == Kind::kService) services.insert(c.id);
-    const auto* task = c.kind == Kind::kTask ? store.task(c.id) : nullptr;
-    const auto* next = c.object ? std::get_if<ClusterTask>(&*c.object) : nullptr;
+  for (const auto& change : command.changes) {
+    if (change.kind == Kind::kService) services.insert(change.id);
+    const auto* task = change.kind == Kind::kTask ? store.task(change.id) : nullptr;
+    const auto* next = change.object ? std::get_if<ClusterTask>(&*change.object) : nullptr;
     if (task || next) services.insert((task ? task : next)->service_id);
   }
   for (const auto& id : services) {
-    const Service* s = store.service(id);
+    const Service* service = store.service(id);
     if (gets_new_spec(store, command, id))
-      given_.insert(id);
-    else if (s && has_open_rollout(*s))
-      views_.emplace(id, look_at(store, *s));
+      respecified_.insert(id);
+    else if (service && has_open_rollout(*service))
+      views_.emplace(id, make_view(store, *service));
   }
 }
 
 // ---- after it
 
 void RolloutChecker::after(const Store& store, const Command& command) {
-  for (const auto& id : given_) rollouts_.erase(id);  // it begins to count anew
+  for (const auto& id : respecified_) rollouts_.erase(id);  // it begins to count anew
   for (const auto& [id, view] : views_) {
-    const Service* now = store.service(id);
-    if (!now) {
+    const Service* current = store.service(id);
+    if (!current) {
       rollouts_.erase(id);
       continue;
     }
     Rollout& rollout = rollouts_[id];
-    judge(store, view, rollout, command.time);
-    check_end(*now, view, rollout);
-    if (now->spec_version == view.service.spec_version)
-      follow_turns(store, view, rollout, command.time);
+    check_verdicts(store, view, rollout, command.time);
+    check_failure_action(*current, view, rollout);
+    if (current->spec_version == view.service.spec_version)
+      check_steps(store, view, rollout, command.time);
     else
       rollouts_.erase(id);
   }
@@ -116,115 +126,122 @@ void RolloutChecker::after(const Store& store, const Command& command) {
 }
 
 // A task passes when it has run well for as long as `monitor` says, or has ended as it should.
-void RolloutChecker::judge(const Store& store, const View& view, Rollout& rollout, WallTime written) {
+void RolloutChecker::check_verdicts(const Store& store, const View& view, Rollout& rollout,
+                                    WallTime written) {
   const Duration monitor(view.config.monitor);
-  for (const auto& id : view.unjudged) {
-    const ClusterTask* t = store.task(id);
-    if (!t || t->verdict == Verdict::kOpen) continue;
-    const bool came_up = t->came_up != WallTime{};
-    const bool lived = came_up && t->status.time - t->came_up > monitor;
-    const bool done =
-        t->status.state == TaskState::kComplete && view.service.spec.task.restart.condition != "any";
-    const bool failed = has_ended_itself(*t) && !lived && !done;
-    const bool ran = runs_well(*t) && (!world_.manager_clocks_true || written - t->came_up >= monitor);
-    const bool passed = ran || (has_ended_itself(*t) && (lived || done));
-    rollout.failures += t->verdict == Verdict::kFailed;
-    if (t->verdict == Verdict::kFailed ? !failed : !passed)
-      world_.violate("task " + id + " of " + t->service_name + " is " +
-                     std::string(name_of(t->status.state)) + " and counts as " +
-                     std::string(name_of(t->verdict)));
+  for (const auto& id : view.unevaluated) {
+    const ClusterTask* task = store.task(id);
+    if (!task || task->verdict == Verdict::kPending) continue;
+    const bool has_started = task->started_at != WallTime{};
+    const bool outlived_monitor = has_started && task->status.time - task->started_at > monitor;
+    const bool completed_normally =
+        task->status.state == TaskState::kComplete && view.service.spec.task.restart.condition != "any";
+    const bool failed = has_exited(*task) && !outlived_monitor && !completed_normally;
+    const bool ran =
+        is_healthy(*task) && (!world_.manager_clocks_accurate || written - task->started_at >= monitor);
+    const bool passed = ran || (has_exited(*task) && (outlived_monitor || completed_normally));
+    rollout.failures += task->verdict == Verdict::kFailed;
+    if (task->verdict == Verdict::kFailed ? !failed : !passed)
+      world_.violate("task " + id + " of " + task->service_name + " is " +
+                     std::string(name_of(task->status.state)) + " and counts as " +
+                     std::string(name_of(task->verdict)));
   }
 }
 
 // It stops, or goes back, when more tasks have failed than `max_failure_ratio` allows, and only then.
-void RolloutChecker::check_end(const Service& now, const View& view, const Rollout& rollout) {
-  if (!is_moving(view.service) || !now.update) return;
-  const bool goes_back = now.spec_version != view.service.spec_version;
-  const uint64_t slots = (goes_back ? view.service : now).update->slots;
+void RolloutChecker::check_failure_action(const Service& current, const View& view, const Rollout& rollout) {
+  if (!is_in_progress(view.service) || !current.update) return;
+  const bool rolled_back = current.spec_version != view.service.spec_version;
+  const uint64_t slots = (rolled_back ? view.service : current).update->slot_count;
   if (slots == 0) return;
   const std::string& action = view.config.failure_action;
-  const bool stops = goes_back || now.update->state.ends_with("paused");
+  const bool stops = rolled_back || current.update->state.ends_with("paused");
   const bool too_many =
       action != "continue" &&
       static_cast<double>(rollout.failures) > view.config.max_failure_ratio * static_cast<double>(slots);
-  const std::string what = "the rollout of " + now.spec.name + " (" + view.service.update->state + ", now " +
-                           now.update->state + ", on failure " + action + ") after " +
-                           std::to_string(rollout.failures) + " failures in " + std::to_string(slots) +
-                           " slots";
-  if (stops != too_many) world_.violate(what + (stops ? " has stopped" : " goes on"));
-  if (goes_back && (action != "rollback" || rolls_back(view.service))) world_.violate(what + " goes back");
-  if (!goes_back && now.update->failures != rollout.failures)
-    world_.violate(what + " says that " + std::to_string(now.update->failures) + " have failed");
+  const std::string prefix = "the rollout of " + current.spec.name + " (" + view.service.update->state +
+                             ", now " + current.update->state + ", on failure " + action + ") after " +
+                             std::to_string(rollout.failures) + " failures in " + std::to_string(slots) +
+                             " slots";
+  if (stops != too_many) world_.violate(prefix + (stops ? " has stopped" : " goes on"));
+  if (rolled_back && (action != "rollback" || is_rollback(view.service)))
+    world_.violate(prefix + " goes back");
+  if (!rolled_back && current.update->failures != rollout.failures)
+    world_.violate(prefix + " says that " + std::to_string(current.update->failures) + " have failed");
 }
 
-bool RolloutChecker::is_open(const Store& store, const View& view, const std::string& slot,
-                             const std::optional<WallTime>& ended, WallTime written) const {
+bool RolloutChecker::is_step_open(const Store& store, const View& view, const std::string& slot,
+                                  const std::optional<WallTime>& ended, WallTime written) const {
   const Duration delay(view.config.delay);
-  if (ended && (!world_.manager_clocks_true || written - *ended >= delay)) return false;
+  if (ended && (!world_.manager_clocks_accurate || written - *ended >= delay)) return false;
   return view.service.spec.mode != ServiceMode::kGlobal ||
-         takes_tasks(store.node(slot), view.service.spec.task);
+         accepts_tasks(store.node(slot), view.service.spec.task);
 }
 
 void RolloutChecker::check_order(const Store& store, const View& view, const std::string& name,
                                  const SlotView& slot) {
   const bool start_first = view.config.order == "start-first";
-  const std::string where = "slot " + name + " of " + view.service.spec.name + ": ";
-  if (!start_first && slot.renewed)
-    world_.violate(where + "the new task is there before the old one is told to stop");
-  if (!start_first || !slot.standing.empty()) return;
-  for (const auto& id : store.by.tasks_of(view.service.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    const bool stays = is_to_run(t) && t.serving;  // also on a node that takes no new ones
-    if (slot_of(t) == name && runs_well(t) && (stays || t.spec_version == view.service.spec_version)) return;
+  const std::string prefix = "slot " + name + " of " + view.service.spec.name + ": ";
+  if (!start_first && slot.has_current_task)
+    world_.violate(prefix + "the new task is there before the old one is told to stop");
+  if (!start_first || !slot.serving.empty()) return;
+  for (const auto& id : store.indexes.tasks_by_service(view.service.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    const bool keeps_serving = is_desired(task) && task.serving;  // also on a node that takes no new ones
+    if (slot_of(task) == name && is_healthy(task) &&
+        (keeps_serving || task.spec_version == view.service.spec_version))
+      return;
   }
-  world_.violate(where + "the old task has to go before the new one runs");
+  world_.violate(prefix + "the old task has to go before the new one runs");
 }
 
-void RolloutChecker::follow_turns(const Store& store, const View& view, Rollout& rollout, WallTime written) {
-  const Service& now = *store.service(view.service.meta.id);
-  const View next = look_at(store, now);
+void RolloutChecker::check_steps(const Store& store, const View& view, Rollout& rollout, WallTime written) {
+  const Service& current = *store.service(view.service.meta.id);
+  const View next = make_view(store, current);
   bool begins = false;
   for (const auto& [name, slot] : view.slots) {
     const auto found = next.slots.find(name);
-    const SlotView then = found == next.slots.end() ? SlotView{} : found->second;
+    const SlotView after_write = found == next.slots.end() ? SlotView{} : found->second;
     const auto was_kept = [&](const std::string& id) {  // it has all that the new version asks for
-      const ClusterTask* t = store.task(id);
-      return t && t->spec_version == now.spec_version;
+      const ClusterTask* task = store.task(id);
+      return task && task->spec_version == current.spec_version;
     };
-    if (view.surplus || slot.standing.empty() || std::ranges::any_of(slot.older, was_kept)) continue;
-    const auto was_told = [&](const std::string& id) {  // it did not end by itself, or with its node
-      const ClusterTask* t = store.task(id);
-      return !t || (runs_well(*t) && !(t->serving && is_to_run(*t)));
+    if (view.is_scaling_down || slot.serving.empty() || std::ranges::any_of(slot.older, was_kept)) continue;
+    const auto was_stopped = [&](const std::string& id) {  // it did not end by itself, or with its node
+      const ClusterTask* task = store.task(id);
+      return !task || (is_healthy(*task) && !(task->serving && is_desired(*task)));
     };
-    const bool goes = then.standing.empty() && std::ranges::any_of(slot.standing, was_told);
-    if (slot.renewed && goes && view.config.order == "start-first") check_order(store, view, name, then);
-    if (slot.renewed || (!goes && !then.renewed)) continue;
-    check_order(store, view, name, then);
-    if (!is_moving(view.service) || !is_moving(now))
-      world_.violate("slot " + name + " of " + now.spec.name + " has its turn while the rollout is " +
-                     now.update->state);
-    rollout.turns[name].reset();
+    const bool is_stopping = after_write.serving.empty() && std::ranges::any_of(slot.serving, was_stopped);
+    if (slot.has_current_task && is_stopping && view.config.order == "start-first")
+      check_order(store, view, name, after_write);
+    if (slot.has_current_task || (!is_stopping && !after_write.has_current_task)) continue;
+    check_order(store, view, name, after_write);
+    if (!is_in_progress(view.service) || !is_in_progress(current))
+      world_.violate("slot " + name + " of " + current.spec.name + " has its turn while the rollout is " +
+                     current.update->state);
+    rollout.steps[name].reset();
     begins = true;
   }
-  for (const auto& id : store.by.tasks_of(now.meta.id)) {
-    const ClusterTask& t = *store.task(id);
-    const auto turn = rollout.turns.find(slot_of(t));
-    if (turn != rollout.turns.end() && !turn->second && t.spec_version == now.spec_version &&
-        (runs_well(t) || has_ended_itself(t)))
-      turn->second = written;
+  for (const auto& id : store.indexes.tasks_by_service(current.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    const auto step = rollout.steps.find(slot_of(task));
+    if (step != rollout.steps.end() && !step->second && task.spec_version == current.spec_version &&
+        (is_healthy(task) || has_exited(task)))
+      step->second = written;
   }
-  std::erase_if(rollout.turns, [&](const auto& turn) {
-    const auto slot = next.slots.find(turn.first);
+  std::erase_if(rollout.steps, [&](const auto& step) {
+    const auto slot = next.slots.find(step.first);
     if (slot == next.slots.end()) return true;
-    return !slot->second.renewed && !slot->second.standing.empty();  // called off: the old task serves again
+    return !slot->second.has_current_task &&
+           !slot->second.serving.empty();  // called off: the old task serves again
   });
-  const auto open = std::ranges::count_if(rollout.turns, [&](const auto& turn) {
-    return is_open(store, view, turn.first, turn.second, written);
+  const auto open = std::ranges::count_if(rollout.steps, [&](const auto& step) {
+    return is_step_open(store, view, step.first, step.second, written);
   });
-  const uint64_t most = view.config.parallelism;
-  if (begins && most > 0 && static_cast<uint64_t>(open) > most)
-    world_.violate(std::to_string(open) + " slots of " + now.spec.name + " have their turn at once, of " +
-                   std::to_string(most));
+  const uint64_t parallelism = view.config.parallelism;
+  if (begins && parallelism > 0 && static_cast<uint64_t>(open) > parallelism)
+    world_.violate(std::to_string(open) + " slots of " + current.spec.name + " have their turn at once, of " +
+                   std::to_string(parallelism));
 }
 
 }  // namespace panal::sim

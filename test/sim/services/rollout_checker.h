@@ -8,7 +8,7 @@
 namespace panal::sim {
 
 /// May a task of this spec run there, new ones included?
-bool takes_tasks(const Node* node, const TaskSpec& spec);
+bool accepts_tasks(const Node* node, const TaskSpec& spec);
 
 class RolloutChecker {
  public:
@@ -20,34 +20,34 @@ class RolloutChecker {
 
  private:
   struct SlotView {
-    std::set<std::string> older;     // tasks of older versions
-    std::set<std::string> standing;  // the good ones of them
-    bool renewed = false;            // it has one of the service's version
+    std::set<std::string> older;    // tasks of older versions
+    std::set<std::string> serving;  // the good ones of them
+    bool has_current_task = false;  // it has one of the service's version
   };
   /// A service with an open rollout, before a write.
   struct View {
     Service service;
     UpdateConfig config;
-    bool surplus = false;  // some of its slots are to go
+    bool is_scaling_down = false;  // some of its slots are to go
     std::map<std::string, SlotView> slots;
-    std::set<std::string> unjudged;  // tasks
+    std::set<std::string> unevaluated;  // tasks
   };
   struct Rollout {
-    std::map<std::string, std::optional<WallTime>> turns;  // slot -> when its new task ran well or ended
+    std::map<std::string, std::optional<WallTime>> steps;  // slot -> when its new task ran well or ended
     uint64_t failures = 0;
   };
 
-  static View look_at(const Store& store, const Service& service);
-  void judge(const Store& store, const View& view, Rollout& rollout, WallTime written);
-  void check_end(const Service& now, const View& view, const Rollout& rollout);
-  void follow_turns(const Store& store, const View& view, Rollout& rollout, WallTime written);
+  static View make_view(const Store& store, const Service& service);
+  void check_verdicts(const Store& store, const View& view, Rollout& rollout, WallTime written);
+  void check_failure_action(const Service& current, const View& view, const Rollout& rollout);
+  void check_steps(const Store& store, const View& view, Rollout& rollout, WallTime written);
   void check_order(const Store& store, const View& view, const std::string& name, const SlotView& slot);
-  bool is_open(const Store& store, const View& view, const std::string& slot,
-               const std::optional<WallTime>& ended, WallTime written) const;
+  bool is_step_open(const Store& store, const View& view, const std::string& slot,
+                    const std::optional<WallTime>& ended, WallTime written) const;
 
   SimWorld& world_;
   std::map<std::string, View> views_;  // by service
-  std::set<std::string> given_;        // services that get a new spec
+  std::set<std::string> respecified_;  // services that get a new spec
   std::map<std::string, Rollout> rollouts_;
 };
 

@@ -39,51 +39,52 @@ static UpdateConfig random_rollout(Random& random) {
   return config;
 }
 
-static void make_job(Random& random, ServiceSpec& s) {
-  s.mode = random.chance(0.7) ? ServiceMode::kReplicatedJob : ServiceMode::kGlobalJob;
-  s.max_concurrent = static_cast<uint64_t>(random.between(1, 3));
-  s.total_completions = random.below(5);
-  s.task.container.image = random.chance(0.8) ? "batch:1" : "flaky:1";
-  s.update.reset();
-  s.rollback.reset();
+static void make_job(Random& random, ServiceSpec& spec) {
+  spec.mode = random.chance(0.7) ? ServiceMode::kReplicatedJob : ServiceMode::kGlobalJob;
+  spec.max_concurrent = static_cast<uint64_t>(random.between(1, 3));
+  spec.total_completions = random.below(5);
+  spec.task.container.image = random.chance(0.8) ? "batch:1" : "flaky:1";
+  spec.update.reset();
+  spec.rollback.reset();
 }
 
 ServiceSpec random_spec(Random& random, const Store& store) {
-  ServiceSpec s;
-  s.task.container.image = random_image(random);
-  s.replicas = random.below(6);
+  ServiceSpec spec;
+  spec.task.container.image = random_image(random);
+  spec.replicas = random.below(6);
   if (random.chance(0.2)) {
-    s.mode = ServiceMode::kGlobal;
-    s.replicas = 1;
+    spec.mode = ServiceMode::kGlobal;
+    spec.replicas = 1;
   }
-  s.task.restart = random_restart(random);
+  spec.task.restart = random_restart(random);
   if (random.chance(0.2))
-    s.task.placement.constraints = {random.chance(0.5) ? "node.role==worker" : "node.role!=worker"};
-  if (random.chance(0.7)) s.update = random_rollout(random);
+    spec.task.placement.constraints = {random.chance(0.5) ? "node.role==worker" : "node.role!=worker"};
+  if (random.chance(0.7)) spec.update = random_rollout(random);
   if (random.chance(0.4)) {
-    s.rollback = random_rollout(random);
-    if (s.rollback->failure_action == "rollback") s.rollback->failure_action = "pause";  // as the API asks
+    spec.rollback = random_rollout(random);
+    if (spec.rollback->failure_action == "rollback")
+      spec.rollback->failure_action = "pause";  // as the API asks
   }
-  if (random.chance(0.1)) make_job(random, s);
-  ask_something(s, random);
-  use_files(s, random, store);
+  if (random.chance(0.1)) make_job(random, spec);
+  add_random_policies(spec, random);
+  add_random_secrets(spec, random, store);
   if (random.chance(0.25)) {
     Mount data;
     data.type = "volume";
     data.source = "data";
     data.target = "/data";
-    s.task.container.mounts = {data};
+    spec.task.container.mounts = {data};
   }
-  if (random.chance(0.3)) s.ports = {{"", "tcp", "ingress", 80, 0}};
-  for (const auto& [id, n] : store.networks)
-    if (!n.network.ingress && random.chance(0.5)) s.task.networks.push_back({id, {}});
-  return s;
+  if (random.chance(0.3)) spec.ports = {{"", "tcp", "ingress", 80, 0}};
+  for (const auto& [id, network] : store.networks)
+    if (!network.network.ingress && random.chance(0.5)) spec.task.networks.push_back({id, {}});
+  return spec;
 }
 
-bool lasts(const ServiceSpec& s) {
-  const std::string& image = s.task.container.image;
-  return !is_job(s.mode) && (image.starts_with("app") || image.starts_with("slow")) && starts(image) &&
-         s.task.restart.condition == "any" && s.task.restart.max_attempts == 0;
+bool runs_indefinitely(const ServiceSpec& spec) {
+  const std::string& image = spec.task.container.image;
+  return !is_job(spec.mode) && (image.starts_with("app") || image.starts_with("slow")) && can_start(image) &&
+         spec.task.restart.condition == "any" && spec.task.restart.max_attempts == 0;
 }
 
 }  // namespace panal::sim

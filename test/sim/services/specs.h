@@ -8,6 +8,6 @@ namespace panal::sim {
 /// Without a name. `store`: the networks, secrets and configs that it may use.
 ServiceSpec random_spec(Random& random, const Store& store);
 /// Do its tasks run until somebody stops them? Others need not run in every slot.
-bool lasts(const ServiceSpec& spec);
+bool runs_indefinitely(const ServiceSpec& spec);
 
 }  // namespace panal::sim

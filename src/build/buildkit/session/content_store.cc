@@ -4,74 +4,74 @@
 
 namespace panal {
 
-static constexpr size_t kMostText = 8 << 20;  // of a manifest or configuration
-static constexpr size_t kPiece = 1 << 20;     // gRPC's servers take messages of up to 4 MB
+static constexpr size_t kMaxTextBytes = 8 << 20;  // of a manifest or configuration
+static constexpr size_t kChunkBytes = 1 << 20;    // gRPC's servers take messages of up to 4 MB
 
-Result<std::unique_ptr<RpcStream>> KitContent::open(const char* method) const {
+Result<std::unique_ptr<RpcStream>> ClientContentStore::open_stream(const char* method) const {
   return session_->open(std::string("/containerd.services.content.v1.Content/") + method,
                         {{"buildkit-attachable-store-id", id_}});
 }
 
-Task<Result<>> KitContent::put(std::string digest, int64_t size_bytes, Source data) {
-  CO_TRY(const auto stream, open("Write"));
-  kit::BlobWrite write;
-  write.set_name("panal-" + digest);
-  write.set_total(size_bytes);
-  write.set_expected(digest);
+Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_bytes, Source data) {
+  CO_TRY(const auto stream, open_stream("Write"));
+  kit::BlobWrite request;
+  request.set_name("panal-" + digest);
+  request.set_total(size_bytes);
+  request.set_expected(digest);
   const auto send = [&]() -> Task<Result<kit::BlobWritten>> {
-    CO_TRYV(co_await stream->write(write.SerializeAsString()));
-    CO_TRY(const auto reply, co_await stream->read());
+    CO_TRYV(co_await stream->write(request.SerializeAsString()));
+    CO_TRY(const auto response, co_await stream->read());
     kit::BlobWritten written;
-    if (!reply || !written.ParseFromString(*reply))
+    if (!response || !written.ParseFromString(*response))
       co_return fail(Code::kInvalid, "the client did not accept blob " + digest);
     co_return written;
   };
-  const auto begun = co_await send();  // what was cut off before is written anew
-  if (!begun && begun.error().code == Code::kConflict) co_return Result<>{};
-  CO_TRYV(begun);
-  write.set_action(kit::BlobWrite::WRITE);
+  const auto started = co_await send();  // what was cut off before is written anew
+  if (!started && started.error().code == Code::kConflict) co_return Result<>{};
+  CO_TRYV(started);
+  request.set_action(kit::BlobWrite::WRITE);
   int64_t offset = 0;
   for (;;) {
     CO_TRY(const std::string chunk, co_await data());
     if (chunk.empty()) break;
-    for (size_t at = 0; at < chunk.size(); at += kPiece) {
-      write.set_offset(offset);
-      write.set_data(chunk.substr(at, kPiece));
+    for (size_t pos = 0; pos < chunk.size(); pos += kChunkBytes) {
+      request.set_offset(offset);
+      request.set_data(chunk.substr(pos, kChunkBytes));
       CO_TRYV(co_await send());
-      offset += static_cast<int64_t>(write.data().size());
+      offset += static_cast<int64_t>(request.data().size());
     }
   }
-  write.set_action(kit::BlobWrite::COMMIT);
-  write.set_offset(offset);
-  write.clear_data();
-  const auto done = co_await send();
-  if (!done && done.error().code != Code::kConflict) co_return std::unexpected(done.error());
+  request.set_action(kit::BlobWrite::COMMIT);
+  request.set_offset(offset);
+  request.clear_data();
+  const auto committed = co_await send();
+  if (!committed && committed.error().code != Code::kConflict) co_return std::unexpected(committed.error());
   stream->finish();
   co_return Result<>{};
 }
 
-Source KitContent::get(std::string digest) const {
+Source ClientContentStore::read_blob(std::string digest) const {
   const auto stream = std::make_shared<std::unique_ptr<RpcStream>>();
   return [*this, stream, digest]() -> Task<Result<std::string>> {
     if (!*stream) {
-      CO_TRY(*stream, open("Read"));
-      kit::BlobRead read;
-      read.set_digest(digest);
-      CO_TRYV(co_await (*stream)->write(read.SerializeAsString()));
+      CO_TRY(*stream, open_stream("Read"));
+      kit::BlobRead request;
+      request.set_digest(digest);
+      CO_TRYV(co_await (*stream)->write(request.SerializeAsString()));
       (*stream)->finish();
     }
-    co_return co_await next_data<kit::BlobPiece>(**stream, "blob");
+    co_return co_await read_data_chunk<kit::BlobPiece>(**stream, "blob");
   };
 }
 
-Task<Result<std::string>> KitContent::text(std::string digest) const {
+Task<Result<std::string>> ClientContentStore::read_text(std::string digest) const {
   std::string out;
-  const Source source = get(digest);
+  const Source source = read_blob(digest);
   for (;;) {
-    CO_TRY(const std::string piece, co_await source());
-    if (piece.empty()) co_return out;
-    out += piece;
-    if (out.size() > kMostText)
+    CO_TRY(const std::string chunk, co_await source());
+    if (chunk.empty()) co_return out;
+    out += chunk;
+    if (out.size() > kMaxTextBytes)
       co_return fail(Code::kInvalid, "blob " + digest + " is too large to be a manifest or an image config");
   }
 }

@@ -6,20 +6,20 @@
 
 namespace panal {
 
-class KitContent {
+class ClientContentStore {
  public:
   /// `id`: by which the client knows the folder.
-  KitContent(std::shared_ptr<KitSession> session, std::string id)
+  ClientContentStore(std::shared_ptr<BuildKitSession> session, std::string id)
       : session_(std::move(session)), id_(std::move(id)) {}
   /// Nothing is sent of what is there.
-  Task<Result<>> put(std::string digest, int64_t size_bytes, Source data);
+  Task<Result<>> write_blob(std::string digest, int64_t size_bytes, Source data);
   /// Its digest is the reader's matter.
-  Source get(std::string digest) const;
-  Task<Result<std::string>> text(std::string digest) const;
+  Source read_blob(std::string digest) const;
+  Task<Result<std::string>> read_text(std::string digest) const;
 
  private:
-  Result<std::unique_ptr<RpcStream>> open(const char* method) const;
-  std::shared_ptr<KitSession> session_;
+  Result<std::unique_ptr<RpcStream>> open_stream(const char* method) const;
+  std::shared_ptr<BuildKitSession> session_;
   std::string id_;
 };
 

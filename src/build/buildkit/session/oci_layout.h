@@ -7,9 +7,9 @@
 
 namespace panal {
 
-class ClientLayout {
+class ClientOciLayout {
  public:
-  ClientLayout(Loop& loop, Images& images, Layers& layers, KitContent content)
+  ClientOciLayout(Loop& loop, Images& images, LayerStore& layers, ClientContentStore content)
       : loop_(loop), images_(images), layers_(layers), content_(std::move(content)) {}
 
   /// The entries of an index; nullopt when the digest names the manifest of one image.
@@ -25,13 +25,13 @@ class ClientLayout {
                                        std::map<std::string, std::string> annotations);
 
  private:
-  Task<Result<>> transfer(Image image) const;
+  Task<Result<>> fetch_image(Image image) const;
   Task<Result<std::string>> write_text(std::string text);
 
   Loop& loop_;
   Images& images_;
-  Layers& layers_;
-  KitContent content_;
+  LayerStore& layers_;
+  ClientContentStore content_;
 };
 
 /// An OCI descriptor as JSON.

@@ -11,29 +11,33 @@ static bool is_ascii(const std::vector<std::string>& values) {
   return true;
 }
 
-static Result<std::unique_ptr<RpcStream>> ask_for(KitSession& session, const FolderWish& wish) {
-  RpcHeaders headers{{"dir-name", wish.name}};
+static Result<std::unique_ptr<RpcStream>> request_directory(BuildKitSession& session,
+                                                            const DirectoryRequest& request) {
+  RpcHeaders headers{{"dir-name", request.name}};
   const auto add = [&headers](const std::string& key, const std::vector<std::string>& values) {
-    const bool plain = is_ascii(values);
-    for (const auto& value : values) headers.emplace(key, plain ? value : url_encode(value));
-    if (!plain) headers.emplace(key + "-encoded", "1");
+    const bool ascii = is_ascii(values);
+    for (const auto& value : values) headers.emplace(key, ascii ? value : url_encode(value));
+    if (!ascii) headers.emplace(key + "-encoded", "1");
   };
-  if (wish.paths) add("followpaths", *wish.paths);
-  add("exclude-patterns", wish.exclude);
+  if (request.paths) add("followpaths", *request.paths);
+  add("exclude-patterns", request.exclude);
   return session.open("/moby.filesync.v1.FileSync/DiffCopy", std::move(headers));
 }
 
-Task<Result<std::map<std::string, std::string>>> receive_texts(KitSession& session, FolderWish wish,
-                                                               BytesCame came) {
-  CO_TRY(const auto stream, ask_for(session, wish));
-  co_return co_await receive_texts(*stream, std::move(came));
+Task<Result<std::map<std::string, std::string>>> receive_small_files(BuildKitSession& session,
+                                                                     DirectoryRequest request,
+                                                                     ReceiveProgress on_progress) {
+  CO_TRY(const auto stream, request_directory(session, request));
+  co_return co_await receive_small_files(*stream, std::move(on_progress));
 }
 
-Task<Result<std::vector<kit::Stat>>> receive_folder(Loop& loop, KitSession& session, FolderWish wish,
-                                                    std::string root, std::vector<kit::Stat> known,
-                                                    BytesCame came) {
-  CO_TRY(const auto stream, ask_for(session, wish));
-  co_return co_await receive_folder(loop, *stream, std::move(root), std::move(known), std::move(came));
+Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, BuildKitSession& session,
+                                                       DirectoryRequest request, std::string root,
+                                                       std::vector<kit::Stat> known_entries,
+                                                       ReceiveProgress on_progress) {
+  CO_TRY(const auto stream, request_directory(session, request));
+  co_return co_await receive_directory(loop, *stream, std::move(root), std::move(known_entries),
+                                       std::move(on_progress));
 }
 
 }  // namespace panal

@@ -7,80 +7,82 @@
 
 namespace panal {
 
-static Result<std::unique_ptr<RpcStream>> open_stream(KitSession& session, size_t number) {
+static Result<std::unique_ptr<RpcStream>> open_export_stream(BuildKitSession& session,
+                                                             size_t exporter_index) {
   return session.open("/moby.filesync.v1.FileSend/DiffCopy",
-                      {{"buildkit-attachable-exporter-id", std::to_string(number)}});
+                      {{"buildkit-attachable-exporter-id", std::to_string(exporter_index)}});
 }
 
-static Task<Result<>> end_of(RpcStream& stream) {
+static Task<Result<>> wait_for_stream_end(RpcStream& stream) {
   for (;;) {
-    CO_TRY(const auto more, co_await stream.read());
-    if (!more) co_return Result<>{};
+    CO_TRY(const auto message, co_await stream.read());
+    if (!message) co_return Result<>{};
   }
 }
 
-Task<Result<>> send_archive(KitSession& session, size_t number, std::function<Task<Result<>>(Sink)> pack,
-                            BytesSent sent) {
-  CO_TRY(const auto stream, open_stream(session, number));
+Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_index,
+                            std::function<Task<Result<>>(Sink)> write_archive, SendProgress on_progress) {
+  CO_TRY(const auto stream, open_export_stream(session, exporter_index));
   int64_t bytes = 0;
   const Sink sink = [&](std::string_view data) -> Task<Result<>> {
-    for (size_t at = 0; at < data.size(); at += kKitPiece) {
-      kit::Bytes piece;
-      piece.set_data(std::string(data.substr(at, kKitPiece)));
-      CO_TRYV(co_await stream->write(piece.SerializeAsString()));
+    for (size_t pos = 0; pos < data.size(); pos += kFileSyncChunkBytes) {
+      kit::Bytes chunk;
+      chunk.set_data(std::string(data.substr(pos, kFileSyncChunkBytes)));
+      CO_TRYV(co_await stream->write(chunk.SerializeAsString()));
     }
-    sent(bytes += static_cast<int64_t>(data.size()));
+    on_progress(bytes += static_cast<int64_t>(data.size()));
     co_return Result<>{};
   };
-  CO_TRYV(co_await pack(sink));
+  CO_TRYV(co_await write_archive(sink));
   stream->finish();
-  co_return co_await end_of(*stream);
+  co_return co_await wait_for_stream_end(*stream);
 }
 
 // Sorted folder by folder, which is the order that the client wants.
-static Result<> list_below(const std::string& root, const std::string& folder, std::vector<kit::Stat>& out) {
-  for (const auto& name : list_dir(root + "/" + folder)) {
-    const std::string path = folder.empty() ? name : folder + "/" + name, full = root + "/" + path;
-    struct stat s{};
-    if (::lstat(full.c_str(), &s) != 0) return fail(sys_error(errno, "lstat", full));
-    TRY(kit::Stat entry, entry_of(full, s));
+static Result<> list_recursively(const std::string& root, const std::string& dir,
+                                 std::vector<kit::Stat>& out) {
+  for (const auto& name : list_dir(root + "/" + dir)) {
+    const std::string path = dir.empty() ? name : dir + "/" + name, full_path = root + "/" + path;
+    struct stat info{};
+    if (::lstat(full_path.c_str(), &info) != 0) return fail(sys_error(errno, "lstat", full_path));
+    TRY(kit::Stat entry, make_stat_entry(full_path, info));
     entry.set_path(path);
-    entry.set_uid(s.st_uid);
-    entry.set_gid(s.st_gid);
+    entry.set_uid(info.st_uid);
+    entry.set_gid(info.st_gid);
     out.push_back(std::move(entry));
-    if (S_ISDIR(s.st_mode)) TRYV(list_below(root, path, out));
+    if (S_ISDIR(info.st_mode)) TRYV(list_recursively(root, path, out));
   }
   return {};
 }
 
-static Result<FileList> list_all(const std::map<std::string, std::string>& roots) {
+static Result<FileList> list_roots(const std::map<std::string, std::string>& roots) {
   FileList out;
-  for (const auto& [folder, root] : roots) {
-    std::vector<kit::Stat> below;
-    TRYV(list_below(root, "", below));
-    if (!folder.empty()) {
+  for (const auto& [dir, root] : roots) {
+    std::vector<kit::Stat> entries;
+    TRYV(list_recursively(root, "", entries));
+    if (!dir.empty()) {
       kit::Stat& top = out.entries.emplace_back();
-      top.set_path(folder);
+      top.set_path(dir);
       top.set_mode(go_mode(S_IFDIR | 0755));
-      out.files.push_back(root);
+      out.local_paths.push_back(root);
     }
-    for (auto& entry : below) {
-      out.files.push_back(root + "/" + entry.path());
-      if (!folder.empty()) entry.set_path(folder + "/" + entry.path());
+    for (auto& entry : entries) {
+      out.local_paths.push_back(root + "/" + entry.path());
+      if (!dir.empty()) entry.set_path(dir + "/" + entry.path());
       out.entries.push_back(std::move(entry));
     }
   }
   return out;
 }
 
-Task<Result<>> send_folders(Loop& loop, KitSession& session, size_t number,
-                            std::map<std::string, std::string> roots, BytesSent sent) {
-  CO_TRY(const auto stream, open_stream(session, number));
-  const auto list = [&] { return list_all(roots); };
+Task<Result<>> send_directories(Loop& loop, BuildKitSession& session, size_t exporter_index,
+                                std::map<std::string, std::string> roots, SendProgress on_progress) {
+  CO_TRY(const auto stream, open_export_stream(session, exporter_index));
+  const auto list = [&] { return list_roots(roots); };
   CO_TRY(const FileList listed, co_await blocking(loop, list, Lane::kLong));
-  CO_TRYV(co_await send_files(loop, *stream, listed, std::move(sent)));
+  CO_TRYV(co_await send_files(loop, *stream, listed, std::move(on_progress)));
   stream->finish();
-  co_return co_await end_of(*stream);
+  co_return co_await wait_for_stream_end(*stream);
 }
 
 }  // namespace panal

@@ -8,10 +8,10 @@
 namespace panal {
 
 /// `number`: of the client's --output.
-Task<Result<>> send_archive(KitSession& session, size_t number, std::function<Task<Result<>>(Sink)> pack,
-                            BytesSent sent);
+Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_index,
+                            std::function<Task<Result<>>(Sink)> write_archive, SendProgress on_progress);
 /// `roots`: by the folder that each gets; "": it is the result itself.
-Task<Result<>> send_folders(Loop& loop, KitSession& session, size_t number,
-                            std::map<std::string, std::string> roots, BytesSent sent);
+Task<Result<>> send_directories(Loop& loop, BuildKitSession& session, size_t exporter_index,
+                                std::map<std::string, std::string> roots, SendProgress on_progress);
 
 }  // namespace panal

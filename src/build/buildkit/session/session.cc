@@ -2,35 +2,35 @@
 
 namespace panal {
 
-static constexpr Duration kPatience = 10s;  // as long as the client waits for our first word there
+static constexpr Duration kSessionTimeout = 10s;  // as long as the client waits for our first word there
 
-Task<Result<std::string>> KitSession::call(std::string method, std::string request) {
+Task<Result<std::string>> BuildKitSession::call(std::string method, std::string request) {
   CO_TRY(const auto stream, open(std::move(method), {}));
   CO_TRYV(co_await stream->write(std::move(request)));
   stream->finish();
-  CO_TRY(auto reply, co_await stream->read());
-  if (!reply) co_return fail(Code::kInternal, "the client sent an empty response");
+  CO_TRY(auto response, co_await stream->read());
+  if (!response) co_return fail(Code::kInternal, "the client sent an empty response");
   CO_TRYV(co_await stream->read());  // its end says whether the answer counts
-  co_return std::move(*reply);
+  co_return std::move(*response);
 }
 
-Task<void> KitSessions::run(Stream& stream, std::string id, std::string shared_key) {
-  const auto caller = grpc_.caller(stream);
-  const auto session = std::make_shared<KitSession>(caller, std::move(shared_key));
+Task<void> BuildKitSessions::run(Stream& stream, std::string id, std::string shared_key) {
+  const auto caller = grpc_.create_client(stream);
+  const auto session = std::make_shared<BuildKitSession>(caller, std::move(shared_key));
   sessions_[id] = session;
-  came_.notify(loop_);
+  session_added_.notify(loop_);
   co_await caller->run();
-  session->gone()->halt();
+  session->closed()->cancel();
   if (const auto it = sessions_.find(id); it != sessions_.end() && it->second == session) sessions_.erase(it);
 }
 
-Task<Result<std::shared_ptr<KitSession>>> KitSessions::find(std::string id) {
-  if (id.empty()) co_return std::make_shared<KitSession>();
-  const MonoTime deadline = loop_.now() + kPatience;
+Task<Result<std::shared_ptr<BuildKitSession>>> BuildKitSessions::find(std::string id) {
+  if (id.empty()) co_return std::make_shared<BuildKitSession>();
+  const MonoTime deadline = loop_.now() + kSessionTimeout;
   for (;;) {
     if (const auto it = sessions_.find(id); it != sessions_.end()) co_return it->second;
     if (loop_.now() >= deadline) co_return fail(Code::kNotFound, "no active session for " + id.substr(0, 64));
-    (void)co_await came_.wait(loop_, deadline - loop_.now());
+    (void)co_await session_added_.wait(loop_, deadline - loop_.now());
   }
 }
 

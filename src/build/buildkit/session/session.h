@@ -9,11 +9,11 @@
 
 namespace panal {
 
-class KitSession {
+class BuildKitSession {
  public:
   /// For a build whose client has opened no session: every call fails with kNotFound.
-  KitSession() = default;
-  KitSession(std::shared_ptr<GrpcCaller> caller, std::string shared_key)
+  BuildKitSession() = default;
+  BuildKitSession(std::shared_ptr<GrpcClient> caller, std::string shared_key)
       : caller_(std::move(caller)), shared_key_(std::move(shared_key)) {}
   /// One request, one reply.
   Task<Result<std::string>> call(std::string method, std::string request);
@@ -23,40 +23,40 @@ class KitSession {
   }
   /// The same for the same folder of the same client; "": it has none.
   const std::string& shared_key() const { return shared_key_; }
-  const std::shared_ptr<Halt>& gone() const { return gone_; }
+  const std::shared_ptr<CancelToken>& closed() const { return closed_; }
 
  private:
-  std::shared_ptr<GrpcCaller> caller_;
+  std::shared_ptr<GrpcClient> caller_;
   std::string shared_key_;
-  std::shared_ptr<Halt> gone_ = std::make_shared<Halt>();
+  std::shared_ptr<CancelToken> closed_ = std::make_shared<CancelToken>();
 };
 
 /// The next piece of data that comes in messages M; empty at the end. `what` it is, for the error.
 template <class M>
-Task<Result<std::string>> next_data(RpcStream& stream, std::string what) {
+Task<Result<std::string>> read_data_chunk(RpcStream& stream, std::string description) {
   for (;;) {
     CO_TRY(const auto message, co_await stream.read());
     if (!message) co_return std::string();
-    M piece;
-    if (!piece.ParseFromString(*message))
-      co_return fail(Code::kInvalid, "the client sent a malformed " + what);
-    if (!piece.data().empty()) co_return std::move(*piece.mutable_data());
+    M chunk;
+    if (!chunk.ParseFromString(*message))
+      co_return fail(Code::kInvalid, "the client sent a malformed " + description);
+    if (!chunk.data().empty()) co_return std::move(*chunk.mutable_data());
   }
 }
 
-class KitSessions {
+class BuildKitSessions {
  public:
-  KitSessions(Loop& loop, Grpc& grpc) : loop_(loop), grpc_(grpc) {}
+  BuildKitSessions(Loop& loop, Grpc& grpc) : loop_(loop), grpc_(grpc) {}
   /// Returns when the client has ended it.
   Task<void> run(Stream& stream, std::string id, std::string shared_key);
   /// It may come a little later than the build that names it.
-  Task<Result<std::shared_ptr<KitSession>>> find(std::string id);
+  Task<Result<std::shared_ptr<BuildKitSession>>> find(std::string id);
 
  private:
   Loop& loop_;
   Grpc& grpc_;
-  std::map<std::string, std::shared_ptr<KitSession>> sessions_;
-  Event came_;
+  std::map<std::string, std::shared_ptr<BuildKitSession>> sessions_;
+  Event session_added_;
 };
 
 }  // namespace panal

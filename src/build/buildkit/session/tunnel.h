@@ -8,33 +8,33 @@
 
 namespace panal {
 
-class Tunnel final : public Stream {
+class GrpcTunnel final : public Stream {
  public:
-  explicit Tunnel(RpcStream& outer) : outer_(outer) {}
+  explicit GrpcTunnel(RpcStream& stream) : stream_(stream) {}
   Task<Result<size_t>> read(std::span<char> into) override {
-    while (early_.empty()) {
-      CO_TRY(const auto message, co_await outer_.read());
-      kit::Bytes piece;
-      if (!message || !piece.ParseFromString(*message)) co_return size_t{0};
-      early_ = std::move(*piece.mutable_data());
+    while (buffer_.empty()) {
+      CO_TRY(const auto message, co_await stream_.read());
+      kit::Bytes chunk;
+      if (!message || !chunk.ParseFromString(*message)) co_return size_t{0};
+      buffer_ = std::move(*chunk.mutable_data());
     }
-    const size_t n = std::min(into.size(), early_.size());
-    std::copy_n(early_.data(), n, into.data());
-    early_.erase(0, n);
+    const size_t n = std::min(into.size(), buffer_.size());
+    std::copy_n(buffer_.data(), n, into.data());
+    buffer_.erase(0, n);
     co_return n;
   }
   Task<Result<>> write(std::string_view data) override {
-    kit::Bytes piece;
-    piece.set_data(std::string(data));
-    return outer_.write(piece.SerializeAsString());
+    kit::Bytes chunk;
+    chunk.set_data(std::string(data));
+    return stream_.write(chunk.SerializeAsString());
   }
   void close_write() override {}
-  Task<void> hung_up() override { co_return; }
+  Task<void> wait_for_hangup() override { co_return; }
   void close() override {}
 
  private:
-  RpcStream& outer_;
-  std::string early_;
+  RpcStream& stream_;
+  std::string buffer_;
 };
 
 }  // namespace panal

@@ -13,127 +13,138 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kTurn(5);   // then another step that has something to say gets the word
-constexpr int64_t kPause = 5'000'000'000;  // between two lines about the same part
+constexpr std::chrono::seconds kStepSwitchDelay(
+    5);  // then another step that has something to say gets the word
+constexpr int64_t kProgressIntervalNs = 5'000'000'000;  // between two lines about the same part
 
-class Plain final : public BuildDisplay {
+class PlainDisplay final : public BuildDisplay {
  public:
-  explicit Plain(const Trace& trace) : trace_(trace) {}
+  explicit PlainDisplay(const Trace& trace) : trace_(trace) {}
 
-  void refresh(bool last) override {
-    std::vector<Step*> ended, open;
-    for (Step* step : trace_.begun())
-      if (step->is_news) (step->ended ? ended : open).push_back(step);
-    std::ranges::sort(ended, {}, [&](const Step* s) { return s == now_ ? 0 : s->last_end(); });
-    for (Step* step : ended) tell(*step);
-    tell_open(open);
-    if (last) close_line();
+  void refresh(bool is_final) override {
+    std::vector<Step*> completed, active;
+    for (Step* step : trace_.started_steps())
+      if (step->is_dirty) (step->completed ? completed : active).push_back(step);
+    std::ranges::sort(completed, {},
+                      [&](const Step* step) { return step == current_ ? 0 : step->last_end_ns(); });
+    for (Step* step : completed) print_step(*step);
+    print_active_steps(active);
+    if (is_final) end_partial_line();
     std::fflush(stderr);
   }
 
  private:
-  struct Told {
+  struct PrintState {
     int number = 0;
-    size_t lines = 0, letters = 0;  // of its output; letters: of the line that is not whole
+    size_t lines = 0, partial_line_bytes = 0;  // of its output; letters: of the line that is not whole
     size_t warnings = 0;
-    std::map<std::string, Part> parts;
+    std::map<std::string, Transfer> transfers;
   };
 
-  void tell_open(std::vector<Step*> open) {
-    if (now_ && now_->is_news) tell(*now_);
-    std::erase_if(open, [](const Step* step) { return !step->is_news; });
-    const bool is_free = !now_ || (Clock::now() - since_ > kTurn && !open.empty());
-    if (!is_free) return;
-    if (!open.empty()) return tell(*open.front());
-    const auto& all = trace_.begun();
-    const auto found = std::ranges::find_if(all, [](const Step* step) { return !step->ended; });
-    if (found != all.end()) tell(**found);
+  void print_active_steps(std::vector<Step*> active) {
+    if (current_ && current_->is_dirty) print_step(*current_);
+    std::erase_if(active, [](const Step* step) { return !step->is_dirty; });
+    const bool can_switch =
+        !current_ || (Clock::now() - current_since_ > kStepSwitchDelay && !active.empty());
+    if (!can_switch) return;
+    if (!active.empty()) return print_step(*active.front());
+    const auto& started = trace_.started_steps();
+    const auto found = std::ranges::find_if(started, [](const Step* step) { return !step->completed; });
+    if (found != started.end()) print_step(**found);
   }
 
-  void line(const Told& told, const std::string& text) {
-    std::fprintf(stderr, "#%d %s\n", told.number, harmless(text).c_str());
+  void print_line(const PrintState& state, const std::string& text) {
+    std::fprintf(stderr, "#%d %s\n", state.number, escape_control_characters(text).c_str());
   }
 
-  void close_line() {
-    if (now_ && told_[now_].letters > 0) std::fputc('\n', stderr);
-    if (now_) told_[now_].letters = 0;
+  void end_partial_line() {
+    if (current_ && print_states_[current_].partial_line_bytes > 0) std::fputc('\n', stderr);
+    if (current_) print_states_[current_].partial_line_bytes = 0;
   }
 
-  void give_word(Step& step, Told& told) {
-    if (now_ == &step) return;
-    if (now_) {
-      close_line();
-      line(told_[now_], "...");
+  void switch_to(Step& step, PrintState& state) {
+    if (current_ == &step) return;
+    if (current_) {
+      end_partial_line();
+      print_line(print_states_[current_], "...");
     }
     if (last_number_ > 0) std::fputc('\n', stderr);
-    if (told.number == 0) told.number = ++last_number_;
-    line(told, step.name);
-    now_ = &step;
-    since_ = Clock::now();
+    if (state.number == 0) state.number = ++last_number_;
+    print_line(state, step.name);
+    current_ = &step;
+    current_since_ = Clock::now();
   }
 
   // Not every packet: one line for each 5 percent, or each 5 seconds.
-  bool is_worth_it(const Part& part, const Told& told) const {
-    const auto before = told.parts.find(part.id);
-    if (before == told.parts.end() || part.end != 0) return true;
-    const int64_t more = part.current - before->second.current;
-    return (part.total > 0 && more * 20 >= part.total) || part.time - before->second.time >= kPause;
+  bool should_print_progress(const Transfer& transfer, const PrintState& state) const {
+    const auto previous = state.transfers.find(transfer.id);
+    if (previous == state.transfers.end() || transfer.end_ns != 0) return true;
+    const int64_t advance = transfer.current - previous->second.current;
+    return (transfer.total > 0 && advance * 20 >= transfer.total) ||
+           transfer.updated_ns - previous->second.updated_ns >= kProgressIntervalNs;
   }
 
-  void tell_parts(Step& step, Told& told) {
-    for (Part& part : step.parts) {
-      if (!std::exchange(part.is_news, false) || !is_worth_it(part, told)) continue;
-      told.parts[part.id] = part;
-      const std::string size = amount(part);
-      const double seconds = static_cast<double>((part.end ? part.end : part.time) - part.begin) / 1e9;
-      line(told, part.id + (size.empty() ? "" : " " + size) +
-                     (part.begin && seconds > 0.01 ? fmt::format(" {:.1f}s", seconds) : "") +
-                     (part.end ? " done" : ""));
+  void print_transfers(Step& step, PrintState& state) {
+    for (Transfer& transfer : step.transfers) {
+      if (!std::exchange(transfer.is_dirty, false) || !should_print_progress(transfer, state)) continue;
+      state.transfers[transfer.id] = transfer;
+      const std::string size = format_transfer_size(transfer);
+      const double seconds =
+          static_cast<double>((transfer.end_ns ? transfer.end_ns : transfer.updated_ns) - transfer.start_ns) /
+          1e9;
+      print_line(state, transfer.id + (size.empty() ? "" : " " + size) +
+                            (transfer.start_ns && seconds > 0.01 ? fmt::format(" {:.1f}s", seconds) : "") +
+                            (transfer.end_ns ? " done" : ""));
     }
   }
 
-  void tell_output(const Step& step, Told& told) {
-    told.lines = std::max(told.lines, step.lines_gone);
-    for (; told.lines < step.lines_gone + step.lines.size(); ++told.lines) {
-      const std::string& text = step.lines[told.lines - step.lines_gone];
-      const bool is_open = step.line_is_open && told.lines + 1 == step.lines_gone + step.lines.size();
-      if (told.letters == 0) std::fprintf(stderr, "#%d ", told.number);
-      std::fputs(harmless(std::string_view(text).substr(told.letters)).c_str(), stderr);
-      told.letters = is_open ? text.size() : 0;
-      if (is_open) return;
+  void print_log(const Step& step, PrintState& state) {
+    state.lines = std::max(state.lines, step.dropped_lines);
+    for (; state.lines < step.dropped_lines + step.log_lines.size(); ++state.lines) {
+      const std::string& text = step.log_lines[state.lines - step.dropped_lines];
+      const bool is_partial =
+          step.has_partial_line && state.lines + 1 == step.dropped_lines + step.log_lines.size();
+      if (state.partial_line_bytes == 0) std::fprintf(stderr, "#%d ", state.number);
+      std::fputs(escape_control_characters(std::string_view(text).substr(state.partial_line_bytes)).c_str(),
+                 stderr);
+      state.partial_line_bytes = is_partial ? text.size() : 0;
+      if (is_partial) return;
       std::fputc('\n', stderr);
     }
   }
 
-  void tell(Step& step) {
-    Told& told = told_[&step];
-    step.is_news = false;
-    give_word(step, told);
-    tell_parts(step, told);
-    for (; told.warnings < step.warnings.size(); ++told.warnings)
-      line(told, "WARN: " + step.warnings[told.warnings]);
-    tell_output(step, told);
-    const bool works = std::ranges::any_of(step.parts, [](const Part& part) { return part.end == 0; });
-    if (!step.ended || works) return;
-    close_line();
-    now_ = nullptr;
-    if (step.cancelled())
-      line(told, "CANCELED");
+  void print_step(Step& step) {
+    PrintState& state = print_states_[&step];
+    step.is_dirty = false;
+    switch_to(step, state);
+    print_transfers(step, state);
+    for (; state.warnings < step.warnings.size(); ++state.warnings)
+      print_line(state, "WARN: " + step.warnings[state.warnings]);
+    print_log(step, state);
+    const bool has_active_transfer =
+        std::ranges::any_of(step.transfers, [](const Transfer& transfer) { return transfer.end_ns == 0; });
+    if (!step.completed || has_active_transfer) return;
+    end_partial_line();
+    current_ = nullptr;
+    if (step.is_cancelled())
+      print_line(state, "CANCELED");
     else if (!step.error.empty())
-      line(told, "ERROR: " + step.error);
+      print_line(state, "ERROR: " + step.error);
     else
-      line(told, step.cached ? "CACHED" : fmt::format("DONE {:.1f}s", step.seconds(0)));
+      print_line(state, step.cached ? "CACHED" : fmt::format("DONE {:.1f}s", step.seconds(0)));
   }
 
   const Trace& trace_;
-  std::map<const Step*, Told> told_;
-  Step* now_ = nullptr;  // it has the word
-  Clock::time_point since_;
+  std::map<const Step*, PrintState> print_states_;
+  Step* current_ = nullptr;  // it has the word
+  Clock::time_point current_since_;
   int last_number_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<BuildDisplay> plain_display(const Trace& trace) { return std::make_unique<Plain>(trace); }
+std::unique_ptr<BuildDisplay> make_plain_display(const Trace& trace) {
+  return std::make_unique<PlainDisplay>(trace);
+}
 
 }  // namespace panal::cli

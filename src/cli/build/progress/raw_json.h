@@ -5,6 +5,6 @@
 
 namespace panal::cli {
 
-JsonObject raw_status(const kit::Status& status);
+JsonObject status_to_json(const kit::Status& status);
 
 }  // namespace panal::cli

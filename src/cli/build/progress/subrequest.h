@@ -6,6 +6,7 @@
 namespace panal::cli {
 
 /// To stdout; the exit code. `dockerfile`: as the user knows it.
-int show_answers(const std::map<std::string, std::string>& answers, const std::string& dockerfile);
+int print_subrequest_result(const std::map<std::string, std::string>& metadata,
+                            const std::string& dockerfile);
 
 }  // namespace panal::cli

@@ -9,104 +9,106 @@
 
 namespace panal::cli {
 
-static constexpr size_t kMostLines = 5000;  // of one step, for who wants to see why it failed
-static constexpr size_t kLongestLine = 64 << 10;
+static constexpr size_t kMaxLogLines = 5000;  // of one step, for who wants to see why it failed
+static constexpr size_t kMaxLineBytes = 64 << 10;
 
-static int64_t nanoseconds(const kit::Time& time) { return time.seconds() * 1'000'000'000 + time.nanos(); }
+static int64_t to_nanoseconds(const kit::Time& time) { return time.seconds() * 1'000'000'000 + time.nanos(); }
 
 double Step::seconds(int64_t now) const {
-  int64_t sum = 0, until = 0;
-  for (const auto& [begin, end] : spans) {
+  int64_t sum = 0, covered_until = 0;
+  for (const auto& [begin, end] : intervals) {
     const int64_t stop = end == 0 ? std::max(now, begin) : end;
-    if (stop <= until) continue;
-    sum += stop - std::max(begin, until);
-    until = stop;
+    if (stop <= covered_until) continue;
+    sum += stop - std::max(begin, covered_until);
+    covered_until = stop;
   }
   return static_cast<double>(sum) / 1e9;
 }
 
-Step* Trace::find(const std::string& digest) const {
+Step* Trace::find_step(const std::string& digest) const {
   const auto found = steps_.find(digest);
   return found == steps_.end() ? nullptr : found->second.get();
 }
 
 // A step may be told again before it begins, and begin again after it has ended: first its cache is looked
 // for, then it is done.
-void Trace::take_vertex(const kit::Vertex& vertex) {
+void Trace::update_vertex(const kit::Vertex& vertex) {
   auto& step = steps_[vertex.digest()];
   if (!step) step = std::make_unique<Step>();
-  const bool begins = vertex.has_started();
-  if (!begins && !step->spans.empty()) return;
+  const bool has_started = vertex.has_started();
+  if (!has_started && !step->intervals.empty()) return;
   step->digest = vertex.digest();
   step->name = vertex.name();
   step->error = vertex.error();
   step->cached = vertex.cached();
-  step->ended = vertex.has_completed();
-  if (!begins) return;
-  if (step->spans.empty()) begun_.push_back(step.get());
-  const int64_t begin = nanoseconds(vertex.started());
-  if (begin_ == 0) begin_ = begin;
-  step->spans[begin] = vertex.has_completed() ? nanoseconds(vertex.completed()) : 0;
-  step->is_news = true;
+  step->completed = vertex.has_completed();
+  if (!has_started) return;
+  if (step->intervals.empty()) started_.push_back(step.get());
+  const int64_t start = to_nanoseconds(vertex.started());
+  if (start_ns_ == 0) start_ns_ = start;
+  step->intervals[start] = vertex.has_completed() ? to_nanoseconds(vertex.completed()) : 0;
+  step->is_dirty = true;
 }
 
-void Trace::take_part(const kit::VertexStatus& status) {
-  Step* step = find(status.vertex());
+void Trace::update_transfer(const kit::VertexStatus& status) {
+  Step* step = find_step(status.vertex());
   if (!step) return;
-  auto part = std::ranges::find(step->parts, status.id(), &Part::id);
-  if (part == step->parts.end()) part = step->parts.insert(part, Part{.id = status.id()});
-  part->current = status.current();
-  part->total = status.total();
-  part->begin = status.has_started() ? nanoseconds(status.started()) : part->begin;
-  part->end = status.has_completed() ? nanoseconds(status.completed()) : 0;
-  part->time = nanoseconds(status.time());
-  part->is_news = true;
-  step->is_news = true;
+  auto transfer = std::ranges::find(step->transfers, status.id(), &Transfer::id);
+  if (transfer == step->transfers.end())
+    transfer = step->transfers.insert(transfer, Transfer{.id = status.id()});
+  transfer->current = status.current();
+  transfer->total = status.total();
+  transfer->start_ns = status.has_started() ? to_nanoseconds(status.started()) : transfer->start_ns;
+  transfer->end_ns = status.has_completed() ? to_nanoseconds(status.completed()) : 0;
+  transfer->updated_ns = to_nanoseconds(status.time());
+  transfer->is_dirty = true;
+  step->is_dirty = true;
 }
 
-static std::string moment(int64_t after) {
-  const double seconds = static_cast<double>(after) / 1e9;
+static std::string format_elapsed(int64_t elapsed_ns) {
+  const double seconds = static_cast<double>(elapsed_ns) / 1e9;
   return fmt::format("{:.{}f} ", seconds, seconds < 10 ? 3 : seconds < 100 ? 2 : 1);
 }
 
-void Trace::take_log(const kit::VertexLog& log) {
-  Step* step = find(log.vertex());
+void Trace::append_log(const kit::VertexLog& log) {
+  Step* step = find_step(log.vertex());
   if (!step) return;
-  step->is_news = true;
+  step->is_dirty = true;
   const std::string& text = log.text();
-  for (size_t at = 0; at < text.size();) {
-    const size_t end = std::min(text.find('\n', at), text.size());
-    if (!step->line_is_open) step->lines.push_back(moment(nanoseconds(log.time()) - step->last_begin()));
-    step->lines.back() += text.substr(at, end - at);
-    step->line_is_open = end == text.size() && step->lines.back().size() < kLongestLine;
-    at = end + 1;
+  for (size_t offset = 0; offset < text.size();) {
+    const size_t end = std::min(text.find('\n', offset), text.size());
+    if (!step->has_partial_line)
+      step->log_lines.push_back(format_elapsed(to_nanoseconds(log.time()) - step->last_start_ns()));
+    step->log_lines.back() += text.substr(offset, end - offset);
+    step->has_partial_line = end == text.size() && step->log_lines.back().size() < kMaxLineBytes;
+    offset = end + 1;
   }
-  while (step->lines.size() > kMostLines) {
-    step->lines.pop_front();
-    ++step->lines_gone;
+  while (step->log_lines.size() > kMaxLogLines) {
+    step->log_lines.pop_front();
+    ++step->dropped_lines;
   }
 }
 
-void Trace::take(const kit::Status& status) {
-  for (const auto& vertex : status.vertexes()) take_vertex(vertex);
-  for (const auto& part : status.statuses()) take_part(part);
+void Trace::update(const kit::Status& status) {
+  for (const auto& vertex : status.vertexes()) update_vertex(vertex);
+  for (const auto& transfer : status.statuses()) update_transfer(transfer);
   for (const auto& warning : status.warnings()) {
-    Step* step = find(warning.vertex());
+    Step* step = find_step(warning.vertex());
     if (!step) continue;
     step->warnings.push_back(warning.text());
-    step->is_news = true;
+    step->is_dirty = true;
     warnings_.push_back(warning);
   }
-  for (const auto& log : status.logs()) take_log(log);
+  for (const auto& log : status.logs()) append_log(log);
 }
 
-const Step* Trace::failed() const {
-  const auto found =
-      std::ranges::find_if(begun_, [](const Step* s) { return !s->error.empty() && !s->cancelled(); });
-  return found == begun_.end() ? nullptr : *found;
+const Step* Trace::failed_step() const {
+  const auto found = std::ranges::find_if(
+      started_, [](const Step* step) { return !step->error.empty() && !step->is_cancelled(); });
+  return found == started_.end() ? nullptr : *found;
 }
 
-std::string transferred(int64_t bytes) {
+std::string format_bytes(int64_t bytes) {
   constexpr std::array kUnits = {"kB", "MB", "GB", "TB"};
   if (bytes < 1000) return std::to_string(bytes) + "B";
   double value = static_cast<double>(bytes) / 1000;
@@ -115,9 +117,9 @@ std::string transferred(int64_t bytes) {
   return fmt::format("{:.2f}{}", value, kUnits[unit]);
 }
 
-std::string amount(const Part& part) {
-  if (part.total != 0) return transferred(part.current) + " / " + transferred(part.total);
-  return part.current == 0 ? "" : transferred(part.current);
+std::string format_transfer_size(const Transfer& transfer) {
+  if (transfer.total != 0) return format_bytes(transfer.current) + " / " + format_bytes(transfer.total);
+  return transfer.current == 0 ? "" : format_bytes(transfer.current);
 }
 
 }  // namespace panal::cli

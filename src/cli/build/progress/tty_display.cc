@@ -14,118 +14,127 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kLastWords = 6;
-constexpr int kLeastRoom = 20;  // columns for a name; on a smaller screen there is nothing to see
+constexpr size_t kLogTailLines = 6;
+constexpr int kMinNameWidth = 20;  // columns for a name; on a smaller screen there is nothing to see
 
 struct Row {
   std::string text, time;
   int color = 0;
-  bool is_open = false;  // goes on
+  bool is_active = false;  // goes on
 };
 
 /// So many columns of it at most.
-std::string fitting(const std::string& text, size_t columns) {
+std::string truncate_to_width(const std::string& text, size_t columns) {
   std::string out;
-  for (size_t at = 0; at < text.size();) {
-    const size_t length = std::max<size_t>(1, utf8_length(std::string_view(text).substr(at)));
-    if (screen_width(out + text.substr(at, length)) > columns) break;
-    out += text.substr(at, length);
-    at += length;
+  for (size_t offset = 0; offset < text.size();) {
+    const size_t length = std::max<size_t>(1, utf8_length(std::string_view(text).substr(offset)));
+    if (display_width(out + text.substr(offset, length)) > columns) break;
+    out += text.substr(offset, length);
+    offset += length;
   }
   return out;
 }
 
-class Screen final : public BuildDisplay {
+class TtyDisplay final : public BuildDisplay {
  public:
-  explicit Screen(const Trace& trace) : trace_(trace), colored_(is_colored(stderr)) {}
+  explicit TtyDisplay(const Trace& trace) : trace_(trace), use_color_(supports_color(stderr)) {}
 
-  void refresh(bool last) override {
-    const ScreenSize size = screen_size();
+  void refresh(bool is_final) override {
+    const TerminalSize size = terminal_size();
     const int columns = std::max(size.columns, 40), rows = std::max(size.rows, 10);
-    std::vector<Row> all = rows_now();
-    if (!last) all = visible(std::move(all), static_cast<size_t>(rows) - 2);
-    std::string out = drawn_ > 0 ? fmt::format("\x1b[{}A\r", drawn_) : "\r";
-    out += "\x1b[?25l" + fitting(heading(last), static_cast<size_t>(columns)) + "\x1b[K\n";
-    for (const Row& row : all) out += drawn(row, static_cast<size_t>(columns));
+    std::vector<Row> lines = build_rows();
+    if (!is_final) lines = select_visible_rows(std::move(lines), static_cast<size_t>(rows) - 2);
+    std::string out = drawn_lines_ > 0 ? fmt::format("\x1b[{}A\r", drawn_lines_) : "\r";
+    out +=
+        "\x1b[?25l" + truncate_to_width(render_heading(is_final), static_cast<size_t>(columns)) + "\x1b[K\n";
+    for (const Row& row : lines) out += render_row(row, static_cast<size_t>(columns));
     out += "\x1b[J\x1b[?25h";
-    drawn_ = all.size() + 1;
+    drawn_lines_ = lines.size() + 1;
     std::fputs(out.c_str(), stderr);
     std::fflush(stderr);
   }
 
  private:
-  std::string heading(bool last) const {
-    const auto is_done = [](const Step* step) { return step->ended; };
-    const auto done = static_cast<size_t>(std::ranges::count_if(trace_.begun(), is_done));
-    const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin_).count();
-    return fmt::format("[+] Building {:.1f}s ({}/{}){}", seconds, done, trace_.known(),
-                       last && done == trace_.known() ? " FINISHED" : "");
+  std::string render_heading(bool is_final) const {
+    const auto is_completed = [](const Step* step) { return step->completed; };
+    const auto completed = static_cast<size_t>(std::ranges::count_if(trace_.started_steps(), is_completed));
+    const auto seconds =
+        std::chrono::duration<double>(std::chrono::steady_clock::now() - start_time_).count();
+    return fmt::format("[+] Building {:.1f}s ({}/{}){}", seconds, completed, trace_.step_count(),
+                       is_final && completed == trace_.step_count() ? " FINISHED" : "");
   }
 
   // The builder's clock may be another machine's: what goes on is counted from when it was first seen.
-  double seconds_of(const Step& step) {
-    if (step.ended) return step.seconds(0);
-    const auto [seen, is_new] = seen_.try_emplace(step.last_begin(), std::chrono::steady_clock::now());
+  double elapsed_seconds(const Step& step) {
+    if (step.completed) return step.seconds(0);
+    const auto [seen, is_new] =
+        first_seen_.try_emplace(step.last_start_ns(), std::chrono::steady_clock::now());
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - seen->second).count();
   }
 
-  static std::string time_text(double seconds) {
+  static std::string format_seconds(double seconds) {
     return fmt::format("{:.1f}s", seconds < 0.05 ? 0 : seconds);
   }
 
-  std::vector<Row> rows_now() {
+  std::vector<Row> build_rows() {
     std::vector<Row> out;
-    for (const Step* step : trace_.begun()) {
+    for (const Step* step : trace_.started_steps()) {
       const bool failed = !step->error.empty();
-      const std::string state = step->cancelled() ? "CANCELED "
-                                : failed          ? "ERROR "
-                                : step->cached    ? "CACHED "
-                                                  : "";
-      const int color = !step->ended ? 0 : step->cancelled() ? 33 : failed ? 31 : 34;
-      out.push_back({" => " + state + step->name, time_text(seconds_of(*step)), color, !step->ended});
-      for (const Part& part : step->parts) {
-        const std::string size = amount(part);
-        const double seconds = static_cast<double>((part.end ? part.end : part.time) - part.begin) / 1e9;
-        out.push_back({" => => " + part.id + (size.empty() ? "" : " " + size), time_text(seconds),
-                       part.end ? 34 : 0, part.end == 0});
+      const std::string state = step->is_cancelled() ? "CANCELED "
+                                : failed             ? "ERROR "
+                                : step->cached       ? "CACHED "
+                                                     : "";
+      const int color = !step->completed ? 0 : step->is_cancelled() ? 33 : failed ? 31 : 34;
+      out.push_back(
+          {" => " + state + step->name, format_seconds(elapsed_seconds(*step)), color, !step->completed});
+      for (const Transfer& transfer : step->transfers) {
+        const std::string size = format_transfer_size(transfer);
+        const double seconds = static_cast<double>((transfer.end_ns ? transfer.end_ns : transfer.updated_ns) -
+                                                   transfer.start_ns) /
+                               1e9;
+        out.push_back({" => => " + transfer.id + (size.empty() ? "" : " " + size), format_seconds(seconds),
+                       transfer.end_ns ? 34 : 0, transfer.end_ns == 0});
       }
       for (const auto& warning : step->warnings) out.push_back({" => WARN: " + warning, "", 33});
-      if (step->ended) continue;
-      const size_t from = step->lines.size() - std::min(step->lines.size(), kLastWords);
-      for (size_t i = from; i < step->lines.size(); ++i)
-        out.push_back({" => => # " + step->lines[i].substr(step->lines[i].find(' ') + 1), "", 2, true});
+      if (step->completed) continue;
+      const size_t from = step->log_lines.size() - std::min(step->log_lines.size(), kLogTailLines);
+      for (size_t i = from; i < step->log_lines.size(); ++i)
+        out.push_back(
+            {" => => # " + step->log_lines[i].substr(step->log_lines[i].find(' ') + 1), "", 2, true});
     }
     return out;
   }
 
   /// Where there is no room for all, the last ones, and what goes on before what is done.
-  static std::vector<Row> visible(std::vector<Row> all, size_t room) {
-    for (const bool open : {false, true}) {
-      size_t too_many = all.size() - std::min(all.size(), room);
-      std::erase_if(all, [&](const Row& row) { return row.is_open == open && too_many > 0 && too_many--; });
+  static std::vector<Row> select_visible_rows(std::vector<Row> lines, size_t capacity) {
+    for (const bool active : {false, true}) {
+      size_t excess = lines.size() - std::min(lines.size(), capacity);
+      std::erase_if(lines, [&](const Row& row) { return row.is_active == active && excess > 0 && excess--; });
     }
-    return all;
+    return lines;
   }
 
-  std::string drawn(const Row& row, size_t columns) const {
-    const size_t room = columns - std::min(columns - kLeastRoom, row.time.size() + 1);
-    std::string text = fitting(harmless(row.text), room);
+  std::string render_row(const Row& row, size_t columns) const {
+    const size_t capacity = columns - std::min(columns - kMinNameWidth, row.time.size() + 1);
+    std::string text = truncate_to_width(escape_control_characters(row.text), capacity);
     std::ranges::replace(text, '\t', ' ');
     if (!row.time.empty())
-      text += std::string(columns - screen_width(text) - row.time.size(), ' ') + row.time;
-    if (colored_ && row.color != 0) text = fmt::format("\x1b[{}m{}\x1b[0m", row.color, text);
+      text += std::string(columns - display_width(text) - row.time.size(), ' ') + row.time;
+    if (use_color_ && row.color != 0) text = fmt::format("\x1b[{}m{}\x1b[0m", row.color, text);
     return text + "\x1b[K\n";
   }
 
   const Trace& trace_;
-  const bool colored_;
-  const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
-  std::map<int64_t, std::chrono::steady_clock::time_point> seen_;
-  size_t drawn_ = 0;
+  const bool use_color_;
+  const std::chrono::steady_clock::time_point start_time_ = std::chrono::steady_clock::now();
+  std::map<int64_t, std::chrono::steady_clock::time_point> first_seen_;
+  size_t drawn_lines_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<BuildDisplay> screen_display(const Trace& trace) { return std::make_unique<Screen>(trace); }
+std::unique_ptr<BuildDisplay> make_tty_display(const Trace& trace) {
+  return std::make_unique<TtyDisplay>(trace);
+}
 
 }  // namespace panal::cli

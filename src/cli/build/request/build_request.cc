@@ -17,51 +17,52 @@ namespace panal::cli {
 
 namespace {
 
-using Settings = std::map<std::string, std::string>;
+using Attributes = std::map<std::string, std::string>;
 
-std::string setting(const Settings& all, std::initializer_list<const char*> names) {
+std::string find_attribute(const Attributes& attributes, std::initializer_list<const char*> names) {
   for (const char* name : names)
-    if (const auto found = all.find(name); found != all.end()) return found->second;
+    if (const auto found = attributes.find(name); found != attributes.end()) return found->second;
   return "";
 }
 
 // An argument without a value has the shell's, or is left to the Dockerfile.
-void add_arguments(const Session& s, BuildWish& wish) {
-  for (const auto& [name, value] : proxy_variables(s.config, s.engine.address().host))
-    wish.set("build-arg:" + name, value);
-  for (const auto& text : s.args.all("build-arg")) {
+void add_build_args(const Session& session, BuildRequest& build) {
+  for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
+    build.set_attribute("build-arg:" + name, value);
+  for (const auto& text : session.args.get_list("build-arg")) {
     const size_t equals = text.find('=');
     const std::string name = text.substr(0, equals);
     if (equals != text.npos)
-      wish.set("build-arg:" + name, text.substr(equals + 1));
+      build.set_attribute("build-arg:" + name, text.substr(equals + 1));
     else if (std::getenv(name.c_str()))
-      wish.set("build-arg:" + name, environment(name.c_str()));
+      build.set_attribute("build-arg:" + name, get_env(name.c_str()));
   }
-  for (const auto& text : s.args.all("label")) {
+  for (const auto& text : session.args.get_list("label")) {
     const size_t equals = text.find('=');
-    wish.set("label:" + text.substr(0, equals), equals == text.npos ? "" : text.substr(equals + 1));
+    build.set_attribute("label:" + text.substr(0, equals),
+                        equals == text.npos ? "" : text.substr(equals + 1));
   }
 }
 
 /// "id=x,src=file", "id=x,env=NAME"; "id=x" alone is the variable of this name, or the file.
-Result<> add_secret(const std::string& text, BuildWish& wish) {
-  TRY(const Settings all, settings_of(text));
-  for (const auto& [name, value] : all) {
-    constexpr std::string_view kKnown[] = {"type", "id", "source", "src", "env"};
-    if (std::ranges::find(kKnown, name) == std::end(kKnown))
+Result<> add_secret(const std::string& text, BuildRequest& build) {
+  TRY(const Attributes attributes, parse_attributes(text));
+  for (const auto& [name, value] : attributes) {
+    constexpr std::string_view kKnownKeys[] = {"type", "id", "source", "src", "env"};
+    if (std::ranges::find(kKnownKeys, name) == std::end(kKnownKeys))
       return fail(Code::kInvalid, "unexpected key '" + name + "' in '" + text + "'");
   }
-  const std::string id = setting(all, {"id"}), type = setting(all, {"type"});
+  const std::string id = find_attribute(attributes, {"id"}), type = find_attribute(attributes, {"type"});
   if (id.empty()) return fail(Code::kInvalid, "secret missing ID");
   if (!type.empty() && type != "file" && type != "env")
     return fail(Code::kInvalid, "unsupported secret type \"" + type + "\"");
-  SecretPlace place{setting(all, {"source", "src"}), setting(all, {"env"})};
-  if (type == "env" && place.variable.empty()) std::swap(place.file, place.variable);
-  if (place.file.empty() && place.variable.empty())
-    (std::getenv(id.c_str()) ? place.variable : place.file) = id;
-  if (place.variable.empty() && !exists(place.file))
-    return fail(Code::kNotFound, "failed to stat " + place.file + ": no such file or directory");
-  wish.offer.secrets[id] = place;
+  SecretSource source{find_attribute(attributes, {"source", "src"}), find_attribute(attributes, {"env"})};
+  if (type == "env" && source.variable.empty()) std::swap(source.file, source.variable);
+  if (source.file.empty() && source.variable.empty())
+    (std::getenv(id.c_str()) ? source.variable : source.file) = id;
+  if (source.variable.empty() && !exists(source.file))
+    return fail(Code::kNotFound, "failed to stat " + source.file + ": no such file or directory");
+  build.resources.secrets[id] = source;
   return {};
 }
 
@@ -72,14 +73,14 @@ Result<bool> is_socket(const std::string& path) {
 }
 
 /// "default", "default=SOCKET", "default=KEY,KEY".
-Result<> add_agent(const std::string& text, BuildWish& wish) {
+Result<> add_ssh_agent(const std::string& text, BuildRequest& build) {
   const size_t equals = text.find('=');
   const std::string id = text.substr(0, equals);
-  const std::string place = equals == text.npos ? environment("SSH_AUTH_SOCK") : text.substr(equals + 1);
-  if (place.empty())
+  const std::string source = equals == text.npos ? get_env("SSH_AUTH_SOCK") : text.substr(equals + 1);
+  if (source.empty())
     return fail(Code::kInvalid, "invalid empty ssh agent socket: make sure SSH_AUTH_SOCK is set");
-  std::string& socket = wish.offer.agents[id.empty() ? "default" : id];
-  const std::vector<std::string> paths = split(place, ',');
+  std::string& socket = build.resources.ssh_sockets[id.empty() ? "default" : id];
+  const std::vector<std::string> paths = split(source, ',');
   for (const auto& path : paths) {
     TRY(const bool is_agent, is_socket(path));
     if (is_agent && paths.size() > 1)
@@ -87,98 +88,98 @@ Result<> add_agent(const std::string& text, BuildWish& wish) {
     if (is_agent) socket = path;
   }
   if (!socket.empty()) return {};
-  TRY(const std::string folder, scratch_folder(wish));
-  socket = folder + "/agent";
-  TRY(KeyAgent agent, KeyAgent::start(socket, paths));
-  wish.agents.push_back(std::move(agent));
+  TRY(const std::string dir, make_temp_dir(build));
+  socket = dir + "/agent";
+  TRY(SshKeyAgent agent, SshKeyAgent::start(socket, paths));
+  build.ssh_agents.push_back(std::move(agent));
   return {};
 }
 
 /// `place`: "DIRECTORY[:TAG][@DIGEST]".
-Result<> add_layout_context(const std::string& name, std::string place, BuildWish& wish) {
-  const auto cut_off = [&place](size_t at) {
-    if (at == place.npos) return std::string();
-    const std::string rest = place.substr(at + 1);
-    place.resize(at);
-    return rest;
+Result<> add_layout_context(const std::string& name, std::string source, BuildRequest& build) {
+  const auto split_suffix = [&source](size_t position) {
+    if (position == source.npos) return std::string();
+    const std::string suffix = source.substr(position + 1);
+    source.resize(position);
+    return suffix;
   };
-  std::string digest = cut_off(place.rfind("@sha256:"));
-  const std::string tag = cut_off(place.find(':', place.rfind('/') + 1));
+  std::string digest = split_suffix(source.rfind("@sha256:"));
+  const std::string tag = split_suffix(source.find(':', source.rfind('/') + 1));
   if (digest.empty()) {
-    TRY(digest, BlobFolder(place).tagged(tag.empty() ? "latest" : tag));
+    TRY(digest, ContentStore(source).resolve_tag(tag.empty() ? "latest" : tag));
   }
-  const std::string store = "layout" + std::to_string(wish.offer.blobs.size());
-  wish.offer.blobs["oci:" + store] = place;
-  wish.set("context:" + name, "oci-layout://" + store + "@" + digest);
+  const std::string store = "layout" + std::to_string(build.resources.content_stores.size());
+  build.resources.content_stores["oci:" + store] = source;
+  build.set_attribute("context:" + name, "oci-layout://" + store + "@" + digest);
   return {};
 }
 
 /// "name=folder", "name=docker-image://x", "name=https://host/file"
-Result<> add_named_context(const std::string& text, BuildWish& wish) {
+Result<> add_named_context(const std::string& text, BuildRequest& build) {
   const size_t equals = text.find('=');
   if (equals == text.npos || equals == 0)
     return fail(Code::kInvalid, "invalid context value: " + text + ", expected key=value");
-  const std::string name = text.substr(0, equals), place = text.substr(equals + 1);
-  wish.set("frontend.caps", "moby.buildkit.frontend.contexts+forward");
-  if (constexpr std::string_view kLayout = "oci-layout://"; place.starts_with(kLayout))
-    return add_layout_context(name, place.substr(kLayout.size()), wish);
-  if (place.contains("://") || is_address(place)) {
-    wish.set("context:" + name, place);
+  const std::string name = text.substr(0, equals), source = text.substr(equals + 1);
+  build.set_attribute("frontend.caps", "moby.buildkit.frontend.contexts+forward");
+  if (constexpr std::string_view kLayout = "oci-layout://"; source.starts_with(kLayout))
+    return add_layout_context(name, source.substr(kLayout.size()), build);
+  if (source.contains("://") || is_remote_context(source)) {
+    build.set_attribute("context:" + name, source);
     return {};
   }
-  if (!std::filesystem::is_directory(place))
+  if (!std::filesystem::is_directory(source))
     return fail(Code::kInvalid,
-                "failed to get build context " + name + ": \"" + place + "\" is not a directory");
-  const std::string local = name == "context" || name == "dockerfile" ? "_" + name : name;
-  wish.offer.folders[local] = place;
-  wish.set("context:" + name, "local:" + local);
+                "failed to get build context " + name + ": \"" + source + "\" is not a directory");
+  const std::string local_name = name == "context" || name == "dockerfile" ? "_" + name : name;
+  build.resources.local_dirs[local_name] = source;
+  build.set_attribute("context:" + name, "local:" + local_name);
   return {};
 }
 
-Result<> add_hosts(const Args& args, BuildWish& wish) {
-  std::string all;
-  for (const auto& text : args.all("add-host")) {
-    const size_t cut = text.find_first_of("=:");
-    if (cut == text.npos || cut == 0 || cut + 1 == text.size())
+Result<> add_extra_hosts(const Args& args, BuildRequest& build) {
+  std::string hosts;
+  for (const auto& text : args.get_list("add-host")) {
+    const size_t separator = text.find_first_of("=:");
+    if (separator == text.npos || separator == 0 || separator + 1 == text.size())
       return fail(Code::kInvalid, "invalid host " + text + ": expected HOST:IP");
-    all += (all.empty() ? "" : ",") + text.substr(0, cut) + "=" + text.substr(cut + 1);
+    hosts += (hosts.empty() ? "" : ",") + text.substr(0, separator) + "=" + text.substr(separator + 1);
   }
-  if (!all.empty()) wish.set("add-hosts", all);
+  if (!hosts.empty()) build.set_attribute("add-hosts", hosts);
   return {};
 }
 
-Result<> add_limits(const Args& args, BuildWish& wish) {
-  std::string all;
-  for (const auto& text : args.all("ulimit")) {
+Result<> add_run_options(const Args& args, BuildRequest& build) {
+  std::string ulimits;
+  for (const auto& text : args.get_list("ulimit")) {
     TRYV(parse_ulimit(text));
-    all += (all.empty() ? "" : ",") + text;
+    ulimits += (ulimits.empty() ? "" : ",") + text;
   }
-  if (!all.empty()) wish.set("ulimit", all);
-  if (args.has("shm-size")) wish.set("shm-size", std::to_string(bytes_of(args.get("shm-size"))));
-  if (args.has("cgroup-parent")) wish.set("cgroup-parent", args.get("cgroup-parent"));
+  if (!ulimits.empty()) build.set_attribute("ulimit", ulimits);
+  if (args.has("shm-size")) build.set_attribute("shm-size", std::to_string(flag_bytes(args.get("shm-size"))));
+  if (args.has("cgroup-parent")) build.set_attribute("cgroup-parent", args.get("cgroup-parent"));
   const std::string network = args.get("network");
-  if (!network.empty() && network != "default") wish.set("force-network-mode", network);
-  if (network == "host") wish.request.add_entitlements("network.host");
-  for (const auto& text : args.all("allow"))
-    if (text != "network.host" || network != "host") wish.request.add_entitlements(text);
+  if (!network.empty() && network != "default") build.set_attribute("force-network-mode", network);
+  if (network == "host") build.solve_request.add_entitlements("network.host");
+  for (const auto& text : args.get_list("allow"))
+    if (text != "network.host" || network != "host") build.solve_request.add_entitlements(text);
   return {};
 }
 
 /// What is asked instead of a build.
-Result<> add_question(const Args& args, BuildWish& wish) {
-  std::string question = args.on("check") ? "check" : args.get("call");
-  if (question.empty() || question == "build") return {};
-  if (question.contains(','))
-    return fail(Code::kUnsupported, "--call " + question + ": comma-separated options are not supported");
-  if (question == "check") question = "lint";
-  if (question != "lint" && question != "outline" && question != "targets")
+Result<> add_subrequest(const Args& args, BuildRequest& build) {
+  std::string subrequest = args.get_bool("check") ? "check" : args.get("call");
+  if (subrequest.empty() || subrequest == "build") return {};
+  if (subrequest.contains(','))
+    return fail(Code::kUnsupported, "--call " + subrequest + ": comma-separated options are not supported");
+  if (subrequest == "check") subrequest = "lint";
+  if (subrequest != "lint" && subrequest != "outline" && subrequest != "targets")
     return fail(Code::kUnsupported,
-                "--call " + question + " is not supported; use check, outline or targets");
-  wish.set("requestid", "frontend." + question);
+                "--call " + subrequest + " is not supported; use check, outline or targets");
+  build.set_attribute("requestid", "frontend." + subrequest);
   return {};
 }
 
-Result<> refuse_unsupported(const Args& args) {
+Result<> reject_unsupported_flags(const Args& args) {
   if (args.has("attest"))
     return fail(Code::kUnsupported, "--attest is not supported: Panal does not create attestations");
   for (const char* flag : {"provenance", "sbom"})
@@ -198,27 +199,28 @@ Result<> refuse_unsupported(const Args& args) {
 
 }  // namespace
 
-Result<BuildWish> build_wish(const Session& s) {
-  const Args& args = s.args;
-  TRYV(refuse_unsupported(args));
-  BuildWish wish(s.config);
-  wish.set("image-resolve-mode", args.on("pull") ? "pull" : "local");
-  if (args.has("target")) wish.set("target", args.get("target"));
-  if (args.has("no-cache-filter")) wish.set("no-cache", join(args.all("no-cache-filter"), ","));
-  if (args.on("no-cache")) wish.set("no-cache", "");
-  std::string platforms = join(args.all("platform"), ",");
-  if (platforms.empty()) platforms = environment("DOCKER_DEFAULT_PLATFORM");
-  if (!platforms.empty()) wish.set("platform", platforms);
-  add_arguments(s, wish);
-  for (const auto& text : args.all("secret")) TRYV(add_secret(text, wish));
-  for (const auto& text : args.all("ssh")) TRYV(add_agent(text, wish));
-  for (const auto& text : args.all("build-context")) TRYV(add_named_context(text, wish));
-  TRYV(add_hosts(args, wish));
-  TRYV(add_limits(args, wish));
-  TRYV(add_question(args, wish));
-  if (!wish.is_question()) TRYV(add_results(args, wish));
-  TRYV(add_context(s, wish));
-  return wish;
+Result<BuildRequest> make_build_request(const Session& session) {
+  const Args& args = session.args;
+  TRYV(reject_unsupported_flags(args));
+  BuildRequest build(session.config);
+  build.set_attribute("image-resolve-mode", args.get_bool("pull") ? "pull" : "local");
+  if (args.has("target")) build.set_attribute("target", args.get("target"));
+  if (args.has("no-cache-filter"))
+    build.set_attribute("no-cache", join(args.get_list("no-cache-filter"), ","));
+  if (args.get_bool("no-cache")) build.set_attribute("no-cache", "");
+  std::string platforms = join(args.get_list("platform"), ",");
+  if (platforms.empty()) platforms = get_env("DOCKER_DEFAULT_PLATFORM");
+  if (!platforms.empty()) build.set_attribute("platform", platforms);
+  add_build_args(session, build);
+  for (const auto& text : args.get_list("secret")) TRYV(add_secret(text, build));
+  for (const auto& text : args.get_list("ssh")) TRYV(add_ssh_agent(text, build));
+  for (const auto& text : args.get_list("build-context")) TRYV(add_named_context(text, build));
+  TRYV(add_extra_hosts(args, build));
+  TRYV(add_run_options(args, build));
+  TRYV(add_subrequest(args, build));
+  if (!build.is_subrequest()) TRYV(add_outputs(args, build));
+  TRYV(add_context(session, build));
+  return build;
 }
 
 }  // namespace panal::cli

@@ -12,113 +12,117 @@ namespace panal::cli {
 
 namespace fs = std::filesystem;
 
-static constexpr size_t kLargestDockerfile = 64 << 20;
+static constexpr size_t kMaxDockerfileBytes = 64 << 20;
 
-bool is_address(const std::string& place) {
-  constexpr std::string_view kBegins[] = {"http://", "https://", "git://", "ssh://", "git@", "github.com/"};
-  return std::ranges::any_of(kBegins, [&](std::string_view begin) { return place.starts_with(begin); });
+bool is_remote_context(const std::string& location) {
+  constexpr std::string_view kPrefixes[] = {"http://", "https://", "git://", "ssh://", "git@", "github.com/"};
+  return std::ranges::any_of(kPrefixes,
+                             [&](std::string_view prefix) { return location.starts_with(prefix); });
 }
 
-std::string read_begin(size_t bytes) {
+std::string read_stdin_prefix(size_t bytes) {
   std::string out(bytes, '\0');
-  size_t have = 0;
-  while (have < bytes) {
-    const ssize_t n = ::read(0, out.data() + have, bytes - have);
+  size_t filled = 0;
+  while (filled < bytes) {
+    const ssize_t n = ::read(0, out.data() + filled, bytes - filled);
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) break;
-    have += static_cast<size_t>(n);
+    filled += static_cast<size_t>(n);
   }
-  out.resize(have);
+  out.resize(filled);
   return out;
 }
 
-BuildWish::~BuildWish() {
-  for (const auto& folder : scratch) (void)remove_tree(folder);
+BuildRequest::~BuildRequest() {
+  for (const auto& dir : temp_dirs) (void)remove_tree(dir);
 }
 
-Result<std::string> scratch_folder(BuildWish& wish) {
-  std::string folder = (fs::temp_directory_path() / "panal-build-XXXXXX").string();
-  if (!::mkdtemp(folder.data())) return fail(sys_error(errno, "mkdtemp", folder));
-  wish.scratch.push_back(folder);
-  return folder;
+Result<std::string> make_temp_dir(BuildRequest& build) {
+  std::string dir = (fs::temp_directory_path() / "panal-build-XXXXXX").string();
+  if (!::mkdtemp(dir.data())) return fail(sys_error(errno, "mkdtemp", dir));
+  build.temp_dirs.push_back(dir);
+  return dir;
 }
 
 /// A Dockerfile that is no file of its own becomes one.
-static Result<> keep_dockerfile(const std::string& begin, BuildWish& wish) {
-  TRY(const std::string rest, read_all(0, kLargestDockerfile));
-  TRY(const std::string folder, scratch_folder(wish));
-  TRYV(write_file(folder + "/Dockerfile", begin + rest));
-  wish.offer.folders["dockerfile"] = folder;
-  wish.set("filename", "Dockerfile");
-  wish.set("dockerfilekey", "dockerfile");
+static Result<> save_stdin_dockerfile(const std::string& prefix, BuildRequest& build) {
+  TRY(const std::string rest, read_all(0, kMaxDockerfileBytes));
+  TRY(const std::string dir, make_temp_dir(build));
+  TRYV(write_file(dir + "/Dockerfile", prefix + rest));
+  build.resources.local_dirs["dockerfile"] = dir;
+  build.set_attribute("filename", "Dockerfile");
+  build.set_attribute("dockerfilekey", "dockerfile");
   return {};
 }
 
-static Result<> add_input(const std::string& file, BuildWish& wish) {
+static Result<> add_stdin_context(const std::string& file, BuildRequest& build) {
   if (file == "-")
     return fail(Code::kInvalid, "invalid argument: can't use stdin for both build context and dockerfile");
-  std::string begin = read_begin(512);
-  if (is_archive(begin)) {
-    wish.offer.upload = "stdin";
-    wish.offer.upload_begin = std::move(begin);
-    wish.set("context", "http://buildkit-session/stdin");
-    wish.set("filename", file.empty() ? "Dockerfile" : file);
+  std::string prefix = read_stdin_prefix(512);
+  if (is_archive(prefix)) {
+    build.resources.upload_path = "stdin";
+    build.resources.upload_prefix = std::move(prefix);
+    build.set_attribute("context", "http://buildkit-session/stdin");
+    build.set_attribute("filename", file.empty() ? "Dockerfile" : file);
     return {};
   }
   if (!file.empty())
     return fail(Code::kInvalid, "ambiguous Dockerfile source: both stdin and flag correspond to Dockerfiles");
-  TRY(wish.offer.folders["context"], scratch_folder(wish));
-  return keep_dockerfile(begin, wish);
+  TRY(build.resources.local_dirs["context"], make_temp_dir(build));
+  return save_stdin_dockerfile(prefix, build);
 }
 
 // The builder keeps a copy of each directory under this key. The full paths of the context and of the named
 // contexts keep different directories from sharing a copy.
-static std::string shared_key(const fs::path& context, const Offer& offer) {
+static std::string make_shared_key(const fs::path& context, const SessionResources& resources) {
   char host[256] = "";
   (void)::gethostname(host, sizeof host - 1);
   std::string paths = host;
-  std::error_code none;
-  for (const auto& [name, directory] : offer.folders)
-    paths += "\n" + name + "=" + fs::canonical(directory, none).string();
+  std::error_code ignored_error;
+  for (const auto& [name, directory] : resources.local_dirs)
+    paths += "\n" + name + "=" + fs::canonical(directory, ignored_error).string();
   return url_encode(context.filename().string()) + ":" + std::to_string(std::hash<std::string>{}(paths));
 }
 
-static Result<> add_folder(const std::string& place, const std::string& file, BuildWish& wish) {
-  std::error_code none;
-  const fs::path root = fs::canonical(place, none);
-  if (none || !fs::is_directory(root))
-    return fail(Code::kInvalid, "unable to prepare context: path \"" + place + "\" not found");
-  wish.offer.folders["context"] = root.string();
-  wish.offer.shared_key = shared_key(root, wish.offer);
-  if (file == "-") return keep_dockerfile("", wish);
-  wish.offer.folders["dockerfile"] = root.string();
-  wish.set("filename", "Dockerfile");
-  wish.dockerfile = (fs::path(place) / "Dockerfile").lexically_normal().string();
+static Result<> add_directory_context(const std::string& location, const std::string& file,
+                                      BuildRequest& build) {
+  std::error_code error;
+  const fs::path root = fs::canonical(location, error);
+  if (error || !fs::is_directory(root))
+    return fail(Code::kInvalid, "unable to prepare context: path \"" + location + "\" not found");
+  build.resources.local_dirs["context"] = root.string();
+  build.resources.shared_key = make_shared_key(root, build.resources);
+  if (file == "-") return save_stdin_dockerfile("", build);
+  build.resources.local_dirs["dockerfile"] = root.string();
+  build.set_attribute("filename", "Dockerfile");
+  build.dockerfile = (fs::path(location) / "Dockerfile").lexically_normal().string();
   if (file.empty()) return {};
   const fs::path path(file);
-  wish.dockerfile = file;
-  wish.offer.folders["dockerfile"] = path.has_parent_path() ? path.parent_path().string() : ".";
-  wish.set("filename", path.filename().string());
+  build.dockerfile = file;
+  build.resources.local_dirs["dockerfile"] = path.has_parent_path() ? path.parent_path().string() : ".";
+  build.set_attribute("filename", path.filename().string());
   return {};
 }
 
 // The Dockerfile is looked for there, unless its path begins at this machine's root.
-static Result<> add_address(const std::string& place, const std::string& file, BuildWish& wish) {
-  wish.set("context", place);
-  if (file == "-") return keep_dockerfile("", wish);
-  wish.set("filename", file.empty() ? "Dockerfile" : file);
+static Result<> add_remote_context(const std::string& location, const std::string& file,
+                                   BuildRequest& build) {
+  build.set_attribute("context", location);
+  if (file == "-") return save_stdin_dockerfile("", build);
+  build.set_attribute("filename", file.empty() ? "Dockerfile" : file);
   if (!file.starts_with('/')) return {};
-  wish.offer.folders["dockerfile"] = fs::path(file).parent_path().string();
-  wish.set("filename", fs::path(file).filename().string());
-  wish.set("dockerfilekey", "dockerfile");
+  build.resources.local_dirs["dockerfile"] = fs::path(file).parent_path().string();
+  build.set_attribute("filename", fs::path(file).filename().string());
+  build.set_attribute("dockerfilekey", "dockerfile");
   return {};
 }
 
-Result<> add_context(const Session& s, BuildWish& wish) {
-  const std::string place = s.args.words[0], file = s.args.get("file");
-  wish.dockerfile = file.empty() ? "Dockerfile" : file;
-  if (place == "-") return add_input(file, wish);
-  return is_address(place) ? add_address(place, file, wish) : add_folder(place, file, wish);
+Result<> add_context(const Session& session, BuildRequest& build) {
+  const std::string location = session.args.positional[0], file = session.args.get("file");
+  build.dockerfile = file.empty() ? "Dockerfile" : file;
+  if (location == "-") return add_stdin_context(file, build);
+  return is_remote_context(location) ? add_remote_context(location, file, build)
+                                     : add_directory_context(location, file, build);
 }
 
 }  // namespace panal::cli

@@ -16,38 +16,38 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kPiece = 1 << 20;
-constexpr std::string_view kNameOfTag = "org.opencontainers.image.ref.name";
-constexpr const char* kNoRequest = "the builder sent an invalid blob request";
+constexpr size_t kChunkSize = 1 << 20;
+constexpr std::string_view kRefNameAnnotation = "org.opencontainers.image.ref.name";
+constexpr const char* kInvalidRequest = "the builder sent an invalid blob request";
 
 template <class M>
-Task<Result<M>> next(RpcStream& stream) {
+Task<Result<M>> read_request(RpcStream& stream) {
   CO_TRY(const auto message, co_await stream.read());
   M out;
-  if (!message || !out.ParseFromString(*message)) co_return fail(Code::kInvalid, kNoRequest);
+  if (!message || !out.ParseFromString(*message)) co_return fail(Code::kInvalid, kInvalidRequest);
   co_return out;
 }
 
 /// A blob that is not whole yet; it gets its name with its last byte, or goes.
-class Draft {
+class PendingBlob {
  public:
-  explicit Draft(std::string path) : path_(std::move(path)) {}
-  ~Draft() {
+  explicit PendingBlob(std::string path) : path_(std::move(path)) {}
+  ~PendingBlob() {
     if (file_) ::unlink(path_.c_str());
   }
-  Result<> add(const std::string& data) {
+  Result<> append(const std::string& data) {
     if (!file_) file_ = Fd(::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
     if (!file_) return fail(sys_error(errno, "open", path_));
-    sum_.add(data);
+    hash_.update(data);
     size_ += static_cast<int64_t>(data.size());
     return write_all(file_.get(), data);
   }
-  Result<std::string> keep(const std::string& folder, const std::string& expected) {
-    TRYV(add(""));
-    const std::string digest = "sha256:" + sum_.end();
+  Result<std::string> commit(const std::string& dir, const std::string& expected) {
+    TRYV(append(""));
+    const std::string digest = "sha256:" + hash_.finish();
     if (!expected.empty() && digest != expected)
       return fail(Code::kInvalid, "digest mismatch: expected blob " + expected + ", but received " + digest);
-    const std::string path = folder + digest.substr(digest.find(':') + 1);
+    const std::string path = dir + digest.substr(digest.find(':') + 1);
     if (::rename(path_.c_str(), path.c_str()) != 0) return fail(sys_error(errno, "rename", path));
     file_.reset();
     return digest;
@@ -57,110 +57,112 @@ class Draft {
  private:
   std::string path_;
   Fd file_;
-  Sha256 sum_;
+  Sha256 hash_;
   int64_t size_ = 0;
 };
 
 }  // namespace
 
-Result<std::string> BlobFolder::path_of(const std::string& digest) const {
+Result<std::string> ContentStore::blob_path(const std::string& digest) const {
   const std::string name = digest.starts_with("sha256:") ? digest.substr(7) : "";
   if (name.size() != 64 || name.find_first_not_of("0123456789abcdef") != name.npos)
     return fail(Code::kInvalid, "invalid digest " + digest.substr(0, 128));
-  return folder_ + "/blobs/sha256/" + name;
+  return dir_ + "/blobs/sha256/" + name;
 }
 
-Task<Result<>> BlobFolder::find(RpcStream& stream) const {
-  CO_TRY(const auto request, co_await next<kit::BlobName>(stream));
-  CO_TRY(const std::string path, path_of(request.digest()));
+Task<Result<>> ContentStore::serve_info(RpcStream& stream) const {
+  CO_TRY(const auto request, co_await read_request<kit::BlobName>(stream));
+  CO_TRY(const std::string path, blob_path(request.digest()));
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0) co_return fail(sys_error(errno, "stat", path));
-  kit::BlobFound found;
-  found.mutable_facts()->set_digest(request.digest());
-  found.mutable_facts()->set_size(info.st_size);
-  co_return co_await stream.write(found.SerializeAsString());
+  kit::BlobFound response;
+  response.mutable_facts()->set_digest(request.digest());
+  response.mutable_facts()->set_size(info.st_size);
+  co_return co_await stream.write(response.SerializeAsString());
 }
 
-Task<Result<>> BlobFolder::read(RpcStream& stream) const {
-  CO_TRY(const auto request, co_await next<kit::BlobRead>(stream));
-  CO_TRY(const std::string path, path_of(request.digest()));
+Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
+  CO_TRY(const auto request, co_await read_request<kit::BlobRead>(stream));
+  CO_TRY(const std::string path, blob_path(request.digest()));
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) co_return fail(sys_error(errno, "open", path));
-  int64_t at = request.offset(), left = request.size() > 0 ? request.size() : INT64_MAX;
-  std::string data(kPiece, '\0');
-  while (left > 0) {
-    const size_t most = std::min(data.size(), static_cast<size_t>(left));
-    const ssize_t n = ::pread(file.get(), data.data(), most, at);
+  int64_t offset = request.offset(), remaining = request.size() > 0 ? request.size() : INT64_MAX;
+  std::string data(kChunkSize, '\0');
+  while (remaining > 0) {
+    const size_t max_bytes = std::min(data.size(), static_cast<size_t>(remaining));
+    const ssize_t n = ::pread(file.get(), data.data(), max_bytes, offset);
     if (n < 0) co_return fail(sys_error(errno, "read", path));
     if (n == 0) break;
-    kit::BlobPiece piece;
-    piece.set_offset(at);
-    piece.set_data(data.substr(0, static_cast<size_t>(n)));
-    CO_TRYV(co_await stream.write(piece.SerializeAsString()));
-    at += n;
-    left -= n;
+    kit::BlobPiece chunk;
+    chunk.set_offset(offset);
+    chunk.set_data(data.substr(0, static_cast<size_t>(n)));
+    CO_TRYV(co_await stream.write(chunk.SerializeAsString()));
+    offset += n;
+    remaining -= n;
   }
   co_return Result<>{};
 }
 
 // Each message is answered, with how much is there.
-Task<Result<>> BlobFolder::write(RpcStream& stream) const {
-  const std::string blobs = folder_ + "/blobs/sha256/";
-  CO_TRYV(make_dirs(blobs, 0755));
-  std::unique_ptr<Draft> draft;
+Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
+  const std::string blobs_dir = dir_ + "/blobs/sha256/";
+  CO_TRYV(make_dirs(blobs_dir, 0755));
+  std::unique_ptr<PendingBlob> pending;
   for (;;) {
     CO_TRY(const auto message, co_await stream.read());
     if (!message) co_return Result<>{};
-    kit::BlobWrite wanted;
-    if (!wanted.ParseFromString(*message)) co_return fail(Code::kInvalid, kNoRequest);
-    if (!draft) {
-      const auto path = path_of(wanted.expected());
+    kit::BlobWrite request;
+    if (!request.ParseFromString(*message)) co_return fail(Code::kInvalid, kInvalidRequest);
+    if (!pending) {
+      const auto path = blob_path(request.expected());
       if (path && exists(*path))
-        co_return fail(Code::kConflict, "content " + wanted.expected() + ": already exists");
-      draft = std::make_unique<Draft>(blobs + ".new-" + sha256(wanted.name()).substr(0, 16));
+        co_return fail(Code::kConflict, "content " + request.expected() + ": already exists");
+      pending = std::make_unique<PendingBlob>(blobs_dir + ".new-" + sha256(request.name()).substr(0, 16));
     }
-    if (!wanted.data().empty()) {
-      if (wanted.offset() != draft->size())
+    if (!request.data().empty()) {
+      if (request.offset() != pending->size())
         co_return fail(Code::kInvalid, "failed to receive a blob from the builder: a chunk is missing");
-      CO_TRYV(draft->add(wanted.data()));
+      CO_TRYV(pending->append(request.data()));
     }
-    kit::BlobWritten done;
-    done.set_action(wanted.action());
-    done.set_offset(draft->size());
-    done.set_total(wanted.total());
-    if (wanted.action() == kit::BlobWrite::COMMIT) {
-      CO_TRY(const std::string digest, draft->keep(blobs, wanted.expected()));
-      done.set_digest(digest);
+    kit::BlobWritten response;
+    response.set_action(request.action());
+    response.set_offset(pending->size());
+    response.set_total(request.total());
+    if (request.action() == kit::BlobWrite::COMMIT) {
+      CO_TRY(const std::string digest, pending->commit(blobs_dir, request.expected()));
+      response.set_digest(digest);
     }
-    CO_TRYV(co_await stream.write(done.SerializeAsString()));
+    CO_TRYV(co_await stream.write(response.SerializeAsString()));
   }
 }
 
 // ---- the index
 
-static std::string tag_of(const Json& descriptor) { return text_at(descriptor, {"annotations", kNameOfTag}); }
-
-Result<std::string> BlobFolder::tagged(const std::string& tag) const {
-  TRY(const std::string text, read_file(folder_ + "/index.json"));
-  TRY(const Json index, parse_json(text));
-  for (const auto& descriptor : array_at(index, {"manifests"}))
-    if (tag_of(descriptor) == tag) return text_at(descriptor, {"digest"});
-  return fail(Code::kNotFound, folder_ + " contains no manifest with the tag " + tag);
+static std::string get_tag(const Json& descriptor) {
+  return string_at(descriptor, {"annotations", kRefNameAnnotation});
 }
 
-Result<> BlobFolder::tag(const std::string& descriptor, const std::string& tag) const {
+Result<std::string> ContentStore::resolve_tag(const std::string& tag) const {
+  TRY(const std::string text, read_file(dir_ + "/index.json"));
+  TRY(const Json index, parse_json(text));
+  for (const auto& descriptor : array_at(index, {"manifests"}))
+    if (get_tag(descriptor) == tag) return string_at(descriptor, {"digest"});
+  return fail(Code::kNotFound, dir_ + " contains no manifest with the tag " + tag);
+}
+
+Result<> ContentStore::tag(const std::string& descriptor, const std::string& tag) const {
   TRY(Json entry, parse_json(descriptor));
   if (!entry.is_object()) return fail(Code::kInvalid, "the builder sent an invalid cache descriptor");
-  entry.get_object()["annotations"] = JsonObject{{kNameOfTag, tag}};
+  entry.get_object()["annotations"] = JsonObject{{kRefNameAnnotation, tag}};
   JsonArray manifests{entry};
-  const auto text = read_file(folder_ + "/index.json");
-  const auto before = text ? parse_json(*text) : Result<Json>(Json());
-  if (before)
-    for (const auto& other : array_at(*before, {"manifests"}))
-      if (tag_of(other) != tag) manifests.push_back(other);
+  const auto text = read_file(dir_ + "/index.json");
+  const auto old_index = text ? parse_json(*text) : Result<Json>(Json());
+  if (old_index)
+    for (const auto& other : array_at(*old_index, {"manifests"}))
+      if (get_tag(other) != tag) manifests.push_back(other);
   const JsonObject index{{"schemaVersion", 2}, {"manifests", manifests}};
-  TRYV(write_file_atomic(folder_ + "/index.json", dump(index), 0644));
-  return write_file_atomic(folder_ + "/oci-layout", R"({"imageLayoutVersion":"1.0.0"})", 0644);
+  TRYV(write_file_atomic(dir_ + "/index.json", dump(index), 0644));
+  return write_file_atomic(dir_ + "/oci-layout", R"({"imageLayoutVersion":"1.0.0"})", 0644);
 }
 
 }  // namespace panal::cli

@@ -8,23 +8,23 @@
 
 namespace panal::cli {
 
-class BlobFolder {
+class ContentStore {
  public:
-  explicit BlobFolder(std::string folder) : folder_(std::move(folder)) {}
+  explicit ContentStore(std::string dir) : dir_(std::move(dir)) {}
 
-  Task<Result<>> find(RpcStream& stream) const;
-  Task<Result<>> read(RpcStream& stream) const;
-  Task<Result<>> write(RpcStream& stream) const;
+  Task<Result<>> serve_info(RpcStream& stream) const;
+  Task<Result<>> serve_read(RpcStream& stream) const;
+  Task<Result<>> serve_write(RpcStream& stream) const;
 
   /// The digest of what has this tag; kNotFound: nothing has.
-  Result<std::string> tagged(const std::string& tag) const;
+  Result<std::string> resolve_tag(const std::string& tag) const;
   /// `descriptor`: JSON.
   Result<> tag(const std::string& descriptor, const std::string& tag) const;
 
  private:
-  Result<std::string> path_of(const std::string& digest) const;
+  Result<std::string> blob_path(const std::string& digest) const;
 
-  std::string folder_;
+  std::string dir_;
 };
 
 }  // namespace panal::cli

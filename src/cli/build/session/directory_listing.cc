@@ -16,65 +16,67 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMostLinks = 255;  // on the way to one file, as the kernel has it
+constexpr size_t kMaxSymlinks = 255;  // on the way to one file, as the kernel has it
 
 /// Finds what patterns lead to: each link on the way is wanted itself, and so is its target.
-class Follower {
+class SymlinkResolver {
  public:
-  explicit Follower(std::string root) : root_(std::move(root)) {}
+  explicit SymlinkResolver(std::string root) : root_(std::move(root)) {}
 
-  void add(const std::string& pattern) { follow("", split(clean_path(pattern), '/'), 0); }
+  void add(const std::string& pattern) { resolve("", split(clean_path(pattern), '/'), 0); }
   /// Paths below the root; empty: the whole folder.
-  std::vector<std::string> found() const {
-    if (found_.contains("")) return {};
-    return {found_.begin(), found_.end()};
+  std::vector<std::string> resolved_paths() const {
+    if (resolved_.contains("")) return {};
+    return {resolved_.begin(), resolved_.end()};
   }
 
  private:
-  static std::string below(const std::string& folder, const std::string& name) {
-    return folder.empty() ? name : folder + "/" + name;
+  static std::string join_path(const std::string& dir, const std::string& name) {
+    return dir.empty() ? name : dir + "/" + name;
   }
 
-  void follow(const std::string& folder, std::vector<std::string> rest, size_t links) {
-    if (!rest.empty() && rest[0].empty()) rest.erase(rest.begin());
-    if (rest.empty()) {
-      found_.insert(folder);
+  void resolve(const std::string& dir, std::vector<std::string> remaining, size_t link_count) {
+    if (!remaining.empty() && remaining[0].empty()) remaining.erase(remaining.begin());
+    if (remaining.empty()) {
+      resolved_.insert(dir);
       return;
     }
-    const std::string part = rest[0];
-    rest.erase(rest.begin());
-    if (part.find_first_of("*?[\\") == part.npos) return step(folder, part, rest, links);
-    if (part == "**") {  // any number of folders: what is in them is looked through by the pattern itself
-      found_.insert(below(folder, part + (rest.empty() ? "" : "/" + join(rest, "/"))));
+    const std::string component = remaining[0];
+    remaining.erase(remaining.begin());
+    if (component.find_first_of("*?[\\") == component.npos)
+      return resolve_entry(dir, component, remaining, link_count);
+    if (component ==
+        "**") {  // any number of folders: what is in them is looked through by the pattern itself
+      resolved_.insert(join_path(dir, component + (remaining.empty() ? "" : "/" + join(remaining, "/"))));
       return;
     }
-    for (const auto& name : list_dir(root_ + "/" + folder))
-      if (match_component(part, name).value_or(false)) step(folder, name, rest, links);
+    for (const auto& name : list_dir(root_ + "/" + dir))
+      if (match_component(component, name).value_or(false)) resolve_entry(dir, name, remaining, link_count);
   }
 
-  void step(const std::string& folder, const std::string& name, const std::vector<std::string>& rest,
-            size_t links) {
-    const std::string path = below(folder, name);
-    std::error_code none;
-    const auto target = std::filesystem::read_symlink(root_ + "/" + path, none);
-    if (none) return follow(path, rest, links);
-    found_.insert(path);
-    if (links >= kMostLinks) return;
-    std::vector<std::string> way;
-    if (!target.is_absolute()) way = split(folder, '/');
-    for (const auto& part : split(target.string(), '/')) {
-      if (part == ".." && !way.empty()) way.pop_back();
-      if (!part.empty() && part != "." && part != "..") way.push_back(part);
+  void resolve_entry(const std::string& dir, const std::string& name,
+                     const std::vector<std::string>& remaining, size_t link_count) {
+    const std::string path = join_path(dir, name);
+    std::error_code error;
+    const auto target = std::filesystem::read_symlink(root_ + "/" + path, error);
+    if (error) return resolve(path, remaining, link_count);
+    resolved_.insert(path);
+    if (link_count >= kMaxSymlinks) return;
+    std::vector<std::string> components;
+    if (!target.is_absolute()) components = split(dir, '/');
+    for (const auto& component : split(target.string(), '/')) {
+      if (component == ".." && !components.empty()) components.pop_back();
+      if (!component.empty() && component != "." && component != "..") components.push_back(component);
     }
-    way.insert(way.end(), rest.begin(), rest.end());
-    follow("", way, links + 1);
+    components.insert(components.end(), remaining.begin(), remaining.end());
+    resolve("", components, link_count + 1);
   }
 
   std::string root_;
-  std::set<std::string> found_;
+  std::set<std::string> resolved_;
 };
 
-std::map<std::string, std::string> attributes_of(const std::string& file) {
+std::map<std::string, std::string> read_capability_xattr(const std::string& file) {
   constexpr const char* kCapabilities = "security.capability";
   char value[256];
   const ssize_t size = ::lgetxattr(file.c_str(), kCapabilities, value, sizeof value);
@@ -82,93 +84,94 @@ std::map<std::string, std::string> attributes_of(const std::string& file) {
   return {{kCapabilities, std::string(value, static_cast<size_t>(size))}};
 }
 
-class Lister {
+class DirectoryWalker {
  public:
-  Lister(std::string root, PathPatterns outside, PathPatterns ignored)
-      : root_(std::move(root)), outside_(std::move(outside)), ignored_(std::move(ignored)) {}
+  DirectoryWalker(std::string root, PathPatterns unrequested, PathPatterns excluded)
+      : root_(std::move(root)), unrequested_(std::move(unrequested)), excluded_(std::move(excluded)) {}
 
-  Result<> walk(const std::string& folder) {
-    for (const auto& name : list_dir(root_ + "/" + folder)) {
-      const std::string path = folder.empty() ? name : folder + "/" + name, file = root_ + "/" + path;
+  Result<> walk(const std::string& dir) {
+    for (const auto& name : list_dir(root_ + "/" + dir)) {
+      const std::string path = dir.empty() ? name : dir + "/" + name, file = root_ + "/" + path;
       struct stat info{};
       if (::lstat(file.c_str(), &info) != 0) {
         if (errno == ENOENT) continue;  // gone since
         return fail(sys_error(errno, "lstat", file));
       }
       if (S_ISSOCK(info.st_mode)) continue;
-      const bool is_wanted = !outside_.match(path) && !ignored_.match(path);
-      if (is_wanted) TRYV(put(path, file, info));
-      if (S_ISDIR(info.st_mode) && (is_wanted || may_hold(path))) TRYV(walk(path));
+      const bool is_included = !unrequested_.matches(path) && !excluded_.matches(path);
+      if (is_included) TRYV(add_with_parents(path, file, info));
+      if (S_ISDIR(info.st_mode) && (is_included || may_contain_included(path))) TRYV(walk(path));
     }
     return {};
   }
 
-  FileList take() { return std::move(out_); }
+  FileList take_files() { return std::move(files_); }
 
  private:
-  bool may_hold(const std::string& folder) const {
-    return (!outside_.match(folder) || outside_.may_except_below(folder)) &&
-           (!ignored_.match(folder) || ignored_.may_except_below(folder));
+  bool may_contain_included(const std::string& dir) const {
+    return (!unrequested_.matches(dir) || unrequested_.may_include_descendant(dir)) &&
+           (!excluded_.matches(dir) || excluded_.may_include_descendant(dir));
   }
 
   // A folder that is not wanted itself comes with the first file in it that is.
-  Result<> put_folders_above(const std::string& path) {
+  Result<> add_parents(const std::string& path) {
     for (size_t slash = path.find('/'); slash != path.npos; slash = path.find('/', slash + 1)) {
-      const std::string folder = path.substr(0, slash), file = root_ + "/" + folder;
+      const std::string dir = path.substr(0, slash), file = root_ + "/" + dir;
       struct stat info{};
-      if (folders_.contains(folder)) continue;
+      if (listed_dirs_.contains(dir)) continue;
       if (::lstat(file.c_str(), &info) != 0) return fail(sys_error(errno, "lstat", file));
-      TRYV(put_entry(folder, file, info));
+      TRYV(add_entry(dir, file, info));
     }
     return {};
   }
 
-  Result<> put(const std::string& path, const std::string& file, const struct stat& info) {
-    TRYV(put_folders_above(path));
-    return put_entry(path, file, info);
+  Result<> add_with_parents(const std::string& path, const std::string& file, const struct stat& info) {
+    TRYV(add_parents(path));
+    return add_entry(path, file, info);
   }
 
-  Result<> put_entry(const std::string& path, const std::string& file, const struct stat& info) {
-    TRY(kit::Stat entry, entry_of(file, info));
+  Result<> add_entry(const std::string& path, const std::string& file, const struct stat& info) {
+    TRY(kit::Stat entry, make_stat_entry(file, info));
     entry.set_path(path);
-    if (S_ISDIR(info.st_mode)) folders_.insert(path);
+    if (S_ISDIR(info.st_mode)) listed_dirs_.insert(path);
     if (S_ISREG(info.st_mode)) {
-      for (const auto& [name, value] : attributes_of(file)) (*entry.mutable_attributes())[name] = value;
+      for (const auto& [name, value] : read_capability_xattr(file))
+        (*entry.mutable_attributes())[name] = value;
       if (info.st_nlink > 1) {
-        const auto [first, is_new] = linked_.try_emplace({info.st_dev, info.st_ino}, path);
+        const auto [first, is_new] = hard_links_.try_emplace({info.st_dev, info.st_ino}, path);
         if (!is_new) entry.set_link(first->second);
       }
     }
-    out_.entries.push_back(std::move(entry));
-    out_.files.push_back(file);
+    files_.entries.push_back(std::move(entry));
+    files_.local_paths.push_back(file);
     return {};
   }
 
   std::string root_;
-  PathPatterns outside_, ignored_;  // not asked for; asked for, but not to be given
-  FileList out_;
-  std::set<std::string> folders_;
-  std::map<std::pair<dev_t, ino_t>, std::string> linked_;
+  PathPatterns unrequested_, excluded_;  // not asked for; asked for, but not to be given
+  FileList files_;
+  std::set<std::string> listed_dirs_;
+  std::map<std::pair<dev_t, ino_t>, std::string> hard_links_;
 };
 
 }  // namespace
 
-Result<FileList> list_folder(const std::string& root, const FolderView& view) {
-  std::vector<std::string> wanted = view.include;
-  if (!view.follow.empty()) {
-    Follower follower(root);
-    for (const auto& path : view.follow) follower.add(path);
-    const auto found = follower.found();
-    wanted.insert(wanted.end(), found.begin(), found.end());
-    if (found.empty()) wanted.clear();
+Result<FileList> list_directory(const std::string& root, const DirectoryFilter& filter) {
+  std::vector<std::string> requested = filter.include_patterns;
+  if (!filter.follow_paths.empty()) {
+    SymlinkResolver resolver(root);
+    for (const auto& path : filter.follow_paths) resolver.add(path);
+    const auto resolved = resolver.resolved_paths();
+    requested.insert(requested.end(), resolved.begin(), resolved.end());
+    if (resolved.empty()) requested.clear();
   }
-  PathPatterns outside, ignored;
-  if (!wanted.empty()) TRYV(outside.add("**"));
-  for (const auto& path : wanted) TRYV(outside.add("!" + path));
-  for (const auto& line : view.exclude) TRYV(ignored.add(line));
-  Lister lister(root, std::move(outside), std::move(ignored));
-  TRYV(lister.walk(""));
-  return lister.take();
+  PathPatterns unrequested, excluded;
+  if (!requested.empty()) TRYV(unrequested.add("**"));
+  for (const auto& path : requested) TRYV(unrequested.add("!" + path));
+  for (const auto& line : filter.exclude_patterns) TRYV(excluded.add(line));
+  DirectoryWalker walker(root, std::move(unrequested), std::move(excluded));
+  TRYV(walker.walk(""));
+  return walker.take_files();
 }
 
 }  // namespace panal::cli

@@ -4,13 +4,13 @@
 
 namespace panal::cli {
 
-struct FolderView {
-  std::vector<std::string> follow;   // paths or patterns, and what their links lead to; none: all
-  std::vector<std::string> include;  // only what matches; none: all
-  std::vector<std::string> exclude;  // lines of .dockerignore
+struct DirectoryFilter {
+  std::vector<std::string> follow_paths;      // paths or patterns, and what their links lead to; none: all
+  std::vector<std::string> include_patterns;  // only what matches; none: all
+  std::vector<std::string> exclude_patterns;  // lines of .dockerignore
 };
 
 /// Owners and groups stay here: everything belongs to root.
-Result<FileList> list_folder(const std::string& root, const FolderView& view);
+Result<FileList> list_directory(const std::string& root, const DirectoryFilter& filter);
 
 }  // namespace panal::cli

@@ -19,52 +19,53 @@
 
 namespace panal::cli {
 
-static constexpr size_t kLargestSecret = 500'000;  // as buildx has it
+static constexpr size_t kMaxSecretBytes = 500'000;  // as buildx has it
 
-struct CallNames {
-  using Answer = Task<RpcEnd> (Answers::*)(IncomingCall&);
-  static const std::map<std::string, Answer>& all() {
-    static const std::map<std::string, Answer> kAll = {
-        {"/grpc.health.v1.Health/Check", &Answers::health},
-        {"/moby.filesync.v1.FileSync/DiffCopy", &Answers::folder},
-        {"/moby.filesync.v1.FileSend/DiffCopy", &Answers::take_result},
-        {"/moby.filesync.v1.Auth/Credentials", &Answers::credentials},
-        {"/moby.buildkit.secrets.v1.Secrets/GetSecret", &Answers::secret},
-        {"/moby.sshforward.v1.SSH/CheckAgent", &Answers::check_agent},
-        {"/moby.sshforward.v1.SSH/ForwardAgent", &Answers::forward_agent},
-        {"/moby.upload.v1.Upload/Pull", &Answers::upload},
-        {"/containerd.services.content.v1.Content/Info", &Answers::blobs},
-        {"/containerd.services.content.v1.Content/Read", &Answers::blobs},
-        {"/containerd.services.content.v1.Content/Write", &Answers::blobs}};
-    return kAll;
+struct MethodTable {
+  using Handler = Task<RpcStatus> (SessionServer::*)(IncomingCall&);
+  static const std::map<std::string, Handler>& handlers() {
+    static const std::map<std::string, Handler> kHandlers = {
+        {"/grpc.health.v1.Health/Check", &SessionServer::serve_health},
+        {"/moby.filesync.v1.FileSync/DiffCopy", &SessionServer::serve_directory},
+        {"/moby.filesync.v1.FileSend/DiffCopy", &SessionServer::receive_output},
+        {"/moby.filesync.v1.Auth/Credentials", &SessionServer::serve_credentials},
+        {"/moby.buildkit.secrets.v1.Secrets/GetSecret", &SessionServer::serve_secret},
+        {"/moby.sshforward.v1.SSH/CheckAgent", &SessionServer::check_ssh_agent},
+        {"/moby.sshforward.v1.SSH/ForwardAgent", &SessionServer::forward_ssh_agent},
+        {"/moby.upload.v1.Upload/Pull", &SessionServer::serve_upload},
+        {"/containerd.services.content.v1.Content/Info", &SessionServer::serve_content},
+        {"/containerd.services.content.v1.Content/Read", &SessionServer::serve_content},
+        {"/containerd.services.content.v1.Content/Write", &SessionServer::serve_content}};
+    return kHandlers;
   }
 };
 
-std::vector<std::string> offered_calls() {
+std::vector<std::string> session_methods() {
   std::vector<std::string> out;
-  for (const auto& [name, answer] : CallNames::all()) out.push_back(name);
+  for (const auto& [name, dispatch] : MethodTable::handlers()) out.push_back(name);
   return out;
 }
 
 // With other codes than these the builder puts the code's name in front of the message.
-static RpcEnd ended(const Result<>& done) {
-  if (done) return {};
-  const Code code = done.error().code;
-  const bool is_told = code == Code::kNotFound || code == Code::kConflict;
-  return {is_told ? grpc_status_of(code) : 2, to_utf8(done.error().message), ""};
+static RpcStatus to_rpc_status(const Result<>& result) {
+  if (result) return {};
+  const Code code = result.error().code;
+  const bool has_own_status = code == Code::kNotFound || code == Code::kConflict;
+  return {has_own_status ? grpc_status_of(code) : 2, to_utf8(result.error().message), ""};
 }
 
-static RpcEnd refused(Code code, const std::string& why) { return ended(fail(code, why)); }
+static RpcStatus rpc_error(Code code, const std::string& reason) { return to_rpc_status(fail(code, reason)); }
 
-Task<RpcEnd> Answers::answer(IncomingCall& call) {
-  const auto& all = CallNames::all();
-  const auto found = all.find(call.method);
-  if (found == all.end()) co_return RpcEnd{12, call.method + " is not implemented by this client", ""};
+Task<RpcStatus> SessionServer::dispatch(IncomingCall& call) {
+  const auto& handlers = MethodTable::handlers();
+  const auto found = handlers.find(call.method);
+  if (found == handlers.end())
+    co_return RpcStatus{12, call.method + " is not implemented by this client", ""};
   co_return co_await (this->*found->second)(call);
 }
 
 template <class M>
-static Task<Result<M>> request_of(IncomingCall& call) {
+static Task<Result<M>> read_request(IncomingCall& call) {
   CO_TRY(const auto bytes, co_await call.stream.read());
   M out;
   if (!bytes || !out.ParseFromString(*bytes))
@@ -72,16 +73,16 @@ static Task<Result<M>> request_of(IncomingCall& call) {
   co_return out;
 }
 
-Task<RpcEnd> Answers::health(IncomingCall& call) {
-  kit::Health well;
-  well.set_status(1);
-  co_return ended(co_await call.stream.write(well.SerializeAsString()));
+Task<RpcStatus> SessionServer::serve_health(IncomingCall& call) {
+  kit::Health response;
+  response.set_status(1);
+  co_return to_rpc_status(co_await call.stream.write(response.SerializeAsString()));
 }
 
 // ---- files
 
 // All values of a name; where one is not ASCII, the builder has encoded them.
-static std::vector<std::string> values_of(const IncomingCall& call, const std::string& name) {
+static std::vector<std::string> header_values(const IncomingCall& call, const std::string& name) {
   const bool is_encoded = call.headers.contains(name + "-encoded");
   std::vector<std::string> out;
   const auto [begin, end] = call.headers.equal_range(name);
@@ -90,147 +91,149 @@ static std::vector<std::string> values_of(const IncomingCall& call, const std::s
   return out;
 }
 
-Task<RpcEnd> Answers::folder(IncomingCall& call) {
+Task<RpcStatus> SessionServer::serve_directory(IncomingCall& call) {
   const std::string name = call.header("dir-name");
-  const auto root = offer_.folders.find(name);
-  if (root == offer_.folders.end())
-    co_return refused(Code::kNotFound, "no access allowed to dir \"" + name + "\"");
-  const FolderView view{values_of(call, "followpaths"), values_of(call, "include-patterns"),
-                        values_of(call, "exclude-patterns")};
-  const auto work = [&] { return list_folder(root->second, view); };
+  const auto root = resources_.local_dirs.find(name);
+  if (root == resources_.local_dirs.end())
+    co_return rpc_error(Code::kNotFound, "no access allowed to dir \"" + name + "\"");
+  const DirectoryFilter filter{header_values(call, "followpaths"), header_values(call, "include-patterns"),
+                               header_values(call, "exclude-patterns")};
+  const auto work = [&] { return list_directory(root->second, filter); };
   const auto list = co_await blocking(loop_, work, Lane::kLong);
-  if (!list) co_return ended(std::unexpected(list.error()));
-  co_return ended(co_await send_files(loop_, call.stream, *list, {}));
+  if (!list) co_return to_rpc_status(std::unexpected(list.error()));
+  co_return to_rpc_status(co_await send_files(loop_, call.stream, *list, {}));
 }
 
-Task<Result<>> Answers::take_file(IncomingCall& call, const std::string& file) {
+Task<Result<>> SessionServer::receive_file(IncomingCall& call, const std::string& file) {
   const Fd out(file == "-" ? ::dup(1) : ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
   if (!out) co_return fail(sys_error(errno, "open", file));
   for (;;) {
     CO_TRY(const auto message, co_await call.stream.read());
-    kit::Bytes piece;
+    kit::Bytes chunk;
     if (!message) co_return Result<>{};
-    if (!piece.ParseFromString(*message))
+    if (!chunk.ParseFromString(*message))
       co_return fail(Code::kInvalid, "the builder sent an invalid chunk of the build result");
-    CO_TRYV(write_all(out.get(), piece.data()));
+    CO_TRYV(write_all(out.get(), chunk.data()));
   }
 }
 
-Task<RpcEnd> Answers::take_result(IncomingCall& call) {
-  const auto number = parse_int(call.header("buildkit-attachable-exporter-id")).value_or(0);
-  if (number < 0 || static_cast<size_t>(number) >= offer_.results.size())
-    co_return refused(Code::kNotFound, "the builder requested an unknown output");
-  const ResultPlace& place = offer_.results[static_cast<size_t>(number)];
-  if (!place.file.empty()) co_return ended(co_await take_file(call, place.file));
-  if (place.folder.empty())
-    co_return refused(Code::kNotFound, "the builder sent files to an output that is not a directory");
-  if (const auto made = make_dirs(place.folder, 0755); !made) co_return ended(made);
-  const auto taken = co_await receive_folder(loop_, call.stream, place.folder, std::nullopt, {});
-  co_return taken ? RpcEnd{} : ended(std::unexpected(taken.error()));
+Task<RpcStatus> SessionServer::receive_output(IncomingCall& call) {
+  const auto index = parse_int(call.header("buildkit-attachable-exporter-id")).value_or(0);
+  if (index < 0 || static_cast<size_t>(index) >= resources_.outputs.size())
+    co_return rpc_error(Code::kNotFound, "the builder requested an unknown output");
+  const OutputDestination& destination = resources_.outputs[static_cast<size_t>(index)];
+  if (!destination.file.empty()) co_return to_rpc_status(co_await receive_file(call, destination.file));
+  if (destination.dir.empty())
+    co_return rpc_error(Code::kNotFound, "the builder sent files to an output that is not a directory");
+  if (const auto created = make_dirs(destination.dir, 0755); !created) co_return to_rpc_status(created);
+  const auto received = co_await receive_directory(loop_, call.stream, destination.dir, std::nullopt, {});
+  co_return received ? RpcStatus{} : to_rpc_status(std::unexpected(received.error()));
 }
 
 // Standard input may say nothing for a long time: the thread looks up now and then whether anybody still
 // waits.
-Task<RpcEnd> Answers::upload(IncomingCall& call) {
-  if (offer_.upload.empty() || call.header("urlpath") != "/" + offer_.upload)
-    co_return refused(Code::kNotFound, "the builder requested an unknown build context upload");
-  kit::Bytes piece;
-  piece.set_data(offer_.upload_begin);
-  bool is_end = false;
-  while (!is_end) {
-    if (!piece.data().empty())
-      if (const auto sent = co_await call.stream.write(piece.SerializeAsString()); !sent)
-        co_return ended(sent);
-    if (call.halt->halted()) co_return RpcEnd{1, "cancelled", ""};
+Task<RpcStatus> SessionServer::serve_upload(IncomingCall& call) {
+  if (resources_.upload_path.empty() || call.header("urlpath") != "/" + resources_.upload_path)
+    co_return rpc_error(Code::kNotFound, "the builder requested an unknown build context upload");
+  kit::Bytes chunk;
+  chunk.set_data(resources_.upload_prefix);
+  bool at_eof = false;
+  while (!at_eof) {
+    if (!chunk.data().empty())
+      if (const auto sent = co_await call.stream.write(chunk.SerializeAsString()); !sent)
+        co_return to_rpc_status(sent);
+    if (call.cancel->is_cancelled()) co_return RpcStatus{1, "cancelled", ""};
     const auto work = [&]() -> Result<std::string> {
-      pollfd waits{.fd = 0, .events = POLLIN};
-      if (::poll(&waits, 1, 200) <= 0) return std::string();
-      std::string data(kKitPiece, '\0');
+      pollfd readable{.fd = 0, .events = POLLIN};
+      if (::poll(&readable, 1, 200) <= 0) return std::string();
+      std::string data(kFileSyncChunkBytes, '\0');
       const ssize_t n = ::read(0, data.data(), data.size());
       if (n < 0 && errno != EINTR) return fail(sys_error(errno, "read", "stdin"));
-      is_end = n == 0;
+      at_eof = n == 0;
       data.resize(n > 0 ? static_cast<size_t>(n) : 0);
       return data;
     };
     auto data = co_await blocking(loop_, work, Lane::kRemote);
-    if (!data) co_return ended(std::unexpected(data.error()));
-    piece.set_data(std::move(*data));
+    if (!data) co_return to_rpc_status(std::unexpected(data.error()));
+    chunk.set_data(std::move(*data));
   }
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
-Task<RpcEnd> Answers::blobs(IncomingCall& call) {
-  const auto folder = offer_.blobs.find(call.header("buildkit-attachable-store-id"));
-  if (folder == offer_.blobs.end())
-    co_return refused(Code::kNotFound, "the builder requested an unknown content store");
-  const BlobFolder store(folder->second);
-  if (call.method.ends_with("/Info")) co_return ended(co_await store.find(call.stream));
-  if (call.method.ends_with("/Read")) co_return ended(co_await store.read(call.stream));
-  co_return ended(co_await store.write(call.stream));
+Task<RpcStatus> SessionServer::serve_content(IncomingCall& call) {
+  const auto store_dir = resources_.content_stores.find(call.header("buildkit-attachable-store-id"));
+  if (store_dir == resources_.content_stores.end())
+    co_return rpc_error(Code::kNotFound, "the builder requested an unknown content store");
+  const ContentStore store(store_dir->second);
+  if (call.method.ends_with("/Info")) co_return to_rpc_status(co_await store.serve_info(call.stream));
+  if (call.method.ends_with("/Read")) co_return to_rpc_status(co_await store.serve_read(call.stream));
+  co_return to_rpc_status(co_await store.serve_write(call.stream));
 }
 
 // ---- secrets
 
-static Result<std::string> read_secret(const std::string& id, const SecretPlace& place) {
-  if (!place.variable.empty()) return environment(place.variable.c_str());
-  auto text = read_file(place.file, kLargestSecret);
+static Result<std::string> read_secret(const std::string& id, const SecretSource& source) {
+  if (!source.variable.empty()) return get_env(source.variable.c_str());
+  auto text = read_file(source.file, kMaxSecretBytes);
   if (!text && text.error().code == Code::kTooLarge)
     return fail(Code::kTooLarge, "secret " + id + " exceeds the size limit of 500 kB");
   return text;
 }
 
-Task<RpcEnd> Answers::secret(IncomingCall& call) {
-  const auto request = co_await request_of<kit::SecretRequest>(call);
-  if (!request) co_return ended(std::unexpected(request.error()));
-  const auto place = offer_.secrets.find(request->id());
-  if (place == offer_.secrets.end())
-    co_return refused(Code::kNotFound, "secret " + request->id() + " not found");
-  auto text = read_secret(request->id(), place->second);
-  if (!text) co_return RpcEnd{2, text.error().message, ""};
+Task<RpcStatus> SessionServer::serve_secret(IncomingCall& call) {
+  const auto request = co_await read_request<kit::SecretRequest>(call);
+  if (!request) co_return to_rpc_status(std::unexpected(request.error()));
+  const auto source = resources_.secrets.find(request->id());
+  if (source == resources_.secrets.end())
+    co_return rpc_error(Code::kNotFound, "secret " + request->id() + " not found");
+  auto text = read_secret(request->id(), source->second);
+  if (!text) co_return RpcStatus{2, text.error().message, ""};
   kit::Bytes out;
   out.set_data(std::move(*text));
-  co_return ended(co_await call.stream.write(out.SerializeAsString()));
+  co_return to_rpc_status(co_await call.stream.write(out.SerializeAsString()));
 }
 
 // Who the user is at a registry may be known by a program, which takes its time.
-Task<RpcEnd> Answers::credentials(IncomingCall& call) {
-  const auto request = co_await request_of<kit::CredentialsRequest>(call);
-  if (!request) co_return ended(std::unexpected(request.error()));
-  const auto work = [&] { return credentials_of(offer_.config, registry_key(request->host())); };
-  const auto who = co_await blocking(loop_, work);
-  if (!who) co_return ended(std::unexpected(who.error()));
+Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
+  const auto request = co_await read_request<kit::CredentialsRequest>(call);
+  if (!request) co_return to_rpc_status(std::unexpected(request.error()));
+  const auto work = [&] { return load_credentials(resources_.config, registry_key(request->host())); };
+  const auto login = co_await blocking(loop_, work);
+  if (!login) co_return to_rpc_status(std::unexpected(login.error()));
   kit::Credentials out;
-  out.set_username(who->token.empty() ? who->user : "");
-  out.set_secret(who->token.empty() ? who->password : who->token);
-  co_return ended(co_await call.stream.write(out.SerializeAsString()));
+  out.set_username(login->token.empty() ? login->user : "");
+  out.set_secret(login->token.empty() ? login->password : login->token);
+  co_return to_rpc_status(co_await call.stream.write(out.SerializeAsString()));
 }
 
-Task<RpcEnd> Answers::check_agent(IncomingCall& call) {
-  const auto request = co_await request_of<kit::SecretRequest>(call);  // of the same form
-  if (!request) co_return ended(std::unexpected(request.error()));
+Task<RpcStatus> SessionServer::check_ssh_agent(IncomingCall& call) {
+  const auto request = co_await read_request<kit::SecretRequest>(call);  // of the same form
+  if (!request) co_return to_rpc_status(std::unexpected(request.error()));
   const std::string id = request->id().empty() ? "default" : request->id();
-  if (!offer_.agents.contains(id)) co_return refused(Code::kNotFound, "unset ssh forward key " + id);
-  co_return ended(co_await call.stream.write(""));
+  if (!resources_.ssh_sockets.contains(id))
+    co_return rpc_error(Code::kNotFound, "unset ssh forward key " + id);
+  co_return to_rpc_status(co_await call.stream.write(""));
 }
 
 // A connection of a program in the build to the user's agent, byte for byte.
-Task<RpcEnd> Answers::forward_agent(IncomingCall& call) {
+Task<RpcStatus> SessionServer::forward_ssh_agent(IncomingCall& call) {
   const std::string id = call.header("buildkit.ssh.id");
-  const auto agent = offer_.agents.find(id.empty() ? "default" : id);
-  if (agent == offer_.agents.end()) co_return refused(Code::kNotFound, "unset ssh forward key " + id);
+  const auto agent = resources_.ssh_sockets.find(id.empty() ? "default" : id);
+  if (agent == resources_.ssh_sockets.end())
+    co_return rpc_error(Code::kNotFound, "unset ssh forward key " + id);
   auto fd = connect_unix(agent->second, SOCK_STREAM);
-  if (!fd) co_return ended(std::unexpected(fd.error()));
+  if (!fd) co_return to_rpc_status(std::unexpected(fd.error()));
   FdStream local(loop_, std::move(*fd));
   Scope scope;
-  const auto back = [&]() -> Task<void> {
-    co_await send_bytes(local, call.stream);
+  const auto relay_responses = [&]() -> Task<void> {
+    co_await copy_to_rpc_stream(local, call.stream);
     call.stream.stop_reading();
   };
-  scope.spawn(back());
-  co_await take_bytes(call.stream, local);
+  scope.spawn(relay_responses());
+  co_await copy_from_rpc_stream(call.stream, local);
   local.close();
   co_await scope.join();
-  co_return RpcEnd{};
+  co_return RpcStatus{};
 }
 
 }  // namespace panal::cli

@@ -14,13 +14,13 @@ namespace panal::cli {
 
 // An agent that is given a command ends with it. This one ends when the other side of its input is gone,
 // however that came about.
-constexpr const char* kUntilGone = "cat > /dev/null; kill $SSH_AGENT_PID";
-constexpr int kLooks = 500;  // for its socket, 10 ms apart
+constexpr const char* kExitOnStdinClose = "cat > /dev/null; kill $SSH_AGENT_PID";
+constexpr int kMaxSocketPolls = 500;  // for its socket, 10 ms apart
 
 /// `input` below 0: this program's.
-static Result<pid_t> spawn(std::vector<std::string> words, int input) {
+static Result<pid_t> spawn(std::vector<std::string> command, int input) {
   std::vector<char*> argv;
-  for (auto& word : words) argv.push_back(word.data());
+  for (auto& arg : command) argv.push_back(arg.data());
   argv.push_back(nullptr);
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
@@ -31,39 +31,39 @@ static Result<pid_t> spawn(std::vector<std::string> words, int input) {
   pid_t pid = 0;
   const int error = ::posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
   ::posix_spawn_file_actions_destroy(&actions);
-  if (error) return fail(sys_error(error, "start", words[0] + " (install the package openssh-client)"));
+  if (error) return fail(sys_error(error, "start", command[0] + " (install the package openssh-client)"));
   return pid;
 }
 
-static int end_of(pid_t pid) {
+static int wait_for_exit(pid_t pid) {
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   return status;
 }
 
-KeyAgent::KeyAgent(KeyAgent&& other) noexcept
-    : pid_(std::exchange(other.pid_, 0)), alive_(std::move(other.alive_)) {}
+SshKeyAgent::SshKeyAgent(SshKeyAgent&& other) noexcept
+    : pid_(std::exchange(other.pid_, 0)), keepalive_(std::move(other.keepalive_)) {}
 
-KeyAgent::~KeyAgent() {
+SshKeyAgent::~SshKeyAgent() {
   if (pid_ == 0) return;
-  alive_.reset();
-  end_of(pid_);
+  keepalive_.reset();
+  wait_for_exit(pid_);
 }
 
-Result<KeyAgent> KeyAgent::start(const std::string& socket, const std::vector<std::string>& keys) {
-  TRY(auto ends, make_pipe());
-  TRY(const pid_t pid, spawn({"ssh-agent", "-a", socket, "sh", "-c", kUntilGone}, ends.first.get()));
-  KeyAgent out(pid, std::move(ends.second));
-  for (int look = 0; look < kLooks && !exists(socket); ++look) ::usleep(10'000);
-  std::vector<std::string> words = {"env", "SSH_AUTH_SOCK=" + socket, "ssh-add", "-q", "--"};
-  words.insert(words.end(), keys.begin(), keys.end());
-  TRY(const pid_t adds, spawn(std::move(words), -1));
-  if (end_of(adds) != 0)
+Result<SshKeyAgent> SshKeyAgent::start(const std::string& socket, const std::vector<std::string>& keys) {
+  TRY(auto pipe, make_pipe());
+  TRY(const pid_t pid, spawn({"ssh-agent", "-a", socket, "sh", "-c", kExitOnStdinClose}, pipe.first.get()));
+  SshKeyAgent agent(pid, std::move(pipe.second));
+  for (int attempt = 0; attempt < kMaxSocketPolls && !exists(socket); ++attempt) ::usleep(10'000);
+  std::vector<std::string> command = {"env", "SSH_AUTH_SOCK=" + socket, "ssh-add", "-q", "--"};
+  command.insert(command.end(), keys.begin(), keys.end());
+  TRY(const pid_t ssh_add_pid, spawn(std::move(command), -1));
+  if (wait_for_exit(ssh_add_pid) != 0)
     return fail(Code::kInvalid,
                 "failed to load the keys given with --ssh: check that each file is a private key without a "
                 "passphrase");
-  return out;
+  return agent;
 }
 
 }  // namespace panal::cli

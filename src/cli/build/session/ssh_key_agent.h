@@ -8,19 +8,19 @@
 namespace panal::cli {
 
 /// Ends with this, or with this program.
-class KeyAgent {
+class SshKeyAgent {
  public:
-  KeyAgent(KeyAgent&& other) noexcept;
-  KeyAgent(const KeyAgent&) = delete;
-  ~KeyAgent();
+  SshKeyAgent(SshKeyAgent&& other) noexcept;
+  SshKeyAgent(const SshKeyAgent&) = delete;
+  ~SshKeyAgent();
   /// `socket`: where it will listen. ssh-add asks for passphrases on the terminal.
-  static Result<KeyAgent> start(const std::string& socket, const std::vector<std::string>& keys);
+  static Result<SshKeyAgent> start(const std::string& socket, const std::vector<std::string>& keys);
 
  private:
-  KeyAgent(pid_t pid, Fd alive) : pid_(pid), alive_(std::move(alive)) {}
+  SshKeyAgent(pid_t pid, Fd keepalive) : pid_(pid), keepalive_(std::move(keepalive)) {}
 
   pid_t pid_;
-  Fd alive_;
+  Fd keepalive_;
 };
 
 }  // namespace panal::cli

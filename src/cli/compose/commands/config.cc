@@ -16,13 +16,13 @@
 namespace panal::compose {
 namespace {
 
-std::string lines(const YamlNode& map) {
+std::string key_lines(const YamlNode& map) {
   std::string out;
   for (const YamlEntry& entry : map.entries) out += entry.key + "\n";
   return out;
 }
 
-std::string images(const Project& project) {
+std::string image_lines(const Project& project) {
   std::string out;
   for (const YamlEntry& service : project.section("services").entries) {
     const std::string image = service.value.text_of("image");
@@ -31,20 +31,20 @@ std::string images(const Project& project) {
   return out;
 }
 
-std::string profiles(const Project& project) {
+std::string profile_lines(const Project& project) {
   std::set<std::string> names;
-  for (const YamlNode* services : {&project.section("services"), &project.disabled}) {
+  for (const YamlNode* services : {&project.section("services"), &project.disabled_services}) {
     for (const YamlEntry& service : services->entries) {
-      const YamlNode* own = service.value.find("profiles");
-      if (!own) continue;
-      for (const YamlNode& profile : own->items) names.insert(profile.text);
+      const YamlNode* service_profiles = service.value.find("profiles");
+      if (!service_profiles) continue;
+      for (const YamlNode& profile : service_profiles->items) names.insert(profile.text);
     }
   }
   return names.empty() ? "" : join(std::vector<std::string>(names.begin(), names.end()), "\n") + "\n";
 }
 
-Result<std::string> hashes(const Project& project, const std::string& wanted) {
-  const std::vector<std::string> names = split(wanted, ',');
+Result<std::string> hash_lines(const Project& project, const std::string& selection) {
+  const std::vector<std::string> names = split(selection, ',');
   const YamlNode& services = project.section("services");
   for (const std::string& name : names) {
     if (name != "*" && !services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
@@ -52,99 +52,102 @@ Result<std::string> hashes(const Project& project, const std::string& wanted) {
   std::string out;
   for (const YamlEntry& service : services.entries) {
     if (names[0] == "*" || std::ranges::find(names, service.key) != names.end())
-      out += service.key + " " + sha256(hashed_service(service.value)) + "\n";
+      out += service.key + " " + sha256(service_hash_input(service.value)) + "\n";
   }
   return out;
 }
 
-void gather(const YamlNode& node, std::map<std::string, AskedVariable>& out) {
-  for (const YamlNode& item : node.items) gather(item, out);
-  for (const YamlEntry& entry : node.entries) gather(entry.value, out);
-  if (!node.is_text()) return;
-  for (const AskedVariable& one : asked_variables(node.text)) out.insert_or_assign(one.name, one);
+void collect_variable_references(const YamlNode& node, std::map<std::string, VariableReference>& out) {
+  for (const YamlNode& item : node.items) collect_variable_references(item, out);
+  for (const YamlEntry& entry : node.entries) collect_variable_references(entry.value, out);
+  if (!node.is_string()) return;
+  for (const VariableReference& reference : find_variable_references(node.text))
+    out.insert_or_assign(reference.name, reference);
 }
 
 // `format`: empty is a table.
-Result<std::string> variables(const Project& project, const std::string& format) {
+Result<std::string> variable_report(const Project& project, const std::string& format) {
   const bool is_json = format == "json";
   if (!format.empty() && !is_json && format != "yaml")
     return fail(Code::kInvalid, "unsupported format \"" + format + "\": must be yaml or json");
-  std::map<std::string, AskedVariable> all;
-  gather(project.model, all);
+  std::map<std::string, VariableReference> references;
+  collect_variable_references(project.model, references);
   std::vector<std::vector<std::string>> rows = {{"NAME", "REQUIRED", "DEFAULT VALUE", "ALTERNATE VALUE"}};
   YamlNode out = YamlNode::map();
-  for (const auto& [name, one] : all) {
-    rows.push_back({name, one.is_needed ? "true" : "false", one.fallback, one.instead});
-    YamlNode& shown = out.at(name) = YamlNode::map();
-    const auto part = [&](const std::string& key) -> YamlNode& {
-      return shown.at(is_json ? key : lower(key));
+  for (const auto& [name, reference] : references) {
+    rows.push_back(
+        {name, reference.is_required ? "true" : "false", reference.default_value, reference.alternate_value});
+    YamlNode& entry = out.at(name) = YamlNode::map();
+    const auto member = [&](const std::string& key) -> YamlNode& {
+      return entry.at(is_json ? key : lower(key));
     };
-    part("Name") = YamlNode::of(name);
-    part("DefaultValue") = YamlNode::of(one.fallback);
-    part("PresenceValue") = YamlNode::of(one.instead);
-    part("Required") = YamlNode::boolean(one.is_needed);
+    member("Name") = YamlNode::string(name);
+    member("DefaultValue") = YamlNode::string(reference.default_value);
+    member("PresenceValue") = YamlNode::string(reference.alternate_value);
+    member("Required") = YamlNode::boolean(reference.is_required);
   }
-  if (is_json) return as_json(out) + "\n";
-  return format.empty() ? table_text(rows) : as_yaml(out);
+  if (is_json) return to_indented_json(out) + "\n";
+  return format.empty() ? format_table(rows) : to_yaml(out);
 }
 
-std::string models(const Project& project) {
+std::string model_lines(const Project& project) {
   std::string out;
   for (const YamlEntry& model : project.section("models").entries) out += model.value.text_of("model") + "\n";
   return out;
 }
 
 // "docker.io/library/alpine:latest@sha256:..."
-Result<std::string> pinned(const Api& api, const std::string& image) {
-  cli::ImageName name = cli::split_name(image);
-  name.repository = cli::whole_repository(name.repository);
+Result<std::string> pin_image(const Api& api, const std::string& image) {
+  cli::ImageReference name = cli::split_reference(image);
+  name.repository = cli::qualify_repository(name.repository);
   if (!name.digest.empty()) {
     name.tag.clear();
-    return name.text();
+    return name.to_string();
   }
   if (name.tag.empty()) name.tag = "latest";
-  const auto known = get(api, "/distribution/" + name.text() + "/json");
-  if (!known)
-    return fail(known.error().code,
-                "failed to resolve digest for " + name.text() + ": " + known.error().message);
-  return name.text() + "@" + cli::text_at(*known, {"Descriptor", "digest"});
+  const auto distribution = get(api, "/distribution/" + name.to_string() + "/json");
+  if (!distribution)
+    return fail(distribution.error().code,
+                "failed to resolve digest for " + name.to_string() + ": " + distribution.error().message);
+  return name.to_string() + "@" + cli::string_at(*distribution, {"Descriptor", "digest"});
 }
 
 Result<> pin_images(const Api& api, YamlNode& services) {
   for (YamlEntry& service : services.entries) {
     YamlNode* image = service.value.find("image");
     if (!image) continue;
-    TRY(image->text, pinned(api, image->text));
+    TRY(image->text, pin_image(api, image->text));
   }
   return {};
 }
 
 // Services with their images, and nothing else.
-YamlNode only_images(const YamlNode& services) {
+YamlNode image_overrides(const YamlNode& services) {
   YamlNode out = YamlNode::map();
-  YamlNode& all = out.at("services") = YamlNode::map();
+  YamlNode& overrides = out.at("services") = YamlNode::map();
   for (const YamlEntry& service : services.entries) {
-    YamlNode& one = all.at(service.key) = YamlNode::map();
-    if (const YamlNode* image = service.value.find("image")) one.at("image") = *image;
+    YamlNode& pinned_service = overrides.at(service.key) = YamlNode::map();
+    if (const YamlNode* image = service.value.find("image")) pinned_service.at("image") = *image;
   }
   return out;
 }
 
-Result<std::string> shown(const Call& call, Project& project) {
-  const Args& args = call.args;
-  if (args.on("services")) {
+Result<std::string> render_config(const CommandContext& ctx, Project& project) {
+  const Args& args = ctx.args;
+  if (args.get_bool("services")) {
     std::string out;
-    for (const std::string& name : in_order(project.section("services"))) out += name + "\n";
+    for (const std::string& name : dependency_order(project.section("services"))) out += name + "\n";
     return out;
   }
-  if (args.on("images")) return images(project);
-  if (args.on("volumes")) return lines(project.section("volumes"));
-  if (args.on("networks")) return lines(project.section("networks"));
-  if (args.on("models")) return models(project);
-  if (args.on("profiles")) return profiles(project);
-  if (args.has("hash")) return hashes(project, args.get("hash"));
-  if (args.on("variables")) return variables(project, args.has("format") ? args.get("format") : "");
-  if (args.on("environment")) {
+  if (args.get_bool("images")) return image_lines(project);
+  if (args.get_bool("volumes")) return key_lines(project.section("volumes"));
+  if (args.get_bool("networks")) return key_lines(project.section("networks"));
+  if (args.get_bool("models")) return model_lines(project);
+  if (args.get_bool("profiles")) return profile_lines(project);
+  if (args.has("hash")) return hash_lines(project, args.get("hash"));
+  if (args.get_bool("variables"))
+    return variable_report(project, args.has("format") ? args.get("format") : "");
+  if (args.get_bool("environment")) {
     std::string out;
     for (const auto& [name, value] : project.variables) out += name + "=" + value + "\n";
     return out;
@@ -152,34 +155,37 @@ Result<std::string> shown(const Call& call, Project& project) {
   const std::string format = args.get("format");
   if (format != "yaml" && format != "json")
     return fail(Code::kInvalid, "unsupported format \"" + format + "\": must be yaml or json");
-  if (!args.words.empty()) {
+  if (!args.positional.empty()) {
     YamlNode& services = project.model.at("services");
-    for (const std::string& name : args.words) {
+    for (const std::string& name : args.positional) {
       if (!services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
     }
-    std::vector<std::string> wanted = args.words;
+    std::vector<std::string> selection = args.positional;
     std::erase_if(services.entries, [&](const YamlEntry& entry) {
-      return std::ranges::find(wanted, entry.key) == wanted.end();
+      return std::ranges::find(selection, entry.key) == selection.end();
     });
   }
-  const bool locks = args.on("lock-image-digests");
-  if (locks || args.on("resolve-image-digests")) TRYV(pin_images(call.api, project.model.at("services")));
-  if (locks) project.model = only_images(project.section("services"));
-  const Filling filling = args.on("no-interpolate") ? Filling::kLeftOut : Filling::kDone;
-  return format == "json" ? as_json(shown_model(project.model, ShownAs::kJson, filling))
-                          : as_yaml(shown_model(project.model, ShownAs::kYaml, filling));
+  const bool locks = args.get_bool("lock-image-digests");
+  if (locks || args.get_bool("resolve-image-digests"))
+    TRYV(pin_images(ctx.api, project.model.at("services")));
+  if (locks) project.model = image_overrides(project.section("services"));
+  const Interpolation interpolation =
+      args.get_bool("no-interpolate") ? Interpolation::kSkipped : Interpolation::kApplied;
+  return format == "json"
+             ? to_indented_json(printable_model(project.model, OutputFormat::kJson, interpolation))
+             : to_yaml(printable_model(project.model, OutputFormat::kYaml, interpolation));
 }
 
 }  // namespace
 
-Result<int> config_command(Call& call) {
-  TRY(Project project, project_of(call, call.args.words));
-  const Args& args = call.args;
+Result<int> config_command(CommandContext& ctx) {
+  TRY(Project project, load_command_project(ctx, ctx.args.positional));
+  const Args& args = ctx.args;
   const YamlNode& services = project.section("services");
-  if (!args.on("no-consistency") && !args.on("no-interpolate") && !args.on("variables"))
-    TRYV(check_container_names(services, in_order(services)));
-  TRY(const std::string text, shown(call, project));
-  if (args.on("quiet")) return 0;
+  if (!args.get_bool("no-consistency") && !args.get_bool("no-interpolate") && !args.get_bool("variables"))
+    TRYV(check_container_names(services, dependency_order(services)));
+  TRY(const std::string text, render_config(ctx, project));
+  if (args.get_bool("quiet")) return 0;
   const std::string path = args.get("output");
   if (path.empty()) {
     std::fwrite(text.data(), 1, text.size(), stdout);

@@ -26,10 +26,11 @@ namespace panal::compose {
 namespace {
 
 // The service and what follows it, which is not for us.
-Result<std::vector<std::string>> take_command(Call& call, const std::string& verb) {
-  if (call.args.words.empty()) return fail(Code::kInvalid, verb + " requires a service name");
-  std::vector<std::string> command(call.args.words.begin() + 1, call.args.words.end());
-  call.args.words.resize(1);
+Result<std::vector<std::string>> take_container_command(CommandContext& ctx,
+                                                        const std::string& command_name) {
+  if (ctx.args.positional.empty()) return fail(Code::kInvalid, command_name + " requires a service name");
+  std::vector<std::string> command(ctx.args.positional.begin() + 1, ctx.args.positional.end());
+  ctx.args.positional.resize(1);
   return command;
 }
 
@@ -43,119 +44,123 @@ std::string random_hex(size_t digits) {
 
 }  // namespace
 
-Result<int> exec_command(Call& call) {
-  TRY(const std::vector<std::string> command, take_command(call, "exec"));
+Result<int> exec_command(CommandContext& ctx) {
+  TRY(const std::vector<std::string> command, take_container_command(ctx, "exec"));
   if (command.empty()) return fail(Code::kInvalid, "exec requires a command to run");
-  TRY(const Known known, known_project(call));
-  TRY(const Container container, one_of(call, known, call.args.words[0]));
-  const Args& args = call.args;
-  std::vector<std::string> words = {"exec"};
-  if (args.on("detach"))
-    words.emplace_back("--detach");
-  else if (args.on("interactive"))
-    words.emplace_back("--interactive");
-  if (has_terminal() && args.on("tty") && !args.on("no-tty") && !args.on("detach"))
-    words.emplace_back("--tty");
-  if (args.on("privileged")) words.emplace_back("--privileged");
+  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const ProjectContainer container, select_one_container(ctx, state, ctx.args.positional[0]));
+  const Args& args = ctx.args;
+  std::vector<std::string> argv = {"exec"};
+  if (args.get_bool("detach"))
+    argv.emplace_back("--detach");
+  else if (args.get_bool("interactive"))
+    argv.emplace_back("--interactive");
+  if (has_terminal() && args.get_bool("tty") && !args.get_bool("no-tty") && !args.get_bool("detach"))
+    argv.emplace_back("--tty");
+  if (args.get_bool("privileged")) argv.emplace_back("--privileged");
   for (const char* flag : {"user", "workdir"}) {
-    if (args.has(flag)) words.insert(words.end(), {std::string("--") + flag, args.get(flag)});
+    if (args.has(flag)) argv.insert(argv.end(), {std::string("--") + flag, args.get(flag)});
   }
-  for (const std::string& variable : args.all("env")) words.insert(words.end(), {"--env", variable});
-  words.push_back(container.id);
-  words.insert(words.end(), command.begin(), command.end());
-  return run_program(call, words);
+  for (const std::string& variable : args.get_list("env")) argv.insert(argv.end(), {"--env", variable});
+  argv.push_back(container.id);
+  argv.insert(argv.end(), command.begin(), command.end());
+  return run_cli(ctx, argv);
 }
 
 // SERVICE:PATH, and no path of this machine.
-static bool is_inside(const std::string& path) {
+static bool is_container_path(const std::string& path) {
   return path.contains(':') && !path.starts_with('/') && !path.starts_with('.');
 }
 
 // Into a service means into all its containers, out of it: out of one.
-static Result<std::vector<Container>> copied_containers(const Call& call, const Known& known,
-                                                        const std::string& service, bool is_into) {
-  const auto index = call.args.number("index");
-  std::vector<Container> out = known.containers;
-  std::erase_if(out, [&](const Container& container) {
+static Result<std::vector<ProjectContainer>> select_copy_targets(const CommandContext& ctx,
+                                                                 const ProjectState& state,
+                                                                 const std::string& service, bool is_upload) {
+  const auto index = ctx.args.get_int("index");
+  std::vector<ProjectContainer> out = state.containers;
+  std::erase_if(out, [&](const ProjectContainer& container) {
     return container.service != service || (index && container.number != index) ||
-           (container.is_one_off && (index || !call.args.on("all")));
+           (container.is_one_off && (index || !ctx.args.get_bool("all")));
   });
   if (out.empty()) return fail(Code::kNotFound, "no container found for service \"" + service + "\"");
-  std::ranges::stable_partition(out, [](const Container& one) { return one.state == "running"; });
-  if (!is_into) out.resize(1);
+  std::ranges::stable_partition(
+      out, [](const ProjectContainer& container) { return container.state == "running"; });
+  if (!is_upload) out.resize(1);
   return out;
 }
 
-Result<int> cp_command(Call& call) {
-  const std::vector<std::string> paths = call.args.words;
-  const bool is_into = is_inside(paths[1]);
-  if (is_into == is_inside(paths[0]))
+Result<int> cp_command(CommandContext& ctx) {
+  const std::vector<std::string> paths = ctx.args.positional;
+  const bool is_upload = is_container_path(paths[1]);
+  if (is_upload == is_container_path(paths[0]))
     return fail(Code::kInvalid,
                 "cp requires a source and a destination, exactly one of which has the form SERVICE:PATH");
-  call.args.words.clear();
-  TRY(const Known known, known_project(call));
-  const std::string& there = paths[is_into];
-  const size_t colon = there.find(':');
-  TRY(const std::vector<Container> containers,
-      copied_containers(call, known, there.substr(0, colon), is_into));
+  ctx.args.positional.clear();
+  TRY(const ProjectState state, load_project_state(ctx));
+  const std::string& container_path = paths[is_upload];
+  const size_t colon = container_path.find(':');
+  TRY(const std::vector<ProjectContainer> containers,
+      select_copy_targets(ctx, state, container_path.substr(0, colon), is_upload));
   if (containers.size() > 1 && paths[0] == "-")
     return fail(Code::kInvalid, "cannot copy stdin to several containers; select one with --index");
-  for (const Container& container : containers) {
-    if (manners().rehearses) {
-      tell("Container", container.name, "Copied");
+  for (const ProjectContainer& container : containers) {
+    if (global_options().dry_run) {
+      report_progress("Container", container.name, "Copied");
       continue;
     }
-    std::vector<std::string> words = {"cp"};
+    std::vector<std::string> argv = {"cp"};
     for (const char* flag : {"archive", "follow-link"}) {
-      if (call.args.on(flag)) words.push_back(std::string("--") + flag);
+      if (ctx.args.get_bool(flag)) argv.push_back(std::string("--") + flag);
     }
-    const std::string inside = container.id + there.substr(colon);
-    words.insert(words.end(), {is_into ? paths[0] : inside, is_into ? inside : paths[1]});
-    TRY(const int code, run_program(call, words));
+    const std::string container_arg = container.id + container_path.substr(colon);
+    argv.insert(argv.end(), {is_upload ? paths[0] : container_arg, is_upload ? container_arg : paths[1]});
+    TRY(const int code, run_cli(ctx, argv));
     if (code) return code;
   }
   return 0;
 }
 
-Result<int> top_command(Call& call) {
-  TRY(const Known known, known_project(call));
-  TRY(const std::vector<Container> all, chosen(call, known));
-  for (const Container& container : all) {
+Result<int> top_command(CommandContext& ctx) {
+  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
+  for (const ProjectContainer& container : containers) {
     if (container.state != "running") continue;
     std::printf("%s\n", container.name.c_str());
     std::fflush(stdout);
-    TRY(const int code, run_program(call, {"top", container.id}));
+    TRY(const int code, run_cli(ctx, {"top", container.id}));
     if (code) return code;
     std::puts("");
   }
   return 0;
 }
 
-static Dependencies dependencies_of(const Args& args, const char* flag) {
-  return args.on(flag) ? Dependencies::kIncluded : Dependencies::kLeftOut;
+static Dependencies dependency_mode(const Args& args, const char* flag) {
+  return args.get_bool(flag) ? Dependencies::kIncluded : Dependencies::kExcluded;
 }
 
-Result<int> pull_command(Call& call) {
-  const Args& args = call.args;
+Result<int> pull_command(CommandContext& ctx) {
+  const Args& args = ctx.args;
   const std::string policy = args.get("policy");
   if (policy != "always" && policy != "missing")
     return fail(Code::kInvalid, "invalid value for --policy: \"" + policy + "\": must be always or missing");
-  TRY(const Project project, project_of(call, args.words));
+  TRY(const Project project, load_command_project(ctx, args.positional));
   TRY(const std::vector<std::string> names,
-      named_services(project, args.words, dependencies_of(args, "include-deps")));
-  std::set<std::string> done;
+      select_services(project, args.positional, dependency_mode(args, "include-deps")));
+  std::set<std::string> pulled_images;
   std::set<std::string> buildable;
   for (const YamlEntry& service : project.section("services").entries)
-    if (service.value.find("build")) buildable.insert(tagged_image_of(project, service.key));
+    if (service.value.find("build")) buildable.insert(tagged_service_image(project, service.key));
   for (const std::string& name : names) {
     const YamlNode& service = *project.section("services").find(name);
     const std::string image = service.text_of("image");
-    const bool can_build = buildable.contains(tagged_image_of(project, name));
-    if (image.empty() || (can_build && args.on("ignore-buildable")) || !done.insert(image).second) continue;
-    if (policy == "missing" && call.api.call("GET", "/images/" + url_encode(image) + "/json")) continue;
-    const auto pulled = pull_image(call, project, name, args.on("quiet"));
+    const bool can_build = buildable.contains(tagged_service_image(project, name));
+    if (image.empty() || (can_build && args.get_bool("ignore-buildable")) ||
+        !pulled_images.insert(image).second)
+      continue;
+    if (policy == "missing" && ctx.api.call("GET", "/images/" + url_encode(image) + "/json")) continue;
+    const auto pulled = pull_image(ctx, project, name, args.get_bool("quiet"));
     if (pulled || can_build) continue;
-    if (!args.on("ignore-pull-failures")) return fail(pulled.error());
+    if (!args.get_bool("ignore-pull-failures")) return fail(pulled.error());
     warn(pulled.error().message);
   }
   return 0;
@@ -164,7 +169,7 @@ Result<int> pull_command(Call& call) {
 namespace {
 
 // What is built here and has a name of its own.
-Result<> push_images(Call& call, const Project& project, const std::vector<std::string>& names) {
+Result<> push_images(CommandContext& ctx, const Project& project, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const YamlNode& service = *project.section("services").find(name);
     const YamlNode* build = service.find("build");
@@ -173,17 +178,17 @@ Result<> push_images(Call& call, const Project& project, const std::vector<std::
     const YamlNode* tags = build->find("tags");
     for (const YamlNode& tag : tags ? tags->items : std::vector<YamlNode>()) images.push_back(tag.text);
     for (const std::string& image : images) {
-      if (manners().rehearses) {
-        tell("Image", image, "Pushed");
+      if (global_options().dry_run) {
+        report_progress("Image", image, "Pushed");
         continue;
       }
-      std::vector<std::string> words = {"push", image};
-      if (call.args.on("quiet")) words.emplace_back("--quiet");
-      TRY(const int code, run_program(call, words));
+      std::vector<std::string> argv = {"push", image};
+      if (ctx.args.get_bool("quiet")) argv.emplace_back("--quiet");
+      TRY(const int code, run_cli(ctx, argv));
       if (code == 0) continue;
-      const std::string wrong = "failed to push image " + image + " of service \"" + name + "\"";
-      if (!call.args.on("ignore-push-failures")) return fail(Code::kInternal, wrong);
-      warn(wrong);
+      const std::string message = "failed to push image " + image + " of service \"" + name + "\"";
+      if (!ctx.args.get_bool("ignore-push-failures")) return fail(Code::kInternal, message);
+      warn(message);
     }
   }
   return {};
@@ -191,197 +196,198 @@ Result<> push_images(Call& call, const Project& project, const std::vector<std::
 
 }  // namespace
 
-Result<int> push_command(Call& call) {
-  TRY(const Project project, project_of(call, call.args.words));
+Result<int> push_command(CommandContext& ctx) {
+  TRY(const Project project, load_command_project(ctx, ctx.args.positional));
   TRY(const std::vector<std::string> names,
-      named_services(project, call.args.words, dependencies_of(call.args, "include-deps")));
-  TRYV(push_images(call, project, names));
+      select_services(project, ctx.args.positional, dependency_mode(ctx.args, "include-deps")));
+  TRYV(push_images(ctx, project, names));
   return 0;
 }
 
-Result<int> build_command(Call& call) {
-  const Args& args = call.args;
-  TRY(const Project project, project_of(call, args.words));
+Result<int> build_command(CommandContext& ctx) {
+  const Args& args = ctx.args;
+  TRY(const Project project, load_command_project(ctx, args.positional));
   TRY(const std::vector<std::string> names,
-      named_services(project, args.words, dependencies_of(args, "with-dependencies")));
+      select_services(project, args.positional, dependency_mode(args, "with-dependencies")));
   std::vector<std::string> flags;
   for (const char* flag : {"check", "no-cache", "pull", "quiet"}) {
-    if (args.on(flag)) flags.push_back(std::string("--") + flag);
+    if (args.get_bool(flag)) flags.push_back(std::string("--") + flag);
   }
   for (const char* flag : {"build-arg", "builder", "memory", "progress", "provenance", "sbom", "ssh"}) {
-    for (const std::string& value : args.all(flag))
+    for (const std::string& value : args.get_list(flag))
       flags.insert(flags.end(), {std::string("--") + flag, value});
   }
-  ImageBuilds builds(call, project, flags);
+  ImageBuilder builder(ctx, project, flags);
   bool has_built = false;
   for (const std::string& name : names) {
     if (!project.section("services").find(name)->find("build")) continue;
-    TRYV(builds.build(name));
+    TRYV(builder.build(name));
     has_built = true;
   }
   if (!has_built) warn("No services to build");
-  if (args.on("push")) TRYV(push_images(call, project, names));
+  if (args.get_bool("push")) TRYV(push_images(ctx, project, names));
   return 0;
 }
 
-Result<int> logs_command(Call& call) {
-  TRY(const Known known, known_project(call));
-  TRYV(chosen(call, known));  // It rejects unknown services.
-  const Args& args = call.args;
-  FollowOptions options{.project = known.project.name,
-                        .index = args.number("index"),
-                        .follows = args.on("follow"),
-                        .shows_timestamps = args.on("timestamps")};
-  if (!args.words.empty()) options.services.emplace(args.words.begin(), args.words.end());
-  TRY(std::string query, cli::time_query(args));
+Result<int> logs_command(CommandContext& ctx) {
+  TRY(const ProjectState state, load_project_state(ctx));
+  TRYV(select_containers(ctx, state));  // It rejects unknown services.
+  const Args& args = ctx.args;
+  FollowOptions options{.project = state.project.name,
+                        .index = args.get_int("index"),
+                        .follow = args.get_bool("follow"),
+                        .show_timestamps = args.get_bool("timestamps")};
+  if (!args.positional.empty()) options.services.emplace(args.positional.begin(), args.positional.end());
+  TRY(std::string query, cli::make_time_query(args));
   if (const size_t until = query.find("&until="); until != query.npos) {
     options.until = query.substr(until);
     query.resize(until);
   }
   if (args.has("tail")) query += "&tail=" + url_encode(args.get("tail"));
-  const bool follows = options.follows;
-  Prefixes prefixes(!args.on("no-log-prefix"), has_colors(call));
-  Followers followers(call.api, prefixes, std::move(options));
-  TRYV(followers.start_logs(query));
-  while (!followers.are_done() && followers.status()) {
-    if (follows && cli::stdout_is_closed()) cli::exit_by_sigpipe();
-    std::this_thread::sleep_for(follows ? 20ms : 2ms);
+  const bool follow = options.follow;
+  LogPrinter printer(!args.get_bool("no-log-prefix"), should_use_colors(ctx));
+  LogFollower follower(ctx.api, printer, std::move(options));
+  TRYV(follower.start_logs(query));
+  while (!follower.has_finished() && follower.status()) {
+    if (follow && cli::stdout_is_closed()) cli::exit_by_sigpipe();
+    std::this_thread::sleep_for(follow ? 20ms : 2ms);
   }
-  const Result<> status = followers.status();
+  const Result<> status = follower.status();
   exit_process(status ? Result<int>(0) : fail(status.error()));
 }
 
 namespace {
 
-Result<> add_short_forms(YamlNode& service, std::string_view field, Short form,
-                         const std::vector<std::string>& words) {
-  for (const std::string& word : words) {
-    TRY(const std::vector<YamlNode> made, long_forms(form, YamlNode::of(word)));
-    YamlNode& all = service.at(field);
-    if (!all.is_list()) all = YamlNode::list();
-    all.items.insert(all.items.end(), made.begin(), made.end());
+Result<> add_short_syntax(YamlNode& service, std::string_view field, ShortSyntax syntax,
+                          const std::vector<std::string>& argv) {
+  for (const std::string& value : argv) {
+    TRY(const std::vector<YamlNode> expanded, expand_short_syntax(syntax, YamlNode::string(value)));
+    YamlNode& list = service.at(field);
+    if (!list.is_list()) list = YamlNode::list();
+    list.items.insert(list.items.end(), expanded.begin(), expanded.end());
   }
   return {};
 }
 
 // What the flags of `run` change in the service, and nothing of it in the file.
-Result<> change_service(YamlNode& service, const Args& args, const std::vector<std::string>& command,
-                        const Project& project) {
-  const auto list = [](const std::vector<std::string>& words) {
+Result<> apply_run_flags(YamlNode& service, const Args& args, const std::vector<std::string>& command,
+                         const Project& project) {
+  const auto list = [](const std::vector<std::string>& argv) {
     YamlNode out = YamlNode::list();
-    for (const std::string& word : words) out.items.push_back(YamlNode::of(word));
+    for (const std::string& value : argv) out.items.push_back(YamlNode::string(value));
     return out;
   };
   if (!command.empty()) service.at("command") = list(command);
   if (args.has("entrypoint")) {
-    TRY(const std::vector<std::string> entrypoint, cli::shell_words(args.get("entrypoint")));
+    TRY(const std::vector<std::string> entrypoint, cli::split_shell_words(args.get("entrypoint")));
     service.at("entrypoint") = list(entrypoint);
     if (command.empty()) service.erase("command");
   }
-  if (args.has("user")) service.at("user") = YamlNode::of(args.get("user"));
-  if (args.has("workdir")) service.at("working_dir") = YamlNode::of(args.get("workdir"));
-  for (const std::string& path : args.all("env-from-file")) {
-    TRY(const std::string text, read_file(path.starts_with('/') ? path : project.folder + "/" + path));
-    const auto lines = env_lines(text, {[&](const std::string& name) -> std::optional<std::string> {
-                                   const auto there = project.variables.find(name);
-                                   if (there == project.variables.end()) return std::nullopt;
-                                   return there->second;
-                                 }});
+  if (args.has("user")) service.at("user") = YamlNode::string(args.get("user"));
+  if (args.has("workdir")) service.at("working_dir") = YamlNode::string(args.get("workdir"));
+  for (const std::string& path : args.get_list("env-from-file")) {
+    TRY(const std::string text, read_project_file(path.starts_with('/') ? path : project.dir + "/" + path));
+    const auto lines = parse_env_file(text, {[&](const std::string& name) -> std::optional<std::string> {
+                                        const auto found = project.variables.find(name);
+                                        if (found == project.variables.end()) return std::nullopt;
+                                        return found->second;
+                                      }});
     if (!lines) return fail(lines.error().code, path + ": " + lines.error().message);
-    YamlNode& all = service.at("environment");
-    if (!all.is_map()) all = YamlNode::map();
-    for (const EnvLine& line : *lines) all.at(line.name) = YamlNode::of(line.value);
+    YamlNode& node = service.at("environment");
+    if (!node.is_map()) node = YamlNode::map();
+    for (const EnvEntry& line : *lines) node.at(line.name) = YamlNode::string(line.value);
   }
   for (const auto& [flag, field, opposite] :
        {std::tuple("cap-add", "cap_add", "cap_drop"), std::tuple("cap-drop", "cap_drop", "cap_add")}) {
-    for (const std::string& capability : args.all(flag)) {
+    for (const std::string& capability : args.get_list(flag)) {
       if (YamlNode* other = service.find(opposite))
         std::erase_if(other->items, [&](const YamlNode& item) { return item.text == capability; });
-      YamlNode& all = service.at(field);
-      if (!all.is_list()) all = YamlNode::list();
-      all.items.push_back(YamlNode::of(capability));
+      YamlNode& node = service.at(field);
+      if (!node.is_list()) node = YamlNode::list();
+      node.items.push_back(YamlNode::string(capability));
     }
   }
   for (const auto& [flag, field] : {std::pair("env", "environment"), std::pair("label", "labels")}) {
-    for (const std::string& pair : args.all(flag)) {
-      YamlNode& all = service.at(field);
-      if (!all.is_map()) all = YamlNode::map();
+    for (const std::string& pair : args.get_list(flag)) {
+      YamlNode& node = service.at(field);
+      if (!node.is_map()) node = YamlNode::map();
       const size_t equals = pair.find('=');
       if (equals != std::string::npos)
-        all.at(pair.substr(0, equals)) = YamlNode::of(pair.substr(equals + 1));
+        node.at(pair.substr(0, equals)) = YamlNode::string(pair.substr(equals + 1));
       else if (const auto value = project.variables.find(pair); value != project.variables.end())
-        all.at(pair) = YamlNode::of(value->second);
+        node.at(pair) = YamlNode::string(value->second);
     }
   }
-  if (args.on("detach") || !has_terminal() || args.on("no-TTY") || !args.on("tty"))
+  if (args.get_bool("detach") || !has_terminal() || args.get_bool("no-TTY") || !args.get_bool("tty"))
     service.erase("tty");
   else
     service.at("tty") = YamlNode::boolean(true);
-  service.at("stdin_open") = YamlNode::boolean(args.on("interactive"));
+  service.at("stdin_open") = YamlNode::boolean(args.get_bool("interactive"));
   // Beside the service's own container its ports are taken.
-  if (!args.on("service-ports")) service.erase("ports");
-  TRYV(add_short_forms(service, "ports", Short::kPort, args.all("publish")));
-  TRYV(add_short_forms(service, "volumes", Short::kVolume, args.all("volume")));
-  const Folders folders{project.folder, std::getenv("HOME") ? std::getenv("HOME") : "/"};
-  Sources sources;
-  return shape_object(service, kService, "run", folders, sources);
+  if (!args.get_bool("service-ports")) service.erase("ports");
+  TRYV(add_short_syntax(service, "ports", ShortSyntax::kPort, args.get_list("publish")));
+  TRYV(add_short_syntax(service, "volumes", ShortSyntax::kVolumeSchema, args.get_list("volume")));
+  const PathContext paths{project.dir, std::getenv("HOME") ? std::getenv("HOME") : "/"};
+  SourceFiles sources;
+  return normalize_object(service, kServiceSchema, "run", paths, sources);
 }
 
 }  // namespace
 
-Result<int> run_command(Call& call) {
-  TRY(const std::vector<std::string> command, take_command(call, "run"));
-  const std::string name = call.args.words[0];
-  const Args& args = call.args;
-  if (args.on("quiet")) manners().is_quiet = true;
-  TRY(Project project, project_of(call, {name}));
-  YamlNode* there = project.model.find("services")->find(name);
-  if (!there) return fail(Code::kNotFound, "no such service: " + name);
+Result<int> run_command(CommandContext& ctx) {
+  TRY(const std::vector<std::string> command, take_container_command(ctx, "run"));
+  const std::string name = ctx.args.positional[0];
+  const Args& args = ctx.args;
+  if (args.get_bool("quiet")) global_options().is_quiet = true;
+  TRY(Project project, load_command_project(ctx, {name}));
+  YamlNode* service = project.model.find("services")->find(name);
+  if (!service) return fail(Code::kNotFound, "no such service: " + name);
 
-  UpWish needs;
-  needs.recreate = Recreate::kNever;
-  needs.recreate_dependencies = Recreate::kNever;
-  TRY(needs.pull, pull_of(args));
-  needs.removes_orphans = args.on("remove-orphans");
-  needs.pulls_quietly = args.on("quiet-pull");
-  needs.builds_quietly = args.on("quiet-build");
-  if (const YamlNode* all = there->find("depends_on"); all && !args.on("no-deps")) {
-    for (const YamlEntry& dependency : all->entries)
-      if (project.section("services").find(dependency.key)) needs.services.push_back(dependency.key);
+  UpOptions dependency_options;
+  dependency_options.recreate = RecreatePolicy::kNever;
+  dependency_options.recreate_dependencies = RecreatePolicy::kNever;
+  TRY(dependency_options.pull, parse_pull_policy(args));
+  dependency_options.remove_orphans = args.get_bool("remove-orphans");
+  dependency_options.quiet_pull = args.get_bool("quiet-pull");
+  dependency_options.quiet_build = args.get_bool("quiet-build");
+  if (const YamlNode* depends_on = service->find("depends_on"); depends_on && !args.get_bool("no-deps")) {
+    for (const YamlEntry& dependency : depends_on->entries)
+      if (project.section("services").find(dependency.key))
+        dependency_options.services.push_back(dependency.key);
   }
-  if (!needs.services.empty()) {
-    Up up(call, project, needs);
-    TRYV(up.make());
-    TRYV(up.start());
-    TRYV(wait_for_dependencies(call.api, project, name));
+  if (!dependency_options.services.empty()) {
+    Converger dependencies(ctx, project, dependency_options);
+    TRYV(dependencies.create_resources());
+    TRYV(dependencies.start());
+    TRYV(wait_for_dependencies(ctx.api, project, name));
   }
   // Only the image, and networks and volumes of its own.
-  UpWish only;
-  only.services = {name};
-  only.takes_dependencies = false;
-  only.builds = args.on("build");
-  only.pull = needs.pull;
-  only.pulls_quietly = args.on("quiet-pull");
-  only.builds_quietly = args.on("quiet-build");
-  only.makes_containers = false;
-  Up surroundings(call, project, only);
-  TRYV(surroundings.make());
-  TRYV(change_service(*there, args, command, project));
-  TRY(const std::string id, surroundings.create_one_off({.service = name,
-                                                         .name = args.get("name"),
-                                                         .slug = random_hex(64),
-                                                         .has_aliases = args.on("use-aliases"),
-                                                         .removes_itself = args.on("rm")}));
-  if (args.on("detach")) {
-    TRYV(post(call.api, "/containers/" + id + "/start"));
+  UpOptions service_options;
+  service_options.services = {name};
+  service_options.include_dependencies = false;
+  service_options.force_build = args.get_bool("build");
+  service_options.pull = dependency_options.pull;
+  service_options.quiet_pull = args.get_bool("quiet-pull");
+  service_options.quiet_build = args.get_bool("quiet-build");
+  service_options.create_containers = false;
+  Converger converger(ctx, project, service_options);
+  TRYV(converger.create_resources());
+  TRYV(apply_run_flags(*service, args, command, project));
+  TRY(const std::string id, converger.create_one_off({.service = name,
+                                                      .name = args.get("name"),
+                                                      .slug = random_hex(64),
+                                                      .use_aliases = args.get_bool("use-aliases"),
+                                                      .auto_remove = args.get_bool("rm")}));
+  if (args.get_bool("detach")) {
+    TRYV(post(ctx.api, "/containers/" + id + "/start"));
     std::puts(id.c_str());
     return 0;
   }
-  const auto code = run_program(call, args.on("interactive")
-                                          ? std::vector<std::string>{"start", "--attach", "--interactive", id}
-                                          : std::vector<std::string>{"start", "--attach", id});
+  const auto code = run_cli(ctx, args.get_bool("interactive")
+                                     ? std::vector<std::string>{"start", "--attach", "--interactive", id}
+                                     : std::vector<std::string>{"start", "--attach", id});
   // This removes a container that failed to start. One that is still running refuses, and removes itself.
-  if (args.on("rm")) (void)remove(call.api, "/containers/" + id + "?v=1");
+  if (args.get_bool("rm")) (void)remove(ctx.api, "/containers/" + id + "?v=1");
   return code;
 }
 

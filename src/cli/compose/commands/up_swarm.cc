@@ -10,57 +10,58 @@ namespace panal::compose {
 namespace {
 
 // A task always has volumes without a name of its own, and nodes do not show how far a pull is.
-constexpr std::string_view kTaken[] = {"always-recreate-deps",
-                                       "build",
-                                       "detach",
-                                       "dry-run",
-                                       "force-recreate",
-                                       "no-build",
-                                       "no-deps",
-                                       "no-recreate",
-                                       "pull",
-                                       "quiet-build",
-                                       "quiet-pull",
-                                       "remove-orphans",
-                                       "renew-anon-volumes",
-                                       "scale",
-                                       "swarm",
-                                       "wait",
-                                       "wait-timeout"};
+constexpr std::string_view kSwarmUpFlags[] = {"always-recreate-deps",
+                                              "build",
+                                              "detach",
+                                              "dry-run",
+                                              "force-recreate",
+                                              "no-build",
+                                              "no-deps",
+                                              "no-recreate",
+                                              "pull",
+                                              "quiet-build",
+                                              "quiet-pull",
+                                              "remove-orphans",
+                                              "renew-anon-volumes",
+                                              "scale",
+                                              "swarm",
+                                              "wait",
+                                              "wait-timeout"};
 
-struct Limit {
-  std::string_view flag, why;
+struct RejectedFlag {
+  std::string_view flag, reason;
 };
-constexpr std::string_view kLogs = "use `panal service logs` to read the output of tasks";
-constexpr std::string_view kEnds =
+constexpr std::string_view kLogsHint = "use `panal service logs` to read the output of tasks";
+constexpr std::string_view kExitHint =
     "a swarm restarts tasks that exit; use --wait to get the result of the deployment";
-constexpr Limit kRefused[] = {
-    {"abort-on-container-exit", kEnds},
-    {"abort-on-container-failure", kEnds},
-    {"attach", kLogs},
-    {"attach-dependencies", kLogs},
-    {"exit-code-from", kEnds},
-    {"menu", kLogs},
-    {"no-attach", kLogs},
-    {"no-color", kLogs},
-    {"no-log-prefix", kLogs},
+constexpr RejectedFlag kRejectedSwarmFlags[] = {
+    {"abort-on-container-exit", kExitHint},
+    {"abort-on-container-failure", kExitHint},
+    {"attach", kLogsHint},
+    {"attach-dependencies", kLogsHint},
+    {"exit-code-from", kExitHint},
+    {"menu", kLogsHint},
+    {"no-attach", kLogsHint},
+    {"no-color", kLogsHint},
+    {"no-log-prefix", kLogsHint},
     {"no-start", "use --scale SERVICE=0 to create a service without tasks"},
     {"timeout", "set stop_grace_period in the Compose file instead"},
-    {"timestamps", kLogs},
+    {"timestamps", kLogsHint},
     {"watch", "files can be synchronized only to containers on this machine"},
     {"yes", "volumes on swarm nodes are never recreated; run `panal volume rm` on each node instead"},
 };
 
-Result<> check_flags(const Args& args) {
-  const auto verb = std::ranges::find(verbs(), "up", &Verb::name);
-  for (const cli::Flags& table : flags_of(*verb)) {
+Result<> check_swarm_flags(const Args& args) {
+  const auto subcommand = std::ranges::find(subcommands(), "up", &Subcommand::name);
+  for (const cli::Flags& table : flags_of(*subcommand)) {
     for (const cli::Flag& flag : table) {
       if (!args.has(flag.name) || args.get(flag.name) == "false") continue;
-      if (std::ranges::find(kTaken, flag.name) != std::end(kTaken)) continue;
-      const auto* limit = std::ranges::find(kRefused, flag.name, &Limit::flag);
-      return fail(Code::kUnsupported,
-                  "--" + std::string(flag.name) + " is not supported with --swarm" +
-                      (limit == std::end(kRefused) ? "" : ": " + std::string(limit->why)));
+      if (std::ranges::find(kSwarmUpFlags, flag.name) != std::end(kSwarmUpFlags)) continue;
+      const auto* rejected = std::ranges::find(kRejectedSwarmFlags, flag.name, &RejectedFlag::flag);
+      return fail(
+          Code::kUnsupported,
+          "--" + std::string(flag.name) + " is not supported with --swarm" +
+              (rejected == std::end(kRejectedSwarmFlags) ? "" : ": " + std::string(rejected->reason)));
     }
   }
   if (args.get("pull") == "never")
@@ -70,7 +71,7 @@ Result<> check_flags(const Args& args) {
   return {};
 }
 
-Result<> set_counts(Project& project, const std::map<std::string, int>& counts) {
+Result<> set_replicas(Project& project, const std::map<std::string, int>& counts) {
   for (const auto& [name, count] : counts) {
     YamlNode* service = project.model.at("services").find(name);
     if (!service) return fail(Code::kNotFound, "no such service: " + name);
@@ -82,31 +83,33 @@ Result<> set_counts(Project& project, const std::map<std::string, int>& counts) 
 
 }  // namespace
 
-Result<int> up_on_swarm(Call& call, Project project, const UpWish& up) {
-  TRYV(check_flags(call.args));
-  TRYV(set_counts(project, up.scale));
-  StackWish wish{.prunes = up.removes_orphans,
-                 .waits = !manners().rehearses && (!call.args.on("detach") || call.args.on("wait")),
-                 .seconds = static_cast<int>(call.args.number("wait-timeout")),
-                 .builds = up.builds || up.pull == "build",
-                 .rehearses = manners().rehearses,
-                 .may_build = up.may_build,
-                 .builds_quietly = up.builds_quietly,
-                 .pull = up.pull,
-                 .takes_dependencies = up.takes_dependencies};
-  if (manners().is_quiet) wish.tell = [](const std::string&) {};
-  if (manners().tells_json)
-    wish.tell = [](const std::string& text) {
+Result<int> deploy_to_swarm(CommandContext& ctx, Project project, const UpOptions& up_options) {
+  TRYV(check_swarm_flags(ctx.args));
+  TRYV(set_replicas(project, up_options.scale));
+  DeployOptions options{
+      .prune = up_options.remove_orphans,
+      .wait = !global_options().dry_run && (!ctx.args.get_bool("detach") || ctx.args.get_bool("wait")),
+      .wait_timeout_seconds = static_cast<int>(ctx.args.get_int("wait-timeout")),
+      .force_build = up_options.force_build || up_options.pull == "build",
+      .dry_run = global_options().dry_run,
+      .allow_build = up_options.allow_build,
+      .quiet_build = up_options.quiet_build,
+      .pull = up_options.pull,
+      .include_dependencies = up_options.include_dependencies};
+  if (global_options().is_quiet) options.report = [](const std::string&) {};
+  if (global_options().json_progress)
+    options.report = [](const std::string& text) {
       std::fprintf(stderr, "%s\n", dump(JsonObject{{"text", text}}).c_str());
     };
-  TRY(wish.services,
-      named_services(project, up.services,
-                     up.takes_dependencies ? Dependencies::kIncluded : Dependencies::kLeftOut));
-  for (const std::string& name : wish.services) {
-    const bool is_named = up.services.empty() || std::ranges::find(up.services, name) != up.services.end();
-    wish.recreate[name] = is_named ? up.recreate : up.recreate_dependencies;
+  TRY(options.services,
+      select_services(project, up_options.services,
+                      up_options.include_dependencies ? Dependencies::kIncluded : Dependencies::kExcluded));
+  for (const std::string& name : options.services) {
+    const bool is_named = up_options.services.empty() ||
+                          std::ranges::find(up_options.services, name) != up_options.services.end();
+    options.recreate[name] = is_named ? up_options.recreate : up_options.recreate_dependencies;
   }
-  return deploy_stack(call, project, project.name, wish);
+  return deploy_stack(ctx, project, project.name, options);
 }
 
 }  // namespace panal::compose

@@ -5,6 +5,6 @@
 namespace panal::compose {
 
 /// `up`: the flags as they are read for one machine, too.
-Result<int> up_on_swarm(Call& call, Project project, const UpWish& up);
+Result<int> deploy_to_swarm(CommandContext& ctx, Project project, const UpOptions& up_options);
 
 }  // namespace panal::compose

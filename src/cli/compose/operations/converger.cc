@@ -14,205 +14,209 @@
 namespace panal::compose {
 namespace {
 
-std::string label_of(const Json& resource, const std::string& name) {
+std::string resource_label(const Json& resource, const std::string& name) {
   const Json* labels = resource.is_object() ? resource.get_object().if_contains("Labels") : nullptr;
-  const Json* there = labels && labels->is_object() ? labels->get_object().if_contains(name) : nullptr;
-  return there ? str(*there) : "";
+  const Json* found = labels && labels->is_object() ? labels->get_object().if_contains(name) : nullptr;
+  return found ? str(*found) : "";
 }
 
 // A worker does not know an overlay network until one of its containers attaches to it.
 bool is_swarm_worker(const Api& api) {
   const auto info = get(api, "/info");
-  return info && cli::text_at(*info, {"Swarm", "LocalNodeState"}) == "active" &&
-         cli::text_at(*info, {"Swarm", "ControlAvailable"}) != "true";
+  return info && cli::string_at(*info, {"Swarm", "LocalNodeState"}) == "active" &&
+         cli::string_at(*info, {"Swarm", "ControlAvailable"}) != "true";
 }
 
 }  // namespace
 
-Result<> Up::make() {
-  TRYV(choose_services());
-  TRY(images_, ensure_images(call_, project_, names_, wish_));
-  TRYV(make_networks());
-  TRYV(make_volumes());
-  if (!wish_.makes_containers) return {};
+Result<> Converger::create_resources() {
+  TRYV(select_services());
+  TRY(images_, ensure_images(ctx_, project_, selected_, options_));
+  TRYV(ensure_networks());
+  TRYV(ensure_volumes());
+  if (!options_.create_containers) return {};
   TRYV(handle_orphans());
   return converge_all();
 }
 
-Result<> Up::choose_services() {
+Result<> Converger::select_services() {
   const YamlNode& services = project_.section("services");
-  for (const std::string& name : wish_.services) {
+  for (const std::string& name : options_.services) {
     if (!services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
-    wanted_.insert(name);
+    requested_.insert(name);
   }
-  for (const auto& [name, count] : wish_.scale)
+  for (const auto& [name, count] : options_.scale)
     if (!services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
-  std::set<std::string> needed = wanted_;
-  std::vector<std::string> open(needed.begin(), needed.end());
-  while (!open.empty() && wish_.takes_dependencies) {
-    const YamlNode* all = service_node(open.back()).find("depends_on");
-    open.pop_back();
-    if (!all) continue;
-    for (const YamlEntry& dependency : all->entries) {
-      const bool is_there = find_sorted(services, dependency.key);
-      if (!is_there && dependency.value.text_of("required") != "false")
+  std::set<std::string> needed = requested_;
+  std::vector<std::string> pending(needed.begin(), needed.end());
+  while (!pending.empty() && options_.include_dependencies) {
+    const YamlNode* depends_on = service_node(pending.back()).find("depends_on");
+    pending.pop_back();
+    if (!depends_on) continue;
+    for (const YamlEntry& dependency : depends_on->entries) {
+      const bool exists = find_sorted(services, dependency.key);
+      if (!exists && dependency.value.text_of("required") != "false")
         return fail(Code::kNotFound, "no such service: " + dependency.key);
-      if (is_there && needed.insert(dependency.key).second) open.push_back(dependency.key);
+      if (exists && needed.insert(dependency.key).second) pending.push_back(dependency.key);
     }
   }
-  for (const std::string& name : in_order(services)) {
-    if (wish_.services.empty() || needed.contains(name)) names_.push_back(name);
-    if (wish_.services.empty()) wanted_.insert(name);
+  for (const std::string& name : dependency_order(services)) {
+    if (options_.services.empty() || needed.contains(name)) selected_.push_back(name);
+    if (options_.services.empty()) requested_.insert(name);
   }
-  if (names_.empty()) return fail(Code::kInvalid, "no service selected");
-  return check_container_names(services, names_);
+  if (selected_.empty()) return fail(Code::kInvalid, "no service selected");
+  return check_container_names(services, selected_);
 }
 
-Result<> Up::make_networks() {
+Result<> Converger::ensure_networks() {
   std::set<std::string> used;
-  for (const std::string& name : names_)
+  for (const std::string& name : selected_)
     if (const YamlNode* networks = service_node(name).find("networks"))
       for (const YamlEntry& network : networks->entries) used.insert(network.key);
   for (const YamlEntry& network : project_.section("networks").entries)
-    if (call_.wish.keeps_unused || used.contains(network.key)) TRYV(make_network(network.key));
+    if (ctx_.load_options.keep_unused_resources || used.contains(network.key))
+      TRYV(ensure_network(network.key));
   return {};
 }
 
-Result<> Up::make_network(const std::string& key) {
+Result<> Converger::ensure_network(const std::string& key) {
   const YamlNode& network = *project_.section("networks").find(key);
   const std::string name = network.text_of("name");
   const auto found = get(api_, "/networks/" + url_encode(name));
-  const JsonObject request = network_request(project_, key, sha256);
+  const JsonObject request = make_network_request(project_, key, sha256);
   if (found) {
-    if (is_on(network, "external")) return {};
-    if (label_of(*found, label::kNetwork) != key)
-      return fail(Code::kConflict, "network " + name + " was found but has incorrect label " +
-                                       label::kNetwork + " set to \"" + label_of(*found, label::kNetwork) +
-                                       "\" (expected: \"" + key + "\")");
-    if (label_of(*found, label::kProject) != project_.name)
+    if (is_enabled(network, "external")) return {};
+    if (resource_label(*found, label::kNetwork) != key)
+      return fail(Code::kConflict,
+                  "network " + name + " was found but has incorrect label " + label::kNetwork + " set to \"" +
+                      resource_label(*found, label::kNetwork) + "\" (expected: \"" + key + "\")");
+    if (resource_label(*found, label::kProject) != project_.name)
       warn("a network with name " + name + " exists but was not created for project \"" + project_.name +
            "\".\nSet `external: true` to use an existing network");
-    const std::string hash = label_of(*found, label::kHash);
+    const std::string hash = resource_label(*found, label::kConfigHash);
     if (hash.empty() || is_current_network(project_, key, hash, sha256)) return {};
     // Its containers are made anew: an address or an alias may be another one now.
-    TRY(const std::vector<Container> containers, containers_of(api_, project_.name));
-    for (const Container& container : containers) {
+    TRY(const std::vector<ProjectContainer> containers, list_project_containers(api_, project_.name));
+    for (const ProjectContainer& container : containers) {
       const YamlNode* service = project_.section("services").find(container.service);
-      if (!service || !below(*service, {"networks", key})) continue;
-      TRYV(stop_container(api_, container, service, wish_.seconds_to_stop));
+      if (!service || !find_path(*service, {"networks", key})) continue;
+      TRYV(stop_container(api_, container, service, options_.stop_timeout));
       TRYV(post(api_, "/networks/" + url_encode(name) + "/disconnect",
                 JsonObject{{"Container", container.id}, {"Force", true}}));
       recreated_.insert(container.service);
     }
     TRYV(remove(api_, "/networks/" + url_encode(name)));
-    tell("Network", name, "Removed");
+    report_progress("Network", name, "Removed");
   } else if (found.error().code != Code::kNotFound) {
     return fail(found.error());
-  } else if (is_on(network, "external")) {
+  } else if (is_enabled(network, "external")) {
     if (is_swarm_worker(api_)) return {};
     return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
   }
   TRYV(post(api_, "/networks/create", request));
-  tell("Network", name, "Created");
+  report_progress("Network", name, "Created");
   return {};
 }
 
-Result<> Up::make_volumes() {
+Result<> Converger::ensure_volumes() {
   for (const YamlEntry& volume : project_.section("volumes").entries) {
     const std::string name = volume.value.text_of("name");
     const auto found = get(api_, "/volumes/" + url_encode(name));
-    const JsonObject request = volume_request(project_, volume.key, sha256);
+    const JsonObject request = make_volume_request(project_, volume.key, sha256);
     if (found) {
-      if (is_on(volume.value, "external")) continue;
-      const std::string owner = label_of(*found, label::kProject);
+      if (is_enabled(volume.value, "external")) continue;
+      const std::string owner = resource_label(*found, label::kProject);
       if (owner != project_.name) {
         warn("volume \"" + name + "\" already exists but was " +
              (owner.empty() ? "not created by Docker Compose" : "created for project \"" + owner + "\"") +
              ". Use `external: true` to use an existing volume");
         continue;
       }
-      const std::string hash = label_of(*found, label::kHash);
-      if (hash.empty() || hash == str(request.at("Labels").at(label::kHash))) continue;
-      if (!wish_.replaces_volumes) {
+      const std::string hash = resource_label(*found, label::kConfigHash);
+      if (hash.empty() || hash == str(request.at("Labels").at(label::kConfigHash))) continue;
+      if (!options_.recreate_volumes) {
         warn("volume \"" + name +
              "\" does not match its configuration in the Compose file and was left unchanged. Pass --yes to "
              "recreate it, which deletes its data");
         continue;
       }
-      TRY(const std::vector<Container> containers, containers_of(api_, project_.name));
-      TRYV(stop_all(api_, containers, project_.section("services"), wish_.seconds_to_stop));
-      TRYV(all_at_once(containers,
-                       [&](const Container& container) { return remove_container(api_, container, false); }));
+      TRY(const std::vector<ProjectContainer> containers, list_project_containers(api_, project_.name));
+      TRYV(stop_in_dependency_order(api_, containers, project_.section("services"), options_.stop_timeout));
+      TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) {
+        return remove_container(api_, container, false);
+      }));
       TRYV(remove(api_, "/volumes/" + url_encode(name)));
     } else if (found.error().code != Code::kNotFound) {
       return fail(found.error());
-    } else if (is_on(volume.value, "external")) {
+    } else if (is_enabled(volume.value, "external")) {
       return fail(Code::kNotFound, "external volume \"" + name + "\" not found");
     }
     TRYV(post(api_, "/volumes/create", request));
-    tell("Volume", name, "Created");
+    report_progress("Volume", name, "Created");
   }
   return {};
 }
 
-Result<> Up::handle_orphans() {
-  TRY(std::vector<Container> orphans, containers_of(api_, project_.name));
-  std::erase_if(orphans, [&](const Container& container) {
+Result<> Converger::handle_orphans() {
+  TRY(std::vector<ProjectContainer> orphans, list_project_containers(api_, project_.name));
+  std::erase_if(orphans, [&](const ProjectContainer& container) {
     return container.is_one_off || find_sorted(project_.section("services"), container.service) ||
-           project_.disabled.find(container.service);
+           project_.disabled_services.find(container.service);
   });
   if (orphans.empty()) return {};
-  if (wish_.removes_orphans) {
-    TRYV(stop_all(api_, orphans, project_.section("services"), wish_.seconds_to_stop));
-    return all_at_once(orphans,
-                       [&](const Container& container) { return remove_container(api_, container, false); });
+  if (options_.remove_orphans) {
+    TRYV(stop_in_dependency_order(api_, orphans, project_.section("services"), options_.stop_timeout));
+    return for_each_parallel(
+        orphans, [&](const ProjectContainer& container) { return remove_container(api_, container, false); });
   }
   const auto ignored = project_.variables.find("COMPOSE_IGNORE_ORPHANS");
   if (ignored != project_.variables.end() && (ignored->second == "1" || ignored->second == "true")) return {};
   std::vector<std::string> names;
-  for (const Container& container : orphans) names.push_back(container.name);
+  for (const ProjectContainer& container : orphans) names.push_back(container.name);
   warn("Found orphan containers ([" + join(names, " ") +
        "]) for this project. If you removed or renamed this service in your compose file, you can run this "
        "command with the --remove-orphans flag to clean it up.");
   return {};
 }
 
-int Up::count_of(const std::string& service) const {
-  if (const auto own = wish_.scale.find(service); own != wish_.scale.end()) return own->second;
+int Converger::replica_count(const std::string& service) const {
+  if (const auto override_count = options_.scale.find(service); override_count != options_.scale.end())
+    return override_count->second;
   const YamlNode& node = service_node(service);
-  if (node.find("scale")) return static_cast<int>(number_at(node, "scale"));
-  const YamlNode* replicas = below(node, {"deploy", "replicas"});
-  return replicas ? static_cast<int>(number_of(*replicas)) : 1;
+  if (node.find("scale")) return static_cast<int>(integer_field(node, "scale"));
+  const YamlNode* replicas = find_path(node, {"deploy", "replicas"});
+  return replicas ? static_cast<int>(to_integer(*replicas)) : 1;
 }
 
-Result<> Up::converge_all() {
-  TRY(containers_, containers_by_service(api_, project_.name));
+Result<> Converger::converge_all() {
+  TRY(containers_, list_containers_by_service(api_, project_.name));
   for (const auto& [name, containers] : containers_)
-    for (const Container& container : containers) running_[name].push_back({container.id, container.name});
-  for (const std::string& name : names_)
-    if (const YamlNode* all = service_node(name).find("depends_on"))
-      for (const YamlEntry& dependency : all->entries)
-        if (is_on(dependency.value, "restart")) restarts_with_.emplace(dependency.key, name);
-  for (const std::string& name : names_) TRYV(converge(name));
-  if (recreated_.empty() || !wish_.starts_containers) return {};
-  const std::set<std::string> selected(names_.begin(), names_.end());
-  for (const std::string& name : in_order(project_.section("services"))) {
+    for (const ProjectContainer& container : containers)
+      running_[name].push_back({container.id, container.name});
+  for (const std::string& name : selected_)
+    if (const YamlNode* depends_on = service_node(name).find("depends_on"))
+      for (const YamlEntry& dependency : depends_on->entries)
+        if (is_enabled(dependency.value, "restart")) restarts_with_.emplace(dependency.key, name);
+  for (const std::string& name : selected_) TRYV(converge_service(name));
+  if (recreated_.empty() || !options_.start_containers) return {};
+  const std::set<std::string> selected(selected_.begin(), selected_.end());
+  for (const std::string& name : dependency_order(project_.section("services"))) {
     if (selected.contains(name) || !has_lost_namespace(name)) continue;
-    TRY(auto image, ensure_images(call_, project_, {name}, UpWish{}));
+    TRY(auto image, ensure_images(ctx_, project_, {name}, UpOptions{}));
     images_.merge(image);
-    wish_.scale.emplace(name, static_cast<int>(containers_[name].size()));
+    options_.scale.emplace(name, static_cast<int>(containers_[name].size()));
     recreated_.insert(name);
     adopted_.push_back(name);
-    TRYV(converge(name));
+    TRYV(converge_service(name));
   }
   return {};
 }
 
 // A running container that joined a namespace of a replaced container cannot reach it any more, and it could
 // not start again, because it refers to the old container's ID.
-bool Up::has_lost_namespace(const std::string& name) {
-  const std::vector<Container>& containers = containers_[name];
-  if (std::ranges::find(containers, "running", &Container::state) == containers.end()) return false;
+bool Converger::has_lost_namespace(const std::string& name) {
+  const std::vector<ProjectContainer>& containers = containers_[name];
+  if (std::ranges::find(containers, "running", &ProjectContainer::state) == containers.end()) return false;
   for (const std::string_view field : {"network_mode", "ipc", "pid"}) {
     const std::string mode = service_node(name).text_of(field);
     if (mode.starts_with("service:") && recreated_.contains(mode.substr(8))) return true;
@@ -220,119 +224,123 @@ bool Up::has_lost_namespace(const std::string& name) {
   return false;
 }
 
-Result<> Up::converge(const std::string& name) {
-  const YamlNode service = with_containers(service_node(name), running_);
-  Target target;
-  target.count = count_of(name);
-  target.hash = sha256(hashed_service(service));
-  target.hash_of_newer = sha256(hashed_service(service, HashedAs::kCompose5));
-  target.hash_of_older = sha256(hashed_service(service, HashedAs::kPanal05));
-  target.image_id = images_[name];
-  target.recreate = wanted_.contains(name) ? wish_.recreate : wish_.recreate_dependencies;
-  if (recreated_.contains(name)) target.recreate = Recreate::kAlways;
-  const Changes changes = changes_of(containers_[name], target);
+Result<> Converger::converge_service(const std::string& name) {
+  const YamlNode service = resolve_container_references(service_node(name), running_);
+  DesiredService desired;
+  desired.count = replica_count(name);
+  desired.hash = sha256(service_hash_input(service));
+  desired.compose5_hash = sha256(service_hash_input(service, HashVariant::kCompose5));
+  desired.panal05_hash = sha256(service_hash_input(service, HashVariant::kPanal05));
+  desired.image_id = images_[name];
+  desired.recreate = requested_.contains(name) ? options_.recreate : options_.recreate_dependencies;
+  if (recreated_.contains(name)) desired.recreate = RecreatePolicy::kAlways;
+  const ContainerChanges changes = plan_container_changes(containers_[name], desired);
 
-  TRYV(all_at_once(changes.remove, [&](const Container& container) -> Result<> {
-    TRYV(stop_container(api_, container, &service_node(name), wish_.seconds_to_stop));
+  TRYV(for_each_parallel(changes.remove, [&](const ProjectContainer& container) -> Result<> {
+    TRYV(stop_container(api_, container, &service_node(name), options_.stop_timeout));
     return remove_container(api_, container, false);
   }));
-  std::vector<Running>& running = running_[name];
+  std::vector<ContainerRef>& running = running_[name];
   running.clear();
   if (!changes.recreate.empty()) TRYV(stop_dependents(name));
-  for (const Container& old : changes.recreate) {
-    TRY(const Container made, create(name, old.number, &old));
-    running.push_back({made.id, made.name});
+  for (const ProjectContainer& old : changes.recreate) {
+    TRY(const ProjectContainer created, create_container(name, old.number, &old));
+    running.push_back({created.id, created.name});
     recreated_.insert(name);
   }
-  for (const Container& container : changes.keep) running.push_back({container.id, container.name});
+  for (const ProjectContainer& container : changes.keep) running.push_back({container.id, container.name});
   for (const int number : changes.create) {
-    TRY(const Container made, create(name, number, nullptr));
-    running.push_back({made.id, made.name});
+    TRY(const ProjectContainer created, create_container(name, number, nullptr));
+    running.push_back({created.id, created.name});
   }
   return {};
 }
 
 // Services with `depends_on.restart` stop before their dependency is replaced, and start() starts them again.
 // As in Docker Compose, this applies only to the selected services.
-Result<> Up::stop_dependents(const std::string& name) {
+Result<> Converger::stop_dependents(const std::string& name) {
   const auto [first, last] = restarts_with_.equal_range(name);
   for (auto dependent = first; dependent != last; ++dependent) {
-    std::vector<Container>& containers = containers_[dependent->second];
-    TRYV(all_at_once(containers, [&](const Container& container) {
-      return stop_container(api_, container, &service_node(dependent->second), wish_.seconds_to_stop);
+    std::vector<ProjectContainer>& containers = containers_[dependent->second];
+    TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) {
+      return stop_container(api_, container, &service_node(dependent->second), options_.stop_timeout);
     }));
-    for (Container& container : containers)
+    for (ProjectContainer& container : containers)
       if (container.state != "created") container.state = "exited";
   }
   return {};
 }
 
 // The new one is made beside the old one, so that a request that is refused leaves all as it was.
-Result<Container> Up::create(const std::string& name, int number, const Container* replaced) {
-  ContainerWish wish;
-  wish.service = name;
-  wish.number = number;
-  wish.name = container_name(project_, name, number);
-  wish.image_id = images_[name];
-  const YamlNode service = with_containers(service_node(name), running_);
-  wish.hash = sha256(hashed_service(service));
+Result<ProjectContainer> Converger::create_container(const std::string& name, int number,
+                                                     const ProjectContainer* replaced) {
+  ContainerParams params;
+  params.service = name;
+  params.number = number;
+  params.name = service_container_name(project_, name, number);
+  params.image_id = images_[name];
+  const YamlNode service = resolve_container_references(service_node(name), running_);
+  params.hash = sha256(service_hash_input(service));
   if (replaced) {
-    wish.replaces = name + "-" + std::to_string(number);
-    if (!wish_.renews_anonymous_volumes) {
-      TRY(wish.anonymous_volumes, anonymous_volumes_of(api_, replaced->id));
+    params.replaces = name + "-" + std::to_string(number);
+    if (!options_.renew_anonymous_volumes) {
+      TRY(params.anonymous_volumes, list_anonymous_volumes(api_, replaced->id));
     }
   }
-  TRY(const JsonObject body, container_request(project_, service, wish, running_));
-  const std::string first_name = replaced ? replaced->id.substr(0, 12) + "_" + wish.name : wish.name;
+  TRY(const JsonObject body, make_container_request(project_, service, params, running_));
+  const std::string initial_name = replaced ? replaced->id.substr(0, 12) + "_" + params.name : params.name;
   const std::string platform = service.text_of("platform");
   const std::string query =
-      "?name=" + url_encode(first_name) + (platform.empty() ? "" : "&platform=" + url_encode(platform));
-  TRY(const Json made, post(api_, "/containers/create" + query, body));
-  Container out;
-  out.id = str(made.at("Id"));
-  out.name = wish.name;
+      "?name=" + url_encode(initial_name) + (platform.empty() ? "" : "&platform=" + url_encode(platform));
+  TRY(const Json created, post(api_, "/containers/create" + query, body));
+  ProjectContainer out;
+  out.id = str(created.at("Id"));
+  out.name = params.name;
   out.service = name;
   out.number = number;
   if (replaced) {
-    TRYV(stop_container(api_, *replaced, &service_node(name), wish_.seconds_to_stop));
+    TRYV(stop_container(api_, *replaced, &service_node(name), options_.stop_timeout));
     TRYV(remove(api_, "/containers/" + replaced->id + "?force=1"));
-    TRYV(post(api_, "/containers/" + out.id + "/rename?name=" + url_encode(wish.name)));
+    TRYV(post(api_, "/containers/" + out.id + "/rename?name=" + url_encode(params.name)));
   }
-  tell("Container", wish.name, replaced ? "Recreated" : "Created");
+  report_progress("Container", params.name, replaced ? "Recreated" : "Created");
   return out;
 }
 
-Result<std::string> Up::create_one_off(ContainerWish wish) {
-  const std::string& name = wish.service;
-  if (wish.name.empty()) wish.name = project_.name + "-" + name + "-run-" + wish.slug.substr(0, 12);
-  wish.image_id = images_[name];
-  TRY(containers_, containers_by_service(api_, project_.name));
+Result<std::string> Converger::create_one_off(ContainerParams params) {
+  const std::string& name = params.service;
+  if (params.name.empty()) params.name = project_.name + "-" + name + "-run-" + params.slug.substr(0, 12);
+  params.image_id = images_[name];
+  TRY(containers_, list_containers_by_service(api_, project_.name));
   for (const auto& [other, containers] : containers_)
-    for (const Container& container : containers) running_[other].push_back({container.id, container.name});
-  const YamlNode service = with_containers(service_node(name), running_);
-  wish.hash = sha256(hashed_service(service));
-  TRY(JsonObject body, container_request(project_, service, wish, running_));
+    for (const ProjectContainer& container : containers)
+      running_[other].push_back({container.id, container.name});
+  const YamlNode service = resolve_container_references(service_node(name), running_);
+  params.hash = sha256(service_hash_input(service));
+  TRY(JsonObject body, make_container_request(project_, service, params, running_));
   // The process must see the end of its input when the client's input ends.
-  body["AttachStdin"] = is_on(service, "stdin_open");
-  body["StdinOnce"] = is_on(service, "stdin_open");
+  body["AttachStdin"] = is_enabled(service, "stdin_open");
+  body["StdinOnce"] = is_enabled(service, "stdin_open");
   const std::string platform = service.text_of("platform");
   const std::string query =
-      "?name=" + url_encode(wish.name) + (platform.empty() ? "" : "&platform=" + url_encode(platform));
-  TRY(const Json made, post(api_, "/containers/create" + query, body));
-  const std::string id = cli::text_at(made, {"Id"});
-  TRYV(place_files(api_, id, project_, service));
+      "?name=" + url_encode(params.name) + (platform.empty() ? "" : "&platform=" + url_encode(platform));
+  TRY(const Json created, post(api_, "/containers/create" + query, body));
+  const std::string id = cli::string_at(created, {"Id"});
+  TRYV(inject_files(api_, id, project_, service));
   return id;
 }
 
-Result<> Up::start(const std::atomic<bool>* cancelled) const {
-  StartOptions options{.services = names_,
+Result<> Converger::start(const std::atomic<bool>* cancelled) const {
+  StartOptions options{.services = selected_,
                        .ignores_other_services = true,
-                       .timeout_seconds = wish_.wait_timeout_seconds,
+                       .timeout_seconds = options_.wait_timeout_seconds,
                        .cancelled = cancelled};
   options.services.insert(options.services.end(), adopted_.begin(), adopted_.end());
   return start_services(api_, project_, options);
 }
 
-Result<> Up::wait() const { return wait_until_up(api_, project_, names_, wish_.wait_timeout_seconds); }
+Result<> Converger::wait() const {
+  return wait_until_ready(api_, project_, selected_, options_.wait_timeout_seconds);
+}
 
 }  // namespace panal::compose

@@ -8,70 +8,71 @@
 
 namespace panal::compose {
 
-struct UpWish {
+struct UpOptions {
   std::vector<std::string> services;  // empty: all
-  bool takes_dependencies = true;
-  Recreate recreate = Recreate::kIfChanged;
-  Recreate recreate_dependencies = Recreate::kIfChanged;
-  bool renews_anonymous_volumes = false;
-  bool removes_orphans = false;
-  bool replaces_volumes = false;  // whose settings changed; their data is lost
+  bool include_dependencies = true;
+  RecreatePolicy recreate = RecreatePolicy::kIfChanged;
+  RecreatePolicy recreate_dependencies = RecreatePolicy::kIfChanged;
+  bool renew_anonymous_volumes = false;
+  bool remove_orphans = false;
+  bool recreate_volumes = false;  // whose settings changed; their data is lost
   std::map<std::string, int> scale;
-  std::string seconds_to_stop;
-  bool pulls_quietly = false;
-  bool builds_quietly = false;
+  std::string stop_timeout;
+  bool quiet_pull = false;
+  bool quiet_build = false;
   std::string pull;  // "always", "missing", "never"; empty: as the services say
-  bool builds = false;
-  bool may_build = true;
-  bool makes_containers = true;   // else only what they need
-  bool starts_containers = true;  // start() follows make()
+  bool force_build = false;
+  bool allow_build = true;
+  bool create_containers = true;  // else only what they need
+  bool start_containers = true;   // start() follows make()
   int wait_timeout_seconds = 0;   // 0 is unlimited
 };
 
 /// --pull; an error if it is none of the words for it.
-Result<std::string> pull_of(const Args& args);
+Result<std::string> parse_pull_policy(const Args& args);
 
-class Up {
+class Converger {
  public:
-  Up(Call& call, const Project& project, UpWish wish)
-      : call_(call), api_(call.api), project_(project), wish_(std::move(wish)) {}
+  Converger(CommandContext& ctx, const Project& project, UpOptions options)
+      : ctx_(ctx), api_(ctx.api), project_(project), options_(std::move(options)) {}
 
   /// Images, networks, volumes and containers; nothing is started.
-  Result<> make();
+  Result<> create_resources();
   /// A container of `run`; its id. `wish`: its service and slug, and what the flags say.
-  Result<std::string> create_one_off(ContainerWish wish);
+  Result<std::string> create_one_off(ContainerParams params);
   /// Starts the containers in dependency order. Setting `cancelled` ends all waits.
   Result<> start(const std::atomic<bool>* cancelled = nullptr) const;
   /// Waits until all are healthy, or running if they have no health check.
   Result<> wait() const;
   /// In the order of their start.
-  const std::vector<std::string>& services() const { return names_; }
+  const std::vector<std::string>& services() const { return selected_; }
 
  private:
-  Result<> choose_services();
-  Result<> make_networks();
-  Result<> make_network(const std::string& key);
-  Result<> make_volumes();
+  Result<> select_services();
+  Result<> ensure_networks();
+  Result<> ensure_network(const std::string& key);
+  Result<> ensure_volumes();
   Result<> handle_orphans();
   Result<> converge_all();
-  Result<> converge(const std::string& service);
+  Result<> converge_service(const std::string& service);
   bool has_lost_namespace(const std::string& service);
-  Result<Container> create(const std::string& service, int number, const Container* replaced);
+  Result<ProjectContainer> create_container(const std::string& service, int number,
+                                            const ProjectContainer* replaced);
   Result<> stop_dependents(const std::string& service);
-  int count_of(const std::string& service) const;
+  int replica_count(const std::string& service) const;
   const YamlNode& service_node(const std::string& name) const {
     return *find_sorted(project_.section("services"), name);
   }
 
-  Call& call_;
+  CommandContext& ctx_;
   const Api& api_;
   const Project& project_;
-  UpWish wish_;
-  std::vector<std::string> names_;
-  std::set<std::string> wanted_;  // named, not only needed by those
+  UpOptions options_;
+  std::vector<std::string> selected_;
+  std::set<std::string> requested_;  // named, not only needed by those
   std::set<std::string> recreated_;
   std::map<std::string, std::string> images_;
-  RunningServices running_;
+  ContainerRefsByService running_;
   ContainersByService containers_;  // as make() found them, with the states that it changed
   std::multimap<std::string, std::string>
       restarts_with_;                 // a service and each selected one that restarts with it

@@ -8,115 +8,118 @@
 namespace panal::compose {
 namespace {
 
-using Words = std::vector<std::string>;
+using BuildArgv = std::vector<std::string>;
 
-constexpr std::string_view kService = "service:";  // begins a context that another service's image is
+constexpr std::string_view kServiceContextPrefix =
+    "service:";  // begins a context that another service's image is
 
-void add(Words& words, const std::string& flag, const std::string& value) {
-  words.insert(words.end(), {flag, value});
+void add_flag(BuildArgv& argv, const std::string& flag, const std::string& value) {
+  argv.insert(argv.end(), {flag, value});
 }
 
-void add_secrets(Words& words, const YamlNode& build, const Project& project) {
+void add_secrets(BuildArgv& argv, const YamlNode& build, const Project& project) {
   const YamlNode* secrets = build.find("secrets");
   if (!secrets) return;
-  for (const YamlNode& use : secrets->items) {
-    const YamlNode* secret = project.section("secrets").find(use.text_of("source"));
+  for (const YamlNode& reference : secrets->items) {
+    const YamlNode* secret = project.section("secrets").find(reference.text_of("source"));
     if (!secret) continue;
-    const std::string target = use.find("target") ? use.text_of("target") : use.text_of("source");
-    const std::string from =
+    const std::string target =
+        reference.find("target") ? reference.text_of("target") : reference.text_of("source");
+    const std::string origin =
         secret->find("file") ? ",src=" + secret->text_of("file") : ",env=" + secret->text_of("environment");
-    add(words, "--secret", "id=" + target + from);
+    add_flag(argv, "--secret", "id=" + target + origin);
   }
 }
 
-void add_limits(Words& words, const YamlNode& build) {
+void add_limits(BuildArgv& argv, const YamlNode& build) {
   const YamlNode* limits = build.find("ulimits");
   if (!limits) return;
-  for (const Json& limit : ulimits(*limits)) {
+  for (const Json& limit : to_ulimits(*limits)) {
     const std::string soft = std::to_string(limit.at("Soft").to_number<int64_t>());
-    add(words, "--ulimit",
+    add_flag(
+        argv, "--ulimit",
         str(limit.at("Name")) + "=" + soft + ":" + std::to_string(limit.at("Hard").to_number<int64_t>()));
   }
 }
 
-void add_flags(Words& words, const YamlNode& build) {
-  const auto one = [&](std::string_view field, const std::string& flag) {
-    if (const std::string text = build.text_of(field); !text.empty()) add(words, flag, text);
+void add_flags(BuildArgv& argv, const YamlNode& build) {
+  const auto add_scalar = [&](std::string_view field, const std::string& flag) {
+    if (const std::string text = build.text_of(field); !text.empty()) add_flag(argv, flag, text);
   };
-  const auto many = [&](std::string_view field, const std::string& flag) {
-    const YamlNode* all = build.find(field);
-    if (!all) return;
-    for (const YamlNode& item : all->items) add(words, flag, item.text);
-    for (const YamlEntry& entry : all->entries) add(words, flag, entry.key + "=" + entry.value.text);
+  const auto add_list = [&](std::string_view field, const std::string& flag) {
+    const YamlNode* values = build.find(field);
+    if (!values) return;
+    for (const YamlNode& item : values->items) add_flag(argv, flag, item.text);
+    for (const YamlEntry& entry : values->entries) add_flag(argv, flag, entry.key + "=" + entry.value.text);
   };
-  one("target", "--target");
-  one("network", "--network");
-  one("shm_size", "--shm-size");
-  one("provenance", "--provenance");
-  one("sbom", "--sbom");
-  many("args", "--build-arg");
-  many("labels", "--label");
-  many("cache_from", "--cache-from");
-  many("cache_to", "--cache-to");
-  many("extra_hosts", "--add-host");
-  many("tags", "--tag");
-  many("platforms", "--platform");
-  many("ssh", "--ssh");
-  many("entitlements", "--allow");
-  if (is_on(build, "privileged")) add(words, "--allow", "security.insecure");
-  if (is_on(build, "no_cache")) words.emplace_back("--no-cache");
-  if (is_on(build, "pull")) words.emplace_back("--pull");
+  add_scalar("target", "--target");
+  add_scalar("network", "--network");
+  add_scalar("shm_size", "--shm-size");
+  add_scalar("provenance", "--provenance");
+  add_scalar("sbom", "--sbom");
+  add_list("args", "--build-arg");
+  add_list("labels", "--label");
+  add_list("cache_from", "--cache-from");
+  add_list("cache_to", "--cache-to");
+  add_list("extra_hosts", "--add-host");
+  add_list("tags", "--tag");
+  add_list("platforms", "--platform");
+  add_list("ssh", "--ssh");
+  add_list("entitlements", "--allow");
+  if (is_enabled(build, "privileged")) add_flag(argv, "--allow", "security.insecure");
+  if (is_enabled(build, "no_cache")) argv.emplace_back("--no-cache");
+  if (is_enabled(build, "pull")) argv.emplace_back("--pull");
 }
 
 }  // namespace
 
-Result<> ImageBuilds::add_contexts(const std::string& service, const YamlNode& build, Words& words) {
-  const YamlNode* all = build.find("additional_contexts");
-  if (!all) return {};
-  for (const YamlEntry& entry : all->entries) {
-    std::string place = entry.value.text;
-    if (place.starts_with(kService)) {
-      const std::string other = place.substr(kService.size());
-      const YamlNode* there = project_.section("services").find(other);
-      if (!there)
+Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& build, BuildArgv& argv) {
+  const YamlNode* values = build.find("additional_contexts");
+  if (!values) return {};
+  for (const YamlEntry& entry : values->entries) {
+    std::string location = entry.value.text;
+    if (location.starts_with(kServiceContextPrefix)) {
+      const std::string other = location.substr(kServiceContextPrefix.size());
+      const YamlNode* dependency = project_.section("services").find(other);
+      if (!dependency)
         return fail(Code::kNotFound,
                     "services." + service + ".build.additional_contexts: no such service: " + other);
-      if (there->find("build")) TRYV(this->build(other));
-      place = "docker-image://" + image_of(project_, other);
+      if (dependency->find("build")) TRYV(this->build(other));
+      location = "docker-image://" + service_image(project_, other);
     }
-    add(words, "--build-context", entry.key + "=" + place);
+    add_flag(argv, "--build-context", entry.key + "=" + location);
   }
   return {};
 }
 
-Result<> ImageBuilds::build(const std::string& service) {
-  if (!begun_.insert(service).second) return {};
+Result<> ImageBuilder::build(const std::string& service) {
+  if (!started_.insert(service).second) return {};
   const YamlNode& build = *project_.section("services").find(service)->find("build");
-  const std::string image = image_of(project_, service);
-  if (const std::string way = build.text_of("isolation"); !way.empty() && way != "default")
+  const std::string image = service_image(project_, service);
+  if (const std::string isolation = build.text_of("isolation"); !isolation.empty() && isolation != "default")
     return fail(Code::kUnsupported,
                 "services." + service + ".build.isolation: only \"default\" is supported on Linux");
-  Words words = {"build", "--tag", image};
-  add(words, "--label", label::kProject + "=" + project_.name);
-  add(words, "--label", label::kService + "=" + service);
-  add(words, "--label", label::kVersion + "=" + label::kHashedAs);
-  add_flags(words, build);
-  add_limits(words, build);
-  add_secrets(words, build, project_);
-  TRYV(add_contexts(service, build, words));
-  words.insert(words.end(), flags_.begin(), flags_.end());
+  BuildArgv argv = {"build", "--tag", image};
+  add_flag(argv, "--label", label::kProject + "=" + project_.name);
+  add_flag(argv, "--label", label::kService + "=" + service);
+  add_flag(argv, "--label", label::kVersion + "=" + label::kComposeVersion);
+  add_flags(argv, build);
+  add_limits(argv, build);
+  add_secrets(argv, build, project_);
+  TRYV(add_contexts(service, build, argv));
+  argv.insert(argv.end(), flags_.begin(), flags_.end());
 
   const std::string context = build.text_of("context");
   const YamlNode* text = build.find("dockerfile_inline");
   std::string file = text ? "-" : build.text_of("dockerfile");
   if (!text && context.starts_with('/') && !file.starts_with('/')) file = context + "/" + file;
-  add(words, "--file", file);
-  words.push_back(context);
-  if (manners().rehearses) {
-    tell("Image", image, "Built");
+  add_flag(argv, "--file", file);
+  argv.push_back(context);
+  if (global_options().dry_run) {
+    report_progress("Image", image, "Built");
     return {};
   }
-  TRY(const int code, run_program(call_, words, text ? &text->text : nullptr));
+  TRY(const int code, run_cli(ctx_, argv, text ? &text->text : nullptr));
   if (code) return fail(Code::kInternal, "failed to build the image of service \"" + service + "\"");
   return {};
 }

@@ -6,22 +6,22 @@
 
 namespace panal::compose {
 
-class ImageBuilds {
+class ImageBuilder {
  public:
   /// `flags`: of the command line, such as --no-cache.
-  ImageBuilds(const Call& call, const Project& project, std::vector<std::string> flags = {})
-      : call_(call), project_(project), flags_(std::move(flags)) {}
+  ImageBuilder(const CommandContext& ctx, const Project& project, std::vector<std::string> flags = {})
+      : ctx_(ctx), project_(project), flags_(std::move(flags)) {}
 
   /// Those that it takes as contexts come before it; each is built once.
   Result<> build(const std::string& service);
 
  private:
-  Result<> add_contexts(const std::string& service, const YamlNode& build, std::vector<std::string>& words);
+  Result<> add_contexts(const std::string& service, const YamlNode& build, std::vector<std::string>& argv);
 
-  const Call& call_;
+  const CommandContext& ctx_;
   const Project& project_;
   std::vector<std::string> flags_;
-  std::set<std::string> begun_;
+  std::set<std::string> started_;
 };
 
 }  // namespace panal::compose

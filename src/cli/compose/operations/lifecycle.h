@@ -5,20 +5,20 @@
 namespace panal::compose {
 
 /// With the service's `pre_stop` first. `seconds`: before it is killed; empty: the container's own.
-Result<> stop_container(const Api& api, const Container& container, const YamlNode* service,
-                        const std::string& seconds);
-Result<> remove_container(const Api& api, const Container& container, bool with_volumes);
+Result<> stop_container(const Api& api, const ProjectContainer& container, const YamlNode* service,
+                        const std::string& timeout);
+Result<> remove_container(const Api& api, const ProjectContainer& container, bool with_volumes);
 /// With files that the project holds put in before, and `post_start` after.
-Result<> start_container(const Api& api, const Container& container, const Project& project);
+Result<> start_container(const Api& api, const ProjectContainer& container, const Project& project);
 
 /// Copies the secrets and configs whose content is in the project into a container.
-Result<> place_files(const Api& api, const std::string& id, const Project& project, const YamlNode& service);
+Result<> inject_files(const Api& api, const std::string& id, const Project& project, const YamlNode& service);
 
 /// Stops containers, those first that others do not need.
-Result<> stop_all(const Api& api, const std::vector<Container>& containers, const YamlNode& services,
-                  const std::string& seconds);
+Result<> stop_in_dependency_order(const Api& api, const std::vector<ProjectContainer>& containers,
+                                  const YamlNode& services, const std::string& timeout);
 
 /// A command of `post_start` and `pre_stop`.
-Result<> run_hooks(const Api& api, const Container& container, const YamlNode* hooks);
+Result<> run_hooks(const Api& api, const ProjectContainer& container, const YamlNode* hooks);
 
 }  // namespace panal::compose

@@ -7,10 +7,10 @@
 
 namespace panal::compose {
 
-class StackServiceWait {
+class ServiceWait {
  public:
-  StackServiceWait(const Api& api, const std::string& stack, std::string service, const StackWish& options)
-      : api_(api), name_(stack_name(stack, service)), service_(std::move(service)), options_(options) {}
+  ServiceWait(const Api& api, const std::string& stack, std::string service, const DeployOptions& options)
+      : api_(api), name_(scoped_name(stack, service)), service_(std::move(service)), options_(options) {}
 
   /// Polls until the service meets a condition of `depends_on`, or until it cannot make further progress. A
   /// task with a health check counts as running only once it is healthy.
@@ -28,8 +28,8 @@ class StackServiceWait {
   const Api& api_;
   std::string name_;     // in the swarm
   std::string service_;  // in the file
-  const StackWish& options_;
-  NodeWait node_wait_;
+  const DeployOptions& options_;
+  PlacementWait placement_wait_;
   std::set<std::string> reported_reasons_;
   int final_polls_ = 0;  // consecutive polls in which the service could make no progress
   bool is_rolled_back_ = false;

@@ -20,13 +20,14 @@ constexpr std::string_view kCompleted = "service_completed_successfully";
 
 const std::vector<YamlEntry>& dependencies_of(const YamlNode* service) {
   static const std::vector<YamlEntry> kNone;
-  const YamlNode* all = service ? service->find("depends_on") : nullptr;
-  return all ? all->entries : kNone;
+  const YamlNode* depends_on = service ? service->find("depends_on") : nullptr;
+  return depends_on ? depends_on->entries : kNone;
 }
 
 /// False while the condition may still become true; an error once it cannot.
-Result<bool> is_met(const Api& api, const std::string& condition, const Container& container) {
-  TRY(const State state, state_of(api, container.id));
+Result<bool> is_condition_met(const Api& api, const std::string& condition,
+                              const ProjectContainer& container) {
+  TRY(const ContainerStatus state, inspect_status(api, container.id));
   const bool has_exited = state.status == "exited" || state.status == "dead";
   if (condition == kCompleted) {
     if (!has_exited) return false;
@@ -57,9 +58,10 @@ struct Gate {
 };
 
 /// The calling thread owns the graph. Worker threads only start containers and report to `finished_`.
-class Startup {
+class StartupScheduler {
  public:
-  Startup(const Api& api, const Project& project, const StartOptions& options, ContainersByService containers)
+  StartupScheduler(const Api& api, const Project& project, const StartOptions& options,
+                   ContainersByService containers)
       : api_(api), project_(project), options_(options), containers_(std::move(containers)) {}
 
   Result<> run() {
@@ -115,16 +117,18 @@ class Startup {
   }
 
   Result<bool> check(Gate& gate) {
-    if (gate.condition == kStarted || manners().rehearses) return true;
-    const std::vector<Container>& containers = containers_[gate.service];
+    if (gate.condition == kStarted || global_options().dry_run) return true;
+    const std::vector<ProjectContainer>& containers = containers_[gate.service];
     if (containers.empty() && options_.requires_containers)
       return fail(Code::kNotFound, "service \"" + gate.service + "\" has no container");
     if (!std::exchange(gate.is_announced, true))
-      for (const Container& container : containers) tell("Container", container.name, "Waiting");
+      for (const ProjectContainer& container : containers)
+        report_progress("Container", container.name, "Waiting");
     for (; gate.met < containers.size(); ++gate.met) {
-      TRY(const bool met, is_met(api_, gate.condition, containers[gate.met]));
+      TRY(const bool met, is_condition_met(api_, gate.condition, containers[gate.met]));
       if (!met) break;
-      tell("Container", containers[gate.met].name, gate.condition == kCompleted ? "Exited" : "Healthy");
+      report_progress("Container", containers[gate.met].name,
+                      gate.condition == kCompleted ? "Exited" : "Healthy");
     }
     if (gate.met == containers.size()) return true;
     const std::chrono::seconds timeout(options_.timeout_seconds);
@@ -151,14 +155,14 @@ class Startup {
     return true;
   }
 
-  Result<> start(const std::vector<Container>& containers) const {
-    for (const Container& container : containers)
+  Result<> start(const std::vector<ProjectContainer>& containers) const {
+    for (const ProjectContainer& container : containers)
       if (container.state != "running") TRYV(start_container(api_, container, project_));
     return {};
   }
 
   void launch() {
-    const size_t limit = manners().most_at_once ? manners().most_at_once : kMaxParallelStarts;
+    const size_t limit = global_options().max_parallel ? global_options().max_parallel : kMaxParallelStarts;
     for (; !ready_.empty() && workers_.size() < limit; ready_.pop_front()) {
       const std::string& name = ready_.front();
       workers_[name] = std::thread([this, name, containers = containers_[name]] {
@@ -205,8 +209,8 @@ class Startup {
 };
 
 /// `is_job`: another service waits for this one to complete, so running is not enough.
-Result<bool> is_up(const Api& api, const Container& container, bool is_job) {
-  TRY(const State state, state_of(api, container.id));
+Result<bool> is_ready(const Api& api, const ProjectContainer& container, bool is_job) {
+  TRY(const ContainerStatus state, inspect_status(api, container.id));
   const bool has_exited = state.status == "exited" || state.status == "dead";
   // A job may exit successfully at any moment, whether or not others wait for it.
   if (has_exited && state.exit_code == 0) return true;
@@ -221,44 +225,44 @@ Result<bool> is_up(const Api& api, const Container& container, bool is_job) {
 }  // namespace
 
 Result<> start_services(const Api& api, const Project& project, const StartOptions& options) {
-  TRY(ContainersByService containers, containers_by_service(api, project.name));
-  return Startup(api, project, options, std::move(containers)).run();
+  TRY(ContainersByService containers, list_containers_by_service(api, project.name));
+  return StartupScheduler(api, project, options, std::move(containers)).run();
 }
 
 Result<> wait_for_dependencies(const Api& api, const Project& project, const std::string& service) {
-  TRY(ContainersByService containers, containers_by_service(api, project.name));
+  TRY(ContainersByService containers, list_containers_by_service(api, project.name));
   containers.erase(service);
   const StartOptions options{.services = {service}};
-  return Startup(api, project, options, std::move(containers)).run();
+  return StartupScheduler(api, project, options, std::move(containers)).run();
 }
 
-Result<> wait_until_up(const Api& api, const Project& project, const std::vector<std::string>& names,
-                       int seconds) {
-  if (manners().rehearses) return {};
-  const auto deadline = Clock::now() + std::chrono::seconds(seconds);
+Result<> wait_until_ready(const Api& api, const Project& project, const std::vector<std::string>& names,
+                          int timeout_seconds) {
+  if (global_options().dry_run) return {};
+  const auto deadline = Clock::now() + std::chrono::seconds(timeout_seconds);
   std::set<std::string> jobs;
   for (const YamlEntry& service : project.section("services").entries)
     for (const YamlEntry& dependency : dependencies_of(&service.value))
       if (dependency.value.text_of("condition") == kCompleted) jobs.insert(dependency.key);
-  TRY(ContainersByService containers, containers_by_service(api, project.name));
-  std::vector<Container> waiting;
+  TRY(ContainersByService containers, list_containers_by_service(api, project.name));
+  std::vector<ProjectContainer> waiting;
   for (const std::string& name : names)
     waiting.insert(waiting.end(), containers[name].begin(), containers[name].end());
-  for (const Container& container : waiting) tell("Container", container.name, "Waiting");
+  for (const ProjectContainer& container : waiting) report_progress("Container", container.name, "Waiting");
   for (;;) {
-    std::vector<Container> remaining;
-    for (const Container& container : waiting) {
+    std::vector<ProjectContainer> remaining;
+    for (const ProjectContainer& container : waiting) {
       const bool is_job = jobs.contains(container.service);
-      TRY(const bool up, is_up(api, container, is_job));
-      if (up)
-        tell("Container", container.name, is_job ? "Exited" : "Healthy");
+      TRY(const bool ready, is_ready(api, container, is_job));
+      if (ready)
+        report_progress("Container", container.name, is_job ? "Exited" : "Healthy");
       else
         remaining.push_back(container);
     }
     waiting = std::move(remaining);
     if (waiting.empty()) return {};
-    if (seconds && Clock::now() > deadline)
-      return fail(Code::kTimeout, "application not healthy after " + std::to_string(seconds) + "s");
+    if (timeout_seconds && Clock::now() > deadline)
+      return fail(Code::kTimeout, "application not healthy after " + std::to_string(timeout_seconds) + "s");
     std::this_thread::sleep_for(kPollInterval);
   }
 }

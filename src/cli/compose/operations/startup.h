@@ -21,7 +21,7 @@ Result<> start_services(const Api& api, const Project& project, const StartOptio
 Result<> wait_for_dependencies(const Api& api, const Project& project, const std::string& service);
 /// Waits until the containers of these services are healthy, or running if they have no health check.
 /// `seconds`: 0 is unlimited.
-Result<> wait_until_up(const Api& api, const Project& project, const std::vector<std::string>& names,
-                       int seconds);
+Result<> wait_until_ready(const Api& api, const Project& project, const std::vector<std::string>& names,
+                          int timeout_seconds);
 
 }  // namespace panal::compose

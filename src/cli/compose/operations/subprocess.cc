@@ -18,7 +18,7 @@ namespace panal::compose {
 namespace {
 
 // A file without a name, read from its begin.
-Result<Fd> input_of(const std::string& text) {
+Result<Fd> make_input_file(const std::string& text) {
   Fd file(::memfd_create("input", MFD_CLOEXEC));
   if (!file) return fail(sys_error(errno, "memfd_create"));
   TRYV(write_all(file.get(), text));
@@ -26,23 +26,23 @@ Result<Fd> input_of(const std::string& text) {
   return file;
 }
 
-std::atomic<pid_t> program_pid = 0;
-void pass_on(int number) {
-  if (const pid_t pid = program_pid) ::kill(pid, number);
+std::atomic<pid_t> child_pid = 0;
+void forward_signal(int number) {
+  if (const pid_t pid = child_pid) ::kill(pid, number);
 }
 
 // Ctrl+C is the program's alone meanwhile, as with system(3): what follows its end is still done. It also
 // gets what is sent to this process alone. Who has a plan of its own for a signal keeps that.
-class LeftToProgram {
+class ChildSignalGuard {
  public:
-  LeftToProgram() {
+  ChildSignalGuard() {
     sigset_t changed;
     ::sigemptyset(&changed);
-    for (const int number : kNumbers) {
-      struct sigaction now = {};
-      ::sigaction(number, nullptr, &now);
-      if (now.sa_handler != SIG_DFL) continue;
-      ::signal(number, number == SIGTERM ? pass_on : SIG_IGN);
+    for (const int number : kSignals) {
+      struct sigaction current = {};
+      ::sigaction(number, nullptr, &current);
+      if (current.sa_handler != SIG_DFL) continue;
+      ::signal(number, number == SIGTERM ? forward_signal : SIG_IGN);
       ::sigaddset(&changed, number);
       changed_.push_back(number);
     }
@@ -50,69 +50,72 @@ class LeftToProgram {
     ::posix_spawnattr_setsigdefault(&attributes_, &changed);
     ::posix_spawnattr_setflags(&attributes_, POSIX_SPAWN_SETSIGDEF);
   }
-  ~LeftToProgram() {
-    program_pid = 0;
+  ~ChildSignalGuard() {
+    child_pid = 0;
     for (const int number : changed_) ::signal(number, SIG_DFL);
     ::posix_spawnattr_destroy(&attributes_);
   }
-  LeftToProgram(const LeftToProgram&) = delete;
-  LeftToProgram& operator=(const LeftToProgram&) = delete;
+  ChildSignalGuard(const ChildSignalGuard&) = delete;
+  ChildSignalGuard& operator=(const ChildSignalGuard&) = delete;
   const posix_spawnattr_t* attributes() const { return &attributes_; }
 
  private:
-  static constexpr int kNumbers[] = {SIGINT, SIGQUIT, SIGTERM};
+  static constexpr int kSignals[] = {SIGINT, SIGQUIT, SIGTERM};
   posix_spawnattr_t attributes_;
   std::vector<int> changed_;
 };
 
 }  // namespace
 
-Result<int> run_program(const Call& call, const std::vector<std::string>& words, const std::string* input) {
-  std::vector<std::string> all = {call.origin.program};
-  all.insert(all.end(), call.origin.engine.begin(), call.origin.engine.end());
-  all.insert(all.end(), words.begin(), words.end());
+Result<int> run_cli(const CommandContext& ctx, const std::vector<std::string>& args,
+                    const std::string* input) {
+  std::vector<std::string> command_line = {ctx.parent_cli.program};
+  command_line.insert(command_line.end(), ctx.parent_cli.connection_flags.begin(),
+                      ctx.parent_cli.connection_flags.end());
+  command_line.insert(command_line.end(), args.begin(), args.end());
   std::vector<char*> argv;
-  for (std::string& word : all) argv.push_back(word.data());
+  for (std::string& arg : command_line) argv.push_back(arg.data());
   argv.push_back(nullptr);
-  Fd from;
+  Fd input_fd;
   if (input) {
-    TRY(from, input_of(*input));
+    TRY(input_fd, make_input_file(*input));
   }
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
-  if (from) ::posix_spawn_file_actions_adddup2(&actions, from.get(), 0);
+  if (input_fd) ::posix_spawn_file_actions_adddup2(&actions, input_fd.get(), 0);
   pid_t pid = 0;
-  const LeftToProgram signals;
-  const std::string last_line = set_last_line("");  // it may draw on the terminal itself
+  const ChildSignalGuard signals;
+  const std::string status_line = set_status_line("");  // it may draw on the terminal itself
   const int error = ::posix_spawnp(&pid, argv[0], &actions, signals.attributes(), argv.data(), environ);
   ::posix_spawn_file_actions_destroy(&actions);
-  if (error) return fail(sys_error(error, "start", all[0]));
-  program_pid = pid;
+  if (error) return fail(sys_error(error, "start", command_line[0]));
+  child_pid = pid;
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0) {
-    if (errno != EINTR) return fail(sys_error(errno, "wait for", all[0]));
+    if (errno != EINTR) return fail(sys_error(errno, "wait for", command_line[0]));
   }
-  if (!last_line.empty()) set_last_line(last_line);
+  if (!status_line.empty()) set_status_line(status_line);
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-Result<> pull_image(const Call& call, const Project& project, const std::string& service, bool is_quiet) {
-  std::vector<std::string> words = {"pull"};
-  if (is_quiet || manners().tells_json) words.emplace_back("--quiet");
+Result<> pull_image(const CommandContext& ctx, const Project& project, const std::string& service,
+                    bool is_quiet) {
+  std::vector<std::string> args = {"pull"};
+  if (is_quiet || global_options().json_progress) args.emplace_back("--quiet");
   const std::string platform = project.section("services").find(service)->text_of("platform");
-  if (!platform.empty()) words.insert(words.end(), {"--platform", platform});
-  const std::string image = image_of(project, service);
-  words.push_back(image);
-  if (manners().rehearses) {
-    tell("Image", image, "Pulled");
+  if (!platform.empty()) args.insert(args.end(), {"--platform", platform});
+  const std::string image = service_image(project, service);
+  args.push_back(image);
+  if (global_options().dry_run) {
+    report_progress("Image", image, "Pulled");
     return {};
   }
-  TRY(const int code, run_program(call, words));
+  TRY(const int code, run_cli(ctx, args));
   if (code) return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
   return {};
 }
 
-Result<std::map<std::string, std::string>> anonymous_volumes_of(const Api& api, const std::string& id) {
+Result<std::map<std::string, std::string>> list_anonymous_volumes(const Api& api, const std::string& id) {
   TRY(const Json found, get(api, "/containers/" + id + "/json"));
   std::map<std::string, std::string> out;
   const Json* mounts = found.is_object() ? found.get_object().if_contains("Mounts") : nullptr;

@@ -6,12 +6,13 @@ namespace panal::compose {
 
 /// Runs `panal WORDS...` with this command's terminal and engine; its exit code. `input`: what it reads
 /// instead of the terminal.
-Result<int> run_program(const Call& call, const std::vector<std::string>& words,
-                        const std::string* input = nullptr);
+Result<int> run_cli(const CommandContext& ctx, const std::vector<std::string>& args,
+                    const std::string* input = nullptr);
 
-Result<> pull_image(const Call& call, const Project& project, const std::string& service, bool is_quiet);
+Result<> pull_image(const CommandContext& ctx, const Project& project, const std::string& service,
+                    bool is_quiet);
 
 /// Where volumes without a name of the file's lie in a container, and which they are.
-Result<std::map<std::string, std::string>> anonymous_volumes_of(const Api& api, const std::string& id);
+Result<std::map<std::string, std::string>> list_anonymous_volumes(const Api& api, const std::string& id);
 
 }  // namespace panal::compose

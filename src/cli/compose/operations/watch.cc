@@ -22,13 +22,13 @@ namespace panal::compose {
 namespace {
 
 namespace fs = std::filesystem;
-using Stamps =
+using FileStamps =
     std::map<std::string, std::pair<fs::file_time_type, uintmax_t>>;  // files by their path below the rule's
 
-constexpr auto kLook = std::chrono::milliseconds(500);
-constexpr size_t kBiggestFile = 1 << 30;
+constexpr auto kScanInterval = std::chrono::milliseconds(500);
+constexpr size_t kMaxSyncedFileBytes = 1 << 30;
 
-Result<PathPatterns> patterns_of(const YamlNode* list) {
+Result<PathPatterns> parse_watch_patterns(const YamlNode* list) {
   PathPatterns out;
   if (!list) return out;
   for (const YamlNode& item : list->items) TRYV(out.add(item.text));
@@ -36,54 +36,54 @@ Result<PathPatterns> patterns_of(const YamlNode* list) {
 }
 
 /// What no container is told of: .git, the rule's `ignore`, and what a build would not see.
-struct Left {
-  PathPatterns ignored;   // below the rule's path
-  PathPatterns included;  // empty: all
-  std::string context;    // of the service's build; empty: it has none
-  PathPatterns unbuilt;   // below the context
+struct WatchFilter {
+  PathPatterns ignored;       // below the rule's path
+  PathPatterns included;      // empty: all
+  std::string context;        // of the service's build; empty: it has none
+  PathPatterns dockerignore;  // below the context
 };
 
-Result<Left> left_out(const YamlNode& service, const YamlNode& rule) {
-  Left out;
-  TRY(out.ignored, patterns_of(rule.find("ignore")));
+Result<WatchFilter> make_watch_filter(const YamlNode& service, const YamlNode& rule) {
+  WatchFilter out;
+  TRY(out.ignored, parse_watch_patterns(rule.find("ignore")));
   TRYV(out.ignored.add(".git"));
-  TRY(out.included, patterns_of(rule.find("include")));
-  const YamlNode* context = below(service, {"build", "context"});
+  TRY(out.included, parse_watch_patterns(rule.find("include")));
+  const YamlNode* context = find_path(service, {"build", "context"});
   if (!context || !context->text.starts_with('/')) return out;
-  const auto text = read_file(context->text + "/.dockerignore");
+  const auto text = read_project_file(context->text + "/.dockerignore");
   if (!text) return out;
   out.context = context->text;
-  TRY(out.unbuilt, PathPatterns::parse(*text));
+  TRY(out.dockerignore, PathPatterns::parse(*text));
   return out;
 }
 
-class Rule {
+class WatchRule {
  public:
-  Rule(std::string service, const YamlNode& rule, Left left)
-      : service_(std::move(service)), rule_(rule), left_(std::move(left)) {
-    stamps_ = look();
+  WatchRule(std::string service, const YamlNode& rule, WatchFilter filter)
+      : service_(std::move(service)), rule_(rule), filter_(std::move(filter)) {
+    stamps_ = scan();
   }
 
   const std::string& service() const { return service_; }
   std::string action() const { return rule_.text_of("action"); }
   const YamlNode* hook() const { return rule_.find("exec"); }
-  bool syncs_first() const { return is_on(rule_, "initial_sync"); }
+  bool has_initial_sync() const { return is_enabled(rule_, "initial_sync"); }
 
   /// What is new, other or gone since the last call.
-  std::set<std::string> changes() {
-    Stamps now = look();
+  std::set<std::string> poll_changes() {
+    FileStamps current = scan();
     std::set<std::string> out;
-    for (const auto& [path, stamp] : now) {
-      const auto before = stamps_.find(path);
-      if (before == stamps_.end() || before->second != stamp) out.insert(path);
+    for (const auto& [path, stamp] : current) {
+      const auto previous = stamps_.find(path);
+      if (previous == stamps_.end() || previous->second != stamp) out.insert(path);
     }
     for (const auto& [path, stamp] : stamps_) {
-      if (!now.contains(path)) out.insert(path);
+      if (!current.contains(path)) out.insert(path);
     }
-    stamps_ = std::move(now);
+    stamps_ = std::move(current);
     return out;
   }
-  std::set<std::string> all() const {
+  std::set<std::string> all_files() const {
     std::set<std::string> out;
     for (const auto& [path, stamp] : stamps_) out.insert(path);
     return out;
@@ -97,60 +97,64 @@ class Rule {
 
  private:
   // A rule for one file has it under the empty path.
-  Stamps look() const {
-    Stamps out;
+  FileStamps scan() const {
+    FileStamps out;
     std::error_code error;
     const fs::path root = rule_.text_of("path");
     if (fs::is_regular_file(root, error))
       out[""] = {fs::last_write_time(root, error), fs::file_size(root, error)};
-    fs::recursive_directory_iterator each(root, fs::directory_options::skip_permission_denied, error);
-    for (; !error && each != fs::recursive_directory_iterator(); each.increment(error)) {
-      const std::string path = each->path().lexically_relative(root).string();
-      const bool is_left_out = is_left(path, *each);
-      std::error_code gone;
-      if (each->is_directory(gone)) {
-        if (is_left_out && !left_.ignored.may_except_below(path) && !left_.unbuilt.may_except_below(path))
-          each.disable_recursion_pending();
+    fs::recursive_directory_iterator entry(root, fs::directory_options::skip_permission_denied, error);
+    for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
+      const std::string path = entry->path().lexically_relative(root).string();
+      const bool excluded = is_excluded(path, *entry);
+      std::error_code ignored_error;
+      if (entry->is_directory(ignored_error)) {
+        if (excluded && !filter_.ignored.may_include_descendant(path) &&
+            !filter_.dockerignore.may_include_descendant(path))
+          entry.disable_recursion_pending();
         continue;
       }
-      const bool is_wanted = left_.included.empty() || left_.included.match(path);
-      if (is_left_out || !is_wanted || !each->is_regular_file(gone)) continue;
-      out[path] = {each->last_write_time(gone), each->file_size(gone)};
+      const bool is_included = filter_.included.empty() || filter_.included.matches(path);
+      if (excluded || !is_included || !entry->is_regular_file(ignored_error)) continue;
+      out[path] = {entry->last_write_time(ignored_error), entry->file_size(ignored_error)};
     }
     return out;
   }
 
-  bool is_left(const std::string& path, const fs::path& whole) const {
-    if (left_.ignored.match(path)) return true;
-    const std::string built = left_.context.empty() ? "" : whole.lexically_relative(left_.context).string();
-    return !built.empty() && !built.starts_with("..") && left_.unbuilt.match(built);
+  bool is_excluded(const std::string& path, const fs::path& full_path) const {
+    if (filter_.ignored.matches(path)) return true;
+    const std::string context_path =
+        filter_.context.empty() ? "" : full_path.lexically_relative(filter_.context).string();
+    return !context_path.empty() && !context_path.starts_with("..") &&
+           filter_.dockerignore.matches(context_path);
   }
 
   std::string service_;
   const YamlNode& rule_;
-  Left left_;
-  Stamps stamps_;
+  WatchFilter filter_;
+  FileStamps stamps_;
 };
 
-class Watcher {
+class WatchActions {
  public:
-  Watcher(Call& call, const Project& project) : call_(call), project_(project) {}
+  WatchActions(CommandContext& ctx, const Project& project) : ctx_(ctx), project_(project) {}
 
-  Result<> handle(const Rule& rule, const std::set<std::string>& changes) {
+  Result<> handle(const WatchRule& rule, const std::set<std::string>& changes) {
     const std::string action = rule.action();
     if (action == "rebuild") return rebuild(rule.service());
-    TRY(std::vector<Container> containers, containers_of_service(call_.api, project_.name, rule.service()));
-    std::erase_if(containers, [](const Container& container) { return container.state != "running"; });
-    for (const Container& container : containers) {
+    TRY(std::vector<ProjectContainer> containers,
+        list_service_containers(ctx_.api, project_.name, rule.service()));
+    std::erase_if(containers, [](const ProjectContainer& container) { return container.state != "running"; });
+    for (const ProjectContainer& container : containers) {
       if (action.starts_with("sync")) TRYV(sync(rule, changes, container));
       if (action == "sync+exec" && rule.hook()) {
         YamlNode hooks = YamlNode::list();
         hooks.items.push_back(*rule.hook());
-        TRYV(run_hooks(call_.api, container, &hooks));
+        TRYV(run_hooks(ctx_.api, container, &hooks));
       }
       if (action.ends_with("restart")) {
-        TRYV(post(call_.api, "/containers/" + container.id + "/restart"));
-        tell("Container", container.name, "Restarted");
+        TRYV(post(ctx_.api, "/containers/" + container.id + "/restart"));
+        report_progress("Container", container.name, "Restarted");
       }
     }
     return {};
@@ -159,24 +163,25 @@ class Watcher {
  private:
   Result<> rebuild(const std::string& service) {
     std::vector<std::string> flags;
-    if (call_.args.on("quiet")) flags.emplace_back("--quiet");
-    TRYV(ImageBuilds(call_, project_, flags).build(service));
-    UpWish wish;
-    wish.services = {service};
-    wish.takes_dependencies = false;
-    Up up(call_, project_, std::move(wish));
-    TRYV(up.make());
-    TRYV(up.start());
-    if (call_.args.has("prune") && !call_.args.on("prune")) return {};
+    if (ctx_.args.get_bool("quiet")) flags.emplace_back("--quiet");
+    TRYV(ImageBuilder(ctx_, project_, flags).build(service));
+    UpOptions options;
+    options.services = {service};
+    options.include_dependencies = false;
+    Converger converger(ctx_, project_, std::move(options));
+    TRYV(converger.create_resources());
+    TRYV(converger.start());
+    if (ctx_.args.has("prune") && !ctx_.args.get_bool("prune")) return {};
     // The image that stood here before has no name any more.
     const JsonObject replaced{{"dangling", JsonArray{"true"}},
                               {"label", JsonArray{Json(label::kProject + "=" + project_.name)}}};
-    TRYV(post(call_.api, "/images/prune?filters=" + url_encode(dump(replaced))));
+    TRYV(post(ctx_.api, "/images/prune?filters=" + url_encode(dump(replaced))));
     return {};
   }
 
-  Result<> sync(const Rule& rule, const std::set<std::string>& changes, const Container& container) {
-    std::vector<PlacedFile> files;
+  Result<> sync(const WatchRule& rule, const std::set<std::string>& changes,
+                const ProjectContainer& container) {
+    std::vector<InjectedFile> files;
     JsonArray removal{"rm", "-rf", "--"};
     for (const std::string& path : changes) {
       struct stat info{};
@@ -184,26 +189,26 @@ class Watcher {
         removal.emplace_back(rule.target_of(path));
         continue;
       }
-      TRY(std::string content, panal::read_file(rule.source_of(path), kBiggestFile));
+      TRY(std::string content, panal::read_file(rule.source_of(path), kMaxSyncedFileBytes));
       files.push_back({.path = rule.target_of(path),
                        .content = std::move(content),
                        .mode = info.st_mode & 0777,
-                       .time = info.st_mtim.tv_sec});
+                       .mtime = info.st_mtim.tv_sec});
     }
     if (!files.empty())
-      TRYV(call_.api.call("PUT", "/containers/" + container.id + "/archive?path=/", archive_of(files)));
+      TRYV(ctx_.api.call("PUT", "/containers/" + container.id + "/archive?path=/", make_tar_archive(files)));
     if (removal.size() > 3) {
-      TRY(const Json made, post(call_.api, "/containers/" + container.id + "/exec",
-                                JsonObject{{"User", "0"}, {"Cmd", std::move(removal)}}));
-      TRYV(post(call_.api, "/exec/" + str(made.at("Id")) + "/start", JsonObject{{"Detach", true}}));
+      TRY(const Json created, post(ctx_.api, "/containers/" + container.id + "/exec",
+                                   JsonObject{{"User", "0"}, {"Cmd", std::move(removal)}}));
+      TRYV(post(ctx_.api, "/exec/" + str(created.at("Id")) + "/start", JsonObject{{"Detach", true}}));
     }
-    const Printing turn;
+    const OutputLock turn;
     std::fprintf(stderr, "Syncing service \"%s\" after %zu changes were detected\n", rule.service().c_str(),
                  changes.size());
     return {};
   }
 
-  Call& call_;
+  CommandContext& ctx_;
   const Project& project_;
 };
 
@@ -211,60 +216,60 @@ class Watcher {
 
 bool has_watched_files(const Project& project) {
   return std::ranges::any_of(project.section("services").entries, [](const YamlEntry& service) {
-    return below(service.value, {"develop", "watch"}) != nullptr;
+    return find_path(service.value, {"develop", "watch"}) != nullptr;
   });
 }
 
-static void tell_watch(const char* how) {
-  const Printing turn;
-  std::fprintf(stderr, "Watch %s\n", how);
+static void report_watch_state(const char* state) {
+  const OutputLock turn;
+  std::fprintf(stderr, "Watch %s\n", state);
 }
 
-Result<> watch_files(Call& call, const Project& project, const std::vector<std::string>& services,
-                     const std::atomic<bool>& ends) {
-  std::vector<Rule> rules;
+Result<> watch_files(CommandContext& ctx, const Project& project, const std::vector<std::string>& services,
+                     const std::atomic<bool>& stop_requested) {
+  std::vector<WatchRule> rules;
   for (const YamlEntry& service : project.section("services").entries) {
-    const bool is_wanted = services.empty() || std::ranges::find(services, service.key) != services.end();
-    const YamlNode* all = below(service.value, {"develop", "watch"});
-    if (!all || !is_wanted) continue;
-    for (const YamlNode& rule : all->items) {
-      TRY(Left left, left_out(service.value, rule));
-      rules.emplace_back(service.key, rule, std::move(left));
+    const bool is_included = services.empty() || std::ranges::find(services, service.key) != services.end();
+    const YamlNode* watch_rules = find_path(service.value, {"develop", "watch"});
+    if (!watch_rules || !is_included) continue;
+    for (const YamlNode& rule : watch_rules->items) {
+      TRY(WatchFilter filter, make_watch_filter(service.value, rule));
+      rules.emplace_back(service.key, rule, std::move(filter));
     }
   }
   if (rules.empty())
     return fail(
         Code::kInvalid,
         "none of the selected services is configured for watch, consider setting a 'develop' section");
-  Watcher watcher(call, project);
-  for (const Rule& rule : rules) {
-    if (rule.syncs_first()) TRYV(watcher.handle(rule, rule.all()));
+  WatchActions actions(ctx, project);
+  for (const WatchRule& rule : rules) {
+    if (rule.has_initial_sync()) TRYV(actions.handle(rule, rule.all_files()));
   }
-  tell_watch("enabled");
-  while (!ends) {
-    std::this_thread::sleep_for(kLook);
-    for (Rule& rule : rules) {
-      const std::set<std::string> changes = rule.changes();
+  report_watch_state("enabled");
+  while (!stop_requested) {
+    std::this_thread::sleep_for(kScanInterval);
+    for (WatchRule& rule : rules) {
+      const std::set<std::string> changes = rule.poll_changes();
       if (changes.empty()) continue;
       // A mistake in a file must not end the watch.
-      if (const auto done = watcher.handle(rule, changes); !done)
-        warn(rule.service() + ": " + done.error().message);
+      if (const auto result = actions.handle(rule, changes); !result)
+        warn(rule.service() + ": " + result.error().message);
     }
   }
   return {};
 }
 
-void Watch::start() {
-  ends_ = false;
+void BackgroundWatch::start() {
+  stop_requested_ = false;
   thread_ = std::thread([this] {
-    if (const auto done = watch_files(call_, project_, call_.args.words, ends_); !done)
-      warn(done.error().message);
+    if (const auto result = watch_files(ctx_, project_, ctx_.args.positional, stop_requested_); !result)
+      warn(result.error().message);
   });
 }
 
-void Watch::stop() {
-  if (!is_on()) return;
-  ends_ = true;
+void BackgroundWatch::stop() {
+  if (!is_running()) return;
+  stop_requested_ = true;
   thread_.join();
 }
 

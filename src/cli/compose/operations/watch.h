@@ -8,27 +8,27 @@
 namespace panal::compose {
 
 /// Until `ends` is true. Looks twice a second; what changes in between is handled together.
-Result<> watch_files(Call& call, const Project& project, const std::vector<std::string>& services,
-                     const std::atomic<bool>& ends);
+Result<> watch_files(CommandContext& ctx, const Project& project, const std::vector<std::string>& services,
+                     const std::atomic<bool>& stop_requested);
 bool has_watched_files(const Project& project);
 
 /// The same beside something else, switched on and off.
-class Watch {
+class BackgroundWatch {
  public:
-  Watch(Call& call, const Project& project) : call_(call), project_(project) {}
-  ~Watch() { stop(); }
-  Watch(const Watch&) = delete;
-  Watch& operator=(const Watch&) = delete;
+  BackgroundWatch(CommandContext& ctx, const Project& project) : ctx_(ctx), project_(project) {}
+  ~BackgroundWatch() { stop(); }
+  BackgroundWatch(const BackgroundWatch&) = delete;
+  BackgroundWatch& operator=(const BackgroundWatch&) = delete;
 
-  bool is_on() const { return thread_.joinable(); }
+  bool is_running() const { return thread_.joinable(); }
   void start();
   /// Ends what it is at.
   void stop();
 
  private:
-  Call& call_;
+  CommandContext& ctx_;
   const Project& project_;
-  std::atomic<bool> ends_ = false;
+  std::atomic<bool> stop_requested_ = false;
   std::thread thread_;
 };
 

@@ -10,43 +10,49 @@ namespace panal::cli {
 
 namespace {
 
-struct Field {
+struct AllowedField {
   std::string_view name;
-  std::span<const Field> below = {};  // of the object, or of each object in the list; none: plain values
+  std::span<const AllowedField> children =
+      {};  // of the object, or of each object in the list; none: plain values
 };
 
-constexpr Field kNode[] = {{"id"},    {"name"},         {"role"},    {"leader"}, {"reachable"},
-                           {"state"}, {"availability"}, {"address"}, {"cpus"},   {"memory"},
-                           {"os"},    {"arch"},         {"engine"},  {"since"}};
-constexpr Field kPort[] = {{"published"}, {"target"}, {"protocol"}, {"mode"}};
-constexpr Field kUpdate[] = {{"state"},  {"started"}, {"completed"},   {"done"},
-                             {"failed"}, {"total"},   {"image_before"}};
-constexpr Field kService[] = {{"id"},      {"name"},         {"stack"},    {"mode"},           {"wanted"},
-                              {"running"}, {"completed"},    {"total"},    {"image"},          {"created"},
-                              {"updated"}, {"ports", kPort}, {"networks"}, {"update", kUpdate}};
-constexpr Field kObstacle[] = {{"node"}, {"reason"}, {"what"}, {"free"}, {"needed"}};
-constexpr Field kWhy[] = {{"code"}, {"node"}, {"until"}, {"more"}, {"nodes", kObstacle}};
-constexpr Field kTask[] = {{"id"},     {"service"}, {"slot"},     {"node"},  {"state"},
-                           {"wanted"}, {"since"},   {"created"},  {"image"}, {"container"},
-                           {"health"}, {"exit"},    {"why", kWhy}};
-constexpr Field kNetwork[] = {{"id"}, {"name"}, {"driver"}, {"scope"}, {"subnet"}, {"ingress"}};
-constexpr Field kGone[] = {{"nodes"}, {"services"}, {"tasks"}, {"networks"}};
-constexpr Field kCluster[] = {{"id"}, {"name"}};
-constexpr Field kLine[] = {{"all"},          {"now"},
-                           {"me"},           {"swarm"},
-                           {"managers"},     {"cluster", kCluster},
-                           {"nodes", kNode}, {"services", kService},
-                           {"tasks", kTask}, {"networks", kNetwork},
-                           {"gone", kGone}};
+constexpr AllowedField kNode[] = {{"id"},    {"name"},         {"role"},    {"leader"}, {"reachable"},
+                                  {"state"}, {"availability"}, {"address"}, {"cpus"},   {"memory"},
+                                  {"os"},    {"arch"},         {"engine"},  {"since"}};
+constexpr AllowedField kPort[] = {{"published"}, {"target"}, {"protocol"}, {"mode"}};
+constexpr AllowedField kUpdate[] = {{"state"},  {"started"}, {"completed"},   {"done"},
+                                    {"failed"}, {"total"},   {"image_before"}};
+constexpr AllowedField kService[] = {
+    {"id"},    {"name"},  {"stack"},   {"mode"},    {"wanted"},       {"running"},  {"completed"},
+    {"total"}, {"image"}, {"created"}, {"updated"}, {"ports", kPort}, {"networks"}, {"update", kUpdate}};
+constexpr AllowedField kObstacle[] = {{"node"}, {"reason"}, {"what"}, {"free"}, {"needed"}};
+constexpr AllowedField kExplanation[] = {{"code"}, {"node"}, {"until"}, {"more"}, {"nodes", kObstacle}};
+constexpr AllowedField kTask[] = {
+    {"id"},      {"service"}, {"slot"},      {"node"},   {"state"}, {"wanted"},           {"since"},
+    {"created"}, {"image"},   {"container"}, {"health"}, {"exit"},  {"why", kExplanation}};
+constexpr AllowedField kNetwork[] = {{"id"}, {"name"}, {"driver"}, {"scope"}, {"subnet"}, {"ingress"}};
+constexpr AllowedField kRemoved[] = {{"nodes"}, {"services"}, {"tasks"}, {"networks"}};
+constexpr AllowedField kCluster[] = {{"id"}, {"name"}};
+constexpr AllowedField kLine[] = {{"all"},
+                                  {"now"},
+                                  {"me"},
+                                  {"swarm"},
+                                  {"managers"},
+                                  {"cluster", kCluster},
+                                  {"nodes", kNode},
+                                  {"services", kService},
+                                  {"tasks", kTask},
+                                  {"networks", kNetwork},
+                                  {"gone", kRemoved}};
 
-bool is_plain(const Json& value) { return !value.is_object() && !value.is_array(); }
+bool is_scalar(const Json& value) { return !value.is_object() && !value.is_array(); }
 
 /// The words for what the page tells by itself; others may repeat a command line.
-std::string_view known_error(std::string_view error) {
-  constexpr std::array<std::string_view, 2> kKnown = {"out of memory", "unhealthy"};
+std::string_view public_error(std::string_view error) {
+  constexpr std::array<std::string_view, 2> kPublicErrors = {"out of memory", "unhealthy"};
   const auto found =
-      std::ranges::find_if(kKnown, [&](std::string_view words) { return error.contains(words); });
-  return found == kKnown.end() ? "" : *found;
+      std::ranges::find_if(kPublicErrors, [&](std::string_view phrase) { return error.contains(phrase); });
+  return found == kPublicErrors.end() ? "" : *found;
 }
 
 /// "what" quotes the service's spec, such as a constraint on node labels. Only a port number is public.
@@ -56,51 +62,53 @@ void hide_requirement(JsonObject& obstacle) {
   obstacle["reason"] = "other";  // The web UI's text for the real reason needs "what".
 }
 
-JsonObject only(const JsonObject& object, std::span<const Field> fields);
+JsonObject keep_allowed(const JsonObject& object, std::span<const AllowedField> fields);
 
 /// Null: nothing of it may be seen.
-Json only(const Json& value, const Field& field) {
+Json keep_allowed(const Json& value, const AllowedField& field) {
   if (value.is_array()) {
     JsonArray out;
-    for (const Json& one : value.get_array())
-      if (Json kept = one.is_array() ? Json() : only(one, field); !kept.is_null())
+    for (const Json& element : value.get_array())
+      if (Json kept = element.is_array() ? Json() : keep_allowed(element, field); !kept.is_null())
         out.push_back(std::move(kept));
     return out;
   }
-  if (is_plain(value) == field.below.empty())
-    return is_plain(value) ? value : only(value.get_object(), field.below);
+  if (is_scalar(value) == field.children.empty())
+    return is_scalar(value) ? value : keep_allowed(value.get_object(), field.children);
   return nullptr;
 }
 
-JsonObject only(const JsonObject& object, std::span<const Field> fields) {
+JsonObject keep_allowed(const JsonObject& object, std::span<const AllowedField> fields) {
   JsonObject out;
-  for (const Field& field : fields) {
+  for (const AllowedField& field : fields) {
     const Json* found = object.if_contains(field.name);
-    if (Json kept = found ? only(*found, field) : Json(); !kept.is_null()) out[field.name] = std::move(kept);
+    if (Json kept = found ? keep_allowed(*found, field) : Json(); !kept.is_null())
+      out[field.name] = std::move(kept);
   }
   if (fields.data() == kObstacle) hide_requirement(out);
   const Json* error = fields.data() == kTask ? object.if_contains("error") : nullptr;
-  const std::string known(known_error(error ? str(*error) : ""));
-  if (!known.empty()) out["error"] = known;
+  const std::string error_text(public_error(error ? str(*error) : ""));
+  if (!error_text.empty()) out["error"] = error_text;
   return out;
 }
 
 }  // namespace
 
-std::string line_for_viewers(std::string_view line) {
+std::string filter_viewer_line(std::string_view line) {
   const auto json = parse_json(line);
-  return json && json->is_object() ? dump(only(json->get_object(), kLine)) + "\n" : "";
+  return json && json->is_object() ? dump(keep_allowed(json->get_object(), kLine)) + "\n" : "";
 }
 
-std::string ViewersRows::take(std::string_view piece) {
+std::string ViewerFilter::feed(std::string_view chunk) {
   std::string out;
-  rest_ += piece;
+  partial_line_ += chunk;
   size_t begin = 0;
-  for (size_t end = rest_.find('\n'); end != rest_.npos; end = rest_.find('\n', begin)) {
-    out += line_for_viewers(std::string_view(rest_).substr(begin, end - begin));
+  for (size_t end = partial_line_.find('\n'); end != partial_line_.npos;
+       end = partial_line_.find('\n', begin)) {
+    out += filter_viewer_line(std::string_view(partial_line_).substr(begin, end - begin));
     begin = end + 1;
   }
-  rest_.erase(0, begin);
+  partial_line_.erase(0, begin);
   return out;
 }
 

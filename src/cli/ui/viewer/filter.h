@@ -7,15 +7,15 @@
 namespace panal::cli {
 
 /// A line of GET /panal/changes without the rest; empty where it is no JSON object.
-std::string line_for_viewers(std::string_view line);
+std::string filter_viewer_line(std::string_view line);
 
 /// The same for pieces of that answer as they come.
-class ViewersRows {
+class ViewerFilter {
  public:
-  std::string take(std::string_view piece);
+  std::string feed(std::string_view chunk);
 
  private:
-  std::string rest_;  // a line whose end has not come
+  std::string partial_line_;  // a line whose end has not come
 };
 
 }  // namespace panal::cli

@@ -5,7 +5,7 @@
 namespace panal::cli {
 
 TEST_CASE("viewers: rows keep names, states and numbers") {
-  const std::string shown =
+  const std::string visible =
       R"({"all":true,"now":15,"me":"n1","cluster":{"id":"c","name":"default"},)"
       R"("nodes":[{"id":"n1","name":"node1","state":"ready","cpus":4}],)"
       R"("services":[{"id":"s1","name":"web","mode":"replicated","wanted":2,)"
@@ -13,8 +13,8 @@ TEST_CASE("viewers: rows keep names, states and numbers") {
       R"("tasks":[{"id":"t1","service":"s1","state":"pending",)"
       R"("why":{"code":"no-node","nodes":[{"node":"n1","reason":"memory","free":1,"needed":2}]}}],)"
       R"("gone":{"tasks":["t0"]}})";
-  CHECK(line_for_viewers(shown) == shown + "\n");
-  CHECK(line_for_viewers("{}") == "{}\n");
+  CHECK(filter_viewer_line(visible) == visible + "\n");
+  CHECK(filter_viewer_line("{}") == "{}\n");
 }
 
 TEST_CASE("viewers: texts of users and programs, and what nobody knows yet, stay behind") {
@@ -26,34 +26,34 @@ TEST_CASE("viewers: texts of users and programs, and what nobody knows yet, stay
       R"("networks":[{"a":"HIDDEN"},["HIDDEN"]],"update":{"message":"HIDDEN"}},"HIDDEN"],)"
       R"("tasks":[{"id":"t1","error":"exec: HIDDEN: not found","message":"HIDDEN",)"
       R"("why":{"text":"HIDDEN","help":[{"command":"HIDDEN"}]}}]})";
-  const std::string kept = line_for_viewers(line);
+  const std::string kept = filter_viewer_line(line);
   CHECK(kept.find("HIDDEN") == kept.npos);
   CHECK(kept.find(R"("id":"t1")") != kept.npos);
-  CHECK(line_for_viewers("HIDDEN").empty());
-  CHECK(line_for_viewers(R"(["HIDDEN"])").empty());
+  CHECK(filter_viewer_line("HIDDEN").empty());
+  CHECK(filter_viewer_line(R"(["HIDDEN"])").empty());
 }
 
 TEST_CASE("viewers: the reason why a task is pending does not quote its constraints") {
-  const auto shown = [](const std::string& obstacle) {
-    return line_for_viewers(R"({"tasks":[{"why":{"nodes":[)" + obstacle + "]}}]}");
+  const auto visible = [](const std::string& obstacle) {
+    return filter_viewer_line(R"({"tasks":[{"why":{"nodes":[)" + obstacle + "]}}]}");
   };
-  CHECK(shown(R"({"reason":"constraint","what":"node.labels.customer==x"})") ==
-        shown(R"({"reason":"other"})"));
-  CHECK(!shown(R"({"reason":"resource","what":"HIDDEN"})").contains("HIDDEN"));
-  CHECK(!shown(R"({"what":"HIDDEN"})").contains("HIDDEN"));
-  CHECK(shown(R"({"reason":"port","what":"80/tcp"})").contains("80/tcp"));
+  CHECK(visible(R"({"reason":"constraint","what":"node.labels.customer==x"})") ==
+        visible(R"({"reason":"other"})"));
+  CHECK(!visible(R"({"reason":"resource","what":"HIDDEN"})").contains("HIDDEN"));
+  CHECK(!visible(R"({"what":"HIDDEN"})").contains("HIDDEN"));
+  CHECK(visible(R"({"reason":"port","what":"80/tcp"})").contains("80/tcp"));
 }
 
 TEST_CASE("viewers: errors that the page has words for are told by these alone") {
-  CHECK(line_for_viewers(R"({"tasks":[{"error":"task: non-zero exit (137): out of memory, HIDDEN"}]})") ==
+  CHECK(filter_viewer_line(R"({"tasks":[{"error":"task: non-zero exit (137): out of memory, HIDDEN"}]})") ==
         "{\"tasks\":[{\"error\":\"out of memory\"}]}\n");
 }
 
 TEST_CASE("viewers: an answer that comes in pieces is told line by line") {
-  ViewersRows rows;
-  CHECK(rows.take("{\"now\":1}\n{\"no").compare("{\"now\":1}\n") == 0);
-  CHECK(rows.take("w\":2").empty());
-  CHECK(rows.take("}\n{}\n") == "{\"now\":2}\n{}\n");
+  ViewerFilter filter;
+  CHECK(filter.feed("{\"now\":1}\n{\"no").compare("{\"now\":1}\n") == 0);
+  CHECK(filter.feed("w\":2").empty());
+  CHECK(filter.feed("}\n{}\n") == "{\"now\":2}\n{}\n");
 }
 
 }  // namespace panal::cli

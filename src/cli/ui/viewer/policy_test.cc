@@ -6,37 +6,37 @@
 
 namespace panal::cli {
 
-static const ViewersDoor kDoor{hosts_of("192.168.1.5", 7262), "KEY"};
+static const ViewerAccess kAccess{host_header_values("192.168.1.5", 7262), "KEY"};
 
-static HttpRequest request(const std::string& path, const std::string& method = "GET") {
+static HttpRequest make_request(const std::string& path, const std::string& method = "GET") {
   HttpRequest out{.method = method, .path = path};
   out.headers = {{"host", "192.168.1.5:7262"}, {"x-panal-session", "KEY"}};
   return out;
 }
 
-static HttpRequest socket(const std::string& path, const std::string& key = "KEY") {
-  HttpRequest out = request(path);
+static HttpRequest make_websocket_request(const std::string& path, const std::string& key = "KEY") {
+  HttpRequest out = make_request(path);
   out.headers["upgrade"] = "websocket";
   out.headers["sec-websocket-protocol"] = "panal, " + key;
   return out;
 }
 
-static Code refusal_code(const HttpRequest& r) {
-  const auto wish = viewers_wish(r, kDoor);
-  return wish ? Code::kInternal : wish.error().code;
+static Code rejection_code(const HttpRequest& request) {
+  const auto allowed = authorize_viewer(request, kAccess);
+  return allowed ? Code::kInternal : allowed.error().code;
 }
 
 TEST_CASE("viewers: the page's files need no key, its streams do") {
-  CHECK(viewers_wish(request("/"), kDoor)->file == "index.html");
-  CHECK(viewers_wish(request("/app.js"), kDoor)->file == "app.js");
-  const auto changes = viewers_wish(socket("/engine/panal/changes"), kDoor);
+  CHECK(authorize_viewer(make_request("/"), kAccess)->file == "index.html");
+  CHECK(authorize_viewer(make_request("/app.js"), kAccess)->file == "app.js");
+  const auto changes = authorize_viewer(make_websocket_request("/engine/panal/changes"), kAccess);
   CHECK(changes->target == "/panal/changes");
-  CHECK(changes->has_rows);
-  HttpRequest figures = socket("/engine/panal/figures");
-  figures.query = {{"service", "a b&node=c"}};
-  CHECK(viewers_wish(figures, kDoor)->target == "/panal/figures?service=a%20b%26node%3dc");
+  CHECK(changes->needs_filter);
+  HttpRequest stats = make_websocket_request("/engine/panal/figures");
+  stats.query = {{"service", "a b&node=c"}};
+  CHECK(authorize_viewer(stats, kAccess)->target == "/panal/figures?service=a%20b%26node%3dc");
   for (const char* key : {"", "KE", "KEYS", "key"})
-    CHECK(refusal_code(socket("/engine/panal/changes", key)) == Code::kUnauthorized);
+    CHECK(rejection_code(make_websocket_request("/engine/panal/changes", key)) == Code::kUnauthorized);
 }
 
 TEST_CASE("viewers: with the key, everything else is refused by method and path") {
@@ -61,45 +61,45 @@ TEST_CASE("viewers: with the key, everything else is refused by method and path"
                                  "/index.html/..",
                                  ""}) {
     CAPTURE(path);
-    CHECK(refusal_code(request(path)) == Code::kForbidden);
-    CHECK(refusal_code(socket(path)) == Code::kForbidden);
+    CHECK(rejection_code(make_request(path)) == Code::kForbidden);
+    CHECK(rejection_code(make_websocket_request(path)) == Code::kForbidden);
   }
   for (const std::string method : {"POST", "PUT", "DELETE", "HEAD", "OPTIONS", "get"}) {
     CAPTURE(method);
-    CHECK(refusal_code(request("/", method)) == Code::kForbidden);
-    HttpRequest changes = socket("/engine/panal/changes");
+    CHECK(rejection_code(make_request("/", method)) == Code::kForbidden);
+    HttpRequest changes = make_websocket_request("/engine/panal/changes");
     changes.method = method;
-    CHECK(refusal_code(changes) == Code::kForbidden);
+    CHECK(rejection_code(changes) == Code::kForbidden);
   }
-  CHECK(refusal_code(request("/engine/panal/changes")) == Code::kForbidden);  // no WebSocket
-  HttpRequest with_body = request("/");
+  CHECK(rejection_code(make_request("/engine/panal/changes")) == Code::kForbidden);  // no WebSocket
+  HttpRequest with_body = make_request("/");
   with_body.has_body = true;
-  CHECK(refusal_code(with_body) == Code::kForbidden);
-  HttpRequest figures = socket("/engine/panal/figures");
-  CHECK(refusal_code(figures) == Code::kForbidden);
-  figures.query = {{"service", "a"}, {"node", "b"}};
-  CHECK(refusal_code(figures) == Code::kForbidden);
+  CHECK(rejection_code(with_body) == Code::kForbidden);
+  HttpRequest stats = make_websocket_request("/engine/panal/figures");
+  CHECK(rejection_code(stats) == Code::kForbidden);
+  stats.query = {{"service", "a"}, {"node", "b"}};
+  CHECK(rejection_code(stats) == Code::kForbidden);
 }
 
 TEST_CASE("viewers: other names of the server and other sites' pages are refused") {
   for (const std::string host :
        {"", "192.168.1.5", "192.168.1.5:80", "wall.example:7262", "127.0.0.1:7262"}) {
     CAPTURE(host);
-    HttpRequest r = socket("/engine/panal/changes");
-    r.headers["host"] = host;
-    CHECK(refusal_code(r) == Code::kForbidden);
+    HttpRequest request = make_websocket_request("/engine/panal/changes");
+    request.headers["host"] = host;
+    CHECK(rejection_code(request) == Code::kForbidden);
   }
   for (const std::string origin :
        {"null", "http://example.com", "https://192.168.1.5:7262", "http://192.168.1.5"}) {
     CAPTURE(origin);
-    HttpRequest r = socket("/engine/panal/changes");
-    r.headers["origin"] = origin;
-    CHECK(refusal_code(r) == Code::kForbidden);
+    HttpRequest request = make_websocket_request("/engine/panal/changes");
+    request.headers["origin"] = origin;
+    CHECK(rejection_code(request) == Code::kForbidden);
   }
-  HttpRequest own = socket("/engine/panal/changes");
-  own.headers["origin"] = "http://192.168.1.5:7262";
-  CHECK(viewers_wish(own, kDoor));
-  CHECK(hosts_of("[fd00::1]", 80) == std::vector<std::string>{"[fd00::1]:80", "[fd00::1]"});
+  HttpRequest same_origin = make_websocket_request("/engine/panal/changes");
+  same_origin.headers["origin"] = "http://192.168.1.5:7262";
+  CHECK(authorize_viewer(same_origin, kAccess));
+  CHECK(host_header_values("[fd00::1]", 80) == std::vector<std::string>{"[fd00::1]:80", "[fd00::1]"});
 }
 
 }  // namespace panal::cli

@@ -10,30 +10,30 @@
 
 namespace panal::cli {
 
-class Viewers {
+class ViewerServer {
  public:
-  static constexpr uint16_t kPort = 7262;
+  static constexpr uint16_t kDefaultPort = 7262;
   // Each is a connection to the engine. A page has one, and one more while somebody looks at a service.
-  static constexpr int kMostStreams = 200;
+  static constexpr int kMaxStreams = 200;
 
-  struct Wish {
-    std::string place;     // "192.168.1.5" or "192.168.1.5:8090", as others type it
+  struct Options {
+    std::string address;   // "192.168.1.5" or "192.168.1.5:8090", as others type it
     std::string key_file;  // that keeps the key from one start to the next; empty: each has its own
   };
-  static Result<std::unique_ptr<Viewers>> open(AsioLoop& loop, Engine& engine, const Wish& wish);
+  static Result<std::unique_ptr<ViewerServer>> open(AsioLoop& loop, Client& engine, const Options& options);
 
   /// With the key: whoever has it may look.
-  std::string address() const { return "http://" + door_.hosts.front() + "/#" + door_.key; }
+  std::string url() const { return "http://" + access_.hosts.front() + "/#" + access_.key; }
 
  private:
-  Viewers(AsioLoop& loop, Address engine, ViewersDoor door, std::string index);
-  Task<void> answer(HttpExchange& http);
+  ViewerServer(AsioLoop& loop, Address engine, ViewerAccess access, std::string index);
+  Task<void> handle(HttpExchange& http);
   Task<void> send_file(HttpExchange& http, const std::string& name);
-  Task<void> stream(HttpExchange& http, const ViewersWish& wish);
+  Task<void> stream(HttpExchange& http, const ViewerRequest& allowed);
 
   AsioLoop& loop_;
-  const Address engine_;
-  const ViewersDoor door_;
+  const Address daemon_;
+  const ViewerAccess access_;
   const std::string index_;  // index.html, marked as read-only
   int streams_ = 0;
   HttpServer http_;

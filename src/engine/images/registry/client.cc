@@ -10,74 +10,75 @@
 
 namespace panal {
 
-std::string call_text(const std::string& method, const std::string& url) {
+std::string describe_request(const std::string& method, const std::string& url) {
   std::string verb = lower(method);
   if (!verb.empty()) verb[0] = static_cast<char>(verb[0] - 'a' + 'A');
   return verb + " \"" + url + "\"";
 }
 
-Task<std::vector<RegistryEndpoint>> RegistryClient::endpoints(std::string domain, bool with_mirrors) {
+Task<std::vector<RegistryEndpoint>> RegistryClient::list_endpoints(std::string domain, bool with_mirrors) {
   std::vector<std::string> addresses;
-  const bool networks = std::ranges::any_of(
+  const bool has_cidrs = std::ranges::any_of(
       options_.insecure_registries, [](const std::string& e) { return e.find('/') != std::string::npos; });
-  if (networks && domain != "docker.io") addresses = co_await http_.resolve(host_part(domain));
+  if (has_cidrs && domain != "docker.io") addresses = co_await http_.resolve(host_part(domain));
   co_return registry_endpoints(options_, domain, addresses, with_mirrors);
 }
 
-Task<Result<>> RegistryClient::on_endpoints(ImageRef ref, bool push, RegistryAuth auth,
-                                            std::shared_ptr<Halt> halt,
-                                            std::function<Task<Result<>>(RegistrySession&)> work) {
-  const auto list = co_await endpoints(ref.domain, !push);
+Task<Result<>> RegistryClient::try_endpoints(ImageRef ref, bool push, RegistryAuth auth,
+                                             std::shared_ptr<CancelToken> cancel,
+                                             std::function<Task<Result<>>(RegistrySession&)> work) {
+  const auto endpoints = co_await list_endpoints(ref.domain, !push);
   Result<> last = fail(Code::kInternal, "no endpoint for " + ref.domain);
-  for (const auto& endpoint : list) {
+  for (const auto& endpoint : endpoints) {
     RegistrySession session{
         endpoint, ref.path, {repository_scope(ref.path, push)}, endpoint.mirror ? RegistryAuth{} : auth,
-        halt,     ""};
-    auto done = co_await work(session);
-    if (done || halt->halted()) co_return done;
+        cancel,   ""};
+    auto result = co_await work(session);
+    if (result || cancel->is_cancelled()) co_return result;
     log::debug("msg=\"request to registry endpoint failed\" url={} image={} error=\"{}\"", endpoint.url,
-               ref.familiar(), done.error().message);
-    const bool answered = session.answered || done.error().code != Code::kUnavailable;
-    last = std::move(done);
-    if (answered && !endpoint.mirror) break;
+               ref.familiar(), result.error().message);
+    const bool responded = session.responded || result.error().code != Code::kUnavailable;
+    last = std::move(result);
+    if (responded && !endpoint.mirror) break;
   }
   co_return last;
 }
 
 static constexpr auto kMaxRetryDelay = 2min;
 
-std::string retrying_text(Duration pause) {
-  const auto seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(pause).count());
+std::string retrying_text(Duration delay) {
+  const auto seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(delay).count());
   return "Retrying in " + std::to_string(seconds) + (seconds == 1 ? " second" : " seconds");
 }
 
-static std::optional<std::chrono::seconds> retry_after(const HttpAnswer& response, WallTime now) {
+static std::optional<std::chrono::seconds> retry_after(const HttpResponse& response, WallTime now) {
   const auto header = response.headers.find("retry-after");
   return header == response.headers.end() ? std::nullopt : parse_retry_after(header->second, now);
 }
 
-Result<Duration> RegistryClient::pause_after(const Result<HttpAnswer>& failed, Duration otherwise) const {
-  const auto delay = failed ? retry_after(*failed, loop_.wall_now()) : std::nullopt;
-  if (!delay) return otherwise;
+Result<Duration> RegistryClient::retry_delay(const Result<HttpResponse>& response, Duration fallback) const {
+  const auto delay = response ? retry_after(*response, loop_.wall_now()) : std::nullopt;
+  if (!delay) return fallback;
   if (*delay > kMaxRetryDelay)
-    return fail(Code::kUnavailable, registry_error(failed->status, failed->body, "the registry").message +
+    return fail(Code::kUnavailable, registry_error(response->status, response->body, "the registry").message +
                                         " (retry in " + human_duration(*delay) + ")");
-  return std::max<Duration>(*delay, otherwise);
+  return std::max<Duration>(*delay, fallback);
 }
 
-Task<Result<>> RegistryClient::rest(const RegistrySession& session, Duration pause) {
-  const MonoTime end = loop_.now() + pause;
-  const auto halt = session.halt;
-  while (!halt->halted() && loop_.now() < end)
+Task<Result<>> RegistryClient::sleep_before_retry(const RegistrySession& session, Duration delay) {
+  const MonoTime end = loop_.now() + delay;
+  const auto cancel = session.cancel;
+  while (!cancel->is_cancelled() && loop_.now() < end)
     co_await loop_.sleep(std::min<Duration>(1s, end - loop_.now()));
-  if (halt->halted()) co_return fail(Code::kCancelled, "context canceled");
+  if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
   co_return Result<>{};
 }
 
 // A 429 without Retry-After is either a burst limit or a quota that lasts for hours, so it gets one retry,
 // and none if the registry reports that the quota is used up. The response to HEAD has no message, so a
 // final one is returned at once and the caller sends a request that gets the message.
-static bool should_retry(const HttpCall& call, const HttpAnswer& response, int attempt, WallTime now) {
+static bool should_retry(const HttpClientRequest& call, const HttpResponse& response, int attempt,
+                         WallTime now) {
   const int status = response.status;
   if (status != 429 && status != 502 && status != 503 && status != 504) return false;
   if (const auto delay = retry_after(response, now)) return call.method != "HEAD" || *delay <= kMaxRetryDelay;
@@ -87,7 +88,8 @@ static bool should_retry(const HttpCall& call, const HttpAnswer& response, int a
   return call.method != "HEAD" && attempt == 1 && !used_up;
 }
 
-Task<Result<HttpAnswer>> RegistryClient::call(RegistrySession& session, HttpCall call, int attempts) {
+Task<Result<HttpResponse>> RegistryClient::call(RegistrySession& session, HttpClientRequest call,
+                                                int attempts) {
   RegistryRequest request(http_, options_, session);
   for (int attempt = 1;; ++attempt) {
     auto response = co_await request.send(call);
@@ -100,21 +102,21 @@ Task<Result<HttpAnswer>> RegistryClient::call(RegistrySession& session, HttpCall
     if (!retry || attempt >= attempts) co_return response;
 
     const Duration backoff = 500ms * (1 << std::min(attempt, 4));
-    CO_TRY(const Duration pause, pause_after(response, backoff));
-    if (pause != backoff && session.say) session.say(retrying_text(pause));
-    CO_TRYV(co_await rest(session, pause));
+    CO_TRY(const Duration delay, retry_delay(response, backoff));
+    if (delay != backoff && session.on_status) session.on_status(retrying_text(delay));
+    CO_TRYV(co_await sleep_before_retry(session, delay));
   }
 }
 
-Task<Result<FetchedManifest>> RegistryClient::manifest(RegistrySession& session, std::string reference,
-                                                       int64_t size) {
+Task<Result<FetchedManifest>> RegistryClient::fetch_manifest(RegistrySession& session, std::string reference,
+                                                             int64_t size) {
   const bool by_digest = reference.starts_with("sha256:");
-  HttpCall get{.url = session.url("/manifests/" + reference),
-               .headers = {{"Accept", kManifestTypes}},
-               .limit_bytes = size >= 0 ? std::min(size, kMaxManifest) : kMaxManifest};
-  CO_TRY(auto answer, co_await call(session, get));
-  if (answer.status != 200) co_return fail(response_error(answer, get.method, get.url));
-  FetchedManifest out{std::move(answer.body), "", ""};
+  HttpClientRequest request{.url = session.url("/manifests/" + reference),
+                            .headers = {{"Accept", kAcceptedManifestTypes}},
+                            .limit_bytes = size >= 0 ? std::min(size, kMaxManifestBytes) : kMaxManifestBytes};
+  CO_TRY(auto response, co_await call(session, request));
+  if (response.status != 200) co_return fail(response_error(response, request.method, request.url));
+  FetchedManifest out{std::move(response.body), "", ""};
   out.digest = sha256(out.text);
   if (by_digest && out.digest != reference)
     co_return fail(Code::kInvalid, "manifest verification failed for digest " + reference);
@@ -122,11 +124,11 @@ Task<Result<FetchedManifest>> RegistryClient::manifest(RegistrySession& session,
   co_return out;
 }
 
-Task<Result<std::string>> RegistryClient::manifest_digest(RegistrySession& session, std::string reference) {
-  HttpCall request{.method = "HEAD",
-                   .url = session.url("/manifests/" + reference),
-                   .headers = {{"Accept", kManifestTypes}},
-                   .limit_bytes = kMaxManifest};
+Task<Result<std::string>> RegistryClient::resolve_digest(RegistrySession& session, std::string reference) {
+  HttpClientRequest request{.method = "HEAD",
+                            .url = session.url("/manifests/" + reference),
+                            .headers = {{"Accept", kAcceptedManifestTypes}},
+                            .limit_bytes = kMaxManifestBytes};
   CO_TRY(auto response, co_await call(session, request));
   if (response.status >= 500) {
     // HEAD has already been retried, so one GET is enough to get the registry's message.
@@ -136,89 +138,90 @@ Task<Result<std::string>> RegistryClient::manifest_digest(RegistrySession& sessi
   }
   // After any other failure, the caller's GET gets the message.
   const std::string digest = response.headers["docker-content-digest"];
-  co_return response.status == 200 && valid_digest(digest) ? digest : "";
+  co_return response.status == 200 && is_valid_digest(digest) ? digest : "";
 }
 
-Task<Result<std::string>> RegistryClient::config(RegistrySession& session, std::string digest, int64_t size) {
-  if (size > kMaxConfig)
-    co_return fail(Code::kTooLarge,
-                   "image config " + digest + " is larger than " + std::to_string(kMaxConfig) + " bytes");
-  HttpCall get{.url = session.url("/blobs/" + digest), .limit_bytes = kMaxConfig};
-  CO_TRY(auto answer, co_await call(session, get));
-  if (answer.status != 200) co_return fail(response_error(answer, get.method, get.url));
-  if (sha256(answer.body) != digest)
+Task<Result<std::string>> RegistryClient::fetch_config(RegistrySession& session, std::string digest,
+                                                       int64_t size) {
+  if (size > kMaxConfigBytes)
+    co_return fail(Code::kTooLarge, "image config " + digest + " is larger than " +
+                                        std::to_string(kMaxConfigBytes) + " bytes");
+  HttpClientRequest request{.url = session.url("/blobs/" + digest), .limit_bytes = kMaxConfigBytes};
+  CO_TRY(auto response, co_await call(session, request));
+  if (response.status != 200) co_return fail(response_error(response, request.method, request.url));
+  if (sha256(response.body) != digest)
     co_return fail(Code::kInvalid, "image config verification failed for digest " + digest);
-  co_return std::move(answer.body);
+  co_return std::move(response.body);
 }
 
-Task<Result<std::vector<std::string>>> RegistryClient::tags(RegistrySession& session) {
+Task<Result<std::vector<std::string>>> RegistryClient::list_tags(RegistrySession& session) {
   static constexpr size_t kMaxTags = 10'000;
   std::vector<std::string> out;
   std::string url = session.url("/tags/list");
   while (!url.empty() && out.size() < kMaxTags) {
-    HttpCall get{.url = url, .limit_bytes = kMaxManifest};
-    CO_TRY(auto answer, co_await call(session, std::move(get)));
-    if (answer.status != 200) co_return fail(response_error(answer, "GET", url));
-    CO_TRY(const auto page, parse_tags(answer.body));
+    HttpClientRequest request{.url = url, .limit_bytes = kMaxManifestBytes};
+    CO_TRY(auto response, co_await call(session, std::move(request)));
+    if (response.status != 200) co_return fail(response_error(response, "GET", url));
+    CO_TRY(const auto page, parse_tags(response.body));
     out.insert(out.end(), page.begin(), page.end());
     // RFC 8288: <URL>; rel="next"
-    const std::string link = answer.headers["link"];
+    const std::string link = response.headers["link"];
     const size_t begin = link.find('<'), end = link.find('>');
     const bool next = begin != std::string::npos && end != std::string::npos && begin < end &&
                       link.find("next", end) != std::string::npos;
-    const std::string before =
-        std::exchange(url, next ? resolve_location(answer.url, link.substr(begin + 1, end - begin - 1)) : "");
+    const std::string previous_url = std::exchange(
+        url, next ? resolve_location(response.url, link.substr(begin + 1, end - begin - 1)) : "");
     const bool same_registry =
-        origin_of(url) == origin_of(session.endpoint.url) || origin_of(url) == origin_of(answer.url);
-    if (page.empty() || url == before || !same_registry) break;
+        origin_of(url) == origin_of(session.endpoint.url) || origin_of(url) == origin_of(response.url);
+    if (page.empty() || url == previous_url || !same_registry) break;
   }
   co_return out;
 }
 
 Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int limit, RegistryAuth auth,
-                                                            std::shared_ptr<Halt> halt) {
-  auto list = co_await endpoints(term.index, false);
-  if (term.index == "docker.io") list = {{"https://index.docker.io"}};
-  Result<HttpAnswer> answer = fail(Code::kInternal, "no endpoint for " + term.index);
-  for (const auto& endpoint : list) {
-    RegistrySession session{endpoint, "", {"registry:catalog:search"}, auth, halt, ""};
+                                                            std::shared_ptr<CancelToken> cancel) {
+  auto endpoints = co_await list_endpoints(term.index, false);
+  if (term.index == "docker.io") endpoints = {{"https://index.docker.io"}};
+  Result<HttpResponse> response = fail(Code::kInternal, "no endpoint for " + term.index);
+  for (const auto& endpoint : endpoints) {
+    RegistrySession session{endpoint, "", {"registry:catalog:search"}, auth, cancel, ""};
     if (!auth.username.empty() && auth.identity_token.empty())
       session.authorization = basic_authorization(auth);
-    HttpCall get{
+    HttpClientRequest request{
         .url = add_query(add_query(endpoint.url + "/v1/search", "q", term.term), "n", std::to_string(limit)),
         .headers = {{"X-Docker-Token", "true"}},
-        .limit_bytes = kMaxSearch};
-    answer = co_await call(session, std::move(get), 1);
-    if (answer || answer.error().code != Code::kUnavailable) break;
+        .limit_bytes = kMaxSearchBytes};
+    response = co_await call(session, std::move(request), 1);
+    if (response || response.error().code != Code::kUnavailable) break;
   }
-  if (!answer) co_return std::unexpected(answer.error());
-  if (answer->status != 200)
-    co_return fail(answer->status == 401 ? Code::kUnauthorized : Code::kInternal,
-                   "Unexpected status code " + std::to_string(answer->status));
-  co_return parse_search_hits(answer->body, limit);
+  if (!response) co_return std::unexpected(response.error());
+  if (response->status != 200)
+    co_return fail(response->status == 401 ? Code::kUnauthorized : Code::kInternal,
+                   "Unexpected status code " + std::to_string(response->status));
+  co_return parse_search_hits(response->body, limit);
 }
 
-Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared_ptr<Halt> halt) {
+Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared_ptr<CancelToken> cancel) {
   std::string server = auth.server_address;
   if (const size_t scheme = server.find("://"); scheme != std::string::npos)
     server = server.substr(scheme + 3);
   server = server.substr(0, server.find('/'));
   if (server.empty() || host_part(server) == "index.docker.io") server = "docker.io";
-  const auto list = co_await endpoints(server, false);
+  const auto endpoints = co_await list_endpoints(server, false);
   Result<RegistryLogin> last = fail(Code::kInternal, "no endpoint for " + server);
-  for (const auto& endpoint : list) {
-    RegistrySession session{endpoint, "", {}, auth, halt, ""};
+  for (const auto& endpoint : endpoints) {
+    RegistrySession session{endpoint, "", {}, auth, cancel, ""};
     last = co_await login_at(session);
-    if (last || session.answered || last.error().code != Code::kUnavailable) break;
+    if (last || session.responded || last.error().code != Code::kUnavailable) break;
   }
   co_return last;
 }
 
 Task<Result<RegistryLogin>> RegistryClient::login_at(RegistrySession& session) {
-  const HttpCall ping{.url = session.endpoint.url + "/v2/"};
+  const HttpClientRequest ping{.url = session.endpoint.url + "/v2/"};
   RegistryRequest request(http_, options_, session);
   request.request_refresh_token();
-  CO_TRY(const HttpAnswer response, co_await request.send(ping));
+  CO_TRY(const HttpResponse response, co_await request.send(ping));
   if (response.status == 200) co_return RegistryLogin{"Login Succeeded", request.refresh_token()};
 
   const bool unauthorized = response.status == 401;

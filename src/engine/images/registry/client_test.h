@@ -7,7 +7,7 @@
 
 namespace panal {
 
-struct JumpingLoop final : Loop {
+struct FastForwardLoop final : Loop {
   MonoTime time{};
   std::deque<std::function<void()>> queue;
   MonoTime now() const override { return time; }
@@ -27,30 +27,30 @@ struct JumpingLoop final : Loop {
 
 /// Answers as the test says, and remembers what it was asked.
 struct ScriptedRegistry final : HttpClient {
-  std::function<Result<HttpAnswer>(const HttpCall&)> answer;
-  std::vector<HttpCall> calls;
-  Task<Result<HttpAnswer>> exchange(HttpCall call) override {
+  std::function<Result<HttpResponse>(const HttpClientRequest&)> respond;
+  std::vector<HttpClientRequest> calls;
+  Task<Result<HttpResponse>> round_trip(HttpClientRequest call) override {
     calls.push_back(call);
-    co_return answer(call);
+    co_return respond(call);
   }
   Task<std::vector<std::string>> resolve(std::string) override { co_return std::vector<std::string>{}; }
 };
 
-inline std::string authorization(const HttpCall& call) {
+inline std::string authorization(const HttpClientRequest& call) {
   auto it = call.headers.find("Authorization");
   return it == call.headers.end() ? "" : it->second;
 }
 
-inline HttpAnswer unauthorized(std::string challenge) {
+inline HttpResponse unauthorized(std::string challenge) {
   return {.status = 401, .headers = {{"www-authenticate", std::move(challenge)}}};
 }
 
 struct RegistryFixture {
-  JumpingLoop loop;
+  FastForwardLoop loop;
   ScriptedRegistry http;
   RegistryClient client{loop, http, {.registry_mirrors = {"https://mirror.test"}}};
-  std::shared_ptr<Halt> halt = std::make_shared<Halt>();
-  RegistrySession session{{"https://host.test"}, "a/b", {"repository:a/b:pull"}, {}, halt, ""};
+  std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
+  RegistrySession session{{"https://host.test"}, "a/b", {"repository:a/b:pull"}, {}, cancel, ""};
 
   RegistryFixture() {
     client.sha256 = [](std::string_view text) { return "sha256:" + std::string(text); };
@@ -59,8 +59,8 @@ struct RegistryFixture {
   T run(Task<T> task) {
     std::optional<T> result;
     Scope scope;
-    auto keep = [&](Task<T> t) -> Task<void> { result.emplace(co_await std::move(t)); };
-    scope.spawn(keep(std::move(task)));
+    auto store_result = [&](Task<T> t) -> Task<void> { result.emplace(co_await std::move(t)); };
+    scope.spawn(store_result(std::move(task)));
     while (!loop.queue.empty()) {
       auto next = std::move(loop.queue.front());
       loop.queue.pop_front();
@@ -68,7 +68,7 @@ struct RegistryFixture {
     }
     return std::move(*result);
   }
-  Result<HttpAnswer> get(const std::string& url) { return run(client.call(session, {.url = url})); }
+  Result<HttpResponse> get(const std::string& url) { return run(client.call(session, {.url = url})); }
 };
 
 }  // namespace panal

@@ -9,24 +9,25 @@ static constexpr int kMaxRedirects = 10;
 
 // Browsers turn other methods into GET after 301, 302 and 303. A successful GET would then pass for a
 // successful upload, so the method is kept, and 303, which demands the change, is not followed.
-static bool is_redirect(const HttpCall& call, int status) {
+static bool is_redirect(const HttpClientRequest& call, int status) {
   if (status == 303) return call.method == "GET" || call.method == "HEAD";
   return status == 301 || status == 302 || status == 307 || status == 308;
 }
 
 // The body of a form is an OAuth request that contains a refresh token.
-static bool has_credentials_in_body(const HttpCall& call) {
+static bool has_credentials_in_body(const HttpClientRequest& call) {
   const auto type = call.headers.find("Content-Type");
   return type != call.headers.end() && type->second == "application/x-www-form-urlencoded";
 }
 
-Task<Result<HttpAnswer>> follow_redirects(HttpClient& http, HttpCall call, PrepareRequest prepare) {
+Task<Result<HttpResponse>> follow_redirects(HttpClient& http, HttpClientRequest call,
+                                            PrepareRequest prepare) {
   for (int redirects = 0;; ++redirects) {
-    HttpCall request = call;
+    HttpClientRequest request = call;
     if (prepare) prepare(request);
-    auto response = co_await http.exchange(std::move(request));
+    auto response = co_await http.round_trip(std::move(request));
     if (!response && redirects > 0 && response.error().code != Code::kCancelled)
-      co_return fail(wrap(call_text(call.method, redacted_url(call.url)), response.error()));
+      co_return fail(wrap(describe_request(call.method, redacted_url(call.url)), response.error()));
     if (!response) co_return response;
 
     response->url = call.url;

@@ -6,10 +6,11 @@
 namespace panal {
 
 /// Adjusts each request before it is sent, including the first.
-using PrepareRequest = std::function<void(HttpCall& request)>;
+using PrepareRequest = std::function<void(HttpClientRequest& request)>;
 
-/// Like HttpClient::exchange, and sets HttpAnswer::url. A redirected request keeps its method and body. Its
+/// Like HttpClient::exchange, and sets HttpResponse::url. A redirected request keeps its method and body. Its
 /// Authorization header is not sent to another origin. An error after a redirect names the URL that failed.
-Task<Result<HttpAnswer>> follow_redirects(HttpClient& http, HttpCall call, PrepareRequest prepare = {});
+Task<Result<HttpResponse>> follow_redirects(HttpClient& http, HttpClientRequest call,
+                                            PrepareRequest prepare = {});
 
 }  // namespace panal

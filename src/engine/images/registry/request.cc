@@ -10,24 +10,24 @@
 namespace panal {
 
 std::string basic_authorization(const RegistryAuth& auth) {
-  return "Basic " + base64(auth.username + ":" + auth.password);
+  return "Basic " + base64_encode(auth.username + ":" + auth.password);
 }
 
-Error response_error(const HttpAnswer& response, const std::string& method, const std::string& url) {
+Error response_error(const HttpResponse& response, const std::string& method, const std::string& url) {
   const bool redirected = !response.url.empty() && origin_of(response.url) != origin_of(url);
-  if (!redirected) return registry_error(response.status, response.body, call_text(method, url));
-  const std::string call = call_text(method, redacted_url(response.url));
+  if (!redirected) return registry_error(response.status, response.body, describe_request(method, url));
+  const std::string call = describe_request(method, redacted_url(response.url));
   const Error error = registry_error(response.status, response.body, call);
   const bool is_blob_store = !repository_of(response.url);
   return is_blob_store && !error.message.starts_with(call) ? wrap(call, error) : error;
 }
 
-static std::vector<Challenge> challenges_of(const HttpAnswer& response) {
+static std::vector<Challenge> challenges_of(const HttpResponse& response) {
   const auto header = response.headers.find("www-authenticate");
   return parse_challenges(header == response.headers.end() ? "" : header->second);
 }
 
-static bool has_bearer_challenge(const HttpAnswer& response) {
+static bool has_bearer_challenge(const HttpResponse& response) {
   return std::ranges::any_of(challenges_of(response), [](const auto& c) { return c.scheme == "bearer"; });
 }
 
@@ -41,7 +41,7 @@ std::string& RegistryRequest::authorization_for(const std::string& url) {
 
 // As in Docker, the registry's TLS settings also apply to the hosts that it refers to. The settings of those
 // hosts are added.
-void RegistryRequest::set_trust(HttpCall& call) const {
+void RegistryRequest::set_trust(HttpClientRequest& call) const {
   const RegistryEndpoint& endpoint = session_.endpoint;
   const bool plain_http = endpoint.url.starts_with("http://") && !endpoint.mirror;
   call.skip_verify = endpoint.skip_verify || plain_http;
@@ -54,21 +54,21 @@ void RegistryRequest::set_trust(HttpCall& call) const {
   if (!authority.starts_with('.')) call.host_certs_dir = options_.certs_dir + "/" + authority;
 }
 
-Task<Result<HttpAnswer>> RegistryRequest::exchange(HttpCall call, Credentials credentials) {
-  const std::string text = call_text(call.method, call.url);
+Task<Result<HttpResponse>> RegistryRequest::exchange(HttpClientRequest call, Credentials credentials) {
+  const std::string request_text = describe_request(call.method, call.url);
   const bool to_registry = is_registry(call.url);
   int requests = 0;
-  const PrepareRequest prepare = [&](HttpCall& request) {
+  const PrepareRequest prepare = [&](HttpClientRequest& request) {
     ++requests;
     set_trust(request);
     const std::string& authorization = authorization_for(request.url);
     if (credentials == Credentials::kSend && !authorization.empty())
       request.headers["Authorization"] = authorization;
   };
-  call.halt = session_.halt;
+  call.cancel = session_.cancel;
   auto response = co_await follow_redirects(http_, std::move(call), prepare);
   const bool redirected = requests > 1;
-  if (to_registry && (response || redirected)) session_.answered = true;
+  if (to_registry && (response || redirected)) session_.responded = true;
   if (response || response.error().code == Code::kCancelled) co_return response;
 
   Error error = response.error();
@@ -76,8 +76,9 @@ Task<Result<HttpAnswer>> RegistryRequest::exchange(HttpCall call, Credentials cr
   if (unreachable) error.code = Code::kUnavailable;
   if (redirected) co_return fail(error);
   // Docker reports an unreachable registry with the URL of its first request, which is /v2/.
-  co_return fail(
-      wrap(unreachable && to_registry ? call_text("GET", session_.endpoint.url + "/v2/") : text, error));
+  co_return fail(wrap(
+      unreachable && to_registry ? describe_request("GET", session_.endpoint.url + "/v2/") : request_text,
+      error));
 }
 
 // A vanity domain redirects its whole API, and `docker login` to that domain is checked by the target.
@@ -86,7 +87,7 @@ Task<bool> RegistryRequest::may_receive_credentials(std::string url) {
   if (session_.auth.empty()) co_return false;
   if (url.starts_with("http://") && session_.endpoint.url.starts_with("https://")) co_return false;
   if (!session_.api_origin) {
-    HttpCall ping{.url = session_.endpoint.url + "/v2/"};
+    HttpClientRequest ping{.url = session_.endpoint.url + "/v2/"};
     const auto response = co_await exchange(std::move(ping), Credentials::kOmit);
     if (!response) co_return false;
     session_.api_origin = origin_of(response->url);
@@ -96,29 +97,29 @@ Task<bool> RegistryRequest::may_receive_credentials(std::string url) {
 
 Task<Result<std::string>> RegistryRequest::fetch_token(Challenge challenge, std::vector<std::string> scopes,
                                                        RegistryAuth auth) {
-  CO_TRY(const TokenRequest wanted, token_request(challenge, scopes, auth, offline_));
-  HttpCall request{.method = wanted.form.empty() ? "GET" : "POST",
-                   .url = wanted.url,
-                   .body = wanted.form,
-                   .limit_bytes = RegistryClient::kMaxToken,
-                   .halt = session_.halt};
-  if (!wanted.form.empty()) request.headers["Content-Type"] = "application/x-www-form-urlencoded";
-  if (wanted.with_basic) request.headers["Authorization"] = basic_authorization(auth);
+  CO_TRY(const TokenRequest token_options, make_token_request(challenge, scopes, auth, offline_));
+  HttpClientRequest request{.method = token_options.form.empty() ? "GET" : "POST",
+                            .url = token_options.url,
+                            .body = token_options.form,
+                            .limit_bytes = RegistryClient::kMaxTokenBytes,
+                            .cancel = session_.cancel};
+  if (!token_options.form.empty()) request.headers["Content-Type"] = "application/x-www-form-urlencoded";
+  if (token_options.with_basic) request.headers["Authorization"] = basic_authorization(auth);
 
-  const std::string text = call_text(request.method, wanted.url);
-  const PrepareRequest prepare = [this](HttpCall& hop) { set_trust(hop); };
+  const std::string request_text = describe_request(request.method, token_options.url);
+  const PrepareRequest prepare = [this](HttpClientRequest& hop) { set_trust(hop); };
   const auto response = co_await follow_redirects(http_, std::move(request), prepare);
-  if (!response) co_return fail(wrap(text, response.error()));
-  if (response->status != 200) co_return fail(registry_error(response->status, response->body, text));
+  if (!response) co_return fail(wrap(request_text, response.error()));
+  if (response->status != 200) co_return fail(registry_error(response->status, response->body, request_text));
 
   const auto token = parse_token(response->body);
-  if (!token) co_return fail(wrap(text, token.error()));
+  if (!token) co_return fail(wrap(request_text, token.error()));
   refresh_token_ = token->refresh;
   co_return "Bearer " + token->access;
 }
 
 // Returns whether there is a new Authorization header to try.
-Task<Result<bool>> RegistryRequest::authorize(HttpAnswer response, std::string call) {
+Task<Result<bool>> RegistryRequest::authorize(HttpResponse response, std::string request_text) {
   const auto repository = is_registry(response.url) ? session_.path : repository_of(response.url);
   if (!repository) co_return false;
   const bool trusted = co_await may_receive_credentials(response.url);
@@ -143,31 +144,32 @@ Task<Result<bool>> RegistryRequest::authorize(HttpAnswer response, std::string c
     }
     if (challenge.scheme != "basic") continue;
     if (!trusted) co_return false;
-    if (auth.username.empty()) co_return fail(Code::kUnauthorized, call + ": no basic auth credentials");
+    if (auth.username.empty())
+      co_return fail(Code::kUnauthorized, request_text + ": no basic auth credentials");
     authorization_for(response.url) = basic_authorization(auth);
     co_return true;
   }
   co_return false;
 }
 
-Task<Result<HttpAnswer>> RegistryRequest::send(HttpCall call) {
+Task<Result<HttpResponse>> RegistryRequest::send(HttpClientRequest call) {
   static constexpr size_t kMaxOrigins = 4;
-  const std::string text = call_text(call.method, call.url);
+  const std::string request_text = describe_request(call.method, call.url);
   std::set<std::string> authorized;  // origins; each gets one attempt
   for (;;) {
-    CO_TRY(HttpAnswer response, co_await exchange(call, Credentials::kSend));
+    CO_TRY(HttpResponse response, co_await exchange(call, Credentials::kSend));
     if (response.status != 401) co_return response;
     if (authorized.size() == kMaxOrigins || !authorized.insert(origin_of(response.url)).second)
       co_return response;
 
     // Harbor rejects an expired token with a Basic challenge. It names its token service only in the response
     // to a request without credentials.
-    HttpAnswer challenge = response;
+    HttpResponse challenge = response;
     if (authorization_for(response.url).starts_with("Bearer ") && !has_bearer_challenge(response)) {
       CO_TRY(challenge, co_await exchange(call, Credentials::kOmit));
       if (challenge.status != 401) co_return challenge;
     }
-    CO_TRY(const bool retry, co_await authorize(std::move(challenge), text));
+    CO_TRY(const bool retry, co_await authorize(std::move(challenge), request_text));
     if (!retry) co_return response;
   }
 }

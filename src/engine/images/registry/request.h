@@ -15,7 +15,7 @@ class RegistryRequest {
 
   /// Any status is a response. kUnavailable means that a host was unreachable or not trusted, and kTimeout
   /// that a connection broke.
-  Task<Result<HttpAnswer>> send(HttpCall call);
+  Task<Result<HttpResponse>> send(HttpClientRequest call);
 
   /// For login: also asks the token service for a refresh token.
   void request_refresh_token() { offline_ = true; }
@@ -24,12 +24,12 @@ class RegistryRequest {
  private:
   enum class Credentials { kSend, kOmit };
 
-  Task<Result<HttpAnswer>> exchange(HttpCall call, Credentials credentials);
-  void set_trust(HttpCall& call) const;
+  Task<Result<HttpResponse>> exchange(HttpClientRequest call, Credentials credentials);
+  void set_trust(HttpClientRequest& call) const;
   bool is_registry(const std::string& url) const;
   std::string& authorization_for(const std::string& url);
   Task<bool> may_receive_credentials(std::string url);
-  Task<Result<bool>> authorize(HttpAnswer challenge, std::string call);
+  Task<Result<bool>> authorize(HttpResponse challenge, std::string request_text);
   Task<Result<std::string>> fetch_token(Challenge challenge, std::vector<std::string> scopes,
                                         RegistryAuth auth);
 
@@ -43,6 +43,6 @@ class RegistryRequest {
 /// The value of an Authorization header for a username and password.
 std::string basic_authorization(const RegistryAuth& auth);
 /// The error for a failed response. It names the host that responded if the registry redirected the request.
-Error response_error(const HttpAnswer& response, const std::string& method, const std::string& url);
+Error response_error(const HttpResponse& response, const std::string& method, const std::string& url);
 
 }  // namespace panal

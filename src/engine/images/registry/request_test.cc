@@ -7,16 +7,16 @@
 
 namespace panal {
 
-static HttpAnswer redirect_to(std::string location, int status = 307) {
+static HttpResponse redirect_to(std::string location, int status = 307) {
   return {.status = status, .headers = {{"location", std::move(location)}}};
 }
 
-static HttpAnswer token_response(const std::string& token) {
+static HttpResponse token_response(const std::string& token) {
   return {.status = 200, .body = R"({"token":")" + token + "\"}"};
 }
 
 static bool sent_authorization_to(const RegistryFixture& f, const std::string& prefix) {
-  return std::ranges::any_of(f.http.calls, [&](const HttpCall& call) {
+  return std::ranges::any_of(f.http.calls, [&](const HttpClientRequest& call) {
     return call.url.starts_with(prefix) && !authorization(call).empty();
   });
 }
@@ -27,8 +27,8 @@ TEST_CASE("redirects: a blob store gets no credentials, whatever its challenge")
       RegistryFixture f;
       f.session.auth = {.username = "me", .password = "secret"};
       f.session.authorization = "Bearer own";
-      f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
-        if (c.url == "https://host.test/v2/") return HttpAnswer{.status = 200};
+      f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
+        if (c.url == "https://host.test/v2/") return HttpResponse{.status = 200};
         return c.url.starts_with("https://host.test/") ? redirect_to(store) : unauthorized(challenge);
       };
       const auto response = f.get("https://host.test/v2/a/b/blobs/1");
@@ -47,13 +47,13 @@ TEST_CASE("redirects: only the target of /v2/ receives the user's credentials") 
                            Case{"http://real.test", true, false}}) {
     RegistryFixture f;
     f.session.auth = {.username = "me", .password = "secret"};
-    f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
+    f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
       if (c.url == "https://host.test/v2/")
-        return test.whole_api ? redirect_to(test.target + "/v2/") : HttpAnswer{.status = 200};
+        return test.whole_api ? redirect_to(test.target + "/v2/") : HttpResponse{.status = 200};
       if (c.url.starts_with("https://host.test/")) return redirect_to(test.target + "/v2/org/b/manifests/1");
       if (c.url.starts_with("https://auth.test/?scope=repository%3aorg%2fb%3apull"))
         return token_response("t");
-      if (authorization(c) == "Bearer t") return HttpAnswer{.status = 200};
+      if (authorization(c) == "Bearer t") return HttpResponse{.status = 200};
       return unauthorized("Bearer realm=\"https://auth.test/\"");
     };
     CHECK(f.get("https://host.test/v2/a/b/manifests/1").value().status == 200);
@@ -67,13 +67,14 @@ TEST_CASE("redirects: a token service cannot pass credentials on to another host
                                    RegistryAuth{.username = "me", .identity_token = "secret"}}) {
     RegistryFixture f;
     f.session.auth = auth;
-    f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
+    f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
       if (c.url.starts_with("https://auth.test/")) return redirect_to("https://other.test/token");
       return unauthorized("Bearer realm=\"https://auth.test/\"");
     };
     CHECK_FALSE(f.get("https://host.test/v2/a/b/manifests/1"));
     CHECK_FALSE(sent_authorization_to(f, "https://other.test"));
-    for (const HttpCall& call : f.http.calls) CHECK((call.body.empty() || call.url == "https://auth.test/"));
+    for (const HttpClientRequest& call : f.http.calls)
+      CHECK((call.body.empty() || call.url == "https://auth.test/"));
   }
 }
 
@@ -81,7 +82,7 @@ TEST_CASE("redirects: each host has the registry's CAs and its own") {
   RegistryFixture f;
   f.client.set_options({.insecure_registries = {"insecure.test"}, .certs_dir = "/certs"});
   f.session.endpoint.certs_dir = "/certs/host.test";
-  f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
+  f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
     if (c.url.starts_with("https://host.test/")) return redirect_to("https://insecure.test/1");
     if (c.url.starts_with("https://insecure.test/"))
       return redirect_to("https://store.test:9000/1?signature=s");
@@ -100,8 +101,10 @@ TEST_CASE("redirects: each host has the registry's CAs and its own") {
 TEST_CASE("redirects: an upload keeps its method and body, and a loop ends") {
   RegistryFixture f;
   int status = 301;
-  f.http.answer = [&](const HttpCall&) -> Result<HttpAnswer> { return redirect_to("/again", status); };
-  const HttpCall put{.method = "PUT", .url = "https://host.test/", .body = "data"};
+  f.http.respond = [&](const HttpClientRequest&) -> Result<HttpResponse> {
+    return redirect_to("/again", status);
+  };
+  const HttpClientRequest put{.method = "PUT", .url = "https://host.test/", .body = "data"};
   CHECK(f.run(follow_redirects(f.http, put)).error().message == "stopped after 10 redirects");
   CHECK(f.http.calls.back().method == "PUT");
   CHECK(f.http.calls.back().body == "data");
@@ -111,9 +114,9 @@ TEST_CASE("redirects: an upload keeps its method and body, and a loop ends") {
 
 TEST_CASE("rate limits: a 429 without Retry-After gets one retry, and none if the quota is used up") {
   RegistryFixture f;
-  HttpAnswer limited{.status = 429};
-  f.http.answer = [&](const HttpCall&) -> Result<HttpAnswer> { return limited; };
-  CHECK(f.run(f.client.manifest_digest(f.session, "1")).value().empty());
+  HttpResponse limited{.status = 429};
+  f.http.respond = [&](const HttpClientRequest&) -> Result<HttpResponse> { return limited; };
+  CHECK(f.run(f.client.resolve_digest(f.session, "1")).value().empty());
   CHECK(f.http.calls.size() == 1);
   CHECK(f.get("https://host.test/v2/a/b/manifests/1")->status == 429);
   CHECK(f.http.calls.size() == 3);
@@ -124,8 +127,10 @@ TEST_CASE("rate limits: a 429 without Retry-After gets one retry, and none if th
 
 TEST_CASE("login: a host whose name contains index.docker.io is not Docker Hub") {
   RegistryFixture f;
-  f.http.answer = [&](const HttpCall&) -> Result<HttpAnswer> { return HttpAnswer{.status = 200}; };
-  CHECK(f.run(f.client.login({.username = "me", .server_address = "index.docker.io.mirror.test"}, f.halt)));
+  f.http.respond = [&](const HttpClientRequest&) -> Result<HttpResponse> {
+    return HttpResponse{.status = 200};
+  };
+  CHECK(f.run(f.client.login({.username = "me", .server_address = "index.docker.io.mirror.test"}, f.cancel)));
   CHECK(f.http.calls.at(0).url == "https://index.docker.io.mirror.test/v2/");
 }
 

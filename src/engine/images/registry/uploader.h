@@ -6,34 +6,34 @@
 
 namespace panal {
 
-struct Upload {
-  PackedLayer blob;  // as it travels; without a digest while nobody knows it: packed for the first time
+struct BlobUpload {
+  LayerBlob blob;    // as it travels; without a digest while nobody knows it: packed for the first time
   std::string text;  // its content; or
   std::string file;  // where that lies
   int64_t file_bytes = 0;
-  std::string gzip_of;    // digest of the file's unpacked content: it is packed with gzip on its way
-  std::string elsewhere;  // a repository of the same registry that has it
+  std::string gzip_of;     // digest of the file's unpacked content: it is packed with gzip on its way
+  std::string mount_from;  // a repository of the same registry that has it
 };
 
-class Uploads {
+class BlobUploader {
  public:
   /// "Pushing", with how much of the file has been taken; "Pushed", "Layer already exists" and the like.
-  using Say = std::function<void(const std::string& status, int64_t current, int64_t total)>;
+  using StatusCallback = std::function<void(const std::string& status, int64_t current, int64_t total)>;
 
-  Uploads(RegistryClient& client, RegistrySession& session) : client_(client), session_(session) {}
+  BlobUploader(RegistryClient& client, RegistrySession& session) : client_(client), session_(session) {}
   /// As the registry has it from now on.
-  Task<Result<PackedLayer>> send(Upload upload, Say say = {});
+  Task<Result<LayerBlob>> send(BlobUpload upload, StatusCallback on_status = {});
   /// `reference`: a tag, or the manifest's own digest.
   Task<Result<>> send_manifest(std::string reference, std::string text);
 
  private:
-  Task<Result<bool>> has(std::string digest);
-  Task<bool> mount(const Upload& upload, std::string& location);
-  Task<Result<std::string>> begin();
-  Task<Result<HttpAnswer>> put(std::string location, const Upload& upload,
-                               std::function<void(int64_t)> progress);
-  Task<Result<HttpAnswer>> stream(std::string location, const Upload& upload, PackedLayer& sent,
-                                  std::function<void(int64_t)> progress);
+  Task<Result<bool>> has_blob(std::string digest);
+  Task<bool> try_mount(const BlobUpload& upload, std::string& location);
+  Task<Result<std::string>> start_upload();
+  Task<Result<HttpResponse>> upload_monolithic(std::string location, const BlobUpload& upload,
+                                               std::function<void(int64_t)> progress);
+  Task<Result<HttpResponse>> upload_compressed(std::string location, const BlobUpload& upload,
+                                               LayerBlob& sent, std::function<void(int64_t)> progress);
 
   RegistryClient& client_;
   RegistrySession& session_;

@@ -8,20 +8,21 @@ namespace panal {
 
 namespace {
 
-const std::string kDigest = "sha256:" + std::string(64, 'a'), kPacked = "sha256:" + std::string(64, 'b');
+const std::string kDigest = "sha256:" + std::string(64, 'a'),
+                  kCompressedDigest = "sha256:" + std::string(64, 'b');
 
 struct UploadFixture : RegistryFixture {
-  std::vector<std::string> said;
-  Upload upload{.blob = {kDigest, 3, "+gzip"}, .file = "/blob", .file_bytes = 3, .elsewhere = "other"};
-  Result<PackedLayer> send() {
-    Uploads uploads(client, session);
-    said.clear();
+  std::vector<std::string> statuses;
+  BlobUpload upload{.blob = {kDigest, 3, "+gzip"}, .file = "/blob", .file_bytes = 3, .mount_from = "other"};
+  Result<LayerBlob> send() {
+    BlobUploader uploader(client, session);
+    statuses.clear();
     http.calls.clear();
-    return run(uploads.send(upload, [&](const std::string& text, int64_t, int64_t) {
-      if (said.empty() || said.back() != text) said.push_back(text);
+    return run(uploader.send(upload, [&](const std::string& text, int64_t, int64_t) {
+      if (statuses.empty() || statuses.back() != text) statuses.push_back(text);
     }));
   }
-  std::string asked() const {
+  std::string requests() const {
     std::string out;
     for (const auto& c : http.calls)
       out += c.method + (c.url.find("mount=") != std::string::npos ? "+mount " : " ");
@@ -29,7 +30,7 @@ struct UploadFixture : RegistryFixture {
   }
 };
 
-HttpAnswer begun(int status = 202) {
+HttpResponse upload_started(int status = 202) {
   return {.status = status, .headers = {{"location", "/v2/a/b/blobs/uploads/1?state=x"}}};
 }
 
@@ -37,76 +38,76 @@ HttpAnswer begun(int status = 202) {
 
 TEST_CASE("a blob that the registry will not mount is uploaded, whatever it says") {
   UploadFixture f;
-  Result<HttpAnswer> refusal = HttpAnswer{};
-  f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
-    if (c.method == "HEAD") return HttpAnswer{.status = 404};
-    if (c.url.find("mount=") != std::string::npos) return refusal;
-    if (c.method == "POST") return begun();
+  Result<HttpResponse> mount_response = HttpResponse{};
+  f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
+    if (c.method == "HEAD") return HttpResponse{.status = 404};
+    if (c.url.find("mount=") != std::string::npos) return mount_response;
+    if (c.method == "POST") return upload_started();
     CHECK(c.url.starts_with("https://host.test/v2/a/b/blobs/uploads/1?state=x&digest=sha256%3"));
-    CHECK(c.answer_within >= 10min);
-    return HttpAnswer{.status = 201};
+    CHECK(c.response_timeout >= 10min);
+    return HttpResponse{.status = 201};
   };
   for (const int status : {400, 401, 403, 404, 405, 429, 500, 503}) {
-    refusal = HttpAnswer{.status = status};
+    mount_response = HttpResponse{.status = status};
     CHECK(f.send().value().digest == kDigest);
-    CHECK(f.asked() == "HEAD POST+mount POST PUT ");
-    CHECK(f.said == std::vector<std::string>{"Pushing", "Pushed"});
+    CHECK(f.requests() == "HEAD POST+mount POST PUT ");
+    CHECK(f.statuses == std::vector<std::string>{"Pushing", "Pushed"});
   }
-  refusal = fail(Code::kTimeout, "unexpected EOF");
+  mount_response = fail(Code::kTimeout, "unexpected EOF");
   CHECK(f.send());
-  CHECK(f.asked() == "HEAD POST+mount POST PUT ");
-  refusal = begun();
+  CHECK(f.requests() == "HEAD POST+mount POST PUT ");
+  mount_response = upload_started();
   CHECK(f.send());
-  CHECK(f.asked() == "HEAD POST+mount PUT ");
-  refusal = begun(201);
+  CHECK(f.requests() == "HEAD POST+mount PUT ");
+  mount_response = upload_started(201);
   CHECK(f.send());
-  CHECK(f.said == std::vector<std::string>{"Mounted from other"});
+  CHECK(f.statuses == std::vector<std::string>{"Mounted from other"});
 }
 
 TEST_CASE("what is packed on its way gets its digest at the end, and is known by it from then on") {
   UploadFixture f;
   f.upload = {.file = "/blob", .file_bytes = 100, .gzip_of = kDigest};
-  int breaks = 1;
-  bool there = false;
-  f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
-    if (c.method == "HEAD") return HttpAnswer{.status = there ? 200 : 404};
-    if (c.method == "POST") return begun();
+  int failures_left = 1;
+  bool present = false;
+  f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
+    if (c.method == "HEAD") return HttpResponse{.status = present ? 200 : 404};
+    if (c.method == "POST") return upload_started();
     if (c.method == "PATCH") {
-      CHECK(c.gzip_of == kDigest);
-      if (breaks-- > 0) return fail(Code::kTimeout, "unexpected EOF");
-      return HttpAnswer{.status = 202,
-                        .headers = {{"location", "/v2/a/b/blobs/uploads/2"}},
-                        .sent_digest = kPacked,
-                        .sent_bytes = 40};
+      CHECK(c.uncompressed_digest == kDigest);
+      if (failures_left-- > 0) return fail(Code::kTimeout, "unexpected EOF");
+      return HttpResponse{.status = 202,
+                          .headers = {{"location", "/v2/a/b/blobs/uploads/2"}},
+                          .sent_digest = kCompressedDigest,
+                          .sent_bytes = 40};
     }
     CHECK(c.url.starts_with("https://host.test/v2/a/b/blobs/uploads/2?digest=sha256%3"));
-    return HttpAnswer{.status = 201};
+    return HttpResponse{.status = 201};
   };
   const auto sent = f.send();
   REQUIRE(sent);
-  CHECK((sent->digest == kPacked && sent->size_bytes == 40 && sent->packing == "+gzip"));
-  CHECK(f.asked() == "POST PATCH POST PATCH PUT ");
-  CHECK(f.said == std::vector<std::string>{"Pushing", "Retrying in 1 second", "Pushing", "Pushed"});
+  CHECK((sent->digest == kCompressedDigest && sent->size_bytes == 40 && sent->compression == "+gzip"));
+  CHECK(f.requests() == "POST PATCH POST PATCH PUT ");
+  CHECK(f.statuses == std::vector<std::string>{"Pushing", "Retrying in 1 second", "Pushing", "Pushed"});
   f.upload.blob = *sent;
-  there = true;
+  present = true;
   CHECK(f.send()->size_bytes == 40);
-  CHECK(f.asked() == "HEAD ");
-  CHECK(f.said == std::vector<std::string>{"Layer already exists"});
+  CHECK(f.requests() == "HEAD ");
+  CHECK(f.statuses == std::vector<std::string>{"Layer already exists"});
 }
 
 TEST_CASE("a registry that commits a blob after the connection has broken has it") {
   UploadFixture f;
-  f.upload.elsewhere.clear();
-  bool there = false;
-  f.http.answer = [&](const HttpCall& c) -> Result<HttpAnswer> {
-    if (c.method == "HEAD") return HttpAnswer{.status = there ? 200 : 404};
-    if (c.method == "POST") return begun();
-    there = true;
+  f.upload.mount_from.clear();
+  bool present = false;
+  f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
+    if (c.method == "HEAD") return HttpResponse{.status = present ? 200 : 404};
+    if (c.method == "POST") return upload_started();
+    present = true;
     return fail(Code::kTimeout, "unexpected EOF");
   };
   CHECK(f.send());
-  CHECK(f.asked() == "HEAD POST PUT HEAD ");
-  CHECK(f.said.back() == "Pushed");
+  CHECK(f.requests() == "HEAD POST PUT HEAD ");
+  CHECK(f.statuses.back() == "Pushed");
 }
 
 }  // namespace panal
