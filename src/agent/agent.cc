@@ -60,8 +60,11 @@ Task<void> Agent::run() {
         const std::string& message = result.error().message;
         // Whether a session that served can be had again, only the next attempt shows.
         if (!was_connected && version == description_version_) last_error_ = message;
-        if (message.starts_with("not the leader: "))
-          leader_hint_ = message.substr(16), any_responded = true, failed_at.erase(address);
+        if (message.starts_with("not the leader: ")) {
+          leader_hint_ = message.substr(16);
+          any_responded = true;
+          failed_at.erase(address);
+        }
       }
       // A session that this node ended to send a new description has not failed.
       const bool restarted = was_connected && version != description_version_;
@@ -232,7 +235,8 @@ Task<void> Agent::apply_tables_loop() {
 }
 
 void Agent::set_status(LocalTask& local, TaskState state, std::string message, std::string error) {
-  local.status.state = state, local.status.message = std::move(message),
+  local.status.state = state;
+  local.status.message = std::move(message);
   local.status.error = std::move(error);
   local.status.container_id = local.container_id;
   pending_statuses_[local.task.meta.id] = local.status;
@@ -249,7 +253,8 @@ void Agent::apply_assignments(const Assignments& assignments) {
     auto it = tasks_.find(task.meta.id);
     if (it == tasks_.end()) {
       auto local = std::make_shared<LocalTask>();
-      local->task = task, local->status = task.status;
+      local->task = task;
+      local->status = task.status;
       if (auto found = existing.find(task.meta.id); found != existing.end())
         local->container_id = found->second;
       it = tasks_.emplace(task.meta.id, local).first;
@@ -265,7 +270,10 @@ void Agent::apply_assignments(const Assignments& assignments) {
     auto& local = it->second;
     local->task = task;
     const bool should_run = task.desired_state <= TaskState::kRunning;
-    if (should_run != local->should_run) local->should_run = should_run, local->changed.notify(deps_.loop);
+    if (should_run != local->should_run) {
+      local->should_run = should_run;
+      local->changed.notify(deps_.loop);
+    }
     if (!should_run && local->is_managed) deps_.executor.cancel_prepare(task.meta.id);
   }
   for (auto it = tasks_.begin(); it != tasks_.end();) {
@@ -274,7 +282,8 @@ void Agent::apply_assignments(const Assignments& assignments) {
       continue;
     }
     auto local = it->second;
-    local->should_run = false, local->is_unassigned = true;
+    local->should_run = false;
+    local->is_unassigned = true;
     local->changed.notify(deps_.loop);
     if (local->is_managed) deps_.executor.cancel_prepare(it->first);
     it = tasks_.erase(it);
@@ -286,7 +295,9 @@ void Agent::apply_assignments(const Assignments& assignments) {
     for (const auto& [id, container] : existing)
       if (!assigned.contains(id)) {
         auto local = std::make_shared<LocalTask>();
-        local->task.meta.id = id, local->container_id = container, local->is_unassigned = true;
+        local->task.meta.id = id;
+        local->container_id = container;
+        local->is_unassigned = true;
         scope_.spawn(remove_task(local));
       }
   }
@@ -357,7 +368,8 @@ Task<void> Agent::run_task(TaskPtr local) {
     const auto on_health = [this, local](bool healthy, int pid) {
       if (is_terminal(local->status.state)) return;
       if (local->status.state == TaskState::kRunning && local->status.healthy == healthy) return;
-      local->status.healthy = healthy, local->status.pid = pid,
+      local->status.healthy = healthy;
+      local->status.pid = pid;
       local->status.ports = deps_.executor.host_ports(local->container_id);
       local->status.ipv6 = deps_.executor.serves_ipv6(local->container_id);
       // With a health check a task counts as running from its first pass, as in Swarm.
@@ -367,7 +379,9 @@ Task<void> Agent::run_task(TaskPtr local) {
     auto exit = co_await deps_.executor.wait(local->container_id, on_health);
     if (!stopping_) {
       local->status.exit_code = exit ? exit->code : -1;
-      local->status.pid = 0, local->status.healthy = false, local->status.ports.clear();
+      local->status.pid = 0;
+      local->status.healthy = false;
+      local->status.ports.clear();
       if (!local->should_run)
         set_status(*local, TaskState::kShutdown, "shutdown");
       else if (exit && exit->code == 0 && exit->error.empty())

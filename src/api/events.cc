@@ -13,14 +13,20 @@ static Json event_json(const EngineEvent& event) {
   JsonObject attributes;
   for (const auto& [key, value] : event.attributes) attributes[key] = value;
   JsonObject out;
-  if (event.type == "container" || event.type == "image") out["status"] = event.action, out["id"] = event.id;
+  if (event.type == "container" || event.type == "image") {
+    out["status"] = event.action;
+    out["id"] = event.id;
+  }
   if (event.type == "container") {
     auto it = event.attributes.find("image");
     if (it != event.attributes.end()) out["from"] = it->second;
   }
-  out["Type"] = event.type, out["Action"] = event.action,
-  out["Actor"] = JsonObject{{"ID", event.id}, {"Attributes", attributes}}, out["scope"] = event.scope;
-  out["time"] = event.time.time_since_epoch() / 1s, out["timeNano"] = event.time.time_since_epoch().count();
+  out["Type"] = event.type;
+  out["Action"] = event.action;
+  out["Actor"] = JsonObject{{"ID", event.id}, {"Attributes", attributes}};
+  out["scope"] = event.scope;
+  out["time"] = event.time.time_since_epoch() / 1s;
+  out["timeNano"] = event.time.time_since_epoch().count();
   return out;
 }
 

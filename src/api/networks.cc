@@ -18,7 +18,9 @@ struct IpamConfig {
 };
 template <class A>
 void fields(A& a, IpamConfig& ipam) {
-  a("Driver", ipam.driver), a("Options", ipam.options), a("Config", ipam.config);
+  a("Driver", ipam.driver);
+  a("Options", ipam.options);
+  a("Config", ipam.config);
 }
 struct ConfigSource {
   std::string network;
@@ -30,11 +32,16 @@ void fields(A& a, ConfigSource& source) {
 template <class A>
 void fields(A& a, NetworkCreateOptions& request) {
   ConfigSource source{request.network.config_from};
-  a("Name", request.network.name), a("Driver", request.network.driver), a("Scope", request.scope),
-      a("Internal", request.network.internal), a("Attachable", request.network.attachable);
-  a("Ingress", request.network.ingress), a("EnableIPv4", request.enable_ipv4),
-      a("EnableIPv6", request.enable_ipv6), a("Options", request.network.options),
-      a("Labels", request.network.labels);
+  a("Name", request.network.name);
+  a("Driver", request.network.driver);
+  a("Scope", request.scope);
+  a("Internal", request.network.internal);
+  a("Attachable", request.network.attachable);
+  a("Ingress", request.network.ingress);
+  a("EnableIPv4", request.enable_ipv4);
+  a("EnableIPv6", request.enable_ipv6);
+  a("Options", request.network.options);
+  a("Labels", request.network.labels);
   a("ConfigFrom", source);
   a("ConfigOnly", request.network.config_only);
   request.network.config_from = source.network;
@@ -161,7 +168,10 @@ static Task<Result<>> inspect_network(Api& api, Call& call) {
 // A driver option says the same where the field is not there, and goes where it is.
 static Result<bool> resolve_ip_family(NetworkCreateOptions& request, const char* option,
                                       std::optional<bool> field, bool fallback) {
-  if (field) return request.network.options.erase(option), *field;
+  if (field) {
+    request.network.options.erase(option);
+    return *field;
+  }
   TRY(const auto from_option, parse_ip_version_option(request.network.options, option));
   return from_option.value_or(fallback);
 }
@@ -240,7 +250,9 @@ struct NetworkConnectRequest {
 };
 template <class A>
 void fields(A& a, NetworkConnectRequest& body) {
-  a("Container", body.container), a("EndpointConfig", body.endpoint), a("Force", body.force);
+  a("Container", body.container);
+  a("EndpointConfig", body.endpoint);
+  a("Force", body.force);
 }
 
 static Task<Result<>> connect_container(Api& api, Call& call) {

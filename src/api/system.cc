@@ -59,9 +59,14 @@ static Task<Result<>> version(Api& api, Call& call) {
   out["Components"] = components;
   if (system.experimental) out["Experimental"] = true;
   out["Version"] = kDockerRelease;
-  out["ApiVersion"] = kApiVersion, out["MinAPIVersion"] = kMinApiVersion, out["Os"] = "linux";
-  out["Arch"] = system.architecture, out["KernelVersion"] = system.kernel_version, out["GitCommit"] = "",
-  out["GoVersion"] = "", out["BuildTime"] = "";
+  out["ApiVersion"] = kApiVersion;
+  out["MinAPIVersion"] = kMinApiVersion;
+  out["Os"] = "linux";
+  out["Arch"] = system.architecture;
+  out["KernelVersion"] = system.kernel_version;
+  out["GitCommit"] = "";
+  out["GoVersion"] = "";
+  out["BuildTime"] = "";
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
@@ -161,8 +166,10 @@ static void add_container_counts(ApiDeps& deps, JsonObject& out) {
     else
       ++stopped;
   }
-  out["Containers"] = running + paused + stopped, out["ContainersRunning"] = running,
-  out["ContainersPaused"] = paused, out["ContainersStopped"] = stopped;
+  out["Containers"] = running + paused + stopped;
+  out["ContainersRunning"] = running;
+  out["ContainersPaused"] = paused;
+  out["ContainersStopped"] = stopped;
 }
 
 static JsonObject runtimes_json(const NamedRuntimes& runtimes) {
@@ -201,42 +208,60 @@ static Task<Result<>> info(Api& api, Call& call) {
   JsonObject out;
   out["ID"] = system.id;
   add_container_counts(deps, out);
-  out["Images"] = deps.images.all().size(), out["Driver"] = "overlay2";
+  out["Images"] = deps.images.all().size();
+  out["Driver"] = "overlay2";
   out["DriverStatus"] =
       JsonArray{JsonArray{"Backing Filesystem", system.file_system}, JsonArray{"Supports d_type", "true"}};
   out["Plugins"] = engine_plugins();
-  out["MemoryLimit"] = system.memory_limit, out["SwapLimit"] = system.swap_limit,
-  out["CpuCfsPeriod"] = system.cpu_quota, out["CpuCfsQuota"] = system.cpu_quota,
-  out["CPUShares"] = system.cpu_shares, out["CPUSet"] = system.cpu_set;
-  out["PidsLimit"] = system.pids_limit, out["IPv4Forwarding"] = forwarding, out["Debug"] = system.debug,
+  out["MemoryLimit"] = system.memory_limit;
+  out["SwapLimit"] = system.swap_limit;
+  out["CpuCfsPeriod"] = system.cpu_quota;
+  out["CpuCfsQuota"] = system.cpu_quota;
+  out["CPUShares"] = system.cpu_shares;
+  out["CPUSet"] = system.cpu_set;
+  out["PidsLimit"] = system.pids_limit;
+  out["IPv4Forwarding"] = forwarding;
+  out["Debug"] = system.debug;
   out["OomKillDisable"] = system.oom_kill_disable;
-  out["SystemTime"] = rfc3339(deps.loop.wall_now()), out["LoggingDriver"] = system.logging_driver,
-  out["CgroupDriver"] = "cgroupfs", out["CgroupVersion"] = system.cgroup_v2 ? "2" : "1";
-  out["KernelVersion"] = system.kernel_version, out["OperatingSystem"] = system.operating_system,
-  out["OSVersion"] = system.os_version, out["OSType"] = "linux";
+  out["SystemTime"] = rfc3339(deps.loop.wall_now());
+  out["LoggingDriver"] = system.logging_driver;
+  out["CgroupDriver"] = "cgroupfs";
+  out["CgroupVersion"] = system.cgroup_v2 ? "2" : "1";
+  out["KernelVersion"] = system.kernel_version;
+  out["OperatingSystem"] = system.operating_system;
+  out["OSVersion"] = system.os_version;
+  out["OSType"] = "linux";
   out["Architecture"] = system.architecture == "amd64"   ? "x86_64"
                         : system.architecture == "arm64" ? "aarch64"
                                                          : system.architecture;
-  out["NCPU"] = system.cpus, out["MemTotal"] = system.memory_bytes,
-  out["IndexServerAddress"] = "https://index.docker.io/v1/", out["DockerRootDir"] = system.data_root;
-  out["Name"] = system.node_name, out["Labels"] = to_json(system.labels),
+  out["NCPU"] = system.cpus;
+  out["MemTotal"] = system.memory_bytes;
+  out["IndexServerAddress"] = "https://index.docker.io/v1/";
+  out["DockerRootDir"] = system.data_root;
+  out["Name"] = system.node_name;
+  out["Labels"] = to_json(system.labels);
   out["ExperimentalBuild"] = system.experimental;
   out["ServerVersion"] = kDockerRelease;
   out["Runtimes"] = runtimes_json(system.runtimes);
-  out["DefaultRuntime"] = system.default_runtime, out["LiveRestoreEnabled"] = system.live_restore,
+  out["DefaultRuntime"] = system.default_runtime;
+  out["LiveRestoreEnabled"] = system.live_restore;
   out["InitBinary"] = "tini";
-  out["Isolation"] = "", out["SecurityOptions"] = to_json(system.security_options),
+  out["Isolation"] = "";
+  out["SecurityOptions"] = to_json(system.security_options);
   out["Warnings"] = warnings_json(system, forwarding, warnings);
   auto read = [dirs = system.cdi_spec_dirs] { return read_cdi_devices(dirs); };
   const CdiDevices cdi = co_await blocking(deps.loop, read);
   add_cdi_devices(cdi, api_minor_version(call.request()), out);
-  out["NEventsListener"] = deps.events.listeners(), out["NFd"] = count_open_files(), out["NGoroutines"] = 1,
+  out["NEventsListener"] = deps.events.listeners();
+  out["NFd"] = count_open_files();
+  out["NGoroutines"] = 1;
   out["GenericResources"] =
       system.generic_resources.empty() ? Json(nullptr) : to_json(system.generic_resources);
   add_proxies(out);
   out["RegistryConfig"] = registry_config(deps.registry.options());
-  out["FirewallBackend"] = JsonObject{{"Driver", "nftables"}},
-  out["CDISpecDirs"] = to_json(system.cdi_spec_dirs), out["ContainerdCommit"] = JsonObject{{"ID", ""}};
+  out["FirewallBackend"] = JsonObject{{"Driver", "nftables"}};
+  out["CDISpecDirs"] = to_json(system.cdi_spec_dirs);
+  out["ContainerdCommit"] = JsonObject{{"ID", ""}};
   for (const auto& component : external)
     if (component.name != "conmon")
       out[component.name == "tini" ? "InitCommit" : "RuncCommit"] =

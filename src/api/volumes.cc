@@ -12,8 +12,10 @@ struct VolumeCreateRequest {
 };
 template <class A>
 void fields(A& a, VolumeCreateRequest& request) {
-  a("Name", request.name), a("Driver", request.driver), a("DriverOpts", request.options),
-      a("Labels", request.labels);
+  a("Name", request.name);
+  a("Driver", request.driver);
+  a("DriverOpts", request.options);
+  a("Labels", request.labels);
   a.refuse("ClusterVolumeSpec");
 }
 
@@ -101,7 +103,10 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
     if (!deps.containers.containers_using_volume(volume.name).empty()) continue;  // taken meanwhile
     auto removed = co_await deps.volumes.remove(volume.name, true);
-    if (removed) deleted.push_back(Json(volume.name)), reclaimed += size;
+    if (removed) {
+      deleted.push_back(Json(volume.name));
+      reclaimed += size;
+    }
   }
   deps.events.publish("volume", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
   co_await call.http.reply(200, dump(JsonObject{{"VolumesDeleted", deleted}, {"SpaceReclaimed", reclaimed}}));

@@ -24,8 +24,14 @@ struct Outer {
 };
 template <class A>
 void fields(A& a, Outer& outer) {
-  a("Text", outer.text), a("Flag", outer.flag), a("Small", outer.small), a("Large", outer.large),
-      a("Ratio", outer.ratio), a.opt("Maybe", outer.maybe), a("List", outer.list), a("Map", outer.map);
+  a("Text", outer.text);
+  a("Flag", outer.flag);
+  a("Small", outer.small);
+  a("Large", outer.large);
+  a("Ratio", outer.ratio);
+  a.opt("Maybe", outer.maybe);
+  a("List", outer.list);
+  a("Map", outer.map);
   a.refuse("Exotic", "not today");
   a.reject_if_set("Level");
   a.reject_if_nonempty("Options");
@@ -39,7 +45,10 @@ std::string error_of(std::string_view text) {
 
 TEST_CASE("fields are read, written and left at their default") {
   Outer outer;
-  outer.text = "a\"\\\n\t\x01", outer.maybe = 0, outer.list = {{1}, {0}}, outer.map = {{"k.k", {2}}},
+  outer.text = "a\"\\\n\t\x01";
+  outer.maybe = 0;
+  outer.list = {{1}, {0}};
+  outer.map = {{"k.k", {2}}};
   outer.large = 1ull << 62;
   const auto decoded = decode_json<Outer>(encode_json(outer));
   REQUIRE(decoded.has_value());

@@ -12,12 +12,14 @@ namespace panal {
 ScopedFsUser::ScopedFsUser(uint32_t uid, uint32_t gid) : changed_(uid != 0) {
   if (!changed_) return;
   CHECK(::prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP, 0, 0, 0) == 0);
-  ::setfsgid(gid), ::setfsuid(uid);
+  ::setfsgid(gid);
+  ::setfsuid(uid);
 }
 
 ScopedFsUser::~ScopedFsUser() {
   if (!changed_) return;
-  ::setfsuid(0), ::setfsgid(0);
+  ::setfsuid(0);
+  ::setfsgid(0);
   CHECK(::prctl(PR_SET_SECUREBITS, 0, 0, 0, 0) == 0);
 }
 

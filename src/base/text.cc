@@ -216,7 +216,10 @@ bool glob_match(std::string_view pattern, std::string_view text) {
 std::string human_size(double bytes) {
   static constexpr const char* kUnits[] = {"B", "kB", "MB", "GB", "TB", "PB"};
   int unit = 0;
-  while (bytes >= 1000.0 && unit < 5) bytes /= 1000.0, ++unit;
+  while (bytes >= 1000.0 && unit < 5) {
+    bytes /= 1000.0;
+    ++unit;
+  }
   char buf[32];
   std::snprintf(buf, sizeof buf, "%.4g%s", bytes, kUnits[unit]);
   return buf;
@@ -232,16 +235,22 @@ std::optional<int64_t> parse_bytes(std::string_view text) {
   double scale = 1;
   if (!body.empty()) {
     const char unit = body.back();
-    if (unit == 'b')
-      scale = 1, body.pop_back();
-    else if (unit == 'k')
-      scale = 1024.0, body.pop_back();
-    else if (unit == 'm')
-      scale = 1024.0 * 1024, body.pop_back();
-    else if (unit == 'g')
-      scale = 1024.0 * 1024 * 1024, body.pop_back();
-    else if (unit == 't')
-      scale = 1024.0 * 1024 * 1024 * 1024, body.pop_back();
+    if (unit == 'b') {
+      scale = 1;
+      body.pop_back();
+    } else if (unit == 'k') {
+      scale = 1024.0;
+      body.pop_back();
+    } else if (unit == 'm') {
+      scale = 1024.0 * 1024;
+      body.pop_back();
+    } else if (unit == 'g') {
+      scale = 1024.0 * 1024 * 1024;
+      body.pop_back();
+    } else if (unit == 't') {
+      scale = 1024.0 * 1024 * 1024 * 1024;
+      body.pop_back();
+    }
   }
   double value = 0;
   const auto [end, error] = std::from_chars(body.data(), body.data() + body.size(), value);

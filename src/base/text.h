@@ -39,13 +39,16 @@ bool match_with_stars(size_t pattern_size, size_t text_size, const IsStar& is_st
   size_t p = 0, t = 0, star_text = 0;
   std::optional<size_t> star;
   while (t < text_size) {
-    if (p < pattern_size && is_star(p))
-      star = p++, star_text = t;
-    else if (const size_t consumed = p < pattern_size ? step(p, t) : 0)
-      p += consumed, ++t;
-    else if (star)
-      p = *star + 1, t = ++star_text;
-    else
+    if (p < pattern_size && is_star(p)) {
+      star = p++;
+      star_text = t;
+    } else if (const size_t consumed = p < pattern_size ? step(p, t) : 0) {
+      p += consumed;
+      ++t;
+    } else if (star) {
+      p = *star + 1;
+      t = ++star_text;
+    } else
       return false;
   }
   while (p < pattern_size && is_star(p)) ++p;

@@ -59,8 +59,12 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
     return std::nullopt;
   if (*year <= 1) return WallTime{};
   tm fields{};
-  fields.tm_year = *year - 1900, fields.tm_mon = *month - 1, fields.tm_mday = *day;
-  fields.tm_hour = *hour, fields.tm_min = *minute, fields.tm_sec = *second;
+  fields.tm_year = *year - 1900;
+  fields.tm_mon = *month - 1;
+  fields.tm_mday = *day;
+  fields.tm_hour = *hour;
+  fields.tm_min = *minute;
+  fields.tm_sec = *second;
   if (*year > 2261)
     return WallTime(Duration(INT64_MAX / 2));  // past what nanoseconds hold: far away, never wrapped
   if (*year < 1678) return WallTime{};
@@ -88,7 +92,10 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
 
 std::optional<Duration> parse_duration(std::string_view text) {
   bool negative = false;
-  if (!text.empty() && (text[0] == '-' || text[0] == '+')) negative = text[0] == '-', text.remove_prefix(1);
+  if (!text.empty() && (text[0] == '-' || text[0] == '+')) {
+    negative = text[0] == '-';
+    text.remove_prefix(1);
+  }
   if (text == "0") return Duration(0);
   if (text.empty()) return std::nullopt;
   double total = 0;
@@ -99,19 +106,25 @@ std::optional<Duration> parse_duration(std::string_view text) {
     if (error != std::errc() || !(value >= 0) || text[0] == '-') return std::nullopt;
     text.remove_prefix(static_cast<size_t>(end - text.data()));
     double scale;
-    if (text.starts_with("ns"))
-      scale = 1, text.remove_prefix(2);
-    else if (text.starts_with("us"))
-      scale = 1e3, text.remove_prefix(2);
-    else if (text.starts_with("ms"))
-      scale = 1e6, text.remove_prefix(2);
-    else if (text.starts_with("s"))
-      scale = 1e9, text.remove_prefix(1);
-    else if (text.starts_with("m"))
-      scale = 60e9, text.remove_prefix(1);
-    else if (text.starts_with("h"))
-      scale = 3600e9, text.remove_prefix(1);
-    else
+    if (text.starts_with("ns")) {
+      scale = 1;
+      text.remove_prefix(2);
+    } else if (text.starts_with("us")) {
+      scale = 1e3;
+      text.remove_prefix(2);
+    } else if (text.starts_with("ms")) {
+      scale = 1e6;
+      text.remove_prefix(2);
+    } else if (text.starts_with("s")) {
+      scale = 1e9;
+      text.remove_prefix(1);
+    } else if (text.starts_with("m")) {
+      scale = 60e9;
+      text.remove_prefix(1);
+    } else if (text.starts_with("h")) {
+      scale = 3600e9;
+      text.remove_prefix(1);
+    } else
       return std::nullopt;
     total += value * scale;
   }
@@ -152,7 +165,8 @@ std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
     if (dot != std::string_view::npos)
       for (const char c : text.substr(dot + 1)) {
         if (c < '0' || c > '9') return std::nullopt;
-        ns += (c - '0') * unit, unit /= 10;
+        ns += (c - '0') * unit;
+        unit /= 10;
       }
     return WallTime(Duration(seconds * 1'000'000'000 + ns));
   }

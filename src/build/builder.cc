@@ -15,9 +15,10 @@ namespace panal {
 
 // A build's folder with what is mounted in it.
 static Task<void> remove_build_dir(BuildDeps& deps, std::string dir) {
-  for (const auto& entry : list_dir(dir))
-    (void)deps.layers.unmount(dir + "/" + entry),
-        (void)co_await deps.layers.unmount_rootfs(dir + "/" + entry);
+  for (const auto& entry : list_dir(dir)) {
+    (void)deps.layers.unmount(dir + "/" + entry);
+    (void)co_await deps.layers.unmount_rootfs(dir + "/" + entry);
+  }
   const auto work = [dir] { return remove_tree(dir); };
   if (auto removed = co_await blocking(deps.loop, work, Lane::kLong); !removed)
     log::warn("msg=\"failed to remove a build directory\" dir={} error=\"{}\"", dir, removed.error().message);
@@ -56,9 +57,10 @@ bool is_proxy_arg(const std::string& name) {
 
 Result<> Build::resolve_global_args() {
   const auto set_platform_args = [this](const std::string& prefix, const ImagePlatform& platform) {
-    global_args_[prefix + "PLATFORM"] = platform.text(), global_args_[prefix + "OS"] = platform.os,
-                          global_args_[prefix + "ARCH"] = platform.architecture,
-                          global_args_[prefix + "VARIANT"] = platform.variant;
+    global_args_[prefix + "PLATFORM"] = platform.text();
+    global_args_[prefix + "OS"] = platform.os;
+    global_args_[prefix + "ARCH"] = platform.architecture;
+    global_args_[prefix + "VARIANT"] = platform.variant;
   };
   set_platform_args("BUILD", host_platform());
   set_platform_args("TARGET", request_.platform.value_or(host_platform()));
@@ -145,7 +147,8 @@ Result<> Build::parse_and_plan(std::string_view text) {
                         client_ ? StageSelection::kNeeded : StageSelection::kAlsoUnnamed));
   if (!request_.labels.empty()) {  // one more step of the target
     Instruction instruction;
-    instruction.keyword = Keyword::kLabel, instruction.text = "LABEL",
+    instruction.keyword = Keyword::kLabel;
+    instruction.text = "LABEL";
     instruction.line = file_.stages[plan_.target].from.line;
     for (const auto& [key, value] : request_.labels) {
       const auto quote = [this](const std::string& text) {
@@ -154,7 +157,8 @@ Result<> Build::parse_and_plan(std::string_view text) {
           out += (c == '"' || c == '$' || c == file_.escape ? std::string(1, file_.escape) : "") + c;
         return out + "\"";
       };
-      instruction.pairs.emplace_back(quote(key), quote(value)), instruction.text += " " + key + "=" + value;
+      instruction.pairs.emplace_back(quote(key), quote(value));
+      instruction.text += " " + key + "=" + value;
     }
     file_.stages[plan_.target].steps.push_back(std::move(instruction));
     ++plan_.step_count;
@@ -283,7 +287,10 @@ Task<Result<std::string>> Build::ensure_image(std::string name, std::optional<Im
   CO_TRY(ImageRef ref, parse_tagged_reference(name));
   PullOptions options;
   options.for_builds = local && !matches_platform(**local);  // the name stays with the image that runs here
-  if (platform) options.platform = *platform, options.platform_requested = true;
+  if (platform) {
+    options.platform = *platform;
+    options.platform_requested = true;
+  }
   options.cancel = cancel_;
   for (const auto& [registry, auth] : request_.auths)
     if (registry == ref.domain || registry == "https://" + ref.domain ||
@@ -317,7 +324,8 @@ Task<void> Build::run_stage(size_t stage_index, BuildReporter& reporter) {
   if (!is_cancelled()) {
     StageBuilder stage(*this, reporter, stage_index);
     auto status = co_await stage.run();
-    result.image_id = stage.image_id(), result.pins = stage.release_pins();
+    result.image_id = stage.image_id();
+    result.pins = stage.release_pins();
     result.arguments = stage.arguments();
     result.base_id = stage.base_id();
     if (!status) {

@@ -19,11 +19,15 @@ TEST_CASE("stages that run side by side are told one after the other") {
   Scope scope;
   scope.spawn(collect_output(progress, out));
   const auto emit = [&](size_t stage, const char* text) { scope.spawn(progress.on_output(stage, 1, text)); };
-  emit(1, "b1"), emit(0, "a1");
+  emit(1, "b1");
+  emit(0, "a1");
   CHECK(out == ClassicProgress::stream_line("a1"));
-  emit(1, "b2"), progress.on_stage_finished(1), emit(0, "a2");
+  emit(1, "b2");
+  progress.on_stage_finished(1);
+  emit(0, "a2");
   CHECK(out == ClassicProgress::stream_line("a1") + ClassicProgress::stream_line("a2"));
-  progress.on_stage_finished(2), progress.on_stage_finished(0);
+  progress.on_stage_finished(2);
+  progress.on_stage_finished(0);
   CHECK(out == ClassicProgress::stream_line("a1") + ClassicProgress::stream_line("a2") +
                    ClassicProgress::stream_line("b1") + ClassicProgress::stream_line("b2") + "end");
 }

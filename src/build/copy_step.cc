@@ -120,7 +120,8 @@ Result<CopyRequest> StageBuilder::parse_copy_options(const Instruction& instruct
     TRY(options.chmod, expand_word(instruction.flag("chmod"), escape, lookup));
     TRYV(ModeChange::parse(options.chmod));
   }
-  options.now = now(), options.epoch = build_.epoch_;
+  options.now = now();
+  options.epoch = build_.epoch_;
   return options;
 }
 
@@ -178,8 +179,8 @@ Task<Result<>> StageBuilder::download(const Instruction& instruction, const std:
   }
   const timespec time{parse_last_modified(response.headers["last-modified"]), 0};
   const timespec times[] = {time, time};
-  (void)::chmod(request.save_file.c_str(), 0600),
-      (void)::utimensat(AT_FDCWD, request.save_file.c_str(), times, 0);
+  (void)::chmod(request.save_file.c_str(), 0600);
+  (void)::utimensat(AT_FDCWD, request.save_file.c_str(), times, 0);
   options.trees.push_back({dir, {}});
   co_return Result<>{};
 }
@@ -219,7 +220,8 @@ Task<Result<>> StageBuilder::run_copy(const Instruction& instruction) {
     if (!is_url(source.pattern)) continue;
     has_remote_source = true;
     CO_TRYV(co_await download(instruction, source.pattern, options));
-    source.tree = options.trees.size() - 1, source.pattern = list_dir(options.trees.back().root).at(0);
+    source.tree = options.trees.size() - 1;
+    source.pattern = list_dir(options.trees.back().root).at(0);
     for (const char c : std::exchange(source.pattern, "")) {  // it is a name, no pattern
       if (c == '*' || c == '?' || c == '[' || c == '\\') source.pattern += '\\';
       source.pattern += c;
@@ -244,11 +246,19 @@ static std::string copy_digest_key(const std::string& identity, const CopyReques
   };
   if (options.buildkit_semantics) add("one by one");
   for (const auto& line : options.trees[0].ignore) add(line);
-  for (const auto& source : options.sources) add(source.pattern), add(source.unpack ? "unpack" : "");
-  for (const auto& [name, text] : options.heredocs) add(name), add(text);
+  for (const auto& source : options.sources) {
+    add(source.pattern);
+    add(source.unpack ? "unpack" : "");
+  }
+  for (const auto& [name, text] : options.heredocs) {
+    add(name);
+    add(text);
+  }
   for (const auto& pattern : options.exclude) add(pattern);
-  add(options.destination), add(options.parents ? "parents" : ""), add(options.has_owner ? "owned" : ""),
-      add(options.chmod);
+  add(options.destination);
+  add(options.parents ? "parents" : "");
+  add(options.has_owner ? "owned" : "");
+  add(options.chmod);
   return out;
 }
 

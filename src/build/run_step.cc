@@ -27,7 +27,10 @@ struct StageBuilder::RunMounts {
 
 static Mount bind_mount(const std::string& source, const std::string& target, bool read_only) {
   Mount mount;
-  mount.type = "bind", mount.source = source, mount.target = target, mount.read_only = read_only;
+  mount.type = "bind";
+  mount.source = source;
+  mount.target = target;
+  mount.read_only = read_only;
   return mount;
 }
 
@@ -208,8 +211,9 @@ Task<Result<>> StageBuilder::prepare_mounts(const Instruction& instruction, RunM
         break;
       case RunMount::Type::kTmpfs: {
         Mount tmpfs;
-        tmpfs.type = "tmpfs", tmpfs.target = resolve_mount_target(mount.target, draft_.config.working_dir),
-        tmpfs.tmpfs_size_bytes = mount.size_bytes,
+        tmpfs.type = "tmpfs";
+        tmpfs.target = resolve_mount_target(mount.target, draft_.config.working_dir);
+        tmpfs.tmpfs_size_bytes = mount.size_bytes;
         tmpfs.tmpfs_mode = static_cast<int>(mount.mode.value_or(01777));
         tmpfs.tmpfs_options = {{"exec"}};  // installers run what they unpack into /tmp
         mounts.mounts.push_back(std::move(tmpfs));
@@ -343,9 +347,12 @@ Task<Result<>> StageBuilder::run_command(const Instruction& instruction) {
     CO_TRY(const bool hit, co_await try_cache(created_by, key));
     if (hit) co_return Result<>{};
     config.env.insert(config.env.end(), mounts.environment.begin(), mounts.environment.end());
-    config.image = image_id_, config.cmd = argv, config.entrypoint = std::vector<std::string>{""},
+    config.image = image_id_;
+    config.cmd = argv;
+    config.entrypoint = std::vector<std::string>{""};
     config.healthcheck = HealthConfig{.test = {"NONE"}};
-    host.mounts = mounts.mounts, host.log_config.type = "none";
+    host.mounts = mounts.mounts;
+    host.log_config.type = "none";
     CO_TRY(const int exit_code, co_await run_container(created_by, key, std::move(config), std::move(host),
                                                        std::move(mounts.secret_environment)));
     if (exit_code == 0) co_return Result<>{};

@@ -157,9 +157,14 @@ Task<Result<bool>> StageBuilder::try_imported_cache(const std::string& created_b
       cache_image.fetch_layers = nullptr;
     }
     Images::CommitOptions options;
-    options.parent = image_id_, options.chain_ids = current.chain_ids, options.config = draft_.config,
-    options.author = draft_.author, options.created_by = created_by, options.build_key = key;
-    options.platform = platform_, options.layer_in_chain = adds_layer,
+    options.parent = image_id_;
+    options.chain_ids = current.chain_ids;
+    options.config = draft_.config;
+    options.author = draft_.author;
+    options.created_by = created_by;
+    options.build_key = key;
+    options.platform = platform_;
+    options.layer_in_chain = adds_layer;
     options.created = parse_rfc3339(candidate.history[steps].created);
     if (adds_layer) options.chain_ids.push_back(candidate.chain_ids[layers]);
     const LayerWriter write_nothing = [](Sink) -> Task<Result<>> { co_return Result<>{}; };
@@ -176,9 +181,13 @@ Task<Result<>> StageBuilder::commit(std::string created_by, std::string key, Lay
     CO_TRY(const Image* parent, deps_.images.find(image_id_));
     options.chain_ids = parent->chain_ids;
   }
-  options.parent = image_id_, options.config = draft_.config, options.author = draft_.author,
-  options.created_by = std::move(created_by), options.build_key = std::move(key);
-  options.platform = platform_, options.created = now();
+  options.parent = image_id_;
+  options.config = draft_.config;
+  options.author = draft_.author;
+  options.created_by = std::move(created_by);
+  options.build_key = std::move(key);
+  options.platform = platform_;
+  options.created = now();
   options.preceding_history = std::exchange(deferred_history_, {});
   if (!write_layer) write_layer = [](Sink) -> Task<Result<>> { co_return Result<>{}; };
   CO_TRY(const std::string id, co_await deps_.images.commit(std::move(options), std::move(write_layer)));
@@ -232,7 +241,8 @@ Task<Result<>> StageBuilder::resolve_base() {
   }
   if (!image_id_.empty()) {
     CO_TRY(const Image* image, deps_.images.find(image_id_));
-    draft_.config = image->config, draft_.author = image->author;
+    draft_.config = image->config;
+    draft_.author = image->author;
     platform_ = platform_of(*image);
   }
   set_env(draft_.config.env, kDefaultPathEnv, false);

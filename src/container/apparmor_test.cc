@@ -10,8 +10,10 @@ namespace panal {
 
 TEST_CASE("under which AppArmor profile a container runs") {
   HostConfig plain, custom, unconfined, privileged;
-  custom.security_opt = {"apparmor=mine"}, unconfined.security_opt = {"apparmor:unconfined"};
-  privileged.privileged = true, privileged.security_opt = {"apparmor=mine"};
+  custom.security_opt = {"apparmor=mine"};
+  unconfined.security_opt = {"apparmor:unconfined"};
+  privileged.privileged = true;
+  privileged.security_opt = {"apparmor=mine"};
   HostFeatures no_apparmor, kernel_only, with_default_profile;
   kernel_only.apparmor = with_default_profile.apparmor = with_default_profile.apparmor_default = true;
   for (const auto* host : {&plain, &custom, &unconfined, &privileged})

@@ -13,7 +13,8 @@ TEST_CASE("defaults fill in what a container does not ask for") {
   defaults.cgroupns_mode = "private";
   HostConfig h, privileged;
   privileged.privileged = true;
-  apply_defaults(h, defaults, "crun"), apply_defaults(privileged, defaults, "crun");
+  apply_defaults(h, defaults, "crun");
+  apply_defaults(privileged, defaults, "crun");
   CHECK(h.cgroupns_mode == "private");
   CHECK(privileged.cgroupns_mode == "host");
   CHECK(h.log_config == LogConfig{"local", {{"max-size", "1m"}, {"max-file", "3"}}});
@@ -28,12 +29,17 @@ TEST_CASE("what a container asks for stands") {
   ContainerDefaults defaults;
   defaults.log = {"local", {{"max-size", "1m"}, {"max-file", "3"}}};
   defaults.ulimits = {{"nofile", {"nofile", 10, 20}}};
-  defaults.init = true, defaults.no_new_privileges = true, defaults.ipc_mode = "shareable";
+  defaults.init = true;
+  defaults.no_new_privileges = true;
+  defaults.ipc_mode = "shareable";
   HostConfig h;
   h.log_config = {"local", {{"max-file", "9"}}};
   h.ulimits = {{"nofile", 1, 2}};
-  h.cgroupns_mode = "private", h.init = false, h.security_opt = {"no-new-privileges=false"},
-  h.ipc_mode = "host", h.shm_size = 77;
+  h.cgroupns_mode = "private";
+  h.init = false;
+  h.security_opt = {"no-new-privileges=false"};
+  h.ipc_mode = "host";
+  h.shm_size = 77;
   apply_defaults(h, defaults, "other");
   CHECK(h.runtime == "other");
   CHECK(h.log_config.config == std::map<std::string, std::string>{{"max-file", "9"}, {"max-size", "1m"}});

@@ -51,9 +51,10 @@ std::vector<std::string> link_variables(const std::string& name, const std::stri
   };
   if (!ports.empty()) out.push_back(env_prefix + "_PORT=" + url(*ports.begin()));
   for (const auto& p : ports) {
-    out.push_back(prefix(p) + "=" + url(p)), out.push_back(prefix(p) + "_ADDR=" + address);
-    out.push_back(prefix(p) + "_PORT=" + std::to_string(p.number)),
-        out.push_back(prefix(p) + "_PROTO=" + p.protocol);
+    out.push_back(prefix(p) + "=" + url(p));
+    out.push_back(prefix(p) + "_ADDR=" + address);
+    out.push_back(prefix(p) + "_PORT=" + std::to_string(p.number));
+    out.push_back(prefix(p) + "_PROTO=" + p.protocol);
   }
   out.push_back(env_prefix + "_NAME=/" + name + "/" + alias);
   for (const auto& e : target.env) {

@@ -252,9 +252,10 @@ std::string oci_config(const Container& c, const OciInputs& inputs) {
                                  {"gid", d.gid}});
   if (!devices.empty()) linux_section["devices"] = devices;
   linux_section["namespaces"] = namespaces_json(c, inputs);
-  if (!inputs.ids.empty())
-    linux_section["uidMappings"] = id_map_json(inputs.ids.uids),
+  if (!inputs.ids.empty()) {
+    linux_section["uidMappings"] = id_map_json(inputs.ids.uids);
     linux_section["gidMappings"] = id_map_json(inputs.ids.gids);
+  }
   JsonObject sysctl;
   if (!c.config.domainname.empty() && inputs.uts_ns.empty())
     sysctl["kernel.domainname"] = c.config.domainname;

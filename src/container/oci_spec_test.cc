@@ -14,17 +14,26 @@ const Strings kDaemonCapabilities = {"CAP_CHOWN", "CAP_KILL", "CAP_NET_RAW", "CA
 
 Strings caps(Strings add, Strings drop, bool privileged = false) {
   HostConfig h;
-  h.cap_add = std::move(add), h.cap_drop = std::move(drop), h.privileged = privileged;
+  h.cap_add = std::move(add);
+  h.cap_drop = std::move(drop);
+  h.privileged = privileged;
   return capability_set(h, kDaemonCapabilities);
 }
 Container container() {
   Container c;
-  c.id = "id", c.hostname = "host", c.path = "sh", c.args = {"-c", "true"};
+  c.id = "id";
+  c.hostname = "host";
+  c.path = "sh";
+  c.args = {"-c", "true"};
   return c;
 }
 Json config(const Container& c, OciInputs inputs = {}) {
-  inputs.rootfs = "/root", inputs.network_ns = "/run/ns", inputs.daemon_capabilities = kDaemonCapabilities,
-  inputs.hosts_file = "/h", inputs.resolv_file = "/r", inputs.hostname_file = "/n";
+  inputs.rootfs = "/root";
+  inputs.network_ns = "/run/ns";
+  inputs.daemon_capabilities = kDaemonCapabilities;
+  inputs.hosts_file = "/h";
+  inputs.resolv_file = "/r";
+  inputs.hostname_file = "/n";
   return parse_json(oci_config(c, inputs)).value();
 }
 
@@ -73,7 +82,8 @@ TEST_CASE("the runtime's configuration isolates as Docker does") {
                                                  {"writable-cgroups=false", true, "ro"},
                                                  {"disable", true, "rw"}}) {
     Container c = container();
-    c.host.security_opt = {option}, c.host.privileged = privileged;
+    c.host.security_opt = {option};
+    c.host.privileged = privileged;
     const Json spec = config(c);
     for (const auto& m : spec.at_pointer("/mounts").get_array())
       if (m.at("destination") == "/sys/fs/cgroup") CHECK(m.at_pointer("/options/0") == mode);
@@ -86,7 +96,8 @@ TEST_CASE("what device requests add to the runtime's configuration") {
   c.mounts.push_back({.type = "bind", .source = "/mine", .destination = "/taken"});
   OciInputs inputs;
   inputs.user.gid = 5;
-  inputs.edits.env = {"A=theirs", "B=2"}, inputs.edits.gids = {0, 5, 44};
+  inputs.edits.env = {"A=theirs", "B=2"};
+  inputs.edits.gids = {0, 5, 44};
   inputs.edits.mounts = {{"/lib/a", "/deep/er", "", {"ro", "bind"}},
                          {"/lib/b", "/taken", "", {}},
                          {"shm", "/dev/shm", "tmpfs", {"size=1k"}}};
@@ -121,8 +132,9 @@ TEST_CASE("privileged, read-only, limits and host namespaces") {
   CHECK(!config(c).at("linux").get_object().contains("maskedPaths"));
   CHECK(config(c).at_pointer("/linux/resources/devices/0/allow") == true);
   c = container();
-  c.host.readonly_rootfs = true, c.host.memory = 64 << 20, c.host.nano_cpus = 1'500'000'000,
-  c.host.pids_limit = 100, c.host.security_opt = {"no-new-privileges"};
+  c.host.readonly_rootfs = true;
+  c.host.memory = 64 << 20, c.host.nano_cpus = 1'500'000'000, c.host.pids_limit = 100,
+  c.host.security_opt = {"no-new-privileges"};
   const Json spec = config(c);
   CHECK(spec.at_pointer("/root/readonly") == true);
   CHECK(spec.at_pointer("/linux/resources/memory/limit") == (64 << 20));
@@ -131,7 +143,9 @@ TEST_CASE("privileged, read-only, limits and host namespaces") {
   CHECK(spec.at_pointer("/linux/resources/pids/limit") == 100);
   CHECK(spec.at_pointer("/process/noNewPrivileges") == true);
   OciInputs inputs;
-  inputs.pid_ns = "host", inputs.uts_ns = "host", inputs.ipc_ns = "/proc/7/ns/ipc";
+  inputs.pid_ns = "host";
+  inputs.uts_ns = "host";
+  inputs.ipc_ns = "/proc/7/ns/ipc";
   const Json host = config(container(), inputs);
   for (const auto& n : host.at_pointer("/linux/namespaces").get_array()) {
     CHECK(n.at("type") != "pid");
@@ -146,7 +160,8 @@ TEST_CASE("a user namespace: its file, its map, and what only the host's root ma
   OciInputs inputs;
   CHECK(!config(c, inputs).at_pointer("/linux").get_object().contains("uidMappings"));
   CHECK(config(c, inputs).at_pointer("/process/oomScoreAdj").get_int64() == -7);
-  inputs.user_ns = "/run/ns.user", inputs.ids = {{{0, 1000, 10}, {10, 5000, 1}}, {{0, 2000, 10}}},
+  inputs.user_ns = "/run/ns.user";
+  inputs.ids = {{{0, 1000, 10}, {10, 5000, 1}}, {{0, 2000, 10}}};
   inputs.mount_mqueue = false;
   inputs.submounts = {{.type = "bind", .source = "/s/below", .destination = "/d/below"}};
   const Json spec = config(c, inputs);
@@ -163,7 +178,9 @@ TEST_CASE("a user namespace: its file, its map, and what only the host's root ma
 
 TEST_CASE("an unprivileged user has no effective capabilities") {
   OciInputs inputs;
-  inputs.user.uid = 1000, inputs.user.gid = 7, inputs.user.groups = {7, 9};
+  inputs.user.uid = 1000;
+  inputs.user.gid = 7;
+  inputs.user.groups = {7, 9};
   const Json spec = config(container(), inputs);
   CHECK(spec.at_pointer("/process/capabilities/effective").get_array().empty());
   CHECK(!spec.at_pointer("/process/capabilities/bounding").get_array().empty());
@@ -173,10 +190,18 @@ TEST_CASE("an unprivileged user has no effective capabilities") {
 TEST_CASE("mounts lie in order of depth, and a user's file wins over Docker's") {
   Container c = container();
   MountPoint deep, top, hosts, tmp;
-  deep.type = top.type = hosts.type = "bind", deep.destination = "/a/b", deep.source = "/1",
-  top.destination = "/a", top.source = "/2", top.rw = false, hosts.destination = "/etc/hosts",
+  deep.type = top.type = hosts.type = "bind";
+  deep.destination = "/a/b";
+  deep.source = "/1";
+  top.destination = "/a";
+  top.source = "/2";
+  top.rw = false;
+  hosts.destination = "/etc/hosts";
   hosts.source = "/mine";
-  tmp.type = "tmpfs", tmp.destination = "/t", tmp.mode = "exec", tmp.tmpfs_size_bytes = 5,
+  tmp.type = "tmpfs";
+  tmp.destination = "/t";
+  tmp.mode = "exec";
+  tmp.tmpfs_size_bytes = 5;
   tmp.tmpfs_mode = 0700;
   c.mounts = {deep, top, hosts, tmp};
   size_t at_top = 0, at_deep = 0, n = 0, etc_hosts = 0;
@@ -198,13 +223,19 @@ TEST_CASE("mounts lie in order of depth, and a user's file wins over Docker's") 
 TEST_CASE("devices, their rules, profile, annotations' neighbours and what is bound in a mount's stead") {
   Container c = container();
   MountPoint sub;
-  sub.type = "volume", sub.destination = "/m", sub.source = "/volume", sub.subpath = "a",
+  sub.type = "volume";
+  sub.destination = "/m";
+  sub.source = "/volume";
+  sub.subpath = "a";
   sub.recursive = false;
   c.mounts = {sub};
-  c.host.device_cgroup_rules = {"c 10:* rw"}, c.host.oom_score_adj = -5;
+  c.host.device_cgroup_rules = {"c 10:* rw"};
+  c.host.oom_score_adj = -5;
   OciInputs inputs;
-  inputs.devices = {{"/dev/x", 'b', 8, 1, 0660, 0, 6, "r"}}, inputs.cgroup = "/parent/id",
-  inputs.apparmor = "mine", inputs.source_overrides = {{"/m", "/bound"}},
+  inputs.devices = {{"/dev/x", 'b', 8, 1, 0660, 0, 6, "r"}};
+  inputs.cgroup = "/parent/id";
+  inputs.apparmor = "mine";
+  inputs.source_overrides = {{"/m", "/bound"}};
   inputs.link_env = {"DB_NAME=/web/db"};
   const Json spec = config(c, inputs);
   CHECK(spec.at_pointer("/linux/cgroupsPath") == "/parent/id");

@@ -180,15 +180,19 @@ Result<HostConfig> apply_update(HostConfig host, const UpdateRequest& request, c
   const auto update_if_set = [](auto& into, const auto& from) {
     if (from != std::decay_t<decltype(from)>{}) into = from;
   };
-  update_if_set(host.memory, limits.memory), update_if_set(host.memory_swap, limits.memory_swap),
-      update_if_set(host.memory_reservation, limits.memory_reservation);
-  update_if_set(host.nano_cpus, limits.nano_cpus), update_if_set(host.cpu_shares, limits.cpu_shares),
-      update_if_set(host.cpu_period, limits.cpu_period), update_if_set(host.cpu_quota, limits.cpu_quota);
-  update_if_set(host.cpuset_cpus, limits.cpuset_cpus), update_if_set(host.cpuset_mems, limits.cpuset_mems),
-      update_if_set(host.pids_limit, limits.pids_limit);
-  update_if_set(host.blkio.weight, limits.blkio.weight),
-      update_if_set(host.cpu_rt_period, limits.cpu_rt_period),
-      update_if_set(host.cpu_rt_runtime, limits.cpu_rt_runtime);
+  update_if_set(host.memory, limits.memory);
+  update_if_set(host.memory_swap, limits.memory_swap);
+  update_if_set(host.memory_reservation, limits.memory_reservation);
+  update_if_set(host.nano_cpus, limits.nano_cpus);
+  update_if_set(host.cpu_shares, limits.cpu_shares);
+  update_if_set(host.cpu_period, limits.cpu_period);
+  update_if_set(host.cpu_quota, limits.cpu_quota);
+  update_if_set(host.cpuset_cpus, limits.cpuset_cpus);
+  update_if_set(host.cpuset_mems, limits.cpuset_mems);
+  update_if_set(host.pids_limit, limits.pids_limit);
+  update_if_set(host.blkio.weight, limits.blkio.weight);
+  update_if_set(host.cpu_rt_period, limits.cpu_rt_period);
+  update_if_set(host.cpu_rt_runtime, limits.cpu_rt_runtime);
   if (request.weights) host.blkio.weights = *request.weights;
   if (request.read_bps) host.blkio.read_bps = *request.read_bps;
   if (request.write_bps) host.blkio.write_bps = *request.write_bps;
@@ -250,8 +254,10 @@ Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers&
   if (!memory.empty()) out["memory"] = memory;
   JsonObject cpu;
   if (host.cpu_shares > 0) cpu["shares"] = host.cpu_shares;
-  if (host.nano_cpus > 0)
-    cpu["period"] = 100000, cpu["quota"] = std::max<int64_t>(host.nano_cpus / 10000, 1000);
+  if (host.nano_cpus > 0) {
+    cpu["period"] = 100000;
+    cpu["quota"] = std::max<int64_t>(host.nano_cpus / 10000, 1000);
+  }
   if (host.cpu_period > 0) cpu["period"] = host.cpu_period;
   if (host.cpu_quota != 0) cpu["quota"] = host.cpu_quota;
   if (!host.cpuset_cpus.empty()) cpu["cpus"] = host.cpuset_cpus;
@@ -262,10 +268,10 @@ Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers&
   JsonObject io;
   if (host.blkio.weight > 0) io["weight"] = host.blkio.weight;
   add_device_limits(io, "weightDevice", host.blkio.weights, block_devices);
-  add_device_limits(io, "throttleReadBpsDevice", host.blkio.read_bps, block_devices),
-      add_device_limits(io, "throttleWriteBpsDevice", host.blkio.write_bps, block_devices);
-  add_device_limits(io, "throttleReadIOPSDevice", host.blkio.read_iops, block_devices),
-      add_device_limits(io, "throttleWriteIOPSDevice", host.blkio.write_iops, block_devices);
+  add_device_limits(io, "throttleReadBpsDevice", host.blkio.read_bps, block_devices);
+  add_device_limits(io, "throttleWriteBpsDevice", host.blkio.write_bps, block_devices);
+  add_device_limits(io, "throttleReadIOPSDevice", host.blkio.read_iops, block_devices);
+  add_device_limits(io, "throttleWriteIOPSDevice", host.blkio.write_iops, block_devices);
   if (!io.empty()) out["blockIO"] = io;
   if (host.pids_limit.value_or(0) > 0) out["pids"] = JsonObject{{"limit", *host.pids_limit}};
   return out;

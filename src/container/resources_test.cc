@@ -36,8 +36,10 @@ TEST_CASE("impossible limits are refused with Docker's words") {
   CHECK(error_of([](HostConfig& host) { host.nano_cpus = 4'000'000'000; }) == "");
   CHECK(error_of([](HostConfig& host) { host.nano_cpus = 4'000'000'001; }) ==
         "range of CPUs is from 0.01 to 4.00, as there are only 4 CPUs available");
-  CHECK(error_of([](HostConfig& host) { host.nano_cpus = 1, host.cpu_quota = 5000; }) ==
-        "Conflicting options: Nano CPUs and CPU Quota cannot both be set.");
+  CHECK(error_of([](HostConfig& host) {
+          host.nano_cpus = 1;
+          host.cpu_quota = 5000;
+        }) == "Conflicting options: Nano CPUs and CPU Quota cannot both be set.");
   CHECK(error_of([](HostConfig& host) { host.cpuset_cpus = "1,3"; }) == "");
   CHECK(error_of([](HostConfig& host) { host.cpuset_cpus = "3-4"; }) ==
         "Requested CPUs are not available - requested 3-4, available: 0-3");
@@ -46,7 +48,8 @@ TEST_CASE("impossible limits are refused with Docker's words") {
         "Requested memory nodes are not available - requested 1, available: 0");
   CHECK(error_of([](HostConfig& host) { host.cpu_period = 999; }) != "");
   HostConfig oversized;
-  oversized.nano_cpus = 1'000'000'000'000, oversized.cpuset_cpus = "77";
+  oversized.nano_cpus = 1'000'000'000'000;
+  oversized.cpuset_cpus = "77";
   CHECK(check_resources(oversized, {}));  // a machine that is not known is not judged
 }
 
@@ -88,8 +91,10 @@ TEST_CASE("limits in the runtime's form") {
 
 TEST_CASE("limits of block devices, by their numbers") {
   HostConfig host;
-  host.blkio.weight = 300, host.blkio.weights = {{"/dev/a", 200}},
-  host.blkio.read_bps = {{"/dev/a", 1 << 20}, {"/dev/unknown", 1}}, host.blkio.write_iops = {{"/dev/b", 50}};
+  host.blkio.weight = 300;
+  host.blkio.weights = {{"/dev/a", 200}};
+  host.blkio.read_bps = {{"/dev/a", 1 << 20}, {"/dev/unknown", 1}};
+  host.blkio.write_iops = {{"/dev/b", 50}};
   const Json j = resources_json(host, false, {{"/dev/a", {8, 0}}, {"/dev/b", {8, 16}}});
   CHECK(j.at_pointer("/blockIO/weight") == 300);
   CHECK(j.at_pointer("/blockIO/weightDevice") == Json{{{"major", 8}, {"minor", 0}, {"weight", 200}}});
@@ -116,7 +121,9 @@ TEST_CASE("an update replaces whole lists of devices, and lifts what is named no
 
 TEST_CASE("what the kernel cannot do is dropped with Docker's warnings") {
   HostConfig host;
-  host.oom_kill_disable = true, host.memory_swappiness = 60, host.blkio.weight = 300;
+  host.oom_kill_disable = true;
+  host.memory_swappiness = 60;
+  host.blkio.weight = 300;
   HostFeatures machine = kMachine;
   machine.blkio_weight = false;
   HostConfig v1 = host, v2 = host;

@@ -17,7 +17,10 @@ struct Argument {
 };
 template <class A>
 void fields(A& a, Argument& x) {
-  a("index", x.index), a("value", x.value), a("valueTwo", x.value_two), a("op", x.op);
+  a("index", x.index);
+  a("value", x.value);
+  a("valueTwo", x.value_two);
+  a("op", x.op);
 }
 struct Condition {
   std::vector<std::string> caps, arches;
@@ -25,7 +28,9 @@ struct Condition {
 };
 template <class A>
 void fields(A& a, Condition& c) {
-  a("caps", c.caps), a("arches", c.arches), a("minKernel", c.min_kernel);
+  a("caps", c.caps);
+  a("arches", c.arches);
+  a("minKernel", c.min_kernel);
 }
 struct Rule {
   std::string name, action;
@@ -36,8 +41,13 @@ struct Rule {
 };
 template <class A>
 void fields(A& a, Rule& r) {
-  a("name", r.name), a("names", r.names), a("action", r.action), a("args", r.args),
-      a("errnoRet", r.errno_ret), a("includes", r.includes), a("excludes", r.excludes);
+  a("name", r.name);
+  a("names", r.names);
+  a("action", r.action);
+  a("args", r.args);
+  a("errnoRet", r.errno_ret);
+  a("includes", r.includes);
+  a("excludes", r.excludes);
 }
 struct ArchMap {
   std::string architecture;
@@ -45,7 +55,8 @@ struct ArchMap {
 };
 template <class A>
 void fields(A& a, ArchMap& m) {
-  a("architecture", m.architecture), a("subArchitectures", m.sub_architectures);
+  a("architecture", m.architecture);
+  a("subArchitectures", m.sub_architectures);
 }
 struct Profile {
   std::string default_action;
@@ -56,9 +67,14 @@ struct Profile {
 };
 template <class A>
 void fields(A& a, Profile& p) {
-  a("defaultAction", p.default_action), a("defaultErrnoRet", p.default_errno),
-      a("architectures", p.architectures), a("flags", p.flags);
-  a("archMap", p.arch_map), a("syscalls", p.rules), a.refuse("listenerPath"), a.refuse("listenerMetadata");
+  a("defaultAction", p.default_action);
+  a("defaultErrnoRet", p.default_errno);
+  a("architectures", p.architectures);
+  a("flags", p.flags);
+  a("archMap", p.arch_map);
+  a("syscalls", p.rules);
+  a.refuse("listenerPath");
+  a.refuse("listenerMetadata");
 }
 
 constexpr size_t kMaxRules = 4096, kMaxNames = 65536;

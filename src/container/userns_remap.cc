@@ -97,7 +97,8 @@ Result<std::vector<IdRange>> parse_subordinate_ids(const RemapUser& user, const 
             return range.host_id < other.host_id + other.count && other.host_id < range.host_id + range.count;
           }))
         return fail(Code::kInvalid, file + ": " + line + " overlaps another range of the same user");
-      out.push_back(range), container_id += range.count;
+      out.push_back(range);
+      container_id += range.count;
     }
     if (!out.empty()) break;
   }

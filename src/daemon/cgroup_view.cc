@@ -54,7 +54,8 @@ HostFeatures host_limits(int cpus) {
   int major = 0, minor = 0;
   if (::uname(&kernel) == 0 && std::sscanf(kernel.release, "%d.%d", &major, &minor) == 2)
     limits.recursive_read_only = major > 5 || (major == 5 && minor >= 12);
-  limits.apparmor = apparmor_enabled(), limits.apparmor_default = limits.apparmor && apparmor_parser_exists();
+  limits.apparmor = apparmor_enabled();
+  limits.apparmor_default = limits.apparmor && apparmor_parser_exists();
   return limits;
 }
 

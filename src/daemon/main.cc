@@ -386,8 +386,14 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "panald: %s\nSee 'panal daemon --help'.\n", options.error().message.c_str());
     return 125;
   }
-  if (options->help) return std::fputs(options_help().c_str(), stdout), 0;
-  if (options->version) return std::printf("Panal version %s\n", kVersion), 0;
+  if (options->help) {
+    std::fputs(options_help().c_str(), stdout);
+    return 0;
+  }
+  if (options->version) {
+    std::printf("Panal version %s\n", kVersion);
+    return 0;
+  }
   if (options->validate) {
     for (const auto& warning : options->warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
     std::fputs("configuration OK\n", stderr);

@@ -56,20 +56,25 @@ static void detect_cgroup_support(SystemInfo& info) {
     const auto is_enabled = [&](const char* name) {
       return std::ranges::find(controllers, name) != controllers.end();
     };
-    info.memory_limit = info.swap_limit = is_enabled("memory"),
-    info.cpu_shares = info.cpu_quota = is_enabled("cpu"), info.cpu_set = is_enabled("cpuset"),
+    info.memory_limit = info.swap_limit = is_enabled("memory");
+    info.cpu_shares = info.cpu_quota = is_enabled("cpu");
+    info.cpu_set = is_enabled("cpuset");
     info.pids_limit = is_enabled("pids");
     return;
   }
   info.memory_limit = has("memory/memory.limit_in_bytes") || has("memory/memory.usage_in_bytes");
   info.swap_limit = has("memory/memory.memsw.limit_in_bytes") || has("memory/memory.memsw.usage_in_bytes");
-  info.oom_kill_disable = has("memory/memory.oom_control"), info.cpu_shares = has("cpu/cpu.shares"),
+  info.oom_kill_disable = has("memory/memory.oom_control");
+  info.cpu_shares = has("cpu/cpu.shares");
   info.cpu_quota = has("cpu/cpu.cfs_quota_us");
-  info.cpu_set = has("cpuset/cpuset.cpus"), info.pids_limit = has("pids");
+  info.cpu_set = has("cpuset/cpuset.cpus");
+  info.pids_limit = has("pids");
 }
 
 void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options) {
-  info.debug = options.debug, info.labels = options.labels, info.live_restore = options.live_restore;
+  info.debug = options.debug;
+  info.labels = options.labels;
+  info.live_restore = options.live_restore;
   info.default_runtime = options.default_runtime;
   info.runtimes = options.runtime_programs;
 }
@@ -91,8 +96,10 @@ SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
   ::sysinfo(&memory);
   info.memory_bytes = static_cast<int64_t>(memory.totalram) * memory.mem_unit;
   info.cpus = static_cast<int>(::sysconf(_SC_NPROCESSORS_ONLN));
-  info.data_root = options.data_root, info.file_system = file_system_of(options.data_root),
-  info.logging_driver = options.log_driver, info.cdi_spec_dirs = options.cdi_spec_dirs;
+  info.data_root = options.data_root;
+  info.file_system = file_system_of(options.data_root);
+  info.logging_driver = options.log_driver;
+  info.cdi_spec_dirs = options.cdi_spec_dirs;
   for (const auto& pool : options.default_address_pools)
     info.address_pools.emplace_back(pool.base, pool.size);
   info.experimental = options.experimental;
@@ -115,7 +122,8 @@ SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
 
 DeviceDrivers find_device_drivers(const DaemonOptions& options) {
   DeviceDrivers out;
-  out.cdi_dirs = options.cdi_spec_dirs, out.nvidia_hook = find_program("nvidia-container-runtime-hook");
+  out.cdi_dirs = options.cdi_spec_dirs;
+  out.nvidia_hook = find_program("nvidia-container-runtime-hook");
   out.nvidia_cdi = !out.cdi_dirs.empty() && !find_program("nvidia-cdi-hook").empty();
   out.amd = !find_program("amd-container-runtime").empty();
   if (!out.nvidia_hook.empty())

@@ -17,7 +17,8 @@ namespace panal {
 static Result<> run_command(std::vector<std::string> argv) {
   const std::string name = argv[0];
   SpawnOptions command;
-  command.argv = std::move(argv), command.fds = {{2, 2}};
+  command.argv = std::move(argv);
+  command.fds = {{2, 2}};
   TRY(const int pid, spawn(command));
   int status = 0;
   if (::waitpid(pid, &status, 0) != pid || status != 0) return fail(Code::kInternal, name + " failed");

@@ -52,7 +52,8 @@ static std::string replace_matches(const std::string& value, const std::string& 
       out += value[i++];
       continue;
     }
-    out += text, i += length;
+    out += text;
+    i += length;
     if (!all) return out + value.substr(i);
   }
   return out;
@@ -94,13 +95,19 @@ class Expander {
   int depth_ = 0;
 
  private:
-  void append(char c) { expanded_ += c, word_ += c, in_word_ = true; }
+  void append(char c) {
+    expanded_ += c;
+    word_ += c;
+    in_word_ = true;
+  }
   void append_or_split(char c) {
     expanded_ += c;
     if (c == ' ' || c == '\t' || c == '\n')
       end_word();
-    else
-      word_ += c, in_word_ = true;
+    else {
+      word_ += c;
+      in_word_ = true;
+    }
   }
   void end_word() {
     if (in_word_) words_.push_back(std::exchange(word_, {}));
@@ -133,7 +140,8 @@ class Expander {
         if (text_[pos_] != '"' && text_[pos_] != '$' && text_[pos_] != escape_) append(c);
         append(text_[pos_++]);
       } else {
-        append(c), ++pos_;
+        append(c);
+        ++pos_;
       }
     }
     return fail(invalid("unexpected end of statement while looking for matching double-quote"));
@@ -184,11 +192,13 @@ class Expander {
         } else {
           TRYV(text_[pos_] == '"' ? nested.read_double_quoted() : nested.read_single_quoted());
         }
-        out += nested.expanded_, pos_ += nested.pos_;
+        out += nested.expanded_;
+        pos_ += nested.pos_;
       } else if (text_[pos_] == escape_ && pos_ + 1 < text_.size()) {
         if (text_[pos_ + 1] == '*' || text_[pos_ + 1] == '?' || text_[pos_ + 1] == '\\')
           out += '\\';  // stays one for the pattern
-        out += text_[pos_ + 1], pos_ += 2;
+        out += text_[pos_ + 1];
+        pos_ += 2;
       } else {
         out += text_[pos_++];
       }

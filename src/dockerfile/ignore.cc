@@ -85,8 +85,10 @@ static std::u32string decode_utf8(std::string_view text) {
                                                               : 0;
     bool valid = length > 0 && i + length <= text.size();
     char32_t code = length == 1 ? byte(0) : byte(0) & (0x7fu >> length);
-    for (size_t k = 1; valid && k < length; ++k)
-      valid = (byte(k) & 0xc0) == 0x80, code = code << 6 | (byte(k) & 63u);
+    for (size_t k = 1; valid && k < length; ++k) {
+      valid = (byte(k) & 0xc0) == 0x80;
+      code = code << 6 | (byte(k) & 63u);
+    }
     out += valid ? code : 0x110000u + byte(0);
     i += valid ? length : 1;
   }

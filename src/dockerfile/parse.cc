@@ -161,7 +161,9 @@ Parsed check_onbuild(const Instruction& instruction, std::string_view name, char
   if (trigger == "FROM" || trigger == "MAINTAINER")
     return fail(invalid(trigger + " isn't allowed as an ONBUILD trigger"));
   SourceLine line;
-  line.line = instruction.line, line.text = instruction.rest, line.heredocs = instruction.heredocs;
+  line.line = instruction.line;
+  line.text = instruction.rest;
+  line.heredocs = instruction.heredocs;
   TRYV(parse_instruction(line, escape, name));
   return {};
 }
@@ -364,7 +366,8 @@ Result<Instruction> parse_instruction(const SourceLine& line, char escape, std::
 Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name) {
   TRY(auto source, read_dockerfile(text, name));
   Dockerfile out;
-  out.escape = source.escape, out.warnings = std::move(source.warnings);
+  out.escape = source.escape;
+  out.warnings = std::move(source.warnings);
   for (const auto& line : source.lines) {
     TRY(auto instruction, parse_instruction(line, out.escape, name));
     const auto error_at = [&](std::string message) {

@@ -95,13 +95,15 @@ static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool&
   while (i < word.size() && is_blank(word[i])) ++i;
   for (char quote = 0; i < word.size(); ++i) {
     const char c = word[i];
-    if (quote ? c == quote : c == '"' || c == '\'')
-      quote = quote ? 0 : c, out.expand = false;
-    else if (!quote && c == '<')
+    if (quote ? c == quote : c == '"' || c == '\'') {
+      quote = quote ? 0 : c;
+      out.expand = false;
+    } else if (!quote && c == '<')
       return std::nullopt;  // "<<<word" is the shell's
-    else if (!quote && c == '\\' && i + 1 < word.size())
-      out.name += word[++i], out.expand = false;
-    else
+    else if (!quote && c == '\\' && i + 1 < word.size()) {
+      out.name += word[++i];
+      out.expand = false;
+    } else
       out.name += c;
   }
   if (out.name.empty() || std::ranges::any_of(out.name, [](char c) { return c == '/' || c == '\n'; }))

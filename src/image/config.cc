@@ -15,7 +15,8 @@ struct RootFs {
 };
 template <class A>
 void fields(A& a, RootFs& r) {
-  a("type", r.type), a("diff_ids", r.diff_ids);
+  a("type", r.type);
+  a("diff_ids", r.diff_ids);
 }
 struct ConfigFile {
   std::string architecture, os, variant, author, created, comment;
@@ -25,10 +26,15 @@ struct ConfigFile {
 };
 template <class A>
 void fields(A& a, ConfigFile& file) {
-  a("architecture", file.architecture), a("os", file.os), a.opt("variant", file.variant),
-      a.opt("author", file.author), a.opt("created", file.created);
-  a.opt("comment", file.comment), a("config", file.config), a("rootfs", file.rootfs),
-      a.opt("history", file.history);
+  a("architecture", file.architecture);
+  a("os", file.os);
+  a.opt("variant", file.variant);
+  a.opt("author", file.author);
+  a.opt("created", file.created);
+  a.opt("comment", file.comment);
+  a("config", file.config);
+  a("rootfs", file.rootfs);
+  a.opt("history", file.history);
 }
 
 // Old builders wrote a string where the specification has a list of strings.
@@ -50,10 +56,15 @@ Result<Image> image_from_config(const std::string& config_json, const std::strin
   if (!parsed) return fail(wrap("image config", parsed.error()));
   ConfigFile& file = *parsed;
   Image image;
-  image.id = digest, image.config_json = config_json;
-  image.architecture = file.architecture, image.os = file.os.empty() ? "linux" : file.os,
-  image.variant = file.variant, image.author = file.author;
-  image.created = file.created, image.comment = file.comment, image.config = file.config,
+  image.id = digest;
+  image.config_json = config_json;
+  image.architecture = file.architecture;
+  image.os = file.os.empty() ? "linux" : file.os;
+  image.variant = file.variant;
+  image.author = file.author;
+  image.created = file.created;
+  image.comment = file.comment;
+  image.config = file.config;
   image.history = file.history;
   if (image.os != "linux")
     return fail(Code::kInvalid,
@@ -76,7 +87,10 @@ struct Descriptor {
 };
 template <class A>
 void fields(A& a, Descriptor& d) {
-  a("mediaType", d.media_type), a("digest", d.digest), a("size", d.size), a.opt("annotations", d.annotations);
+  a("mediaType", d.media_type);
+  a("digest", d.digest);
+  a("size", d.size);
+  a.opt("annotations", d.annotations);
 }
 struct Manifest {
   int schema_version = 2;
@@ -86,9 +100,11 @@ struct Manifest {
 };
 template <class A>
 void fields(A& a, Manifest& manifest) {
-  a("schemaVersion", manifest.schema_version), a("mediaType", manifest.media_type),
-      a.opt("config", manifest.config), a.opt("layers", manifest.layers),
-      a.opt("manifests", manifest.manifests);
+  a("schemaVersion", manifest.schema_version);
+  a("mediaType", manifest.media_type);
+  a.opt("config", manifest.config);
+  a.opt("layers", manifest.layers);
+  a.opt("manifests", manifest.manifests);
 }
 
 LayerBlob describe_layer_blob(const std::string& file, std::string digest, int64_t size_bytes) {
@@ -154,7 +170,8 @@ Result<std::string> manifest_with_annotations(const std::string& manifest,
 Result<ManifestInfo> parse_manifest(const std::string& json) {
   TRY(auto manifest, decode_json<Manifest>(json));
   ManifestInfo info;
-  info.config_digest = manifest.config.digest, info.config_size = manifest.config.size;
+  info.config_digest = manifest.config.digest;
+  info.config_size = manifest.config.size;
   // Digests become file names: nothing else may stand there.
   if (!is_valid_digest(manifest.config.digest))
     return fail(Code::kInvalid, "image manifest: invalid config digest");
@@ -164,8 +181,10 @@ Result<ManifestInfo> parse_manifest(const std::string& json) {
     if (!is_valid_digest(layer.digest)) return fail(Code::kInvalid, "image manifest: invalid layer digest");
     if (layer.size < 0) return fail(Code::kInvalid, "image manifest: invalid size");
   }
-  for (const auto& layer : manifest.layers)
-    info.layer_digests.push_back(layer.digest), info.layer_sizes.push_back(layer.size);
+  for (const auto& layer : manifest.layers) {
+    info.layer_digests.push_back(layer.digest);
+    info.layer_sizes.push_back(layer.size);
+  }
   return info;
 }
 
@@ -175,7 +194,9 @@ struct SavedImage {
 };
 template <class A>
 void fields(A& a, SavedImage& s) {
-  a("Config", s.config), a("RepoTags", s.tags), a("Layers", s.layers);
+  a("Config", s.config);
+  a("RepoTags", s.tags);
+  a("Layers", s.layers);
 }
 
 namespace {
@@ -300,8 +321,12 @@ std::string make_import_config(const std::string& diff_id, const ContainerConfig
                                const std::string& message, const std::string& created,
                                const ImagePlatform& platform) {
   ConfigFile file;
-  file.architecture = platform.architecture, file.os = platform.os, file.variant = platform.variant,
-  file.created = created, file.comment = message, file.config = config;
+  file.architecture = platform.architecture;
+  file.os = platform.os;
+  file.variant = platform.variant;
+  file.created = created;
+  file.comment = message;
+  file.config = config;
   file.rootfs = {"layers", {diff_id}};
   file.history.push_back({created, "", "", message, false});
   return encode_json(file);
@@ -309,8 +334,11 @@ std::string make_import_config(const std::string& diff_id, const ContainerConfig
 
 std::string make_commit_config(CommitConfigInput input) {
   ConfigFile file;
-  file.architecture = input.platform.architecture, file.os = input.platform.os,
-  file.variant = input.platform.variant, file.author = input.entry.author, file.created = input.entry.created,
+  file.architecture = input.platform.architecture;
+  file.os = input.platform.os;
+  file.variant = input.platform.variant;
+  file.author = input.entry.author;
+  file.created = input.entry.created;
   file.comment = input.entry.comment;
   file.config = std::move(input.config);
   file.rootfs = {"layers", std::move(input.diff_ids)};

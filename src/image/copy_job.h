@@ -18,7 +18,8 @@ struct CopyJobTree {
 };
 template <class A>
 void fields(A& a, CopyJobTree& t) {
-  a.opt("ignore", t.ignore), a.opt("stage", t.is_stage);
+  a.opt("ignore", t.ignore);
+  a.opt("stage", t.is_stage);
 }
 
 struct CopyJobSource {
@@ -28,7 +29,9 @@ struct CopyJobSource {
 };
 template <class A>
 void fields(A& a, CopyJobSource& s) {
-  a("tree", s.tree), a("pattern", s.pattern), a.opt("unpack", s.unpack);
+  a("tree", s.tree);
+  a("pattern", s.pattern);
+  a.opt("unpack", s.unpack);
 }
 
 struct CopyJobHeredoc {
@@ -36,7 +39,8 @@ struct CopyJobHeredoc {
 };
 template <class A>
 void fields(A& a, CopyJobHeredoc& t) {
-  a("name", t.name), a("content", t.content);
+  a("name", t.name);
+  a("content", t.content);
 }
 
 /// As io/rootfs_files.h has it.
@@ -54,11 +58,19 @@ struct CopyJob {
 };
 template <class A>
 void fields(A& a, CopyJob& j) {
-  a("trees", j.trees), a("sources", j.sources), a("texts", j.heredocs), a("destination", j.destination),
-      a.opt("exclude", j.exclude), a.opt("parents", j.parents);
+  a("trees", j.trees);
+  a("sources", j.sources);
+  a("texts", j.heredocs);
+  a("destination", j.destination);
+  a.opt("exclude", j.exclude);
+  a.opt("parents", j.parents);
   a.opt("one_by_one", j.buildkit_semantics);
-  a.opt("owned", j.set_owner), a.opt("uid", j.uid), a.opt("gid", j.gid), a.opt("chmod", j.chmod),
-      a.opt("epoch", j.epoch), a.opt("now", j.now);
+  a.opt("owned", j.set_owner);
+  a.opt("uid", j.uid);
+  a.opt("gid", j.gid);
+  a.opt("chmod", j.chmod);
+  a.opt("epoch", j.epoch);
+  a.opt("now", j.now);
 }
 
 struct CopyDigestLine {
@@ -66,7 +78,8 @@ struct CopyDigestLine {
 };
 template <class A>
 void fields(A& a, CopyDigestLine& l) {
-  a("kind", l.kind), a("digest", l.digest);
+  a("kind", l.kind);
+  a("digest", l.digest);
 }
 
 }  // namespace panal

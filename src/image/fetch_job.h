@@ -22,10 +22,17 @@ struct FetchJob {
 };
 template <class A>
 void fields(A& a, FetchJob& j) {
-  a("method", j.method), a("url", j.url), a("body", j.body), a("send_file", j.send_file),
-      a("save_file", j.save_file), a("certs_dir", j.certs_dir);
-  a("dir", j.dir), a("headers", j.headers), a("limit_bytes", j.limit_bytes), a("resume", j.resume),
-      a("skip_verify", j.skip_verify);
+  a("method", j.method);
+  a("url", j.url);
+  a("body", j.body);
+  a("send_file", j.send_file);
+  a("save_file", j.save_file);
+  a("certs_dir", j.certs_dir);
+  a("dir", j.dir);
+  a("headers", j.headers);
+  a("limit_bytes", j.limit_bytes);
+  a("resume", j.resume);
+  a("skip_verify", j.skip_verify);
   a("gzip_of", j.gzip_of);
   a("answer_seconds", j.response_timeout_seconds);
   a("authorities", j.ca_certificates);
@@ -48,11 +55,17 @@ struct FetchLine {
 };
 template <class A>
 void fields(A& a, FetchLine& l) {
-  a.opt("at", l.progress_bytes), a.opt("last", l.last), a.opt("status", l.status),
-      a.opt("headers", l.headers), a.opt("body", l.body), a.opt("digest", l.digest), a.opt("size", l.size);
+  a.opt("at", l.progress_bytes);
+  a.opt("last", l.last);
+  a.opt("status", l.status);
+  a.opt("headers", l.headers);
+  a.opt("body", l.body);
+  a.opt("digest", l.digest);
+  a.opt("size", l.size);
   a.opt("sent_digest", l.sent_digest);
   a.opt("sent_size", l.sent_size);
-  a.opt("error", l.error), a.opt("kind", l.error_kind);
+  a.opt("error", l.error);
+  a.opt("kind", l.error_kind);
 }
 
 }  // namespace panal

@@ -33,14 +33,22 @@ ImagePlatform best_host_platform() {
 }
 
 ImagePlatform normalize_platform(ImagePlatform p) {
-  p.os = lower(p.os), p.architecture = lower(p.architecture), p.variant = lower(p.variant);
+  p.os = lower(p.os);
+  p.architecture = lower(p.architecture);
+  p.variant = lower(p.variant);
   if (p.os == "macos") p.os = "darwin";
   if (p.architecture == "x86_64" || p.architecture == "x86-64") p.architecture = "amd64";
   if (p.architecture == "aarch64") p.architecture = "arm64";
   if (p.architecture == "i386" || p.architecture == "i486" || p.architecture == "i686")
     p.architecture = "386";
-  if (p.architecture == "armhf") p.architecture = "arm", p.variant = "v7";
-  if (p.architecture == "armel") p.architecture = "arm", p.variant = "v6";
+  if (p.architecture == "armhf") {
+    p.architecture = "arm";
+    p.variant = "v7";
+  }
+  if (p.architecture == "armel") {
+    p.architecture = "arm";
+    p.variant = "v6";
+  }
   if (!p.variant.empty() && p.variant[0] >= '0' && p.variant[0] <= '9') p.variant = "v" + p.variant;
   if ((p.architecture == "arm64" && p.variant == "v8") || (p.architecture == "amd64" && p.variant == "v1"))
     p.variant.clear();
@@ -117,7 +125,9 @@ struct PlatformJson {
 };
 template <class A>
 void fields(A& a, PlatformJson& p) {
-  a("os", p.os), a("architecture", p.architecture), a("variant", p.variant);
+  a("os", p.os);
+  a("architecture", p.architecture);
+  a("variant", p.variant);
 }
 struct IndexEntryJson {
   std::string media_type, digest;
@@ -126,7 +136,10 @@ struct IndexEntryJson {
 };
 template <class A>
 void fields(A& a, IndexEntryJson& e) {
-  a("mediaType", e.media_type), a("digest", e.digest), a("size", e.size), a("platform", e.platform);
+  a("mediaType", e.media_type);
+  a("digest", e.digest);
+  a("size", e.size);
+  a("platform", e.platform);
 }
 struct IndexJson {
   int schema = 2;
@@ -136,8 +149,11 @@ struct IndexJson {
 };
 template <class A>
 void fields(A& a, IndexJson& i) {
-  a("schemaVersion", i.schema), a("mediaType", i.media_type), a("manifests", i.manifests),
-      a("layers", i.layers), a("fsLayers", i.fs_layers);
+  a("schemaVersion", i.schema);
+  a("mediaType", i.media_type);
+  a("manifests", i.manifests);
+  a("layers", i.layers);
+  a("fsLayers", i.fs_layers);
 }
 
 }  // namespace

@@ -25,12 +25,13 @@ std::string progress_json(const ProgressLine& line) {
   JsonObject out;
   if (!line.status.empty()) out["status"] = line.status;
   if (!line.digest.empty()) {
-    out["progressDetail"] = JsonObject{},
+    out["progressDetail"] = JsonObject{};
     out["aux"] = JsonObject{{"Tag", line.tag}, {"Digest", line.digest}, {"Size", line.size_bytes}};
   } else if (line.current > 0 || line.total > 0) {
     JsonObject detail{{"current", line.current}};
     if (line.total > 0) detail["total"] = line.total;
-    out["progressDetail"] = detail, out["progress"] = progress_bar(line.current, line.total);
+    out["progressDetail"] = detail;
+    out["progress"] = progress_bar(line.current, line.total);
   } else if (!line.id.empty() && !line.status.starts_with("Pulling from ")) {
     out["progressDetail"] = JsonObject{};
   }

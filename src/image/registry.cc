@@ -38,7 +38,8 @@ std::optional<IpNetwork> parse_network(const std::string& text) {
   const std::string address = text.substr(0, slash);
   if (::inet_pton(AF_INET, address.c_str(), n.bytes.data()) != 1) {
     if (::inet_pton(AF_INET6, address.c_str(), n.bytes.data()) != 1) return std::nullopt;
-    n.family = AF_INET6, n.prefix = 128;
+    n.family = AF_INET6;
+    n.prefix = 128;
   }
   if (slash == std::string::npos) return n;
   const auto prefix = parse_int(text.substr(slash + 1));
@@ -135,9 +136,12 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
 template <class A>
 void fields(A& a, RegistryAuth& r) {
   std::string encoded_credentials;  // "auth": base64 of user:password, as the CLI's file has it
-  a("username", r.username), a("password", r.password), a("auth", encoded_credentials),
-      a("serveraddress", r.server_address), a("identitytoken", r.identity_token),
-      a("registrytoken", r.registry_token);
+  a("username", r.username);
+  a("password", r.password);
+  a("auth", encoded_credentials);
+  a("serveraddress", r.server_address);
+  a("identitytoken", r.identity_token);
+  a("registrytoken", r.registry_token);
   if (A::kReading && r.username.empty() && !encoded_credentials.empty()) {
     const std::string plain = base64_decode(encoded_credentials).value_or("");
     r.username = plain.substr(0, plain.find(':'));
@@ -223,7 +227,10 @@ Result<TokenRequest> make_token_request(const Challenge& bearer, const std::vect
   if (!service.empty()) out.url = add_query(out.url, "service", service);
   for (const auto& scope : scopes) out.url = add_query(out.url, "scope", scope);
   if (offline) out.url = add_query(add_query(out.url, "offline_token", "true"), "client_id", kOauthClientId);
-  if (!auth.username.empty()) out.url = add_query(out.url, "account", auth.username), out.with_basic = true;
+  if (!auth.username.empty()) {
+    out.url = add_query(out.url, "account", auth.username);
+    out.with_basic = true;
+  }
   return out;
 }
 
@@ -232,7 +239,9 @@ struct TokenBody {
 };
 template <class A>
 void fields(A& a, TokenBody& t) {
-  a("token", t.token), a("access_token", t.access_token), a("refresh_token", t.refresh_token);
+  a("token", t.token);
+  a("access_token", t.access_token);
+  a("refresh_token", t.refresh_token);
 }
 
 Result<RegistryToken> parse_token(std::string_view json) {

@@ -7,7 +7,10 @@ namespace panal {
 
 template <class A>
 void fields(A& a, SearchHit& h) {
-  a("name", h.name), a("description", h.description), a("is_official", h.official), a("star_count", h.stars);
+  a("name", h.name);
+  a("description", h.description);
+  a("is_official", h.official);
+  a("star_count", h.stars);
 }
 
 namespace {

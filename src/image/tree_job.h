@@ -14,7 +14,9 @@ struct TreeBind {
 };
 template <class A>
 void fields(A& a, TreeBind& b) {
-  a("source", b.source), a("target", b.target), a("read_only", b.read_only);
+  a("source", b.source);
+  a("target", b.target);
+  a("read_only", b.read_only);
 }
 
 struct TreeJob {
@@ -30,10 +32,18 @@ struct TreeJob {
 };
 template <class A>
 void fields(A& a, TreeJob& j) {
-  a("root", j.root), a("read_only", j.read_only), a("binds", j.binds),
-      a("keep_kinds", j.no_overwrite_dir_non_dir), a("set_owner", j.set_owner);
-  a("uid", j.uid), a("gid", j.gid), a("layers", j.layers), a.opt("epoch", j.epoch);
-  a.opt("user_ns", j.user_ns), a.opt("root_uid", j.root_uid), a.opt("root_gid", j.root_gid);
+  a("root", j.root);
+  a("read_only", j.read_only);
+  a("binds", j.binds);
+  a("keep_kinds", j.no_overwrite_dir_non_dir);
+  a("set_owner", j.set_owner);
+  a("uid", j.uid);
+  a("gid", j.gid);
+  a("layers", j.layers);
+  a.opt("epoch", j.epoch);
+  a.opt("user_ns", j.user_ns);
+  a.opt("root_uid", j.root_uid);
+  a.opt("root_gid", j.root_gid);
 }
 
 }  // namespace panal

@@ -14,7 +14,10 @@ class ImmediateLoop : public Loop {
   void post(std::function<void()> fn) override { fn(); }
   TimerId call_at(MonoTime, std::function<void()>) override { return 0; }
   void cancel(TimerId) override {}
-  void offload(std::function<void()> work, std::function<void()> done, Lane) override { work(), done(); }
+  void offload(std::function<void()> work, std::function<void()> done, Lane) override {
+    work();
+    done();
+  }
 };
 
 /// Work of the pool waits until it is run: a crash before that is a write that never happened. So do timers,
@@ -33,7 +36,8 @@ class ManualLoop final : public ImmediateLoop {
   void run_one() {
     auto [w, duration] = std::move(work.front());
     work.pop_front();
-    w(), duration();
+    w();
+    duration();
   }
   void run() {
     while (!work.empty()) run_one();

@@ -165,9 +165,11 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
   if (const auto* n = kind == Kind::kNode ? store.node(id) : nullptr) add_rows(*n, rows);
   if (const auto* s = kind == Kind::kService ? store.service(id) : nullptr) add_rows(store, *s, rows);
   if (const auto* n = kind == Kind::kNetwork ? store.network(id) : nullptr) add_rows(*n, rows);
-  if (const auto* t = kind == Kind::kTask ? store.task(id) : nullptr)
-    add_rows(store, *t, rows), next.node_scope = "node/" + t->node_id,
-                               next.subscriptions = required_scopes(*t);
+  if (const auto* t = kind == Kind::kTask ? store.task(id) : nullptr) {
+    add_rows(store, *t, rows);
+    next.node_scope = "node/" + t->node_id;
+    next.subscriptions = required_scopes(*t);
+  }
   if (kind == Kind::kSecret || kind == Kind::kConfig) {
     const auto& table = kind == Kind::kSecret ? store.secrets : store.configs;
     if (auto it = table.find(id); it != table.end())
@@ -176,8 +178,10 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
   auto& source = sources_[{kind, id}];
   for (const auto& row_key : source.row_keys)
     if (!rows.contains(row_key)) set_row(store.index, row_key.first, row_key.second, "");
-  for (const auto& [row_key, json] : rows)
-    next.row_keys.push_back(row_key), set_row(store.index, row_key.first, row_key.second, json);
+  for (const auto& [row_key, json] : rows) {
+    next.row_keys.push_back(row_key);
+    set_row(store.index, row_key.first, row_key.second, json);
+  }
   for (const auto& scope : next.subscriptions) subscribe(next.node_scope, scope);
   for (const auto& scope : source.subscriptions) unsubscribe(source.node_scope, scope);
   source = std::move(next);
@@ -268,7 +272,9 @@ void AssignmentCache::compact() {
 }
 
 void AssignmentCache::rebuild(const Store& store) {
-  scopes_.clear(), sources_.clear(), subscriptions_.clear();
+  scopes_.clear();
+  sources_.clear();
+  subscriptions_.clear();
   subscribers_.clear();
   global_rows_.clear();
   global_changes_.reset();
@@ -279,10 +285,12 @@ void AssignmentCache::rebuild(const Store& store) {
     for (const auto& [id, object] : table) update_rows(store, kind, id);
   };
   update_rows(store, Kind::kCluster, "");
-  add_table(Kind::kNetwork, store.networks), add_table(Kind::kNode, store.nodes),
-      add_table(Kind::kService, store.services);
-  add_table(Kind::kTask, store.tasks), add_table(Kind::kSecret, store.secrets),
-      add_table(Kind::kConfig, store.configs);
+  add_table(Kind::kNetwork, store.networks);
+  add_table(Kind::kNode, store.nodes);
+  add_table(Kind::kService, store.services);
+  add_table(Kind::kTask, store.tasks);
+  add_table(Kind::kSecret, store.secrets);
+  add_table(Kind::kConfig, store.configs);
   compact();
 }
 
@@ -369,7 +377,8 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
   const auto add_scope = [&](const std::string& name) {
     if (const Scope* scope = find_readable(name)) wanted[name] = scope;
   };
-  add_scope(kGlobalScope), add_scope(node_scope);
+  add_scope(kGlobalScope);
+  add_scope(node_scope);
   if (auto subscriptions = subscriptions_.find(node_scope);
       subscriptions != subscriptions_.end() && wanted.contains(node_scope))
     for (const auto& [name, count] : subscriptions->second) add_scope(name);
@@ -392,8 +401,10 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
       append_live_rows(scope->rows, rows);
   }
   if (cursor.sent_index != 0 && rows.empty() && out.dropped_size() == 0) return std::nullopt;
-  out.set_base(cursor.sent_index), out.set_index(index);
-  cursor.sent_index = index, cursor.scopes = std::move(scopes);
+  out.set_base(cursor.sent_index);
+  out.set_index(index);
+  cursor.sent_index = index;
+  cursor.scopes = std::move(scopes);
   return out.SerializeAsString() + rows;
 }
 

@@ -77,8 +77,11 @@ Task<Result<>> Manager::on_session(Peer peer, RpcStream& stream) {
   session->stream = &stream;
   session->last_received = session->last_sent = deps_.loop.now();
   session->supports_scaling = hello.supports_scaling;
-  if (auto old = sessions_.find(peer.node_id); old != sessions_.end())
-    old->second->ended = true, old->second->stream->cancel(), old->second->wake.notify(deps_.loop);
+  if (auto old = sessions_.find(peer.node_id); old != sessions_.end()) {
+    old->second->ended = true;
+    old->second->stream->cancel();
+    old->second->wake.notify(deps_.loop);
+  }
   dirty_nodes_.insert(peer.node_id);
   acks_.mark_stale(peer.node_id, store_.index);
   sessions_[peer.node_id] = session;

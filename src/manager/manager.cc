@@ -71,7 +71,11 @@ void Manager::shutdown() {
   stopping_ = true;
   if (tag_lookup_) tag_lookup_->cancel();
   if (tick_timer_) deps_.loop.cancel(*std::exchange(tick_timer_, std::nullopt));
-  for (auto& [id, s] : sessions_) s->stream->cancel(), s->ended = true, s->wake.notify(deps_.loop);
+  for (auto& [id, s] : sessions_) {
+    s->stream->cancel();
+    s->ended = true;
+    s->wake.notify(deps_.loop);
+  }
   replica_->stop();
   changed_.notify(deps_.loop);
   work_.notify(deps_.loop);
@@ -303,7 +307,8 @@ void Manager::add_node_changes(Command& command, WallTime wall) {
     Node next = n;
     if (is_connected) {
       disconnected_since_.erase(id);
-      next.state = NodeState::kReady, next.message.clear();
+      next.state = NodeState::kReady;
+      next.message.clear();
       if (!restarting_nodes_.contains(id)) next.restart_grace_until = {};
       if (auto hello = hellos_.find(id); hello != hellos_.end()) {
         next.description = hello->second.description;
@@ -316,14 +321,18 @@ void Manager::add_node_changes(Command& command, WallTime wall) {
     } else {
       const auto [it, fresh] = disconnected_since_.try_emplace(
           id, session == sessions_.end() ? now : session->second->last_received);
-      if (now - it->second >= heartbeat_timeout() && grace_over && n.state != NodeState::kDown)
-        next.state = NodeState::kDown, next.message = "heartbeat failure";
+      if (now - it->second >= heartbeat_timeout() && grace_over && n.state != NodeState::kDown) {
+        next.state = NodeState::kDown;
+        next.message = "heartbeat failure";
+      }
       update_absent_node(next, wall);
     }
     if (restarting_nodes_.contains(id) && n.restart_grace_until == WallTime{})
       next.restart_grace_until = wall + kDaemonRestartGrace;
-    if (n.spec.role == NodeRole::kWorker && n.raft_id != 0 && !is_member(n.raft_id))
-      next.raft_id = 0, next.manager_address.clear();  // demoted, and could not say so itself
+    if (n.spec.role == NodeRole::kWorker && n.raft_id != 0 && !is_member(n.raft_id)) {
+      next.raft_id = 0;
+      next.manager_address.clear();  // demoted, and could not say so itself
+    }
     if (n.raft_id != 0) {  // a follower answers every heartbeat; who was silent when this manager was elected
                            // is gone until it speaks
       const Duration silence = now - peer_last_seen_[n.raft_id];
@@ -397,7 +406,8 @@ Task<void> Manager::run_leader_loop() {
   planner_->watch(store_);
   leader_since_ = deps_.loop.now();
   reset_node_tracking();
-  disconnected_since_.clear(), draining_.clear();
+  disconnected_since_.clear();
+  draining_.clear();
   assignments_.rebuild(store_);
   log::info("msg=\"this node is now the swarm leader\" node={} term={}", deps_.node_id, replica_->term());
   while (replica_->is_ready() && !stopping_) {

@@ -40,8 +40,10 @@ Task<bool> Manager::transfer_leadership() {
   for (const auto& s : replica_->configuration())
     if (const auto match = replica_->match_index(s.id); s.id != deps_.raft_id &&
                                                         s.role == raft::Role::kVoter && match &&
-                                                        *match >= best_match && can_vote(s.id))
-      successor = s.id, best_match = *match;
+                                                        *match >= best_match && can_vote(s.id)) {
+      successor = s.id;
+      best_match = *match;
+    }
   if (successor == 0) co_return false;
   replica_->transfer(monotonic_millis(deps_.loop.now()), successor);
   const MonoTime deadline = deps_.loop.now() + 2s;
@@ -69,10 +71,13 @@ Task<Result<>> Manager::update_member(std::string node_id, raft::Server server, 
     Node n = *found;
     if (!remove && n.spec.role != NodeRole::kManager)
       co_return fail(Code::kConflict, "node " + node_id + " is not a manager");
-    if (!remove)
-      n.raft_id = server.id, n.manager_address = server.address;
-    else if (n.raft_id == server.id)
-      n.raft_id = 0, n.manager_address.clear();
+    if (!remove) {
+      n.raft_id = server.id;
+      n.manager_address = server.address;
+    } else if (n.raft_id == server.id) {
+      n.raft_id = 0;
+      n.manager_address.clear();
+    }
     if (n.raft_id == found->raft_id && n.manager_address == found->manager_address) break;
     Command command;
     command.time = deps_.loop.wall_now();
@@ -136,8 +141,10 @@ bool Manager::can_remove(raft::Id id) const {
     if (s.role != raft::Role::kVoter) continue;
     if (s.id == id)
       is_voting = true;
-    else
-      ++remaining, available += can_vote(s.id);
+    else {
+      ++remaining;
+      available += can_vote(s.id);
+    }
   }
   return !is_voting || available > remaining / 2;
 }

@@ -10,7 +10,10 @@ namespace panal {
 
 template <class A>
 void fields(A& a, NodeSpec& s) {
-  a.opt("Name", s.name), a("Labels", s.labels), a("Role", s.role), a("Availability", s.availability);
+  a.opt("Name", s.name);
+  a("Labels", s.labels);
+  a("Role", s.role);
+  a("Availability", s.availability);
 }
 
 struct FileTarget {
@@ -18,20 +21,26 @@ struct FileTarget {
 };
 template <class A>
 void fields(A& a, FileTarget& t) {
-  a("Name", t.reference.file_name), a("UID", t.reference.uid), a("GID", t.reference.gid),
-      a("Mode", t.reference.mode);
+  a("Name", t.reference.file_name);
+  a("UID", t.reference.uid);
+  a("GID", t.reference.gid);
+  a("Mode", t.reference.mode);
 }
 struct SecretReference : NamedReference {};
 template <class A>
 void fields(A& a, SecretReference& r) {
   FileTarget file{r};
-  a("File", file), a("SecretID", r.id), a("SecretName", r.name);
+  a("File", file);
+  a("SecretID", r.id);
+  a("SecretName", r.name);
 }
 struct ConfigReference : NamedReference {};
 template <class A>
 void fields(A& a, ConfigReference& r) {
   FileTarget file{r};
-  a("File", file), a("ConfigID", r.id), a("ConfigName", r.name);
+  a("File", file);
+  a("ConfigID", r.id);
+  a("ConfigName", r.name);
   a.refuse("Runtime", "it applies only to Windows");
 }
 /// Reads or writes a list of references under the names of one kind.
@@ -48,23 +57,40 @@ struct DnsSection {
 };
 template <class A>
 void fields(A& a, DnsSection& d) {
-  a.opt("Nameservers", d.container.dns), a.opt("Search", d.container.dns_search),
-      a.opt("Options", d.container.dns_options);
+  a.opt("Nameservers", d.container.dns);
+  a.opt("Search", d.container.dns_search);
+  a.opt("Options", d.container.dns_options);
 }
 
 template <class A>
 void fields(A& a, ContainerSpec& c) {
   DnsSection dns{c};
-  a("Image", c.image), a.opt("Labels", c.labels), a.opt("Command", c.command), a.opt("Args", c.args),
-      a.opt("Hostname", c.hostname), a.opt("Env", c.env);
-  a.opt("Dir", c.dir), a.opt("User", c.user), a.opt("Groups", c.groups), a.opt("TTY", c.tty),
-      a.opt("OpenStdin", c.open_stdin), a.opt("ReadOnly", c.read_only);
-  a.opt("Mounts", c.mounts), a.opt("StopSignal", c.stop_signal),
-      a.opt("StopGracePeriod", c.stop_grace_period), a.opt("Healthcheck", c.health), a.opt("Hosts", c.hosts);
-  a.opt("DNSConfig", dns), references_field<SecretReference>(a, "Secrets", c.secrets),
-      references_field<ConfigReference>(a, "Configs", c.configs);
-  a.opt("Isolation", c.isolation), a.opt("Init", c.init), a.opt("Sysctls", c.sysctls),
-      a.opt("CapabilityAdd", c.cap_add), a.opt("CapabilityDrop", c.cap_drop), a.opt("Ulimits", c.ulimits);
+  a("Image", c.image);
+  a.opt("Labels", c.labels);
+  a.opt("Command", c.command);
+  a.opt("Args", c.args);
+  a.opt("Hostname", c.hostname);
+  a.opt("Env", c.env);
+  a.opt("Dir", c.dir);
+  a.opt("User", c.user);
+  a.opt("Groups", c.groups);
+  a.opt("TTY", c.tty);
+  a.opt("OpenStdin", c.open_stdin);
+  a.opt("ReadOnly", c.read_only);
+  a.opt("Mounts", c.mounts);
+  a.opt("StopSignal", c.stop_signal);
+  a.opt("StopGracePeriod", c.stop_grace_period);
+  a.opt("Healthcheck", c.health);
+  a.opt("Hosts", c.hosts);
+  a.opt("DNSConfig", dns);
+  references_field<SecretReference>(a, "Secrets", c.secrets);
+  references_field<ConfigReference>(a, "Configs", c.configs);
+  a.opt("Isolation", c.isolation);
+  a.opt("Init", c.init);
+  a.opt("Sysctls", c.sysctls);
+  a.opt("CapabilityAdd", c.cap_add);
+  a.opt("CapabilityDrop", c.cap_drop);
+  a.opt("Ulimits", c.ulimits);
   a.opt("Privileges", c.privileges);
   a.opt("OomScoreAdj", c.oom_score_adj);
 }
@@ -74,8 +100,9 @@ struct LimitsSection {
 };
 template <class A>
 void fields(A& a, LimitsSection& p) {
-  a.opt("NanoCPUs", p.limits.nano_cpus), a.opt("MemoryBytes", p.limits.memory_bytes),
-      a.opt("Pids", p.limits.pids);
+  a.opt("NanoCPUs", p.limits.nano_cpus);
+  a.opt("MemoryBytes", p.limits.memory_bytes);
+  a.opt("Pids", p.limits.pids);
   a.refuse("GenericResources", "generic resources can be reserved, but not limited");
 }
 struct ReservationsSection {
@@ -110,7 +137,10 @@ void fields(A& a, ResourcesSection& p) {
 }
 template <class A>
 void fields(A& a, TaskRestartPolicy& r) {
-  a("Condition", r.condition), a("Delay", r.delay), a("MaxAttempts", r.max_attempts), a("Window", r.window);
+  a("Condition", r.condition);
+  a("Delay", r.delay);
+  a("MaxAttempts", r.max_attempts);
+  a("Window", r.window);
 }
 struct SpreadPreference {
   std::string descriptor;
@@ -128,43 +158,61 @@ void fields(A& a, PlacementPreference& p) {
 }
 template <class A>
 void fields(A& a, Platform& p) {
-  a.opt("Architecture", p.architecture), a.opt("OS", p.os);
+  a.opt("Architecture", p.architecture);
+  a.opt("OS", p.os);
 }
 template <class A>
 void fields(A& a, Placement& p) {
   std::vector<PlacementPreference> preferences;
   for (auto& s : p.spread) preferences.push_back({{s}});
-  a.opt("Constraints", p.constraints), a.opt("Preferences", preferences),
-      a.opt("MaxReplicas", p.max_replicas), a.opt("Platforms", p.platforms);
+  a.opt("Constraints", p.constraints);
+  a.opt("Preferences", preferences);
+  a.opt("MaxReplicas", p.max_replicas);
+  a.opt("Platforms", p.platforms);
   p.spread.clear();
   for (auto& s : preferences) p.spread.push_back(s.spread.descriptor);
 }
 template <class A>
 void fields(A& a, NetworkAttachment& n) {
-  a("Target", n.target), a.opt("Aliases", n.aliases);
+  a("Target", n.target);
+  a.opt("Aliases", n.aliases);
   a.opt("DriverOpts", n.driver_opts);
 }
 template <class A>
 void fields(A& a, LogDriver& l) {
-  a("Name", l.name), a.opt("Options", l.options);
+  a("Name", l.name);
+  a.opt("Options", l.options);
 }
 template <class A>
 void fields(A& a, TaskSpec& t) {
   ResourcesSection resources{t};
-  a("ContainerSpec", t.container), a("Resources", resources), a("RestartPolicy", t.restart),
-      a("Placement", t.placement), a("ForceUpdate", t.force_update);
-  a.opt("Networks", t.networks), a.opt("LogDriver", t.log_driver), a.opt("Runtime", t.runtime);
-  a.refuse("PluginSpec"), a.refuse("NetworkAttachmentSpec");
+  a("ContainerSpec", t.container);
+  a("Resources", resources);
+  a("RestartPolicy", t.restart);
+  a("Placement", t.placement);
+  a("ForceUpdate", t.force_update);
+  a.opt("Networks", t.networks);
+  a.opt("LogDriver", t.log_driver);
+  a.opt("Runtime", t.runtime);
+  a.refuse("PluginSpec");
+  a.refuse("NetworkAttachmentSpec");
 }
 template <class A>
 void fields(A& a, UpdateConfig& u) {
-  a("Parallelism", u.parallelism), a.opt("Delay", u.delay), a("FailureAction", u.failure_action),
-      a("Monitor", u.monitor), a("MaxFailureRatio", u.max_failure_ratio), a("Order", u.order);
+  a("Parallelism", u.parallelism);
+  a.opt("Delay", u.delay);
+  a("FailureAction", u.failure_action);
+  a("Monitor", u.monitor);
+  a("MaxFailureRatio", u.max_failure_ratio);
+  a("Order", u.order);
 }
 template <class A>
 void fields(A& a, PortConfig& p) {
-  a.opt("Name", p.name), a("Protocol", p.protocol), a("TargetPort", p.target),
-      a.opt("PublishedPort", p.published), a("PublishMode", p.mode);
+  a.opt("Name", p.name);
+  a("Protocol", p.protocol);
+  a("TargetPort", p.target);
+  a.opt("PublishedPort", p.published);
+  a("PublishMode", p.mode);
 }
 struct ReplicatedSection {
   std::optional<uint64_t> replicas;
@@ -212,7 +260,8 @@ struct ModeSection {
 template <class A>
 void fields(A& a, ModeSection& m) {
   if constexpr (A::kReading) {
-    a("Replicated", m.replicated), a("Global", m.global);
+    a("Replicated", m.replicated);
+    a("Global", m.global);
     if (m.replicated || m.global) {
       constexpr const char* kOneMode = "must specify only one service mode";
       a.refuse("ReplicatedJob", kOneMode);
@@ -236,14 +285,20 @@ struct EndpointSection {
 };
 template <class A>
 void fields(A& a, EndpointSection& e) {
-  a("Mode", e.spec.endpoint_mode), a.opt("Ports", e.spec.ports);
+  a("Mode", e.spec.endpoint_mode);
+  a.opt("Ports", e.spec.ports);
 }
 template <class A>
 void fields(A& a, ServiceSpec& s) {
   EndpointSection endpoint{s};
   ModeSection mode = A::kReading ? ModeSection() : ModeSection(s);
-  a("Name", s.name), a("Labels", s.labels), a("TaskTemplate", s.task), a("Mode", mode),
-      a.opt("UpdateConfig", s.update), a.opt("RollbackConfig", s.rollback), a("EndpointSpec", endpoint);
+  a("Name", s.name);
+  a("Labels", s.labels);
+  a("TaskTemplate", s.task);
+  a("Mode", mode);
+  a.opt("UpdateConfig", s.update);
+  a.opt("RollbackConfig", s.rollback);
+  a("EndpointSpec", endpoint);
   a.opt("SentSections", s.sent_sections);
   if constexpr (A::kReading) {
     mode.write_to(s);
@@ -254,29 +309,40 @@ void fields(A& a, ServiceSpec& s) {
 }
 template <class A>
 void fields(A& a, UpdateStatus& u) {
-  a("State", u.state), a("Message", u.message), time_field(a, "StartedAt", u.started),
-      time_field(a, "CompletedAt", u.completed);
+  a("State", u.state);
+  a("Message", u.message);
+  time_field(a, "StartedAt", u.started);
+  time_field(a, "CompletedAt", u.completed);
   a.opt("Target", u.target_version);
   a.opt("Slots", u.slot_count);
   a.opt("Failures", u.failures);
 }
 template <class A>
 void fields(A& a, VirtualIp& v) {
-  a("NetworkID", v.network_id), a("Addr", v.address);
+  a("NetworkID", v.network_id);
+  a("Addr", v.address);
 }
 
 // ---- stored objects
 
 template <class A>
 void fields(A& a, Meta& m) {
-  a("ID", m.id), a("Version", m.version), a("Asked", m.user_version), a("Born", m.create_index),
-      time_field(a, "Created", m.created), time_field(a, "Updated", m.updated);
+  a("ID", m.id);
+  a("Version", m.version);
+  a("Asked", m.user_version);
+  a("Born", m.create_index);
+  time_field(a, "Created", m.created);
+  time_field(a, "Updated", m.updated);
 }
 template <class A>
 void fields(A& a, NodeDescription& d) {
-  a("Hostname", d.hostname), a("Architecture", d.architecture), a("OS", d.os),
-      a("EngineVersion", d.engine_version), a("NanoCPUs", d.nano_cpus);
-  a("MemoryBytes", d.memory_bytes), a("EngineLabels", d.engine_labels);
+  a("Hostname", d.hostname);
+  a("Architecture", d.architecture);
+  a("OS", d.os);
+  a("EngineVersion", d.engine_version);
+  a("NanoCPUs", d.nano_cpus);
+  a("MemoryBytes", d.memory_bytes);
+  a("EngineLabels", d.engine_labels);
   a.opt("GenericResources", d.generic_resources);
   a.opt("Issuer", d.issuer_fingerprint);
   a.opt("Trusts", d.trusted_fingerprints);
@@ -284,10 +350,17 @@ void fields(A& a, NodeDescription& d) {
 }
 template <class A>
 void fields(A& a, Node& n) {
-  a("Meta", n.meta), a("Spec", n.spec), a("Description", n.description), a("State", n.state),
-      a("Message", n.message), a("Address", n.address);
-  a("RaftID", n.raft_id), a("ManagerAddress", n.manager_address), a("Reachable", n.reachable),
-      a("MeshIndex", n.mesh_index), a("MeshAddress", n.mesh_address);
+  a("Meta", n.meta);
+  a("Spec", n.spec);
+  a("Description", n.description);
+  a("State", n.state);
+  a("Message", n.message);
+  a("Address", n.address);
+  a("RaftID", n.raft_id);
+  a("ManagerAddress", n.manager_address);
+  a("Reachable", n.reachable);
+  a("MeshIndex", n.mesh_index);
+  a("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
 }
@@ -300,9 +373,15 @@ void fields(A& a, RebalanceStatus& s) {
 }
 template <class A>
 void fields(A& a, Service& s) {
-  a("Meta", s.meta), a("Spec", s.spec), a.opt("Previous", s.previous), a.opt("RegistryAuth", s.registry_auth),
-      a.opt("PreviousAuth", s.previous_auth), a("SpecVersion", s.spec_version), a("VIPs", s.vips),
-      a("Ports", s.ports), a.opt("Update", s.update);
+  a("Meta", s.meta);
+  a("Spec", s.spec);
+  a.opt("Previous", s.previous);
+  a.opt("RegistryAuth", s.registry_auth);
+  a.opt("PreviousAuth", s.previous_auth);
+  a("SpecVersion", s.spec_version);
+  a("VIPs", s.vips);
+  a("Ports", s.ports);
+  a.opt("Update", s.update);
   if (A::kReading || s.last_run != WallTime{}) time_field(a, "LastRun", s.last_run);
   if (A::kReading || s.schedule_cursor != WallTime{}) time_field(a, "Scheduled", s.schedule_cursor);
   a.opt("Scaled", s.scaled_replicas);
@@ -311,24 +390,42 @@ void fields(A& a, Service& s) {
 }
 template <class A>
 void fields(A& a, TaskStatus& s) {
-  a("State", s.state), time_field(a, "Time", s.time), a("Message", s.message), a.opt("Error", s.error),
-      a.opt("ContainerID", s.container_id), a.opt("PID", s.pid);
+  a("State", s.state);
+  time_field(a, "Time", s.time);
+  a("Message", s.message);
+  a.opt("Error", s.error);
+  a.opt("ContainerID", s.container_id);
+  a.opt("PID", s.pid);
   if (A::kReading || s.exit_code) a("ExitCode", s.exit_code);
-  a("Healthy", s.healthy), a.opt("Ports", s.ports);
+  a("Healthy", s.healthy);
+  a.opt("Ports", s.ports);
   a.opt("IPv6", s.ipv6);
 }
 template <class A>
 void fields(A& a, TaskNetwork& n) {
-  a("NetworkID", n.network_id), a("Address", n.address), a.opt("Aliases", n.aliases);
+  a("NetworkID", n.network_id);
+  a("Address", n.address);
+  a.opt("Aliases", n.aliases);
 }
 template <class A>
 void fields(A& a, ClusterTask& t) {
-  a("Meta", t.meta), a("ServiceID", t.service_id), a("ServiceName", t.service_name), a("NodeID", t.node_id),
-      a.opt("RegistryAuth", t.registry_auth), a("Slot", t.slot), a("Spec", t.spec),
-      a("SpecVersion", t.spec_version), a("Status", t.status), a("Desired", t.desired_state),
-      a.opt("Networks", t.networks), a.opt("Ports", t.ports), time_field(a, "NotBefore", t.not_before),
-      a.opt("Attempt", t.attempt), a("Serving", t.serving), time_field(a, "CameUp", t.started_at),
-      time_field(a, "Turn", t.first_started_at);
+  a("Meta", t.meta);
+  a("ServiceID", t.service_id);
+  a("ServiceName", t.service_name);
+  a("NodeID", t.node_id);
+  a.opt("RegistryAuth", t.registry_auth);
+  a("Slot", t.slot);
+  a("Spec", t.spec);
+  a("SpecVersion", t.spec_version);
+  a("Status", t.status);
+  a("Desired", t.desired_state);
+  a.opt("Networks", t.networks);
+  a.opt("Ports", t.ports);
+  time_field(a, "NotBefore", t.not_before);
+  a.opt("Attempt", t.attempt);
+  a("Serving", t.serving);
+  time_field(a, "CameUp", t.started_at);
+  time_field(a, "Turn", t.first_started_at);
   a.opt("GenericResources", t.generic_resources);
   a.opt("ServiceLabels", t.service_labels);
   a.opt("Verdict", t.verdict);
@@ -349,7 +446,9 @@ void fields(A& a, EncryptionKeys& k) {
 }
 template <class A>
 void fields(A& a, ClusterNetwork& n) {
-  a("Meta", n.meta), a("Network", n.network), a("Vni", n.vni);
+  a("Meta", n.meta);
+  a("Network", n.network);
+  a("Vni", n.vni);
   a.opt("DataKeys", n.encryption);
   a.opt("Pools6", n.pools6);
 }
@@ -361,7 +460,10 @@ void base64_field(A& a, std::string_view key, std::string& bytes) {
 }
 template <class A>
 void fields(A& a, SecretObject& s) {
-  a("Meta", s.meta), a("Name", s.name), base64_field(a, "Data", s.data), a("Labels", s.labels);
+  a("Meta", s.meta);
+  a("Name", s.name);
+  base64_field(a, "Data", s.data);
+  a("Labels", s.labels);
   a.opt("Templating", s.templating);
 }
 template <class A>
@@ -373,11 +475,18 @@ void fields(A& a, ExternalCa& c) {
 }
 template <class A>
 void fields(A& a, ClusterSettings& c) {
-  a("Meta", c.meta), a("Name", c.name), a("Labels", c.labels), a("TaskHistory", c.task_history),
-      a("Heartbeat", c.heartbeat_ns), a("CertExpiry", c.cert_expiry_ns);
-  a("WorkerSecret", c.worker_secret), a("ManagerSecret", c.manager_secret),
-      a("CACertificate", c.ca_certificate), a("CAKey", c.ca_key);
-  a("DefaultPool", c.default_pool), a("SubnetSize", c.subnet_size);
+  a("Meta", c.meta);
+  a("Name", c.name);
+  a("Labels", c.labels);
+  a("TaskHistory", c.task_history);
+  a("Heartbeat", c.heartbeat_ns);
+  a("CertExpiry", c.cert_expiry_ns);
+  a("WorkerSecret", c.worker_secret);
+  a("ManagerSecret", c.manager_secret);
+  a("CACertificate", c.ca_certificate);
+  a("CAKey", c.ca_key);
+  a("DefaultPool", c.default_pool);
+  a("SubnetSize", c.subnet_size);
   a.opt("NextCACertificate", c.next_ca_certificate);
   a.opt("NextCAKey", c.next_ca_key);
   a.opt("LastCACertificate", c.previous_ca_certificate);

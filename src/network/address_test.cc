@@ -40,8 +40,10 @@ TEST_CASE("free subnets go round what is taken, pool after pool") {
   const std::vector<Cidr> pools = {cidr("10.0.0.0/23"), cidr("192.168.0.0/24")};
   std::vector<Cidr> used;
   std::vector<std::string> allocated;
-  while (auto next = find_free_subnet(pools, 24, used))
-    used.push_back(*next), allocated.push_back(format_cidr(*next));
+  while (auto next = find_free_subnet(pools, 24, used)) {
+    used.push_back(*next);
+    allocated.push_back(format_cidr(*next));
+  }
   CHECK(allocated == std::vector<std::string>{"10.0.0.0/24", "10.0.1.0/24", "192.168.0.0/24"});
   CHECK(format_cidr(find_free_subnet(pools, 24, {cidr("10.0.0.128/25")}).value()) == "10.0.1.0/24");
   CHECK(!find_free_subnet(pools, 16, {}));

@@ -39,7 +39,9 @@ std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
   std::string name;
   const size_t end = read_name(packet, 12, name);
   if (end == std::string_view::npos || end + 4 > packet.size()) return std::nullopt;
-  q.name = lower(name), q.type = read_u16(packet, end), q.klass = read_u16(packet, end + 2);
+  q.name = lower(name);
+  q.type = read_u16(packet, end);
+  q.klass = read_u16(packet, end + 2);
   return q;
 }
 
@@ -47,7 +49,10 @@ static std::string response_header(std::string_view query, int rcode, unsigned a
   std::string out(query.substr(0, 2));
   out += static_cast<char>(0x80 | (static_cast<uint8_t>(query[2]) & 0x01));  // QR, RD as asked
   out += static_cast<char>(0x80 | rcode);                                    // RA
-  append_u16(out, 1), append_u16(out, answers), append_u16(out, 0), append_u16(out, 0);
+  append_u16(out, 1);
+  append_u16(out, answers);
+  append_u16(out, 0);
+  append_u16(out, 0);
   std::string name;
   const size_t end = read_name(query, 12, name);
   if (end != std::string_view::npos && end + 4 <= query.size())
@@ -58,8 +63,11 @@ static std::string response_header(std::string_view query, int rcode, unsigned a
 }
 
 static void append_record(std::string& out, uint16_t type, std::string_view data) {
-  append_u16(out, 0xc00c), append_u16(out, type), append_u16(out, 1), append_u16(out, 0),
-      append_u16(out, 600);
+  append_u16(out, 0xc00c);
+  append_u16(out, type);
+  append_u16(out, 1);
+  append_u16(out, 0);
+  append_u16(out, 600);
   append_u16(out, static_cast<unsigned>(data.size()));
   out += data;
 }
@@ -129,7 +137,10 @@ std::optional<RecordScan> scan_records(std::string_view packet, size_t max_size)
     if (read_u16(packet, offset) == kDnsOpt) out.udp_size = read_u16(packet, offset + 2);
     offset += 10u + read_u16(packet, offset + 8);
     if (offset > packet.size()) break;
-    if (i < answers && offset <= max_size) out.answers_end = offset, out.answers = i + 1;
+    if (i < answers && offset <= max_size) {
+      out.answers_end = offset;
+      out.answers = i + 1;
+    }
   }
   return out;
 }
@@ -149,8 +160,10 @@ std::string truncate_dns_response(std::string response, size_t max_size) {
   for (size_t i = 6; i < 12; ++i) response[i] = 0;
   if (response.size() == 12)
     response[4] = response[5] = 0;
-  else
-    response[6] = static_cast<char>(scan->answers >> 8), response[7] = static_cast<char>(scan->answers);
+  else {
+    response[6] = static_cast<char>(scan->answers >> 8);
+    response[7] = static_cast<char>(scan->answers);
+  }
   return response;
 }
 

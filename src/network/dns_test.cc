@@ -8,7 +8,10 @@ static std::string query(const std::string& labels, uint16_t type = kDnsA) {
   std::string out("\x12\x34\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00", 12);
   out += labels;
   out += '\0';
-  out += static_cast<char>(type >> 8), out += static_cast<char>(type), out += '\0', out += '\1';
+  out += static_cast<char>(type >> 8);
+  out += static_cast<char>(type);
+  out += '\0';
+  out += '\1';
   return out;
 }
 static int rcode(const std::string& answer) { return answer[3] & 15; }

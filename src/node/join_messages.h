@@ -11,7 +11,8 @@ struct ManagerRow {
 };
 template <class A>
 void fields(A& a, ManagerRow& r) {
-  a("ID", r.id), a("Addr", r.address);
+  a("ID", r.id);
+  a("Addr", r.address);
 }
 template <class A>
 void manager_list(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
@@ -28,7 +29,9 @@ struct JoinRequest {
 };
 template <class A>
 void fields(A& a, JoinRequest& j) {
-  a("Secret", j.secret), a("Request", j.csr), a("Availability", j.availability);
+  a("Secret", j.secret);
+  a("Request", j.csr);
+  a("Availability", j.availability);
   a.opt("Certificate", j.certificate);
   a.opt("Version", j.version);
 }
@@ -41,8 +44,11 @@ struct JoinResponse {
 };
 template <class A>
 void fields(A& a, JoinResponse& j) {
-  a("NodeID", j.node_id), a("ClusterID", j.cluster_id), a("Certificate", j.certificate), a("CA", j.ca),
-      a("Role", j.role);
+  a("NodeID", j.node_id);
+  a("ClusterID", j.cluster_id);
+  a("Certificate", j.certificate);
+  a("CA", j.ca);
+  a("Role", j.role);
   a.opt("Address", j.address);
   a.opt("DataPathPort", j.data_port);
   manager_list(a, "Managers", j.managers);
@@ -54,7 +60,9 @@ struct MemberRequest {
 };
 template <class A>
 void fields(A& a, MemberRequest& m) {
-  a("RaftID", m.raft_id), a("Address", m.address), a("Remove", m.remove);
+  a("RaftID", m.raft_id);
+  a("Address", m.address);
+  a("Remove", m.remove);
 }
 
 /// Whether a node's tasks need an image: asked by another node that has it and is to hand it over.

@@ -65,11 +65,13 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
       CO_TRYV(choose_addresses(options));
       (void)remove_state_files();  // what a crash has left of an earlier part
       identity_.role = NodeRole::kManager;
-      identity_.node_id = deps_.entropy.swarm_id(), identity_.cluster_id = deps_.entropy.swarm_id();
+      identity_.node_id = deps_.entropy.swarm_id();
+      identity_.cluster_id = deps_.entropy.swarm_id();
       identity_.raft_id = deps_.entropy.number() >> 1 | 1;
       CO_TRY(const KeyPair ca, deps_.crypto.create_ca(""));
       CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
-      options.spec.ca_certificate = ca.certificate, options.spec.ca_key = ca.key,
+      options.spec.ca_certificate = ca.certificate;
+      options.spec.ca_key = ca.key;
       options.spec.meta.id = identity_.cluster_id;
       CO_TRY(const std::string certificate,
              deps_.crypto.sign(csr.certificate, ca, identity_.node_id, "manager", identity_.cluster_id,
@@ -90,7 +92,9 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
            manager_->store().nodes) {  // the other managers are gone: they may join again as new nodes
         if (id == identity_.node_id || n.raft_id == 0) continue;
         Node other = n;
-        other.raft_id = 0, other.manager_address.clear(), other.spec.role = NodeRole::kWorker;
+        other.raft_id = 0;
+        other.manager_address.clear();
+        other.spec.role = NodeRole::kWorker;
         command.put(Kind::kNode, other);
       }
       CO_TRYV(start_listening());
@@ -98,13 +102,17 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
       ClusterSettings settings = options.spec;
       CO_TRY(const CaConfig ca_config, co_await validate_ca_config(options.ca_config, settings));
       CO_TRYV(apply_ca_config(settings, ca_config));
-      settings.worker_secret = deps_.entropy.swarm_id(), settings.manager_secret = deps_.entropy.swarm_id();
+      settings.worker_secret = deps_.entropy.swarm_id();
+      settings.manager_secret = deps_.entropy.swarm_id();
       if (!options.default_pool.empty()) settings.default_pool = options.default_pool;
       settings.subnet_size = options.subnet_size;
       Node self;
-      self.meta.id = identity_.node_id, self.spec.role = NodeRole::kManager,
+      self.meta.id = identity_.node_id;
+      self.spec.role = NodeRole::kManager;
       self.spec.availability = options.availability;
-      self.description = describe(), self.address = identity_.address, self.raft_id = identity_.raft_id;
+      self.description = describe();
+      self.address = identity_.address;
+      self.raft_id = identity_.raft_id;
       self.manager_address = manager_address();
       CO_TRY(const ClusterNetwork ingress,
              make_ingress(settings, self, deps_.entropy.swarm_id(), deps_.loop.wall_now()));
@@ -166,7 +174,8 @@ Task<Result<std::string>> SwarmNode::on_join(Peer peer, std::string bytes) {
     CO_TRYV(check_manager_release(manager->store(), "this node",
                                   request.version.empty() ? "0.4.0" : request.version));
   Node n;
-  n.meta.id = deps_.entropy.swarm_id(), n.spec.role = role;
+  n.meta.id = deps_.entropy.swarm_id();
+  n.spec.role = role;
   if (!request.availability.empty() && !from_name(request.availability, n.spec.availability))
     co_return fail(Code::kInvalid, "invalid availability " + request.availability);
   CO_TRY(const std::string certificate, co_await issue_certificate(cluster, request.csr, n.meta.id, role));

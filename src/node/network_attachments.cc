@@ -42,9 +42,13 @@ Task<Result<std::string>> Manager::on_attach(Peer peer, std::string bytes) {
                    "this node has reached the limit of standalone containers attached to swarm networks");
   if (!store_.task(request.id)) {
     ClusterTask t;
-    t.meta.id = request.id, t.meta.created = deps_.loop.wall_now();
-    t.service_name = request.name, t.node_id = peer.node_id, t.spec.runtime = kAttachmentRuntime;
-    t.status.time = t.meta.created, t.status.container_id = request.container_id;
+    t.meta.id = request.id;
+    t.meta.created = deps_.loop.wall_now();
+    t.service_name = request.name;
+    t.node_id = peer.node_id;
+    t.spec.runtime = kAttachmentRuntime;
+    t.status.time = t.meta.created;
+    t.status.container_id = request.container_id;
     t.networks = {{network_id, request.address, request.aliases}};
     if (request.ipv6_disabled) t.spec.container.sysctls[kDisableIpv6Sysctl] = "1";
     Command command;
@@ -124,7 +128,8 @@ void Agent::report_attachments() {
                             : now == Executor::AttachmentState::kNone  ? TaskState::kShutdown
                                                                        : TaskState::kAssigned;
     if (state <= known.state) continue;
-    known.state = state, known.healthy = state == TaskState::kRunning;
+    known.state = state;
+    known.healthy = state == TaskState::kRunning;
     known.message = state == TaskState::kRunning ? "started" : "shutdown";
     pending_statuses_[id] = known;
     wake_session_.notify(deps_.loop);

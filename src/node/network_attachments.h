@@ -17,8 +17,12 @@ struct AttachRequest {
 };
 template <class A>
 void fields(A& a, AttachRequest& r) {
-  a("ID", r.id), a("Network", r.network), a("Container", r.container_id), a("Name", r.name),
-      a.opt("Address", r.address), a.opt("Aliases", r.aliases);
+  a("ID", r.id);
+  a("Network", r.network);
+  a("Container", r.container_id);
+  a("Name", r.name);
+  a.opt("Address", r.address);
+  a.opt("Aliases", r.aliases);
   a.opt("IPv6Disabled", r.ipv6_disabled);
 }
 
@@ -28,7 +32,8 @@ struct AttachResponse {
 };
 template <class A>
 void fields(A& a, AttachResponse& r) {
-  a("Network", r.network), a("Address", r.address);
+  a("Network", r.network);
+  a("Address", r.address);
 }
 
 }  // namespace panal

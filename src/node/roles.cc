@@ -64,7 +64,9 @@ void SwarmNode::reconcile_role() {
 void SwarmNode::save_network_tables(const Assignments& a) {
   unsaved_tables_ = a;
   unsaved_tables_->index = 0;  // the next start ignores it, and it changes even if the tables do not
-  unsaved_tables_->tasks.clear(), unsaved_tables_->secrets.clear(), unsaved_tables_->configs.clear();
+  unsaved_tables_->tasks.clear();
+  unsaved_tables_->secrets.clear();
+  unsaved_tables_->configs.clear();
   for (auto& table : unsaved_tables_->networks) table.network.encryption.keys.clear();  // the kernel has them
   if (std::exchange(writing_tables_, true)) return;
   scope_.spawn(flush_network_tables());

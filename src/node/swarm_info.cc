@@ -42,9 +42,10 @@ std::string swarm_state(const SwarmNode* swarm) {
 
 Json tls_info(const SwarmNode& swarm) {
   JsonObject out{{"TrustRoot", swarm.manager()->store().cluster.ca_certificate}};
-  if (const auto issuer = swarm.issuer())
-    out["CertIssuerSubject"] = base64_encode(issuer->subject),
+  if (const auto issuer = swarm.issuer()) {
+    out["CertIssuerSubject"] = base64_encode(issuer->subject);
     out["CertIssuerPublicKey"] = base64_encode(issuer->public_key);
+  }
   return out;
 }
 

@@ -49,7 +49,8 @@ Result<> SwarmNode::start_listening() {
 
 Result<> SwarmNode::start_manager(Manager::StartMode mode) {
   raft::Settings settings;
-  settings.id = identity_.raft_id, settings.address = manager_address();
+  settings.id = identity_.raft_id;
+  settings.address = manager_address();
   settings.seed = static_cast<uint32_t>(deps_.entropy.number());
   settings.election_ms = kElectionMs;
   settings.heartbeat_ms = kHeartbeatMs;
@@ -89,7 +90,10 @@ std::vector<std::string> SwarmNode::manager_addresses() const {
   const auto add = [&](const std::string& address) {
     if (!address.empty() && std::ranges::find(out, address) == out.end()) out.push_back(address);
   };
-  if (manager_) add(manager_->leader_address()), add(manager_address());
+  if (manager_) {
+    add(manager_->leader_address());
+    add(manager_address());
+  }
   for (const auto& [id, address] : identity_.managers) add(address);
   if (manager_) std::ranges::for_each(manager_->other_addresses(), add);
   return out;

@@ -5,7 +5,9 @@
 namespace panal::raft {
 
 static void to_proto(const Entry& in, RaftEntry& out) {
-  out.set_term(in.term), out.set_type(static_cast<uint32_t>(in.type)), out.set_data(in.data);
+  out.set_term(in.term);
+  out.set_type(static_cast<uint32_t>(in.type));
+  out.set_data(in.data);
 }
 static Entry from_proto(const RaftEntry& in) {
   return {in.term(), static_cast<EntryType>(in.type()), in.data()};
@@ -13,12 +15,16 @@ static Entry from_proto(const RaftEntry& in) {
 static bool is_valid_entry(const RaftEntry& in) { return in.type() >= 1 && in.type() <= 3; }
 
 static void to_proto(const Snapshot& in, RaftSnapshot& out) {
-  out.set_index(in.index), out.set_term(in.term), out.set_configuration_index(in.configuration_index),
-      out.set_data(in.data);
+  out.set_index(in.index);
+  out.set_term(in.term);
+  out.set_configuration_index(in.configuration_index);
+  out.set_data(in.data);
   out.set_apart(in.is_chunked);
   for (const auto& s : in.configuration) {
     auto* server = out.add_configuration();
-    server->set_id(s.id), server->set_address(s.address), server->set_role(static_cast<uint32_t>(s.role));
+    server->set_id(s.id);
+    server->set_address(s.address);
+    server->set_role(static_cast<uint32_t>(s.role));
   }
 }
 static Snapshot from_proto(const RaftSnapshot& in) {
@@ -32,12 +38,18 @@ std::string encode_batch(const std::vector<Message>& messages) {
   RaftBatch batch;
   for (const auto& m : messages) {
     auto* out = batch.add_messages();
-    out->set_type(static_cast<uint32_t>(m.type)), out->set_from(m.from), out->set_to(m.to),
-        out->set_term(m.term);
-    out->set_prev_index(m.prev_index), out->set_prev_term(m.prev_term), out->set_commit(m.commit),
-        out->set_rejected(m.rejected);
-    out->set_last_index(m.last_index), out->set_granted(m.granted), out->set_pre_vote(m.pre_vote),
-        out->set_disrupt(m.disrupt);
+    out->set_type(static_cast<uint32_t>(m.type));
+    out->set_from(m.from);
+    out->set_to(m.to);
+    out->set_term(m.term);
+    out->set_prev_index(m.prev_index);
+    out->set_prev_term(m.prev_term);
+    out->set_commit(m.commit);
+    out->set_rejected(m.rejected);
+    out->set_last_index(m.last_index);
+    out->set_granted(m.granted);
+    out->set_pre_vote(m.pre_vote);
+    out->set_disrupt(m.disrupt);
     for (const auto& e : m.entries) to_proto(e, *out->add_entries());
     if (m.type == MessageType::kInstall) to_proto(m.snapshot, *out->mutable_snapshot());
     out->set_fetches(m.supports_chunks);
@@ -52,10 +64,18 @@ Result<std::vector<Message>> decode_batch(const std::string& bytes) {
   for (const auto& in : batch.messages()) {
     if (in.type() < 1 || in.type() > 6) return fail(Code::kInvalid, "raft: unknown message type");
     Message m;
-    m.type = static_cast<MessageType>(in.type()), m.from = in.from(), m.to = in.to(), m.term = in.term();
-    m.prev_index = in.prev_index(), m.prev_term = in.prev_term(), m.commit = in.commit(),
-    m.rejected = in.rejected(), m.last_index = in.last_index();
-    m.granted = in.granted(), m.pre_vote = in.pre_vote(), m.disrupt = in.disrupt();
+    m.type = static_cast<MessageType>(in.type());
+    m.from = in.from();
+    m.to = in.to();
+    m.term = in.term();
+    m.prev_index = in.prev_index();
+    m.prev_term = in.prev_term();
+    m.commit = in.commit();
+    m.rejected = in.rejected();
+    m.last_index = in.last_index();
+    m.granted = in.granted();
+    m.pre_vote = in.pre_vote();
+    m.disrupt = in.disrupt();
     for (const auto& e : in.entries()) {
       if (!is_valid_entry(e)) return fail(Code::kInvalid, "raft: unknown entry type");
       m.entries.push_back(from_proto(e));

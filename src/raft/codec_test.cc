@@ -16,9 +16,18 @@ TEST_CASE("messages of every type come back") {
   std::vector<Message> messages;
   for (int type = 1; type <= 6; ++type) {
     Message m;
-    m.type = static_cast<MessageType>(type), m.from = 1, m.to = ~0ull, m.term = 3, m.prev_index = 4,
-    m.prev_term = 5, m.commit = 6, m.rejected = 7, m.last_index = 8;
-    m.granted = type % 2, m.pre_vote = type % 3, m.disrupt = type == 4;
+    m.type = static_cast<MessageType>(type);
+    m.from = 1;
+    m.to = ~0ull;
+    m.term = 3;
+    m.prev_index = 4;
+    m.prev_term = 5;
+    m.commit = 6;
+    m.rejected = 7;
+    m.last_index = 8;
+    m.granted = type % 2;
+    m.pre_vote = type % 3;
+    m.disrupt = type == 4;
     if (m.type == MessageType::kAppend)
       m.entries = {{1, EntryType::kCommand, "x"},
                    {2, EntryType::kBarrier, std::string(8, '\0')},
@@ -59,7 +68,8 @@ TEST_CASE("broken bytes and unknown types are errors") {
   Message m;
   m.type = static_cast<MessageType>(9);
   CHECK(!decode_batch(encode_batch({m})).has_value());
-  m.type = MessageType::kAppend, m.entries = {{1, static_cast<EntryType>(4), ""}};
+  m.type = MessageType::kAppend;
+  m.entries = {{1, static_cast<EntryType>(4), ""}};
   CHECK(!decode_batch(encode_batch({m})).has_value());
   const std::string encoded = encode_batch({Message{.type = MessageType::kAppend,
                                                     .from = 1,

@@ -66,7 +66,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
     }
     machine_.install_snapshot(*builder);
     applied_ = stored.snapshot->index;
-    configuration_ = stored.snapshot->configuration,
+    configuration_ = stored.snapshot->configuration;
     configuration_index_ = stored.snapshot->configuration_index;
     snapshot_ = stored.snapshot;
   }
@@ -229,7 +229,8 @@ void Replica::send_append(Message message, uint32_t count) {
     if (!e) return;  // snapshotted meanwhile: the core will ask for an install
     if (bytes > 0 && bytes + e->data.size() > kMaxMessageBytes) {
       Message next = message;
-      next.prev_index = index - 1, next.prev_term = part.entries.back().term;
+      next.prev_index = index - 1;
+      next.prev_term = part.entries.back().term;
       send_(std::move(part));
       part = std::move(next);
       sent += std::exchange(bytes, 0);
@@ -306,7 +307,8 @@ void Replica::receive(uint64_t now_ms, const Message& message) {
       });
       is_continuation = true;
       if (i == message.entries.size()) break;
-      part.prev_index += part.entries.size(), part.prev_term = part.entries.back().term;
+      part.prev_index += part.entries.size();
+      part.prev_term = part.entries.back().term;
       part.entries.clear();
     }
     part.entries.push_back(message.entries[i]);
@@ -433,7 +435,8 @@ void Replica::apply_committed(uint64_t now_ms) {
     } else if (current.type == EntryType::kChange) {
       auto configuration = core_->decode(current.data);
       if (!configuration) return fail_stop(configuration.error().message);
-      configuration_ = *configuration, configuration_index_ = index;
+      configuration_ = *configuration;
+      configuration_index_ = index;
       Effects effects;
       if (auto committed = core_->configuration_committed(now_ms, index, configuration_, effects); !committed)
         return fail_stop(committed.error().message);

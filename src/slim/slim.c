@@ -46,9 +46,15 @@ LACKING(sd_notify_barrier)
 void sd_bus_error_free(void* error);
 void sd_bus_error_free(void* error) { (void)error; }
 void* sd_bus_message_unref(void* message);
-void* sd_bus_message_unref(void* message) { return (void)message, NULL; }
+void* sd_bus_message_unref(void* message) {
+  (void)message;
+  return NULL;
+}
 void* sd_bus_unref(void* bus);
-void* sd_bus_unref(void* bus) { return (void)bus, NULL; }
+void* sd_bus_unref(void* bus) {
+  (void)bus;
+  return NULL;
+}
 
 /* Segments that nobody may write to hold what the file holds. (What the loader has relocated and then made
    read-only belongs to a segment with PF_W.) */

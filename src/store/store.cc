@@ -88,7 +88,10 @@ struct ChangeFields {
 };
 template <class A>
 void fields(A& a, ChangeFields& c) {
-  a("kind", c.kind), a("id", c.id), a("object", c.object), a("base", c.base);
+  a("kind", c.kind);
+  a("id", c.id);
+  a("object", c.object);
+  a("base", c.base);
 }
 struct CommandFields {
   int64_t time = 0;
@@ -97,13 +100,16 @@ struct CommandFields {
 };
 template <class A>
 void fields(A& a, CommandFields& c) {
-  a("time", c.time), a("changes", c.changes), a("base", c.base);
+  a("time", c.time);
+  a("changes", c.changes);
+  a("base", c.base);
 }
 
 Result<Command> decode_command(const std::string& bytes) {
   TRY(auto raw, decode_json<CommandFields>(bytes));
   Command out;
-  out.time = WallTime(Duration(raw.time)), out.base_index = raw.base;
+  out.time = WallTime(Duration(raw.time));
+  out.base_index = raw.base;
   for (auto& c : raw.changes) {
     Change change{c.kind, c.id, std::nullopt, c.base};
     if (!c.object.is_null()) {
@@ -174,9 +180,10 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       }
       T object = std::get<T>(*c.object);
       const Meta* old = find_meta(c.kind, c.id);
-      object.meta.created = old ? old->created : command.time,
+      object.meta.created = old ? old->created : command.time;
       object.meta.create_index = old ? old->create_index : new_index;
-      object.meta.updated = command.time, object.meta.version = new_index;
+      object.meta.updated = command.time;
+      object.meta.version = new_index;
       object.meta.user_version = c.base_version ? new_index : old ? old->user_version : 0;
       indexes.add(c.kind, c.id, object);
       table[c.id] = std::move(object);
@@ -204,7 +211,8 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
         if (c.object) {
           const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
           cluster = std::get<ClusterSettings>(*c.object);
-          cluster.meta.created = created, cluster.meta.updated = command.time,
+          cluster.meta.created = created;
+          cluster.meta.updated = command.time;
           cluster.meta.version = cluster.meta.user_version = new_index;
         }
         break;
@@ -218,9 +226,14 @@ struct StoreFields {
 };
 template <class A>
 void fields(A& a, StoreFields& t) {
-  a("index", t.s.index), a("nodes", t.s.nodes), a("services", t.s.services), a("tasks", t.s.tasks),
-      a("networks", t.s.networks);
-  a("secrets", t.s.secrets), a("configs", t.s.configs), a("cluster", t.s.cluster);
+  a("index", t.s.index);
+  a("nodes", t.s.nodes);
+  a("services", t.s.services);
+  a("tasks", t.s.tasks);
+  a("networks", t.s.networks);
+  a("secrets", t.s.secrets);
+  a("configs", t.s.configs);
+  a("cluster", t.s.cluster);
 }
 
 std::string Store::snapshot() const {

@@ -45,7 +45,10 @@ T& find_or_insert(std::vector<T>& list, const std::string& id) {
 
 template <class Value, class T>
 Result<> apply_value(std::vector<T>& list, const std::string& id, const std::string& json) {
-  if (json.empty()) return erase_by_id(list, id), Result<>{};
+  if (json.empty()) {
+    erase_by_id(list, id);
+    return Result<>{};
+  }
   TRY(Value value, decode_json<Value>(json));
   assign_value(id, std::move(value), find_or_insert(list, id));
   return {};
@@ -68,7 +71,10 @@ void AssignmentView::drop_scope(const std::string& scope) {
   if (scope_kind == "secret") erase_by_id(current_.secrets, owner);
   if (scope_kind == "config") erase_by_id(current_.configs, owner);
   if (scope_kind == "network") erase_by_id(current_.networks, owner);
-  if (scope_kind == "node") current_.tasks.clear(), current_.role = NodeRole::kWorker;
+  if (scope_kind == "node") {
+    current_.tasks.clear();
+    current_.role = NodeRole::kWorker;
+  }
 }
 
 Result<> AssignmentView::apply_row(const std::string& scope, const std::string& key,

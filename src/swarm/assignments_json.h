@@ -56,9 +56,16 @@ void mesh_nodes_field(A& a, std::string_view key, std::vector<Node>& nodes) {
 
 template <class A>
 void fields(A& a, EndpointRow& r) {
-  a("Task", r.task_id), a("Service", r.service_id), a("ServiceName", r.service_name), a("Address", r.address),
-      a("Node", r.node_id), a("NodeAddress", r.node_address);
-  a("Names", r.names), a("TaskName", r.task_name), a.opt("Local", r.local), a("Serving", r.serving);
+  a("Task", r.task_id);
+  a("Service", r.service_id);
+  a("ServiceName", r.service_name);
+  a("Address", r.address);
+  a("Node", r.node_id);
+  a("NodeAddress", r.node_address);
+  a("Names", r.names);
+  a("TaskName", r.task_name);
+  a.opt("Local", r.local);
+  a("Serving", r.serving);
   a.opt("Hostnames", r.hostnames);
   a.opt("Stack", r.stack);
   a.opt("Starting", r.starting);
@@ -75,7 +82,8 @@ struct VipRow {
 };
 template <class A>
 void fields(A& a, VipRow& r) {
-  a("Service", r.service), a("Address", r.address);
+  a("Service", r.service);
+  a("Address", r.address);
 }
 template <class R, class A>
 void pairs_field(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
@@ -87,21 +95,34 @@ void pairs_field(A& a, std::string_view key, std::vector<std::pair<std::string, 
 }
 template <class A>
 void fields(A& a, NetworkTable& t) {
-  a("Network", t.network), a("Rows", t.rows), pairs_field<VipRow>(a, "Vips", t.vips);
+  a("Network", t.network);
+  a("Rows", t.rows);
+  pairs_field<VipRow>(a, "Vips", t.vips);
   a.opt("StackServices", t.stack_services);
 }
 template <class A>
 void fields(A& a, MeshRow& r) {
-  a("Task", r.task_id), a("Service", r.service_id), a("Address", r.address), a("Node", r.node_id),
-      a("Index", r.node_index), a("Serving", r.serving);
+  a("Task", r.task_id);
+  a("Service", r.service_id);
+  a("Address", r.address);
+  a("Node", r.node_id);
+  a("Index", r.node_index);
+  a("Serving", r.serving);
   a.opt("IPv6", r.ipv6);
 }
 template <class A>
 void fields(A& a, Assignments& s) {
-  a("Index", s.index), a("Tasks", s.tasks), a("Secrets", s.secrets), a("Configs", s.configs),
-      a("Networks", s.networks), a("MeshSubnet", s.mesh_subnet);
-  mesh_nodes_field(a, "MeshNodes", s.mesh_nodes), a("MeshRows", s.mesh_rows),
-      a("MeshServices", s.mesh_services), pairs_field<VipRow>(a, "Managers", s.managers), a("Role", s.role);
+  a("Index", s.index);
+  a("Tasks", s.tasks);
+  a("Secrets", s.secrets);
+  a("Configs", s.configs);
+  a("Networks", s.networks);
+  a("MeshSubnet", s.mesh_subnet);
+  mesh_nodes_field(a, "MeshNodes", s.mesh_nodes);
+  a("MeshRows", s.mesh_rows);
+  a("MeshServices", s.mesh_services);
+  pairs_field<VipRow>(a, "Managers", s.managers);
+  a("Role", s.role);
   a.opt("Authorities", s.ca_bundle);
 }
 

@@ -18,15 +18,20 @@ static Assignments assignments_for(const Store& store, const std::string& node_i
 
 static Cluster make_web_cluster(uint64_t replicas = 2) {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
-  c.add_network("ingress", "10.0.0.0/24", true), c.add_network("front", "10.0.1.0/24");
+  c.add_node("a");
+  c.add_node("b");
+  c.add_network("ingress", "10.0.0.0/24", true);
+  c.add_network("front", "10.0.1.0/24");
   SecretObject secret;
-  secret.meta.id = "s1", secret.name = "password", secret.data = "x";
+  secret.meta.id = "s1";
+  secret.name = "password";
+  secret.data = "x";
   c.put(Kind::kSecret, secret);
   secret.meta.id = "s2";
   c.put(Kind::kSecret, secret);
   ServiceSpec s = c.make_spec("web", replicas);
-  s.task.networks = {{"front", {"alias"}}}, s.ports = {{.target = 80, .published = 8080}},
+  s.task.networks = {{"front", {"alias"}}};
+  s.ports = {{.target = 80, .published = 8080}};
   s.task.container.secrets = {{.file_name = "p", .id = "s1", .name = "password"}};
   c.add_service(s);
   c.settle();
@@ -100,7 +105,8 @@ TEST_CASE("a status that comes in changes no assignment of a steady cluster") {
   };
   const std::string before = encoded();
   ClusterTask t = c.running("service-web")[0];
-  t.status.message = "still here", t.status.pid = 9;
+  t.status.message = "still here";
+  t.status.pid = 9;
   c.put(Kind::kTask, t);
   CHECK((encoded() == before));
 }
@@ -206,8 +212,9 @@ struct RandomScenario {
       for (const auto& [id, n] : cluster.store.nodes)
         if (rng.chance(50)) sync_node(id);
     };
-    cluster.add_network("ingress", "10.0.0.0/24", true), cluster.add_network("front", ""),
-        cluster.add_network("back", "");
+    cluster.add_network("ingress", "10.0.0.0/24", true);
+    cluster.add_network("front", "");
+    cluster.add_network("back", "");
   }
 
   void sync_node(const std::string& id) {
@@ -226,12 +233,14 @@ struct RandomScenario {
 
   void new_service() {
     SecretObject secret;
-    secret.meta.id = "s" + std::to_string(++next_name), secret.name = secret.meta.id, secret.data = "x";
+    secret.meta.id = "s" + std::to_string(++next_name);
+    secret.name = secret.meta.id;
+    secret.data = "x";
     cluster.put(rng.chance(50) ? Kind::kSecret : Kind::kConfig, secret);
     ServiceSpec s = cluster.make_spec("web" + std::to_string(next_name), rng.below(max_replicas));
     if (rng.chance(50)) s.task.networks = {{rng.chance(50) ? "front" : "back", {"alias"}}};
     if (rng.chance(50)) s.ports = {{.target = 80, .published = static_cast<uint32_t>(8000 + next_name)}};
-    s.task.container.secrets = {{.file_name = "p", .id = secret.meta.id, .name = secret.meta.id}},
+    s.task.container.secrets = {{.file_name = "p", .id = secret.meta.id, .name = secret.meta.id}};
     s.task.container.configs = s.task.container.secrets;
     cluster.add_service(s);
   }
@@ -260,8 +269,8 @@ struct RandomScenario {
     if (event == 6) cluster.set_state(node, rng.chance(50) ? NodeState::kDown : NodeState::kReady);
     if (event == 7) {
       Node n = cluster.store.nodes.at(node);
-      n.spec.role = rng.chance(50) ? NodeRole::kManager : NodeRole::kWorker,
-      n.manager_address = rng.chance(50) ? "192.0.2.9:2377" : "",
+      n.spec.role = rng.chance(50) ? NodeRole::kManager : NodeRole::kWorker;
+      n.manager_address = rng.chance(50) ? "192.0.2.9:2377" : "";
       n.address = "198.51.100." + std::to_string(rng.below(9));
       cluster.put(Kind::kNode, n);
     }

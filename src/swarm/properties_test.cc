@@ -87,10 +87,14 @@ class Trial {
     if (rng_.chance(40)) s.ports.push_back({.target = 80});
     if (rng_.chance(15)) s.ports.push_back({.mode = "host", .target = 81, .published = 9000 + services_});
     UpdateConfig u;
-    u.parallelism = rng_.below(4), u.delay = rng_.chance(30) ? 2'000'000'000 : 0;
+    u.parallelism = rng_.below(4);
+    u.delay = rng_.chance(30) ? 2'000'000'000 : 0;
     u.order = rng_.chance(40) ? "start-first" : "stop-first";
     u.failure_action = rng_.chance(40) ? "rollback" : "continue";
-    if (rng_.chance(70)) s.update = u, s.rollback = u;
+    if (rng_.chance(70)) {
+      s.update = u;
+      s.rollback = u;
+    }
     if (s.mode == ServiceMode::kReplicated && rng_.chance(40)) s.labels[kRebalanceLabel] = "yes";
     cluster_.add_service(s);
   }

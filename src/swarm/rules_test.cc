@@ -17,7 +17,8 @@ static Result<> apply_user_write(Cluster& c, Kind kind, Object object, uint64_t 
 }
 static Service make_service(const std::string& id, ServiceSpec spec) {
   Service s;
-  s.meta.id = id, s.spec = std::move(spec);
+  s.meta.id = id;
+  s.spec = std::move(spec);
   return s;
 }
 
@@ -60,7 +61,8 @@ TEST_CASE("two managers that are demoted at once: the second demotion is refused
   std::vector<Node> managers;
   for (const char* id : {"one", "two"}) {
     Node n;
-    n.meta.id = id, n.spec.role = NodeRole::kManager;
+    n.meta.id = id;
+    n.spec.role = NodeRole::kManager;
     REQUIRE(apply_user_write(c, Kind::kNode, n, 0).has_value());
     managers.push_back(c.store.nodes.at(id));
   }
@@ -68,7 +70,8 @@ TEST_CASE("two managers that are demoted at once: the second demotion is refused
   CHECK(apply_user_write(c, Kind::kNode, managers[0], managers[0].meta.version).has_value());
   CHECK(apply_user_write(c, Kind::kNode, managers[1], managers[1].meta.version).error().message ==
         "rpc error: code = FailedPrecondition desc = attempting to demote the last manager of the swarm");
-  managers[1].spec.role = NodeRole::kManager, managers[1].spec.availability = Availability::kDrain;
+  managers[1].spec.role = NodeRole::kManager;
+  managers[1].spec.availability = Availability::kDrain;
   CHECK(apply_user_write(c, Kind::kNode, managers[1], managers[1].meta.version).has_value());
 }
 
@@ -91,7 +94,8 @@ static std::string start_failing_update(Cluster& c, uint64_t replicas, const Upd
                                         const TaskRestartPolicy& restart) {
   c.add_node("a");
   ServiceSpec s = c.make_spec("web", replicas);
-  s.update = config, s.task.restart = restart;
+  s.update = config;
+  s.task.restart = restart;
   const auto id = c.add_service(s);
   c.settle();
   c.should_fail = [](const ClusterTask& t) { return t.spec.container.image == "image:1+"; };
@@ -113,7 +117,8 @@ TEST_CASE("failure action continue goes on past slots that fail, again and again
                              {.condition = condition, .delay = 1});
         std::set<uint64_t> tried;
         for (int i = 0; i < 400 && tried.size() < 6; ++i) {
-          (void)c.reconcile_once(), (void)c.step_agents();
+          (void)c.reconcile_once();
+          (void)c.step_agents();
           for (const auto& [id, task] : c.store.tasks)
             if (task.spec.container.image == "image:1+") tried.insert(task.slot);
         }
@@ -133,8 +138,10 @@ TEST_CASE("a failure is seen before its task is forgotten") {
         const auto id = start_failing_update(
             c, 4, {.parallelism = 1, .failure_action = action, .order = order, .max_failure_ratio = ratio},
             {.condition = "any", .delay = 1});
-        for (int i = 0; i < 100 && c.store.service(id)->update->state == "updating"; ++i)
-          (void)c.reconcile_once(), (void)c.step_agents();
+        for (int i = 0; i < 100 && c.store.service(id)->update->state == "updating"; ++i) {
+          (void)c.reconcile_once();
+          (void)c.step_agents();
+        }
         CHECK(c.store.service(id)->update->state == (action == "pause" ? "paused" : "rollback_started"));
       }
 }

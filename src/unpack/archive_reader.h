@@ -14,8 +14,10 @@ using ArchiveHandle = std::unique_ptr<archive, decltype(&archive_read_free)>;
 /// Of what is plain or packed as Docker knows it: gzip, bzip2, xz, zstd. The caller adds the format.
 inline ArchiveHandle make_decompressing_reader() {
   ArchiveHandle reader(archive_read_new(), archive_read_free);
-  archive_read_support_filter_gzip(reader.get()), archive_read_support_filter_bzip2(reader.get());
-  archive_read_support_filter_xz(reader.get()), archive_read_support_filter_zstd(reader.get());
+  archive_read_support_filter_gzip(reader.get());
+  archive_read_support_filter_bzip2(reader.get());
+  archive_read_support_filter_xz(reader.get());
+  archive_read_support_filter_zstd(reader.get());
   return reader;
 }
 

@@ -61,7 +61,8 @@ bool is_runtime_mount_point(const std::string& path, const struct stat& info) {
 Result<> TreeArchiver::add_whiteout(const std::string& path) {
   const EntryHandle entry = new_entry();
   archive_entry_set_pathname(entry.get(), path.c_str());
-  archive_entry_set_mode(entry.get(), S_IFREG | 0600), archive_entry_set_size(entry.get(), 0);
+  archive_entry_set_mode(entry.get(), S_IFREG | 0600);
+  archive_entry_set_size(entry.get(), 0);
   return tar_.write_header(entry.get());
 }
 

@@ -98,7 +98,11 @@ Differ::LowerEntry Differ::find_lower_entry(const std::vector<size_t>& layer_ind
     if (::fstatat(layers_[n].get(), path.c_str() + 1, &info, AT_SYMLINK_NOFOLLOW) != 0) continue;
     if (is_whiteout(info)) break;
     if (found.exists && !S_ISDIR(info.st_mode)) break;
-    if (!found.exists) found.exists = true, found.layer = n, found.info = info;
+    if (!found.exists) {
+      found.exists = true;
+      found.layer = n;
+      found.info = info;
+    }
     if (!S_ISDIR(info.st_mode)) break;
     found.layer_indexes.push_back(n);
     const Fd dir(

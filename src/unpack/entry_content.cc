@@ -49,7 +49,10 @@ Result<> write_content(archive* reader, archive_entry* entry, int fd, const std:
     while (length > 0) {
       const ssize_t n = ::pwrite(fd, next, length, offset);
       if (n < 0) return fail(sys_error(errno, "write", path));
-      next += n, offset += n, length -= static_cast<size_t>(n), bytes += n;
+      next += n;
+      offset += n;
+      length -= static_cast<size_t>(n);
+      bytes += n;
     }
     end = offset;
     if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "the content exceeds the size limit");

@@ -132,7 +132,8 @@ Result<> keep_capabilities(uint64_t keep) {
   if (::syscall(SYS_capget, &head, sets.data()) != 0) return fail(sys_error(errno, "capget"));
   for (size_t half = 0; half < 2; ++half) {
     sets[half].permitted &= static_cast<uint32_t>(keep >> (32 * half));
-    sets[half].effective = sets[half].permitted, sets[half].inheritable = 0;
+    sets[half].effective = sets[half].permitted;
+    sets[half].inheritable = 0;
   }
   if (::syscall(SYS_capset, &head, sets.data()) != 0) return fail(sys_error(errno, "capset"));
   return {};

@@ -14,7 +14,8 @@ void set_entry(archive_entry* entry, const std::string& path, const struct stat&
   archive_entry_set_pathname(entry,
                              (S_ISDIR(info.st_mode) && !path.ends_with('/') ? path + "/" : path).c_str());
   archive_entry_set_mode(entry, info.st_mode);
-  archive_entry_set_uid(entry, info.st_uid), archive_entry_set_gid(entry, info.st_gid);
+  archive_entry_set_uid(entry, info.st_uid);
+  archive_entry_set_gid(entry, info.st_gid);
   archive_entry_set_mtime(entry, info.st_mtim.tv_sec, 0);
   if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) archive_entry_set_rdev(entry, info.st_rdev);
   archive_entry_set_size(entry, S_ISREG(info.st_mode) ? info.st_size : 0);
@@ -41,7 +42,8 @@ Result<> TarWriter::write_header(archive_entry* entry) {
 }
 
 Result<> TarWriter::write_hard_link(archive_entry* entry, const std::string& first) {
-  archive_entry_set_hardlink(entry, first.c_str()), archive_entry_unset_size(entry);
+  archive_entry_set_hardlink(entry, first.c_str());
+  archive_entry_unset_size(entry);
   return write_header(entry);
 }
 

@@ -34,7 +34,8 @@ std::string root;
 void run(uint8_t operation, const std::string& blob) {
   TreeJob job;
   job.root = root;
-  job.no_overwrite_dir_non_dir = operation & 8, job.set_owner = operation & 16;
+  job.no_overwrite_dir_non_dir = operation & 8;
+  job.set_owner = operation & 16;
   Result<> result;
   switch (operation % 4) {
     case 0:

@@ -14,11 +14,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(!link->target.empty() && !link->alias.empty() && link->alias.find('/') == std::string::npos);
   if (const auto address = parse_syslog_address(text)) MUST(!address->target.empty());
   Container container;
-  container.id = std::string(64, 'a'), container.name = "name",
+  container.id = std::string(64, 'a');
+  container.name = "name";
   container.image_id = "sha256:" + std::string(64, 'b');
   if (const auto tag = expand_log_tag(text, container))
     MUST(text.find("{{") != std::string::npos || *tag == text);
-  container.host.log_config = {"json-file", {{"labels-regex", text}, {"max-size", text}}},
+  container.host.log_config = {"json-file", {{"labels-regex", text}, {"max-size", text}}};
   container.config.labels = {{"a", "b"}, {text, text}};
   if (const auto plan = make_log_plan(container.host.log_config)) {
     MUST(plan->limits.max_size_bytes >= 0);

@@ -32,15 +32,15 @@ std::vector<Fd> open_trees() {
 CopyJob make_job(uint8_t kind, std::string_view text) {
   CopyJob job;
   job.trees.emplace_back();
-  job.now = 5, job.set_owner = kind & 8, job.parents = kind & 16;
+  job.now = 5;
+  job.set_owner = kind & 8;
+  job.parents = kind & 16;
   if (kind & 32) job.chmod = kind & 64 ? "u+s,go=u-w,a=rX" : "0700";
   if (kind & 64) job.epoch = 3;
   if (!(kind & 128)) {
     job.parents = false;
-    job.sources = {{0, "x.tar", true}}, job.destination = kind & 1   ? "/"
-                                                          : kind & 2 ? "/folder"
-                                                          : kind & 4 ? "/link/new"
-                                                                     : "/new/";
+    job.sources = {{0, "x.tar", true}};
+    job.destination = kind & 1 ? "/" : kind & 2 ? "/folder" : kind & 4 ? "/link/new" : "/new/";
     return job;
   }
   if (auto decoded = decode_json<CopyJob>(text); decoded && decoded->trees.size() == 1) return *decoded;
@@ -107,9 +107,13 @@ extern "C" int LLVMFuzzerInitialize(int*, char***) {
   for (const char* path : {"src/a/b/c.txt", "src/a/b.js", "src/a.txt", "src/logs/x.log", "src/logs/keep/y",
                            "src/[x]", "src/x.tar", "base/folder/a", "base/usr/lib/z", "base/file"})
     make_file(path);
-  make_symlink("a", "src/la"), make_symlink("../../..", "src/a/up"), make_symlink("loop", "src/loop"),
-      make_symlink("logs/keep/y", "src/ly"), make_symlink("/usr", "base/link"),
-      make_symlink("../../file", "base/usr/lib/up"), make_symlink("/folder", "base/folder/self");
+  make_symlink("a", "src/la");
+  make_symlink("../../..", "src/a/up");
+  make_symlink("loop", "src/loop");
+  make_symlink("logs/keep/y", "src/ly");
+  make_symlink("/usr", "base/link");
+  make_symlink("../../file", "base/usr/lib/up");
+  make_symlink("/folder", "base/folder/self");
   MUST(::link((root + "/src/a.txt").c_str(), (root + "/src/same.txt").c_str()) == 0);
   base = Fd(::open((root + "/base").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   archive_file = Fd(::open((root + "/src/x.tar").c_str(), O_WRONLY | O_CLOEXEC));

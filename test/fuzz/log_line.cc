@@ -16,6 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!line) return 0;
   MUST(line->stream == 1 || line->stream == 2);
   MUST(line->text.size() <= size);
-  (void)rfc3339(line->time), (void)rfc3339_nano(line->time);
+  (void)rfc3339(line->time);
+  (void)rfc3339_nano(line->time);
   return 0;
 }

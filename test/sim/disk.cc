@@ -6,7 +6,10 @@ namespace panal::sim {
 
 // Each call that changes something may be the last one.
 Result<> SimFiles::begin_call(const char* name, const std::string& path) {
-  if (calls_left_ && (*calls_left_)-- == 0) frozen_ = true, calls_left_.reset();
+  if (calls_left_ && (*calls_left_)-- == 0) {
+    frozen_ = true;
+    calls_left_.reset();
+  }
   if (frozen_) return fail(Code::kInternal, std::string(name) + " " + path + ": the machine is off");
   return {};
 }
@@ -22,9 +25,12 @@ class SimFiles::Handle final : public DurableFiles::File {
     if (files_.short_writes && size > 1 && files_.random_.chance(0.2))
       size = 1 + files_.random_.below(size - 1);
     if (files_.free_bytes) {
-      if (*files_.free_bytes == 0)
-        return ++files_.errors, fail(Code::kInternal, "write " + path_ + ": no space left on device");
-      size = std::min(size, *files_.free_bytes), *files_.free_bytes -= size;
+      if (*files_.free_bytes == 0) {
+        ++files_.errors;
+        return fail(Code::kInternal, "write " + path_ + ": no space left on device");
+      }
+      size = std::min(size, *files_.free_bytes);
+      *files_.free_bytes -= size;
     }
     inode_->cache += data.substr(0, size);
     return size;
@@ -33,7 +39,8 @@ class SimFiles::Handle final : public DurableFiles::File {
     TRYV(files_.begin_call("fdatasync", path_));
     Inode& f = *inode_;
     if (files_.failing_syncs > 0) {  // the kernel says so once and takes the pages for clean
-      --files_.failing_syncs, ++files_.errors;
+      --files_.failing_syncs;
+      ++files_.errors;
       f.clean_bytes = f.cache.size();
       return fail(Code::kInternal, "fdatasync " + path_ + ": input/output error");
     }
@@ -95,10 +102,13 @@ Result<std::shared_ptr<DurableFiles::File>> SimFiles::create(const std::string& 
   TRYV(begin_call("open", path));
   auto it = entries_.find(path);
   if (it != entries_.end()) {
-    it->second->cache.clear(), it->second->clean_bytes = 0;
+    it->second->cache.clear();
+    it->second->clean_bytes = 0;
   } else {
-    if (free_bytes && *free_bytes == 0)
-      return ++errors, fail(Code::kInternal, "open " + path + ": no space left on device");
+    if (free_bytes && *free_bytes == 0) {
+      ++errors;
+      return fail(Code::kInternal, "open " + path + ": no space left on device");
+    }
     change_directory([path, inode = std::make_shared<Inode>()](Directory& f) { f[path] = inode; });
   }
   return open(path);
@@ -123,7 +133,8 @@ Result<> SimFiles::remove(const std::string& path) {
 Result<> SimFiles::sync_dir(const std::string& dir) {
   TRYV(begin_call("fsync", dir));
   if (failing_syncs > 0) {
-    --failing_syncs, ++errors;
+    --failing_syncs;
+    ++errors;
     return fail(Code::kInternal, "fsync " + dir + ": input/output error");
   }
   synced_ = entries_;
@@ -152,11 +163,13 @@ void SimFiles::tear_file(Inode& f) {
     if (random_.chance(0.1)) tail.append(random_.below(700), '\0');
     f.disk += tail;
   }
-  f.cache = f.disk, f.clean_bytes = f.disk.size();
+  f.cache = f.disk;
+  f.clean_bytes = f.disk.size();
 }
 
 void SimFiles::reboot(bool power_lost) {
-  frozen_ = false, calls_left_.reset();
+  frozen_ = false;
+  calls_left_.reset();
   if (!power_lost) return;
   const size_t kept = random_.below(unsynced_.size() + 1);
   entries_ = synced_;
@@ -171,6 +184,10 @@ bool SimFiles::contains_text(std::string_view text) const {
       entries_, [&](const auto& file) { return file.second->cache.find(text) != std::string::npos; });
 }
 
-void SimFiles::wipe() { entries_.clear(), synced_.clear(), unsynced_.clear(); }
+void SimFiles::wipe() {
+  entries_.clear();
+  synced_.clear();
+  unsynced_.clear();
+}
 
 }  // namespace panal::sim

@@ -40,7 +40,12 @@ class SimFiles final : public DurableFiles {
   int errors = 0;                    // that this disk has answered with
 
   /// All works again from here on.
-  void heal() { max_latency = 3ms, free_bytes.reset(), failing_syncs = 0, calls_left_.reset(); }
+  void heal() {
+    max_latency = 3ms;
+    free_bytes.reset();
+    failing_syncs = 0;
+    calls_left_.reset();
+  }
   /// The process ends here: from now on nothing it asks for happens.
   void freeze() { frozen_ = true; }
   void freeze_after(uint64_t calls) { calls_left_ = calls; }

@@ -4,11 +4,15 @@ namespace panal::sim {
 
 FaultPlan FaultPlan::draw(Random& random) {
   FaultPlan plan;
-  plan.crashes = random.chance(0.6), plan.partitions = random.chance(0.5),
-  plan.packet_loss = random.chance(0.5), plan.clock_steps = random.chance(0.3),
+  plan.crashes = random.chance(0.6);
+  plan.partitions = random.chance(0.5);
+  plan.packet_loss = random.chance(0.5);
+  plan.clock_steps = random.chance(0.3);
   plan.clock_skew = random.chance(0.4);
-  plan.stalls = random.chance(0.3), plan.slow_disks = random.chance(0.3),
-  plan.disk_errors = random.chance(0.25), plan.task_failures = random.chance(0.4),
+  plan.stalls = random.chance(0.3);
+  plan.slow_disks = random.chance(0.3);
+  plan.disk_errors = random.chance(0.25);
+  plan.task_failures = random.chance(0.4);
   plan.membership = random.chance(0.4);
   plan.ca_rotation = random.chance(0.3);
   plan.autolock = random.chance(0.3);
@@ -23,9 +27,16 @@ std::string FaultPlan::text() const {
   const auto add = [&](bool on, const char* name) {
     out += on ? std::string(out.empty() ? "" : " ") + name : "";
   };
-  add(crashes, "crashes"), add(partitions, "partitions"), add(packet_loss, "loss"),
-      add(clock_steps, "clocks"), add(clock_skew, "skew"), add(stalls, "stalls"), add(slow_disks, "disks"),
-      add(disk_errors, "errors"), add(membership, "membership"), add(task_failures, "trouble");
+  add(crashes, "crashes");
+  add(partitions, "partitions");
+  add(packet_loss, "loss");
+  add(clock_steps, "clocks");
+  add(clock_skew, "skew");
+  add(stalls, "stalls");
+  add(slow_disks, "disks");
+  add(disk_errors, "errors");
+  add(membership, "membership");
+  add(task_failures, "trouble");
   add(ca_rotation, "authority");
   add(autolock, "lock");
   add(stop_during_join, "behind");
@@ -183,9 +194,10 @@ void Faults::await_compaction(int victim, raft::Index last_index) {
       return force_snapshot_install();  // another fault's end brought it back too early
     SimNode* leader = world_.leader();
     if (leader && leader->manager()->replica().applied() > last_index &&
-        !leader->manager()->replica().entry(last_index + 1))
-      snapshot_forced_ = true, world_.restart(victim);
-    else
+        !leader->manager()->replica().entry(last_index + 1)) {
+      snapshot_forced_ = true;
+      world_.restart(victim);
+    } else
       await_compaction(victim, last_index);
   });
 }
@@ -225,7 +237,8 @@ void Faults::disk_error() {
                                     : " fails its next sync"));
   world_.loop.call_after(random_.between(Duration(2s), Duration(15s)), [this, node = n.get()] {
     if (!running_) return;
-    node->files->free_bytes.reset(), node->files->failing_syncs = 0;
+    node->files->free_bytes.reset();
+    node->files->failing_syncs = 0;
   });
 }
 

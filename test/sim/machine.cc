@@ -19,7 +19,8 @@ void Machine::notify_changed() {
 void Machine::exit_container(const std::string& id, uint64_t run_id, int code) {
   auto it = containers.find(id);
   if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
-  it->second.running = it->second.healthy = false, it->second.exit_code = code;
+  it->second.running = it->second.healthy = false;
+  it->second.exit_code = code;
   notify_changed();
 }
 
@@ -29,7 +30,9 @@ void Machine::schedule_exit(const Container& c, Duration after, int code) {
 
 void Machine::start(Container& c) {
   if (c.run_id != 0) violate("the container of task " + c.task_id + " runs a second time");
-  c.running = true, c.run_id = ++last_run_id_, c.exit_code = 0;
+  c.running = true;
+  c.run_id = ++last_run_id_;
+  c.exit_code = 0;
   c.healthy = !c.image.starts_with("slow");
   if (!c.healthy)
     world_.call_after(random_.between(Duration(500ms), Duration(4s)), [this, id = c.id, run_id = c.run_id] {
@@ -50,7 +53,10 @@ void Machine::lose_power() {
   tables.reset();
   for (auto it = containers.begin(); it != containers.end();) {
     auto& c = it->second;
-    if (c.running) c.running = c.healthy = false, c.exit_code = 137;
+    if (c.running) {
+      c.running = c.healthy = false;
+      c.exit_code = 137;
+    }
     if (random_.chance(0.5))
       it = containers.erase(it);
     else
@@ -73,9 +79,12 @@ Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
     co_return fail(Code::kNotFound, "No such image: " + t.spec.container.image);
   if (random.chance(machine_.failure_rate)) co_return fail(Code::kInternal, "no space left on device");
   Container c;
-  c.id = "c-" + t.meta.id, c.task_id = t.meta.id, c.service_id = t.service_id,
+  c.id = "c-" + t.meta.id;
+  c.task_id = t.meta.id;
+  c.service_id = t.service_id;
   c.image = t.spec.container.image;
-  c.slot = t.slot, c.spec_version = t.spec_version;
+  c.slot = t.slot;
+  c.spec_version = t.spec_version;
   machine_.containers[c.id] = c;
   co_return c.id;
 }
@@ -189,8 +198,11 @@ Task<Result<>> FakeExecutor::apply_tables(const Assignments& a) {
 
 NodeDescription FakeExecutor::describe() {
   NodeDescription d;
-  d.hostname = machine_.hostname_, d.architecture = "x86_64", d.engine_version = kVersion;
-  d.nano_cpus = 4'000'000'000, d.memory_bytes = int64_t{8} << 30;
+  d.hostname = machine_.hostname_;
+  d.architecture = "x86_64";
+  d.engine_version = kVersion;
+  d.nano_cpus = 4'000'000'000;
+  d.memory_bytes = int64_t{8} << 30;
   return d;
 }
 

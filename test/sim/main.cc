@@ -225,9 +225,10 @@ int main(int argc, char** argv) {
       first = number(argv[++i]);
     else if (arg == "--seeds" && more)
       count = number(argv[++i]);
-    else if (arg == "--minutes" && more)
-      minutes = std::atof(argv[++i]), count = count == 1 ? UINT64_MAX : count;
-    else if (arg == "--verbose")
+    else if (arg == "--minutes" && more) {
+      minutes = std::atof(argv[++i]);
+      count = count == 1 ? UINT64_MAX : count;
+    } else if (arg == "--verbose")
       verbose = true;
     else if (arg == "--stats")
       print_stats = true;

@@ -403,7 +403,8 @@ static Result<std::shared_ptr<SimStream>> open_on(const std::shared_ptr<SimConne
                                                   const std::string& method) {
   if (c->closed[kClient]) return fail(Code::kUnavailable, "connection closed");
   auto s = std::make_shared<SimStream>();
-  s->method = method, s->connection = c;
+  s->method = method;
+  s->connection = c;
   std::erase_if(c->streams, [](const auto& weak) { return weak.expired(); });
   c->streams.push_back(s);
   return s;

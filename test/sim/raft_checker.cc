@@ -37,9 +37,15 @@ void RaftChecker::check_replica(SimNode& node, const raft::Replica& replica) {
   const auto recorded = node.process->log.lock();
   const RecordedLog& log = *recorded;
   auto& [boot, id, upto, base] = seen_[node.index];
-  if (boot != node.boots || id != node.raft_id())
-    boot = node.boots, id = node.raft_id(), upto = base = log.base();
-  if (log.base() > base) ++world_.installs, base = log.base();
+  if (boot != node.boots || id != node.raft_id()) {
+    boot = node.boots;
+    id = node.raft_id();
+    upto = base = log.base();
+  }
+  if (log.base() > base) {
+    ++world_.installs;
+    base = log.base();
+  }
   upto = std::max(upto, base);
   while (upto < replica.applied()) {
     const auto* e = log.entry(++upto);

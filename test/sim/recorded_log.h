@@ -20,8 +20,10 @@ class RecordedLog final : public raft::Disk {
 
   Result<raft::PersistentState> load() override {
     auto stored = inner_->load();
-    if (stored)
-      base_ = stored->log_start - 1, entries_.assign(stored->entries.begin(), stored->entries.end());
+    if (stored) {
+      base_ = stored->log_start - 1;
+      entries_.assign(stored->entries.begin(), stored->entries.end());
+    }
     return stored;
   }
   Result<> save_vote(raft::Term term, raft::Id vote) override { return inner_->save_vote(term, vote); }
@@ -41,7 +43,10 @@ class RecordedLog final : public raft::Disk {
   }
   Result<std::shared_ptr<const raft::SnapshotFile>> save_snapshot(const raft::Snapshot& snapshot,
                                                                   bool reset) override {
-    if (reset) base_ = snapshot.index, entries_.clear();
+    if (reset) {
+      base_ = snapshot.index;
+      entries_.clear();
+    }
     return inner_->save_snapshot(snapshot, reset);
   }
   void drop_prefix(raft::Index index) override { inner_->drop_prefix(index); }

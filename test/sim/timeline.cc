@@ -68,7 +68,10 @@ bool Timeline::step(MonoTime until) {
   SimLoop* first = nullptr;
   SimLoop::Key best{MonoTime::max(), 0};
   for (SimLoop* l : loops_)
-    if (auto key = l->next_key(); key < best) best = key, first = l;
+    if (auto key = l->next_key(); key < best) {
+      best = key;
+      first = l;
+    }
   if (!first || best.first > until) {
     now = std::max(now, until);
     return false;

@@ -70,10 +70,14 @@ std::optional<Command> Workload::change_service(SimNode& manager_node) {
     next.task.force_update += random_.chance(0.5);
   } else {
     next = random_spec(random_, store);
-    next.name = s.spec.name, next.mode = s.spec.mode;
+    next.name = s.spec.name;
+    next.mode = s.spec.mode;
     world_.registry.pin(next);
     if (is_job(next.mode)) next.task.container.image = "batch:1";
-    if (random_.chance(0.5)) next.task.networks = s.spec.task.networks, next.ports = s.spec.ports;
+    if (random_.chance(0.5)) {
+      next.task.networks = s.spec.task.networks;
+      next.ports = s.spec.ports;
+    }
   }
   change_spec(s, std::move(next), roll == 5 && s.previous, now);
   c.put(Kind::kService, std::move(s), version);
@@ -205,7 +209,9 @@ std::optional<Command> Workload::create_network(SimNode& manager_node) {
   if (store.networks.size() > 3) return std::nullopt;
   ClusterNetwork n;
   n.meta.id = manager_node.process->entropy.swarm_id();
-  n.network.name = "net" + std::to_string(++names_), n.network.driver = "overlay", n.network.scope = "swarm";
+  n.network.name = "net" + std::to_string(++names_);
+  n.network.driver = "overlay";
+  n.network.scope = "swarm";
   if (!choose_overlay_subnet(store, n)) return std::nullopt;
   Command c;
   c.put(Kind::kNetwork, n, 0);

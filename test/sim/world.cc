@@ -68,7 +68,8 @@ SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
   external_ca.ca = *SimCrypto(entropy).create_ca("");
   for (int i = 0; i < shape.managers + shape.workers + shape.spares; ++i) {
     auto n = std::make_unique<SimNode>();
-    n->index = i, n->address = SimNetwork::ip(i);
+    n->index = i;
+    n->address = SimNetwork::ip(i);
     n->files = std::make_shared<SimFiles>(random.fork(2));
     n->machine = std::make_unique<Machine>(loop, random.fork(5), "node" + std::to_string(i + 1));
     n->machine->violate = [this](const std::string& what) { violate(what); };
@@ -78,8 +79,9 @@ SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
   log::set_level(log::Level::kInfo);
   log::set_sink([this](log::Level, std::string_view text) { note(std::string(text)); });
   timeline.on_event = [this](int loop_id, uint64_t key) {
-    mix(static_cast<uint64_t>(timeline.now.time_since_epoch().count())), mix(key),
-        mix(static_cast<uint64_t>(loop_id));
+    mix(static_cast<uint64_t>(timeline.now.time_since_epoch().count()));
+    mix(key);
+    mix(static_cast<uint64_t>(loop_id));
     if (on_event && loop_id != kWorldLoop && is_up(loop_id)) on_event(node(loop_id));
     crash_frozen_nodes();
   };

@@ -20,7 +20,8 @@ struct UnacceptedPort {
   std::string address;
   UnacceptedPort() {
     sockaddr_in socket_address{};
-    socket_address.sin_family = AF_INET, socket_address.sin_addr.s_addr = ::htonl(INADDR_LOOPBACK);
+    socket_address.sin_family = AF_INET;
+    socket_address.sin_addr.s_addr = ::htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof socket_address;
     REQUIRE(::bind(fd.get(), reinterpret_cast<sockaddr*>(&socket_address), size) == 0);
     REQUIRE(::listen(fd.get(), 8) == 0);
@@ -100,7 +101,8 @@ TEST_CASE("a peer without a certificate may say no more than a request to join t
       responses.push_back(
           co_await node.call_pinned(address, "/panal.Test/Open", std::string(size, 'x'), "", 10s));
     responses.push_back(co_await node.call_pinned(address, "/panal.Test/Nodes", "x", "", 10s));
-    server.stop(), node.stop();
+    server.stop();
+    node.stop();
     co_await server.join();
     co_await node.join();
     loop.stop();

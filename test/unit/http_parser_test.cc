@@ -9,7 +9,8 @@ namespace panal {
 static std::string read(HttpParser& parser, std::string_view text, size_t chunk) {
   std::string body, buffer;
   for (size_t at = 0; at < text.size() && !parser.done();) {
-    buffer += text.substr(at, chunk), at += chunk;
+    buffer += text.substr(at, chunk);
+    at += chunk;
     for (;;) {
       const auto consumed = parser.feed(buffer, [&](std::string_view b) { body += b; });
       REQUIRE(consumed.has_value());

@@ -72,7 +72,10 @@ class Trial {
       snapshot();
     else if (log().end() > log().start) {
       const Index upto = log().start + random_.below(log().entries.size());
-      if (snapshot_ >= upto) dropped_ = std::max(dropped_, upto), disk_->drop_prefix(upto);
+      if (snapshot_ >= upto) {
+        dropped_ = std::max(dropped_, upto);
+        disk_->drop_prefix(upto);
+      }
     }
   }
   void append() {
@@ -119,8 +122,10 @@ class Trial {
     const uint64_t next = votes_.back() + 1;
     if (disk_->save_vote(next, next * 2))
       votes_ = {next};
-    else
-      votes_.push_back(next), broken_ = true;
+    else {
+      votes_.push_back(next);
+      broken_ = true;
+    }
   }
   void snapshot() {
     const bool reset = random_.chance(0.3);
@@ -132,15 +137,21 @@ class Trial {
     const raft::Term term = reset ? ++term_ : log().entries[index - log().start].term;
     const auto saved = disk_->save_snapshot({index, term, {}, 0, std::to_string(index)}, reset);
     if (!saved) {
-      broken_ = true, attempted_snapshot_ = index;
+      broken_ = true;
+      attempted_snapshot_ = index;
       return;
     }
     if (reset)
       older_snapshots_.clear();
     else
       older_snapshots_.insert(snapshot_);
-    snapshot_ = index, snapshot_term_ = term;
-    if (reset) logs_ = {{index + 1, {}}}, acknowledged_ = 0, dropped_ = index;
+    snapshot_ = index;
+    snapshot_term_ = term;
+    if (reset) {
+      logs_ = {{index + 1, {}}};
+      acknowledged_ = 0;
+      dropped_ = index;
+    }
   }
 
   void crash() {
@@ -186,7 +197,8 @@ class Trial {
     older_snapshots_.clear();
     if (snapshot_index && p.snapshot->file->read(0).value_or("") != std::to_string(snapshot_index))
       report("a snapshot holds something else");
-    snapshot_ = snapshot_index, attempted_snapshot_ = 0,
+    snapshot_ = snapshot_index;
+    attempted_snapshot_ = 0;
     snapshot_term_ = snapshot_index ? p.snapshot->term : 0;
     const bool inside = snapshot_index >= p.log_start && snapshot_index < p.log_start + p.entries.size();
     if (snapshot_index && p.log_start != snapshot_index + 1 &&
@@ -196,13 +208,16 @@ class Trial {
         attempted_snapshot_ = snapshot_index;
         return false;
       }
-      logs_ = {{snapshot_index + 1, {}}}, acknowledged_ = 0, dropped_ = snapshot_index;
+      logs_ = {{snapshot_index + 1, {}}};
+      acknowledged_ = 0;
+      dropped_ = snapshot_index;
       return true;
     }
     const bool installed = p.log_start == snapshot_index + 1 && p.entries.empty();
     for (size_t k = logs_.size(); k-- > acknowledged_;)
       if (installed || same(p, logs_[k])) {
-        logs_ = {{p.log_start, p.entries}}, acknowledged_ = 0;
+        logs_ = {{p.log_start, p.entries}};
+        acknowledged_ = 0;
         return true;
       }
     report("log " + std::to_string(p.log_start) + " to " + std::to_string(p.log_start + p.entries.size()) +

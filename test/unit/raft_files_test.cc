@@ -56,7 +56,8 @@ struct Store {
                  [this](Result<> r) { acknowledged += r.has_value(); });
   }
   void write(Index from, std::vector<std::string> commands, raft::Term term = 1) {
-    append(from, std::move(commands), term), loop.run();
+    append(from, std::move(commands), term);
+    loop.run();
   }
 };
 
@@ -90,7 +91,8 @@ TEST_CASE("what was acknowledged is there after reopening, and appending goes on
     Store s(f);
     s.load();
     REQUIRE(s.disk->save_vote(3, 2).has_value());
-    s.write(1, {"a", "b"}), s.write(3, {"c"}, 3);
+    s.write(1, {"a", "b"});
+    s.write(3, {"c"}, 3);
     CHECK(s.acknowledged == 2);
   }
   {
@@ -128,7 +130,9 @@ TEST_CASE("a lower index cuts the log there, also across reopening") {
   {
     Store s(f);
     s.load();
-    s.write(1, {"a", "b", "c", "d"}), s.write(3, {"x"}, 2), s.write(4, {"y"}, 2);
+    s.write(1, {"a", "b", "c", "d"});
+    s.write(3, {"x"}, 2);
+    s.write(4, {"y"}, 2);
   }
   {
     Store s(f);
@@ -195,7 +199,8 @@ TEST_CASE("a flipped byte in the tail of the last segment is a torn tail") {
   {
     Store s(f);
     s.load();
-    s.write(1, {"a"}), s.write(2, {"b"});
+    s.write(1, {"a"});
+    s.write(2, {"b"});
   }
   std::string data = *read_file(f.segments()[0]);
   data.back() = static_cast<char>(data.back() ^ 1);

@@ -69,7 +69,10 @@ struct Group {
   void bootstrap(Id count) {
     boot(1, {{1, address(1), Role::kVoter}});
     wait([&] { return (*this)[1].is_ready(); });
-    for (Id id = 2; id <= count; ++id) add(id, Role::kStandby), add(id, Role::kVoter);
+    for (Id id = 2; id <= count; ++id) {
+      add(id, Role::kStandby);
+      add(id, Role::kVoter);
+    }
   }
   void add(Id id, Role role) {
     if (!at(id).replica) boot(id);
@@ -151,8 +154,10 @@ struct Group {
     Id found = 0;
     Term best = 0;
     for (auto& [id, s] : servers)
-      if (s.replica && !isolated.contains(id) && s.replica->is_leader() && s.replica->term() > best)
-        found = id, best = s.replica->term();
+      if (s.replica && !isolated.contains(id) && s.replica->is_leader() && s.replica->term() > best) {
+        found = id;
+        best = s.replica->term();
+      }
     return found;
   }
   void wait_for_leader() {

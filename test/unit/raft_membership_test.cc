@@ -33,7 +33,10 @@ TEST_CASE("a manager that crashes before the second one knows of its vote leads 
     Group g;
     g.bootstrap(1);
     (void)g.write("a");
-    if (has_empty_log) g.boot(2), g.isolated.insert(2);
+    if (has_empty_log) {
+      g.boot(2);
+      g.isolated.insert(2);
+    }
     std::optional<Result<Index>> done;
     g[1].change(g.now, {2, address(2), Role::kStandby}, false, [&](Result<Index> r) { done = r; });
     g.wait([&] { return done.has_value(); });
@@ -52,8 +55,10 @@ TEST_CASE("a manager that crashes before the second one knows of its vote leads 
     g.wait_for_agreement({1, 2});
     CHECK(g[2].configuration() ==
           Configuration{{1, address(1), Role::kVoter}, {2, address(2), Role::kVoter}});
-    g.crash(1), g.crash(2);
-    g.boot(2), g.boot(1);
+    g.crash(1);
+    g.crash(2);
+    g.boot(2);
+    g.boot(1);
     CHECK(g.write("c").has_value());
   }
 }
@@ -65,7 +70,8 @@ TEST_CASE(
     CAPTURE(voter);
     Group g;
     g.bootstrap(1);
-    (void)g.write("a"), (void)g.write("b");
+    (void)g.write("a");
+    (void)g.write("b");
     g.add(2, Role::kStandby);
     g.wait_for_agreement({1, 2});
     if (voter == 3) g.boot(3);
@@ -89,12 +95,14 @@ TEST_CASE(
     CHECK(g.at(voter).disk.stable.term == term + 6);
     CHECK(g.at(voter).disk.stable.vote == 9);
     CHECK(!response_to(g, vote_request(8, voter, term + 6, last + 9, term + 1)).granted);
-    g.crash(voter), g.boot(voter);
+    g.crash(voter);
+    g.boot(voter);
     CHECK(!response_to(g, vote_request(8, voter, term + 6, last + 9, term + 1)).granted);
     CHECK(response_to(g, vote_request(9, voter, term + 6, last, term)).granted);
     CHECK(!response_to(g, vote_request(8, voter, term + 5, last + 9, term + 5)).granted);
     CHECK(response_to(g, vote_request(8, voter, term + 7, last, term)).granted);
-    g.crash(voter), g.build(voter);
+    g.crash(voter);
+    g.build(voter);
     CHECK(g[voter].start_alone(g.now, address(voter)).has_value() ==
           (voter == 2));  // a vote is no cluster's state
   }
@@ -103,7 +111,8 @@ TEST_CASE(
 TEST_CASE("a standby that voted and then gets a vote of its own elects nobody else in that term") {
   Group g;
   g.bootstrap(1);
-  g.add(2, Role::kStandby), g.add(3, Role::kStandby);
+  g.add(2, Role::kStandby);
+  g.add(3, Role::kStandby);
   g.isolated = {2, 3};
   g[1].change(g.now, {2, address(2), Role::kVoter}, false, [](Result<Index>) {});
   g.step();
@@ -116,7 +125,8 @@ TEST_CASE("a standby that voted and then gets a vote of its own elects nobody el
   CHECK(g.at(2).disk.stable.term == term);
   g.isolated.clear();
   g.wait_for_agreement({1, 2, 3});
-  g.crash(1), g.crash(2);
+  g.crash(1);
+  g.crash(2);
   g.boot(2);
   CHECK(!response_to(g, vote_request(3, 2, term, g[2].last_index() + 9, term)).granted);
   g.boot(1);
@@ -210,7 +220,8 @@ TEST_CASE(
       for (uint64_t i = rng() % 40; i > 0; --i) g.tick();
     }
     g.should_drop = [](const Message&) { return false; };
-    g.isolated.clear(), g.stalled.clear();
+    g.isolated.clear();
+    g.stalled.clear();
     for (const Id id : removed) g.crash(id);
     for (auto& [id, s] : g.servers)
       if (!s.replica && !removed.contains(id)) g.boot(id);

@@ -169,7 +169,8 @@ TEST_CASE("a manager that missed entries catches up though answers to the leader
                                    : m.from == behind || m.to == behind;
       return hit && drops_left-- > 0;
     };
-    (void)g.write("c"), (void)g.write("d");
+    (void)g.write("c");
+    (void)g.write("d");
     g.wait_for_agreement({1, 2, 3});
   }
 }
@@ -237,7 +238,8 @@ TEST_CASE("entries from the log's beginning that come late change nothing behind
   for (auto m : early) {
     REQUIRE(g[m.to].entry(1) == nullptr);  // its snapshot has cut it off
     const auto last = g[m.to].last_index();
-    m.term = g[m.to].term(), m.from = g.leader();
+    m.term = g[m.to].term();
+    m.from = g.leader();
     if (m.to == m.from) continue;
     g[m.to].receive(g.now, m);
     CHECK(g[m.to].last_index() == last);
@@ -284,7 +286,8 @@ TEST_CASE("who refuses a leader of an earlier term claims nothing that its log d
                  .commit = 1};
   Message from_the_start = append, install = append;
   from_the_start.prev_index = from_the_start.prev_term = 0;
-  install.type = MessageType::kInstall, install.snapshot = {2, 1, g[leader].configuration(), 1, "a\n"};
+  install.type = MessageType::kInstall;
+  install.snapshot = {2, 1, g[leader].configuration(), 1, "a\n"};
   for (const auto& m : {append, from_the_start, install}) {
     g.in_flight.clear();
     dirty_the_stack();
@@ -304,7 +307,9 @@ TEST_CASE("members come as standbys, vote when promoted, and leave") {
   g.crash(2);
   CHECK(g.write("b").has_value());  // a standby is not needed for a majority
   g.boot(2);
-  g.add(2, Role::kVoter), g.add(3, Role::kStandby), g.add(3, Role::kVoter);
+  g.add(2, Role::kVoter);
+  g.add(3, Role::kStandby);
+  g.add(3, Role::kVoter);
   g.wait_for_agreement({1, 2, 3});
   const Id l = g.leader();
   const Id leaves = l == 2 ? 3 : 2;
@@ -350,7 +355,8 @@ TEST_CASE("a leader that removes itself hands over") {
 TEST_CASE("two changes of membership at once: the second is told to wait") {
   Group g;
   g.bootstrap(3);
-  g.boot(4), g.boot(5);
+  g.boot(4);
+  g.boot(5);
   const Id l = g.leader();
   std::optional<Result<Index>> one, two;
   g[l].change(g.now, {4, address(4), Role::kStandby}, false, [&](Result<Index> r) { one = r; });
@@ -406,7 +412,8 @@ TEST_CASE("force-new-cluster keeps what the log holds and leads alone") {
   CHECK(g.at(survivor).machine.commands.size() == 5);
   CHECK(g[survivor].configuration() == Configuration{{survivor, "192.0.2.77:2377", Role::kVoter}});
   CHECK(g.write("b").has_value());
-  g.add(9, Role::kStandby), g.add(9, Role::kVoter);
+  g.add(9, Role::kStandby);
+  g.add(9, Role::kVoter);
   g.wait_for_agreement({survivor, 9});
   MemoryDisk empty;
   ListStateMachine machine;

@@ -21,7 +21,8 @@ std::vector<Network> cluster_networks(ApiDeps& deps) {
     for (const auto& [id, network] : manager->store().networks) {
       Network view = network.network;
       view.pools = all_pools(network);
-      view.id = id, view.scope = "swarm";
+      view.id = id;
+      view.scope = "swarm";
       if (spans_nodes(network))
         view.options["com.docker.network.driver.overlay.vxlanid_list"] =
             std::to_string(wire_vni(network.vni));
@@ -127,7 +128,8 @@ Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOpt
   ClusterNetwork network;
   network.meta.id = deps.entropy.swarm_id();
   network.network = std::move(options.network);
-  network.network.driver = "overlay", network.network.scope = "swarm",
+  network.network.driver = "overlay";
+  network.network.scope = "swarm";
   network.network.created = deps.loop.wall_now();
   co_return co_await propose_network(deps, *manager, network);
 }

@@ -20,8 +20,13 @@ struct LogRequest {
 };
 template <class A>
 void fields(A& a, LogRequest& r) {
-  a("Task", r.task), a("Out", r.stdout_enabled), a("Err", r.stderr_enabled), a("Follow", r.follow),
-      a("Tail", r.tail), a("Since", r.since), a("Until", r.until);
+  a("Task", r.task);
+  a("Out", r.stdout_enabled);
+  a("Err", r.stderr_enabled);
+  a("Follow", r.follow);
+  a("Tail", r.tail);
+  a("Since", r.since);
+  a("Until", r.until);
   a.opt("Details", r.details);
 }
 struct LogRecord {
@@ -32,7 +37,9 @@ struct LogRecord {
 };
 template <class A>
 void fields(A& a, LogRecord& r) {
-  a("T", r.time), a("S", r.stream), a("X", r.text);
+  a("T", r.time);
+  a("S", r.stream);
+  a("X", r.text);
   a.opt("D", r.details);
 }
 
@@ -50,7 +57,9 @@ static Task<Result<>> serve_task_log(Api& api, RpcStream& stream) {
   if (!live) co_return fail(Code::kNotFound, "task " + request.task + " has no container on this node");
   CO_TRYV(check_log_readable(live->record));
   LogQuery query;
-  query.out = request.stdout_enabled, query.err = request.stderr_enabled, query.follow = request.follow;
+  query.out = request.stdout_enabled;
+  query.err = request.stderr_enabled;
+  query.follow = request.follow;
   if (request.tail >= 0) query.tail = static_cast<size_t>(request.tail);
   if (request.since) query.since = WallTime(Duration(request.since));
   if (request.until) query.until = WallTime(Duration(request.until));

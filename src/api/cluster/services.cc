@@ -34,7 +34,10 @@ Result<const Service*> find_service(const Manager& manager, const std::string& n
   const Service* prefix = nullptr;
   int matches = 0;
   for (const auto& [id, service] : manager.store().services) {
-    if (!name.empty() && id.starts_with(name)) prefix = &service, ++matches;
+    if (!name.empty() && id.starts_with(name)) {
+      prefix = &service;
+      ++matches;
+    }
   }
   if (matches == 1) return prefix;
   if (matches > 1)

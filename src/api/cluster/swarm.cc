@@ -84,11 +84,15 @@ struct SwarmInitRequest {
 };
 template <class A>
 void fields(A& a, SwarmInitRequest& request) {
-  a("ListenAddr", request.listen), a("AdvertiseAddr", request.advertise),
-      a("DataPathAddr", request.data_path), a("DataPathPort", request.data_path_port),
-      a("DefaultAddrPool", request.pools);
-  a("SubnetSize", request.subnet_size), a("ForceNewCluster", request.force),
-      a("Availability", request.availability), a("Spec", request.spec);
+  a("ListenAddr", request.listen);
+  a("AdvertiseAddr", request.advertise);
+  a("DataPathAddr", request.data_path);
+  a("DataPathPort", request.data_path_port);
+  a("DefaultAddrPool", request.pools);
+  a("SubnetSize", request.subnet_size);
+  a("ForceNewCluster", request.force);
+  a("Availability", request.availability);
+  a("Spec", request.spec);
   a("AutoLockManagers", request.autolock);
 }
 
@@ -115,7 +119,8 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
   if (body.data_path_port != 0) options.data_port = static_cast<uint16_t>(body.data_path_port);
   CO_TRY(options.listen, check_listen_address(body.listen));
   options.bridges = managed_bridges(api.deps().networks);
-  options.advertise = body.advertise, options.default_pool = body.pools,
+  options.advertise = body.advertise;
+  options.default_pool = body.pools;
   options.force_new_cluster = body.force;
   if (body.subnet_size) options.subnet_size = body.subnet_size;
   if (options.subnet_size < 8 || options.subnet_size > 29)
@@ -137,9 +142,12 @@ struct SwarmJoinRequest {
 };
 template <class A>
 void fields(A& a, SwarmJoinRequest& request) {
-  a("ListenAddr", request.listen), a("AdvertiseAddr", request.advertise),
-      a("DataPathAddr", request.data_path), a("RemoteAddrs", request.remotes), a("JoinToken", request.token),
-      a("Availability", request.availability);
+  a("ListenAddr", request.listen);
+  a("AdvertiseAddr", request.advertise);
+  a("DataPathAddr", request.data_path);
+  a("RemoteAddrs", request.remotes);
+  a("JoinToken", request.token);
+  a("Availability", request.availability);
 }
 
 static Task<Result<>> handle_join(Api& api, Call& call) {
@@ -149,7 +157,9 @@ static Task<Result<>> handle_join(Api& api, Call& call) {
   options.data_path = body.data_path;
   CO_TRY(options.listen, check_listen_address(body.listen));
   options.bridges = managed_bridges(api.deps().networks);
-  options.advertise = body.advertise, options.token = body.token, options.remotes = body.remotes;
+  options.advertise = body.advertise;
+  options.token = body.token;
+  options.remotes = body.remotes;
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
   CO_TRYV(co_await api.deps().swarm->join(std::move(options)));
@@ -269,8 +279,14 @@ Result<const Node*> find_node(Api& api, const Manager& manager, const std::strin
   const Node* prefix = nullptr;
   for (const auto& [id, node] : manager.store().nodes) {
     if (id == name) return &node;
-    if (node.description.hostname == name || node.spec.name == name) found = &node, ++by_name;
-    if (!name.empty() && id.starts_with(name)) prefix = &node, ++by_prefix;
+    if (node.description.hostname == name || node.spec.name == name) {
+      found = &node;
+      ++by_name;
+    }
+    if (!name.empty() && id.starts_with(name)) {
+      prefix = &node;
+      ++by_prefix;
+    }
   }
   if (by_name == 1) return found;
   if (by_name > 1)

@@ -19,8 +19,10 @@ Result<const ClusterTask*> find_task(const Manager& manager, const std::string& 
   int matches = 0;
   const auto& tasks = manager.store().tasks;
   for (auto it = tasks.lower_bound(name); !name.empty() && it != tasks.end() && it->first.starts_with(name);
-       ++it)
-    prefix = &it->second, ++matches;
+       ++it) {
+    prefix = &it->second;
+    ++matches;
+  }
   if (matches == 1) return prefix;
   if (matches > 1)
     return fail(Code::kInvalid, "rpc error: code = Unknown desc = task " + name + " is ambiguous (" +

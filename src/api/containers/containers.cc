@@ -106,7 +106,8 @@ static std::optional<PortRange> parse_port_filter(const std::string& text) {
   if (!first || !last || *first < 0 || *last > 65535 || *first > *last ||
       (out.protocol != "tcp" && out.protocol != "udp" && out.protocol != "sctp"))
     return std::nullopt;
-  out.first = static_cast<int>(*first), out.last = static_cast<int>(*last);
+  out.first = static_cast<int>(*first);
+  out.last = static_cast<int>(*last);
   return out;
 }
 
@@ -323,12 +324,20 @@ static constexpr const char* kImmutableFields[] = {
 template <class A>
 void fields(A& a, UpdateRequest& request) {
   HostConfig& h = request.limits;
-  a("CpuShares", h.cpu_shares), a("Memory", h.memory), a("NanoCpus", h.nano_cpus),
-      a("CpuPeriod", h.cpu_period), a("CpuQuota", h.cpu_quota);
-  a("CpusetCpus", h.cpuset_cpus), a("CpusetMems", h.cpuset_mems),
-      a("MemoryReservation", h.memory_reservation), a("MemorySwap", h.memory_swap);
-  a("PidsLimit", h.pids_limit), a("RestartPolicy", request.restart_policy), a("BlkioWeight", h.blkio.weight);
-  a("CpuRealtimePeriod", h.cpu_rt_period), a("CpuRealtimeRuntime", h.cpu_rt_runtime);
+  a("CpuShares", h.cpu_shares);
+  a("Memory", h.memory);
+  a("NanoCpus", h.nano_cpus);
+  a("CpuPeriod", h.cpu_period);
+  a("CpuQuota", h.cpu_quota);
+  a("CpusetCpus", h.cpuset_cpus);
+  a("CpusetMems", h.cpuset_mems);
+  a("MemoryReservation", h.memory_reservation);
+  a("MemorySwap", h.memory_swap);
+  a("PidsLimit", h.pids_limit);
+  a("RestartPolicy", request.restart_policy);
+  a("BlkioWeight", h.blkio.weight);
+  a("CpuRealtimePeriod", h.cpu_rt_period);
+  a("CpuRealtimeRuntime", h.cpu_rt_runtime);
   a("BlkioWeightDevice", request.weights);
   a("BlkioDeviceReadBps", request.read_bps);
   a("BlkioDeviceWriteBps", request.write_bps);

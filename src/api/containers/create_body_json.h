@@ -20,7 +20,9 @@ struct CreateBody {
 template <class A>
 void fields(A& a, CreateBody& b) {
   fields(a, b.config);
-  a("HostConfig", b.host), a("NetworkingConfig", b.networking), a("MacAddress", b.mac_address);
+  a("HostConfig", b.host);
+  a("NetworkingConfig", b.networking);
+  a("MacAddress", b.mac_address);
 }
 
 /// An address for the container as a whole is its first network's: the way of clients before API 1.44.

@@ -18,10 +18,17 @@ struct ExecBody {
 };
 template <class A>
 void fields(A& a, ExecBody& b) {
-  a("AttachStdin", b.attach_stdin), a("AttachStdout", b.attach_stdout), a("AttachStderr", b.attach_stderr),
-      a("DetachKeys", b.keys), a("Tty", b.config.tty), a("Env", b.config.env);
-  a("Cmd", b.config.cmd), a("Privileged", b.config.privileged), a("User", b.config.user),
-      a("WorkingDir", b.config.working_dir), a("ConsoleSize", b.console);
+  a("AttachStdin", b.attach_stdin);
+  a("AttachStdout", b.attach_stdout);
+  a("AttachStderr", b.attach_stderr);
+  a("DetachKeys", b.keys);
+  a("Tty", b.config.tty);
+  a("Env", b.config.env);
+  a("Cmd", b.config.cmd);
+  a("Privileged", b.config.privileged);
+  a("User", b.config.user);
+  a("WorkingDir", b.config.working_dir);
+  a("ConsoleSize", b.console);
 }
 struct ExecStartBody {
   bool detach = false, tty = false;
@@ -29,7 +36,9 @@ struct ExecStartBody {
 };
 template <class A>
 void fields(A& a, ExecStartBody& b) {
-  a("Detach", b.detach), a("Tty", b.tty), a("ConsoleSize", b.console);
+  a("Detach", b.detach);
+  a("Tty", b.tty);
+  a("ConsoleSize", b.console);
 }
 
 static Task<Result<>> create(Api& api, Call& call) {
@@ -45,7 +54,10 @@ static Task<Result<>> create(Api& api, Call& call) {
          co_await deps.containers.exec_create(live, std::move(body.config), body.attach_stdin,
                                               body.attach_stdout, body.attach_stderr));
   if (auto exec = deps.containers.find_exec(id)) {
-    if (body.console.size() == 2) (*exec)->rows = body.console[0], (*exec)->columns = body.console[1];
+    if (body.console.size() == 2) {
+      (*exec)->rows = body.console[0];
+      (*exec)->columns = body.console[1];
+    }
     (*exec)->detach_keys = body.keys;
   }
   co_await call.http.reply(201, dump(JsonObject{{"Id", qualified_exec_id(call, id)}}));
@@ -94,7 +106,10 @@ static Task<Result<>> start(Api& api, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
   CO_TRY(const auto body, from_json<ExecStartBody>(json));
-  if (body.console.size() == 2) exec->rows = body.console[0], exec->columns = body.console[1];
+  if (body.console.size() == 2) {
+    exec->rows = body.console[0];
+    exec->columns = body.console[1];
+  }
   if (body.detach) {
     CO_TRYV(co_await deps.containers.exec_start(exec, true));
     co_await call.http.reply(200, "");

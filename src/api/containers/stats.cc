@@ -18,7 +18,10 @@ static JsonObject cpu_json(const CgroupStats& u) {
     usage["percpu_usage"] = per_cpu;
   }
   JsonObject out{{"cpu_usage", usage}};
-  if (u.host_cpu_ns) out["system_cpu_usage"] = u.host_cpu_ns, out["online_cpus"] = u.online_cpus;
+  if (u.host_cpu_ns) {
+    out["system_cpu_usage"] = u.host_cpu_ns;
+    out["online_cpus"] = u.online_cpus;
+  }
   out["throttling_data"] = JsonObject{
       {"periods", u.periods}, {"throttled_periods", u.throttled_periods}, {"throttled_time", u.throttled_ns}};
   return out;
@@ -29,7 +32,9 @@ static JsonObject memory_json(const CgroupStats& usage) {
   if (usage.memory_bytes == 0 && usage.memory.empty()) return out;
   JsonObject stats;
   for (const auto& [name, value] : usage.memory) stats[name] = value;
-  out["usage"] = usage.memory_bytes, out["stats"] = stats, out["limit"] = usage.memory_limit_bytes;
+  out["usage"] = usage.memory_bytes;
+  out["stats"] = stats;
+  out["limit"] = usage.memory_limit_bytes;
   if (usage.v2) return out;
   out["max_usage"] = usage.memory_max_bytes;
   if (usage.memory_failures) out["failcnt"] = usage.memory_failures;
@@ -89,9 +94,10 @@ static Json stats_json(ApiDeps& deps, const Container& c, const Sample& current,
   const char* zero_time = "0001-01-01T00:00:00Z";
   const auto time = [&](const Sample& s) { return s.at ? rfc3339_nano(*s.at) : std::string(zero_time); };
   JsonObject pids;
-  if (current.at)
-    pids["current"] = current.usage.pids,
+  if (current.at) {
+    pids["current"] = current.usage.pids;
     pids["limit"] = current.usage.pids_limit ? current.usage.pids_limit : UINT64_MAX;
+  }
   JsonObject blkio{{"io_service_bytes_recursive", counts_json(current.usage.io_bytes)},
                    {"io_serviced_recursive", counts_json(current.usage.io_operations)}};
   for (const char* unsupported : {"io_queue_recursive", "io_service_time_recursive", "io_wait_time_recursive",

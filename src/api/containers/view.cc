@@ -35,9 +35,12 @@ std::string status_text(const Container& c, WallTime now) {
 Json mount_json(const MountPoint& m) {
   JsonObject out{{"Type", m.type}};
   if (!m.name.empty()) out["Name"] = m.name;
-  out["Source"] = m.source, out["Destination"] = m.destination;
+  out["Source"] = m.source;
+  out["Destination"] = m.destination;
   if (!m.driver.empty()) out["Driver"] = m.driver;
-  out["Mode"] = m.mode, out["RW"] = m.rw, out["Propagation"] = m.propagation;
+  out["Mode"] = m.mode;
+  out["RW"] = m.rw;
+  out["Propagation"] = m.propagation;
   return out;
 }
 
@@ -125,7 +128,8 @@ static Json host_json(const HostConfig& host, const SystemInfo& facts) {
   for (const char* key : {"PidsLimit", "MemorySwappiness"}) o.emplace(key, nullptr);
   for (const char* key : {"CpuCount", "CpuPercent", "IOMaximumIOps", "IOMaximumBandwidth"}) o.emplace(key, 0);
   if (!host.oom_kill_disable && !facts.cgroup_v2) o["OomKillDisable"] = false;
-  o.emplace("ConsoleSize", JsonArray{0, 0}), o.emplace("Cgroup", "");
+  o.emplace("ConsoleSize", JsonArray{0, 0});
+  o.emplace("Cgroup", "");
   return out;
 }
 
@@ -160,16 +164,24 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
     if (exec->running || !exec->started) execs.push_back(Json(id));
   for (const auto& a : c.args) args.push_back(Json(a));
   JsonObject out;
-  out["Id"] = c.id, out["Created"] = rfc3339(c.created), out["Path"] = c.path, out["Args"] = args,
-  out["State"] = state_json(c), out["Image"] = c.image_id;
+  out["Id"] = c.id;
+  out["Created"] = rfc3339(c.created);
+  out["Path"] = c.path;
+  out["Args"] = args;
+  out["State"] = state_json(c);
+  out["Image"] = c.image_id;
   for (const auto& [key, file] :
        {std::pair{"ResolvConfPath", "/resolv.conf"}, {"HostnamePath", "/hostname"}, {"HostsPath", "/hosts"}})
     out[key] = c.config.network_disabled ? "" : deps.containers.dir(network_owner(deps.containers, c)) + file;
   out["LogPath"] = c.host.log_config.type == "json-file" ? json_log_path(dir, c.id) : "";
-  out["Name"] = "/" + c.name, out["RestartCount"] = c.restart_count, out["Driver"] = "overlay2",
-  out["Platform"] = "linux", out["MountLabel"] = "", out["ProcessLabel"] = "";
-  out["AppArmorProfile"] = deps.containers.apparmor_profile_name(c),
-  out["ExecIDs"] = execs.empty() ? Json(nullptr) : Json(execs),
+  out["Name"] = "/" + c.name;
+  out["RestartCount"] = c.restart_count;
+  out["Driver"] = "overlay2";
+  out["Platform"] = "linux";
+  out["MountLabel"] = "";
+  out["ProcessLabel"] = "";
+  out["AppArmorProfile"] = deps.containers.apparmor_profile_name(c);
+  out["ExecIDs"] = execs.empty() ? Json(nullptr) : Json(execs);
   out["HostConfig"] = host_json(c.host, deps.system_info);
   out["GraphDriver"] = graph_driver_json(deps, c);
   out["Mounts"] = mounts;
@@ -192,10 +204,14 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   const auto bridge = c.networks.find("bridge");
   const Endpoint no_endpoint;
   const Endpoint& e = bridge == c.networks.end() ? no_endpoint : bridge->second;
-  network["EndpointID"] = e.endpoint_id, network["Gateway"] = e.gateway,
-  network["GlobalIPv6Address"] = e.ip6_address, network["GlobalIPv6PrefixLen"] = e.ip6_prefix_len;
-  network["IPAddress"] = e.ip_address, network["IPPrefixLen"] = e.ip_prefix_len,
-  network["IPv6Gateway"] = e.gateway6, network["MacAddress"] = e.mac_address;
+  network["EndpointID"] = e.endpoint_id;
+  network["Gateway"] = e.gateway;
+  network["GlobalIPv6Address"] = e.ip6_address;
+  network["GlobalIPv6PrefixLen"] = e.ip6_prefix_len;
+  network["IPAddress"] = e.ip_address;
+  network["IPPrefixLen"] = e.ip_prefix_len;
+  network["IPv6Gateway"] = e.gateway6;
+  network["MacAddress"] = e.mac_address;
   network["Networks"] = networks_json(deps, c);
   out["NetworkSettings"] = network;
   return out;

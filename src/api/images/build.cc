@@ -72,7 +72,8 @@ Result<> read_run_limits(const HttpRequest& request, HostConfig& host) {
                              {"cpuquota", &host.cpu_quota},
                              {"shmsize", &host.shm_size}})
     TRYV(read_int_param(request, name, *field));
-  host.cpuset_cpus = request.param("cpusetcpus"), host.cpuset_mems = request.param("cpusetmems"),
+  host.cpuset_cpus = request.param("cpusetcpus");
+  host.cpuset_mems = request.param("cpusetmems");
   host.cgroup_parent = request.param("cgroupparent");
   TRY(host.ulimits, read_json_param<std::vector<Ulimit>>(request, "ulimits"));
   TRY(host.security_opt, read_json_param<std::vector<std::string>>(request, "securityopt"));
@@ -100,13 +101,15 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
   if (const std::string isolation = request.param("isolation"); !isolation.empty() && isolation != "default")
     return fail(Code::kInvalid, "isolation " + isolation + " is not supported on Linux");
   if (!request.param("dockerfile").empty()) build_request.dockerfile = request.param("dockerfile");
-  build_request.remote = request.param("remote"), build_request.target = request.param("target");
+  build_request.remote = request.param("remote");
+  build_request.target = request.param("target");
   for (auto [it, end] = request.query.equal_range("t"); it != end; ++it)
     if (!it->second.empty()) build_request.tags.push_back(it->second);
   TRY(build_request.cache_from, read_json_param<std::vector<std::string>>(request, "cachefrom"));
   TRY(build_request.args, parse_build_args(request));
   TRY(build_request.labels, (read_json_param<std::map<std::string, std::string>>(request, "labels")));
-  build_request.no_cache = request.flag("nocache"), build_request.pull = request.flag("pull"),
+  build_request.no_cache = request.flag("nocache");
+  build_request.pull = request.flag("pull");
   build_request.quiet = request.flag("q");
   build_request.keep_containers = !request.flag("rm", true) && !request.flag("forcerm");
   build_request.keep_failed_containers = !request.flag("forcerm");
@@ -132,7 +135,10 @@ Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool qui
   Result<> written;
   for (std::string text; !(text = co_await progress.next()).empty();) {
     if (written) written = co_await call.http.write(text);
-    if (!written) build.cancel(), progress.abandon();
+    if (!written) {
+      build.cancel();
+      progress.abandon();
+    }
   }
   co_await scope.join();
   CO_TRYV(written);

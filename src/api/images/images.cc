@@ -115,8 +115,10 @@ static Task<Result<>> list_images(Api& api, Call& call) {
                    {"Labels", to_json(image->config.labels)},
                    {"Containers", minor < 51 ? -1 : container_count}};
     if (minor < 44) row["VirtualSize"] = image->size_bytes;
-    if (minor < 43 && tags.empty() && row["RepoDigests"].get_array().empty())
-      row["RepoTags"] = JsonArray{"<none>:<none>"}, row["RepoDigests"] = JsonArray{"<none>@<none>"};
+    if (minor < 43 && tags.empty() && row["RepoDigests"].get_array().empty()) {
+      row["RepoTags"] = JsonArray{"<none>:<none>"};
+      row["RepoDigests"] = JsonArray{"<none>@<none>"};
+    }
     out.push_back(std::move(row));
   }
   co_await call.http.reply(200, dump(out));
@@ -191,8 +193,10 @@ static Task<Result<>> get_image_history(Api& api, Call& call) {
                              {"Comment", entry.comment}});
   }
   std::ranges::reverse(out);
-  if (!out.empty())
-    out[0].get_object()["Id"] = image->id, out[0].get_object()["Tags"] = string_array_json(image->tags);
+  if (!out.empty()) {
+    out[0].get_object()["Id"] = image->id;
+    out[0].get_object()["Tags"] = string_array_json(image->tags);
+  }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }

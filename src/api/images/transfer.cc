@@ -184,8 +184,10 @@ Task<Result<>> commit_container(Api& api, Call& call) {
   options.reference = request.param("repo");
   if (!options.reference.empty() && !request.param("tag").empty())
     options.reference += ":" + request.param("tag");
-  options.author = request.param("author"), options.comment = request.param("comment"),
-  options.parent = container->record.image_id, options.chain_ids = container->record.layers;
+  options.author = request.param("author");
+  options.comment = request.param("comment");
+  options.parent = container->record.image_id;
+  options.chain_ids = container->record.layers;
   for (auto [it, end] = request.query.equal_range("changes"); it != end; ++it)
     for (const auto& line : split(it->second, '\n'))
       if (!trim(line).empty()) options.changes.push_back(line);

@@ -27,7 +27,10 @@ Task<Result<CacheDirectory>> CacheMounts::acquire(std::string key, RunMount::Sha
 }
 
 void CacheMounts::release(const std::string& name) {
-  if (--user_counts_[name] <= 0) user_counts_.erase(name), exclusive_.erase(name);
+  if (--user_counts_[name] <= 0) {
+    user_counts_.erase(name);
+    exclusive_.erase(name);
+  }
   released_.notify(loop_);
 }
 
@@ -40,7 +43,8 @@ std::vector<CacheDirectory> CacheMounts::list() const {
 
 Task<Result<>> CacheMounts::remove(std::string name) {
   if (user_counts_[name] > 0) co_return fail(Code::kConflict, "cache " + name + " is in use");
-  ++user_counts_[name], exclusive_[name] = true;
+  ++user_counts_[name];
+  exclusive_[name] = true;
   const std::string path = dir_ + "/" + name;
   const auto work = [path] { return remove_tree(path); };
   auto removed = co_await blocking(loop_, work, Lane::kLong);

@@ -30,35 +30,57 @@ struct SpecFile {
 // All fields are always written, too: find_unknown_field() compares.
 template <class A>
 void fields(A& a, Edits& e) {
-  a("env", e.edits.env), a("deviceNodes", e.edits.nodes), a("mounts", e.edits.mounts),
-      a("hooks", e.edits.hooks);
-  a("additionalGids", e.edits.gids), a("netDevices", e.net_devices), a("intelRdt", e.intel_rdt);
+  a("env", e.edits.env);
+  a("deviceNodes", e.edits.nodes);
+  a("mounts", e.edits.mounts);
+  a("hooks", e.edits.hooks);
+  a("additionalGids", e.edits.gids);
+  a("netDevices", e.net_devices);
+  a("intelRdt", e.intel_rdt);
 }
 template <class A>
 void fields(A& a, CdiDevice& d) {
-  a("name", d.name), a("annotations", d.annotations), a("containerEdits", d.edits);
+  a("name", d.name);
+  a("annotations", d.annotations);
+  a("containerEdits", d.edits);
 }
 template <class A>
 void fields(A& a, SpecFile& f) {
-  a("cdiVersion", f.version), a("kind", f.kind), a("annotations", f.annotations), a("devices", f.devices),
-      a("containerEdits", f.edits);
+  a("cdiVersion", f.version);
+  a("kind", f.kind);
+  a("annotations", f.annotations);
+  a("devices", f.devices);
+  a("containerEdits", f.edits);
 }
 
 }  // namespace
 
 template <class A>
 void fields(A& a, CdiNode& n) {
-  a("path", n.path), a("hostPath", n.host_path), a("type", n.type), a("major", n.major), a("minor", n.minor);
-  a("permissions", n.permissions), a("fileMode", n.mode), a("uid", n.uid), a("gid", n.gid);
+  a("path", n.path);
+  a("hostPath", n.host_path);
+  a("type", n.type);
+  a("major", n.major);
+  a("minor", n.minor);
+  a("permissions", n.permissions);
+  a("fileMode", n.mode);
+  a("uid", n.uid);
+  a("gid", n.gid);
 }
 template <class A>
 void fields(A& a, OciMount& m) {
-  a("hostPath", m.source), a("containerPath", m.target), a("type", m.type), a("options", m.options);
+  a("hostPath", m.source);
+  a("containerPath", m.target);
+  a("type", m.type);
+  a("options", m.options);
 }
 template <class A>
 void fields(A& a, OciHook& h) {
-  a("hookName", h.stage), a("path", h.path), a("args", h.args), a("env", h.env),
-      a("timeout", h.timeout_seconds);
+  a("hookName", h.stage);
+  a("path", h.path);
+  a("args", h.args);
+  a("env", h.env);
+  a("timeout", h.timeout_seconds);
 }
 
 namespace {
@@ -153,13 +175,17 @@ std::string_view required_version(const SpecFile& f, std::string_view device_cla
   bool needs_v04 = false, needs_v05 = false, needs_v06 = !f.annotations.empty() || device_class.contains('.'),
        needs_v07 = false, needs_v11 = false;
   const auto inspect_edits = [&](const Edits& e) {
-    needs_v07 |= e.intel_rdt || !e.edits.gids.empty(), needs_v11 |= e.net_devices.has_value();
+    needs_v07 |= e.intel_rdt || !e.edits.gids.empty();
+    needs_v11 |= e.net_devices.has_value();
     needs_v04 |= std::ranges::any_of(e.edits.mounts, [](const OciMount& m) { return !m.type.empty(); });
     needs_v05 |= std::ranges::any_of(e.edits.nodes, [](const CdiNode& n) { return !n.host_path.empty(); });
   };
   inspect_edits(f.edits);
-  for (const auto& d : f.devices)
-    inspect_edits(d.edits), needs_v06 |= !d.annotations.empty(), needs_v05 |= is_digit(d.name[0]);
+  for (const auto& d : f.devices) {
+    inspect_edits(d.edits);
+    needs_v06 |= !d.annotations.empty();
+    needs_v05 |= is_digit(d.name[0]);
+  }
   return needs_v11   ? "1.1.0"
          : needs_v07 ? "0.7.0"
          : needs_v06 ? "0.6.0"
@@ -196,8 +222,11 @@ Result<SpecFile> parse_spec_file(const std::string& text) {
 
 void OciEdits::append(const OciEdits& other) {
   const auto add = [](auto& to, const auto& from) { to.insert(to.end(), from.begin(), from.end()); };
-  add(env, other.env), add(nodes, other.nodes), add(mounts, other.mounts), add(hooks, other.hooks),
-      add(gids, other.gids);
+  add(env, other.env);
+  add(nodes, other.nodes);
+  add(mounts, other.mounts);
+  add(hooks, other.hooks);
+  add(gids, other.gids);
   if (unsupported_field.empty()) unsupported_field = other.unsupported_field;
 }
 
@@ -233,7 +262,8 @@ void CdiDevices::add(const std::string& file, int priority, const Result<std::st
   auto spec = text ? parse_cdi(*text) : std::unexpected(text.error());
   if (!spec)
     return errors[file].push_back("failed to load CDI Spec \"" + file + "\": " + spec.error().message);
-  spec->file = file, spec->priority = priority;
+  spec->file = file;
+  spec->priority = priority;
   specs.push_back(std::move(*spec));
 }
 

@@ -22,7 +22,8 @@ Result<DeviceRule> parse_device_rule(const std::string& text) {
   const size_t colon = fields[1].find(':');
   if (colon == std::string::npos) return invalid();
   DeviceRule rule;
-  rule.type = fields[0][0], rule.access = fields[2];
+  rule.type = fields[0][0];
+  rule.access = fields[2];
   const auto parse_number = [](const std::string& digits, std::optional<int64_t>& into) {
     if (digits == "*") return true;
     if (digits.empty() || digits.size() > 9 || digits.find_first_not_of("0123456789") != std::string::npos)

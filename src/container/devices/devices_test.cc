@@ -29,7 +29,8 @@ TEST_CASE("links and their variables") {
   for (const auto* text : {"", "a:b:c", ":x", "x:", "a/b"})
     CHECK_MESSAGE(!parse_link(text), std::string(text));
   ContainerConfig c;
-  c.exposed_ports = {{"53/udp", {}}, {"80/tcp", {}}, {"9/tcp", {}}}, c.env = {"PATH=/", "A=1=2"};
+  c.exposed_ports = {{"53/udp", {}}, {"80/tcp", {}}, {"9/tcp", {}}};
+  c.env = {"PATH=/", "A=1=2"};
   CHECK(link_variables("web", "my-db", "172.17.0.2", c) ==
         std::vector<std::string>{"MY_DB_PORT=tcp://172.17.0.2:9", "MY_DB_PORT_9_TCP=tcp://172.17.0.2:9",
                                  "MY_DB_PORT_9_TCP_ADDR=172.17.0.2", "MY_DB_PORT_9_TCP_PORT=9",

@@ -13,7 +13,9 @@ namespace {
 
 Container container(std::map<std::string, std::string> options) {
   Container c;
-  c.id = std::string(64, 'a'), c.name = "web", c.image_ref = "nginx";
+  c.id = std::string(64, 'a');
+  c.name = "web";
+  c.image_ref = "nginx";
   c.config.labels = {{"team.name", "red"}};
   c.host.log_config = {"journald", std::move(options)};
   return c;

@@ -107,7 +107,8 @@ Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::st
     TRY(limits.max_size_bytes, parse_size(*text));
     if (limits.max_size_bytes <= 0) return fail(Code::kInvalid, "max-size must be a positive number");
   } else if (text) {
-    limits.max_size_bytes = 0, limits.compress = false;
+    limits.max_size_bytes = 0;
+    limits.compress = false;
   }
   if (const auto* text = find_option(options, key_prefix + "max-file")) {
     const auto n = parse_int(*text);
@@ -242,7 +243,8 @@ Result<LogAddress> syslog_address(const std::map<std::string, std::string>& opti
     if (key.starts_with("syslog-tls-") && out.scheme != "tcp+tls")
       return fail(Code::kInvalid,
                   "log opt " + key + " requires a syslog-address that begins with tcp+tls://");
-  out.ca_file = value("syslog-tls-ca-cert"), out.certificate_file = value("syslog-tls-cert"),
+  out.ca_file = value("syslog-tls-ca-cert");
+  out.certificate_file = value("syslog-tls-cert");
   out.key_file = value("syslog-tls-key");
   if (out.certificate_file.empty() != out.key_file.empty())
     return fail(Code::kInvalid, "log opts syslog-tls-cert and syslog-tls-key must be set together");

@@ -155,9 +155,13 @@ TEST_CASE("syslog addresses and facilities") {
 
 TEST_CASE("attributes of a log: what labels, env, their expressions and tag choose") {
   Container c;
-  c.id = std::string(64, 'a'), c.name = "web", c.image_ref = "nginx",
-  c.image_id = "sha256:" + std::string(64, 'b'), c.path = "sh", c.args = {"-c", "x"};
-  c.config.labels = {{"team", "red"}, {"prod.a", "1"}, {"prod.b", "2"}},
+  c.id = std::string(64, 'a');
+  c.name = "web";
+  c.image_ref = "nginx";
+  c.image_id = "sha256:" + std::string(64, 'b');
+  c.path = "sh";
+  c.args = {"-c", "x"};
+  c.config.labels = {{"team", "red"}, {"prod.a", "1"}, {"prod.b", "2"}};
   c.config.env = {"HOME=/", "LANG=C", "OS=x y"};
   c.host.log_config.config = {{"labels", "team,none"},
                               {"labels-regex", "^prod"},

@@ -18,11 +18,16 @@ Result<ConmonKind> conmon_kind(const Container& c, bool mapped, const NamedRunti
 
 Result<std::unique_ptr<Conmon>> ConmonPool::launch(const std::string& id, const ConmonKind& kind) {
   ConmonOptions start;
-  start.id = id, start.bundle = dir(id), start.tty = kind.tty, start.open_stdin = kind.open_stdin,
-  start.stdin_once = kind.stdin_once, start.has_user_namespace = kind.mapped_users;
+  start.id = id;
+  start.bundle = dir(id);
+  start.tty = kind.tty;
+  start.open_stdin = kind.open_stdin;
+  start.stdin_once = kind.stdin_once;
+  start.has_user_namespace = kind.mapped_users;
   start.program = kind.program;
   if (kind.log_limits) {
-    start.log_path = raw_log_path(dir(id)), start.log_max_bytes = kind.log_limits->max_size_bytes;
+    start.log_path = raw_log_path(dir(id));
+    start.log_max_bytes = kind.log_limits->max_size_bytes;
     TRYV(prepare_log(start.log_path, *kind.log_limits));
   }
   return runtime_.start_conmon(std::move(start));
@@ -140,7 +145,8 @@ void ConmonPool::on_exec_started(const RuntimeExecOptions& model) {
 
 void ConmonPool::launch_spare_exec(RuntimeExecOptions model) {
   drop_spare_exec();
-  model.exec_id = entropy_.hex_id(), model.dir = exec_dir(model.exec_id);
+  model.exec_id = entropy_.hex_id();
+  model.dir = exec_dir(model.exec_id);
   auto conmon = runtime_.start_exec_conmon(model);
   if (!conmon) {
     (void)remove_tree(model.dir);

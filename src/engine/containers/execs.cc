@@ -44,9 +44,13 @@ Task<Result<std::string>> Containers::exec_create(LivePtr live, ExecConfig confi
                    "too many exec instances in this container (4096); wait until some have exited");
   runtime_.prepare_for_start();
   auto exec = std::make_shared<ExecSession>();
-  exec->id = conmon_pool_.new_exec_id(live->record.id, config.tty, in, in || out || err),
-  exec->container_id = live->record.id, exec->idle_since = loop_.now(), exec->config = std::move(config);
-  exec->attach_stdin = in, exec->attach_stdout = out, exec->attach_stderr = err;
+  exec->id = conmon_pool_.new_exec_id(live->record.id, config.tty, in, in || out || err);
+  exec->container_id = live->record.id;
+  exec->idle_since = loop_.now();
+  exec->config = std::move(config);
+  exec->attach_stdin = in;
+  exec->attach_stdout = out;
+  exec->attach_stderr = err;
   live->execs[exec->id] = exec;
   execs_[exec->id] = live;
   emit_event(live->record, "exec_create: " + command_line(exec->config), {{"execID", exec->id}});
@@ -68,7 +72,8 @@ Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_start(std::shared_pt
                                                   : "exec command " + exec->id + " has already run");
   CO_TRY(const LivePtr live, find(exec->container_id));
   CO_TRYV(check_can_exec(live->record));
-  exec->started = true, exec->idle_since = loop_.now();
+  exec->started = true;
+  exec->idle_since = loop_.now();
   auto process = co_await exec_process(live, exec, detach);
   if (!process && !exec->exit_code) exec->exit_code = 126;  // as a shell's for what cannot be run
   co_return process;
@@ -80,11 +85,17 @@ Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_process(LivePtr live
   emit_event(live->record, "exec_start: " + command_line(exec->config), {{"execID", exec->id}});
   CO_TRY(const ResolvedUser user, resolve_user_in_container(layers_, live->record, exec->config.user));
   RuntimeExecOptions start;
-  start.container_id = live->record.id, start.exec_id = exec->id, start.container_bundle = dir(live->record);
+  start.container_id = live->record.id;
+  start.exec_id = exec->id;
+  start.container_bundle = dir(live->record);
   start.dir = conmon_pool_.exec_dir(exec->id);
-  start.program = exec->config.cmd[0], start.tty = exec->config.tty,
-  start.open_stdin = exec->attach_stdin && !detach, start.attach = !detach, start.uid = user.uid,
-  start.root_uid = live->record.state.root_uid, start.root_gid = live->record.state.root_gid;
+  start.program = exec->config.cmd[0];
+  start.tty = exec->config.tty;
+  start.open_stdin = exec->attach_stdin && !detach;
+  start.attach = !detach;
+  start.uid = user.uid;
+  start.root_uid = live->record.state.root_uid;
+  start.root_gid = live->record.state.root_gid;
   start.oom_score_adj = live->record.host.oom_score_adj;
   const RuntimeExecOptions model = start;
   CO_TRY(const std::string apparmor, co_await load_apparmor_profile(live->record));
@@ -112,7 +123,8 @@ Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_process(LivePtr live
     co_return fail(Code::kInvalid, reason);
   }
   exec->process = std::move(*running);
-  exec->pid = exec->process->pid(), exec->running = true;
+  exec->pid = exec->process->pid();
+  exec->running = true;
   if (exec->rows > 0)
     exec->process->resize(exec->rows, exec->columns);  // changed since, or missed by the runtime
   if (!exec->is_health_check && live->exit_count == run && live->record.state.phase == Phase::kRunning)
@@ -156,7 +168,8 @@ Task<Result<std::pair<int, std::string>>> Containers::exec_run(LivePtr live, Exe
   exec->is_health_check = true;
   auto started = co_await exec_start(exec, false);
   if (!started) {
-    live->execs.erase(id), execs_.erase(id);
+    live->execs.erase(id);
+    execs_.erase(id);
     co_return std::unexpected(started.error());
   }
   bool timed_out = false;
@@ -175,7 +188,8 @@ Task<Result<std::pair<int, std::string>>> Containers::exec_run(LivePtr live, Exe
   while (exec->running) (void)co_await exec->exited.wait(loop_);
   loop_.cancel(deadline);
   const int code = exec->exit_code.value_or(137);
-  live->execs.erase(id), execs_.erase(id);
+  live->execs.erase(id);
+  execs_.erase(id);
   if (timed_out)
     co_return fail(Code::kTimeout, "Health check exceeded timeout (" + format_go_duration(timeout) + ")" +
                                        (output.empty() ? "" : ": " + output));

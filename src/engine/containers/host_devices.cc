@@ -20,9 +20,13 @@ static std::optional<DeviceNode> stat_device(const std::string& path) {
   if (::stat(path.c_str(), &info) != 0 || (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode)))
     return std::nullopt;
   DeviceNode node;
-  node.path = path, node.type = S_ISBLK(info.st_mode) ? 'b' : 'c';
-  node.major = major(info.st_rdev), node.minor = minor(info.st_rdev), node.mode = info.st_mode & 07777,
-  node.uid = info.st_uid, node.gid = info.st_gid;
+  node.path = path;
+  node.type = S_ISBLK(info.st_mode) ? 'b' : 'c';
+  node.major = major(info.st_rdev);
+  node.minor = minor(info.st_rdev);
+  node.mode = info.st_mode & 07777;
+  node.uid = info.st_uid;
+  node.gid = info.st_gid;
   return node;
 }
 
@@ -85,8 +89,11 @@ Result<DeviceNode> resolve_cdi_node(const CdiNode& requested, uint32_t uid, uint
   const std::string& path = requested.host_path.empty() ? requested.path : requested.host_path;
   const bool complete = !requested.type.empty() && (requested.major != 0 || requested.type == "p");
   DeviceNode node;
-  node.path = requested.path, node.major = requested.major, node.minor = requested.minor,
-  node.uid = requested.uid.value_or(uid), node.gid = requested.gid.value_or(gid);
+  node.path = requested.path;
+  node.major = requested.major;
+  node.minor = requested.minor;
+  node.uid = requested.uid.value_or(uid);
+  node.gid = requested.gid.value_or(gid);
   node.access = requested.permissions.empty()     ? "rwm"
                 : requested.permissions == "none" ? ""
                                                   : requested.permissions;
@@ -111,7 +118,10 @@ Result<DeviceNode> resolve_cdi_node(const CdiNode& requested, uint32_t uid, uint
   if (node.type != kind)
     return device_error("CDI device (\"" + requested.path + "\", \"" + path + "\"), host type mismatch (" +
                         requested.type + ", " + std::string(1, kind) + ")");
-  if (kind != 'p' && requested.major == 0) node.major = major(info.st_rdev), node.minor = minor(info.st_rdev);
+  if (kind != 'p' && requested.major == 0) {
+    node.major = major(info.st_rdev);
+    node.minor = minor(info.st_rdev);
+  }
   return node;
 }
 

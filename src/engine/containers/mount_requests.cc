@@ -26,13 +26,16 @@ static Result<Mount> parse_bind(const std::string& text) {
   auto parts = split(text, ':');
   if (parts.size() == 1 && parts[0].starts_with('/')) {
     Mount anonymous;
-    anonymous.type = "volume", anonymous.target = parts[0];
+    anonymous.type = "volume";
+    anonymous.target = parts[0];
     return anonymous;
   }
   if (parts.size() < 2 || parts.size() > 3 || parts[0].empty() || parts[1].empty())
     return fail(Code::kInvalid, "invalid volume specification: '" + text + "'");
   Mount m;
-  m.type = parts[0][0] == '/' ? "bind" : "volume", m.source = parts[0], m.target = parts[1];
+  m.type = parts[0][0] == '/' ? "bind" : "volume";
+  m.source = parts[0];
+  m.target = parts[1];
   if (m.type == "bind") m.create_mountpoint = true;
   if (parts.size() < 3) return m;
   m.consistency = parts[2];  // as inspect shows it
@@ -92,7 +95,9 @@ static Result<std::vector<MountRequest>> mount_requests(const Container& c) {
   for (const auto& m : c.host.mounts) out.emplace_back(m, true);
   for (const auto& [target, options] : c.host.tmpfs) {
     Mount m;
-    m.type = "tmpfs", m.target = target, m.consistency = options;
+    m.type = "tmpfs";
+    m.target = target;
+    m.consistency = options;
     out.emplace_back(std::move(m), false);
   }
   for (const auto& [target, nothing] : c.config.volumes) {
@@ -100,7 +105,8 @@ static Result<std::vector<MountRequest>> mount_requests(const Container& c) {
         out, [&](const auto& request) { return absolute(request.first.target) == absolute(target); });
     if (covered) continue;
     Mount m;
-    m.type = "volume", m.target = target;
+    m.type = "volume";
+    m.target = target;
     out.emplace_back(std::move(m), false);
   }
   return out;
@@ -175,7 +181,8 @@ Result<> Containers::resolve_bind(const Mount& m, bool from_mount_api, MountPoin
   }
   if (m.ro_force_recursive && !settings_.machine.recursive_read_only)
     return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
-  point.source = m.source, point.recursive = !m.non_recursive,
+  point.source = m.source;
+  point.recursive = !m.non_recursive;
   point.ro_recursive = m.read_only && !m.ro_non_recursive && settings_.machine.recursive_read_only &&
                        exists(m.source + "/.");  // crun 1.8: of folders only
   if (!from_mount_api) point.mode = m.consistency;
@@ -189,7 +196,10 @@ Task<Result<>> Containers::resolve_volume(const Container& c, Mount m, bool from
   if (m.driver_name.empty() && !from_mount_api) m.driver_name = c.host.volume_driver;
   CO_TRY(const Volume* v,
          co_await volumes_.ensure(m.source, m.driver_name, m.volume_labels, m.driver_options, created, c.id));
-  point.name = v->name, point.source = v->mountpoint, point.driver = v->driver, point.copy_up = !m.no_copy;
+  point.name = v->name;
+  point.source = v->mountpoint;
+  point.driver = v->driver;
+  point.copy_up = !m.no_copy;
   // As inspect shows it.
   point.mode = from_mount_api ? "z" : !m.consistency.empty() ? m.consistency : m.source.empty() ? "" : "z";
   co_return Result<>{};
@@ -200,8 +210,10 @@ Result<> Containers::resolve_image(const Container& c, const Mount& m, MountPoin
       images_.find(m.source);  // not "not found": the CLI would pull the container's image for that
   if (!found) return fail(Code::kInvalid, invalid_mount_prefix(m) + found.error().message);
   const Image* image = *found;
-  point.name = m.source, point.image_id = image->id, point.layers = image->chain_ids,
-  point.subpath = m.image_subpath,
+  point.name = m.source;
+  point.image_id = image->id;
+  point.layers = image->chain_ids;
+  point.subpath = m.image_subpath;
   point.source = dir(c) + "/image-" + std::to_string(c.mounts.size()) + "/merged";
   return {};
 }
@@ -248,7 +260,9 @@ Task<Result<>> Containers::resolve_mounts(Container& c) {
     const std::string target = absolute(m.target);
     if (!targets.insert(target).second) co_return fail(Code::kInvalid, "Duplicate mount point: " + target);
     MountPoint point;
-    point.type = m.type, point.destination = target, point.rw = !m.read_only,
+    point.type = m.type;
+    point.destination = target;
+    point.rw = !m.read_only;
     point.propagation = m.propagation;
     if (m.type == "bind") CO_TRYV(resolve_bind(m, from_mount_api, point));
     if (m.type == "volume") CO_TRYV(co_await resolve_volume(c, m, from_mount_api, point));

@@ -219,7 +219,8 @@ Result<std::vector<MountPoint>> Containers::mounts_from(const std::string& spec)
   std::vector<MountPoint> out;
   for (MountPoint m : other->record.mounts) {
     if (m.type == "tmpfs" || m.type == "image") continue;  // their files are that container's own
-    m.rw = m.rw && !read_only, m.copy_up = false;
+    m.rw = m.rw && !read_only;
+    m.copy_up = false;
     out.push_back(std::move(m));
   }
   return out;

@@ -118,7 +118,8 @@ static void remove_etc_files(const std::string& dir) {
 }
 
 static void set_etc_files(const std::string& dir, OciInputs& inputs) {
-  inputs.hosts_file = dir + "/hosts", inputs.hostname_file = dir + "/hostname",
+  inputs.hosts_file = dir + "/hosts";
+  inputs.hostname_file = dir + "/hostname";
   inputs.resolv_file = dir + "/resolv.conf";
 }
 

@@ -101,7 +101,8 @@ static void find_submounts(const Container& c, const std::string& mapped_roots_d
     for (auto it = mounted.upper_bound(below); it != mounted.end() && it->starts_with(below); ++it) {
       if (it->starts_with(mapped_roots_dir) || !can_traverse(c, below, *it)) continue;
       MountPoint submount = m;
-      submount.source = *it, submount.destination += "/" + it->substr(below.size());
+      submount.source = *it;
+      submount.destination += "/" + it->substr(below.size());
       submount.ro_recursive = m.ro_recursive && exists(submount.source + "/.");  // crun 1.8: of folders only
       out.push_back(std::move(submount));
     }
@@ -115,7 +116,8 @@ Result<> Containers::set_up_user_namespace(const Container& c, OciInputs& inputs
     if (exists("/dev/mqueue"))
       inputs.submounts.push_back({.type = "bind", .source = "/dev/mqueue", .destination = "/dev/mqueue"});
   }
-  inputs.ids = settings_.ids, inputs.user_ns = user_namespace_of(networks_.namespace_path(c.id));
+  inputs.ids = settings_.ids;
+  inputs.user_ns = user_namespace_of(networks_.namespace_path(c.id));
   if (joins_network(c)) {
     TRY(inputs.user_ns, joined_user_namespace(c));
   }

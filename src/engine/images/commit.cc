@@ -19,12 +19,14 @@ class ChunkPipe {
   Task<Result<>> write(std::string_view chunk) {
     while (full_ && !abandoned_) (void)co_await changed_.wait(loop_);
     if (abandoned_) co_return fail(Code::kCancelled, "the receiver closed the stream");
-    chunk_ = chunk, full_ = true;
+    chunk_ = chunk;
+    full_ = true;
     changed_.notify(loop_);
     co_return Result<>{};
   }
   void close(Result<> result) {
-    result_ = std::move(result), closed_ = true;
+    result_ = std::move(result);
+    closed_ = true;
     changed_.notify(loop_);
   }
   void abandon() {
@@ -182,10 +184,10 @@ Task<Result<std::string>> Images::commit(CommitOptions options,
       CO_TRY(new_layer,
              co_await create_layer(source, dir, chain.empty() ? "" : chain.back(), LayerOrigin::kEngine));
       chain.push_back(new_layer->chain_id);
-      input.diff_ids.push_back(new_layer->diff_id),
-          blobs.push_back(
-              describe_layer_blob(new_layer->blob.file, new_layer->blob.digest, new_layer->blob.size_bytes)),
-          layers.push_back(new_layer->blob);
+      input.diff_ids.push_back(new_layer->diff_id);
+      blobs.push_back(
+          describe_layer_blob(new_layer->blob.file, new_layer->blob.digest, new_layer->blob.size_bytes));
+      layers.push_back(new_layer->blob);
     }
     input.entry = {rfc3339(options.created.value_or(loop_.wall_now())), options.created_by, draft.author,
                    options.comment, !new_layer && !options.layer_in_chain};
@@ -194,8 +196,10 @@ Task<Result<std::string>> Images::commit(CommitOptions options,
     for (const auto& blob : blobs) image.layer_digests.push_back(blob.digest);
     image.manifest = make_manifest(image.id, config.size(), blobs);
     image.manifest_digest = layers_.sha256(image.manifest);
-    image.parent = options.parent, image.build_key = options.build_key,
-    image.build_step = !options.build_key.empty(), image.used_at = loop_.wall_now();
+    image.parent = options.parent;
+    image.build_key = options.build_key;
+    image.build_step = !options.build_key.empty();
+    image.used_at = loop_.wall_now();
     if (!tags.empty()) image.tagged_at = image.used_at;
     co_return co_await store_and_add(std::move(image), config, std::move(layers), tags);
   };

@@ -45,11 +45,15 @@ Task<void> Images::sync_to_disk() {
     // A record that cannot be stored keeps its boot ID, so its files are verified after a reboot.
     for (const auto& chain : layers)
       if (const auto it = layer_records_.find(chain);
-          it != layer_records_.end() && !unsynced_layers_.contains(chain))
-        it->second.boot_id.clear(), (void)co_await store(it->second);
+          it != layer_records_.end() && !unsynced_layers_.contains(chain)) {
+        it->second.boot_id.clear();
+        (void)co_await store(it->second);
+      }
     for (const auto& id : images)
-      if (const auto it = images_.find(id); it != images_.end() && !unsynced_images_.contains(id))
-        it->second.boot_id.clear(), (void)co_await store(it->second);
+      if (const auto it = images_.find(id); it != images_.end() && !unsynced_images_.contains(id)) {
+        it->second.boot_id.clear();
+        (void)co_await store(it->second);
+      }
   }
   syncing_ = false;
 }
@@ -67,7 +71,8 @@ Task<bool> Images::recover_layer(Layer record) {
                  : Result<>();
   }
   if (result) {
-    record.number = number, record.boot_id = boot_id_;
+    record.number = number;
+    record.boot_id = boot_id_;
     layer_records_[record.chain_id] = record;
     const auto stored = co_await store(record);
     schedule_sync(unsynced_layers_, record.chain_id);

@@ -60,15 +60,20 @@ Task<void> Images::collect_garbage() {
   const auto blobs = layers_.stored_blobs();
   std::vector<std::string> records;
   std::set<int64_t> known_numbers;
-  for (const auto& [chain, layer] : layer_records_)
-    records.push_back(chain), known_numbers.insert(layer.number);
+  for (const auto& [chain, layer] : layer_records_) {
+    records.push_back(chain);
+    known_numbers.insert(layer.number);
+  }
   for (const int64_t number : dirs) next_layer_number_ = std::max(next_layer_number_, number + 1);
   const size_t count_before = layer_records_.size();
   co_await remove_unreferenced({}, blobs);  // without a wait: nothing new has the same names
   co_await remove_unreferenced(std::move(records), {});
   size_t removed = count_before - layer_records_.size();
   for (const int64_t number : dirs)
-    if (!known_numbers.contains(number)) (void)co_await layers_.remove_layer(number), ++removed;
+    if (!known_numbers.contains(number)) {
+      (void)co_await layers_.remove_layer(number);
+      ++removed;
+    }
   if (removed)
     log::info("msg=\"removed layers left over from an interrupted image load or removal\" count={}", removed);
 }

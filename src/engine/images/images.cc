@@ -123,7 +123,10 @@ Task<Result<>> Images::unpack_layer(const Image& image, size_t layer_index,
   if (unpacked) {
     Layer record{chain, diff_id, digest, number, unpacked->size_bytes, boot_id_};
     stored = co_await store(record);
-    if (stored) layer_records_[chain] = record, schedule_sync(unsynced_layers_, chain);
+    if (stored) {
+      layer_records_[chain] = record;
+      schedule_sync(unsynced_layers_, chain);
+    }
   } else {
     (void)co_await layers_.remove_layer(number);
   }
@@ -160,9 +163,13 @@ Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags
       image.pushed_manifest = it->second.pushed_manifest;
       image.pushed_digest = it->second.pushed_digest;
     }
-    if (image.build_key.empty()) image.build_key = it->second.build_key, image.parent = it->second.parent;
+    if (image.build_key.empty()) {
+      image.build_key = it->second.build_key;
+      image.parent = it->second.parent;
+    }
     image.build_step = image.build_step && it->second.build_step;
-    replaced = it->second.layer_digests, replaced.push_back(it->second.manifest_digest);
+    replaced = it->second.layer_digests;
+    replaced.push_back(it->second.manifest_digest);
   }
   if (image.created_at == WallTime{})
     image.created_at = parse_rfc3339(image.created).value_or(loop_.wall_now());
@@ -196,10 +203,11 @@ Task<Result<std::string>> Images::load_archive_image(ArchiveImage archived,
     co_return fail(Code::kNotFound, "requested platform (" + platform->text() + ") not found: image is for " +
                                         platform_of(image).text());
   std::vector<LayerBlob> blobs;
-  for (const auto& file : archived.layers)
-    image.layer_digests.push_back(file.digest),
-        blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers_.blob_path(file.digest),
-                                            file.digest, file.size_bytes));
+  for (const auto& file : archived.layers) {
+    image.layer_digests.push_back(file.digest);
+    blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers_.blob_path(file.digest),
+                                        file.digest, file.size_bytes));
+  }
   const auto archived_manifest = parse_manifest(archived.manifest);
   const bool matches = archived_manifest && archived_manifest->config_digest == image.id &&
                        archived_manifest->layer_digests == image.layer_digests;
@@ -259,7 +267,8 @@ Task<Result<std::string>> Images::add_incoming(IncomingImage incoming) {
   if (image.id != manifest_info.config_digest)
     co_return fail(Code::kInvalid, "image config does not match its digest " + manifest_info.config_digest);
   image.layer_digests = manifest_info.layer_digests;
-  image.manifest = std::move(incoming.manifest), image.index = std::move(incoming.index),
+  image.manifest = std::move(incoming.manifest);
+  image.index = std::move(incoming.index);
   image.repo_digests = std::move(incoming.repo_digests);
   image.manifest_digest = layers_.sha256(image.manifest);
   image.build_step = incoming.for_builds;
@@ -328,7 +337,10 @@ Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents 
       references.push_back(digest);
   }
   Image updated = *found;
-  for (const auto& tag : references) std::erase(updated.tags, tag), std::erase(updated.repo_digests, tag);
+  for (const auto& tag : references) {
+    std::erase(updated.tags, tag);
+    std::erase(updated.repo_digests, tag);
+  }
   CO_TRYV(co_await store(updated));
   if (!images_.contains(id)) co_return out;  // removed by another meanwhile
   auto& image = images_[id] = std::move(updated);

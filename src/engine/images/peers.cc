@@ -28,8 +28,10 @@ struct FindImageResponse {
 };
 template <class A>
 void fields(A& a, FindImageResponse& f) {
-  a("Manifest", f.manifest), a("Config", f.config), a.opt("Index", f.index),
-      a.opt("FromRegistry", f.from_registry);
+  a("Manifest", f.manifest);
+  a("Config", f.config);
+  a.opt("Index", f.index);
+  a.opt("FromRegistry", f.from_registry);
   a.opt("Pushed", f.pushed);
   a.opt("Tagged", f.tagged);
 }

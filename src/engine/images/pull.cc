@@ -165,7 +165,9 @@ Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
 
 Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
   const size_t count = job.image.layer_digests.size();
-  job.ready.assign(count, false), job.existed.assign(count, false), job.result = {};
+  job.ready.assign(count, false);
+  job.existed.assign(count, false);
+  job.result = {};
   job.cancel = std::make_shared<CancelToken>();
   const auto caller_cancel = job.options.cancel;
   caller_cancel->on_cancel(job.cancel.get(), [layers_cancel = job.cancel] { layers_cancel->cancel(); });
@@ -319,7 +321,8 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
     if (!line.status.starts_with("Status: ")) report(std::move(line));
   };
   for (const auto& tag : tags) {
-    ref.tag = tag, ref.digest.clear();
+    ref.tag = tag;
+    ref.digest.clear();
     auto result = co_await pull(ref, options, on_progress);
     if (!result) co_return std::unexpected(result.error());
   }

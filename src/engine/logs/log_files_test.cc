@@ -25,7 +25,8 @@ struct FakeConmon {
   int written = 0;
   FakeConmon() {
     char name[] = "/tmp/panal-log-files-XXXXXX";
-    dir = ::mkdtemp(name), path = dir + "/container.log";
+    dir = ::mkdtemp(name);
+    path = dir + "/container.log";
   }
   ~FakeConmon() { fs::remove_all(dir); }
   void start() {
@@ -111,7 +112,9 @@ TEST_CASE("log files: a turn on its way is left alone, also one that found no li
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
-  conmon.write(2), conmon.rotate(), conmon.write(2);
+  conmon.write(2);
+  conmon.rotate();
+  conmon.write(2);
   const std::string temporary = conmon.path + ".tmp";
   conmon.fd = Fd(::open(temporary.c_str(), O_WRONLY | O_TRUNC | O_CREAT | O_CLOEXEC,
                         0600));  // conmon's second turn, halfway
@@ -126,10 +129,13 @@ TEST_CASE("log files: one turn while no daemon looks loses nothing") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
-  conmon.write(2), conmon.rotate(), conmon.write(2);
+  conmon.write(2);
+  conmon.rotate();
+  conmon.write(2);
   CHECK(conmon.all() == FakeConmon::range(1, 4));  // also before the daemon has done its part
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kKeepOlder);
-  conmon.rotate(), conmon.write(1);
+  conmon.rotate();
+  conmon.write(1);
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kKeepOlder);
   CHECK(conmon.numbers() == "1 2 3*");
   CHECK(conmon.all() == FakeConmon::range(1, 5));
@@ -139,13 +145,17 @@ TEST_CASE("log files: many turns while no daemon looks leave the last, and a num
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
-  for (int i = 0; i < 6; ++i) conmon.write(2), conmon.rotate();
+  for (int i = 0; i < 6; ++i) {
+    conmon.write(2);
+    conmon.rotate();
+  }
   conmon.write(2);
   CHECK(conmon.numbers() == "1 2 4*");
   CHECK(conmon.all() == std::vector<int>{1, 2, 3, 4, 13, 14});
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kKeepOlder);
   CHECK(conmon.numbers() == "1 2 4*");
-  conmon.rotate(), conmon.write(1);
+  conmon.rotate();
+  conmon.write(1);
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kKeepOlder);
   CHECK(conmon.numbers() == "2 4 5*");
   CHECK(conmon.all() == std::vector<int>{3, 4, 13, 14, 15});
@@ -155,7 +165,10 @@ TEST_CASE("log files: turns faster than a living daemon leave the end without a 
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
-  for (int i = 0; i < 6; ++i) conmon.write(2), conmon.rotate();
+  for (int i = 0; i < 6; ++i) {
+    conmon.write(2);
+    conmon.rotate();
+  }
   conmon.write(2);
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
   CHECK(conmon.all() == FakeConmon::range(13, 14));
@@ -168,12 +181,15 @@ TEST_CASE("log files: a follower goes on across turns") {
   conmon.write(1);
   LogReader reader(conmon.path);
   CHECK(conmon.read_remaining(reader) == FakeConmon::range(1, 1));
-  conmon.write(2), conmon.rotate(), conmon.write(2);
+  conmon.write(2);
+  conmon.rotate();
+  conmon.write(2);
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
   CHECK(conmon.read_remaining(reader) == FakeConmon::range(2, 5));
   CHECK(conmon.read_remaining(reader).empty());
   for (int i = 0; i < 5; ++i) {
-    conmon.write(2), conmon.rotate();
+    conmon.write(2);
+    conmon.rotate();
     handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
   }
   conmon.write(1);
@@ -183,7 +199,8 @@ TEST_CASE("log files: a follower goes on across turns") {
   REQUIRE(conmon.advance(lagging));
   const int first = std::atoi(lagging.next()->text.c_str());
   for (int i = 0; i < 5; ++i) {
-    conmon.write(2), conmon.rotate();
+    conmon.write(2);
+    conmon.rotate();
     handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
   }
   const auto read_remaining = conmon.read_remaining(lagging);
@@ -222,7 +239,8 @@ TEST_CASE(
   conmon.start();
   conmon.write(1);
   CHECK(conmon.numbers() == "2*");
-  conmon.rotate(), conmon.write(1);
+  conmon.rotate();
+  conmon.write(1);
   handle_log_rotation(conmon.path, one, OnGap::kDropOlder);
   CHECK(conmon.numbers() == "3*");
   CHECK(conmon.all() == FakeConmon::range(5, 5));
@@ -234,7 +252,8 @@ TEST_CASE("log files: packed ones are read and counted like others") {
   REQUIRE(prepare_log(conmon.path, compressed).has_value());
   conmon.start();
   for (int i = 0; i < 4; ++i) {
-    conmon.write(3), conmon.rotate();
+    conmon.write(3);
+    conmon.rotate();
     handle_log_rotation(conmon.path, compressed, OnGap::kDropOlder);
     while (const auto next = next_log_to_compress(conmon.path, compressed))
       REQUIRE(compress_log(*next).has_value());
@@ -255,9 +274,11 @@ TEST_CASE("log files: a place that was noted is found again") {
   conmon.write(3);
   LogReader reader(conmon.path);
   REQUIRE(conmon.advance(reader));
-  (void)reader.next(), (void)reader.next();
+  (void)reader.next();
+  (void)reader.next();
   const auto position = reader.position();
-  conmon.rotate(), conmon.write(1);
+  conmon.rotate();
+  conmon.write(1);
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
   LogReader current(conmon.path);
   Scope scope;

@@ -50,9 +50,12 @@ Task<bool> LogReader::open(Loop& loop, LogSegment segment, size_t offset) {
   auto opened = segment.compressed ? co_await blocking(loop, work) : work();
   struct stat s{};
   if (!opened || ::fstat(opened->get(), &s) != 0) co_return false;  // removed meanwhile
-  fd_ = std::move(*opened), number_ = segment.number, inode_ = segment.compressed ? 0 : s.st_ino,
+  fd_ = std::move(*opened);
+  number_ = segment.number;
+  inode_ = segment.compressed ? 0 : s.st_ino;
   offset_ = offset;
-  buffer_.clear(), consumed_ = 0;
+  buffer_.clear();
+  consumed_ = 0;
   co_return true;
 }
 

@@ -35,7 +35,8 @@ struct LogFile {
   std::string dir, path;
   LogFile() {
     char name[] = "/tmp/panal-logs-XXXXXX";
-    dir = ::mkdtemp(name), path = dir + "/log";
+    dir = ::mkdtemp(name);
+    path = dir + "/log";
     add("");
   }
   ~LogFile() { std::filesystem::remove_all(dir); }
@@ -92,7 +93,8 @@ TEST_CASE("a reader gives whole lines of a growing file") {
 
 TEST_CASE("lines longer than a block are whole") {
   LogFile f;
-  f.line(std::string(200'000, 'x')), f.line("end");
+  f.line(std::string(200'000, 'x'));
+  f.line("end");
   LogReader r(f.path);
   REQUIRE(wait_for(r.advance(now_loop)));
   CHECK(r.next()->text.size() == 200'001);
@@ -103,7 +105,11 @@ TEST_CASE("lines longer than a block are whole") {
 
 TEST_CASE("the tail counts lines, with partial ones joined") {
   LogFile f;
-  f.line("1"), f.line("2a", "stdout", 'P'), f.line("2b", "stdout", 'P'), f.line("2c"), f.line("3");
+  f.line("1");
+  f.line("2a", "stdout", 'P');
+  f.line("2b", "stdout", 'P');
+  f.line("2c");
+  f.line("3");
   CHECK(f.tail(0).empty());
   CHECK(f.tail(1) == "3\n");
   CHECK(f.tail(2) == "2a2b2c\n3\n");
@@ -124,7 +130,11 @@ TEST_CASE("the tail counts what is kept only") {
 
 TEST_CASE("an interleaved stream does not break a partial line") {
   LogFile f;
-  f.line("0"), f.line("a1", "stdout", 'P'), f.line("err", "stderr"), f.line("a2"), f.line("z");
+  f.line("0");
+  f.line("a1", "stdout", 'P');
+  f.line("err", "stderr");
+  f.line("a2");
+  f.line("z");
   const auto out = [](const LogLine& l) { return l.stream == 1; };
   CHECK(f.tail(2, out) == "a1err\na2\nz\n");
 }
@@ -148,7 +158,8 @@ TEST_CASE("tails across many blocks, each length") {
 
 TEST_CASE("a tail of a file whose last line is not whole yet") {
   LogFile f;
-  f.line("1"), f.line("2");
+  f.line("1");
+  f.line("2");
   f.add("2026-11-20T16:57:59Z stdout F hal");
   CHECK(f.tail(1) == "2\n");
 }

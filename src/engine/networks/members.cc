@@ -44,8 +44,10 @@ std::set<IpAddress> Networks::used_addresses(const Network& network) const {
     mark_used(pool.gateway);
     for (const auto& [name, address] : pool.auxiliary) mark_used(address);
   }
-  for (const auto& [id, member] : members(network.id))
-    mark_used(member.address_cidr), mark_used(member.address6_cidr);
+  for (const auto& [id, member] : members(network.id)) {
+    mark_used(member.address_cidr);
+    mark_used(member.address6_cidr);
+  }
   if (network.driver == "bridge" && network.interface_preexists)
     for (const auto& assigned : kernel_.bridge_addresses(network.bridge).value_or(std::vector<std::string>{}))
       mark_used(assigned);
@@ -311,7 +313,10 @@ Task<Result<>> Networks::disconnect(const Container& container, const std::strin
       interface_name(found ? *found : Network{}, endpoint, namespace_gone ? endpoint.index : index);
   const bool was_member = members_[id].erase(container.id) != 0;
   std::erase(networks_of_[container.id], id);
-  if (networks_of_[container.id].empty()) networks_of_.erase(container.id), custom_dns_.erase(container.id);
+  if (networks_of_[container.id].empty()) {
+    networks_of_.erase(container.id);
+    custom_dns_.erase(container.id);
+  }
   Result<> result;
   if (needs_detach) result = co_await kernel_.detach(namespace_path(container.id), interface);
   if (!endpoint.ip_address.empty()) endpoint.previous_address = endpoint.ip_address;

@@ -146,7 +146,10 @@ Task<Result<>> Networks::setup(bool has_running_containers) {
   CO_TRYV(co_await kernel_.setup());
   const auto predefined = [&](const char* name, const char* driver) -> Task<Result<>> {
     Network n;
-    n.id = entropy_.hex_id(), n.name = name, n.driver = driver, n.created = loop_.wall_now();
+    n.id = entropy_.hex_id();
+    n.name = name;
+    n.driver = driver;
+    n.created = loop_.wall_now();
     for (const auto& [id, known] : networks_)
       if (known.name == name) n = known;
     const std::string before = encode_json(n);
@@ -186,7 +189,10 @@ Result<const Network*> Networks::find(const std::string& name) const {
   for (const auto& [id, n] : networks_)
     if (n.name == name) return &n;
   for (const auto& [id, n] : networks_) {
-    if (!name.empty() && id.starts_with(name)) by_prefix = &n, ++matches;
+    if (!name.empty() && id.starts_with(name)) {
+      by_prefix = &n;
+      ++matches;
+    }
   }
   if (matches == 1) return by_prefix;
   if (matches > 1)

@@ -19,11 +19,15 @@ Networks::PortTarget Networks::port_target(const Container& container) const {
     const Endpoint& endpoint = container.networks.at(name);
     if (!n || (*n)->driver != "bridge" || (*n)->internal || endpoint.index < 0) continue;
     const BridgeOptions options = bridge_options_of(**n);
-    if (out.ipv4.empty() && !endpoint.ip_address.empty())
-      out.ipv4 = endpoint.ip_address, out.routed4 = options.is_routed(false),
+    if (out.ipv4.empty() && !endpoint.ip_address.empty()) {
+      out.ipv4 = endpoint.ip_address;
+      out.routed4 = options.is_routed(false);
       out.host_binding = options.host_binding;
-    if (out.ipv6.empty() && !endpoint.ip6_address.empty())
-      out.ipv6 = endpoint.ip6_address, out.routed6 = options.is_routed(true);
+    }
+    if (out.ipv6.empty() && !endpoint.ip6_address.empty()) {
+      out.ipv6 = endpoint.ip6_address;
+      out.routed6 = options.is_routed(true);
+    }
   }
   if (out.host_binding.empty()) out.host_binding = "0.0.0.0";
   return out;
@@ -66,7 +70,10 @@ Result<std::vector<PublishedPort>> Networks::allocate_ports(const PortRequest& r
   const auto add_binding = [&](const std::string& host_ip) {
     const bool ipv6 = is_ipv6(host_ip), routed = ipv6 ? target.routed6 : target.routed4;
     PublishedPort p;
-    p.protocol = request.protocol, p.port = request.port, p.host_ip = host_ip, p.routed = routed,
+    p.protocol = request.protocol;
+    p.port = request.port;
+    p.host_ip = host_ip;
+    p.routed = routed;
     p.container_ip = ipv6 && !target.ipv6.empty() ? target.ipv6 : target.ipv4;
     (routed ? routed_ports : bindings).push_back(std::move(p));
   };

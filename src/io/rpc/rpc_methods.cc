@@ -9,7 +9,8 @@ static constexpr Duration kRosterUpdateTimeout = 2s;
 void RpcMethods::serve_stream(std::string method, std::vector<std::string> roles,
                               Transport::StreamHandler handler) {
   auto entry = std::make_shared<Method>();
-  entry->roles = std::move(roles), entry->handler = std::move(handler);
+  entry->roles = std::move(roles);
+  entry->handler = std::move(handler);
   methods_[std::move(method)] = std::move(entry);
 }
 

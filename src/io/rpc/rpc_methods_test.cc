@@ -45,7 +45,10 @@ struct SilentStream final : RpcStream {
   }
   Task<Result<>> write(std::string) override { co_return Result<>{}; }
   void finish() override {}
-  void cancel() override { cancelled = true, event.notify(loop); }
+  void cancel() override {
+    cancelled = true;
+    event.notify(loop);
+  }
   void stop_reading() override { cancel(); }
   Task<void> wait_closed() override {
     while (!cancelled) (void)co_await event.wait(loop);
@@ -95,7 +98,8 @@ TEST_CASE("a method taken away has no handler running when its owner goes on, an
   Scope scope;
   auto end = [&]() -> Task<void> {
     co_await methods.stop_serving(loop, "/stream");
-    entry = true, running_at_removal = running;
+    entry = true;
+    running_at_removal = running;
   };
   scope.spawn(end());
   CHECK(!entry);

@@ -286,13 +286,16 @@ void allocate_attachment(Draft& draft, AddressLeases& leases, ClusterTask task) 
                            ? leases.acquire(attachment.network_id)
                            : leases.acquire_requested(attachment.network_id, attachment.address);
   task.status.time = draft.now;
-  if (address)
-    attachment.address = *address, task.status.state = TaskState::kAssigned, task.status.message = "attached";
-  else
-    task.status.state = TaskState::kRejected,
+  if (address) {
+    attachment.address = *address;
+    task.status.state = TaskState::kAssigned;
+    task.status.message = "attached";
+  } else {
+    task.status.state = TaskState::kRejected;
     task.status.error = attachment.address.empty()
                             ? "no available IPv4 addresses on this network's address pools"
                             : "Address already in use";
+  }
   draft.put(std::move(task));
   leases.commit();
 }

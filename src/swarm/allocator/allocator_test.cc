@@ -79,7 +79,8 @@ TEST_CASE("networks that end at each node need no address of the cluster") {
 TEST_CASE("a used up pool is an error") {
   Cluster c;
   c.store.cluster.default_pool = {"10.0.0.0/23"};
-  c.add_network("a", ""), c.add_network("b", "");
+  c.add_network("a", "");
+  c.add_network("b", "");
   ClusterNetwork n;
   const auto r = choose_overlay_subnet(c.store, n);
   REQUIRE(!r.has_value());
@@ -285,11 +286,13 @@ TEST_CASE("tasks that have ended hold no addresses: a /24 is enough for updates 
 
 TEST_CASE("nodes get a place in the mesh that no two share") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   c.add_network("ingress", "10.0.0.0/24", true);
   c.settle();
   const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80}}));
-  c.add_node("d"), c.add_node("c");
+  c.add_node("d");
+  c.add_node("c");
   c.settle();
   std::set<uint32_t> numbers;
   std::set<std::string> addresses;
@@ -356,7 +359,10 @@ TEST_CASE("in a mesh larger than a /24 no task gets the address at which it sees
 static ClusterTask make_attachment(const std::string& id, const std::string& node, const std::string& network,
                                    const std::string& address = "") {
   ClusterTask t;
-  t.meta.id = id, t.node_id = node, t.service_name = "box-" + id, t.spec.runtime = kAttachmentRuntime;
+  t.meta.id = id;
+  t.node_id = node;
+  t.service_name = "box-" + id;
+  t.spec.runtime = kAttachmentRuntime;
   t.networks = {{network, address, {}}};
   return t;
 }
@@ -386,7 +392,8 @@ TEST_CASE("an attachment gets an address of the network, the wished one if it is
 
 TEST_CASE("an attachment lasts until its node says it is gone, or is gone") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const std::string n = c.add_network("front", "10.9.0.0/24");
   c.put(Kind::kTask, make_attachment("one", "a", n));
   c.put(Kind::kTask, make_attachment("two", "b", n));

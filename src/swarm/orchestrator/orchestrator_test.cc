@@ -17,7 +17,8 @@ static ServiceSpec next_image(ServiceSpec s) {
 
 TEST_CASE("a service gets its replicas, one per slot, serving") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const auto id = c.add_service(c.make_spec("web", 5));
   c.settle();
   CHECK(c.running(id).size() == 5);
@@ -28,7 +29,8 @@ TEST_CASE("a service gets its replicas, one per slot, serving") {
 
 TEST_CASE("scaling down keeps what runs and takes the crowded node first") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const auto id = c.add_service(c.make_spec("web", 6));
   c.settle();
   c.scale(id, 2);
@@ -71,8 +73,9 @@ TEST_CASE("a node drained and made active again at once loses no endpoint") {
   c.settle();
   c.add_node("b");
   c.set_availability("a", Availability::kDrain);
-  c.reconcile_once(), c.step_agents(8),
-      c.reconcile_once();  // the new tasks run, the old ones leave the tables
+  c.reconcile_once();
+  c.step_agents(8);
+  c.reconcile_once();  // the new tasks run, the old ones leave the tables
   c.set_availability("a", Availability::kActive);
   c.settle();
   CHECK(c.running(id).size() == 2);
@@ -81,7 +84,8 @@ TEST_CASE("a node drained and made active again at once loses no endpoint") {
 
 TEST_CASE("a drained node ends with none and its slots run elsewhere") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const auto id = c.add_service(c.make_spec("web", 4));
   c.settle();
   c.set_availability("a", Availability::kDrain);
@@ -103,7 +107,8 @@ TEST_CASE("draining the only node stops its tasks") {
 
 TEST_CASE("tasks of a node that is down are replaced, and the node starts clean") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const auto id = c.add_service(c.make_spec("web", 4));
   c.settle();
   c.set_state("a", NodeState::kDown);
@@ -118,7 +123,8 @@ TEST_CASE("tasks of a node that is down are replaced, and the node starts clean"
 
 TEST_CASE("tasks of a node that is removed are over, also those that were told to stop") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const auto id = c.add_service(c.make_spec("web", 4));
   c.settle();
   c.set_state("b", NodeState::kDown);
@@ -134,9 +140,12 @@ TEST_CASE("tasks of a node that is removed are over, also those that were told t
 
 TEST_CASE("a global service has one task on each node that may run it") {
   Cluster c;
-  c.add_node("a"), c.add_node("b"), c.add_node("c").spec.labels["zone"] = "x";
+  c.add_node("a");
+  c.add_node("b");
+  c.add_node("c").spec.labels["zone"] = "x";
   ServiceSpec s = c.make_spec("agent", 1);
-  s.mode = ServiceMode::kGlobal, s.task.placement.constraints = {"node.labels.zone!=x"};
+  s.mode = ServiceMode::kGlobal;
+  s.task.placement.constraints = {"node.labels.zone!=x"};
   const auto id = c.add_service(s);
   c.settle();
   CHECK(c.running(id).size() == 2);
@@ -155,7 +164,8 @@ TEST_CASE("a global service has one task on each node that may run it") {
 
 TEST_CASE("a paused node keeps what it runs and takes nothing new") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   const auto id = c.add_service(c.make_spec("web", 2));
   c.settle();
   c.set_availability("a", Availability::kPause);
@@ -187,7 +197,9 @@ TEST_CASE("max attempts counts restarts: one start and as many restarts as allow
   for (const uint64_t attempts : {1, 3, 4, 5, 8, 20}) {
     Cluster c;
     TaskRestartPolicy p;
-    p.condition = "on-failure", p.max_attempts = attempts, p.delay = 1'000'000'000;
+    p.condition = "on-failure";
+    p.max_attempts = attempts;
+    p.delay = 1'000'000'000;
     CHECK_MESSAGE(count_failing_starts(c, p, 5min) == attempts + 1, "max attempts " << attempts);
   }
 }
@@ -196,7 +208,8 @@ TEST_CASE("max attempts holds whatever the history keeps") {
   Cluster c;
   c.set_history_limit(1);
   TaskRestartPolicy p;
-  p.max_attempts = 3, p.delay = 1'000'000'000;
+  p.max_attempts = 3;
+  p.delay = 1'000'000'000;
   CHECK(count_failing_starts(c, p, 5min) == 4);
 }
 
@@ -291,7 +304,9 @@ static UpdateStats observe_update(Cluster& c, const std::string& id, ServiceSpec
 TEST_CASE("a stop-first update stops at most its parallelism at once and completes") {
   for (const uint64_t parallelism : {1, 2, 3}) {
     Cluster c(parallelism);
-    c.add_node("a"), c.add_node("b"), c.add_node("c");
+    c.add_node("a");
+    c.add_node("b");
+    c.add_node("c");
     ServiceSpec s = c.make_spec("web", 7);
     s.update = UpdateConfig{.parallelism = parallelism};
     const auto id = c.add_service(s);
@@ -307,7 +322,8 @@ TEST_CASE("a stop-first update stops at most its parallelism at once and complet
 
 TEST_CASE("a start-first update never has a slot without a serving task") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   ServiceSpec s = c.make_spec("web", 4);
   s.update = UpdateConfig{.parallelism = 2, .order = "start-first"};
   const auto id = c.add_service(s);
@@ -326,9 +342,13 @@ TEST_CASE(
     for (const int steps : {2, 8})  // the overtaken task is coming up, or runs already
       for (const bool should_fail : {false, true}) {
         Cluster c;
-        c.add_node("a"), c.add_node("b"), c.add_node("c"), c.add_node("d");
+        c.add_node("a");
+        c.add_node("b");
+        c.add_node("c");
+        c.add_node("d");
         ServiceSpec s = c.make_spec("web", 4);
-        s.mode = mode, s.update = UpdateConfig{.parallelism = 0, .order = "start-first"};
+        s.mode = mode;
+        s.update = UpdateConfig{.parallelism = 0, .order = "start-first"};
         const auto id = c.add_service(s);
         c.settle();
         const ServiceSpec superseded = next_image(s);
@@ -376,7 +396,8 @@ TEST_CASE("an update's delay passes between two batches") {
 TEST_CASE("a failing update pauses and takes down one slot, not two") {
   for (const auto* order : {"stop-first", "start-first"}) {
     Cluster c;
-    c.add_node("a"), c.add_node("b");
+    c.add_node("a");
+    c.add_node("b");
     ServiceSpec s = c.make_spec("web", 5);
     s.update = UpdateConfig{.parallelism = 1, .order = order};
     const auto id = c.add_service(s);
@@ -394,7 +415,8 @@ TEST_CASE("a failing update pauses and takes down one slot, not two") {
 
 TEST_CASE("a failing update with rollback returns to the previous spec") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   ServiceSpec s = c.make_spec("web", 4);
   s.update = UpdateConfig{.parallelism = 1, .failure_action = "rollback"};
   const auto id = c.add_service(s);

@@ -11,12 +11,14 @@ Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>
     size_t position = text.find("==");
     const size_t not_equal = text.find("!=");
     Constraint constraint;
-    if (not_equal != std::string::npos && (position == std::string::npos || not_equal < position))
-      position = not_equal, constraint.equal = false;
+    if (not_equal != std::string::npos && (position == std::string::npos || not_equal < position)) {
+      position = not_equal;
+      constraint.equal = false;
+    }
     if (position == std::string::npos)
       return fail(Code::kInvalid,
                   "rpc error: code = InvalidArgument desc = constraint expected one operator from ==, !=");
-    constraint.key = std::string(trim(text.substr(0, position))),
+    constraint.key = std::string(trim(text.substr(0, position)));
     constraint.value = std::string(trim(text.substr(position + 2)));
     const std::string key = lower(constraint.key);
     const bool is_known = key == "node.id" || key == "node.hostname" || key == "node.role" ||

@@ -6,9 +6,13 @@ namespace panal {
 
 static Node sample_node() {
   Node node;
-  node.meta.id = "id1", node.description.hostname = "Host-1", node.spec.role = NodeRole::kManager,
-  node.description.architecture = "x86_64", node.address = "192.0.2.7";
-  node.spec.labels = {{"zone", "A"}, {"Case", "x"}}, node.description.engine_labels = {{"disk", "ssd"}};
+  node.meta.id = "id1";
+  node.description.hostname = "Host-1";
+  node.spec.role = NodeRole::kManager;
+  node.description.architecture = "x86_64";
+  node.address = "192.0.2.7";
+  node.spec.labels = {{"zone", "A"}, {"Case", "x"}};
+  node.description.engine_labels = {{"disk", "ssd"}};
   return node;
 }
 static bool is_satisfied(const char* text) {

@@ -22,7 +22,9 @@ static void set_zone(Cluster& c, const std::string& node, const std::string& zon
 
 TEST_CASE("tasks spread evenly over nodes") {
   Cluster c;
-  c.add_node("a"), c.add_node("b"), c.add_node("c");
+  c.add_node("a");
+  c.add_node("b");
+  c.add_node("c");
   const auto id = c.add_service(c.make_spec("web", 9));
   c.settle();
   CHECK(tasks_per_node(c, id) == std::map<std::string, size_t>{{"a", 3}, {"b", 3}, {"c", 3}});
@@ -72,7 +74,8 @@ TEST_CASE("an outer preference is balanced before an inner one") {
 
 TEST_CASE("reservations are never overdrawn, and what does not fit says so") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");  // four processors each
+  c.add_node("a");
+  c.add_node("b");  // four processors each
   ServiceSpec s = c.make_spec("web", 6);
   s.task.reservations.nano_cpus = 1'500'000'000;
   const auto id = c.add_service(s);
@@ -91,7 +94,8 @@ TEST_CASE("reservations are never overdrawn, and what does not fit says so") {
 
 TEST_CASE("max replicas per node") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   ServiceSpec s = c.make_spec("web", 5);
   s.task.placement.max_replicas = 2;
   const auto id = c.add_service(s);
@@ -105,7 +109,8 @@ TEST_CASE("max replicas per node") {
 
 TEST_CASE("a host port is free once its task has ended, and one task has it at a time") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   ServiceSpec s = c.make_spec("web", 3);
   s.ports = {PortConfig{.mode = "host", .target = 80, .published = 8080}};
   const auto id = c.add_service(s);
@@ -115,7 +120,8 @@ TEST_CASE("a host port is free once its task has ended, and one task has it at a
         "no suitable node: 2 nodes have port 8080/tcp in use (host-mode port already in use on 2 nodes)");
   c.scale(id, 2);
   c.settle();
-  s.replicas = 2, s.task.container.image = "image:2";
+  s.replicas = 2;
+  s.task.container.image = "image:2";
   c.update(id, s);
   c.settle();
   CHECK(tasks_per_node(c, id) == std::map<std::string, size_t>{{"a", 1}, {"b", 1}});
@@ -124,15 +130,19 @@ TEST_CASE("a host port is free once its task has ended, and one task has it at a
 
 TEST_CASE("a task of a global service does not stand in its own way") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
+  c.add_node("a");
+  c.add_node("b");
   ServiceSpec s = c.make_spec("agent", 1);
-  s.mode = ServiceMode::kGlobal, s.ports = {PortConfig{.mode = "host", .target = 80, .published = 8080}};
+  s.mode = ServiceMode::kGlobal;
+  s.ports = {PortConfig{.mode = "host", .target = 80, .published = 8080}};
   const auto ports = c.add_service(s);
   s = c.make_spec("big", 1);
-  s.mode = ServiceMode::kGlobal, s.task.reservations.nano_cpus = 3'000'000'000;
+  s.mode = ServiceMode::kGlobal;
+  s.task.reservations.nano_cpus = 3'000'000'000;
   const auto cpus = c.add_service(s);
   s = c.make_spec("one", 1);
-  s.mode = ServiceMode::kGlobal, s.task.placement.max_replicas = 1;
+  s.mode = ServiceMode::kGlobal;
+  s.task.placement.max_replicas = 1;
   const auto one = c.add_service(s);
   c.settle();
   CHECK(tasks_per_node(c, ports) == std::map<std::string, size_t>{{"a", 1}, {"b", 1}});
@@ -142,7 +152,9 @@ TEST_CASE("a task of a global service does not stand in its own way") {
 
 TEST_CASE("a refusal counts the nodes of each reason") {
   Cluster c;
-  c.add_node("a"), c.add_node("b"), c.add_node("c");
+  c.add_node("a");
+  c.add_node("b");
+  c.add_node("c");
   c.set_availability("a", Availability::kDrain);
   set_zone(c, "b", "x");
   ServiceSpec s = c.make_spec("web", 1);
@@ -186,8 +198,10 @@ TEST_CASE("a node where the service keeps failing is avoided") {
 
 TEST_CASE("tasks whose constraints no longer hold move") {
   Cluster c;
-  c.add_node("a"), c.add_node("b");
-  set_zone(c, "a", "x"), set_zone(c, "b", "x");
+  c.add_node("a");
+  c.add_node("b");
+  set_zone(c, "a", "x");
+  set_zone(c, "b", "x");
   ServiceSpec s = c.make_spec("web", 4);
   s.task.placement.constraints = {"node.labels.zone == x"};
   const auto id = c.add_service(s);

@@ -75,16 +75,22 @@ class Cluster {
 
   Node& add_node(const std::string& id) {
     Node node;
-    node.meta.id = id, node.spec.name = id, node.description.hostname = id,
-    node.description.architecture = "x86_64", node.state = NodeState::kReady;
-    node.description.nano_cpus = 4'000'000'000, node.description.memory_bytes = 8ll << 30,
+    node.meta.id = id;
+    node.spec.name = id;
+    node.description.hostname = id;
+    node.description.architecture = "x86_64";
+    node.state = NodeState::kReady;
+    node.description.nano_cpus = 4'000'000'000;
+    node.description.memory_bytes = 8ll << 30,
     node.address = "192.0.2." + std::to_string(store.nodes.size() + 1);
     put(Kind::kNode, node);
     return store.nodes[id];
   }
   ServiceSpec make_spec(const std::string& name, uint64_t replicas) {
     ServiceSpec spec;
-    spec.name = name, spec.replicas = replicas, spec.task.container.image = "image:1";
+    spec.name = name;
+    spec.replicas = replicas;
+    spec.task.container.image = "image:1";
     return spec;
   }
   std::string add_service(ServiceSpec spec) {
@@ -122,8 +128,11 @@ class Cluster {
   }
   std::string add_network(const std::string& name, const std::string& subnet, bool ingress = false) {
     ClusterNetwork network;
-    network.meta.id = "network-" + name, network.network.id = network.meta.id, network.network.name = name,
-    network.network.driver = "overlay", network.network.ingress = ingress;
+    network.meta.id = "network-" + name;
+    network.network.id = network.meta.id;
+    network.network.name = name;
+    network.network.driver = "overlay";
+    network.network.ingress = ingress;
     if (!subnet.empty()) network.network.pools.push_back({subnet, "", ""});
     REQUIRE(choose_overlay_subnet(store, network).has_value());
     put(Kind::kNetwork, network);

@@ -62,7 +62,7 @@ void read_io_stat(const std::string& path, CgroupStats& usage) {
     for (const auto& field : fields) {
       const size_t equals = field.find('=');
       if (equals == std::string::npos) continue;
-      d.value = std::strtoull(field.c_str() + equals + 1, nullptr, 10),
+      d.value = std::strtoull(field.c_str() + equals + 1, nullptr, 10);
       d.op = field.starts_with('r') ? "read" : "write";
       if (field.starts_with("rbytes=") || field.starts_with("wbytes=")) usage.io_bytes.push_back(d);
       if (field.starts_with("rios=") || field.starts_with("wios=")) usage.io_operations.push_back(d);
@@ -77,34 +77,37 @@ void read_v1(const std::string& root, const std::string& cgroup, CgroupStats& us
   for (const auto& field : split(std::string(trim(read_text(cpuacct + "/cpuacct.usage_percpu"))), ' '))
     if (!field.empty()) usage.per_cpu_ns.push_back(std::strtoull(field.c_str(), nullptr, 10));
   const auto cpu_time = read_counters(cpuacct + "/cpuacct.stat");
-  usage.cpu_user_ns = counter(cpu_time, "user") * 10'000'000,
+  usage.cpu_user_ns = counter(cpu_time, "user") * 10'000'000;
   usage.cpu_system_ns = counter(cpu_time, "system") * 10'000'000;
   const auto throttling = read_counters(root + "/cpu" + cgroup + "/cpu.stat");
-  usage.periods = counter(throttling, "nr_periods"),
-  usage.throttled_periods = counter(throttling, "nr_throttled"),
+  usage.periods = counter(throttling, "nr_periods");
+  usage.throttled_periods = counter(throttling, "nr_throttled");
   usage.throttled_ns = counter(throttling, "throttled_time");
-  usage.memory_bytes = read_number(memory + "/memory.usage_in_bytes"),
+  usage.memory_bytes = read_number(memory + "/memory.usage_in_bytes");
   usage.memory_max_bytes = read_number(memory + "/memory.max_usage_in_bytes");
-  usage.memory_limit_bytes = read_number(memory + "/memory.limit_in_bytes"),
+  usage.memory_limit_bytes = read_number(memory + "/memory.limit_in_bytes");
   usage.memory_failures = read_number(memory + "/memory.failcnt");
   usage.memory = read_counters(memory + "/memory.stat");
-  usage.pids = read_number(pids + "/pids.current"), usage.pids_limit = read_number(pids + "/pids.max");
-  usage.io_bytes = device_counts(root + "/blkio" + cgroup, "io_service_bytes_recursive"),
+  usage.pids = read_number(pids + "/pids.current");
+  usage.pids_limit = read_number(pids + "/pids.max");
+  usage.io_bytes = device_counts(root + "/blkio" + cgroup, "io_service_bytes_recursive");
   usage.io_operations = device_counts(root + "/blkio" + cgroup, "io_serviced_recursive");
 }
 
 void read_v2(const std::string& dir, CgroupStats& usage) {
   usage.v2 = true;
   const auto cpu = read_counters(dir + "/cpu.stat");
-  usage.cpu_total_ns = counter(cpu, "usage_usec") * 1000,
-  usage.cpu_user_ns = counter(cpu, "user_usec") * 1000,
+  usage.cpu_total_ns = counter(cpu, "usage_usec") * 1000;
+  usage.cpu_user_ns = counter(cpu, "user_usec") * 1000;
   usage.cpu_system_ns = counter(cpu, "system_usec") * 1000;
-  usage.periods = counter(cpu, "nr_periods"), usage.throttled_periods = counter(cpu, "nr_throttled"),
+  usage.periods = counter(cpu, "nr_periods");
+  usage.throttled_periods = counter(cpu, "nr_throttled");
   usage.throttled_ns = counter(cpu, "throttled_usec") * 1000;
-  usage.memory_bytes = read_number(dir + "/memory.current"),
+  usage.memory_bytes = read_number(dir + "/memory.current");
   usage.memory_limit_bytes = read_number(dir + "/memory.max");
   usage.memory = read_counters(dir + "/memory.stat");
-  usage.pids = read_number(dir + "/pids.current"), usage.pids_limit = read_number(dir + "/pids.max");
+  usage.pids = read_number(dir + "/pids.current");
+  usage.pids_limit = read_number(dir + "/pids.max");
   read_io_stat(dir + "/io.stat", usage);
 }
 

@@ -71,7 +71,8 @@ Result<std::unique_ptr<Conmon>> CrunRuntime::launch_conmon(std::shared_ptr<Launc
     if (!child_fds.back()) return fail(sys_error(errno, "exec", command.argv[0]));
     parent_fd = child_fds.back().get();
   }
-  pending->sync = std::move(sync.first), pending->config = std::move(config.second),
+  pending->sync = std::move(sync.first);
+  pending->config = std::move(config.second);
   pending->config_reader = std::move(config.first);
   scope_.spawn(launch(pending, std::move(command), std::move(child_fds)));
   return std::make_unique<PrestartedConmon>(*this, std::move(pending));
@@ -80,7 +81,8 @@ Result<std::unique_ptr<Conmon>> CrunRuntime::launch_conmon(std::shared_ptr<Launc
 Result<std::unique_ptr<Conmon>> CrunRuntime::start_conmon(ConmonOptions spec) {
   prepare_for_start();
   auto pending = std::make_shared<Launch>();
-  pending->id = spec.id, pending->bundle = spec.bundle;
+  pending->id = spec.id;
+  pending->bundle = spec.bundle;
   if (!spec.program) return launch_conmon(std::move(pending), container_command(spec));
   pending->deferred = std::move(spec);
   return std::make_unique<PrestartedConmon>(*this, std::move(pending));
@@ -311,7 +313,9 @@ Result<std::unique_ptr<Conmon>> CrunRuntime::start_exec_conmon(const RuntimeExec
   if (spec.tty) command.argv.insert(command.argv.end(), {"-t", "--leave-stdin-open"});
   if (spec.open_stdin) command.argv.push_back("-i");
   auto pending = std::make_shared<Launch>();
-  pending->id = spec.exec_id, pending->bundle = spec.dir, pending->is_exec = true;
+  pending->id = spec.exec_id;
+  pending->bundle = spec.dir;
+  pending->is_exec = true;
   if (!spec.attach) return launch_conmon(std::move(pending), std::move(command));
   TRY(auto attach, make_pipe());
   command.argv.push_back("--exec-attach");

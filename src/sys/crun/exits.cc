@@ -48,7 +48,8 @@ void CrunRuntime::read_events(std::string_view events) {
       for (const auto& [id, life] : runs_) exited.insert(id);
       for (const auto& [watch_orphan, id] : bundle_watches_) rotated.insert(id);
     } else if (event->mask & IN_IGNORED) {
-      bundle_watches_.erase(event->wd), memory_watches_.erase(event->wd);
+      bundle_watches_.erase(event->wd);
+      memory_watches_.erase(event->wd);
     } else if (event->wd == exits_watch_) {
       exited.insert(name);
     } else if (memory_watches_.contains(event->wd)) {

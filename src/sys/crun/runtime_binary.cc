@@ -20,7 +20,10 @@ static Fd open_read_only_mount(const std::string& path) {
 std::string RuntimeBinary::add_to(SpawnOptions& command, int fd_number) {
   struct stat current{};
   if (::stat(path_.c_str(), &current) != 0) return path_;
-  if (!fd_ || !is_same_file(current, opened_stat_)) fd_ = open_read_only_mount(path_), opened_stat_ = current;
+  if (!fd_ || !is_same_file(current, opened_stat_)) {
+    fd_ = open_read_only_mount(path_);
+    opened_stat_ = current;
+  }
   if (!fd_) return path_;  // an old kernel
   command.fds.emplace_back(fd_.get(), fd_number);
   return "/proc/self/fd/" + std::to_string(fd_number);

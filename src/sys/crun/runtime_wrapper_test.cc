@@ -8,7 +8,9 @@ TEST_CASE(
     "a shell stands before crun only where it would give away the host's /dev/null, or pipes to nobody") {
   const auto start = [](bool mapped, bool in, bool tty) {
     ConmonOptions s;
-    s.has_user_namespace = mapped, s.open_stdin = in, s.tty = tty;
+    s.has_user_namespace = mapped;
+    s.open_stdin = in;
+    s.tty = tty;
     return make_runtime_wrapper(s);
   };
   CHECK(start(false, false, false).empty());
@@ -18,7 +20,11 @@ TEST_CASE(
   CHECK(start(true, true, true).after == " >&2 <<.\n.\n");
   const auto exec = [](uint32_t root, uint32_t uid, bool in, bool tty) {
     RuntimeExecOptions s;
-    s.root_uid = root, s.root_gid = root, s.uid = uid, s.open_stdin = in, s.tty = tty;
+    s.root_uid = root;
+    s.root_gid = root;
+    s.uid = uid;
+    s.open_stdin = in;
+    s.tty = tty;
     return make_runtime_wrapper(s);
   };
   CHECK(exec(0, 0, false, false).empty());

@@ -37,7 +37,8 @@ void SlimLibrary::add_to(SpawnOptions& command) {
 }
 
 Task<void> SlimLibrary::probe_all() {
-  probing_ = true, usable_ = false;
+  probing_ = true;
+  usable_ = false;
   FileStats files = stat_files();
   bool all_load = !files.empty();
   for (size_t i = 0; all_load && i < programs_.size(); ++i) {
@@ -45,12 +46,15 @@ Task<void> SlimLibrary::probe_all() {
     if (!all_load)
       log::info("msg=\"cannot preload {}; starting the program without it\" program={}", path_, programs_[i]);
   }
-  probed_ = std::move(files), usable_ = all_load, probing_ = false;
+  probed_ = std::move(files);
+  usable_ = all_load;
+  probing_ = false;
 }
 
 Task<bool> SlimLibrary::can_load(std::string program) {
   SpawnOptions command;
-  command.argv = {std::move(program), "--version"}, command.env = {"LD_PRELOAD=" + path_, "LD_BIND_NOW=1"};
+  command.argv = {std::move(program), "--version"};
+  command.env = {"LD_PRELOAD=" + path_, "LD_BIND_NOW=1"};
   const auto child = spawn(command);
   if (!child) co_return false;
   const auto status = co_await wait_status(loop_, *child, 10s);

@@ -42,7 +42,7 @@ class RaftFiles final : public raft::Disk {
       size_t offset = 0;
       const auto parts = split(decode_record(file, offset).value_or(""), ' ');
       if (parts.size() != 2) return fail(Code::kInternal, "raft: " + dir_ + "/vote is damaged");
-      state.term = std::strtoull(parts[0].c_str(), nullptr, 10),
+      state.term = std::strtoull(parts[0].c_str(), nullptr, 10);
       state.vote = std::strtoull(parts[1].c_str(), nullptr, 10);
     }
     if (std::ranges::find(names, "snapshot") != names.end()) {
@@ -225,9 +225,10 @@ class RaftFiles final : public raft::Disk {
       position += kRecordHeaderBytes + body->size();
       TRY(auto appends, raft::decode_write(*body));
       for (auto& [from, entries] : appends) {
-        if (from < state.log_start || state.log_start == 0)
-          state.log_start = from,
+        if (from < state.log_start || state.log_start == 0) {
+          state.log_start = from;
           state.entries.clear();  // all before it is cut, whatever of it is still there
+        }
         if (from > state.log_start + state.entries.size())
           return fail(Code::kInternal, "raft: " + path + ": entries are missing");
         state.entries.resize(from - state.log_start);

@@ -13,8 +13,11 @@ static constexpr size_t kMaxOutputBytes = 64 << 10;
 
 static TreeJob job_of(const RootfsView& rootfs) {
   TreeJob job;
-  job.root = rootfs.root, job.read_only = rootfs.read_only;
-  job.user_ns = rootfs.user_ns, job.root_uid = rootfs.root_uid, job.root_gid = rootfs.root_gid;
+  job.root = rootfs.root;
+  job.read_only = rootfs.read_only;
+  job.user_ns = rootfs.user_ns;
+  job.root_uid = rootfs.root_uid;
+  job.root_gid = rootfs.root_gid;
   for (const auto& m : rootfs.mounts) job.binds.push_back({m.source, m.target, m.read_only});
   return job;
 }
@@ -25,8 +28,10 @@ static std::function<void(int)> track_process(std::shared_ptr<RootfsLease> lease
     if (!lease) return;
     if (pid)
       lease->stop = [pid] { ::kill(pid, SIGKILL); };
-    else
-      lease->stop = nullptr, lease.reset();
+    else {
+      lease->stop = nullptr;
+      lease.reset();
+    }
   };
 }
 
@@ -78,7 +83,11 @@ Task<Result<>> ConfinedFiles::extract_archive(RootfsView rootfs, std::string pat
                                               Source source) {
   TreeJob job = job_of(rootfs);
   job.no_overwrite_dir_non_dir = options.no_overwrite_dir_non_dir;
-  if (options.owner) job.set_owner = true, job.uid = options.owner->first, job.gid = options.owner->second;
+  if (options.owner) {
+    job.set_owner = true;
+    job.uid = options.owner->first;
+    job.gid = options.owner->second;
+  }
   co_return co_await run_unpack(loop_, {unpack_path_, "put", encode_json(job), path}, std::move(source),
                                 discard_output, track_process(std::move(rootfs.lease)));
 }
@@ -92,13 +101,15 @@ Task<Result<>> ConfinedFiles::export_rootfs(RootfsView rootfs, Sink sink) {
 Task<Result<>> ConfinedFiles::export_layer(std::string upper, std::optional<int64_t> epoch, Sink sink) {
   TreeJob job;
   job.epoch = epoch;
-  job.root = std::move(upper), job.read_only = true;
+  job.root = std::move(upper);
+  job.read_only = true;
   co_return co_await run_unpack(loop_, {unpack_path_, "upper", encode_json(job)}, {}, std::move(sink));
 }
 
 Task<Result<>> ConfinedFiles::list_changes(std::string upper, std::vector<std::string> layers, Sink sink) {
   TreeJob job;
-  job.root = std::move(upper), job.layers = std::move(layers);
+  job.root = std::move(upper);
+  job.layers = std::move(layers);
   co_return co_await run_unpack(loop_, {unpack_path_, "changes", encode_json(job)}, {}, std::move(sink));
 }
 
@@ -108,11 +119,15 @@ static CopyJob copy_job(const CopyRequest& request) {
   for (const auto& s : request.sources)
     job.sources.push_back({static_cast<int64_t>(s.tree), s.pattern, s.unpack});
   for (const auto& [name, content] : request.heredocs) job.heredocs.push_back({name, base64_encode(content)});
-  job.destination = request.destination, job.exclude = request.exclude, job.parents = request.parents;
+  job.destination = request.destination;
+  job.exclude = request.exclude;
+  job.parents = request.parents;
   job.buildkit_semantics = request.buildkit_semantics;
-  job.uid = request.owner.first, job.gid = request.owner.second, job.set_owner = request.has_owner;
-  job.chmod = request.chmod,
-  job.now = std::chrono::floor<std::chrono::seconds>(request.now).time_since_epoch().count(),
+  job.uid = request.owner.first;
+  job.gid = request.owner.second;
+  job.set_owner = request.has_owner;
+  job.chmod = request.chmod;
+  job.now = std::chrono::floor<std::chrono::seconds>(request.now).time_since_epoch().count();
   job.epoch = request.epoch;
   return job;
 }

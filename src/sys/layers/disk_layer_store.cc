@@ -70,8 +70,12 @@ struct UnpackLine {
 };
 template <class A>
 void fields(A& a, UnpackLine& l) {
-  a("path", l.path), a("link", l.link), a("file", l.file), a("digest", l.digest), a("size", l.size),
-      a.opt("at", l.at);
+  a("path", l.path);
+  a("link", l.link);
+  a("file", l.file);
+  a("digest", l.digest);
+  a("size", l.size);
+  a.opt("at", l.at);
   a.opt("blob", l.blob);
   a.opt("blob_size", l.blob_size);
 }

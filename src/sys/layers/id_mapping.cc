@@ -40,7 +40,8 @@ Result<> DiskLayerStore::map_ids(const IdMap& ids, const std::string& dir) {
   if (auto created = create_user_namespace(ids, "", user, ""); !created)
     return fail(wrap("userns-remap", created.error()));
   TRYV(mount_mapped(root_, user, view));
-  id_map_ = ids, mapped_root_ = view;
+  id_map_ = ids;
+  mapped_root_ = view;
   return {};
 }
 

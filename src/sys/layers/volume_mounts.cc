@@ -58,9 +58,15 @@ MountOptions parse_options(const std::string& text) {
   for (const auto& option : split(text, ',')) {
     bool known = option.empty();
     for (const auto& f : kFlags)
-      if (option == f.name) known = true, out.flags = f.clear ? out.flags & ~f.flag : out.flags | f.flag;
+      if (option == f.name) {
+        known = true;
+        out.flags = f.clear ? out.flags & ~f.flag : out.flags | f.flag;
+      }
     for (const auto& p : kPropagation)
-      if (option == p.name) known = true, out.propagation = p.flag;
+      if (option == p.name) {
+        known = true;
+        out.propagation = p.flag;
+      }
     if (!known) out.data += (out.data.empty() ? "" : ",") + option;
   }
   return out;

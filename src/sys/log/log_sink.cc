@@ -126,7 +126,10 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
   if (scheme == "unix" || scheme == "unixgram") {
     bool stream = false;
     auto fd = connect_unix(target, SOCK_DGRAM | SOCK_NONBLOCK);
-    if (!fd && scheme == "unix") fd = connect_unix(target, SOCK_STREAM | SOCK_NONBLOCK), stream = true;
+    if (!fd && scheme == "unix") {
+      fd = connect_unix(target, SOCK_STREAM | SOCK_NONBLOCK);
+      stream = true;
+    }
     if (!fd) co_return std::unexpected(fd.error());
     co_return std::make_unique<SocketSink>(
         loop, std::move(*fd), stream ? std::optional(address.delimiter) : std::nullopt, address.timeout);

@@ -130,7 +130,8 @@ Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
   TRY(const Address a, parse_address(cidr));
   Message message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
   auto* body = message.body<ifaddrmsg>();
-  body->ifa_family = static_cast<uint8_t>(a.family), body->ifa_prefixlen = static_cast<uint8_t>(a.prefix);
+  body->ifa_family = static_cast<uint8_t>(a.family);
+  body->ifa_prefixlen = static_cast<uint8_t>(a.prefix);
   body->ifa_index = static_cast<uint32_t>(index(name));
   if (a.family == AF_INET6) body->ifa_flags = IFA_F_NODAD;
   mnl_attr_put(message.header, IFA_LOCAL, a.size(), a.bytes.data());
@@ -154,9 +155,10 @@ static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
     TRY(const Address via, parse_address(route.via));
     destination.family = via.family;
   }
-  body->rtm_family = static_cast<uint8_t>(destination.family),
+  body->rtm_family = static_cast<uint8_t>(destination.family);
   body->rtm_dst_len = static_cast<uint8_t>(destination.prefix);
-  body->rtm_table = RT_TABLE_UNSPEC, body->rtm_protocol = RTPROT_STATIC;
+  body->rtm_table = RT_TABLE_UNSPEC;
+  body->rtm_protocol = RTPROT_STATIC;
   body->rtm_type = route.unreachable ? RTN_UNREACHABLE : RTN_UNICAST;
   body->rtm_scope = route.link_scope ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
   if (route.onlink) body->rtm_flags = RTNH_F_ONLINK;

@@ -202,11 +202,15 @@ static Result<sockaddr_storage> server_address(const std::string& server, sockle
   const size_t zone = server.find('%');
   if (server.find(':') == std::string::npos) {
     auto* a = reinterpret_cast<sockaddr_in*>(&out);
-    a->sin_family = AF_INET, a->sin_port = htons(53), length = sizeof *a;
+    a->sin_family = AF_INET;
+    a->sin_port = htons(53);
+    length = sizeof *a;
     if (::inet_pton(AF_INET, server.c_str(), &a->sin_addr) == 1) return out;
   } else {
     auto* a = reinterpret_cast<sockaddr_in6*>(&out);
-    a->sin6_family = AF_INET6, a->sin6_port = htons(53), length = sizeof *a;
+    a->sin6_family = AF_INET6;
+    a->sin6_port = htons(53);
+    length = sizeof *a;
     if (zone != std::string::npos) a->sin6_scope_id = ::if_nametoindex(server.c_str() + zone + 1);
     if (::inet_pton(AF_INET6, server.substr(0, zone).c_str(), &a->sin6_addr) == 1) return out;
   }

@@ -69,10 +69,12 @@ static socklen_t to_sockaddr(const std::string& host, uint16_t port, sockaddr_st
   auto* ipv6 = reinterpret_cast<sockaddr_in6*>(&out);
   auto* ipv4 = reinterpret_cast<sockaddr_in*>(&out);
   if (is_ipv6(host)) {
-    ipv6->sin6_family = AF_INET6, ipv6->sin6_port = htons(port);
+    ipv6->sin6_family = AF_INET6;
+    ipv6->sin6_port = htons(port);
     return ::inet_pton(AF_INET6, host.c_str(), &ipv6->sin6_addr) == 1 ? sizeof *ipv6 : 0;
   }
-  ipv4->sin_family = AF_INET, ipv4->sin_port = htons(port);
+  ipv4->sin_family = AF_INET;
+  ipv4->sin_port = htons(port);
   return host.empty() || ::inet_pton(AF_INET, host.c_str(), &ipv4->sin_addr) == 1 ? sizeof *ipv4 : 0;
 }
 
@@ -172,8 +174,10 @@ void HostPorts::release(const PublishedPort& port) {
 
 void HostPorts::stop() {
   for (auto& [key, binding] : bindings_)
-    if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&binding))
-      (*relay)->close_connections(), (*relay)->listener.close();
+    if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&binding)) {
+      (*relay)->close_connections();
+      (*relay)->listener.close();
+    }
   bindings_.clear();
 }
 
@@ -216,7 +220,8 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
     pumps.spawn(pump(outer, inner));
     pumps.spawn(pump(inner, outer));
     co_await pumps.join();
-    connections->open.erase(&outer.fd()), connections->open.erase(&inner.fd());
+    connections->open.erase(&outer.fd());
+    connections->open.erase(&inner.fd());
   }
   --relayed_count_;
 }
@@ -281,7 +286,9 @@ Task<void> HostPorts::relay_udp_responses(std::shared_ptr<Relay> relay,
       msghdr message{&flow->client.from, sizeof flow->client.from, &part, 1,
                      control.data(),     control.size(),           0};
       cmsghdr* c = CMSG_FIRSTHDR(&message);
-      c->cmsg_level = IPPROTO_IPV6, c->cmsg_type = IPV6_PKTINFO, c->cmsg_len = CMSG_LEN(sizeof(in6_pktinfo));
+      c->cmsg_level = IPPROTO_IPV6;
+      c->cmsg_type = IPV6_PKTINFO;
+      c->cmsg_len = CMSG_LEN(sizeof(in6_pktinfo));
       std::memcpy(CMSG_DATA(c), &flow->client.local_address, sizeof(in6_pktinfo));
       (void)::sendmsg(relay->listener.get(), &message, MSG_DONTWAIT);
     }

@@ -38,7 +38,8 @@ Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<Na
 }
 
 Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
-  stop_dns(path), vips_.erase(path);
+  stop_dns(path);
+  vips_.erase(path);
   rules_.erase(path);
   const std::string user = user_namespace_of(path);
   if (!exists(path) && !exists(user)) co_return Result<>{};

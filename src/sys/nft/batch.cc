@@ -28,7 +28,9 @@ Result<Fd> netfilter_socket(uint32_t groups) {
 
 static void put_family(nlmsghdr* h, Family family, uint16_t resource) {
   auto* g = static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(h, sizeof(nfgenmsg)));
-  g->nfgen_family = static_cast<uint8_t>(family), g->version = NFNETLINK_V0, g->res_id = htons(resource);
+  g->nfgen_family = static_cast<uint8_t>(family);
+  g->version = NFNETLINK_V0;
+  g->res_id = htons(resource);
 }
 
 // Unbound it would be given the process's id, or any number when that is taken.
@@ -44,7 +46,7 @@ Batch::Batch() { add_delimiter(NFNL_MSG_BATCH_BEGIN); }
 
 nlmsghdr* Batch::begin(size_t offset, int type, int flags, Family family) {
   nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + offset);
-  h->nlmsg_type = static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type),
+  h->nlmsg_type = static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type);
   h->nlmsg_flags = static_cast<uint16_t>(NLM_F_REQUEST | flags);
   h->nlmsg_seq = static_cast<uint32_t>(++count_);
   put_family(h, family, 0);
@@ -55,7 +57,9 @@ void Batch::add_delimiter(int type) {
   const size_t offset = out_.size();
   out_.resize(offset + MNL_NLMSG_HDRLEN + sizeof(nfgenmsg));
   nlmsghdr* h = mnl_nlmsg_put_header(out_.data() + offset);
-  h->nlmsg_type = static_cast<uint16_t>(type), h->nlmsg_flags = NLM_F_REQUEST, h->nlmsg_seq = 0;
+  h->nlmsg_type = static_cast<uint16_t>(type);
+  h->nlmsg_flags = NLM_F_REQUEST;
+  h->nlmsg_seq = 0;
   put_family(h, Family::kAny, NFNL_SUBSYS_NFTABLES);
 }
 
@@ -90,8 +94,9 @@ static Result<> request(int subsystem, int type, uint16_t flags, Family family,
   TRY(const Fd socket, netfilter_socket());
   alignas(8) std::array<char, 65536> buffer;
   nlmsghdr* message = mnl_nlmsg_put_header(buffer.data());
-  message->nlmsg_type = static_cast<uint16_t>(subsystem << 8 | type),
-  message->nlmsg_flags = NLM_F_REQUEST | flags, message->nlmsg_seq = 1;
+  message->nlmsg_type = static_cast<uint16_t>(subsystem << 8 | type);
+  message->nlmsg_flags = NLM_F_REQUEST | flags;
+  message->nlmsg_seq = 1;
   put_family(message, family, 0);
   if (fill) fill(message);
   if (::sendto(socket.get(), message, message->nlmsg_len, 0, reinterpret_cast<const sockaddr*>(&kKernel),

@@ -54,7 +54,8 @@ Flow flow_of(const nlmsghdr* h) {
     };
     switch (mnl_attr_get_type(a)) {
       case CTA_TUPLE_ORIG:
-        flow.original = raw_attribute(), flow.original_tuple = tuple_of(a);
+        flow.original = raw_attribute();
+        flow.original_tuple = tuple_of(a);
         break;
       case CTA_TUPLE_REPLY:
         flow.reply_tuple = tuple_of(a);
@@ -89,7 +90,9 @@ Result<> purge(Family family, F predicate) {
     h->nlmsg_type = NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE,
     h->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK, h->nlmsg_seq = 1;
     auto* g = static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(h, sizeof(nfgenmsg)));
-    g->nfgen_family = flow.family, g->version = NFNETLINK_V0, g->res_id = 0;
+    g->nfgen_family = flow.family;
+    g->version = NFNETLINK_V0;
+    g->res_id = 0;
     std::string out(message.data(), h->nlmsg_len);
     out += flow.original + flow.zone + flow.id;
     reinterpret_cast<nlmsghdr*>(out.data())->nlmsg_len = static_cast<uint32_t>(out.size());

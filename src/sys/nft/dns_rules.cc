@@ -61,9 +61,11 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
     batch.add(type, flags, Family::kIp, 64,
               [](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); });
   };
-  if (replace)
-    table(NFT_MSG_NEWTABLE, NLM_F_CREATE), table(NFT_MSG_DELTABLE, 0), table(NFT_MSG_NEWTABLE, NLM_F_CREATE);
-  else
+  if (replace) {
+    table(NFT_MSG_NEWTABLE, NLM_F_CREATE);
+    table(NFT_MSG_DELTABLE, 0);
+    table(NFT_MSG_NEWTABLE, NLM_F_CREATE);
+  } else
     table(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL);
   batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE, Family::kIp, 256, [](nlmsghdr* h) {
     mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);

@@ -95,8 +95,8 @@ RulesetChanges read_changes(int fd, const std::set<TableName>& own_tables) {
     }
     if (n <= 0) return changes;
     const RulesetChanges more = parse_changes({buffer.data(), static_cast<size_t>(n)}, own_tables);
-    changes.own_tables_changed |= more.own_tables_changed,
-        changes.other_chains_changed |= more.other_chains_changed;
+    changes.own_tables_changed |= more.own_tables_changed;
+    changes.other_chains_changed |= more.other_chains_changed;
   }
 }
 
@@ -129,8 +129,8 @@ RuleEffect effect_of(const nlattr* expressions) {
     } else if (name == "immediate") {
       const nlattr* code = find_attribute(
           find_attribute(find_attribute(content, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT), NFTA_VERDICT_CODE);
-      stops |= code && ntohl(mnl_attr_get_u32(code)) == NF_DROP,
-          accepts |= code && ntohl(mnl_attr_get_u32(code)) == NF_ACCEPT;
+      stops |= code && ntohl(mnl_attr_get_u32(code)) == NF_DROP;
+      accepts |= code && ntohl(mnl_attr_get_u32(code)) == NF_ACCEPT;
     } else {
       conditions = true;
       if (name == "meta") {
@@ -155,7 +155,8 @@ RuleEffect effect_of(const nlattr* expressions) {
       }
     }
   });
-  out.drops_all = stops && !conditions, out.accepted = accepts ? own_sides : 0;
+  out.drops_all = stops && !conditions;
+  out.accepted = accepts ? own_sides : 0;
   return out;
 }
 
@@ -187,8 +188,10 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
       if (mnl_attr_get_type(a) == NFTA_RULE_EXPRESSIONS) effect = effect_of(a);
     });
     for (auto& c : chains)
-      if (c.table == table && c.name == chain)
-        c.last_rule_drops_all = effect.drops_all, c.accepted |= effect.accepted;
+      if (c.table == table && c.name == chain) {
+        c.last_rule_drops_all = effect.drops_all;
+        c.accepted |= effect.accepted;
+      }
   }));
   std::vector<ClosedChain> out;
   for (const auto& c : chains) {

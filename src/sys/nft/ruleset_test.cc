@@ -9,7 +9,8 @@ namespace panal::nft {
 static std::string notification(int type, Family family, const std::string& table, uint32_t port) {
   alignas(8) char buffer[256] = {};
   nlmsghdr* h = mnl_nlmsg_put_header(buffer);
-  h->nlmsg_type = static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type), h->nlmsg_pid = port;
+  h->nlmsg_type = static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type);
+  h->nlmsg_pid = port;
   static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(h, sizeof(nfgenmsg)))->nfgen_family =
       static_cast<uint8_t>(family);
   mnl_attr_put_strz(h, NFTA_TABLE_NAME, table.c_str());

@@ -129,11 +129,14 @@ Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string>
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
   SpawnOptions options;
-  options.argv = std::move(argv), options.new_process_group = true;
+  options.argv = std::move(argv);
+  options.new_process_group = true;
   const std::string name = options.argv[0];
   options.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
   CO_TRY(const int pid, spawn(options));
-  in.first.reset(), out.second.reset(), err.second.reset();
+  in.first.reset();
+  out.second.reset();
+  err.second.reset();
   ProgramOutput result;
   Scope scope;
   scope.spawn(write_input(loop, std::move(in.second), std::move(input)));

@@ -72,7 +72,9 @@ Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source 
   options.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
   CO_TRY(const int pid, spawn(options));
   if (on_process) on_process(pid);
-  in.first.reset(), out.second.reset(), err.second.reset();
+  in.first.reset();
+  out.second.reset();
+  err.second.reset();
   std::string errors;
   std::optional<Error> source_error;
   Result<> sent;

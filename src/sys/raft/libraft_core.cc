@@ -40,11 +40,18 @@ class LibraftCore final : public Core {
   Result<> receive(uint64_t now, const Message& m, Effects& out) override {
     out_ = &out;
     praft_message flat{};
-    flat.type = static_cast<int>(m.type), flat.peer = m.from, flat.address = m.address.c_str(),
+    flat.type = static_cast<int>(m.type);
+    flat.peer = m.from;
+    flat.address = m.address.c_str();
     flat.term = m.term;
-    flat.prev_index = m.prev_index, flat.prev_term = m.prev_term, flat.commit = m.commit,
-    flat.rejected = m.rejected, flat.last_index = m.last_index;
-    flat.granted = m.granted, flat.pre_vote = m.pre_vote, flat.disrupt = m.disrupt;
+    flat.prev_index = m.prev_index;
+    flat.prev_term = m.prev_term;
+    flat.commit = m.commit;
+    flat.rejected = m.rejected;
+    flat.last_index = m.last_index;
+    flat.granted = m.granted;
+    flat.pre_vote = m.pre_vote;
+    flat.disrupt = m.disrupt;
     if (m.type == MessageType::kAppendResult && m.rejected != 0 && m.term == term()) {
       if (const auto match = match_index(m.from); match && m.last_index < *match) {
         log::error(
@@ -65,7 +72,8 @@ class LibraftCore final : public Core {
       incoming_ = &m.snapshot;
     }
     const auto entries = flatten(m.entries);
-    flat.entries = entries.data(), flat.n_entries = static_cast<unsigned>(entries.size());
+    flat.entries = entries.data();
+    flat.n_entries = static_cast<unsigned>(entries.size());
     return check(praft_receive(raft_, now, &flat));
   }
 
@@ -209,12 +217,21 @@ class LibraftCore final : public Core {
   static void on_message(void* context, const praft_message* m) {
     auto* self = static_cast<LibraftCore*>(context);
     Message out;
-    out.type = static_cast<MessageType>(m->type), out.from = self->id_, out.to = m->peer,
-    out.address = m->address ? m->address : "", out.term = m->term;
-    out.prev_index = m->prev_index, out.prev_term = m->prev_term, out.commit = m->commit,
-    out.rejected = m->rejected, out.last_index = m->last_index;
-    out.granted = m->granted, out.pre_vote = m->pre_vote, out.disrupt = m->disrupt;
-    out.snapshot.index = m->snapshot.index, out.snapshot.term = m->snapshot.term;
+    out.type = static_cast<MessageType>(m->type);
+    out.from = self->id_;
+    out.to = m->peer;
+    out.address = m->address ? m->address : "";
+    out.term = m->term;
+    out.prev_index = m->prev_index;
+    out.prev_term = m->prev_term;
+    out.commit = m->commit;
+    out.rejected = m->rejected;
+    out.last_index = m->last_index;
+    out.granted = m->granted;
+    out.pre_vote = m->pre_vote;
+    out.disrupt = m->disrupt;
+    out.snapshot.index = m->snapshot.index;
+    out.snapshot.term = m->snapshot.term;
     if (m->n_entries > 0) self->out_->append_counts.emplace_back(self->out_->messages.size(), m->n_entries);
     self->out_->messages.push_back(std::move(out));
   }

@@ -205,7 +205,9 @@ int praft_receive(struct praft* p, uint64_t now, const struct praft_message* in)
       if (prev_index < p->raft.trail.snapshot.index) {
         const uint64_t covered = p->raft.trail.snapshot.index - prev_index;
         known = covered < n ? (unsigned)covered : n;
-        prev_index = p->raft.trail.snapshot.index, prev_term = p->raft.trail.snapshot.term, n -= known;
+        prev_index = p->raft.trail.snapshot.index;
+        prev_term = p->raft.trail.snapshot.term;
+        n -= known;
       }
       if (n > 0) {
         const int rv = make_entries(in->entries + known, n, &entries);

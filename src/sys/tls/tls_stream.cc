@@ -187,8 +187,10 @@ TlsStream::~TlsStream() { SSL_free(ssl_); }
 void TlsStream::expect_host(const std::string& host) {
   host_ = host;
   X509_VERIFY_PARAM* parameters = SSL_get0_param(ssl_);
-  if (X509_VERIFY_PARAM_set1_ip_asc(parameters, host.c_str()) != 1)
-    X509_VERIFY_PARAM_set1_host(parameters, host.c_str(), 0), SSL_set_tlsext_host_name(ssl_, host.c_str());
+  if (X509_VERIFY_PARAM_set1_ip_asc(parameters, host.c_str()) != 1) {
+    X509_VERIFY_PARAM_set1_host(parameters, host.c_str(), 0);
+    SSL_set_tlsext_host_name(ssl_, host.c_str());
+  }
   ERR_clear_error();
 }
 

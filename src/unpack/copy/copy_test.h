@@ -33,8 +33,11 @@ struct CopyFixture {
   CopyFixture() {
     char name[] = "/tmp/panal-copy-XXXXXX";
     dir = ::mkdtemp(name);
-    make_dir("src"), make_dir("base");
-    job.trees.emplace_back(), job.destination = "/", job.now = 1'700'000'000;
+    make_dir("src");
+    make_dir("base");
+    job.trees.emplace_back();
+    job.destination = "/";
+    job.now = 1'700'000'000;
   }
   ~CopyFixture() { (void)remove_tree(dir); }
   std::string path_of(const std::string& path) const { return dir + "/" + path; }
@@ -59,7 +62,8 @@ struct CopyFixture {
     REQUIRE(::symlink(target.c_str(), path_of(path).c_str()) == 0);
   }
   CopyFixture& set_sources(std::vector<std::string> patterns, const std::string& destination) {
-    job.sources.clear(), job.destination = destination;
+    job.sources.clear();
+    job.destination = destination;
     for (auto& p : patterns) job.sources.push_back({0, std::move(p)});
     return *this;
   }
@@ -145,13 +149,18 @@ inline void write_tar(const std::string& file, const std::vector<TarMember>& mem
   for (const auto& m : members) {
     const EntryHandle entry = new_entry();
     struct stat info{};
-    info.st_mode = m.mode, info.st_uid = 7, info.st_gid = 8, info.st_size = std::ssize(m.content),
+    info.st_mode = m.mode;
+    info.st_uid = 7;
+    info.st_gid = 8;
+    info.st_size = std::ssize(m.content);
     info.st_mtim.tv_sec = 1'500'000'000;
     if (!m.link.empty()) info.st_mode = S_IFLNK | 0777;
     set_entry(entry.get(), m.path, info);
     if (!m.link.empty()) archive_entry_set_symlink(entry.get(), m.link.c_str());
-    if (!m.hard_link.empty())
-      archive_entry_set_hardlink(entry.get(), m.hard_link.c_str()), archive_entry_unset_size(entry.get());
+    if (!m.hard_link.empty()) {
+      archive_entry_set_hardlink(entry.get(), m.hard_link.c_str());
+      archive_entry_unset_size(entry.get());
+    }
     REQUIRE(archive_write_header(writer, entry.get()) >= ARCHIVE_WARN);
     REQUIRE(archive_write_data(writer, m.content.data(), m.content.size()) >= 0);
   }

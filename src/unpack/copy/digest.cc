@@ -35,7 +35,10 @@ class TreeDigest {
 
 void TreeDigest::add_fields(std::initializer_list<std::string_view> fields) {
   line_.clear();
-  for (const auto field : fields) line_ += std::to_string(field.size()) + ':', line_ += field;
+  for (const auto field : fields) {
+    line_ += std::to_string(field.size()) + ':';
+    line_ += field;
+  }
   digest_.add(line_ + '\n');
 }
 

@@ -57,7 +57,10 @@ void CopyLayerWriter::set_mode(struct stat& info) const {
 /// Of what is in no tree.
 struct stat CopyLayerWriter::synthetic_stat(mode_t mode, int64_t size) const {
   struct stat info{};
-  info.st_mode = mode, info.st_uid = job_.uid, info.st_gid = job_.gid, info.st_size = size;
+  info.st_mode = mode;
+  info.st_uid = job_.uid;
+  info.st_gid = job_.gid;
+  info.st_size = size;
   set_time(info, job_.now);
   return info;
 }
@@ -99,7 +102,10 @@ Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& it
   }
   if ((info.st_mode & S_IFMT) != item.kind) return {};
   if (!from_base) {
-    if (job_.set_owner || !job_.trees[item.source].is_stage) info.st_uid = job_.uid, info.st_gid = job_.gid;
+    if (job_.set_owner || !job_.trees[item.source].is_stage) {
+      info.st_uid = job_.uid;
+      info.st_gid = job_.gid;
+    }
     set_mode(info);
     set_time(info, info.st_mtim.tv_sec);
   }
@@ -116,9 +122,10 @@ Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& it
 Result<> CopyLayerWriter::write_archive_entry(LocalArchiveReader& reader, archive_entry* from,
                                               const std::vector<const std::string*>& paths) {
   struct stat info{};
-  info.st_mode = static_cast<mode_t>(archive_entry_filetype(from)) | archive_entry_perm(from),
-  info.st_rdev = archive_entry_rdev(from), info.st_size = archive_entry_size(from);
-  info.st_uid = job_.set_owner ? job_.uid : static_cast<uid_t>(archive_entry_uid(from)),
+  info.st_mode = static_cast<mode_t>(archive_entry_filetype(from)) | archive_entry_perm(from);
+  info.st_rdev = archive_entry_rdev(from);
+  info.st_size = archive_entry_size(from);
+  info.st_uid = job_.set_owner ? job_.uid : static_cast<uid_t>(archive_entry_uid(from));
   info.st_gid = job_.set_owner ? job_.gid : static_cast<gid_t>(archive_entry_gid(from));
   set_time(info, archive_entry_mtime(from));
   for (const auto* path : paths) {

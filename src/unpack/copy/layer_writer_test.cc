@@ -34,9 +34,11 @@ TEST_CASE("copy: a file goes to a name or into a folder, and belongs to root") {
 
 TEST_CASE("copy: a folder's content is copied, not the folder") {
   CopyFixture fixture;
-  fixture.make_file("src/app/x/deep", "1"), fixture.make_file("src/app/y", "2"),
-      fixture.make_dir("src/app/x", 0700, 9), fixture.make_dir("src/app", 0700),
-      fixture.make_dir("src/app/empty");
+  fixture.make_file("src/app/x/deep", "1");
+  fixture.make_file("src/app/y", "2");
+  fixture.make_dir("src/app/x", 0700, 9);
+  fixture.make_dir("src/app", 0700);
+  fixture.make_dir("src/app/empty");
   fixture.set_time("src/app/x", 1'400'000'000);
   auto layer = fixture.set_sources({"app"}, "/srv/app").layer();
   CHECK(fixture.order ==
@@ -52,7 +54,8 @@ TEST_CASE("copy: a folder's content is copied, not the folder") {
   layer = fixture.set_sources({"app"}, "/srv/app").layer();
   CHECK(layer["srv/app/x"].mode ==
         (S_IFDIR | 0700));  // a folder that is copied over one that exists brings its mode, as in Docker
-  fixture.make_dir("src/none"), fixture.make_dir("base/some");
+  fixture.make_dir("src/none");
+  fixture.make_dir("base/some");
   CHECK(fixture.set_sources({"none"}, "/some").layer().empty());
   CHECK(fixture.stream.empty());
 }
@@ -81,7 +84,9 @@ TEST_CASE("copy, one by one as BuildKit: a folder that is there needs no slash")
 
 TEST_CASE("copy: several sources need a folder, and the last one wins") {
   CopyFixture fixture;
-  fixture.make_file("src/a", "1"), fixture.make_file("src/b", "2"), fixture.make_file("src/dir/a", "3");
+  fixture.make_file("src/a", "1");
+  fixture.make_file("src/b", "2");
+  fixture.make_file("src/dir/a", "3");
   const std::string text =
       "When using COPY with more than one source file, the destination must be a directory and end with a /";
   CHECK(fixture.set_sources({"a", "b"}, "/x").error() == text);
@@ -99,8 +104,11 @@ TEST_CASE("copy: several sources need a folder, and the last one wins") {
 
 TEST_CASE("copy: what stands in the way") {
   CopyFixture fixture;
-  fixture.make_file("src/a", "1"), fixture.make_file("src/dir/sub/f"), fixture.make_file("base/file", "old"),
-      fixture.make_file("base/d/sub", "old"), fixture.make_dir("base/e/a");
+  fixture.make_file("src/a", "1");
+  fixture.make_file("src/dir/sub/f");
+  fixture.make_file("base/file", "old");
+  fixture.make_file("base/d/sub", "old");
+  fixture.make_dir("base/e/a");
   CHECK(fixture.set_sources({"dir"}, "/file").error() == "cannot copy to non-directory: /file");
   CHECK(fixture.set_sources({"a"}, "/file/").error() == "cannot copy to non-directory: /file");
   CHECK(fixture.set_sources({"a"}, "/file/below/it").error() == "cannot copy to non-directory: /file");
@@ -114,10 +122,14 @@ TEST_CASE("copy: what stands in the way") {
 
 TEST_CASE("copy: symlinks of the root below") {
   CopyFixture fixture;
-  fixture.make_file("src/a", "1"), fixture.make_file("src/dir/sub/x"), fixture.make_dir("base/usr/lib"),
-      fixture.make_dir("base/d");
-  fixture.make_symlink("usr/lib", "base/lib"), fixture.make_symlink("/opt/../var/new", "base/later"),
-      fixture.make_symlink("../../../../etc", "base/usr/up"), fixture.make_symlink("/usr", "base/d/sub");
+  fixture.make_file("src/a", "1");
+  fixture.make_file("src/dir/sub/x");
+  fixture.make_dir("base/usr/lib");
+  fixture.make_dir("base/d");
+  fixture.make_symlink("usr/lib", "base/lib");
+  fixture.make_symlink("/opt/../var/new", "base/later");
+  fixture.make_symlink("../../../../etc", "base/usr/up");
+  fixture.make_symlink("/usr", "base/d/sub");
   CHECK(fixture.set_sources({"a"}, "/lib").paths() == Paths{"usr", "usr/lib", "usr/lib/a"});
   CHECK(fixture.set_sources({"a"}, "/lib/x/").paths() == Paths{"usr", "usr/lib", "usr/lib/x", "usr/lib/x/a"});
   CHECK(fixture.set_sources({"a"}, "/later").paths() == Paths{"var", "var/new"});
@@ -127,9 +139,12 @@ TEST_CASE("copy: symlinks of the root below") {
 
 TEST_CASE("copy: owners, modes and the epoch") {
   CopyFixture fixture;
-  fixture.make_file("src/dir/f", "1", 04755, 1000), fixture.make_dir("src/dir/sub", 0700, 1000),
-      fixture.make_symlink("f", "src/dir/l");
-  fixture.job.uid = 11, fixture.job.gid = 12, fixture.job.epoch = 1'000;
+  fixture.make_file("src/dir/f", "1", 04755, 1000);
+  fixture.make_dir("src/dir/sub", 0700, 1000);
+  fixture.make_symlink("f", "src/dir/l");
+  fixture.job.uid = 11;
+  fixture.job.gid = 12;
+  fixture.job.epoch = 1'000;
   auto layer = fixture.set_sources({"dir"}, "/p/q").layer();
   for (const auto& [path, w] : layer) CHECK(w.uid + w.gid + w.mtime == 1'023);
   CHECK(layer["p/q/f"].mode == (S_IFREG | 04755));
@@ -157,7 +172,8 @@ TEST_CASE("copy: owners, modes and the epoch") {
 
 TEST_CASE("copy: links, devices, attributes") {
   CopyFixture fixture;
-  fixture.make_file("src/dir/one", "same"), fixture.make_file("src/dir/attr", "x");
+  fixture.make_file("src/dir/one", "same");
+  fixture.make_file("src/dir/attr", "x");
   REQUIRE(::link(fixture.path_of("src/dir/one").c_str(), fixture.path_of("src/dir/two").c_str()) == 0);
   REQUIRE(::mknod(fixture.path_of("src/dir/fifo").c_str(), S_IFIFO | 0600, 0) == 0);
   const bool devices = ::mknod(fixture.path_of("src/dir/null").c_str(), S_IFCHR | 0666, makedev(1, 3)) == 0;
@@ -178,8 +194,9 @@ TEST_CASE("copy: here-documents") {
   CHECK(layer["etc/motd"].content == "text\n");
   CHECK(layer["etc/motd"].mode == (S_IFREG | 0644));
   CHECK(layer["etc/motd"].mtime == 1'700'000'000);
-  fixture.make_file("src/a", "1"), fixture.job.heredocs.push_back({"a", base64_encode("2")}),
-      fixture.job.chmod = "0600";
+  fixture.make_file("src/a", "1");
+  fixture.job.heredocs.push_back({"a", base64_encode("2")});
+  fixture.job.chmod = "0600";
   layer = fixture.set_sources({"a"}, "/x/").layer();
   CHECK(layer["x/EOF"].content == "text\n");
   CHECK(layer["x/a"].content == "2");
@@ -190,7 +207,9 @@ TEST_CASE("copy: here-documents") {
 
 TEST_CASE("copy: WORKDIR makes a folder") {
   CopyFixture fixture;
-  fixture.make_dir("base/usr"), fixture.make_file("base/file"), fixture.make_symlink("usr", "base/l");
+  fixture.make_dir("base/usr");
+  fixture.make_file("base/file");
+  fixture.make_symlink("usr", "base/l");
   auto layer = fixture.set_sources({}, "/l/a/b").layer();
   CHECK(fixture.order == Paths{"usr/", "usr/a/", "usr/a/b/"});
   CHECK(layer["usr/a/b"].mode == (S_IFDIR | 0755));
@@ -202,10 +221,18 @@ TEST_CASE("copy: WORKDIR makes a folder") {
 
 TEST_CASE("copy: the same content gives the same bytes") {
   CopyFixture fixture, e;
-  for (auto* x : {&fixture, &e}) x->job.epoch = 1'000, x->job.now = x == &fixture ? 5'000 : 6'000;
-  fixture.make_file("src/b", "2"), fixture.make_file("src/a/x", "1"), fixture.make_dir("src/c");
-  e.make_dir("src/c"), e.make_file("src/a/x", "1"), e.make_file("src/b", "2");
-  (void)fixture.set_sources({"."}, "/to").layer(), (void)e.set_sources({"."}, "/to").layer();
+  for (auto* x : {&fixture, &e}) {
+    x->job.epoch = 1'000;
+    x->job.now = x == &fixture ? 5'000 : 6'000;
+  }
+  fixture.make_file("src/b", "2");
+  fixture.make_file("src/a/x", "1");
+  fixture.make_dir("src/c");
+  e.make_dir("src/c");
+  e.make_file("src/a/x", "1");
+  e.make_file("src/b", "2");
+  (void)fixture.set_sources({"."}, "/to").layer();
+  (void)e.set_sources({"."}, "/to").layer();
   CHECK(fixture.stream == e.stream);
   CHECK(fixture.stream.size() > 1024);
 }
@@ -213,18 +240,22 @@ TEST_CASE("copy: the same content gives the same bytes") {
 TEST_CASE("copy: locked in, nothing but the trees is seen") {
   if (::geteuid() != 0) return;
   CopyFixture fixture;
-  fixture.make_file("src/f", "1"), fixture.make_symlink("/base/hidden", "src/other"),
-      fixture.make_file("base/hidden", "2"), fixture.make_symlink("/../../src0/f", "src/round");
+  fixture.make_file("src/f", "1");
+  fixture.make_symlink("/base/hidden", "src/other");
+  fixture.make_file("base/hidden", "2");
+  fixture.make_symlink("/../../src0/f", "src/round");
   TreeJob tree;
-  tree.read_only = true, tree.binds = {{fixture.path_of("src"), copy_tree_path(0), true},
-                                       {fixture.path_of("base"), kCopyBase, true}};
+  tree.read_only = true;
+  tree.binds = {{fixture.path_of("src"), copy_tree_path(0), true},
+                {fixture.path_of("base"), kCopyBase, true}};
   const auto run = [&](std::vector<std::string> patterns) {
     const Fd in(::memfd_create("job", MFD_CLOEXEC)), out(::memfd_create("layer", MFD_CLOEXEC));
     REQUIRE(write_all(in.get(), encode_json(fixture.set_sources(std::move(patterns), "/to/").job)));
     ::lseek(in.get(), 0, SEEK_SET);
     const int pid = ::fork();
     if (pid == 0) {
-      ::dup2(in.get(), 0), ::dup2(out.get(), 1);
+      ::dup2(in.get(), 0);
+      ::dup2(out.get(), 1);
       ::_exit(copy_sources(tree) ? 0 : 1);
     }
     int status = 0;

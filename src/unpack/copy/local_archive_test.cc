@@ -15,7 +15,8 @@ TEST_CASE("copy: an archive is unpacked, in every packing") {
        {archive_write_add_filter_none, archive_write_add_filter_gzip, archive_write_add_filter_bzip2,
         archive_write_add_filter_xz, archive_write_add_filter_zstd}) {
     write_tar(fixture.path_of("src/x.bin"), members, filter);
-    fixture.set_sources({"x.bin"}, "/to"), fixture.job.sources[0].unpack = true;
+    fixture.set_sources({"x.bin"}, "/to");
+    fixture.job.sources[0].unpack = true;
     auto layer = fixture.layer();
     CHECK(layer.size() == 5);
     CHECK(layer["to"].mode == (S_IFDIR | 0700));
@@ -27,28 +28,36 @@ TEST_CASE("copy: an archive is unpacked, in every packing") {
     CHECK(layer["to/dir/hard"].hard_link == "to/dir/f");
     CHECK(layer["to/l"].link == "dir/f");
   }
-  fixture.job.set_owner = true, fixture.job.uid = 3, fixture.job.epoch = 4;
+  fixture.job.set_owner = true;
+  fixture.job.uid = 3;
+  fixture.job.epoch = 4;
   CHECK(fixture.layer()["to/dir/f"].uid == 3);
   CHECK(fixture.layer()["to/dir/f"].mtime == 4);
   CHECK(fixture.set_sources({"x.bin"}, "/to").paths() == Paths{"to"});  // COPY copies it
-  fixture.make_file("src/plain.gz", "no archive"), fixture.make_file("src/empty.tar");
-  fixture.set_sources({"plain.gz", "empty.tar"}, "/to/"),
-      fixture.job.sources[0].unpack = fixture.job.sources[1].unpack = true;
+  fixture.make_file("src/plain.gz", "no archive");
+  fixture.make_file("src/empty.tar");
+  fixture.set_sources({"plain.gz", "empty.tar"}, "/to/");
+  fixture.job.sources[0].unpack = fixture.job.sources[1].unpack = true;
   CHECK(fixture.paths() == Paths{"to", "to/empty.tar", "to/plain.gz"});
   write_tar(fixture.path_of("src/cut.tar"), {{"a", std::string(5000, 'x')}, {"b", "y"}});
   REQUIRE(::truncate(fixture.path_of("src/cut.tar").c_str(), 3000) == 0);
-  fixture.set_sources({"cut.tar"}, "/to"), fixture.job.sources[0].unpack = true;
+  fixture.set_sources({"cut.tar"}, "/to");
+  fixture.job.sources[0].unpack = true;
   CHECK(fixture.error() == "cut.tar: unexpected EOF");
 }
 
 TEST_CASE("copy: archives overwrite, and reach nothing outside") {
   CopyFixture fixture;
-  fixture.make_dir("base/to/isdir"), fixture.make_file("base/to/isfile"), fixture.make_dir("base/var/www"),
-      fixture.make_symlink("/var/www", "base/to/www"), fixture.make_file("base/to/isdir/below");
+  fixture.make_dir("base/to/isdir");
+  fixture.make_file("base/to/isfile");
+  fixture.make_dir("base/var/www");
+  fixture.make_symlink("/var/www", "base/to/www");
+  fixture.make_file("base/to/isdir/below");
   const auto unpack = [&](const std::vector<TarMember>& members,
                           const std::string& to = "/to") -> CopyFixture& {
     write_tar(fixture.path_of("src/x.tar"), members);
-    fixture.set_sources({"x.tar"}, to), fixture.job.sources[0].unpack = true;
+    fixture.set_sources({"x.tar"}, to);
+    fixture.job.sources[0].unpack = true;
     return fixture;
   };
   auto layer = unpack({{"isdir", "now a file"},
@@ -82,12 +91,15 @@ TEST_CASE("copy: archives overwrite, and reach nothing outside") {
 
 TEST_CASE("copy: an archive's hard links to files that are there already") {
   CopyFixture fixture;
-  fixture.make_file("base/to/old", "as it was", 0640, 5), fixture.make_symlink("old", "base/to/link"),
-      fixture.make_dir("base/to/dir");
-  fixture.make_file("base/else/f", "1"), fixture.make_symlink("../else", "base/to/away");
+  fixture.make_file("base/to/old", "as it was", 0640, 5);
+  fixture.make_symlink("old", "base/to/link");
+  fixture.make_dir("base/to/dir");
+  fixture.make_file("base/else/f", "1");
+  fixture.make_symlink("../else", "base/to/away");
   const auto unpack = [&](const std::vector<TarMember>& members) -> CopyFixture& {
     write_tar(fixture.path_of("src/x.tar"), members);
-    fixture.set_sources({"x.tar"}, "/to"), fixture.job.sources[0].unpack = true;
+    fixture.set_sources({"x.tar"}, "/to");
+    fixture.job.sources[0].unpack = true;
     return fixture;
   };
   auto layer = unpack({{"new", "", "", "old"}, {"in/other", "", "", "new"}}).layer();
@@ -115,7 +127,8 @@ TEST_CASE("copy: a bomb is refused before it is written") {
   CopyFixture fixture;
   write_tar(fixture.path_of("src/x.tar"), {{"zeros", std::string(80 << 20, '\0')}},
             archive_write_add_filter_bzip2);
-  fixture.set_sources({"x.tar"}, "/to"), fixture.job.sources[0].unpack = true;
+  fixture.set_sources({"x.tar"}, "/to");
+  fixture.job.sources[0].unpack = true;
   CHECK(fixture.error() == "x.tar: the archive expands to more than 2000 times its compressed size");
 }
 

@@ -6,8 +6,11 @@ using namespace copy_test;
 
 TEST_CASE("copy: names that are not there") {
   CopyFixture fixture;
-  fixture.make_file("src/a"), fixture.make_file("src/left.out"), fixture.make_file("src/logs/x"),
-      fixture.make_file("src/logs/keep/y"), fixture.make_file("src/logs/keep/z.tmp");
+  fixture.make_file("src/a");
+  fixture.make_file("src/left.out");
+  fixture.make_file("src/logs/x");
+  fixture.make_file("src/logs/keep/y");
+  fixture.make_file("src/logs/keep/z.tmp");
   fixture.job.trees[0].ignore = {"# comment", "left.*", "logs", "!logs/keep", "**/*.tmp"};
   const std::string stat = "file not found in build context or excluded by .dockerignore: stat ";
   CHECK(fixture.set_sources({"./sub//none"}, "/x").error() == stat + "sub/none: file does not exist");
@@ -30,9 +33,12 @@ TEST_CASE("copy: names that are not there") {
 
 TEST_CASE("copy: wildcards") {
   CopyFixture fixture;
-  fixture.make_file("src/home.txt"), fixture.make_file("src/hom.md"), fixture.make_file("src/sub/one/x.js"),
-      fixture.make_file("src/sub/two/x.js"), fixture.make_file("src/arr[0].txt"),
-      fixture.make_file("src/sub/top.js");
+  fixture.make_file("src/home.txt");
+  fixture.make_file("src/hom.md");
+  fixture.make_file("src/sub/one/x.js");
+  fixture.make_file("src/sub/two/x.js");
+  fixture.make_file("src/arr[0].txt");
+  fixture.make_file("src/sub/top.js");
   CHECK(fixture.set_sources({"hom*"}, "/d/").paths() == Paths{"d", "d/hom.md", "d/home.txt"});
   CHECK(fixture.set_sources({"home?txt"}, "/d").paths() == Paths{"d"});
   CHECK(fixture.set_sources({"arr[[]0].txt"}, "/d/").paths() == Paths{"d", "d/arr[0].txt"});
@@ -53,8 +59,11 @@ TEST_CASE("copy: wildcards") {
 
 TEST_CASE("copy: parents are kept") {
   CopyFixture fixture;
-  fixture.make_file("src/x/a.txt"), fixture.make_file("src/y/a.txt"), fixture.make_file("src/x/y/b.txt"),
-      fixture.make_file("src/x/y/z/c.js"), fixture.make_dir("src/x/y", 0711);
+  fixture.make_file("src/x/a.txt");
+  fixture.make_file("src/y/a.txt");
+  fixture.make_file("src/x/y/b.txt");
+  fixture.make_file("src/x/y/z/c.js");
+  fixture.make_dir("src/x/y", 0711);
   fixture.job.parents = true;
   CHECK(fixture.set_sources({"./x/a.txt", "./y/a.txt"}, "/p/").paths() ==
         Paths{"p", "p/x", "p/x/a.txt", "p/y", "p/y/a.txt"});
@@ -78,11 +87,15 @@ TEST_CASE("copy: parents are kept") {
 
 TEST_CASE("copy: symlinks of the sources") {
   CopyFixture fixture;
-  fixture.make_file("src/real/f", "1"), fixture.make_file("secret", "no"),
-      fixture.make_file("src/etc/passwd", "context's");
-  fixture.make_symlink("real", "src/link"), fixture.make_symlink("real/f", "src/flink"),
-      fixture.make_symlink("../../secret", "src/real/out"), fixture.make_symlink("/etc/passwd", "src/abs"),
-      fixture.make_symlink("nowhere", "src/dangling"), fixture.make_symlink("loop", "src/loop");
+  fixture.make_file("src/real/f", "1");
+  fixture.make_file("secret", "no");
+  fixture.make_file("src/etc/passwd", "context's");
+  fixture.make_symlink("real", "src/link");
+  fixture.make_symlink("real/f", "src/flink");
+  fixture.make_symlink("../../secret", "src/real/out");
+  fixture.make_symlink("/etc/passwd", "src/abs");
+  fixture.make_symlink("nowhere", "src/dangling");
+  fixture.make_symlink("loop", "src/loop");
   CHECK(fixture.set_sources({"link"}, "/d").paths() == Paths{"d", "d/f", "d/out"});
   CHECK(fixture.layer()["d/out"].link == "../../secret");
   auto layer = fixture.set_sources({"flink"}, "/d/").layer();
@@ -102,7 +115,9 @@ TEST_CASE("copy: symlinks of the sources") {
 
 TEST_CASE("copy: the digest is of what is taken, not of when and whose") {
   CopyFixture fixture;
-  fixture.make_file("src/dir/a", "1"), fixture.make_file("src/dir/b", "2"), fixture.make_file("src/one", "1");
+  fixture.make_file("src/dir/a", "1");
+  fixture.make_file("src/dir/b", "2");
+  fixture.make_file("src/one", "1");
   const auto digest_of = [&](std::vector<std::string> patterns) {
     const auto out = fixture.set_sources(std::move(patterns), "/x/").digest();
     REQUIRE(out);
@@ -114,10 +129,12 @@ TEST_CASE("copy: the digest is of what is taken, not of when and whose") {
   CHECK(one.starts_with("file:"));
   CHECK(digest_of({"on*"}) == one);
   CHECK(digest_of({"one", "dir"}).starts_with("multi:"));
-  fixture.make_file("src/dir/a", "1", 0644, 1000), fixture.set_time("src/dir/a", 3),
-      fixture.set_time("src/dir", 4);
+  fixture.make_file("src/dir/a", "1", 0644, 1000);
+  fixture.set_time("src/dir/a", 3);
+  fixture.set_time("src/dir", 4);
   CHECK(digest_of({"dir"}) == dir);
-  fixture.job.trees[0].ignore = {"dir/c"}, fixture.make_file("src/dir/c");
+  fixture.job.trees[0].ignore = {"dir/c"};
+  fixture.make_file("src/dir/c");
   CHECK(digest_of({"dir"}) == dir);
   fixture.job.trees[0].ignore.clear();
   CHECK(digest_of({"dir"}) != dir);
@@ -125,7 +142,8 @@ TEST_CASE("copy: the digest is of what is taken, not of when and whose") {
   CHECK(digest_of({"dir"}) == dir);
   fixture.make_file("src/dir/a", "1", 0755);
   CHECK(digest_of({"dir"}) != dir);
-  fixture.make_file("src/dir/a", "2", 0644), fixture.make_file("src/dir/b", "1");
+  fixture.make_file("src/dir/a", "2", 0644);
+  fixture.make_file("src/dir/b", "1");
   CHECK(digest_of({"dir"}) != dir);
   fixture.job.trees[0].is_stage = true;
   const std::string of_stage = digest_of({"dir"});

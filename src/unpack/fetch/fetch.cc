@@ -74,7 +74,10 @@ struct HttpExchange {
   Clock::time_point last_report;
 
   bool record_failure(std::string kind, std::string reason) {
-    if (failure.empty()) failure = std::move(reason), failure_kind = std::move(kind);
+    if (failure.empty()) {
+      failure = std::move(reason);
+      failure_kind = std::move(kind);
+    }
     return false;
   }
   long status() const {
@@ -85,7 +88,8 @@ struct HttpExchange {
   bool report_progress(int64_t bytes) {
     const auto now = Clock::now();
     if (bytes == reported_bytes || now - last_report < std::chrono::milliseconds(100)) return true;
-    last_report = now, reported_bytes = bytes;
+    last_report = now;
+    reported_bytes = bytes;
     std::printf("{\"at\":%lld}\n", static_cast<long long>(bytes));
     return std::fflush(stdout) == 0;  // nobody listens any more
   }
@@ -107,7 +111,8 @@ bool HttpExchange::begin_body() {
   if (status() == 200 && resumed_bytes > 0) {
     if (::ftruncate(save.get(), 0) != 0 || ::lseek(save.get(), 0, SEEK_SET) != 0)
       return record_failure("local", sys_error(errno, "truncate", job.save_file).message);
-    digest = std::make_unique<Sha256Digest>(), resumed_bytes = 0;
+    digest = std::make_unique<Sha256Digest>();
+    resumed_bytes = 0;
   }
   size = resumed_bytes;
   return true;
@@ -142,10 +147,15 @@ size_t on_body(char* data, size_t, size_t count, void* user) {
 size_t on_header(char* data, size_t, size_t count, void* user) {
   auto* exchange = static_cast<HttpExchange*>(user);
   const std::string_view line = trim({data, count});
-  if (line.starts_with("HTTP/")) exchange->response.headers.clear(), exchange->header_bytes = 0;
+  if (line.starts_with("HTTP/")) {
+    exchange->response.headers.clear();
+    exchange->header_bytes = 0;
+  }
   exchange->header_bytes += static_cast<int64_t>(count);
-  if (exchange->header_bytes > static_cast<int64_t>(kMaxHeaderBytes))
-    return exchange->record_failure("large", "the response headers are too large"), 0;
+  if (exchange->header_bytes > static_cast<int64_t>(kMaxHeaderBytes)) {
+    exchange->record_failure("large", "the response headers are too large");
+    return 0;
+  }
   if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
     std::string& value = exchange->response.headers[lower(line.substr(0, colon))];
     value += (value.empty() ? "" : ", ") + std::string(trim(line.substr(colon + 1)));
@@ -313,7 +323,8 @@ Result<> open_files(HttpExchange& exchange) {
     std::string chunk(1 << 18, '\0');
     for (ssize_t n; (n = ::read(exchange.save.get(), chunk.data(), chunk.size())) != 0;) {
       if (n < 0) return fail(sys_error(errno, "read", exchange.job.save_file));
-      exchange.digest->add({chunk.data(), static_cast<size_t>(n)}), exchange.resumed_bytes += n;
+      exchange.digest->add({chunk.data(), static_cast<size_t>(n)});
+      exchange.resumed_bytes += n;
     }
   }
   if (!exchange.job.send_file.empty()) {
@@ -340,10 +351,13 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
   set(CURLOPT_TCP_KEEPALIVE, 1L);  // ends a wait for a machine that is gone
-  set(CURLOPT_WRITEFUNCTION, on_body), set(CURLOPT_WRITEDATA, &exchange),
-      set(CURLOPT_HEADERFUNCTION, on_header), set(CURLOPT_HEADERDATA, &exchange);
-  set(CURLOPT_NOPROGRESS, 0L), set(CURLOPT_XFERINFOFUNCTION, on_progress),
-      set(CURLOPT_XFERINFODATA, &exchange);
+  set(CURLOPT_WRITEFUNCTION, on_body);
+  set(CURLOPT_WRITEDATA, &exchange);
+  set(CURLOPT_HEADERFUNCTION, on_header);
+  set(CURLOPT_HEADERDATA, &exchange);
+  set(CURLOPT_NOPROGRESS, 0L);
+  set(CURLOPT_XFERINFOFUNCTION, on_progress);
+  set(CURLOPT_XFERINFODATA, &exchange);
   // Empty values keep libcurl from reading the environment.
   set(CURLOPT_PROXY, job.proxy.c_str());
   set(CURLOPT_NOPROXY, "");
@@ -352,13 +366,17 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
   if (job.method == "HEAD") {
     set(CURLOPT_NOBODY, 1L);
   } else if (exchange.send) {
-    set(CURLOPT_UPLOAD, 1L), set(CURLOPT_READFUNCTION, on_send), set(CURLOPT_READDATA, &exchange),
-        set(CURLOPT_SEEKFUNCTION, on_seek), set(CURLOPT_SEEKDATA, &exchange);
-    set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(exchange.compressor ? -1 : exchange.send_size)),
-        set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
+    set(CURLOPT_UPLOAD, 1L);
+    set(CURLOPT_READFUNCTION, on_send);
+    set(CURLOPT_READDATA, &exchange);
+    set(CURLOPT_SEEKFUNCTION, on_seek);
+    set(CURLOPT_SEEKDATA, &exchange);
+    set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(exchange.compressor ? -1 : exchange.send_size));
+    set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
   } else if (job.method != "GET") {
-    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(job.body.size())),
-        set(CURLOPT_POSTFIELDS, job.body.c_str()), set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(job.body.size()));
+    set(CURLOPT_POSTFIELDS, job.body.c_str());
+    set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
   }
   const auto header = [&](const std::string& line) {
     headers = exchange.curl.slist_append(headers, line.c_str());
@@ -409,9 +427,11 @@ Result<> fetch() {
   else if (!exchange.body_started)
     (void)exchange.begin_body();  // for an empty body; a failure is recorded in x.failure
   if (!exchange.failure.empty()) {
-    exchange.response.error = exchange.failure, exchange.response.error_kind = exchange.failure_kind;
+    exchange.response.error = exchange.failure;
+    exchange.response.error_kind = exchange.failure_kind;
   } else {
-    exchange.response.status = static_cast<int>(exchange.status()), exchange.response.size = exchange.size;
+    exchange.response.status = static_cast<int>(exchange.status());
+    exchange.response.size = exchange.size;
     if (exchange.save) exchange.response.digest = exchange.digest->finish();
     if (exchange.compressor && exchange.compressor->at_end()) {
       exchange.response.sent_size = exchange.compressor->compressed_bytes();

@@ -40,7 +40,8 @@ TEST_CASE("credentials are shown to the registry and its token server, and to no
   CHECK(f.get("http://host.test/v2/a/b/x")->status == 401);
   for (const auto& c : f.http.calls)
     CHECK((authorization(c).empty() || c.url.starts_with("https://host.test/")));
-  f.session.auth = {}, f.session.authorization = "";
+  f.session.auth = {};
+  f.session.authorization = "";
   const auto rejected = f.get("https://host.test/v2/a/b/x");
   CHECK(rejected.error().message == "Get \"https://host.test/v2/a/b/x\": no basic auth credentials");
 }
