@@ -16,7 +16,7 @@ std::string error_json(std::string_view message) { return dump(JsonObject{{"mess
 
 Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_system_routes(*this);
-  add_unsupported_routes(*this);  // before DELETE /containers/{*}, which matches any path
+  add_unsupported_routes(*this);  // Must precede DELETE /containers/{*}, which matches any path.
   add_event_routes(*this);
   add_disk_usage_routes(*this);
   add_container_routes(*this);
@@ -56,8 +56,8 @@ const Api::Route* Api::match_route(const std::string& method, const std::string&
     size_t position = 0;
     bool is_match = true;
     for (size_t index = 0; index < route.segments.size() && is_match; ++index) {
-      if (route.segments[index] ==
-          "{*}") {  // takes as many words as leave enough for the rest of the pattern
+      // Capture all segments except those that the rest of the pattern needs.
+      if (route.segments[index] == "{*}") {
         const size_t rest = route.segments.size() - index - 1;
         if (segments.size() < position + rest + 1) {
           is_match = false;
@@ -85,7 +85,7 @@ const Api::Route* Api::match_route(const std::string& method, const std::string&
   return nullptr;
 }
 
-// "1.43" -> 1043; 0 when it is not a version.
+// Converts "1.43" to 1043. Returns 0 if the text is not a version.
 static int parse_api_version(const std::string& text) {
   const auto parts = split(text, '.');
   if (parts.size() != 2) return 0;
@@ -97,6 +97,8 @@ int api_minor_version(const HttpRequest& request) {
   return parse_api_version(request.api_version.empty() ? kApiVersion : request.api_version) % 1000;
 }
 
+// Runs the route's handler. A request about a task on another node is forwarded to that node instead. A
+// request that a manager forwarded may only address task containers.
 Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
   if (origin == Origin::kManager) {
     call.node_id = deps_.swarm->node_id();
@@ -131,10 +133,10 @@ Task<void> Api::handle(HttpExchange& http, Origin origin) {
   Call call{http, {}};
   const Route* route = match_route(request.method, request.path, call.args);
   if (!route) {
-    if (request.method == "OPTIONS")
-      co_await http.reply(200, "");
+    if (request.method == "OPTIONS") co_await http.reply(200, "");
+    // Docker also sends this for a wrong method.
     else
-      co_await http.reply(404, error_json("page not found"));  // Docker's answer to a wrong method, too
+      co_await http.reply(404, error_json("page not found"));
     co_return;
   }
   auto result = co_await dispatch(*route, call, origin);

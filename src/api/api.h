@@ -1,6 +1,6 @@
-// The Docker Engine API (v1.24 - v1.51): finds the route, checks the version, turns errors into {"message":
-// ...}. One file per resource of the specification adds its routes. Handlers decode, call the node, encode;
-// they decide nothing.
+// The Docker Engine API, versions 1.24 to 1.51. Api routes each request, checks its version, and turns an
+// error into {"message": ...}. Each resource of the specification has one file that registers its routes. A
+// handler decodes the request, calls the engine or the swarm node, and encodes the response.
 #pragma once
 #include <functional>
 #include <map>
@@ -25,6 +25,7 @@ class DiskUsage;
 class BuildKitServer;
 class SwarmNode;
 
+// Describes the host and the daemon's configuration for GET /info and GET /version.
 struct SystemInfo {
   std::string node_name, kernel_version, operating_system, os_version, architecture, data_root, id;
   int64_t memory_bytes = 0;
@@ -33,22 +34,23 @@ struct SystemInfo {
   bool memory_limit = false, swap_limit = false, oom_kill_disable = false, cpu_shares = false,
        cpu_quota = false, cpu_set = false, pids_limit = false;
   std::string file_system, logging_driver, default_runtime;
-  NamedRuntimes runtimes;  // beside the engine's own
+  NamedRuntimes runtimes;  // in addition to the built-in runtime
   std::vector<std::string> labels, cdi_spec_dirs;
   std::vector<GenericResource> generic_resources;
-  std::vector<std::pair<std::string, int>> address_pools;  // as configured: base, size
+  std::vector<std::pair<std::string, int>> address_pools;  // configured pools: base and size
   std::vector<std::string> security_options, warnings;
 };
 
-/// A program beside the daemon.
+// An external program that the daemon uses, such as crun.
 struct Component {
   std::string name, version, commit;
 };
 
-/// Answers requests on a connection until it ends.
+// Serves HTTP requests on a stream until the connection closes.
 using ServeHttp =
     std::function<Task<void>(Stream&, std::string remote, const std::function<Task<void>(HttpExchange&)>&)>;
 
+// The components that handlers use. They all outlive the Api.
 struct ApiDeps {
   Loop& loop;
   Entropy& entropy;
@@ -73,22 +75,22 @@ struct ApiDeps {
 };
 
 constexpr const char* kApiVersion = "1.51";
-/// The 41 of "v1.41" in the request's path; without one, the newest.
+// Returns the minor version in the request's path (41 for "/v1.41/..."), or the newest if the path has none.
 int api_minor_version(const HttpRequest& request);
 constexpr const char* kMinApiVersion = "1.24";
 constexpr size_t kMaxJsonBody = 4 << 20;
 
-/// What a handler sees: the exchange and the path's variable parts.
+// The argument of a handler: the HTTP exchange and the path segments that the route's placeholders matched.
 struct Call {
   HttpExchange& http;
   std::vector<std::string> args;
-  std::string node_id = {};  // this one's id, when a manager has passed the request on
+  std::string node_id = {};  // this node's ID if a manager forwarded the request
   const HttpRequest& request() const { return http.request(); }
   const std::string& arg(size_t i = 0) const { return args.at(i); }
 };
 
-/// Whose containers (or execs in them) a route is about, by its first variable part: this node's, or also
-/// those of the swarm's tasks on other nodes.
+// Defines where to look for the container or exec that a route's first placeholder names: only on this node,
+// or also among the swarm's tasks on other nodes.
 enum class RouteScope { kLocal, kSwarmTasks };
 
 class Api {
@@ -96,9 +98,10 @@ class Api {
   using Handler = std::function<Task<Result<>>(Call&)>;
   explicit Api(ApiDeps deps);
 
-  enum class Origin { kClient, kManager };  // kManager: one that has passed a client's request on
+  enum class Origin { kClient, kManager };  // kManager: a manager forwarded a client's request
   Task<void> handle(HttpExchange& http, Origin origin = Origin::kClient);
-  /// "/containers/{}/start"; "{*}" swallows slashes.
+  // Registers a route. In a pattern such as "/containers/{}/start", "{}" matches one path segment and "{*}"
+  // matches one or more. The first matching route wins.
   void route(std::string method, std::string pattern, Handler handler, RouteScope scope = RouteScope::kLocal);
   ApiDeps& deps() { return deps_; }
 
@@ -138,45 +141,48 @@ void add_swarm_routes(Api&);
 void add_service_routes(Api&);
 void add_task_request_routes(Api&);
 
+// Returns the body of an error response.
 std::string error_json(std::string_view message);
-/// A time as a client gives it (base/time.h), or Docker's refusal.
+// Parses a client's timestamp (see parse_timestamp), and fails with Docker's error message.
 Result<WallTime> parse_time_parameter(const std::string& text, WallTime now);
 
-/// Docker's filters: {"label":["a=b"]} or {"label":{"a=b":true}}.
+// The "filters" query parameter in either of Docker's forms: {"label":["a=b"]} or {"label":{"a=b":true}}. A
+// key that the client did not set matches everything, except in matches_any_label().
 class Filters {
  public:
-  /// Rejects a key that is not among `known`, unless that list is empty.
+  // Rejects keys other than `known_keys`. An empty list accepts all keys.
   static Result<Filters> parse(const HttpRequest& request,
                                std::initializer_list<std::string_view> known_keys);
   bool has(const std::string& key) const { return values_.contains(key); }
   const std::vector<std::string>& get(const std::string& key) const;
-  /// "true" or "1", "false" or "0", or not asked for; kInvalid for anything else and for both.
+  // Returns the value of a boolean filter ("true" or "1", "false" or "0"), or nullopt if it is not set. Fails
+  // if the filter has neither value or both.
   Result<std::optional<bool>> get_bool(const std::string& key) const;
-  /// True when `key` is not asked for or one of its values equals `value`.
+  // Returns true if one of the filter's values equals `value`.
   bool matches_exactly(const std::string& key, const std::string& value) const;
-  /// What is asked for must be among these words, in whatever letters: kInvalid for any other.
+  // Converts the filter's values to lower case, and fails if one of them is not in `allowed`.
   Result<> restrict_to(const std::string& key, std::initializer_list<std::string_view> allowed);
-  /// The same with values that are patterns (Go's regexp, RE2), found anywhere in `value`. One that is none
-  /// fits nothing.
+  // Returns true if one of the filter's values, read as an RE2 regular expression, matches part of `value`.
+  // An invalid expression matches nothing.
   bool matches_regex(const std::string& key, const std::string& value) const;
   bool matches_any(const std::string& key, const std::function<bool(const std::string&)>& predicate) const;
-  /// All of "k" and "k=v" must match.
+  // Returns true if the labels satisfy every "KEY" and "KEY=VALUE" selector of the filter.
   bool matches_labels(const std::string& key, const std::map<std::string, std::string>& actual_labels) const;
-  /// One of them is enough.
+  // Returns true if the labels satisfy at least one selector of the filter.
   bool matches_any_label(const std::string& key,
                          const std::map<std::string, std::string>& actual_labels) const;
-  /// "label" and "label!" of a prune.
+  // Applies the "label" and "label!" filters of a prune request.
   bool matches_prune_labels(const std::map<std::string, std::string>& actual_labels) const {
     return matches_labels("label", actual_labels) &&
            !(has("label!") && matches_labels("label!", actual_labels));
   }
-  /// The moment of "until", or none; kInvalid for several, and for what is no time: it would let everything
-  /// through.
+  // Returns the time of the "until" filter, or nullopt if it is not set. Several values or an invalid time
+  // are an error, because ignoring the filter would select every object.
   Result<std::optional<WallTime>> until(WallTime now) const;
 
  private:
   std::map<std::string, std::vector<std::string>> values_;
-  mutable std::map<std::string, std::shared_ptr<re2::RE2>> patterns_;  // those that matches() has met
+  mutable std::map<std::string, std::shared_ptr<re2::RE2>> patterns_;  // cache of matches_regex()
 };
 
 }  // namespace panal

@@ -1,23 +1,24 @@
-// Request bodies and frames that several resources share.
+// Request parsing and response framing that the handlers of several resources share.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
 
 namespace panal {
 
-/// The body as a JSON object; an empty body is {}.
+// Reads the request body as a JSON object. An empty body is read as {}.
 Task<Result<Json>> read_json_body(Call& call);
 
 struct TerminalSize {
   int rows = 0, columns = 0;
 };
-/// Of a resize: the parameters h and w.
+// Parses the "h" and "w" parameters of a resize request.
 Result<TerminalSize> terminal_size(const HttpRequest& request);
 
-/// What docker build keeps, for GET /system/df.
+// Returns the build cache entries for GET /system/df.
 Task<Json> build_cache_usages(ApiDeps& deps);
 
-/// Docker's stream frame (API reference, "Stream format"): {stream, 0, 0, 0, size (big endian)} and the data.
+// Wraps data in a frame of Docker's multiplexed stream: the stream number, three zero bytes, the size as a
+// 32-bit big-endian integer, and the data.
 std::string stream_frame(int stream, std::string_view data);
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// GET /system/df.
+// GET /system/df: reports the disk usage of images, containers, volumes and the build cache.
 #include <algorithm>
 
 #include "api/api.h"
@@ -12,10 +12,10 @@ namespace panal {
 namespace {
 
 struct LayerUsage {
-  int64_t size_bytes = 0;  // unpacked, plus its archive
-  int images = 0;          // that have it, including the steps of builds
+  int64_t size_bytes = 0;  // unpacked layer plus its archive
+  int images = 0;          // images that use it, including intermediate ones
 };
-using LayerUsages = std::map<std::string, LayerUsage>;  // by chain ID
+using LayerUsages = std::map<std::string, LayerUsage>;  // keyed by chain ID
 
 }  // namespace
 
@@ -65,7 +65,7 @@ static Json image_usages(ApiDeps& deps, int64_t& layers_size) {
   return out;
 }
 
-// Clients add up SizeRw, so logs must be part of it to be counted.
+// Clients sum SizeRw, so logs are counted only if they are part of it.
 static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) {
   const int64_t bytes = co_await log_bytes(deps.loop, deps.containers, container->record);
   for (const char* name : {"SizeRw", "SizeRootFs"})
@@ -73,7 +73,7 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
 }
 
 static Task<Json> container_usages(ApiDeps& deps) {
-  std::vector<LivePtr> snapshot;  // a copy: the table may change while folders are measured
+  std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all()) snapshot.push_back(container);
   JsonArray out;
   const Containers::LinkNames links = deps.containers.link_names();
@@ -88,9 +88,9 @@ static Task<Json> container_usages(ApiDeps& deps) {
 
 static Task<Json> volume_usages(ApiDeps& deps) {
   std::vector<Volume> snapshot;
+  // Like Docker, skip volumes with driver options. They may be on an unresponsive server.
   for (const auto& [name, volume] : deps.volumes.all())
-    if (volume.options.empty())
-      snapshot.push_back(volume);  // as in Docker: the others may be on an unresponsive server
+    if (volume.options.empty()) snapshot.push_back(volume);
   JsonArray out;
   for (const auto& volume : snapshot) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);

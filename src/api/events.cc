@@ -1,4 +1,4 @@
-// GET /events: what happened since a moment, then what happens, as Docker's filters ask.
+// GET /events: replays past events from the requested time, then streams new ones that match the filters.
 #include <algorithm>
 
 #include "api/api.h"
@@ -41,7 +41,7 @@ static bool matches_filters(const Filters& filters, const EngineEvent& event) {
   for (const char* kind :
        {"container", "volume", "network", "service", "node", "secret", "config", "daemon", "plugin"})
     if (!matches_object(kind)) return false;
-  // An image is named with its tag or without.
+  // The image filter matches a reference with or without its tag.
   const auto attribute = event.attributes.find(event.type == "image" ? "name" : "image");
   const std::string image = attribute == event.attributes.end() ? "" : attribute->second;
   const auto without_tag = [](const std::string& text) {
@@ -53,7 +53,8 @@ static bool matches_filters(const Filters& filters, const EngineEvent& event) {
     return value == event.id || value == image || (event.type == "image" && value == without_tag(event.id)) ||
            value == without_tag(image);
   });
-  // These actions carry details ("health_status: healthy"). Naming one makes Docker match all by prefix.
+  // These actions carry details, as in "health_status: healthy". If the filter names one of them, Docker
+  // matches all of its values by prefix.
   const bool by_prefix = filters.has("event") && (filters.matches_exactly("event", "health_status") ||
                                                   filters.matches_exactly("event", "exec_create") ||
                                                   filters.matches_exactly("event", "exec_start"));
@@ -80,14 +81,16 @@ static Task<Result<>> events(Api& api, Call& call) {
     co_return fail(Code::kInvalid, "`since` time (" + call.request().param("since") +
                                        ") cannot be after `until` time (" + call.request().param("until") +
                                        ")");
-  // What was written before is told as such, and a manager that has just started has a lot to read.
+  // A manager that has just started is still applying its Raft log. Wait for it, so that old changes are not
+  // streamed as new events. If the wait fails, the stream starts anyway.
   if (const ManagerPtr manager = deps.swarm->manager()) (void)co_await manager->catch_up();
   Events::Reader reader(deps.events,
                         since || until ? Events::StartAt::kOldestBuffered : Events::StartAt::kNow);
   call.http.on_close([&deps] { deps.events.changed().notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   while (!call.http.is_closed()) {
-    CO_TRY(const EngineEvent* next, reader.next());  // who lost some is cut: they are not silently skipped
+    // A client that falls behind is disconnected, so that it never misses events silently.
+    CO_TRY(const EngineEvent* next, reader.next());
     if (next) {
       if ((since && next->time < *since) || (until && next->time > *until) ||
           !matches_filters(filters, *next))

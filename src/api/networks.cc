@@ -1,4 +1,4 @@
-// Networks of this node, and of the cluster where there is one.
+// The /networks routes, for the local networks of this node and the networks of its swarm.
 #include <algorithm>
 
 #include "api/api.h"
@@ -47,7 +47,8 @@ void fields(A& a, NetworkCreateOptions& request) {
   request.network.config_from = source.network;
 }
 
-// The swarm assigns addresses in sequence. Docker shows that only beside options that the user gave.
+// The swarm assigns addresses sequentially. Docker reports that option only if the user set other IPAM
+// options.
 static Json ipam_options_json(const Network& network) {
   if (network.ipam_options.empty()) return nullptr;
   auto options = network.ipam_options;
@@ -91,14 +92,16 @@ static bool is_predefined(const Network& network) {
   return network.name == "bridge" || network.name == "host" || network.name == "none";
 }
 
-// The swarm needs these even while no container is connected. The egress bridge keeps the operator's subnet.
+// The swarm needs these networks even while no container is connected. Removing the egress bridge would also
+// lose the subnet that the operator chose.
 static bool is_needed_by_swarm(ApiDeps& deps, const Network& network) {
   return network.ingress || (network.name == kEgressBridge && deps.swarm &&
                              (deps.swarm->is_active() || deps.swarm->lock_error()));
 }
 
-// What a worker knows of the cluster's networks are those of its containers. A manager knows them all, and
-// what else stands here has been removed.
+// Returns the networks that this node lists. A worker knows only the swarm networks that its containers use.
+// A manager knows all of them from the store, so it hides its local copies, which may belong to removed
+// networks.
 static std::vector<Network> visible_networks(ApiDeps& deps) {
   std::vector<Network> out = cluster_networks(deps);
   const bool is_manager = !out.empty();
@@ -144,7 +147,7 @@ static Result<Network> find_network(ApiDeps& deps, const std::string& name, cons
     if (network.id.starts_with(name) && (scope.empty() || network.scope == scope))
       by_prefix.push_back(&network);
   if (by_prefix.size() == 1) return *by_prefix[0];
-  if (scope == "swarm")  // the stock client asks so for each network of a service
+  if (scope == "swarm")  // The docker CLI sends this request for each network of a service.
     if (auto network = find_predefined_network(deps, name)) return *network;
   if (by_prefix.empty()) return fail(Code::kNotFound, "network " + name + " not found");
   return fail(Code::kInvalid, "network " + name + " is ambiguous (" + std::to_string(by_prefix.size()) +
@@ -165,7 +168,8 @@ static Task<Result<>> inspect_network(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// A driver option says the same where the field is not there, and goes where it is.
+// Returns whether an IP family is enabled. The request's field takes precedence and removes the equivalent
+// driver option.
 static Result<bool> resolve_ip_family(NetworkCreateOptions& request, const char* option,
                                       std::optional<bool> field, bool fallback) {
   if (field) {
@@ -176,8 +180,8 @@ static Result<bool> resolve_ip_family(NetworkCreateOptions& request, const char*
   return from_option.value_or(fallback);
 }
 
-// Settings are either those of a configuration network or the request's own; who may use a network is not
-// among them.
+// A network takes its settings either from a config-only network or from the request, never from both. A
+// config-only network cannot define who may use a network.
 static Result<> validate_config_network(const NetworkCreateOptions& request) {
   const Network& network = request.network;
   if (network.config_only &&
@@ -204,7 +208,8 @@ static Task<Result<>> create_network(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(auto request, from_json<NetworkCreateOptions>(json));
-  if (api_minor_version(call.request()) < 48) request.enable_ipv4.reset();  // the field is new in API 1.48
+  if (api_minor_version(call.request()) < 48)
+    request.enable_ipv4.reset();  // The field was added in API 1.48.
   if (const Json* ipam = find_field(json.get_object(), "IPAM"); ipam && ipam->is_object()) {
     CO_TRY(const auto config, from_json<IpamConfig>(*ipam));
     if (!config.driver.empty() && config.driver != "default")
@@ -261,7 +266,8 @@ static Task<Result<>> connect_container(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr container, deps.containers.find(body.container));
   std::string name = call.arg();
-  // A manager knows the cluster's networks before their first container is here, a worker does not.
+  // A manager knows every swarm network, so it can reject an unknown name. A worker learns of a network only
+  // when it attaches the first container.
   const auto found = find_network(deps, name, "");
   if (!found && !cluster_networks(deps).empty()) co_return std::unexpected(found.error());
   if (found && found->scope == "swarm") name = found->name;
@@ -283,7 +289,7 @@ static Task<Result<>> prune_networks(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"label", "label!", "until"}));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
-  const auto is_referenced = [&deps](const Network& network) {  // a stopped container keeps its network
+  const auto is_referenced = [&deps](const Network& network) {  // A stopped container keeps its network.
     return std::ranges::any_of(deps.containers.all(), [&](const auto& entry) {
       return entry.second->c.networks.contains(network.name);
     });
@@ -295,7 +301,7 @@ static Task<Result<>> prune_networks(Api& api, Call& call) {
         filters.matches_prune_labels(network.labels) && (!until || network.created < *until))
       unused.push_back(network);
   JsonArray deleted;
-  for (const auto& network : unused) {  // whether somebody on another node uses one, its removal tells
+  for (const auto& network : unused) {  // The removal fails if a container on another node uses the network.
     const auto removed = network.scope == "swarm" ? co_await remove_cluster_network(deps, network.id, 0s)
                                                   : co_await deps.networks.remove(network.id);
     if (removed) deleted.push_back(Json(network.name));

@@ -1,4 +1,4 @@
-// The drivers that Panal has, as `docker info` and `docker node inspect` list them.
+// The built-in drivers, in the forms that `docker info` and `docker node inspect` list.
 #pragma once
 #include "base/json.h"
 

@@ -1,5 +1,5 @@
-// What clients write into queries: moments, filters, which part of a log, the keys that detach. Text in,
-// values out: nothing here reaches an engine, so that tests and fuzzers need no more of this floor.
+// Parses query parameters: timestamps, filters, log options and detach keys. These functions do not depend on
+// the engine, so unit tests and fuzzers can link them without the rest of the API.
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -37,7 +37,7 @@ Result<Filters> Filters::parse(const HttpRequest& request,
     } else if (!value.is_null()) {
       return fail(Code::kInvalid, "invalid filter '" + name + "'");
     }
-    if (list.empty()) out.values_.erase(name);  // nothing asked for
+    if (list.empty()) out.values_.erase(name);  // An empty filter counts as not set.
   }
   return out;
 }
@@ -61,7 +61,7 @@ Result<> Filters::restrict_to(const std::string& key, std::initializer_list<std:
 }
 bool Filters::matches_regex(const std::string& key, const std::string& value) const {
   return matches_any(key, [&](const std::string& pattern) {
-    auto& compiled = patterns_[pattern];  // once for a list, not for each of what it holds
+    auto& compiled = patterns_[pattern];  // Compile each pattern once per request.
     if (!compiled) {
       RE2::Options options(RE2::Quiet);
       options.set_max_mem(1 << 20);

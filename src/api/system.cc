@@ -1,4 +1,4 @@
-// /_ping, /version, /info
+// GET /_ping, GET /version and GET /info.
 #include <filesystem>
 
 #include "api/api.h"
@@ -14,13 +14,13 @@
 
 namespace panal {
 
-// The Docker release whose API version is kApiVersion. Tools compare it with their minimum Docker version. It
-// has no suffix: cAdvisor rejects a string with two version numbers, and minikube parses each part as a
-// number.
+// The Docker release that corresponds to kApiVersion. Tools compare it with their minimum Docker version. It
+// has no suffix, because cAdvisor rejects a string with two version numbers and minikube parses each part as
+// a number.
 static constexpr const char* kDockerRelease = "28.5.2";
 
 static Task<Result<>> ping(Api& api, Call& call) {
-  // The first word of each docker command, of run and exec too.
+  // Every docker command starts with a ping, so a container start or an exec may follow.
   api.deps().containers.runtime().prepare_for_start();
   call.http.add_header("Builder-Version", "2");
   call.http.add_header("Cache-Control", "no-cache, no-store, must-revalidate");
@@ -90,7 +90,7 @@ static Json registry_config(const RegistryOptions& options) {
                     {"Mirrors", mirrors.empty() ? Json(nullptr) : Json(mirrors)}};
 }
 
-// As Docker shows it: without the name and the password that may stand in the address.
+// Returns a proxy variable with its user name and password masked, as Docker does.
 static std::string redacted_proxy_variable(const char* name) {
   const char* value = std::getenv(name);
   std::string out = value ? value : "";
@@ -132,7 +132,7 @@ static Json warnings_json(const SystemInfo& system, bool forwarding,
   return warnings.empty() ? Json(nullptr) : to_json(warnings);
 }
 
-// The warnings that come and go while the daemon runs.
+// Returns the warnings that can change while the daemon runs.
 static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   std::vector<std::string> warnings = deps.networks.kernel().warnings();
   for (const auto& warning : deps.networks.mesh_ports().warnings()) warnings.push_back(warning);
@@ -184,7 +184,7 @@ static JsonObject runtimes_json(const NamedRuntimes& runtimes) {
 }
 
 static void adapt_to_api_version(int minor, JsonObject& info) {
-  if (minor < 25)  // "name=seccomp,profile=builtin" was "seccomp"
+  if (minor < 25)  // Older versions report "name=seccomp,profile=builtin" as "seccomp".
     for (Json& option : info["SecurityOptions"].get_array())
       option = split(str(option).substr(5), ',').front();
   if (minor < 49) {

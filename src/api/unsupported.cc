@@ -1,4 +1,5 @@
-// Routes of the specification that are not there yet: each says so by name, none is "page not found".
+// Routes of the Docker API that Panal does not implement. Each names the missing feature instead of
+// responding with "page not found".
 #include "api/api.h"
 
 namespace panal {

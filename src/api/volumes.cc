@@ -1,4 +1,4 @@
-// Volumes.
+// The /volumes routes.
 #include "api/api.h"
 #include "api/body.h"
 #include "base/text.h"
@@ -63,7 +63,7 @@ static Task<Result<>> inspect_volume(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// Only cluster volumes can be changed, and there are none.
+// Only cluster volumes can be updated, and Panal has none. The errors are Docker's.
 static Task<Result<>> update_volume(Api& api, Call& call) {
   const SwarmNode* swarm = api.deps().swarm;
   if (!swarm || !swarm->manager())
@@ -90,9 +90,10 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"all", "label", "label!"}));
   CO_TRY(const auto all_filter, filters.get_bool("all"));
-  const bool all =
-      all_filter.value_or(api_minor_version(call.request()) < 42);  // those knew no "all" and removed all
-  std::vector<Volume> candidates;  // as in Docker, none with driver options: their data is usually elsewhere
+  // Before API 1.42, there was no "all" filter and a prune also removed named volumes.
+  const bool all = all_filter.value_or(api_minor_version(call.request()) < 42);
+  // Like Docker, skip volumes with driver options. Their data is usually stored elsewhere.
+  std::vector<Volume> candidates;
   for (const auto& [name, volume] : deps.volumes.all())
     if ((all || volume.anonymous) && volume.options.empty() &&
         deps.containers.containers_using_volume(name).empty() && filters.matches_prune_labels(volume.labels))
@@ -101,7 +102,8 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
   int64_t reclaimed = 0;
   for (const auto& volume : candidates) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
-    if (!deps.containers.containers_using_volume(volume.name).empty()) continue;  // taken meanwhile
+    if (!deps.containers.containers_using_volume(volume.name).empty())
+      continue;  // A container has started to use it.
     auto removed = co_await deps.volumes.remove(volume.name, true);
     if (removed) {
       deleted.push_back(Json(volume.name));

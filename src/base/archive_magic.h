@@ -1,4 +1,4 @@
-// Tells a build context from a plain Dockerfile.
+// Distinguishes an archived build context from a plain Dockerfile.
 #pragma once
 #include <algorithm>
 #include <string_view>
@@ -7,7 +7,7 @@ namespace panal {
 
 constexpr size_t kArchiveMagicBytes = 512;
 
-/// Whether data that begins with these kArchiveMagicBytes is a tar archive, plain or compressed.
+// Returns true if `header`, the first kArchiveMagicBytes of a file, starts a plain or compressed tar archive.
 inline bool is_archive(std::string_view header) {
   constexpr std::string_view kCompressed[] = {"\x1f\x8b", "BZh", "\3757zXZ", "\x28\xb5\x2f\xfd"};
   return (header.size() > 262 && header.substr(257, 5) == "ustar") ||

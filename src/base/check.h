@@ -1,5 +1,5 @@
-// Programmer errors. CHECK stays on in release and ends the process with the state that broke it; containers
-// outlive the daemon, so ending is safe and going on is not.
+// Assertions for programmer errors. CHECK is enabled in release builds and aborts the process. Containers
+// outlive the daemon, so aborting is safer than continuing with a broken invariant.
 #pragma once
 #include <cstdio>
 #include <cstdlib>

@@ -57,7 +57,8 @@ Result<> restore_masked_mode(int fd, const std::string& path, int mode) {
   struct stat info{};
   if (::fstat(fd, &info) != 0) return fail(sys_error(errno, "stat", path));
   const auto wanted_mode = static_cast<mode_t>(mode);
-  if ((info.st_mode & wanted_mode) == wanted_mode) return {};  // so it is where a file system knows no modes
+  // This also covers file systems that do not support modes.
+  if ((info.st_mode & wanted_mode) == wanted_mode) return {};
   if (::fchmod(fd, wanted_mode | (info.st_mode & 07000)) != 0) return fail(sys_error(errno, "chmod", path));
   return {};
 }
@@ -104,7 +105,8 @@ namespace {
 
 constexpr size_t kMaxOpenDirectories = 32;
 
-// However deep a tree is that somebody hostile has made, its removal takes few descriptors and little memory.
+// Removes a directory tree with a bounded number of descriptors and bounded memory, because a container can
+// create a tree of any depth. `levels_` holds the open directories from the top to the current one.
 class TreeRemover {
  public:
   explicit TreeRemover(const std::string& path) : path_(path) {}
@@ -124,7 +126,7 @@ class TreeRemover {
 
   const std::string& path_;
   std::vector<Level> levels_;
-  bool has_moved_entries_ = false;  // something came to the top since it was read from its start
+  bool has_moved_entries_ = false;  // The top directory has gained entries since it was last rewound.
   uint64_t next_name_ = 0;
 };
 
@@ -154,8 +156,8 @@ Result<> TreeRemover::remove_entry(const dirent& entry) {
   return levels_.size() < kMaxOpenDirectories ? enter_directory(name) : move_to_top(name);
 }
 
-// What lies too deep goes to the top, and its turn comes there. A name that is taken there is passed over: a
-// folder is never renamed over a file or over one that is not empty.
+// Moves a directory that is too deep to the top, where a later pass removes it. Names that are in use are
+// skipped, because rename never replaces a file or a non-empty directory with a directory.
 Result<> TreeRemover::move_to_top(const char* name) {
   for (;;) {
     const std::string new_name = std::to_string(next_name_++);
@@ -167,6 +169,8 @@ Result<> TreeRemover::move_to_top(const char* name) {
   return {};
 }
 
+// Removes the current directory, which is now empty. The top directory is read again first if entries were
+// moved into it.
 Result<> TreeRemover::leave_directory() {
   if (levels_.size() > 1) {
     const Level finished = std::move(levels_.back());
@@ -188,7 +192,7 @@ Result<> TreeRemover::run() {
   if (Fd fd(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)); fd)
     if ((top = ::fdopendir(fd.get()))) fd.release();
   if (!top && errno == ENOENT) return {};
-  if (!top && errno == ENOTDIR)  // a file, a link, or one of them on the way
+  if (!top && errno == ENOTDIR)  // The path, or one of its parents, is a file or a symlink.
     return ::unlink(path_.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR ? Result<>{} : errno_error("");
   if (!top) return errno_error("");
   levels_.push_back({{top, ::closedir}, ""});

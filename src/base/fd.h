@@ -1,4 +1,6 @@
-// Fd owns one file descriptor and closes it.
+// An owning file descriptor and blocking file system operations. An error names the system call and the path.
+//
+// Functions with a `mode` parameter apply it regardless of the umask. By default, only the owner has access.
 #pragma once
 #include <unistd.h>
 
@@ -11,6 +13,7 @@
 
 namespace panal {
 
+// Owns one file descriptor and closes it on destruction.
 class Fd {
  public:
   Fd() = default;
@@ -36,28 +39,30 @@ class Fd {
   int fd_ = -1;
 };
 
-/// A pipe with both ends close-on-exec: {read, write}.
+// Creates a pipe and returns its read and write ends. Both are close-on-exec.
 Result<std::pair<Fd, Fd>> make_pipe();
 
-/// Whole small file, at most `limit_bytes`; more is an error.
+// Reads a whole file. Fails with kTooLarge if it exceeds `limit_bytes`.
 Result<std::string> read_file(const std::string& path, size_t limit_bytes = 16 << 20);
-/// Everything until end of file from an open descriptor.
+// Reads from a descriptor until end of file.
 Result<std::string> read_all(int fd, size_t limit_bytes = 16 << 20);
 Result<> write_all(int fd, std::string_view data);
-/// Modes that let others in are named by the caller, and hold whatever the process' umask says.
-/// Writes beside the target, syncs, renames: after a crash the old or the new content stands, never half.
+// Writes a temporary file, syncs it and renames it to `path`. After a crash, the file has either its old or
+// its new content.
 Result<> write_file_atomic(const std::string& path, std::string_view data, int mode = 0600);
-/// Plain write for kernel files (sysctl, cgroup) and files that need no durability.
+// Writes a file in place, without syncing. Suits kernel files (sysctl, cgroup) and files that need not be
+// durable.
 Result<> write_file(const std::string& path, std::string_view data, int mode = 0600);
-/// mkdir -p.
+// Creates a directory and its missing parents, like mkdir -p.
 Result<> make_dirs(const std::string& path, int mode = 0700);
-/// What the umask has left out of the mode of a file or folder that was just made. Bits that a folder has
-/// from the one above stay.
+// Restores the bits of `mode` that the umask removed from a newly created file or directory. Special bits
+// that a directory inherited from its parent, such as setgid, are preserved.
 Result<> restore_masked_mode(int fd, const std::string& path, int mode);
-/// rm -rf of a tree of any depth; follows no symlink and leaves what is mounted as it is, which is an error.
+// Removes a tree of any depth, like rm -rf. It does not follow symlinks, and it fails at a mount point
+// instead of entering it.
 Result<> remove_tree(const std::string& path);
 bool exists(const std::string& path);
-/// Names in a folder, sorted; empty when there is none.
+// Returns the sorted names in a directory, or nothing if it cannot be read.
 std::vector<std::string> list_dir(const std::string& path);
 
 }  // namespace panal

@@ -20,7 +20,7 @@ struct TempDirectory {
 
 }  // namespace
 
-TEST_CASE("an Fd closes once and moves its number") {
+TEST_CASE("Fd transfers ownership on move and closes on reset") {
   auto pipe_ends = make_pipe();
   REQUIRE(pipe_ends.has_value());
   Fd read = std::move(pipe_ends->first), write = std::move(pipe_ends->second);
@@ -34,7 +34,7 @@ TEST_CASE("an Fd closes once and moves its number") {
   CHECK(read_all(read.get()).value() == "hello");
 }
 
-TEST_CASE("a mode that is named holds whatever the umask says") {
+TEST_CASE("an explicit mode applies regardless of the umask") {
   TempDirectory dir;
   const auto mode = [](const std::string& path) {
     struct stat s{};
@@ -58,7 +58,7 @@ TEST_CASE("a mode that is named holds whatever the umask says") {
   CHECK(mode(dir.path + "/a") == 02775);
 }
 
-TEST_CASE("files: whole, limited, atomic") {
+TEST_CASE("files are written atomically and read up to a limit") {
   TempDirectory dir;
   const std::string path = dir.path + "/a";
   CHECK(read_file(path).error().message == "open " + path + ": no such file or directory");
@@ -74,7 +74,7 @@ TEST_CASE("files: whole, limited, atomic") {
   CHECK(!write_file_atomic(dir.path + "/no/such", "x").has_value());
 }
 
-TEST_CASE("folders are made with all above and removed without following links") {
+TEST_CASE("directories are created with their parents and removed without following symlinks") {
   TempDirectory dir;
   REQUIRE(make_dirs(dir.path + "/a/b/c").has_value());
   REQUIRE(make_dirs(dir.path + "/a/b/c/").has_value());

@@ -1,5 +1,5 @@
-// Modes of files as Docker's API and BuildKit's protocol have them: Go's bits for the kind of a file, Unix's
-// for what may be done with it.
+// Converts between Unix st_mode values and Go's fs.FileMode, which the Docker API and BuildKit's protocol
+// use. The two have the same permission bits, but different type and special bits.
 #pragma once
 #include <cstdint>
 

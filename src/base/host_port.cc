@@ -24,7 +24,7 @@ std::optional<HostPort> parse_host_port(std::string_view text, uint16_t default_
     out.host = text.substr(1, end - 1);
     rest = text.substr(end + 1);
   } else if (std::ranges::count(text, ':') > 1) {
-    out.host = text;  // IPv6 alone
+    out.host = text;  // an IPv6 address without a port
   } else {
     out.host = text.substr(0, text.find(':'));
     rest = text.substr(out.host.size());
@@ -37,7 +37,7 @@ std::optional<HostPort> parse_host_port(std::string_view text, uint16_t default_
 }
 
 static bool parse_ip_bytes(const std::string& text, std::array<unsigned char, 16>& bytes) {
-  if (text.contains('\0')) return false;  // it would end there for inet_pton
+  if (text.contains('\0')) return false;  // inet_pton would stop at the NUL.
   return ::inet_pton(AF_INET, text.c_str(), bytes.data()) == 1 ||
          ::inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1;
 }

@@ -5,7 +5,7 @@
 
 namespace panal {
 
-TEST_CASE("an address may be written with and without its port, in every family") {
+TEST_CASE("parse_host_port accepts names and both IP families, with an optional port") {
   const auto normalize = [](std::string_view text) {
     const auto address = parse_host_port(text, 2377);
     return address ? address->text() : "none";
@@ -20,7 +20,7 @@ TEST_CASE("an address may be written with and without its port, in every family"
     CHECK(normalize(invalid) == "none");
 }
 
-TEST_CASE("an address that stands for all of them is told from one address") {
+TEST_CASE("the unspecified address is distinguished from other addresses") {
   CHECK(is_unspecified_ip("0.0.0.0"));
   CHECK(is_unspecified_ip("::"));
   CHECK(is_unspecified_ip("0:0::0"));

@@ -43,7 +43,7 @@ Result<Fd> open_file_in_root(int root, const std::string& path) {
   return fd;
 }
 
-// Where the symlink `parent`/`name` leads; nothing: it is none.
+// Returns the target of the symlink `parent`/`name`, or nullopt if it is not a symlink.
 static std::optional<std::string> link_target(int root, const std::string& parent, const std::string& name) {
   const auto dir = open_in_root(root, parent, O_PATH | O_DIRECTORY);
   char text[PATH_MAX];
@@ -53,10 +53,10 @@ static std::optional<std::string> link_target(int root, const std::string& paren
   return target[0] == '/' ? target : parent + "/" + target;
 }
 
-// What of `path` was made or is there.
+// Creates the missing components of `path` and returns the normalized path.
 static Result<std::string> make_path_components(
     int root, const std::string& path,
-    int links_left = 40) {  // so many links follow one another in the kernel
+    int links_left = 40) {  // the kernel's limit for nested symlinks
   std::string prefix;
   for (const auto& component : split(path, '/')) {
     if (component.empty() || component == ".") continue;

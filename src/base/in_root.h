@@ -1,5 +1,5 @@
-// Opening files below a folder that somebody hostile may be changing meanwhile: what a chroot there would
-// see, and nothing else.
+// Opens files below a root directory that an untrusted process may be modifying concurrently. Paths resolve
+// as they would in a chroot, so nothing outside the root is reachable.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -8,16 +8,17 @@
 
 namespace panal {
 
-/// openat2 with RESOLVE_ flags; errno says why not. A rename elsewhere while ".." is looked up makes the
-/// kernel unsure: it is asked again.
+// Calls openat2 with the given RESOLVE_* flags, and sets errno on failure. Retries on EAGAIN, which the
+// kernel returns if a concurrent rename races with the lookup of "..".
 Fd open_resolved(int dir, const std::string& path, uint64_t flags, uint64_t resolve);
 Result<Fd> open_root(const std::string& path);
-/// Opens `path` below the folder `root` (openat2, RESOLVE_IN_ROOT): neither a symlink nor ".." leads out.
+// Opens `path` below the directory `root`. Neither a symlink nor ".." can escape it.
 Result<Fd> open_in_root(int root, const std::string& path, uint64_t flags);
-/// A regular file, for reading. Anything else is refused without having been opened: opening a device may act
-/// on it.
+// Opens a regular file for reading. Other file types are rejected before they are opened, because opening a
+// device can have side effects.
 Result<Fd> open_file_in_root(int root, const std::string& path);
-/// mkdir -p, also where a dangling symlink leads; the folder itself (O_PATH).
+// Creates a directory and its parents, including the targets of dangling symlinks. Returns an O_PATH
+// descriptor.
 Result<Fd> make_dirs_in_root(int root, const std::string& path);
 
 }  // namespace panal

@@ -33,7 +33,7 @@ struct TestRoot {
 
 }  // namespace
 
-TEST_CASE("a root is not left by symlinks or dots") {
+TEST_CASE("symlinks and parent references cannot escape the root") {
   TestRoot root;
   CHECK(root.read("/etc/passwd").value() == "of the container");
   CHECK(root.read("../../etc/passwd").value() == "of the container");
@@ -52,7 +52,7 @@ TEST_CASE("only regular files are opened") {
   CHECK(root.read("etc").error().message == "etc: not a regular file");
 }
 
-TEST_CASE("folders are made inside the root only") {
+TEST_CASE("directories are created only inside the root") {
   TestRoot root;
   REQUIRE(make_dirs_in_root(root.fd.get(), "/a/b/../c").has_value());
   CHECK(exists(root.path + "/root/a/c"));

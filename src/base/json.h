@@ -1,11 +1,15 @@
-// JSON for codecs. A type declares its fields once:
+// JSON encoding and decoding. A type declares its fields once, and both JsonWriter and JsonReader use that
+// declaration:
 //
-//   template <class A> void fields(A& a, Resources& r) { a("NanoCPUs", r.nano_cpus); a.opt("Pids", r.pids); }
+//   template <class A>
+//   void fields(A& a, Resources& r) {
+//     a("NanoCPUs", r.nano_cpus);  // Always written.
+//     a.opt("Pids", r.pids);       // Omitted if blank.
+//     a.reject("Swappiness");      // An error if the input sets it.
+//   }
 //
-// and is both written (JsonWriter) and read (JsonReader) from that declaration. `a(...)` is always written,
-// `a.opt` only when it differs from the default. A reader collects the first error with its path;
-// `a.refuse(name, why)` turns a non-empty field into an error that names it, so that no option is accepted
-// and ignored. Include this header in .cc files only (it brings Boost.JSON).
+// The reader reports the first error with the path of its field. Rejecting unsupported fields ensures that no
+// option is accepted and then ignored. This header includes Boost.JSON, so avoid it in other headers.
 #pragma once
 #include <boost/json.hpp>
 
@@ -29,16 +33,17 @@ using JsonObject = boost::json::object;
 using JsonArray = boost::json::array;
 
 inline std::string_view sv(const boost::json::string& s) { return {s.data(), s.size()}; }
+// Returns the value of a string, or "" for any other type.
 inline std::string str(const Json& value) {
   return value.is_string() ? std::string(sv(value.get_string())) : std::string();
 }
 
-/// Parses with limits on depth (64); the message is what Docker's decoder would make of a broken body.
+// Parses a document with at most 64 levels of nesting. Syntax errors have the same text as in Docker.
 Result<Json> parse_json(std::string_view text);
 std::string dump(const Json& value);
-/// A field of that name, or else of the last that differs in upper and lower case only, as in Go; else null.
+// Returns the named field, or null. Like Go's decoder, it falls back to the last case-insensitive match.
 const Json* find_field(const JsonObject& object, std::string_view name);
-/// null, false, 0, "", [], {} and objects of nothing else.
+// Returns true for null, false, 0, "", [], and objects that contain only such values.
 bool is_blank(const Json& value);
 
 }  // namespace panal

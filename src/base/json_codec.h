@@ -1,4 +1,5 @@
-// The two codecs of base/json.h, which includes this file.
+// JsonWriter and JsonReader, which visit a type's fields() declaration. Include base/json.h instead of this
+// header.
 #pragma once
 #include <cmath>
 #include <concepts>
@@ -8,6 +9,7 @@
 
 namespace panal {
 
+// An enum that is encoded as a string through name_of() and from_name().
 template <class E>
 concept NamedEnum = std::is_enum_v<E> && requires(E e, std::string_view s) {
   { name_of(e) } -> std::convertible_to<std::string_view>;
@@ -23,7 +25,7 @@ class JsonWriter {
   void operator()(std::string_view key, T& value);
   template <class T>
   void opt(std::string_view key, T& value) {
-    // {"80/tcp": {}} says something, and so does an optional that holds a zero.
+    // A map such as {"80/tcp": {}} and an optional that holds zero look blank, but they carry information.
     if constexpr (requires { typename T::mapped_type; }) {
       if (!value.empty()) out_[key] = encode(value);
     } else if constexpr (requires { value.has_value(); }) {
@@ -63,12 +65,12 @@ class JsonReader {
   void opt(std::string_view key, T& value) {
     (*this)(key, value);
   }
-  /// A field known to Docker that Panal does not support: anything but "not asked for" is an error naming it.
-  /// An object asks, also an empty one: {"GlobalJob": {}}.
+  // Fails if the input sets a Docker field that Panal does not support. A blank value counts as unset, but
+  // any object counts as set, as in {"GlobalJob": {}}.
   void reject(std::string_view key, std::string_view reason = {});
-  /// The same of a number where 0 is a wish, too: only null says nothing.
+  // Like reject(), for a number whose zero value is meaningful. Only null counts as unset.
   void reject_if_set(std::string_view key);
-  /// The same of a map, which asks by its entries.
+  // Like reject(), for a map. An empty map counts as unset.
   void reject_if_nonempty(std::string_view key, std::string_view reason = {});
   void ignore(std::string_view) {}
 
@@ -91,7 +93,8 @@ class JsonReader {
   std::optional<Error>& error_;
 };
 
-// Outside of the classes, so that they are not inline and `extern template` keeps them out of every file.
+// These members are defined outside their classes so that they are not inline. Otherwise, `extern template`
+// could not prevent their instantiation in every file.
 template <class T>
 void JsonWriter::operator()(std::string_view key, T& value) {
   out_[key] = encode(value);
@@ -230,8 +233,8 @@ void JsonReader::decode(const Json& v, T& value, const std::string& path) {
   PANAL_JSON_VALUE(extern, std::map<std::string, std::string>)
 PANAL_JSON_VALUES(extern)
 
-/// A type whose fields() many files need: PANAL_JSON(extern, T) after its declaration, PANAL_JSON(, T) in one
-/// .cc file.
+// Compiles the fields() of a widely used type only once. Put PANAL_JSON(extern, T) after its declaration, and
+// PANAL_JSON(, T) in one .cc file.
 #define PANAL_JSON(extern, T)                   \
   extern template void fields(JsonWriter&, T&); \
   extern template void fields(JsonReader&, T&);

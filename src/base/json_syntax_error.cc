@@ -116,7 +116,7 @@ class JsonScanner {
     }
     return reject("");
   }
-  /// Past its beginning, and past its end when that follows at once.
+  // Consumes the opening bracket. If the closing bracket follows, consumes it and returns true.
   bool consume_if_empty(char end) {
     ++position_;
     skip_space();
@@ -144,7 +144,7 @@ class JsonScanner {
       if (!has_next_element(']', "after array element")) return closed_;
     }
   }
-  /// A comma: there is another; else it is closed, or wrong.
+  // Consumes a comma and returns true. Otherwise, `closed_` distinguishes a closing bracket from an error.
   bool has_next_element(char end, std::string_view context) {
     skip_space();
     closed_ = peek() == end;

@@ -1,11 +1,11 @@
-// What Go's JSON decoder would say of a text that is no JSON: Docker's clients and tests know its words.
+// Describes JSON syntax errors with the messages of Go's decoder, which Docker's clients and tests expect.
 #pragma once
 #include <string>
 #include <string_view>
 
 namespace panal {
 
-/// Of the first value in `text`; empty: nothing is wrong with it.
+// Returns the error in the first value of `text`, or "" if that value is valid or is only nested too deeply.
 std::string json_syntax_error(std::string_view text);
 
 }  // namespace panal

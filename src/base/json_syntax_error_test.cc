@@ -6,7 +6,7 @@
 
 namespace panal {
 
-TEST_CASE("what is wrong with a text, in the words of Go's decoder") {
+TEST_CASE("JSON syntax errors match those of Go's decoder") {
   struct Case {
     const char *text, *message;
   };
@@ -37,7 +37,7 @@ TEST_CASE("what is wrong with a text, in the words of Go's decoder") {
                         {"{\"a\": [{}, [], \"\\u00e4\\n\", -1.5e+3, true, false, null]} rest", ""}})
     CHECK_MESSAGE(json_syntax_error(c.text) == c.message, std::string(c.text)
                                                               << " -> " << json_syntax_error(c.text));
-  CHECK(json_syntax_error(std::string(100, '[')).empty());  // too deep is another complaint
+  CHECK(json_syntax_error(std::string(100, '[')).empty());  // The parser reports excessive nesting itself.
   CHECK(parse_json("{\"a\" 1}").error().message == "invalid JSON: invalid character '1' after object key");
   CHECK(parse_json("{} {}").error().message == "invalid JSON: unexpected content after JSON");
   CHECK(parse_json(std::string(100, '[')).error().message.starts_with("invalid JSON: "));

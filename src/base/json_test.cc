@@ -43,7 +43,7 @@ std::string error_of(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("fields are read, written and left at their default") {
+TEST_CASE("fields round-trip, and absent fields keep their defaults") {
   Outer outer;
   outer.text = "a\"\\\n\t\x01";
   outer.maybe = 0;
@@ -74,7 +74,7 @@ TEST_CASE("an error names the field by its path") {
   CHECK(error_of("{\"List\":{}}") == "invalid JSON: field List must be an array");
 }
 
-TEST_CASE("a refused field is an error unless it asks for nothing") {
+TEST_CASE("a rejected field is an error unless it is blank") {
   CHECK(error_of("{\"Exotic\":7}") == "Exotic is not supported yet: not today");
   for (const auto* blank : {"null", "0", "false", "\"\"", "[]"})
     CHECK(error_of("{\"Exotic\":" + std::string(blank) + "}") == "");
@@ -87,7 +87,7 @@ TEST_CASE("a refused field is an error unless it asks for nothing") {
   CHECK((decode_json<Outer>("{\"Exotic\":[0]}").error().code == Code::kUnsupported));
 }
 
-TEST_CASE("broken and too deep texts are refused") {
+TEST_CASE("malformed and deeply nested JSON is rejected") {
   for (const auto* text : {"", "{", "{}x", "{\"a\":}", "nul", "\"\xff\"", "{'a':1}"})
     CHECK_MESSAGE(!parse_json(text).has_value(), std::string(text));
   CHECK(parse_json(std::string(60, '[') + std::string(60, ']')).has_value());

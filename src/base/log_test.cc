@@ -18,7 +18,7 @@ TEST_CASE("lines of the log") {
         "{\"time\":\"T\",\"level\":\"warning\",\"msg\":\"ready\",\"version\":\"0.1.0\"}\n");
 }
 
-TEST_CASE("what somebody else said cannot break a line") {
+TEST_CASE("untrusted values cannot break a log line") {
   CHECK(text("msg=\"failed\" error=\"open \"/x\": no\" id=7") ==
         "time=\"T\" level=info msg=\"failed\" error=\"open \\\"/x\\\": no\" id=7\n");
   CHECK(json("msg=\"failed\" error=\"two\nlines \\ \x01\"") ==

@@ -1,15 +1,15 @@
-// Paths as text; nothing looks at a disk.
+// Lexical operations on paths and names. They do not access the file system.
 #pragma once
 #include <string>
 #include <string_view>
 
 namespace panal {
 
-/// "./a//b/../c/" -> "a/c"; never above the root.
+// Normalizes a path and makes it relative: "./a//b/../c/" becomes "a/c". ".." never leaves the root.
 std::string clean_path(std::string_view path);
 
-/// Whether a name that somebody gives may become a file's. Docker's rule for containers, volumes and the
-/// like: [a-zA-Z0-9][a-zA-Z0-9_.-]+; `least` characters.
+// Returns true if a user-supplied name is safe as a file name. This is Docker's rule for containers and
+// volumes, [a-zA-Z0-9][a-zA-Z0-9_.-]*, with a length from `min_length` to 255.
 bool is_valid_name(std::string_view name, size_t min_length = 2);
 
 }  // namespace panal

@@ -4,14 +4,14 @@
 
 namespace panal {
 
-TEST_CASE("paths are made plain") {
+TEST_CASE("clean_path normalizes paths") {
   CHECK(clean_path("./a//b/../c/") == "a/c");
   CHECK(clean_path("../../a") == "a");
   CHECK(clean_path("/") == "");
   CHECK(clean_path("/a//b/./c/") == "a/b/c");
 }
 
-TEST_CASE("a name that becomes a path names one file in its folder") {
+TEST_CASE("a valid name is a single path component") {
   for (const char* name : {"lab", "a1", "my_lab-2.0", "A-"}) CHECK_MESSAGE(is_valid_name(name), name);
   for (const char* name :
        {"", "a", ".", "..", "../x", "a/b", "/", "/etc", ".hidden", "-f", "_x", "a b", "a\n", "\xc3\xa4x"})

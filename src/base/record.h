@@ -1,6 +1,6 @@
-// A large record's copies, moves and destructor, compiled once and not in every file that uses it:
-// PANAL_RECORD(T) stands in the struct, PANAL_RECORD_MEMBERS(T) in one .cc file. The price: T is no
-// aggregate, T{.a = 1} does not compile.
+// Compiles the copy, move and destructor of a large struct once instead of in every file that uses it. Put
+// PANAL_RECORD(T) in the struct and PANAL_RECORD_MEMBERS(T) in one .cc file. T is then not an aggregate, so
+// designated initializers do not compile.
 #pragma once
 
 #define PANAL_RECORD(T)       \

@@ -32,7 +32,7 @@ struct LowDescriptorLimit {
   ~LowDescriptorLimit() { (void)::setrlimit(RLIMIT_NOFILE, &original); }
 };
 
-// Folders in each other; every tenth has a second one, a file and a link, too.
+// Creates nested directories. Every tenth also holds a second directory, a file and a symlink.
 void make_deep_tree(const std::string& path, int levels) {
   REQUIRE(make_dirs(path).has_value());
   Fd current(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
@@ -50,17 +50,17 @@ void make_deep_tree(const std::string& path, int levels) {
 
 }  // namespace
 
-TEST_CASE("a tree 20,000 folders deep is removed with few descriptors") {
+TEST_CASE("a tree 20,000 directories deep is removed with few descriptors") {
   TempDirectory dir;
   make_deep_tree(dir.path + "/tree", 20000);
-  make_deep_tree(dir.path + "/tree/0", 100);  // where it would move things
+  make_deep_tree(dir.path + "/tree/0", 100);  // Occupy names that remove_tree() would use.
   REQUIRE(write_file(dir.path + "/tree/1", "x").has_value());
   const LowDescriptorLimit low_limit;
   REQUIRE(remove_tree(dir.path + "/tree").has_value());
   CHECK(!exists(dir.path + "/tree"));
 }
 
-TEST_CASE("removing: a file, a link by itself, nothing, what is in the way") {
+TEST_CASE("remove_tree handles files, symlinks, missing paths and errors") {
   TempDirectory dir;
   REQUIRE(make_dirs(dir.path + "/kept/in").has_value());
   REQUIRE(::symlink((dir.path + "/kept").c_str(), (dir.path + "/link").c_str()) == 0);
@@ -72,7 +72,7 @@ TEST_CASE("removing: a file, a link by itself, nothing, what is in the way") {
   CHECK(remove_tree("/proc/self/fdinfo").error().message.starts_with("remove /proc/self/fdinfo/"));
 }
 
-TEST_CASE("what is mounted in a tree is not removed") {
+TEST_CASE("remove_tree does not enter a mount point") {
   TempDirectory dir;
   REQUIRE(make_dirs(dir.path + "/tree/a/mount").has_value());
   REQUIRE(make_dirs(dir.path + "/other/kept").has_value());

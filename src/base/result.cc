@@ -15,7 +15,7 @@ Error sys_error(int err, std::string_view call, std::string_view object) {
   std::string message(call);
   if (!object.empty()) message.append(" ").append(object);
   message.append(": ");
-  // strerror starts with a capital; ours are lower-case sentences, like Go's.
+  // strerror capitalizes its text, but Panal's messages are lower-case, like Go's.
   std::string reason = text;
   if (reason.size() > 1 && reason[1] >= 'a' && reason[1] <= 'z')
     reason[0] = static_cast<char>(reason[0] | 0x20);

@@ -1,5 +1,6 @@
-// Operating errors. An Error is a code, a lower-case sentence without full stop, and context prepended on
-// the way up. Where a client parses a message, the message is Docker's. One table maps codes to HTTP status.
+// Operational errors. An Error has a code and a lower-case message without a final period, and callers
+// prepend context with wrap(). A message that clients parse has the same text as in Docker. http_status()
+// maps each code to an HTTP status.
 #pragma once
 #include <expected>
 #include <string>
@@ -8,18 +9,18 @@
 namespace panal {
 
 enum class Code {
-  kInvalid,       // 400 the request is wrong
+  kInvalid,       // 400: the request is malformed
   kUnauthorized,  // 401
   kForbidden,     // 403
   kNotFound,      // 404
-  kConflict,      // 409 state stands against it
+  kConflict,      // 409: the current state does not allow it
   kTooLarge,      // 413
-  kNotModified,   // 304 already so
+  kNotModified,   // 304: the object is already in that state
   kInternal,      // 500
-  kUnsupported,   // 501 named, not there yet
-  kUnavailable,   // 503 not now: no leader, not in a swarm, no quorum
-  kTimeout,       // 500 a deadline passed
-  kCancelled,     // 500 the asker is gone or the daemon stops
+  kUnsupported,   // 501: a known feature is not implemented
+  kUnavailable,   // 503: no swarm, no leader or no quorum
+  kTimeout,       // 500: a deadline has passed
+  kCancelled,     // 500: the client has left or the daemon is stopping
 };
 
 struct Error {
@@ -35,13 +36,13 @@ inline std::unexpected<Error> fail(Code code, std::string message) {
 }
 inline std::unexpected<Error> fail(Error error) { return std::unexpected(std::move(error)); }
 
-/// Prepends context: "load image: open /x: no such file or directory".
+// Prepends context, as in "load image: open /x: no such file or directory".
 inline Error wrap(std::string_view context, Error error) {
   error.message = std::string(context) + ": " + error.message;
   return error;
 }
 
-/// "CALL OBJECT: strerror", mapping the errno values that callers tell apart.
+// Builds the error "CALL OBJECT: strerror". The errno values that callers distinguish get their own codes.
 Error sys_error(int err, std::string_view call, std::string_view object = {});
 
 int http_status(Code code);
@@ -54,7 +55,8 @@ int http_status(Code code);
   auto tmp = (__VA_ARGS__);                              \
   if (!tmp) ret std::unexpected(std::move(tmp.error())); \
   decl = std::move(*tmp)
-/// TRY(auto x, expr): unwraps a Result or returns its error from this function.
+// TRY(auto x, expr) unwraps a Result, or returns its error from the enclosing function. TRYV(expr) discards
+// the value. The CO_ variants are for coroutines.
 #define TRY(decl, ...) PANAL_TRY_IMPL(return, PANAL_CAT(try_, __LINE__), decl, __VA_ARGS__)
 #define CO_TRY(decl, ...) PANAL_TRY_IMPL(co_return, PANAL_CAT(try_, __LINE__), decl, __VA_ARGS__)
 #define TRYV(...) \

@@ -15,7 +15,7 @@ TEST_CASE("system errors name call, object and reason as Go does") {
   CHECK((sys_error(EPERM, "chown").code == Code::kInternal));
 }
 
-TEST_CASE("context goes in front and TRY hands errors on") {
+TEST_CASE("wrap prepends context and TRY propagates errors") {
   CHECK(wrap("load", Error{Code::kConflict, "busy"}).message == "load: busy");
   CHECK((wrap("load", Error{Code::kConflict, "busy"}).code == Code::kConflict));
   const auto half = [](int n) -> Result<int> {

@@ -1,10 +1,11 @@
-// Making files as somebody else without giving up root's powers.
+// Creates files on behalf of another user without giving up root's capabilities.
 #pragma once
 #include <cstdint>
 
 namespace panal {
 
-/// While it lives, what this thread makes belongs to this user and group. Root's powers stay. 0: as ever.
+// Sets the file system UID and GID of the calling thread for the lifetime of the object, so that new files
+// belong to that user and group. A UID of 0 changes nothing.
 class ScopedFsUser {
  public:
   ScopedFsUser(uint32_t uid, uint32_t gid);

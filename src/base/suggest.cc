@@ -6,10 +6,10 @@
 
 namespace panal {
 
-static constexpr size_t kMaxWordLength = 64;  // nobody mistypes more, and the work grows with its square
+static constexpr size_t kMaxWordLength = 64;  // The comparison takes quadratic time.
 static constexpr size_t kRejectedDistance = 3;
 
-// How many letters differ: insertions, deletions, replacements.
+// Returns the Levenshtein distance: the number of insertions, deletions and substitutions.
 static size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<size_t> row(b.size() + 1);
   for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
@@ -27,8 +27,7 @@ static size_t edit_distance(std::string_view a, std::string_view b) {
 std::string closest_match(std::string_view word, std::span<const std::string> candidates) {
   if (word.empty() || word.size() > kMaxWordLength) return "";
   std::string best;
-  std::pair<size_t, bool> best_score{kRejectedDistance,
-                                     false};  // of equally near ones that with the same first letter
+  std::pair<size_t, bool> best_score{kRejectedDistance, false};  // A tie prefers the same first letter.
   for (const auto& candidate : candidates) {
     if (candidate == word) return "";
     if (candidate.empty() || candidate.size() >= word.size() + kRejectedDistance ||

@@ -1,4 +1,4 @@
-// "(did you mean RUN?)": what was probably meant by a word that is none of those that count.
+// Suggests corrections for misspelled words, as in "(did you mean RUN?)".
 #pragma once
 #include <span>
 #include <string>
@@ -6,10 +6,10 @@
 
 namespace panal {
 
-/// The one among `words` that differs in fewer than three letters, and in the fewest; "": none, or the word
-/// is among them.
+// Returns the candidate with the smallest edit distance, if that is less than three. Returns "" if there is
+// none or if `word` is itself a candidate.
 std::string closest_match(std::string_view word, std::span<const std::string> candidates);
-/// " (did you mean ...?)", or nothing.
+// Returns " (did you mean X?)", or "" if no candidate is close.
 std::string did_you_mean(std::string_view word, std::span<const std::string> candidates);
 
 }  // namespace panal

@@ -1,7 +1,7 @@
-// Task<T>: a lazy coroutine for sequential protocols. It starts when awaited, resumes its awaiter when done
-// (symmetric transfer), and is owned by exactly one awaiter. Scope owns coroutines that run beside their
-// creator; whoever owns a Scope must not end before join() has returned. Single-threaded: everything here
-// runs on the event loop's thread. Exceptions do not cross a Task: one that escapes ends the process.
+// Coroutines for sequential protocols. A Task<T> is lazy: it starts when its single owner awaits it, and
+// resumes that owner by symmetric transfer. A Scope owns tasks that run concurrently with their creator.
+//
+// Everything runs on the event loop's thread. An exception that escapes a task terminates the process.
 #pragma once
 #include <coroutine>
 #include <exception>
@@ -99,7 +99,7 @@ inline Task<void> Promise<void>::get_return_object() {
 }
 }  // namespace detail
 
-/// Runs coroutines beside their creator and can wait for all of them.
+// Runs tasks concurrently with the caller. All of them must have finished before the Scope is destroyed.
 class Scope {
  public:
   Scope() = default;
@@ -107,14 +107,14 @@ class Scope {
   Scope& operator=(const Scope&) = delete;
   ~Scope() { CHECK(count_ == 0); }
 
-  /// Starts `task` now; it runs until its first wait.
+  // Starts `task` immediately and returns when it first suspends.
   void spawn(Task<void> task) {
     ++count_;
     run(this, std::move(task));
   }
   size_t size() const { return count_; }
 
-  /// Waits until every spawned task has ended.
+  // Waits until every spawned task has finished. Only one coroutine may wait at a time.
   auto join() {
     struct Awaiter {
       Scope* scope;

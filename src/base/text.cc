@@ -108,7 +108,7 @@ void append_utf8(std::string& out, uint32_t code) {
 std::string to_utf8(std::string_view in) {
   const auto first_non_ascii =
       std::ranges::find_if(in, [](char c) { return static_cast<unsigned char>(c) >= 0x80; });
-  std::string out(in.begin(), first_non_ascii);  // ASCII, which is all of most texts
+  std::string out(in.begin(), first_non_ascii);  // Most input is entirely ASCII.
   in.remove_prefix(out.size());
   while (!in.empty()) {
     const size_t length = utf8_length(in);
@@ -139,7 +139,8 @@ std::string base64_encode(std::string_view bytes) {
   return out;
 }
 
-// What each character stands for, also those of URLs. By table: a megabyte of a secret is read many times.
+// Maps each character of both alphabets to its value. A table is used because large secrets are decoded
+// often.
 static constexpr int8_t kSkipped = -1, kInvalidCharacter = -2;
 static constexpr std::array<int8_t, 256> kFromBase64 = [] {
   std::array<int8_t, 256> values;

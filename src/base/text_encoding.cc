@@ -8,7 +8,7 @@
 namespace panal {
 namespace {
 
-// Half of a pair of surrogates, and half of a unit at the end, become U+FFFD.
+// An unpaired surrogate or a trailing odd byte becomes U+FFFD.
 std::string from_utf16(std::string_view bytes, bool big_endian) {
   const auto unit = [&](size_t i) -> uint32_t {
     const auto first = static_cast<uint8_t>(bytes[i]);
@@ -30,7 +30,7 @@ std::string from_utf16(std::string_view bytes, bool big_endian) {
   return out;
 }
 
-// Latin letters in UTF-16 have a NUL beside each of them.
+// In UTF-16, every ASCII character has a NUL byte.
 bool looks_like_utf16(std::string_view bytes) {
   const std::string_view head = bytes.substr(0, 64);
   const auto nuls = static_cast<size_t>(std::ranges::count(head, '\0'));

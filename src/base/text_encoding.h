@@ -1,4 +1,4 @@
-// Text files as editors of other systems save them.
+// Decodes text files that were saved with a byte order mark or as UTF-16, as Windows editors often do.
 #pragma once
 #include <string>
 #include <string_view>
@@ -7,10 +7,11 @@
 
 namespace panal {
 
-/// Without a byte order mark, and in UTF-8 what a mark says is UTF-16. UTF-16 without one is refused by name;
-/// other bytes stay as they are.
+// Removes a byte order mark, and converts UTF-16 to UTF-8. UTF-16 without a mark is an error. Other input is
+// returned unchanged.
 Result<std::string> decode_text_file(std::string_view bytes);
-/// Where the first byte is that is no UTF-8: "line 3, column 14: byte 0xe4"; empty: nowhere.
+// Describes the first byte that is not valid UTF-8, as in "line 3, column 14: byte 0xe4". Returns "" for
+// valid text.
 std::string locate_invalid_utf8(std::string_view text);
 
 }  // namespace panal

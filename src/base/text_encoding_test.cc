@@ -6,7 +6,7 @@ namespace panal {
 
 using namespace std::string_view_literals;
 
-TEST_CASE("text is read as its byte order mark says") {
+TEST_CASE("text is decoded according to its byte order mark") {
   CHECK(decode_text_file("a\r\nb").value() == "a\r\nb");
   CHECK(decode_text_file("\xef\xbb\xbf"
                          "a")
@@ -21,14 +21,14 @@ TEST_CASE("text is read as its byte order mark says") {
   CHECK(decode_text_file("").value().empty());
 }
 
-TEST_CASE("UTF-16 without a mark is told what it is") {
+TEST_CASE("UTF-16 without a byte order mark is rejected") {
   const auto text = decode_text_file("F\0R\0O\0M\0 \0a\0"sv);
   REQUIRE(!text);
   CHECK(text.error().message == "the file is UTF-16 without a byte order mark: save it as UTF-8");
   CHECK(decode_text_file("one\0byte"sv));
 }
 
-TEST_CASE("the first byte of another encoding has a place") {
+TEST_CASE("the first invalid UTF-8 byte is located") {
   CHECK(locate_invalid_utf8("{\n\"\xc3\xa4\": \"\xe4\"}") == "line 2, column 7: byte 0xe4");
   CHECK(locate_invalid_utf8("\xc3\xa4\n").empty());
   CHECK(locate_invalid_utf8("ab\xc3") == "line 1, column 3: byte 0xc3");

@@ -8,7 +8,7 @@ namespace panal {
 
 using Strings = std::vector<std::string>;
 
-TEST_CASE("split and join are each other's reverse") {
+TEST_CASE("join reverses split") {
   CHECK(split("", ',') == Strings{""});
   CHECK(split("a,,b,", ',') == Strings{"a", "", "b", ""});
   for (const auto* text : {"", ",", "a", "a,b", ",a,,"}) CHECK(join(split(text, ','), ",") == text);
@@ -16,7 +16,7 @@ TEST_CASE("split and join are each other's reverse") {
   CHECK(trim("   ").empty());
 }
 
-TEST_CASE("base64 and URLs hold any bytes") {
+TEST_CASE("base64 and URL encoding round-trip arbitrary bytes") {
   std::mt19937 random(1);
   for (size_t size = 0; size < 70; ++size) {
     std::string bytes(size, '\0');
@@ -29,7 +29,7 @@ TEST_CASE("base64 and URLs hold any bytes") {
   CHECK(!base64_decode("a*b="));
 }
 
-TEST_CASE("url_decode takes what is whole and leaves what is not") {
+TEST_CASE("url_decode leaves incomplete escapes unchanged") {
   CHECK(url_decode("a%20b+c") == "a b+c");
   CHECK(url_decode("a+b", true) == "a b");
   CHECK(url_decode("100%") == "100%");
@@ -37,7 +37,7 @@ TEST_CASE("url_decode takes what is whole and leaves what is not") {
   CHECK(url_decode("%zz%41") == "%zzA");
 }
 
-TEST_CASE("parse_int takes the whole text or nothing") {
+TEST_CASE("parse_int rejects input that is not entirely a number") {
   CHECK(parse_int("42") == 42);
   CHECK(parse_int("-7") == -7);
   CHECK(parse_int("9223372036854775807") == INT64_MAX);
@@ -45,7 +45,7 @@ TEST_CASE("parse_int takes the whole text or nothing") {
     CHECK_MESSAGE(!parse_int(text), std::string(text));
 }
 
-TEST_CASE("glob") {
+TEST_CASE("glob_match supports * and ?") {
   CHECK(glob_match("*", ""));
   CHECK(glob_match("a*c", "abbbc"));
   CHECK(glob_match("a?c*", "abcd"));
@@ -57,7 +57,7 @@ TEST_CASE("glob") {
   CHECK(!glob_match(std::string(30, '*') + "b", std::string(3000, 'a')));
 }
 
-TEST_CASE("sizes as Docker prints and reads them") {
+TEST_CASE("sizes are formatted and parsed as in Docker") {
   CHECK(human_size(0) == "0B");
   CHECK(human_size(999) == "999B");
   CHECK(human_size(1000) == "1kB");
@@ -73,7 +73,7 @@ TEST_CASE("sizes as Docker prints and reads them") {
     CHECK_MESSAGE(!parse_bytes(text), std::string(text));
 }
 
-TEST_CASE("to_utf8 keeps what is UTF-8 and is always valid") {
+TEST_CASE("to_utf8 preserves valid text and repairs invalid text") {
   CHECK(to_utf8("gr\xc3\xbc\xc3\x9f \xf0\x9f\x90\x8b") == "gr\xc3\xbc\xc3\x9f \xf0\x9f\x90\x8b");
   for (const auto* text :
        {"\xff", "\xc3", "a\xe2\x82", "\xc0\xaf", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\x80z"}) {
@@ -83,7 +83,7 @@ TEST_CASE("to_utf8 keeps what is UTF-8 and is always valid") {
   }
 }
 
-TEST_CASE("letters, and truth as Go reads it") {
+TEST_CASE("UTF-8 lengths, case conversion and Go booleans") {
   CHECK(utf8_length("a") == 1);
   CHECK(utf8_length("\xc3\xbc!") == 2);
   CHECK(utf8_length("\xf0\x9f\x90\x8b") == 4);

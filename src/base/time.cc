@@ -66,7 +66,7 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
   fields.tm_min = *minute;
   fields.tm_sec = *second;
   if (*year > 2261)
-    return WallTime(Duration(INT64_MAX / 2));  // past what nanoseconds hold: far away, never wrapped
+    return WallTime(Duration(INT64_MAX / 2));  // Clamp, because the nanosecond count would overflow.
   if (*year < 1678) return WallTime{};
   int64_t ns = static_cast<int64_t>(timegm(&fields)) * 1'000'000'000;
   size_t at = 19;
@@ -132,7 +132,7 @@ std::optional<Duration> parse_duration(std::string_view text) {
   return Duration(static_cast<int64_t>(negative ? -total : total));
 }
 
-// "2026-11-22", "2026-11-22T10", "2026-11-22T10:30", each also with a zone; without one it is this machine's.
+// Parses "2026-11-22", "2026-11-22T10" or "2026-11-22T10:30". Without a zone suffix, the time is local.
 static std::optional<WallTime> parse_partial_date(std::string_view text) {
   if (text.size() < 10 || text.size() > 40 || text[4] != '-' || text[7] != '-') return std::nullopt;
   const size_t zone_at = text.find_first_of("Z+-", 10);
@@ -159,7 +159,7 @@ std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
   const auto [end, error] =
       std::from_chars(integer_part.data(), integer_part.data() + integer_part.size(), seconds);
   if (error == std::errc() && end == integer_part.data() + integer_part.size() && !integer_part.empty()) {
-    constexpr int64_t kMaxSeconds = 9'223'372'035;  // what nanoseconds in 64 bits hold
+    constexpr int64_t kMaxSeconds = 9'223'372'035;  // the range of 64-bit nanoseconds
     if (seconds > kMaxSeconds || seconds < -kMaxSeconds) return std::nullopt;
     int64_t ns = 0, unit = 100'000'000;
     if (dot != std::string_view::npos)

@@ -1,5 +1,5 @@
-// Time. Durations are std::chrono; wall-clock time is nanoseconds since the Unix epoch (WallTime), monotonic
-// time is MonoTime. Pure code gets both handed in; only sys/ reads a clock.
+// Time types, and their text formats in Docker and Go. WallTime counts nanoseconds since the Unix epoch, and
+// MonoTime is monotonic. Pure code receives the current time as a parameter and never reads a clock.
 #pragma once
 #include <chrono>
 #include <cstdint>
@@ -14,28 +14,30 @@ using Duration = std::chrono::nanoseconds;
 using WallTime = std::chrono::time_point<std::chrono::system_clock, Duration>;
 using MonoTime = std::chrono::time_point<std::chrono::steady_clock, Duration>;
 
-/// Has `d` passed since `then`? A moment further in the future than `d` was written by a clock that has been
-/// set back since (or by another machine's): it counts as past, so that no step of a clock makes anyone wait
-/// for long.
+// Returns true if `duration` has passed since `start`. A start more than `duration` in the future also counts
+// as elapsed. It comes from a clock that was set back or from another host, and must not cause a long wait.
 inline bool has_elapsed(WallTime now, WallTime start, Duration duration) {
   return now - start >= duration || start - now > duration;
 }
 
-/// "2026-11-20T16:57:59.123456789Z", trailing zeros cut as Go's RFC3339Nano; epoch zero prints as Go's zero
-/// time.
+// Formats a time like Go's RFC3339Nano, without trailing zeros: "2026-11-20T16:57:59.12Z". The epoch is
+// formatted as Go's zero time.
 std::string rfc3339(WallTime time);
-/// As above with always nine digits, as `docker logs --timestamps` prints.
+// Like rfc3339(), but always with nine fractional digits, as in `docker logs --timestamps`.
 std::string rfc3339_nano(WallTime time);
-/// RFC 3339 with any number of fraction digits and Z or an offset.
+// Parses an RFC 3339 time with any number of fractional digits. The zone is required.
 std::optional<WallTime> parse_rfc3339(std::string_view text);
-/// A Docker "since/until" value: seconds[.fraction] since the epoch, RFC 3339 or only the beginning of it
-/// ("2026-11-22", "2026-11-22T10:30Z"; without a zone in this machine's), or a Go duration before `now`.
+// Parses the value of Docker's "since" and "until" options, which is one of:
+// - SECONDS[.FRACTION] since the epoch;
+// - an RFC 3339 time or a prefix of one, such as "2026-11-22", in the local zone unless it names one;
+// - a Go duration, which counts back from `now`.
 std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now);
-/// "About a minute", "2 hours": as docker's units.HumanDuration.
+// Formats a duration like Docker's units.HumanDuration: "About a minute", "2 hours".
 std::string human_duration(Duration duration);
-/// Go's duration syntax: "1m30s", "100ms".
+// Parses Go's duration syntax, such as "1m30s" and "100ms".
 std::optional<Duration> parse_duration(std::string_view text);
-/// The other way, to microseconds below a second and milliseconds above: "50ms", "1.5s", "1m30s", "1h0m5s".
+// Formats a duration in Go's syntax: "50ms", "1.5s", "1h0m5s". The precision is a microsecond below one
+// second, and a millisecond above.
 std::string format_go_duration(Duration duration);
 
 }  // namespace panal

@@ -9,7 +9,7 @@ static std::string round_trip(const char* text) {
   return t ? rfc3339(*t) : "none";
 }
 
-TEST_CASE("RFC 3339 both ways") {
+TEST_CASE("RFC 3339 times round-trip") {
   CHECK(round_trip("2026-11-20T16:57:59Z") == "2026-11-20T16:57:59Z");
   CHECK(round_trip("2026-11-20T16:57:59.120Z") == "2026-11-20T16:57:59.12Z");
   CHECK(round_trip("2026-11-20T16:57:59.123456789999Z") == "2026-11-20T16:57:59.123456789Z");
@@ -21,7 +21,7 @@ TEST_CASE("RFC 3339 both ways") {
   CHECK(rfc3339_nano(*parse_rfc3339("2026-11-20T16:57:59.5Z")) == "2026-11-20T16:57:59.500000000Z");
 }
 
-TEST_CASE("what is no RFC 3339 time is none") {
+TEST_CASE("invalid RFC 3339 times are rejected") {
   for (const auto* text :
        {"", "2026", "2026-11-20", "2026-11-20T16:57", "2026-13-20T16:57:59Z", "2026-11-32T16:57:59Z",
         "2026-11-20T25:57:59Z", "2026-11-20x16:57:59Z", "2026-11-20T16:57x59Z", "2026-11-20T16:57:59",
@@ -29,14 +29,14 @@ TEST_CASE("what is no RFC 3339 time is none") {
     CHECK_MESSAGE(!parse_rfc3339(text), std::string(text));
 }
 
-TEST_CASE("times that nanoseconds cannot hold are refused or clamped, never wrapped") {
+TEST_CASE("out-of-range times are rejected or clamped, never wrapped") {
   const auto far_future = parse_rfc3339("9999-12-31T23:59:59Z");
   if (far_future) CHECK(far_future->time_since_epoch().count() > 0);
   for (const auto* text : {"99999999999999", "1701000510005", "-99999999999999"})
     CHECK_MESSAGE(!parse_timestamp(text, WallTime{}), std::string(text));
 }
 
-TEST_CASE("since and until") {
+TEST_CASE("parse_timestamp accepts Docker's since and until formats") {
   const WallTime now = *parse_rfc3339("2026-11-20T17:00:00Z");
   CHECK(parse_timestamp("1700000000", now) == WallTime(1'700'000'000s));
   CHECK(parse_timestamp("1700000000.000000001", now) == WallTime(1'700'000'000s + 1ns));
@@ -55,7 +55,7 @@ TEST_CASE("since and until") {
   CHECK(!parse_timestamp("1.x", now));
 }
 
-TEST_CASE("Go's durations") {
+TEST_CASE("Go durations are parsed") {
   CHECK(parse_duration("1m30s") == 90s);
   CHECK(parse_duration("1.5h") == 90min);
   CHECK(parse_duration("100ms") == 100ms);
@@ -67,7 +67,7 @@ TEST_CASE("Go's durations") {
     CHECK_MESSAGE(!parse_duration(text), std::string(text));
 }
 
-TEST_CASE("durations as Go writes them") {
+TEST_CASE("durations are formatted as in Go") {
   CHECK(format_go_duration(50ms) == "50ms");
   CHECK(format_go_duration(1500us) == "1.5ms");
   CHECK(format_go_duration(1500ms) == "1.5s");
@@ -75,7 +75,7 @@ TEST_CASE("durations as Go writes them") {
   CHECK(format_go_duration(3605s) == "1h0m5s");
 }
 
-TEST_CASE("human durations as Docker's units") {
+TEST_CASE("human_duration matches Docker's units package") {
   CHECK(human_duration(500ms) == "Less than a second");
   CHECK(human_duration(1s) == "1 second");
   CHECK(human_duration(45s) == "45 seconds");
@@ -90,12 +90,12 @@ TEST_CASE("human durations as Docker's units") {
   CHECK(human_duration(24h * 365 * 2) == "2 years");
 }
 
-TEST_CASE("a wait ends at its time, and early rather than never when a clock was set back") {
+TEST_CASE("has_elapsed tolerates skew and expires early after the clock is set back") {
   const WallTime now{1'800'000'000s};
   CHECK(!has_elapsed(now, now, 5s));
   CHECK(!has_elapsed(now, now - 4999ms, 5s));
   CHECK(has_elapsed(now, now - 5s, 5s));
-  CHECK(!has_elapsed(now, now + 10ms, 5s));  // clocks differ a little
+  CHECK(!has_elapsed(now, now + 10ms, 5s));  // Small clock skew is tolerated.
   CHECK(has_elapsed(now, now + 24h, 5s));
   CHECK(has_elapsed(now, now, 0s));
   CHECK(has_elapsed(now, now + 1ms, 0s));

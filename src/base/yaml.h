@@ -1,5 +1,5 @@
-// YAML, for files that hold one or the other. One document; mappings with text keys; no aliases (they
-// can blow a small file up to any size) and no tags of one's own. Plain words are read as YAML 1.1 has them.
+// Converts a single YAML 1.1 document to JSON, for files that may be in either format. Keys must be strings.
+// Custom tags are rejected, and so are aliases, which can expand a small file to any size.
 #pragma once
 #include <string_view>
 

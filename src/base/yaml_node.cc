@@ -1,3 +1,4 @@
+// Constructors and accessors of YamlNode.
 #include <algorithm>
 
 #include "base/yaml_tree.h"

@@ -9,7 +9,7 @@ static Result<std::string> as_json(std::string_view text) {
   return dump(json);
 }
 
-TEST_CASE("YAML becomes JSON") {
+TEST_CASE("YAML is converted to JSON") {
   CHECK(as_json("---\na: 1\nb: [x, 'y', \"1\", 0x10, 0666, -3, true, no, ~]\nc:\n  - d: e # f\n  - {}\n")
             .value() == R"({"a":1,"b":["x","y","1",16,438,-3,true,false,null],"c":[{"d":"e"},{}]})");
   CHECK(as_json("v: 0.5.0\nw: 1.5\nx: !!str 7\ny: |\n  a\n  b\n").value() ==
@@ -17,7 +17,7 @@ TEST_CASE("YAML becomes JSON") {
   CHECK(as_json("{\"json\": [\"is\", \"yaml\"]}").value() == R"({"json":["is","yaml"]})");
 }
 
-TEST_CASE("YAML that is not taken says where") {
+TEST_CASE("errors for unsupported YAML name the line") {
   const auto error_of = [](std::string_view text) {
     const auto result = as_json(text);
     return result ? *result : result.error().message;

@@ -16,8 +16,8 @@ namespace {
 using Kind = YamlNode::Kind;
 
 constexpr int kMaxDepth = 64;
-// What aliases may repeat, in values and in bytes: far above what is written by hand, quickly reached by a
-// bomb.
+// Limits on alias expansion. They are far above what real files need, and stop a "billion laughs" attack
+// early.
 constexpr size_t kMaxAliasValues = 100'000;
 constexpr size_t kMaxAliasBytes = 16 << 20;
 // A value takes about 200 bytes in memory, however short it is in the file.
@@ -152,8 +152,8 @@ class Reader {
     return error_at(parser_.problem_mark, reason);
   }
 
-  /// The line of the last no-break space up to `line`, from 1; 0: none. Text copied from web pages has them,
-  /// and nobody sees the difference.
+  // Returns the 1-based line of the last non-breaking space at or before the 0-based `line`, or 0. Text
+  // copied from web pages often contains these invisible characters.
   size_t last_non_breaking_space_line(size_t line) const {
     size_t found = 0;
     std::string_view rest = text_;

@@ -1,5 +1,6 @@
-// YAML 1.2 as people write it by hand: every value with its place in the file, tags, aliases, "<<", several
-// documents. Words and numbers are told apart as Go's reader does: `yes` is text, 010 is 8.
+// Parses YAML 1.2 into a tree that records the source position of every value. It supports tags, aliases,
+// merge keys ("<<") and multiple documents. Scalars resolve as in Go's yaml package: `yes` is a string and
+// 010 is 8.
 #pragma once
 #include <string>
 #include <string_view>
@@ -9,7 +10,8 @@
 
 namespace panal {
 
-/// Line and column count from 1; 0: made, not read. `file` is the caller's number for the text.
+// A source position. Lines and columns start at 1, and are 0 for a generated node. `file` is an index that
+// the caller chooses.
 struct YamlMark {
   int file = 0;
   int line = 0;
@@ -20,8 +22,8 @@ struct YamlEntry;
 struct YamlNode {
   enum class Kind { kNull, kBool, kInteger, kFloat, kString, kList, kMap };
   Kind kind = Kind::kNull;
-  std::string text;  // of a single value, as Go prints it
-  std::string tag;   // "!name"; standard ones are done with
+  std::string text;  // a scalar's value, formatted as in Go
+  std::string tag;   // a custom tag such as "!reset"; never a standard tag
   std::vector<YamlNode> items;
   std::vector<YamlEntry> entries;
   YamlMark mark;
@@ -39,13 +41,13 @@ struct YamlNode {
   bool is_scalar() const { return !is_list() && !is_map(); }
   bool is_true() const { return kind == Kind::kBool && text == "true"; }
 
-  /// Of a map; null: there is none.
+  // Returns the value of `key` in a map, or null.
   YamlNode* find(std::string_view key);
   const YamlNode* find(std::string_view key) const;
-  /// The value of `key`, made at the end of the map where there is none.
+  // Returns the value of `key`, and appends a null entry if the map has none.
   YamlNode& at(std::string_view key);
   void erase(std::string_view key);
-  /// The text of a single value in a map; "": there is none.
+  // Returns the text of the scalar at `key`, or "" if there is none.
   std::string text_of(std::string_view key) const;
 };
 struct YamlEntry {
@@ -54,7 +56,8 @@ struct YamlEntry {
   YamlNode value;
 };
 
-/// The documents of a text. What aliases repeat has a limit, so a small file stays small.
+// Parses all documents in `text`. The expansion of aliases is limited, so a small file cannot produce a huge
+// tree.
 Result<std::vector<YamlNode>> parse_yaml_tree(std::string_view text, int file = 0);
 
 }  // namespace panal

@@ -21,7 +21,7 @@ static std::string parse_and_describe(std::string_view text) {
   return out;
 }
 
-TEST_CASE("YAML with its places: words and numbers as Go reads them") {
+TEST_CASE("YAML scalars resolve as in Go and keep their positions") {
   CHECK(parse_and_describe(
             "[1, 010, 0x1f, 1_000, -3, 1.10, 1e21, .5, yes, true, ~, 'x', 2001-01-01, 2:30, 1.2.3]") ==
         "[ 1 8 31 1000 -3 1.1 1e+21 0.5 'yes' true null 'x' '2001-01-01' '2:30' '1.2.3' ]");
@@ -34,7 +34,7 @@ TEST_CASE("YAML with its places: words and numbers as Go reads them") {
   CHECK(second.mark.column == 10);
 }
 
-TEST_CASE("YAML aliases and merges repeat what was said, own keys first") {
+TEST_CASE("YAML aliases expand, and explicit keys override merged keys") {
   CHECK(parse_and_describe("x: &x {a: 1, b: 2}\ny: {<<: *x, b: 3}\nz: {<<: [{c: 4}, *x]}\n") ==
         "{ x={ a=1 b=2 } y={ b=3 a=1 } z={ c=4 a=1 b=2 } }");
   CHECK(parse_and_describe("a: 1\n---\nb: 2\n") == "{ a=1 }{ b=2 }");
@@ -44,7 +44,7 @@ TEST_CASE("YAML aliases and merges repeat what was said, own keys first") {
   CHECK(parse_and_describe("a: {<<: 1}").starts_with("1:9: the value of \"<<\" must be a mapping"));
 }
 
-TEST_CASE("YAML that repeats itself without end, or goes too deep, is refused") {
+TEST_CASE("excessive YAML alias expansion and nesting are rejected") {
   std::string bomb = "- &a [" + std::string(2000, ' ') + "x, x, x, x, x, x, x, x, x, x]\n";
   for (char c = 'b'; c < 'j'; ++c) {
     bomb += std::string("- &") + c + " [";

@@ -25,7 +25,7 @@ static bool is_cgroup2(const char* path) {
 
 bool cgroup_is_v2() { return is_cgroup2("/sys/fs/cgroup"); }
 
-// The one scheduler that weighs devices by groups; Debian's kernels load it only when it is asked for.
+// BFQ is the only I/O scheduler with per-device cgroup weights. Debian's kernels load it on demand.
 static bool has_bfq() {
   for (const auto& disk : list_dir("/sys/block"))
     if (read_file("/sys/block/" + disk + "/queue/scheduler", 4096).value_or("").find("bfq") !=
@@ -43,7 +43,8 @@ HostFeatures host_limits(int cpus) {
   HostFeatures limits{
       cpus, read_first_of({"/sys/fs/cgroup/cpuset.cpus.effective", "/sys/fs/cgroup/cpuset/cpuset.cpus"}),
       read_first_of({"/sys/fs/cgroup/cpuset.mems.effective", "/sys/fs/cgroup/cpuset/cpuset.mems"})};
-  // The root group has no weight: a look into the one that containers' groups are made in.
+  // The root cgroup has no weight file, so probe the parent of the containers' cgroups. If it cannot be
+  // created, weights are reported as unsupported.
   const std::string cgroup = cgroup_is_v2() ? "/sys/fs/cgroup/panal" : "/sys/fs/cgroup/blkio/panal";
   (void)make_dirs(cgroup, 0755);
   // A v1 kernel with BFQ has only blkio.bfq.weight, which crun 1.8 does not write.
@@ -81,8 +82,8 @@ Result<> prepare_cgroup_view(const std::string& containers_dir) {
   if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare mount namespace"));
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/"));
-  // A folder of our own with every v1 hierarchy bound into it, moved over the shared one: nothing is written
-  // into that.
+  // Bind every v1 hierarchy into a private tmpfs and move that over /sys/fs/cgroup, so that the host's mount
+  // is never modified.
   const std::string staging_dir = "/tmp/.panal-cgroup-" + std::to_string(::getpid());
   TRYV(make_dirs(staging_dir, 0755));
   if (::mount("cgroup", staging_dir.c_str(), "tmpfs", 0, "mode=755,size=1m") != 0)

@@ -1,6 +1,6 @@
-// The cgroup hierarchy that containers see. crun refuses the hybrid layout (v1 controllers beside a cgroup2
-// mount at "unified"), so on such a machine the daemon gives itself a mount namespace without it. Pure v1 and
-// pure v2 are left as they are.
+// Detects the host's cgroup layout and prepares it for the runtime. crun rejects the hybrid layout, which has
+// v1 controllers and a cgroup2 mount at "unified". On such a host, the daemon moves to a mount namespace
+// without that mount. Pure v1 and v2 layouts are left unchanged.
 #pragma once
 #include <string>
 
@@ -9,10 +9,10 @@
 namespace panal {
 
 bool cgroup_is_v2();
-/// What a container can be given here, by the root of the hierarchy.
+// Detects which resource limits and security features this host can apply to containers.
 HostFeatures host_limits(int cpus);
-/// Single-threaded: call before the loop exists. A daemon that starts again joins the mount namespace in
-/// which its containers' monitors (below `containers_dir`) still live, so that it finds their mounts.
+// Must be called before any thread starts. After a restart, the daemon joins the mount namespace of the
+// conmon processes recorded below `containers_dir`, so that it sees their mounts.
 Result<> prepare_cgroup_view(const std::string& containers_dir);
 
 }  // namespace panal

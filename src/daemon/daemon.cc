@@ -96,7 +96,8 @@ void Daemon::reload() {
   deps_.supervisor.notify("READY=1");
 }
 
-// Answers no more; containers run on, or end first where the settings or SIGPWR, the machine's end, say so.
+// Stops serving requests. Containers keep running, unless live-restore is off or the signal is SIGPWR, which
+// means that the host is shutting down.
 Task<void> Daemon::shut_down(uint32_t signal) {
   log::info("msg=\"stopping\" signal={}", signal);
   deps_.supervisor.notify("STOPPING=1");
@@ -118,7 +119,7 @@ Task<void> Daemon::handle_signals() {
     if (info.ssi_signo == SIGHUP) {
       if (!stopping) reload();
     } else if (std::exchange(stopping, true)) {
-      deps_.loop.stop();  // a second signal ends it at once
+      deps_.loop.stop();  // A second signal stops the daemon immediately.
     } else {
       scope_.spawn(shut_down(info.ssi_signo));
     }

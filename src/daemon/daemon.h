@@ -1,4 +1,6 @@
-// A daemon's life once everything is built: start, signals, reload, end. It tells systemd what happens.
+// Runs the daemon after main() has constructed its components. Daemon starts them in order, reloads the
+// configuration on SIGHUP, and shuts down on SIGTERM, SIGINT or SIGPWR. It reports each transition to
+// systemd.
 #pragma once
 #include "api/api.h"
 #include "daemon/listeners.h"
@@ -21,15 +23,15 @@ struct DaemonDeps {
   std::function<void(const DaemonOptions&)> on_reload;
 };
 
-/// Signals wait until a Life takes them. Before any thread begins: one that has not held them would be ended
-/// by them, and the process with it.
+// Blocks the signals that Daemon handles. Must be called before any thread starts, because a signal that is
+// delivered to a thread that has not blocked it terminates the process.
 void block_signals();
 
 class Daemon {
  public:
   explicit Daemon(DaemonDeps deps);
-  /// Runs the loop to its end. Coroutines may still wait for containers then: the process ends without
-  /// unwinding them.
+  // Runs the event loop until shutdown. Coroutines may still be waiting for containers at that point, so the
+  // caller must exit without running destructors.
   Result<> run();
 
  private:

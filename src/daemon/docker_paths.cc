@@ -54,10 +54,10 @@ void unmount_views(const std::string& data_root) {
       log::warn("msg=\"failed to remove a mount\" error=\"{}\"", sys_error(errno, "umount", target).message);
     ::rmdir(target.c_str());
   }
-  if (found) ::rmdir(kDockerRoot.c_str());  // fails if anything else is in it
+  if (found) ::rmdir(kDockerRoot.c_str());  // This fails if it has other contents.
 }
 
-// Returns the reason why the directory must be left alone, or an empty string.
+// Returns the reason that /var/lib/docker must not be modified, or "" if there is none.
 std::string mount_conflict(const std::string& data_root) {
   if (is_docker_installed()) return "Docker is installed";
   if (is_symlink(kDockerRoot)) return "it is a symlink";

@@ -24,7 +24,7 @@ namespace {
 
 std::string read_trimmed(const std::string& path) { return std::string(trim(read_file(path).value_or(""))); }
 
-// The rows of a table in /proc whose columns are separated by tabs.
+// Reads a tab-separated table in /proc.
 std::vector<std::vector<std::string>> read_table(const std::string& path, size_t min_columns) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& line : split(read_trimmed(path), '\n'))
@@ -95,11 +95,11 @@ HostFacts read_host_facts(const DaemonOptions& options) {
   return facts;
 }
 
-// The IPv4 routes of the main table, including the default route.
+// Reads the IPv4 routes of the main table, including the default route.
 std::vector<HostRoute> read_routes() {
   std::vector<HostRoute> routes;
   for (const auto& row : read_table("/proc/self/net/route", 8)) {
-    if (row[0] == "Iface" || row[0] == "*") continue;  // the heading; a blackhole
+    if (row[0] == "Iface" || row[0] == "*") continue;  // the header or a blackhole route
     const auto number = [](const std::string& hex) {
       return static_cast<uint32_t>(std::strtoul(hex.c_str(), nullptr, 16));
     };

@@ -9,13 +9,13 @@
 
 namespace panal {
 
-/// The facts that do not depend on a running daemon.
+// Collects the facts that do not depend on a running daemon.
 Task<HostFacts> collect_host_facts(AsioLoop& loop, DaemonOptions options);
-/// The facts about this process and the host's routes. Blocks.
+// Collects the facts about this process and the host's routes. This function blocks.
 DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto);
 Task<InputFilters> collect_input_filters(AsioLoop& loop);
 
-/// `panald --diagnose ARGS`: prints the report for a host whose daemon is not running, as JSON.
+// Implements `panald --diagnose`, which prints a JSON report for a host whose daemon is not running.
 int print_host_report(const std::vector<std::string>& args);
 
 }  // namespace panal

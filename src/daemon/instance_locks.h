@@ -1,5 +1,5 @@
-// What only one daemon may have: its data root, its exec root and its pid file. Held by locks, which end with
-// the process.
+// Ensures that only one daemon uses a data root, an exec root and a PID file. The locks are released when the
+// process exits.
 #pragma once
 #include "base/fd.h"
 #include "daemon/config/options.h"
@@ -10,7 +10,7 @@ struct InstanceLocks {
   Fd data_root, exec_root, pidfile;
 };
 Result<InstanceLocks> acquire_instance_locks(const DaemonOptions& options);
-/// Fails while a daemon runs with this exec root, which must exist.
+// Locks the exec root, which must exist. Fails while a daemon is using it.
 Result<Fd> lock_exec_root(const std::string& exec_root);
 
 }  // namespace panal

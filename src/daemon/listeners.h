@@ -1,4 +1,4 @@
-// Opens what the settings say the API listens on: unix sockets, TCP, and sockets that systemd hands over.
+// Opens the API's listeners: Unix sockets, TCP sockets, and sockets passed by systemd.
 #pragma once
 #include "daemon/config/options.h"
 #include "sys/http/server.h"
@@ -7,10 +7,10 @@
 namespace panal {
 
 struct ApiListeners {
-  std::vector<std::string> socket_files;  // ours to remove at the end
-  std::vector<std::string> warnings;      // for `docker info`
+  std::vector<std::string> socket_files;  // to unlink at shutdown
+  std::vector<std::string> warnings;      // reported by `docker info`
 };
-/// All or none: the server listens once every host could be opened.
+// Opens every configured host. The server starts listening only if all of them succeed.
 Result<ApiListeners> open_api_listeners(const DaemonOptions& options, Systemd& supervisor,
                                         HttpServer& server);
 

@@ -1,5 +1,5 @@
-// panald: the composition root. Reads the options, builds the adapters, wires the node, runs the loop. It
-// decides nothing.
+// The entry point and composition root of panald. It parses the options, constructs the adapters and
+// components, and runs the daemon.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mount.h>
@@ -63,13 +63,14 @@ class KernelEntropy final : public Entropy {
   }
 };
 
-// Secrets never touch a disk: their folder is a tmpfs of its own, which outlives the daemon as the containers
-// do. It takes the memory that is in it, and at most half of the machine's. Earlier releases made it smaller.
+// Secrets never touch the disk. They are stored in a dedicated tmpfs that outlives the daemon, as containers
+// do, and may grow to half of the host's memory. An existing mount is remounted, because older releases used
+// a smaller limit.
 Result<> mount_secrets_tmpfs(const std::string& dir) {
   TRYV(make_dirs(dir, 0700));
   struct statfs stats{};
   const bool is_mounted = ::statfs(dir.c_str(), &stats) == 0 && stats.f_type == 0x01021994;  // TMPFS_MAGIC
-  const unsigned long flags = is_mounted ? MS_REMOUNT : 0;  // not noexec: a config may be a script
+  const unsigned long flags = is_mounted ? MS_REMOUNT : 0;  // Not noexec, because a config may be a script.
   if (::mount("tmpfs", dir.c_str(), "tmpfs", flags, "mode=700,size=50%") != 0 && !is_mounted)
     return fail(sys_error(errno, "mount tmpfs", dir));
   return {};
@@ -103,8 +104,8 @@ void report_apparmor(const HostFeatures& limits, SystemInfo& info) {
   }
 }
 
-// Each attached client, log reader and exec takes descriptors; children get the old limit back from the
-// runtime.
+// Every attached client, log reader and exec uses file descriptors. The runtime restores the original limit
+// for containers.
 void raise_file_limit() {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
@@ -165,7 +166,8 @@ void report_namespaces(const IdMap& ids, const ContainerDefaults& defaults, Syst
   if (defaults.cgroupns_mode == "private") info.security_options.push_back("name=cgroupns");
 }
 
-// The programs that fetch for the daemon read the environment; small letters go before large ones there.
+// The daemon's download processes read the proxy settings from the environment. Lower-case variables take
+// precedence there, so they are removed.
 void export_proxy_variables(const DaemonOptions& options) {
   for (const auto& [name, value] : {std::pair{"HTTP_PROXY", options.http_proxy},
                                     {"HTTPS_PROXY", options.https_proxy},
@@ -185,8 +187,8 @@ void apply_to_process(DaemonOptions& options) {
   options.data_root = resolve_data_root(options.data_root);
 }
 
-// With hybrid cgroups the daemon moves to a mount namespace of its own. The mounts below /var/lib/docker
-// belong in the host's namespace, and in that one, too.
+// With hybrid cgroups, the daemon moves to its own mount namespace. The mounts below /var/lib/docker are
+// needed both there and in the host's namespace.
 Result<> prepare_mounts(const DaemonOptions& options) {
   const auto mount_namespace = [] { return std::filesystem::read_symlink("/proc/self/ns/mnt"); };
   const auto host_namespace = mount_namespace();
@@ -210,7 +212,7 @@ Result<> open_layers(DiskLayerStore& layers, const IdMap& ids, const std::string
   return make_mapped_roots(exec_root + "/roots", ids);
 }
 
-// A running daemon would restore the rules at once.
+// Holds the exec root's lock, because a running daemon would restore the rules immediately.
 Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
   Fd lock;
   if (exists(options.exec_root)) {
@@ -221,7 +223,7 @@ Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
 
 std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
 
-/// docker build: the classic way and BuildKit's, over one builder.
+// The classic builder and the BuildKit server, which share one Builder.
 struct BuildServices {
   BuildServices(AsioLoop& loop, const BuildDeps& deps, ImagePusher& push, Networks& networks)
       : grpc(loop),
@@ -247,7 +249,7 @@ NodeDescription describe_node(const SystemInfo& info) {
   return out;
 }
 
-// The handler lives until the connection has ended; what serve_http() takes by default must, too.
+// This must be a coroutine, so that the default arguments of serve_http() live until the connection closes.
 ServeHttp make_http_handler(Loop& loop) {
   return [&loop](Stream& stream, std::string remote,
                  const std::function<Task<void>(HttpExchange&)>& handler) -> Task<void> {
@@ -255,10 +257,12 @@ ServeHttp make_http_handler(Loop& loop) {
   };
 }
 
-// No destructor runs: coroutines may still wait for containers, which continue without the daemon.
+// Exits without running destructors. Coroutines may still be waiting for containers, which outlive the
+// daemon.
 [[noreturn]] void run_and_exit(Daemon& daemon, LinuxNetwork& kernel) {
   const auto result = daemon.run();
-  kernel.alias_as_docker0("");  // a stopped daemon could not release the name when Docker is installed
+  // Release the name now, because a stopped daemon cannot do so if Docker is installed later.
+  kernel.alias_as_docker0("");
   if (!result) std::fprintf(stderr, "panald: %s\n", result.error().message.c_str());
   std::_Exit(result ? 0 : 1);
 }
@@ -272,8 +276,9 @@ Result<> run(DaemonOptions options) {
   const std::string program_dir = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   TRY(const IdMap ids, load_userns_remap(options));
   TRY(auto db, open_database(loop, options.data_root + "/node.db"));
-  link_layer_database(
-      options.data_root);  // after node.db exists, or resolve_data_root() would take it for Docker's
+  // This must follow the creation of node.db, or resolve_data_root() would mistake the directory for
+  // Docker's.
+  link_layer_database(options.data_root);
   DiskLayerStore layers(loop, entropy, options.data_root, program_dir + "/panal-unpack");
   TRYV(open_layers(layers, ids, options.exec_root));
   ConfinedFiles files(loop, program_dir + "/panal-unpack");
@@ -377,10 +382,11 @@ Result<> run(DaemonOptions options) {
 
 int main(int argc, char** argv) {
   using namespace panal;
-  ::umask(077);  // whoever else may read a file is named where it is made
+  ::umask(077);  // Code that shares a file sets its mode explicitly.
   ::signal(SIGPIPE, SIG_IGN);
   std::vector<std::string> args(argv + 1, argv + argc);
-  if (std::erase(args, "--diagnose") > 0) return print_host_report(args);  // also with invalid settings
+  // This must also work with invalid settings.
+  if (std::erase(args, "--diagnose") > 0) return print_host_report(args);
   auto options = parse_options(args);
   if (!options) {
     std::fprintf(stderr, "panald: %s\nSee 'panal daemon --help'.\n", options.error().message.c_str());

@@ -1,4 +1,4 @@
-// Wires the metrics endpoint and the checks of `panal doctor` into the daemon.
+// Connects the metrics endpoint and the checks of `panal doctor` to the daemon.
 #pragma once
 #include "api/doctor/node_inspector.h"
 #include "api/metrics/metrics_endpoint.h"
@@ -7,7 +7,7 @@
 
 namespace panal {
 
-/// Created before the swarm resumes. Lives until the process exits.
+// Must be created before the swarm resumes, and must live until the process exits.
 class Monitoring {
  public:
   Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api);

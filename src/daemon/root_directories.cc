@@ -16,15 +16,15 @@ std::string resolve_data_root(const std::string& configured) {
   return subdirectory;
 }
 
-// Also what an older version or somebody else has made.
+// Also corrects a directory that an older release or an administrator created.
 static Result<> set_mode(const std::string& path, mode_t mode) {
   if (::chmod(path.c_str(), mode) != 0) return fail(sys_error(errno, "chmod", path));
   return {};
 }
 
 Result<> make_root_directories(const std::string& data_root, const std::string& exec_root) {
-  for (const auto& path : {data_root, exec_root})
-    TRYV(make_dirs(path, 0711));  // the folders above belong to all
+  // Parent directories are searchable by all.
+  for (const auto& path : {data_root, exec_root}) TRYV(make_dirs(path, 0711));
   TRYV(set_mode(data_root, 0700));
   return set_mode(exec_root, 0711);
 }

@@ -1,5 +1,5 @@
-// The daemon's two folders hold containers' environments, volumes with set-uid files, secrets: nobody else on
-// the machine enters them.
+// Creates and protects the data root and the exec root. They hold containers' environments, secrets, and
+// volumes with setuid files, so other users must not be able to read them.
 #pragma once
 #include <string>
 
@@ -7,12 +7,12 @@
 
 namespace panal {
 
-/// A configuration may name Docker's own data root, whose containers would be strangers here and be cleared
-/// away: then Panal's is a folder in it, for good.
+// Returns the directory to use as the data root. If the configured one holds Docker's data, Panal would
+// remove that data as orphaned, so it uses the subdirectory "panal" from then on.
 std::string resolve_data_root(const std::string& configured);
-/// Makes both where they are missing. The runtime opens what it mounts as root, so that containers' mapped
-/// users need no way through either. The exec root may hold a socket and the pidfile for others: it can be
-/// passed through, and each thing in it is closed by itself.
+// Creates both directories if needed, and sets their modes. The runtime opens mount sources as root, so
+// remapped users need no access to either. The exec root is searchable because it may hold the socket and the
+// PID file, so each entry in it needs a restrictive mode of its own.
 Result<> make_root_directories(const std::string& data_root, const std::string& exec_root);
 
 }  // namespace panal

@@ -41,7 +41,8 @@ Task<Result<>> ensure_apparmor_profile(AsioLoop& loop, std::string profile) {
                                        " is not loaded: load it with apparmor_parser, or choose one from "
                                        "/sys/kernel/security/apparmor/profiles");
   const std::string label = read_file("/proc/self/attr/current", 4096).value_or("unconfined");
-  const std::string daemon_profile(trim(label.substr(0, label.find(" ("))));  // "panald (enforce)"
+  // The label has the form "panald (enforce)".
+  const std::string daemon_profile(trim(label.substr(0, label.find(" ("))));
   auto result = co_await run_program(loop, {kParser, "-Kr"}, default_apparmor_profile(daemon_profile));
   if (result && result->status != 0) result = fail(Code::kInternal, std::string(trim(result->err)));
   if (!result)

@@ -1,5 +1,5 @@
-// What containers are confined by that name no profile: reads the seccomp profile, and brings the AppArmor
-// one into the kernel, through the parser that Debian's package apparmor has.
+// The default security profiles for containers that do not specify their own. Reads the seccomp profile, and
+// loads the AppArmor profile with apparmor_parser.
 #pragma once
 #include "container/security.h"
 #include "sys/loop/asio_loop.h"
@@ -10,12 +10,12 @@ namespace panal {
 Result<SeccompProfiles> read_seccomp_default(const std::string& setting, const std::string& architecture,
                                              const std::string& kernel_version);
 
-/// The kernel has AppArmor and shows its profiles.
+// Returns true if the kernel has AppArmor enabled and exposes its list of profiles.
 bool apparmor_enabled();
 bool apparmor_parser_exists();
-/// A profile of that name is in the kernel, or it is the default one and is brought there now. One that is
-/// there stays as it is, be it Docker's own: it may be in use, and an administrator's word stands. Profiles
-/// can vanish at any time, so this is asked before each start.
+// Succeeds if the profile is loaded, and loads the default profile if it is missing. A loaded profile is
+// never replaced, even if it is Docker's, because it may be in use or customized. Profiles can be unloaded at
+// any time, so the engine calls this before each start.
 Task<Result<>> ensure_apparmor_profile(AsioLoop& loop, std::string profile);
 
 }  // namespace panal

@@ -139,7 +139,7 @@ ResolvConf host_resolver() {
   return conf;
 }
 
-// "crun version 1.8.1\ncommit: f8a0...", "tini version 0.19.0"
+// Parses --version output, which has a line such as "crun version 1.8.1" and may have a "commit: " line.
 static Component parse_component_version(const std::string& name, const std::string& text) {
   Component out{name, "", ""};
   for (const auto& line : split(text, '\n')) {

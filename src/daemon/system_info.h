@@ -1,4 +1,5 @@
-// What the daemon knows of its machine and says in /info and /version: read once at start.
+// Collects the information about the host that GET /info and GET /version report. Most of it is read once at
+// startup.
 #pragma once
 #include "api/api.h"
 #include "container/devices/device_requests.h"
@@ -9,16 +10,16 @@
 namespace panal {
 
 SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy);
-/// The name of the file system that holds `path`, as `docker info` prints it.
+// Returns the type of the file system that holds `path`, as `docker info` names it.
 std::string file_system_of(const std::string& path);
-/// Programs of vendors on the PATH, and where CDI specifications are.
+// Looks for the GPU vendors' programs in PATH, and records the CDI specification directories.
 DeviceDrivers find_device_drivers(const DaemonOptions& options);
-/// The part of the facts that a reload may change.
+// Copies the settings that a configuration reload can change.
 void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options);
-/// Read again for each use: it changes with the host's networks. Where systemd-resolved is all there is, its
-/// upstream servers count.
+// Reads the host's resolver configuration, which can change at any time. If the only server is the
+// systemd-resolved stub, its upstream servers are returned.
 ResolvConf host_resolver();
-/// Asks the programs beside the daemon what they are, once, when somebody wants to know.
+// Returns a function that queries the versions of crun, conmon and tini on first use and caches them.
 std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop);
 
 }  // namespace panal

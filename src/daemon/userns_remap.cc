@@ -25,7 +25,7 @@ static Result<> run_command(std::vector<std::string> argv) {
   return {};
 }
 
-// As Docker does: a user, and ids that nobody else has.
+// Like Docker, creates the dockremap user and assigns it unused subordinate IDs.
 static Result<> create_dockremap_user() {
   TRYV(run_command({"/usr/sbin/useradd", "--system", "--user-group", "--no-create-home", "--shell",
                     "/bin/false", "dockremap"}));
@@ -77,7 +77,7 @@ Result<IdMap> load_userns_remap(const DaemonOptions& options) {
   utsname kernel{};
   int major = 0, minor = 0;
   if (::uname(&kernel) == 0 && std::sscanf(kernel.release, "%d.%d", &major, &minor) == 2 &&
-      (major < 5 || (major == 5 && minor < 19)))  // overlays over mapped layers
+      (major < 5 || (major == 5 && minor < 19)))  // Linux 5.19 added overlayfs on ID-mapped layers.
     return fail(
         Code::kUnsupported,
         std::string("userns-remap requires Linux 5.19 or later, but this host runs ") + kernel.release);

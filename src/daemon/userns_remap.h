@@ -1,15 +1,15 @@
-// userns-remap: from the setting and the host's files to a map.
+// Implements the userns-remap setting: builds the ID mapping from /etc/subuid and /etc/subgid.
 #pragma once
 #include "daemon/config/options.h"
 #include "model/id_map.h"
 
 namespace panal {
 
-/// Empty: containers' users are the host's.
+// Returns an empty mapping if remapping is off.
 Result<IdMap> load_userns_remap(const DaemonOptions& options);
-/// The folder in which the runtime, as a mapped root, finds containers' roots. Not a way into the data root:
-/// files lie there with the owners they have inside, so a set-user-id program made by a container's root
-/// would be the host's root for whoever reaches it.
+// Creates the directory through which the runtime, running as the remapped root, reaches the containers' root
+// file systems. The data root must stay closed to that user. Its files have unmapped owners, so a setuid
+// program that a container created would run as the host's root.
 Result<> make_mapped_roots(const std::string& dir, const IdMap& ids);
 
 }  // namespace panal

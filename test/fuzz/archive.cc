@@ -1,5 +1,5 @@
-// Archives from anywhere, through the same code as panal-unpack: layers, images, docker cp. In a root of its
-// own, as root: without that right the target does nothing. The first byte chooses the verb.
+// Fuzzes the extraction code of panal-unpack for layers, image archives and `docker cp`. It runs in a chroot,
+// so the target does nothing unless it runs as root. The first byte selects the operation.
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -17,7 +17,7 @@
 
 namespace panal {
 
-// In place of src/unpack/lock.cc: the thread is locked in, not the process.
+// Replaces the sandbox of panal-unpack with one that confines only the calling thread.
 Result<> enter_sandbox(const TreeJob& tree, XattrAccess) {
   MUST(::unshare(CLONE_FS) == 0 && ::chroot(tree.root.c_str()) == 0 && ::chdir("/") == 0);
   return {};
@@ -63,7 +63,7 @@ extern "C" int LLVMFuzzerInitialize(int*, char***) {
   }
   MUST(!root.empty());
   std::atexit([] { (void)remove_tree(root); });
-  const rlimit limit{1 << 20, 1 << 20};  // a bomb fills no memory
+  const rlimit limit{1 << 20, 1 << 20};  // Bound the output of a compression bomb.
   MUST(::setrlimit(RLIMIT_FSIZE, &limit) == 0 && std::signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
   ::umask(0);
   std::freopen("/dev/null", "w", stdout);

@@ -1,5 +1,5 @@
-// What a worker takes from its manager, message after message: what it then knows is written and read back as
-// the same. An input is messages of two bytes' length each.
+// Fuzzes the assignment messages that an agent receives. The resulting state must round-trip through its
+// encoding. The input is a sequence of messages, each with a two-byte length prefix.
 #include "swarm/assignments.h"
 #include "fuzz.h"
 

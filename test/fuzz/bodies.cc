@@ -1,5 +1,5 @@
-// JSON bodies of the API and what the store keeps: what is accepted is written to a text that is accepted
-// again and stays the same.
+// Fuzzes the API's JSON bodies and the store's commands and snapshots. Accepted input must round-trip. The
+// first byte selects the type.
 #include "fuzz.h"
 #include "model/cluster_json.h"
 #include "store/store.h"

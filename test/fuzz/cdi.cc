@@ -1,4 +1,4 @@
-// Vendors' files of devices (CDI), JSON or YAML; and what is said of JSON that is broken.
+// Fuzzes CDI device specifications in JSON and YAML, and the reporting of JSON syntax errors.
 #include "container/devices/cdi.h"
 #include "base/json.h"
 #include "base/json_syntax_error.h"

@@ -1,5 +1,5 @@
-// Compose files: what is taken is shown in a form that gives the same project; what is refused says why. A
-// line "%%" ends the file and begins an .env file.
+// Fuzzes Compose files. An accepted project must round-trip through its rendered form, and an error must have
+// a message. A line with "%%" separates the Compose file from an .env file.
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 #include "compose/project.h"

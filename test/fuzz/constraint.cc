@@ -1,4 +1,4 @@
-// Placement constraints: what parses can be asked of any node.
+// Fuzzes placement constraints. A node must match either a parsed constraint or its negation.
 #include "swarm/scheduler/constraint.h"
 #include "fuzz.h"
 

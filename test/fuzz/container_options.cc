@@ -1,4 +1,5 @@
-// Small languages of a container's options: device rules, links, log tags and addresses; and what ps answers.
+// Fuzzes the parsers for container options (device rules, links, log tags and log addresses) and for the
+// output of ps.
 #include "container/devices/devices.h"
 #include "container/links.h"
 #include "container/logs/log_options.h"

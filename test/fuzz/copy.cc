@@ -1,5 +1,5 @@
-// COPY and ADD of a Dockerfile on two small trees. First byte: an archive that is unpacked, or a job: lines
-// that begin with what they are.
+// Fuzzes the COPY and ADD instructions on two small directory trees. The first byte selects whether the input
+// is an archive to extract or a copy job. In a job, the first character of each line selects its field.
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -78,7 +78,7 @@ void check_layer(const std::string& tar) {
   for (int code = 0; (code = archive_read_next_header(reader.get(), &entry)) != ARCHIVE_EOF;) {
     MUST(code == ARCHIVE_OK || code == ARCHIVE_WARN);
     const char* name = archive_entry_pathname(entry);
-    if (!name) continue;  // no UTF-8
+    if (!name) continue;  // The name is not UTF-8.
     std::string path = name;
     if (path.ends_with('/')) path.pop_back();
     MUST(confined_path(path) == path && !path.empty() && seen.insert(path).second);

@@ -1,5 +1,5 @@
-// A DNS packet from a container: whatever it is, the answer repeats its id and is bounded. The same bytes
-// also serve as a hosts file that a container has edited.
+// Fuzzes DNS packets from containers. Every response must repeat the query's ID and have a bounded size. The
+// input also serves as a hosts file that a container has edited.
 #include "network/dns.h"
 #include "fuzz.h"
 #include "network/hosts_file.h"

@@ -1,4 +1,5 @@
-// A Dockerfile: what parses has stages whose instructions have names; expanding, planning and checking end.
+// Fuzzes Dockerfiles. A parsed file must have stages with named instructions, and expansion, planning and
+// linting must terminate.
 #include "dockerfile/config.h"
 #include "dockerfile/expand.h"
 #include "dockerfile/lint/lint.h"

@@ -1,4 +1,5 @@
-// A BuildKit client's list of files: what passes can be made below a folder, one after the other.
+// Fuzzes the file list that a BuildKit client sends. Every accepted path must stay below the context
+// directory.
 #include "filesync/validate.h"
 #include "fuzz.h"
 

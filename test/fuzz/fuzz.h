@@ -1,5 +1,4 @@
-// What every fuzz target shares: the entry point's types, and MUST, which ends the run with the property that
-// broke.
+// Definitions for all fuzz targets. MUST aborts the run and prints the property that was violated.
 #pragma once
 #include <cstddef>
 #include <cstdint>

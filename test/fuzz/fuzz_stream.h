@@ -1,5 +1,4 @@
-// A connection whose peer says what the fuzzer wrote, in pieces, and then hangs up. What we answer is thrown
-// away.
+// A Stream that delivers the fuzzer's input in chunks and then reports end of file. It discards all writes.
 #pragma once
 #include "fuzz.h"
 #include "io/stream.h"
@@ -43,7 +42,7 @@ class FuzzStream final : public Stream {
   Event closed_event_;
 };
 
-/// Runs `body(loop)` on a loop of its own until it has ended.
+// Runs `body(loop)` to completion on a new event loop.
 template <class F>
 void run_on_loop(F body) {
   AsioLoop loop;

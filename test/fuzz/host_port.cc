@@ -1,4 +1,4 @@
-// Addresses as people write them: what is read is written in a form that reads the same.
+// Fuzzes HOST:PORT addresses. A parsed IP address must round-trip.
 #include "base/host_port.h"
 #include "fuzz.h"
 

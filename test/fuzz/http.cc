@@ -1,5 +1,5 @@
-// An HTTP message gives the same head and body whatever pieces it arrives in. The first byte chooses kind and
-// pieces.
+// Fuzzes the HTTP parser. The result must not depend on how the input is split into chunks. The first byte
+// selects the message kind and the chunk sizes.
 #include <algorithm>
 
 #include "fuzz.h"
@@ -55,7 +55,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto kind = data[0] & 1 ? HttpParser::Kind::kRequest : HttpParser::Kind::kResponse;
   const auto text = as_text(data + 1, size - 1);
   const Outcome at_once = run(kind, text, 0), chunked = run(kind, text, 1u + data[0]);
-  if (at_once.failed || chunked.failed) return 0;  // where it gives up may differ by a piece
+  if (at_once.failed || chunked.failed) return 0;  // The point of failure may depend on the chunking.
   MUST(at_once.done == chunked.done);
   MUST(at_once.body == chunked.body);
   MUST(at_once.head == chunked.head);

@@ -1,5 +1,5 @@
-// .dockerignore: the first line is a path, the rest are patterns. A pattern that is the path itself matches
-// it.
+// Fuzzes .dockerignore patterns. The first line is a path and the others are patterns. A literal path must
+// match itself.
 #include "dockerfile/ignore.h"
 #include "base/path.h"
 #include "fuzz.h"

@@ -1,5 +1,5 @@
-// Image configs and manifests from archives and peers. Digests become file names: what passes names nothing
-// but a digest.
+// Fuzzes image manifests. Digests are used as file names, so an accepted manifest must contain only valid
+// ones.
 #include "fuzz.h"
 #include "image/config.h"
 #include "image/reference.h"

@@ -1,4 +1,4 @@
-// The output of iptables-save, and the plan for the rules in it.
+// Fuzzes the output of iptables-save. The resulting plan may delete only Panal's own rules.
 #include "fuzz.h"
 #include "sys/firewall/filter_plan.h"
 #include "sys/firewall/iptables_text.h"

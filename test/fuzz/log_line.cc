@@ -1,4 +1,4 @@
-// A line of a log file a container may have had a hand in.
+// Fuzzes the lines of container log files, whose contents a container controls.
 #include "engine/logs/json_lines.h"
 #include "fuzz.h"
 

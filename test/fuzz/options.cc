@@ -1,4 +1,4 @@
-// The daemon's command line: one argument per line. What is accepted can be read again beside its own flags.
+// Fuzzes the daemon's command line, with one argument per line. Accepted options must survive a reload.
 #include "daemon/config/options.h"
 #include "base/text.h"
 #include "fuzz.h"

@@ -1,4 +1,5 @@
-// What services ask for by labels: any text is read or refused, and a schedule's next moment lies ahead.
+// Fuzzes the service labels that configure policies. The next run of an accepted schedule must be in the
+// future.
 #include "swarm/spec/policies.h"
 #include "fuzz.h"
 

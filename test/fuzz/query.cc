@@ -1,4 +1,4 @@
-// Targets of API requests: path, version and query; filters; the options of logs.
+// Fuzzes API request targets: the path, the version, filters and log options.
 #include "api/containers/streams.h"
 #include "fuzz.h"
 #include "sys/http/server.h"

@@ -1,4 +1,4 @@
-// Bytes from another manager or from a torn disk: decoded to what encodes to the same again, or an error.
+// Fuzzes Raft messages, log records and snapshots. Input must either be rejected or round-trip.
 #include "fuzz.h"
 #include "raft/codec.h"
 #include "sys/raft/libraft_core.h"

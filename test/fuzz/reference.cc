@@ -1,4 +1,4 @@
-// An image reference that parses reads back from its printed forms as the same.
+// Fuzzes image references. A parsed reference must round-trip through its full and familiar forms.
 #include "image/reference.h"
 #include "fuzz.h"
 #include "image/git_reference.h"
@@ -18,8 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decoded->full() == ref->full());
   };
   check_round_trip(ref->full());
-  // "docker.io/a.b/c" is shown as "a.b/c", which names a host; 64 hex digits name an id: Docker's own
-  // ambiguities.
+  // Docker's familiar form is ambiguous in two cases: "docker.io/a.b/c" becomes "a.b/c", which names a host,
+  // and 64 hexadecimal digits are an image ID.
   const std::string head = ref->path.substr(0, ref->path.find('/'));
   if (ref->domain != "docker.io" ||
       (head.find('.') == std::string::npos && head != "localhost" && ref->familiar_name().size() != 64))

@@ -1,5 +1,5 @@
-// What a registry says: challenges, tokens, errors, tags, indexes, links. What passes leads nowhere it must
-// not.
+// Fuzzes registry responses: challenges, tokens, errors, tags, indexes and redirects. An accepted URL must
+// use HTTP or HTTPS, and must not leak credentials to another origin.
 #include "image/registry.h"
 #include "fuzz.h"
 #include "image/index.h"

@@ -1,5 +1,5 @@
-// gRPC frames from a peer that may be anything: our side neither crashes nor keeps a stream waiting when the
-// connection is gone. The first byte chooses our side, how many streams we open and the size of the pieces.
+// Fuzzes gRPC frames from an untrusted peer. No stream may remain blocked after the connection closes. The
+// first byte selects the local role, the number of streams and the chunk size.
 #include "fuzz_stream.h"
 #include "sys/rpc/h2.h"
 
@@ -24,7 +24,7 @@ Task<void> echo_messages(std::shared_ptr<H2Connection> connection, std::shared_p
 
 Task<void> run_session(AsioLoop& loop, std::string_view text, uint8_t mode) {
   const bool is_server = mode & 1;
-  // What every client begins with is not worth the fuzzer's time.
+  // Supply the connection preface, so that the fuzzer need not discover it.
   std::string input = is_server ? "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" : "";
   input.append(std::string_view("\0\0\0\4\0\0\0\0\0", 9)).append(text);
   auto stream = std::make_shared<FuzzStream>(loop, std::move(input), mode & 2 ? 7 : 16384);

@@ -1,5 +1,4 @@
-// Sealed files, the certificate with its key, and unlock keys as users paste them: read as they were written,
-// or refused.
+// Fuzzes encrypted files, stored certificates and unlock keys. Input must either be rejected or round-trip.
 #include <unistd.h>
 
 #include "ca/sealed_key.h"

@@ -1,5 +1,5 @@
-// A whole connection to the API's HTTP server, several requests one after the other: every exchange ends,
-// whatever its handler does. The first byte chooses what the handler does and the size of the pieces.
+// Fuzzes a connection to the API's HTTP server with several consecutive requests. Every exchange must finish.
+// The first byte selects the handler's behavior and the chunk size.
 #include "fuzz_stream.h"
 #include "sys/http/server.h"
 
@@ -43,7 +43,7 @@ Task<void> handle(HttpExchange& http, uint8_t mode) {
                           http.request().param("q") + http.request().header("host"));
       break;
     default:
-      break;  // no answer at all
+      break;  // Send no response.
   }
 }
 

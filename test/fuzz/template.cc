@@ -1,4 +1,4 @@
-// Templates: what parses can be run, in bounded time, and gives the same again.
+// Fuzzes templates. A parsed template must execute in bounded time and produce the same output each time.
 #include "base/template/template.h"
 
 #include "fuzz.h"

@@ -1,4 +1,4 @@
-// The small parsers that see users' words: times, durations, sizes, addresses, signals, users.
+// Fuzzes the small parsers for user input: times, durations, sizes, addresses, signals and user names.
 #include "base/text.h"
 #include "base/time.h"
 #include "container/oci_spec.h"

@@ -1,4 +1,4 @@
-// Join tokens: what is accepted is what make_join_token() writes.
+// Fuzzes join tokens. An accepted token must equal the output of make_join_token().
 #include "ca/join_token.h"
 #include "fuzz.h"
 

@@ -1,4 +1,4 @@
-// Frames of a client that attached by websocket: taken apart alike however they arrive.
+// Fuzzes WebSocket frames from an attached client. The result must not depend on how the input is split.
 #include "io/websocket.h"
 #include "fuzz.h"
 

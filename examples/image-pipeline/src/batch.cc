@@ -10,9 +10,10 @@ namespace pipeline {
 
 using namespace std::chrono_literals;
 
-constexpr size_t kMaxUploadedBytes = 128 << 20;  // of pictures in Redis
-constexpr size_t kMinUploadedPictures = 8;   // may be there however large they are, so that no worker is idle
-constexpr auto kLostTaskCheckInterval = 3s;  // then what nobody has any more is looked for
+constexpr size_t kMaxUploadedBytes = 128 << 20;  // total size of the pictures in Redis
+// This many pictures may exceed the size limit, so that no worker is idle.
+constexpr size_t kMinUploadedPictures = 8;
+constexpr auto kLostTaskCheckInterval = 3s;  // time without a result
 constexpr auto kResultTimeout = 180s;
 
 static std::string read_picture(const Picture& picture) {
@@ -55,8 +56,8 @@ void Batch::enqueue_more() {
   }
 }
 
-// Redis writes its file once a second: the last second may be gone when it has been killed, or all, when it
-// starts on another node.
+// Redis syncs its file once a second, so a crash can lose the last second of tasks. If Redis restarts on
+// another node, it loses all of them.
 void Batch::requeue_lost_tasks() {
   const QueueState state = queue_.state();
   const auto is_alive = [](const WorkerState& worker) {
@@ -93,7 +94,7 @@ size_t Batch::run(const std::function<void(const TaskOutcome&)>& on_outcome) {
     }
     last_result = now;
     const auto found = pending_.find(completion->id);
-    if (found == pending_.end()) continue;  // told already, and then sent again
+    if (found == pending_.end()) continue;  // a duplicate of a requeued task
     if (completion->error == kPictureMissing) {
       upload(found->second);
       queue_.add(found->second.task);
@@ -110,7 +111,7 @@ size_t Batch::run(const std::function<void(const TaskOutcome&)>& on_outcome) {
     }
     pending_.erase(found);
   }
-  end_ = std::max(end_, begin_);  // nothing may have come
+  end_ = std::max(end_, begin_);  // There may have been no result.
   return pending_.size() + (pictures_.size() - next_picture_);
 }
 

@@ -1,5 +1,5 @@
-// Tasks that are sent together and waited for together, from pictures that need not all fit into Redis at
-// once.
+// A Batch submits the tasks for a set of pictures and waits for their results. It uploads pictures gradually,
+// so they need not all fit in Redis at once.
 #pragma once
 #include <chrono>
 #include <deque>
@@ -14,25 +14,25 @@
 namespace pipeline {
 
 struct Picture {
-  std::string name;  // in what is told of its tasks; letters, digits and dashes only
-  std::string path;  // empty: `bytes` are the picture
+  std::string name;  // used in task IDs; only letters, digits and dashes
+  std::string path;  // if empty, `bytes` holds the picture
   std::string bytes;
   std::vector<std::string> filters;
 };
 
 struct TaskOutcome {
-  size_t picture = 0;  // its number
+  size_t picture = 0;  // index in the batch
   std::string filter;
   std::string worker;  // "NAME@NODE"
-  std::string error;   // empty: the result is in Redis
+  std::string error;   // empty if the result is in Redis
 };
 
 class Batch {
  public:
   Batch(Queue& queue, const std::vector<Picture>& pictures);
 
-  /// Sends, and tells of each task that ended, once. Returns how many are missing: 0, unless nothing at all
-  /// has come for three minutes or a signal has come.
+  // Submits the tasks and calls `on_outcome` once for each finished task. Stops early on a signal or after
+  // three minutes without a result. Returns the number of pending tasks plus unsent pictures.
   size_t run(const std::function<void(const TaskOutcome&)>& on_outcome);
   std::string take_result(const TaskOutcome& outcome);
   std::chrono::duration<double> seconds() const { return end_ - begin_; }
@@ -51,8 +51,8 @@ class Batch {
   const std::vector<Picture>& pictures_;
   std::string name_;
   size_t next_picture_ = 0;
-  std::map<std::string, PendingTask> pending_;    // by the task's id
-  std::map<size_t, size_t> pending_per_picture_;  // of pictures in Redis, how many are open
+  std::map<std::string, PendingTask> pending_;    // keyed by task ID
+  std::map<size_t, size_t> pending_per_picture_;  // only for pictures that are in Redis
   std::map<size_t, size_t> bytes_per_picture_;
   size_t uploaded_bytes_ = 0;
   std::chrono::steady_clock::time_point begin_;

@@ -1,22 +1,22 @@
-// What the program can be; each returns its exit code.
+// The program's subcommands. Each returns an exit code.
 #pragma once
 #include <string>
 
 namespace pipeline {
 
-/// Takes pictures until it is told to end.
+// Processes tasks until a stop is requested.
 int run_worker();
-/// Whether the worker in this container gives signs of life.
+// Succeeds if the worker in this container is sending heartbeats.
 int check_health();
-/// Shows the queue and the workers, again and again unless `once`.
+// Shows the queue and the workers, and refreshes the display unless `once` is set.
 int run_monitor(bool once);
 
-/// The first demo: a task for each filter, and the queue as it is then.
+// Queues one task for each filter and prints the state of the queue.
 int send_samples(const std::string& dir);
-/// Every photograph of a folder through every filter; waits, checks, and writes the results to `out`.
+// Applies every filter to the pictures in `dir`, verifies the results, and writes them to `out_dir`.
 int process_directory(const std::string& dir, const std::string& out_dir, int count);
-/// The third demo: ten pictures, who did them, and how long it took; Python's workers too, where there are
-/// any.
+// Processes ten pictures, and prints the time and each worker's share. Repeats the run with the Python
+// workers if there are any.
 int run_benchmark(const std::string& dir, const std::string& out_dir);
 
 }  // namespace pipeline

@@ -24,7 +24,7 @@ struct Image {
   }
 };
 
-// Each row is decoded when it is needed, and half a file is no picture.
+// Opens a picture for sequential decoding. A truncated file is an error.
 bool open_image(const std::string& picture, Image& out) {
   out.image = vips_image_new_from_buffer(picture.data(), picture.size(), "", "access", VIPS_ACCESS_SEQUENTIAL,
                                          "fail_on", VIPS_FAIL_ON_TRUNCATED, nullptr);
@@ -36,7 +36,7 @@ bool is_jpeg(VipsImage* image) {
   return !vips_image_get_string(image, "vips-loader", &loader) && std::strstr(loader, "jpegload");
 }
 
-// Decoded at half its size.
+// Decodes a JPEG at half its size.
 int load_half(const std::string& picture, Image& out) {
   return vips_jpegload_buffer(const_cast<char*>(picture.data()), picture.size(), &out.image, "shrink", 2,
                               "access", VIPS_ACCESS_SEQUENTIAL, "fail_on", VIPS_FAIL_ON_TRUNCATED, nullptr);
@@ -69,7 +69,7 @@ std::string save(VipsImage* image) {
   return out;
 }
 
-// In one line.
+// Returns the libvips error as a single line and clears it.
 std::string take_error() {
   std::string out = vips_error_buffer();
   vips_error_clear();
@@ -82,7 +82,7 @@ std::string take_error() {
 
 bool start_vips(const char* program) {
   if (VIPS_INIT(program)) return false;
-  // Workers share the machine; each does one picture at a time, and never the same one twice.
+  // Workers share the host, so each uses one thread. Caching is off because pictures do not repeat.
   vips_concurrency_set(1);
   vips_cache_set_max(0);
   return true;

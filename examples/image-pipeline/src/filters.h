@@ -1,4 +1,4 @@
-// What is done to pictures, with libvips.
+// The image filters, implemented with libvips.
 #pragma once
 #include <string>
 #include <vector>
@@ -7,12 +7,12 @@ namespace pipeline {
 
 bool start_vips(const char* program);
 
-/// blur, brightness, grayscale, resize, thumbnail
+// Returns the names of the filters: blur, brightness, grayscale, resize and thumbnail.
 const std::vector<std::string>& filters();
 
 struct FilterResult {
   std::string jpeg;
-  std::string error;  // empty: it worked
+  std::string error;  // empty on success
 };
 FilterResult apply_filter(const std::string& filter, const std::string& picture);
 
@@ -22,12 +22,12 @@ struct Size {
   int bands = 0;
   bool is_jpeg = false;
 };
-/// From the head of the file.
+// Reads the dimensions from the file's header.
 Size read_size(const std::string& picture);
-/// What is wrong with a result; empty: nothing.
+// Checks the format and dimensions of a result. Returns the problem, or "" if there is none.
 std::string verify_result(const std::string& filter, const Size& before, const Size& after);
 
-/// Hills in a fog, for who has no photographs at hand.
+// Generates a picture from Perlin noise, for runs without input files.
 std::string generate_picture();
 
 }  // namespace pipeline

@@ -1,4 +1,4 @@
-// The image-processing system: one program, a role each. See README.md.
+// The image pipeline: one program with a subcommand for each role. See README.md.
 #include <cstdio>
 #include <cstdlib>
 #include <string>

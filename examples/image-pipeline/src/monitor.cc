@@ -1,3 +1,4 @@
+// The `monitor` command, which shows the state of the queue and its workers.
 #include <chrono>
 #include <cstdio>
 #include <thread>

@@ -8,12 +8,12 @@ namespace pipeline {
 namespace {
 
 const std::string kHeartbeatTtlSeconds = std::to_string(kHeartbeatTimeoutSeconds);
-const std::string kExpirySeconds = "3600";  // what nobody fetches
+const std::string kExpirySeconds = "3600";  // for data that is never fetched
 const std::string kMaxAttempts = "3";
 
-// A task that was sent twice, since its sender heard nothing, counts once; its end is told again.
-// ARGV: worker, task, batch, id, worker@node, "good", "bad" or "gone", result or reason, tries, seconds it is
-// kept
+// Completes a task. A task that the sender has requeued is counted once, but each completion is reported.
+// ARGV: worker, task, batch, ID, worker@node, outcome ("good", "bad" or "gone"), result or reason, maximum
+// attempts, expiry in seconds.
 const std::string kCompleteScript = R"(
   if redis.call('LREM', 'doing:' .. ARGV[1], 1, ARGV[2]) == 0 then return 0 end
   if ARGV[6] == 'gone' then return redis.call('RPUSH', 'done:' .. ARGV[3], ARGV[4] .. ' ' .. ARGV[5] .. ' ' .. ARGV[7]) end
@@ -42,7 +42,8 @@ const std::string kCompleteScript = R"(
   return 1
 )";
 
-// ARGV: worker, tries. A picture that kills whoever touches it must not go round for ever.
+// Requeues the tasks of a dead worker. A task that keeps crashing workers eventually fails.
+// ARGV: worker, maximum attempts.
 const std::string kRequeueScript = R"(
   if redis.call('EXISTS', 'alive:' .. ARGV[1]) == 1 then return 0 end
   local count = 0
@@ -107,7 +108,7 @@ std::string Queue::take_result(const std::string& batch, const std::string& id) 
 }
 
 std::optional<Task> Queue::claim_task(const std::string& worker) {
-  // What an answer that was lost, or an earlier life of this worker, has left there comes first.
+  // First resume a task that was left by a lost response or by a previous run of this worker.
   std::string text = redis_.text({"LINDEX", "doing:" + worker, "-1"});
   if (text.empty()) text = redis_.text({"BLMOVE", "tasks", "doing:" + worker, "RIGHT", "LEFT", "1"});
   if (text.empty()) return std::nullopt;

@@ -1,9 +1,9 @@
-// How work is handed over, so that none is lost and none counts twice.
+// A reliable task queue on Redis: no task is lost, and none is counted twice.
 //
-// A task stands in one list at any time: in `tasks`, or in `doing:WORKER` of who has taken it. It leaves the
-// latter only together with its result, in one step. A worker that gives no sign of life for six seconds
-// loses what it had to the others; if it comes back, its result finds the task gone and is not kept. What
-// fails is tried again behind all others, and after three times stands in `failed` with its reason.
+// A task is always in exactly one list: `tasks`, or `doing:WORKER` of the worker that claimed it. It leaves
+// the second list atomically with its result. If a worker sends no heartbeat for six seconds, its tasks are
+// requeued and any late result is discarded. A failed task returns to the back of the queue, and moves to
+// `failed` after three attempts.
 #pragma once
 #include <optional>
 #include <string>
@@ -13,9 +13,9 @@
 
 namespace pipeline {
 
-/// As text its four parts with blanks between them; none has a blank in it.
+// A task is stored as its four fields separated by spaces, so no field may contain one.
 struct Task {
-  std::string batch;  // who sent it, and when
+  std::string batch;  // identifies the sender's run
   std::string id;
   std::string filter;
   std::string picture;
@@ -24,12 +24,12 @@ struct Task {
 struct Completion {
   std::string id;
   std::string worker;  // "NAME@NODE"
-  std::string error;   // empty: there is a result
+  std::string error;   // empty on success
 };
-/// An error after which the sender sends the picture again: Redis has lost it.
+// The error that makes the sender upload a picture again after Redis has lost it.
 inline const std::string kPictureMissing = "the picture is missing from Redis";
 
-/// A worker gives a sign each second; after so many without one it counts as dead.
+// A worker sends a heartbeat every second, and is considered dead after this many seconds without one.
 inline constexpr int kHeartbeatTimeoutSeconds = 6;
 
 struct WorkerState {
@@ -45,29 +45,29 @@ struct QueueState {
   long long running = 0;
   long long done = 0;
   long long failed = 0;
-  long long requeued = 0;  // taken over from workers that died
+  long long requeued = 0;  // tasks recovered from dead workers
   std::vector<WorkerState> workers;
-  std::vector<std::string> failures;  // the last ones first, each with its reason
+  std::vector<std::string> failures;  // newest first, with their reasons
 };
 
 class Queue {
  public:
-  /// `prefix`: before the name of the list of tasks; the Python workers have one of their own.
+  // `prefix` is prepended to the name of the task list. The Python workers use a separate list.
   explicit Queue(std::string prefix = "") : prefix_(std::move(prefix)) {}
 
-  // Who sends.
+  // Operations for senders
   void add_picture(const Task& task, const std::string& bytes);
   bool has_picture(const Task& task);
   void remove_picture(const Task& task);
   void add(const Task& task);
-  /// Waits a second at most.
+  // Waits for at most one second.
   std::optional<Completion> next_completion(const std::string& batch);
-  /// It is gone from Redis afterwards.
+  // Returns a result and deletes it from Redis.
   std::string take_result(const std::string& batch, const std::string& id);
 
-  // Who works.
+  // Operations for workers
   std::string picture(const Task& task);
-  /// Waits a second at most.
+  // Waits for at most one second.
   std::optional<Task> claim_task(const std::string& worker);
   void finish(const std::string& worker, const std::string& node, const Task& task,
               const std::string& result);
@@ -75,7 +75,7 @@ class Queue {
   void send_heartbeat(const std::string& worker, const std::string& node);
   void deregister(const std::string& worker);
   bool is_alive(const std::string& worker);
-  /// What dead workers had is everybody's again.
+  // Returns the tasks of dead workers to the queue.
   void requeue_from_dead_workers();
 
   QueueState state();

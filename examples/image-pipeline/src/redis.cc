@@ -61,7 +61,7 @@ Reply Redis::command(const Arguments& args) {
       void* response =
           redisCommandArgv(context_, static_cast<int>(args.size()), pointers.data(), sizes.data());
       Reply reply(static_cast<redisReply*>(response), freeReplyObject);
-      // While it reads its file after a start it refuses everything.
+      // Redis rejects all commands while it loads its data after a start.
       const bool is_loading = reply && reply->type == REDIS_REPLY_ERROR &&
                               std::string_view(reply->str, reply->len).starts_with("LOADING");
       if (reply && !is_loading) {

@@ -1,5 +1,5 @@
-// A connection to Redis that comes back by itself. A command whose answer is lost with the connection is sent
-// again, so whoever uses this must be able to bear that it is done twice.
+// A Redis connection that reconnects automatically. A command whose response is lost is sent again, so
+// callers must tolerate commands that run twice.
 #pragma once
 #include <hiredis/hiredis.h>
 
@@ -12,21 +12,21 @@ namespace pipeline {
 using Arguments = std::vector<std::string>;
 using Reply = std::unique_ptr<redisReply, decltype(&freeReplyObject)>;
 
-/// Set by SIGTERM and SIGINT: no new work, and no more waiting.
+// Returns true after SIGTERM or SIGINT.
 bool is_stop_requested();
 void install_stop_handler();
 
 class Redis {
  public:
-  /// REDIS=host:port, by default redis:6379.
+  // Reads the address from REDIS=HOST:PORT. The default is redis:6379.
   Redis();
   ~Redis();
   Redis(const Redis&) = delete;
   Redis& operator=(const Redis&) = delete;
 
-  /// Tries for a minute; then the program ends, and whoever started it starts it again.
+  // Retries for one minute, then exits the process so that the restart policy takes over.
   Reply command(const Arguments& args);
-  /// Empty where there is no text.
+  // Returns "" if the reply is not a string.
   std::string text(const Arguments& args);
   long long number(const Arguments& args);
   std::vector<std::string> list(const Arguments& args);

@@ -1,3 +1,4 @@
+// The `send` and `test` commands, which submit tasks and verify their results.
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -44,7 +45,7 @@ bool write_file(const fs::path& path, const std::string& bytes) {
   return static_cast<bool>(file);
 }
 
-// A task is words with blanks between them.
+// Task fields are separated by spaces, so a name must not contain any.
 std::string sanitize_name(std::string name) {
   std::ranges::replace_if(name, [](unsigned char c) { return !std::isalnum(c); }, '-');
   return name;
@@ -55,7 +56,7 @@ std::string first_picture(const std::string& dir) {
   return files.empty() ? generate_picture() : read_file(files[0]);
 }
 
-// "NAME@NODE" and how many were theirs.
+// The number of completed tasks, keyed by "NAME@NODE".
 using TasksPerWorker = std::map<std::string, int>;
 
 void print_tasks_per_worker(const TasksPerWorker& per_worker) {
@@ -146,7 +147,7 @@ int process_directory(const std::string& dir, const std::string& out_dir, int co
 
 namespace {
 
-// Ten tasks on one picture; the filters take turns.
+// The result of ten tasks on one picture, cycling through the filters.
 struct Trial {
   size_t correct = 0;
   double seconds = 0;

@@ -1,3 +1,4 @@
+// The `worker` and `health` commands.
 #include <unistd.h>
 
 #include <chrono>
@@ -16,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// WORKER_ID, else the host's name, which is the container's id.
+// Returns WORKER_ID, or else the hostname, which is the container's ID.
 std::string worker_name() {
   if (const char* configured = std::getenv("WORKER_ID"); configured && *configured) return configured;
   char name[256] = "worker";
@@ -24,14 +25,15 @@ std::string worker_name() {
   return name;
 }
 
-// A swarm fills a template in; on one machine it stays what it is.
+// A swarm expands the template in NODE. On a single host, the variable still holds the template.
 std::string node_name() {
   const char* configured = std::getenv("NODE");
   const std::string node = configured ? configured : "";
   return node.empty() || node.starts_with("{{") ? "here" : node;
 }
 
-// Beside the work, so that a large picture does not make its worker look dead.
+// Sends heartbeats from a separate thread, so that a worker that is busy with a large picture does not appear
+// dead.
 class Heartbeat {
  public:
   Heartbeat(const std::string& worker, const std::string& node)
@@ -48,7 +50,7 @@ class Heartbeat {
  private:
   std::mutex mutex_;
   std::condition_variable_any wake_;
-  std::jthread thread_;  // the last member: it ends first
+  std::jthread thread_;  // declared last, so that it is joined first
 };
 
 void log_task(const Task& task, const char* state, const std::string& error, double milliseconds) {
@@ -84,7 +86,7 @@ int run_worker() {
   const std::string node = node_name();
   const char* pause = std::getenv("PAUSE_MS");
   const auto pause_ms = std::chrono::milliseconds(pause ? std::atoi(pause) : 0);
-  // The first picture would wait for what libvips prepares once.
+  // Warm up libvips, so that the first task does not pay for its initialization.
   const std::string picture = generate_picture();
   for (const std::string& filter : filters()) apply_filter(filter, picture);
   Queue queue;

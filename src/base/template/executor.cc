@@ -1,3 +1,4 @@
+// Executes a parsed template against a JSON value.
 #include <algorithm>
 
 #include "base/template/functions.h"
@@ -11,11 +12,11 @@ namespace {
 using Operand = TemplateOperand;
 using Node = TemplateNode;
 
-// Bytes that are looked at or written, far more than any label, variable or configuration needs: a template
-// must not hold up the daemon.
+// Limits the bytes that one execution processes, so that a template cannot stall the daemon. Real labels,
+// environment variables and configs need far less.
 constexpr size_t kMaxWorkBytes = 64 << 20;
-constexpr size_t kNodeCostBytes = 256;  // what a piece of the template costs besides
-constexpr size_t kMaxCallDepth = 200;   // of templates in each other
+constexpr size_t kNodeCostBytes = 256;  // fixed cost of each node
+constexpr size_t kMaxCallDepth = 200;   // for nested {{template}} calls
 
 const Json* member(const Json& value, std::string_view name) {
   return value.is_object() ? value.get_object().if_contains(name) : nullptr;
@@ -37,7 +38,8 @@ const Json* select_field(const Json& value, std::string_view name) {
   return hidden ? member(*hidden, name) : nullptr;
 }
 
-/// The print functions get a value's text, unless their format asks for a number or for raw bytes.
+// Replaces each marked value (see go_value.h) with a plain one. The print functions receive its text, unless
+// the format requires a number or raw bytes.
 void unwrap_arguments(std::string_view function, std::vector<Json>& arguments) {
   const std::string format = function == "printf" && !arguments.empty() ? str(arguments[0]) : "";
   for (Json& argument : arguments) {
@@ -74,7 +76,7 @@ class TemplateExecutor {
     return Flow::kNext;
   }
 
-  /// "LINE:COLUMN", and between <> what was looked at.
+  // Returns "LINE:COLUMN" of the expression that is being evaluated. context() returns its text.
   std::string location() const { return std::to_string(line_) + ":" + std::to_string(column_); }
   const std::string& context() const { return context_; }
   std::string take_output() { return std::move(out_); }
@@ -99,7 +101,7 @@ class TemplateExecutor {
     const size_t variable_count = variables_.size();
     TRY(const Json value, evaluate_pipeline(node.pipeline, dot));
     if (node.kind == Node::kPrint) {
-      if (!node.pipeline.variables.empty()) return Flow::kNext;  // what it declares stays
+      if (!node.pipeline.variables.empty()) return Flow::kNext;  // Its variables remain in scope.
       const bool is_nil =
           value.is_null() && options_.missing == TemplateOptions::kErrorInRecords && !is_missing_;
       out_ += is_nil ? "<nil>" : format_template_value(value);
@@ -110,7 +112,7 @@ class TemplateExecutor {
     return flow;
   }
 
-  // The last definition of a name counts.
+  // If a name is defined more than once, the last definition wins.
   Result<Flow> execute_template_call(const Node& call, const Json& dot) {
     const auto is_definition = [&](const Node& node) {
       return node.kind == Node::kDefine && node.text == call.text;
@@ -188,7 +190,7 @@ class TemplateExecutor {
     return value;
   }
 
-  /// `last`: what the command before it in the pipeline gave.
+  // `piped` is the result of the previous command in the pipeline, or null.
   Result<Json> evaluate_command(const TemplateCommand& command, const Json& dot, const Json* piped) {
     const Operand& first = command.operands[0];
     if (first.kind == Operand::kFunction) {
@@ -308,12 +310,12 @@ class TemplateExecutor {
   }
 
   const TemplateFunctions& functions_;
-  const std::vector<Node>& nodes_;  // of the whole template
+  const std::vector<Node>& nodes_;  // the top-level nodes, including definitions
   std::vector<std::pair<std::string, Json>> variables_;
   std::string out_;
   std::string context_;
   size_t work_bytes_ = 0, line_ = 1, column_ = 0, call_depth_ = 0;
-  bool is_missing_ = false;  // the last value stands for one that is not there
+  bool is_missing_ = false;  // the last selected field did not exist
   const TemplateOptions& options_;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 using Arguments = std::vector<Json>;
 
-constexpr size_t kMaxFormatWidth = 10'000;  // of what printf pads
+constexpr size_t kMaxFormatWidth = 10'000;  // limit on printf's width and precision
 constexpr size_t kMaxOutputBytes = 4 << 20;
 
 std::unexpected<Error> invalid(const std::string& reason) { return fail(Code::kInvalid, reason); }
@@ -32,7 +32,7 @@ Result<> check_length(const std::string& text) {
   return {};
 }
 
-// ---- what values hold
+// Collections
 
 Result<Json> length(const Arguments& args) {
   if (args.size() != 1)
@@ -44,7 +44,7 @@ Result<Json> length(const Arguments& args) {
   return invalid("error calling len: len of type " + std::string(to_string(args[0].kind())));
 }
 
-// What a map does not have is worth nothing: an empty text, as in Docker's maps of texts.
+// A missing key yields an empty string, as in Docker's map[string]string values.
 Result<Json> index(const Arguments& args) {
   if (args.empty()) return invalid("wrong number of args for index: want at least 1 got 0");
   const Json* current = &args[0];
@@ -83,7 +83,7 @@ Result<Json> slice(const Arguments& args) {
   return Json(JsonArray(items.begin() + bounds[0], items.begin() + bounds[1]));
 }
 
-// ---- comparisons
+// Comparisons
 
 Result<int> compare(const Json& a, const Json& b) {
   if (is_number(a) && is_number(b))
@@ -94,7 +94,7 @@ Result<int> compare(const Json& a, const Json& b) {
   return invalid("error calling comparison: incompatible types for comparison");
 }
 
-/// eq takes several others and is true when one is the same.
+// Implements eq, which is true if the first argument equals any of the others.
 Result<Json> equal(const Arguments& args) {
   if (args.size() < 2) return invalid("error calling eq: missing argument for comparison");
   for (size_t i = 1; i < args.size(); ++i) {
@@ -113,7 +113,7 @@ TemplateFunction make_comparison(bool (*predicate)(int)) {
   };
 }
 
-// ---- text
+// Text
 
 std::string quote_string(std::string_view text) {
   std::string out = "\"";
@@ -175,7 +175,7 @@ std::string format_hex(const Json& value, bool upper_case) {
   return upper_case ? upper(out) : out;
 }
 
-/// One argument as its verb has it; empty: the verb is not for such a value.
+// Formats one printf argument. Returns nullopt if the verb does not apply to its type.
 std::optional<std::string> format_value(const FormatVerb& verb, const Json& value) {
   const bool is_integer = value.is_int64() || value.is_uint64();
   switch (verb.letter) {
@@ -203,7 +203,7 @@ std::optional<std::string> format_value(const FormatVerb& verb, const Json& valu
   }
 }
 
-/// "int=1", as printf says what does not fit.
+// Returns text such as "int=1", which printf uses to report a bad argument.
 std::string describe_with_type(const Json& value) {
   const std::string type = value.is_string()   ? "string="
                            : value.is_double() ? "float64="
@@ -256,7 +256,7 @@ Result<Json> print_formatted(const Arguments& args) {
   return Json(std::string_view(out));
 }
 
-// print puts blanks between two values when neither is text, println between all.
+// print separates two values with a space if neither is a string. println separates all values.
 TemplateFunction make_printer(bool is_println) {
   return [is_println](const Arguments& args) -> Result<Json> {
     std::string out;
@@ -346,7 +346,7 @@ std::string format_template_value(const Json& value) {
   }
   if (!value.is_object()) return dump(value);
   if (const Json* text = value.get_object().if_contains(kTemplateText)) return str(*text);
-  if (value.get_object().contains(kTemplateRecord)) {  // its first member is the mark
+  if (value.get_object().contains(kTemplateRecord)) {  // The first member is the record marker.
     for (const auto& [key, member] : value.get_object()) {
       if (key == kTemplateRecord) continue;
       out += " " + (member.is_null() ? "<nil>" : format_template_value(member));

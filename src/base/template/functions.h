@@ -1,14 +1,14 @@
-// Go's own functions of templates, and how it prints values.
+// The built-in functions of Go templates, and Go's rules for testing and printing values.
 #pragma once
 #include "base/template/template.h"
 
 namespace panal {
 
-/// `and` and `or` are not among them: they look at no more than they need.
+// Returns all built-ins except `and` and `or`. The executor implements those, because they short-circuit.
 const TemplateFunctions& template_builtins();
-/// False of nothing, false, 0 and what is empty.
+// Returns false for null, false, 0, and empty strings, arrays and objects.
 bool is_template_true(const Json& value);
-/// As {{.}} shows it.
+// Formats a value as {{.}} prints it.
 std::string format_template_value(const Json& member);
 
 }  // namespace panal

@@ -15,7 +15,7 @@ bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c & 0x80) != 0;
 }
 
-/// Columns of offsets that only grow: so a long line is looked through once, not for each of its words.
+// Converts offsets to columns. Offsets must not decrease, so that a long line is scanned only once.
 class ColumnTracker {
  public:
   explicit ColumnTracker(std::string_view text) : text_(text) {}
@@ -31,7 +31,7 @@ class ColumnTracker {
   size_t scanned_ = 0, line_start_ = 0;
 };
 
-/// The words of one action, from behind its {{ to its }}.
+// Reads the tokens of one action, from after its {{ through its }}.
 class ActionLexer {
  public:
   ActionLexer(std::string_view text, size_t at, ColumnTracker& columns)
@@ -149,7 +149,7 @@ class ActionLexer {
     return token;
   }
 
-  // Behind a backslash: one sign, or a code of so many digits.
+  // Decodes a backslash escape: one letter, or an octal or hexadecimal code of fixed length.
   Result<> lex_escape(std::string& out) {
     constexpr std::string_view kEscapeLetters = "abfnrtv\\'\"", kEscapeValues = "\a\b\f\n\r\t\v\\'\"";
     const char c = peek(1);
@@ -180,7 +180,7 @@ class ActionLexer {
   bool trims_right_ = false;
 };
 
-/// {{/* ... */}}: the offset behind it.
+// Returns the offset after a {{/* ... */}} comment.
 Result<size_t> skip_comment(std::string_view text, size_t at, bool& trims_right) {
   const size_t end = text.find("*/", at);
   if (end == std::string_view::npos) return fail(Code::kInvalid, "unclosed comment");
@@ -197,7 +197,7 @@ Result<std::vector<TemplateSegment>> tokenize_template(std::string_view text) {
   std::vector<TemplateSegment> out;
   ColumnTracker columns(text);
   size_t at = 0, line = 1;
-  bool trims_right = false;  // the last action takes the blanks behind it
+  bool trims_right = false;  // The previous action ended with "-}}".
   for (;;) {
     if (trims_right) {
       const size_t text_start = std::min(text.find_first_not_of(kWhitespace, at), text.size());

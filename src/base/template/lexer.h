@@ -1,4 +1,5 @@
-// A template's text cut into what stands outside of {{ }} and the words inside.
+// The template lexer. It splits a template into segments, each either literal text or the tokens of one {{ }}
+// action.
 #pragma once
 #include "base/json.h"
 
@@ -19,10 +20,10 @@ struct TemplateToken {
     kComma
   };
   Kind kind = kDot;
-  std::string text;         // without the dot of a field; with the dollar of a variable
-  Json literal;             // what a constant is worth
-  bool is_adjacent = true;  // no blank stands before it
-  size_t column = 0;        // offset from the line's begin
+  std::string text;         // excludes a field's dot, includes a variable's $
+  Json literal;             // the value of a kLiteral
+  bool is_adjacent = true;  // no whitespace precedes the token
+  size_t column = 0;        // byte offset in the line
 };
 
 struct TemplateSegment {
@@ -32,7 +33,7 @@ struct TemplateSegment {
   size_t line = 1;
 };
 
-/// Errors are "LINE: what".
+// Errors have the form "LINE: message".
 Result<std::vector<TemplateSegment>> tokenize_template(std::string_view text);
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// A template as it is run.
+// The syntax tree of a template, and the parser that builds it.
 #pragma once
 #include <functional>
 
@@ -8,15 +8,15 @@ namespace panal {
 
 struct TemplatePipeline;
 
-/// One operand, with the fields that are taken from it.
+// One operand and the chain of fields that is selected from it.
 struct TemplateOperand {
   enum Kind { kDot, kVariable, kLiteral, kFunction, kPipeline };
   Kind kind = kDot;
-  std::string name;  // of the variable or function
+  std::string name;  // the variable or function name
   Json literal;
-  std::vector<TemplatePipeline> pipeline;  // in parentheses: one
+  std::vector<TemplatePipeline> pipeline;  // exactly one for kPipeline
   std::vector<std::string> fields;
-  size_t column = 0;  // as Go tells it: of a chain of fields, that of the second
+  size_t column = 0;  // for errors; like Go, that of a chain's second field
 };
 
 struct TemplateCommand {
@@ -24,7 +24,7 @@ struct TemplateCommand {
 };
 
 struct TemplatePipeline {
-  std::vector<std::string> variables;  // what takes its value; of a range: index and element
+  std::vector<std::string> variables;  // assigned variables; in a range, index and element
   bool is_declaration = false;
   std::vector<TemplateCommand> commands;
 };
@@ -32,15 +32,15 @@ struct TemplatePipeline {
 struct TemplateNode {
   enum Kind { kText, kPrint, kIf, kWith, kRange, kBreak, kContinue, kDefine, kCall };
   Kind kind = kText;
-  std::string text;  // as it stands; of a definition and a call: the name
+  std::string text;  // literal text, or the template name for kDefine and kCall
   TemplatePipeline pipeline;
   std::vector<TemplateNode> body, else_body;
-  size_t line = 1, column = 0;  // column: of a call
+  size_t line = 1, column = 0;  // column is set only for kCall
 };
 
-/// Whether a function of that name is known.
+// Returns true if a function with the given name exists.
 using FunctionLookup = std::function<bool(std::string_view)>;
-/// What the text defines stands at the end. Errors are "LINE: what".
+// Parses a template, and appends its definitions after the other nodes. Errors have the form "LINE: message".
 Result<std::vector<TemplateNode>> parse_template(std::string_view text, const FunctionLookup& is_function);
 
 }  // namespace panal

@@ -1,3 +1,4 @@
+// A recursive-descent parser for Go templates. Its error messages match those of text/template.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -13,9 +14,9 @@ using Token = TemplateToken;
 using Operand = TemplateOperand;
 using Node = TemplateNode;
 
-constexpr int kMaxNestingDepth = 64;  // blocks and parentheses in each other
+constexpr int kMaxNestingDepth = 64;  // for blocks and parentheses
 
-/// The pipeline of one action.
+// Parses the pipeline of one action.
 class PipelineParser {
  public:
   PipelineParser(const std::vector<Token>& tokens, size_t position, const FunctionLookup& is_function,
@@ -43,7 +44,7 @@ class PipelineParser {
     return fail(Code::kInvalid, "unexpected \"" + peek()->text.substr(0, 64) + "\" in operand");
   }
 
-  // "$x :=", "$x =", and in a range "$i, $x :=".
+  // Parses "$x :=", "$x =", or, in a range, "$i, $x :=".
   void parse_variables(TemplatePipeline& pipeline, bool in_range) {
     const bool has_two_variables =
         in_range && is_at(Token::kVariable) && is_at(Token::kComma, 1) && is_at(Token::kVariable, 2);
@@ -162,7 +163,7 @@ class Parser {
     return tokens.size() > index && tokens[index].kind == Token::kIdentifier ? tokens[index].text : "";
   }
 
-  /// Up to an end or else, or the text's end.
+  // Parses nodes up to the next {{end}} or {{else}}, or to the end of the input.
   Result<std::vector<Node>> parse_list() {
     std::vector<Node> out;
     for (; position_ < segments_.size(); ++position_) {
@@ -199,7 +200,7 @@ class Parser {
     return parse_pipeline(0, node);
   }
 
-  /// {{define "x"}}, {{template "x" .}}, and {{block "x" .}}, which is both.
+  // Parses {{define "x"}}, {{template "x" .}}, or {{block "x" .}}, which both defines and calls a template.
   Result<> parse_named_action(const std::string& action_name, Node& node) {
     const auto& tokens = segments_[position_].tokens;
     const bool has_name =
@@ -218,7 +219,7 @@ class Parser {
     return action_name == "template" ? Result<>{} : parse_definition(name);
   }
 
-  // It knows none of the variables around it.
+  // Parses the body of a definition, which cannot see the enclosing variables.
   Result<> parse_definition(const std::string& name) {
     if (++depth_ > kMaxNestingDepth) return error_at_segment("blocks are nested too deeply");
     const auto variables = std::exchange(variables_, {"$"});
@@ -252,7 +253,8 @@ class Parser {
     return {};
   }
 
-  /// From if, with or range to its end. `skip`: words of the action before the pipeline.
+  // Parses an if, with or range block through its {{end}}. `skip` is the number of tokens before the
+  // pipeline.
   Result<> parse_block(const std::string& action_name, size_t skip, Node& node) {
     node.kind = action_name == "if" ? Node::kIf : action_name == "with" ? Node::kWith : Node::kRange;
     if (++depth_ > kMaxNestingDepth) return error_at_segment("blocks are nested too deeply");
@@ -272,8 +274,8 @@ class Parser {
     if (position_ >= segments_.size()) return error_at_segment("unexpected EOF");
     if (keyword() == "else") {
       const std::string chained = keyword(1);
-      if (!chained.empty() && chained == action_name &&
-          action_name != "range") {  // {{else if}} ends with the whole
+      // {{else if}} shares the outer block's {{end}}.
+      if (!chained.empty() && chained == action_name && action_name != "range") {
         Node inner;
         inner.line = segments_[position_].line;
         TRYV(parse_block(action_name, 2, inner));

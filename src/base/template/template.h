@@ -1,6 +1,6 @@
-// Templates as Docker's clients and services write them: Go's text/template on JSON values. Fields,
-// variables, pipelines, functions, if, with, range, templates that call others, comments and trimmed blanks.
-// Include in .cc files only.
+// Go's text/template language over JSON values, as used by --format and in service specs. It supports fields,
+// variables, pipelines, functions, if, with, range, nested templates, comments and whitespace trimming. The
+// work of an execution is bounded, so templates may come from untrusted input.
 #pragma once
 #include <functional>
 #include <map>
@@ -9,32 +9,34 @@
 
 namespace panal {
 
-/// What a template may call beside Go's own functions. A name that begins with a dot is a method: for
-/// `.Label "x"` it is ".Label", and its first argument is what stands before the dot.
+// A function that a template can call in addition to Go's built-ins. A name that starts with a dot is a
+// method: `.Label "x"` calls ".Label" with the receiver as its first argument.
 using TemplateFunction = std::function<Result<Json>(const std::vector<Json>& arguments)>;
 using TemplateFunctions = std::map<std::string, TemplateFunction, std::less<>>;
 
 struct TemplateNode;
 
-/// What a template finds where its data has nothing.
+// Controls what happens when a template selects a field that does not exist.
 struct TemplateOptions {
   enum MissingField {
-    kFieldError,      // an error: Go's, of a type without that field
-    kKeyError,        // an error: Go's, of a map without that key, when maps must have all
-    kErrorInRecords,  // an error in a record (kTemplateRecord), nothing in any other object
+    kFieldError,      // Go's error for a struct without the field
+    kKeyError,        // Go's error for a map with missingkey=error
+    kErrorInRecords,  // an error in a record, no value in other objects
   };
   MissingField missing = kFieldError;
-  std::string type_name;  // of the data, as errors name it
+  std::string type_name;  // the Go type name that errors report
 };
 
-/// The first member of an object that stands for one of Go's structs: it prints as its values, without names.
+// The first key of an object that represents a Go struct. Such a record prints its values without their
+// names.
 inline constexpr std::string_view kTemplateRecord = "\x01";
 
 class Template {
  public:
-  /// Errors have Go's form: "template: NAME:LINE: what".
+  // Errors have Go's form: "template: NAME:LINE: message".
   static Result<Template> parse(std::string name, std::string_view text, TemplateFunctions functions = {});
-  /// A field that `data` does not have is an error, an index that it does not have is nothing.
+  // Executes the template. By default, a missing field is an error, while `index` yields "" for a missing
+  // key.
   Result<std::string> run(const Json& data, const TemplateOptions& options = {}) const;
 
  private:

@@ -26,7 +26,7 @@ static std::string run(const std::string& text) {
   return out ? *out : out.error().message;
 }
 
-TEST_CASE("templates give what Go's would") {
+TEST_CASE("template output matches Go's") {
   const std::pair<const char*, const char*> cases[] = {
       {"", ""},
       {"plain } } text { {", "plain } } text { {"},
@@ -69,7 +69,7 @@ TEST_CASE("templates give what Go's would") {
   for (const auto& [text, expected] : cases) CHECK_MESSAGE(run(text) == expected, std::string(text));
 }
 
-TEST_CASE("a broken template says where and why") {
+TEST_CASE("template errors report the position and the cause") {
   const std::pair<const char*, const char*> cases[] = {
       {"a\n{{.Name", "template: t:2: unclosed action"},
       {"{{}}", "template: t:1: missing value for command"},
@@ -101,7 +101,7 @@ TEST_CASE("a broken template says where and why") {
   for (const auto& [text, expected] : cases) CHECK_MESSAGE(run(text) == expected, std::string(text));
 }
 
-TEST_CASE("what data lacks is told as Go does for its kind") {
+TEST_CASE("missing fields are reported as in Go for structs and maps") {
   JsonObject state{{kTemplateRecord, true}, {"Status", "up"}, {"Code", 0}, {"Health", nullptr}};
   const Json record =
       JsonObject{{kTemplateRecord, true}, {"State", state}, {"Labels", JsonObject{{"a", "b"}}}};
@@ -123,7 +123,7 @@ TEST_CASE("what data lacks is told as Go does for its kind") {
   CHECK(render("{{.Label \"a\"}}{{.Label \"c\"}}{{\"a\" | .Label}}", kFieldError) == "bb");
 }
 
-TEST_CASE("a template cannot hold up the daemon") {
+TEST_CASE("a template cannot stall the daemon") {
   std::string doubled = "{{$x := .Name}}";
   for (int i = 0; i < 60; ++i) doubled += "{{$x = print $x $x}}";
   CHECK(run(doubled).contains("exceeds the limit of 4 MiB"));

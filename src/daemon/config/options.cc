@@ -128,7 +128,7 @@ Result<bool> parse_bool_flag(const std::string& text, const Setting& setting) {
   return bad_argument(text, setting, "strconv.ParseBool: parsing \"" + text + "\": invalid syntax");
 }
 
-// "NAME" or "NAME=false".
+// Adds a value of the form "NAME" or "NAME=false".
 Result<> add_named_bool(JsonObject& values, const Setting& setting, const std::string& text) {
   const size_t equals = text.find('=');
   TRY(const bool enabled,
@@ -138,7 +138,7 @@ Result<> add_named_bool(JsonObject& values, const Setting& setting, const std::s
   return {};
 }
 
-/// A flag's value, added to what the same flag has said before.
+// Stores a flag's value under its configuration key. Lists and maps accumulate the values of repeated flags.
 Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::string& text) {
   switch (setting.kind) {
     case SettingKind::kBool: {
@@ -210,9 +210,9 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
 }
 
 struct Flag {
-  std::string name;  // with its dashes
+  std::string name;  // including the dashes
   std::optional<std::string> value;
-  std::string rest;  // of a group of short flags: "-l=debug" in "-Dl=debug"
+  std::string rest;  // the rest of a flag group: "-l=debug" for "-Dl=debug"
 };
 
 // Accepts "--name", "--name=value", "-n", "-n=value" and "-nvalue".
@@ -239,7 +239,7 @@ bool* action_flag(const std::string& name, DaemonOptions& options) {
   return nullptr;
 }
 
-/// Fills `values` with settings, `o` with what concerns this call only.
+// Stores settings in `values`, and the flags that only concern this invocation in `options`.
 Result<> parse_flags(std::vector<std::string> args, JsonObject& values, DaemonOptions& options) {
   for (const auto& arg : args)
     if (to_utf8(arg) != arg) return fail(Code::kInvalid, "argument is not valid UTF-8: " + to_utf8(arg));
@@ -304,7 +304,7 @@ Result<JsonObject> read_config(const DaemonOptions& options, const JsonObject& f
   return json.get_object();
 }
 
-// --add-runtime NAME=PATH.
+// Converts the paths from --add-runtime NAME=PATH to the objects that the configuration file uses.
 void expand_runtime_paths(JsonObject& values) {
   Json* runtimes = values.if_contains("runtimes");
   if (!runtimes || !runtimes->is_object()) return;

@@ -10,7 +10,7 @@
 namespace panal {
 namespace {
 
-/// A configuration file that goes with its scope.
+// A configuration file that is deleted on destruction.
 struct TempConfigFile {
   explicit TempConfigFile(const std::string& text)
       : path("/tmp/panal-options-" + std::to_string(::getpid()) + ".json") {
@@ -34,7 +34,7 @@ std::string error_of(const Result<DaemonOptions>& options) {
 
 }  // namespace
 
-TEST_CASE("a configuration file with Docker's keys") {
+TEST_CASE("the configuration file accepts Docker's keys") {
   const auto options = parse_with_config(
       R"({"hosts": ["unix:///run/a.sock", "fd://"], "data-root": "/data", "exec-root": "/run/x", "debug": true, "labels": ["a=b"],
     "registry-mirrors": ["https://mirror:5000"], "insecure-registries": ["reg:5000", "10.0.0.0/8"], "log-driver": "local", "log-opts": {"max-size": "1m"},
@@ -55,7 +55,7 @@ TEST_CASE("a configuration file with Docker's keys") {
   CHECK(!options->icc);
 }
 
-TEST_CASE("flags say the same") {
+TEST_CASE("flags set the same options as the file") {
   const auto options = parse_with_config(
       "", {"-H", "unix:///a", "--host=tcp://127.0.0.1", "--tlsverify", "-D", "--label", "a=b", "--label=c=d",
            "--log-opt", "max-file=3", "--default-address-pool", "base=10.0.0.0/8,size=26", "--default-ulimit",
@@ -73,7 +73,7 @@ TEST_CASE("flags say the same") {
   CHECK(parse_options({"--userns-remap", "1000:1000"})->userns_remap == "1000:1000");
 }
 
-TEST_CASE("what stands in two places or nowhere is an error in Docker's words") {
+TEST_CASE("unknown and conflicting settings fail with Docker's messages") {
   CHECK(error_of(parse_with_config(R"({"debug": true, "hots": [], "foo": 1})")) ==
         "the following directives don't match any configuration option: hots, foo");
   CHECK(error_of(parse_with_config(R"({"labels": ["a=b"], "mtu": 9})", {"--label", "c=d"})) ==
@@ -92,7 +92,7 @@ TEST_CASE("what stands in two places or nowhere is an error in Docker's words") 
   CHECK(parse_with_config(" \n"));
 }
 
-TEST_CASE("what would leave containers or the machine open is refused by name") {
+TEST_CASE("unsupported security settings are rejected by name") {
   for (const auto& [config, name] :
        {std::pair{R"({"default-gateway": "192.0.2.1"})", "default-gateway=192.0.2.1"},
         {R"({"bridge": "br0"})", "bridge=br0"},
@@ -121,7 +121,7 @@ TEST_CASE("the firewall settings are accepted, and iptables=false warns that por
   CHECK(options->warnings[0].starts_with("iptables=false: Panal does not change the host's firewall"));
 }
 
-TEST_CASE("what else Docker has is told") {
+TEST_CASE("other unsupported settings cause warnings") {
   const auto options = parse_with_config(
       R"({"exec-opts": ["native.cgroupdriver=systemd"], "storage-driver": "btrfs", "ipv6": true,
     "fixed-cidr-v6": "2001:db8:1::/64", "runtimes": {"nvidia": {"path": "nvidia-container-runtime", "args": []}},
@@ -176,14 +176,14 @@ TEST_CASE("short flags take attached values and form groups, as dockerd's do") {
   CHECK(error_of(parse_with_config("", {"-Dl"})) == "flag needs an argument: -l");
 }
 
-TEST_CASE("other runtimes by name") {
+TEST_CASE("additional runtimes are registered by name") {
   const auto options = parse_with_config(
       R"({"runtimes": {"typed": {"runtimeType": "io.containerd.runc.v2", "options": {"BinaryName": "/bin/sh"}},
     "wrapped": {"path": "sh", "runtimeArgs": ["-x"]}, "walled": {"path": "/no/runsc"}}, "default-runtime": "walled"})");
   REQUIRE_MESSAGE(options, error_of(options));
   CHECK(options->runtime_programs.at("typed") == NamedRuntime{"typed", "/bin/sh", {}});
   CHECK(options->runtime_programs.at("wrapped") == NamedRuntime{"wrapped", "sh", {"-x"}});
-  CHECK(options->default_runtime == "walled");  // containers are refused, not started without its walls
+  CHECK(options->default_runtime == "walled");  // Containers fail instead of starting without the sandbox.
   CHECK(options->warnings ==
         std::vector<std::string>{"runtimes=walled has no effect: the executable /no/runsc was not found"});
   CHECK(parse_with_config("", {"--add-runtime", "mine=/bin/sh", "--default-runtime=mine"})
@@ -197,13 +197,13 @@ TEST_CASE("other runtimes by name") {
     CHECK(error_of(parse_with_config("{\"runtimes\": " + std::string(runtime) + "}")) == message);
 }
 
-TEST_CASE("a file in another encoding") {
+TEST_CASE("a configuration file may be UTF-16 but not Latin-1") {
   CHECK(error_of(parse_with_config("{\n \"labels\": [\"ort=K\xf6ln\"]}")) ==
         "line 2, column 19: byte 0xf6 is not valid UTF-8: save the file with UTF-8 encoding");
   CHECK(parse_with_config(std::string("\xff\xfe{\0}\0", 6)));
 }
 
-TEST_CASE("folders of CDI specifications") {
+TEST_CASE("CDI specification directories can be set or disabled") {
   using Dirs = std::vector<std::string>;
   const Dirs defaults{"/etc/cdi", "/var/run/cdi"};
   CHECK(parse_with_config("{}")->cdi_spec_dirs == defaults);
@@ -215,7 +215,7 @@ TEST_CASE("folders of CDI specifications") {
   CHECK(parse_with_config(R"({"features": {"cdi": false}})", {"--cdi-spec-dir=/a"})->cdi_spec_dirs.empty());
 }
 
-TEST_CASE("values that cannot be") {
+TEST_CASE("invalid values are rejected") {
   CHECK(error_of(parse_with_config(R"({"labels": ["nope"]})")) == "bad attribute format: nope");
   CHECK(error_of(parse_with_config(R"({"labels": ["a=1", "a=2"]})")) == "conflict labels for a=1 and a=2");
   CHECK(error_of(parse_with_config(R"({"dns": ["1.2.3"]})")) == "1.2.3 is not an ip address");
@@ -236,7 +236,7 @@ TEST_CASE("values that cannot be") {
         "invalid disk-watermark 0: it must be a percentage from 1 to 100");
 }
 
-TEST_CASE("TCP without TLS is refused unless somebody insists") {
+TEST_CASE("TCP without TLS requires allow-plain-tcp") {
   const auto result = parse_with_config(R"({"hosts": ["tcp://0.0.0.0:2375"]})");
   REQUIRE(!result);
   CHECK(result.error().message.starts_with("listening on tcp://0.0.0.0:2375 without TLS is refused"));
@@ -249,7 +249,7 @@ TEST_CASE("TCP without TLS is refused unless somebody insists") {
     CHECK(!parse_with_config("{\"tls\": true, \"hosts\": [\"" + std::string(host) + "\"]}"));
 }
 
-TEST_CASE("a reload reads the file beside the same flags") {
+TEST_CASE("a reload merges the file with the original flags") {
   auto file = std::make_unique<TempConfigFile>(R"({"labels": ["a=1"]})");
   const auto options = parse_options({"--config-file", file->path, "--mtu", "1400"});
   REQUIRE(options);

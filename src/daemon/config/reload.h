@@ -1,12 +1,12 @@
-// SIGHUP: what of the configuration may change while the daemon runs.
+// The settings that SIGHUP reloads while the daemon runs.
 #pragma once
 #include "daemon/config/options.h"
 
 namespace panal {
 
-/// Takes Docker's reloadable settings over; the rest waits for the next start.
+// Copies the reloadable settings. The others take effect at the next start.
 void apply_reloadable_options(DaemonOptions& current, const DaemonOptions& reloaded);
-/// The settings as the event "reload" tells them.
+// Returns the attributes of the daemon's "reload" event.
 std::map<std::string, std::string> reload_attributes(const DaemonOptions& options);
 
 }  // namespace panal

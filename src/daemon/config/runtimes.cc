@@ -57,7 +57,8 @@ Result<> resolve_runtimes(DaemonOptions& options) {
     if (is_builtin_runtime(default_name) && !default_name.empty()) return {};
     return fail(Code::kInvalid, "specified default runtime '" + default_name + "' does not exist");
   }
-  // Others may be there for their walls: without them containers do not start.
+  // Only a missing NVIDIA runtime falls back to the built-in one. Another runtime may be a sandbox, so
+  // containers must fail instead of starting without it.
   const std::string& path = chosen->second.path;
   if (!path.contains("nvidia-container-runtime") || !find_program(path).empty()) return {};
   warn_no_effect("default-runtime=" + default_name,

@@ -1,4 +1,4 @@
-// The setting "runtimes": OCI runtimes by name, as Docker's daemon.json has them and nvidia-ctk writes them.
+// The "runtimes" setting: named OCI runtimes in the format of Docker's daemon.json, as nvidia-ctk writes it.
 #pragma once
 #include <map>
 #include <string>
@@ -11,18 +11,18 @@ namespace panal {
 struct DaemonOptions;
 
 struct RuntimeOptions {
-  std::string binary_name;  // of the type io.containerd.runc.v2
+  std::string binary_name;  // for the type io.containerd.runc.v2
   std::string root;
   bool systemd_cgroup = false;
 };
 struct RuntimeSetting {
   std::string path;
-  std::vector<std::string> args, nvidia_args;  // "runtimeArgs"; "args", which nvidia-ctk writes
-  std::string type;                            // a containerd shim's
+  std::vector<std::string> args, nvidia_args;  // "runtimeArgs" and nvidia-ctk's "args"
+  std::string type;                            // a containerd shim type
   RuntimeOptions options;
 };
 
-/// Checks the runtimes, and finds the programs that can run containers.
+// Validates the runtimes and fills in `runtime_programs`.
 Result<> resolve_runtimes(DaemonOptions& options);
 
 }  // namespace panal

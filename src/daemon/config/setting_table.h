@@ -1,4 +1,4 @@
-// Names of the daemon's settings, in the file and as flags.
+// The table of the daemon's settings. It maps configuration keys to flags, and provides the help text.
 #pragma once
 #include <functional>
 #include <optional>
@@ -21,13 +21,13 @@ enum class SettingKind {
 };
 
 struct Setting {
-  const char *key, *flag;  // in the file; on the command line ("" where dockerd has none)
+  const char *key, *flag;  // flag is "" if dockerd has none
   char shorthand;
   SettingKind kind;
 };
-/// One of Panal's own or one that only Docker has (foreign.h).
+// Finds a supported or unsupported setting by its key in the configuration file.
 std::optional<Setting> find_setting_by_key(std::string_view key);
-/// "--host" or "-H".
+// Finds a setting by a flag such as "--host" or "-H".
 std::optional<Setting> find_setting_by_flag(std::string_view flag);
 
 std::string options_help();

@@ -10,7 +10,7 @@ namespace {
 using enum UnsupportedSetting::Action;
 
 constexpr UnsupportedSetting kUnsupportedSettings[] = {
-    // Without them containers or the machine would be open where the configuration closes them.
+    // Ignoring these settings would weaken the isolation that the configuration requests.
     {"default-gateway", "default-gateway", SettingKind::kString, "", kReject,
      "container traffic would not be routed through that gateway"},
     {"default-gateway-v6", "default-gateway-v6", SettingKind::kString, "", kReject,
@@ -63,7 +63,7 @@ constexpr UnsupportedSetting kUnsupportedSettings[] = {
      "pass --advertise-addr to swarm init or swarm join instead"},
     {"allow-nondistributable-artifacts", "allow-nondistributable-artifacts", SettingKind::kList, "", kWarn,
      ""},
-    // Other names of settings that Panal has: nothing is left of them here.
+    // These are aliases of supported settings, and are rewritten before this table is applied.
     {"proxies", "", SettingKind::kFileOnly, "", kWarn, ""},
     {"host-gateway-ip", "", SettingKind::kString, "", kWarn, ""},
 };
@@ -105,7 +105,7 @@ Result<> UnsupportedSettingFilter::filter_setting(const UnsupportedSetting& sett
   return {};
 }
 
-// Settings of which a part protects.
+// Rejects the restrictions inside settings that otherwise only cause a warning.
 Result<> UnsupportedSettingFilter::reject_unenforced_limits() const {
   if (const Json* options = values_.if_contains("storage-opts"); options && options->is_array())
     for (const auto& option : options->get_array())
@@ -133,7 +133,7 @@ void UnsupportedSettingFilter::filter_log_driver() {
     return;
   warn_no_effect("log-driver=" + name, "Panal does not support this driver and uses json-file instead");
   values_.erase("log-driver");
-  values_.erase("log-opts");  // they are that driver's
+  values_.erase("log-opts");  // The options belong to that driver.
 }
 
 void UnsupportedSettingFilter::warn_about_features() {
@@ -143,7 +143,7 @@ void UnsupportedSettingFilter::warn_about_features() {
     if (name != "cdi" && !is_blank(enabled)) warn_no_effect("feature " + std::string(name), "");
 }
 
-// In the file they stand below a name of their own.
+// Moves the members of the "proxies" object to the top level.
 Result<> UnsupportedSettingFilter::flatten_proxies() {
   const Json* found = values_.if_contains("proxies");
   if (!found || found->is_null()) return {};
@@ -159,7 +159,7 @@ Result<> UnsupportedSettingFilter::flatten_proxies() {
   return {};
 }
 
-// Its older name is for one address.
+// Converts the older "host-gateway-ip" setting, which holds one address, to "host-gateway-ips".
 Result<> UnsupportedSettingFilter::migrate_host_gateway_ip() {
   const Json* found = values_.if_contains("host-gateway-ip");
   if (!found) return {};

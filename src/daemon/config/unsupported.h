@@ -1,6 +1,6 @@
-// Docker's settings that Panal does not have. A configuration that served a Docker machine starts Panal: what
-// has no effect here is told, and the start ends only where containers or the machine would be less protected
-// than that configuration says.
+// The dockerd settings that Panal does not implement. A working Docker configuration should also start Panal,
+// so most of them only cause a warning. A setting is rejected if ignoring it would leave containers or the
+// host less protected.
 #pragma once
 #include <span>
 #include <string>
@@ -15,17 +15,17 @@ namespace panal {
 struct UnsupportedSetting {
   const char *key, *flag;
   SettingKind kind;
-  const char* accepted_value;  // as JSON: the value that says what is so anyway; "": none does
+  const char* accepted_value;  // JSON of the value that matches Panal's behavior, or ""
   enum class Action { kWarn, kReject } action;
   const char* reason;
-  char shorthand = 0;  // of the short flag
+  char shorthand = 0;  // the short flag, or 0
 };
 std::span<const UnsupportedSetting> unsupported_settings();
 
-/// Takes out of `values` what Panal goes on without, and says so.
+// Removes the settings that Panal ignores from `values`, and returns a warning for each.
 Result<std::vector<std::string>> filter_unsupported_settings(JsonObject& values);
 
-/// As Go prints a value of the configuration.
+// Formats a configuration value as Go prints it.
 std::string format_setting_value(const Json& value);
 
 }  // namespace panal
