@@ -1,5 +1,5 @@
-// AsyncMutex: serialises coroutines that work on one thing, in order of asking. `auto held = co_await
-// mutex.lock(loop);`
+// A FIFO mutex for coroutines on one event loop:
+//   auto lock = co_await mutex.lock(loop);
 #pragma once
 #include <deque>
 
@@ -45,7 +45,7 @@ class AsyncMutex {
       locked_ = false;
       return;
     }
-    auto next = waiters_.front();  // stays locked: handed over
+    auto next = waiters_.front();  // The lock passes directly to this waiter.
     waiters_.pop_front();
     loop.post([next] { next.resume(); });
   }

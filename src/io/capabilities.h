@@ -1,4 +1,4 @@
-// The kernel's capabilities by number (linux/capability.h).
+// The names of the Linux capabilities, indexed by their number in linux/capability.h.
 #pragma once
 #include <array>
 #include <string_view>

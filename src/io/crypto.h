@@ -1,5 +1,5 @@
-// The cluster's certificate authority. PEM in, PEM out. Subjects as SwarmKit's: CN=node id,
-// OU=swarm-manager|swarm-worker, O=cluster.
+// The X.509 operations of the swarm's CA. All certificates, keys and CSRs are PEM text. Subjects have
+// SwarmKit's form: CN is the node ID, OU is swarm-manager or swarm-worker, and O is the cluster ID.
 #pragma once
 #include <string>
 
@@ -15,32 +15,33 @@ struct KeyPair {
 class Crypto {
  public:
   virtual ~Crypto() = default;
-  /// `number` sets it apart from earlier ones of the same swarm; the first has none.
+  // `serial_number` distinguishes the subject from that of the swarm's earlier CAs. It is empty for the first
+  // CA.
   virtual Result<KeyPair> create_ca(const std::string& serial_number) = 0;
-  /// A request for a certificate, and its key: a fresh one of P-256 where none is given.
+  // Returns a CSR and its key. If `key` is empty, it generates a P-256 key.
   virtual Result<KeyPair> create_csr(const std::string& key) = 0;
-  /// Whether who made the request has the key of the certificate.
+  // Returns whether the CSR was signed with the certificate's key.
   virtual bool csr_matches_certificate(const std::string& csr, const std::string& certificate) = 0;
   virtual Result<std::string> sign(const std::string& csr, const KeyPair& ca, const std::string& node_id,
                                    const std::string& role, const std::string& cluster, WallTime now,
                                    Duration validity) = 0;
-  /// SHA-256 of the certificate's DER, hex.
+  // Returns the SHA-256 of the certificate's DER encoding, in hex.
   virtual Result<std::string> fingerprint(const std::string& certificate) = 0;
-  /// {CN, role, O} of a certificate.
+  // The subject and validity period of a certificate.
   struct Subject {
     std::string node_id, role, cluster;
     WallTime issued, expires;
   };
   virtual Result<Subject> subject(const std::string& certificate) = 0;
-  /// Of several certificates in one text the one that has signed `certificate`.
+  // Returns the certificate in `ca_bundle` that signed `certificate`.
   virtual Result<std::string> find_issuer(const std::string& certificate, const std::string& ca_bundle) = 0;
-  /// What Docker shows of the issuer: subject and public key of a certificate, DER.
+  // The subject and public key of a CA certificate in DER, which the API shows as TLSInfo.
   struct IssuerInfo {
     std::string subject, public_key;
   };
   virtual Result<IssuerInfo> issuer_info(const std::string& certificate) = 0;
-  /// An authority that users bring, as their files hold it; without a key where somebody else keeps that.
-  /// Returned in the form that create_ca() gives. Refused, with the cause: what cannot sign for a swarm.
+  // Validates a user-supplied CA and returns it in the form of create_ca(). `key` is empty for an external
+  // CA. The error explains why a CA cannot sign for a swarm.
   virtual Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) = 0;
 };
 

@@ -1,4 +1,5 @@
-// The node's local state: rows of (kind, id) -> JSON text. Implemented on SQLite (WAL).
+// The node's local store, which maps (kind, id) to JSON text. Writes are synchronous and survive a daemon
+// crash. They survive a host crash once they are synced. sys/disk implements it on SQLite.
 #pragma once
 #include <string>
 #include <utility>
@@ -12,21 +13,21 @@ namespace panal {
 class Database {
  public:
   virtual ~Database() = default;
-  /// Whether a row is worth the disk's work: it lasts beyond a crash of the machine from a moment later on.
+  // A kDurable write schedules a sync, so that it survives a host crash shortly afterwards. A kVolatile write
+  // does not.
   enum class Durability { kVolatile, kDurable };
-  /// Written when this returns: what is known in memory and what is on record can change together.
+  // The row is written when this returns, so memory and store can change without a co_await between them.
   virtual Result<> put(const std::string& kind, const std::string& id, const std::string& json,
                        Durability durability = Durability::kDurable) = 0;
   virtual Result<> erase(const std::string& kind, const std::string& id,
                          Durability durability = Durability::kDurable) = 0;
-  /// Begins to force out to the disk what was written until now and lasts; tells what to wait for, so that
-  /// other work goes on meanwhile.
+  // begin_sync() starts to sync all durable writes so far. It returns the value to pass to wait_synced(), so
+  // that the caller can do other work meanwhile.
   using WriteSequence = uint64_t;
   virtual WriteSequence begin_sync() = 0;
-  /// One sync serves all callers that wait. After a failure the rows are readable, but may not survive a
-  /// crash.
+  // One sync serves all waiting callers. After a failure the rows are readable, but may not survive a crash.
   virtual Task<Result<>> wait_synced(WriteSequence until) = 0;
-  /// At start, before the loop runs.
+  // Returns the ID and JSON of each row. It blocks, so call it only at startup.
   virtual Result<std::vector<std::pair<std::string, std::string>>> list(const std::string& kind) = 0;
 };
 

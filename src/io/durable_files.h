@@ -1,6 +1,6 @@
-// The seam to files that must outlive a crash, call by call: each may fail, and each may be the last. The
-// daemon implements it on system calls (sys/disk), the simulator on a page cache that a machine without power
-// forgets.
+// The file operations for data that must survive a crash. Each call may fail, and the host may crash after
+// any of them. The daemon implements them with system calls (sys/disk), and the simulator with a page cache
+// that is lost on power failure.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -14,45 +14,46 @@ namespace panal {
 
 class DurableFiles {
  public:
-  /// Open for writing at its end. write() and sync() may run on the pool, one call at a time.
+  // A file that is open for appending. write() and sync() may run on the thread pool, one call at a time.
   class File {
    public:
     virtual ~File() = default;
-    /// How much of it was taken: at least one byte.
+    // Returns the number of bytes written, which is at least one.
     virtual Result<size_t> write(std::string_view data) = 0;
-    /// After this a crash loses nothing of what the file holds.
+    // Makes the file's content durable.
     virtual Result<> sync() = 0;
   };
 
-  /// Open for reading; what it reads stays, whatever takes the file's name. May run on the pool.
+  // A file that is open for reading. It remains readable if the file is replaced, and may be used on the
+  // thread pool.
   class Reader {
    public:
     virtual ~Reader() = default;
-    /// Less only at the file's end.
+    // Returns fewer bytes only at the end of the file.
     virtual Result<std::string> read(uint64_t offset, size_t size) const = 0;
   };
 
   virtual ~DurableFiles() = default;
   virtual Result<> make_dirs(const std::string& path) = 0;
-  /// Names of the files in a folder, in no order.
+  // Returns the names in a directory, in no particular order.
   virtual Result<std::vector<std::string>> list(const std::string& dir) = 0;
   virtual Result<std::string> read(const std::string& path, size_t limit_bytes) = 0;
   virtual Result<std::shared_ptr<const Reader>> open_to_read(const std::string& path) = 0;
   virtual Result<std::shared_ptr<File>> open(const std::string& path) = 0;
-  /// Empty, whatever was there; for the owner only.
+  // Creates or truncates a file that only its owner can access.
   virtual Result<std::shared_ptr<File>> create(const std::string& path) = 0;
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
   virtual Result<> remove(const std::string& path) = 0;
-  /// After this a crash undoes no create, rename or remove in this folder.
+  // Makes all earlier creates, renames and removals in the directory durable.
   virtual Result<> sync_dir(const std::string& dir) = 0;
-  /// A folder with all that is in it.
+  // Removes a directory recursively.
   virtual Result<> remove_tree(const std::string& dir) = 0;
 };
 
 Result<> write_all(DurableFiles::File& file, std::string_view data);
 Result<> write_durably(DurableFiles::File& file, std::string_view data);
-/// Writes beside the file, syncs, renames: after a crash it has its old or its new content, never half. Which
-/// of them is only sure once the folder is synced.
+// Replaces a file atomically by writing, syncing and renaming a temporary file. After a crash it has either
+// the old or the new content. The new content is durable only once the directory is synced.
 Result<> replace_file(DurableFiles& files, const std::string& path, std::string_view text);
 
 }  // namespace panal

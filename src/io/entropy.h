@@ -1,4 +1,4 @@
-// Randomness. The daemon draws from the kernel, the simulator from its seed.
+// The source of randomness. The daemon reads it from the kernel, and the simulator derives it from its seed.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -12,9 +12,9 @@ class Entropy {
   virtual ~Entropy() = default;
   virtual std::string bytes(size_t count) = 0;
 
-  /// 64 hex digits, as Docker's container and network ids.
+  // Returns 64 hex digits, like Docker's container and network IDs.
   std::string hex_id() { return hex(bytes(32)); }
-  /// 25 characters of base 36, as Swarm's ids.
+  // Returns 25 base-36 digits, like SwarmKit's IDs.
   std::string swarm_id() {
     static constexpr char kDigits[] = "0123456789abcdefghijklmnopqrstuvwxyz";
     const std::string raw = bytes(25);

@@ -6,7 +6,7 @@ namespace panal {
 
 struct Event::Waiter {
   std::coroutine_handle<> handle;
-  Event* event = nullptr;  // null once woken
+  Event* event = nullptr;  // Null once notified.
   bool notified = false;
   TimerId timer = 0;
 };

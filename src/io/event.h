@@ -1,4 +1,5 @@
-// Event: coroutines wait for the next notify(). Level state belongs to the owner: wake, look again.
+// A condition variable for coroutines. It has no state of its own: a notification wakes only the current
+// waiters, which must then check their condition again.
 #pragma once
 #include <list>
 
@@ -16,9 +17,9 @@ class Event {
   Event& operator=(const Event&) = delete;
   ~Event();
 
-  /// Wakes everyone who waits now. They resume from the loop, not inside this call.
+  // Wakes all current waiters. They resume from the event loop, not inside this call.
   void notify(Loop& loop);
-  /// True when notified, false when `timeout` passed first.
+  // Returns true when notified, or false when `timeout` expires first.
   Task<bool> wait(Loop& loop, std::optional<Duration> timeout = std::nullopt);
 
  private:

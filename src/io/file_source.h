@@ -1,4 +1,4 @@
-// A file as a Source, read on the pool.
+// Adapts a file to a Source that reads it on the thread pool.
 #pragma once
 #include <memory>
 

@@ -1,4 +1,4 @@
-// Tells when a file grows. Implemented on inotify.
+// Notifications about writes to files. sys/ implements them with inotify.
 #pragma once
 #include <functional>
 #include <memory>
@@ -11,11 +11,11 @@ namespace panal {
 class FileWatch {
  public:
   virtual ~FileWatch() = default;
-  /// Returns when the file has changed since the last call, or `other` is notified.
+  // Returns when the file has changed since the last call, or when `interrupt` is notified.
   virtual Task<void> wait_for_change(Event& interrupt) = 0;
 };
-/// Calls `ring` once, when the file is written to after this call. For many files that are seldom written:
-/// one descriptor serves them all. A second call for the same file replaces the first.
+// Calls `callback` once, at the next write to the file. One descriptor serves all files, which suits many
+// files that rarely change. A second call for the same file replaces the first.
 using NotifyOnWrite = std::function<void(const std::string& path, std::function<void()> callback)>;
 using WatchFile = std::function<std::unique_ptr<FileWatch>(const std::string& path)>;
 

@@ -1,4 +1,5 @@
-// Git repositories as a build's context or as a source of ADD. Implemented on the program git.
+// Checks out Git repositories, for build contexts and ADD instructions. sys/process implements it with the
+// git program.
 #pragma once
 #include <string>
 
@@ -8,19 +9,19 @@
 namespace panal {
 
 struct GitCheckoutOptions {
-  std::string url, ref;  // ref: a branch, a tag or a commit; "" for what the repository calls HEAD
-  std::string commit;    // what it must be, or how its name begins; "": any
-  std::string dir;       // an empty folder for the files
+  std::string url, ref;  // `ref` is a branch, tag or commit; empty for HEAD.
+  std::string commit;    // If set, the expected commit ID or a prefix of it.
+  std::string dir;       // An empty directory for the files.
   bool keep_git_dir = false, submodules = true;
-  std::string authorization;  // the HTTP header for `url`; empty: none
-  std::string ssh_agent;      // the path of an agent's socket; empty: none
-  std::string private_dir;    // for credentials, in memory; required with either of the above
+  std::string authorization;  // The optional Authorization header for `url`.
+  std::string ssh_agent;      // The optional socket of an SSH agent.
+  std::string private_dir;    // A tmpfs directory for credentials; required with either of the above.
 };
 
 class GitClient {
  public:
   virtual ~GitClient() = default;
-  /// Checks a repository out. kInvalid: what git says against it.
+  // Fails with kInvalid and git's message if git fails.
   virtual Task<Result<>> checkout(GitCheckoutOptions options) = 0;
 };
 

@@ -1,5 +1,5 @@
-// One HTTP exchange with the outside world (registries, archives behind a URL), made by a process of its own
-// that sees nothing else.
+// The client for HTTP requests to registries and other external servers. The daemon's implementation sends
+// each request from a sandboxed process.
 #pragma once
 #include <chrono>
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace panal {
 
-/// Ends what is under way for somebody who has gone. Shared by all steps of one operation.
+// Cancels an operation, for example when its client disconnects. All steps of the operation share one token.
 class CancelToken {
  public:
   bool is_cancelled() const { return cancelled_; }
@@ -24,7 +24,8 @@ class CancelToken {
     callbacks_.clear();
     for (const auto& [key, callback] : callbacks) callback();
   }
-  /// `stop` is called once, at halt(), unless `key` was forgotten before; at once when it is too late.
+  // Registers a callback that cancel() calls once, unless it is removed first. If the token is already
+  // cancelled, the callback runs immediately.
   void on_cancel(const void* key, std::function<void()> callback) {
     if (cancelled_)
       callback();
@@ -41,21 +42,22 @@ class CancelToken {
 struct HttpClientRequest {
   std::string method = "GET", url;
   std::map<std::string, std::string> headers;
-  std::string body;       // sent
-  std::string send_file;  // sent instead
+  std::string body;
+  std::string send_file;  // Sent instead of `body`.
   std::string
-      uncompressed_digest;  // send_file is packed on its way; this is the digest of what it holds unpacked
-  std::string
-      save_file;  // where the answer's body goes when the status is 200 or 206; empty: HttpResponse::body
-  bool resume = false;            // asks for what save_file does not hold yet
-  int64_t limit_bytes = 1 << 20;  // of the answer's body, with what save_file held
-  bool skip_verify = false;       // any TLS certificate will do
-  std::string certs_dir;          // *.crt: CAs to trust besides the system's; *.cert and *.key: to show
-  /// Sent or received so far, of a file that is packed as it lies here.
+      uncompressed_digest;  // If set, send_file is compressed while it is sent, and must have this digest.
+  std::string save_file;    // Receives the body of a 200 or 206 response; empty for HttpResponse::body.
+  bool resume = false;      // Request only the part that save_file lacks.
+  int64_t limit_bytes = 1 << 20;  // Of the response body, including a resumed part.
+  bool skip_verify = false;       // Accept any TLS certificate.
+  std::string certs_dir;          // Additional CAs (*.crt) and client certificates (*.cert, *.key).
+  // Reports the bytes sent or received so far. A file that is compressed on the fly counts with its
+  // uncompressed size.
   std::function<void(int64_t bytes)> progress;
-  std::chrono::seconds response_timeout{60};  // once everything is sent
+  std::chrono::seconds response_timeout{60};  // Counted from the end of the request.
   std::shared_ptr<CancelToken> cancel;
-  /// PEM: the only CAs to trust, in place of the system's and certs_dir's; certificate and key to show.
+  // In PEM: the only CAs to trust, which replace the system's and those in certs_dir, and the client's
+  // certificate and key.
   std::string ca_bundle, certificate, key;
   /// A second directory like certs_dir, of which only the CAs are used.
   std::string host_certs_dir;
@@ -63,24 +65,27 @@ struct HttpClientRequest {
 
 struct HttpResponse {
   int status = 0;
-  std::map<std::string, std::string> headers;  // names in lower case
-  std::string body;    // without save_file; with one what came with another status, at most 64 KiB
-  std::string digest;  // of the whole save_file
+  std::map<std::string, std::string> headers;  // Names are lowercase.
+  std::string body;                            // With save_file, only the first 64 KiB of an error response.
+  std::string digest;                          // Of the whole save_file.
   int64_t size_bytes = 0;
-  std::string sent_digest;  // with gzip_of: what has gone out
+  std::string sent_digest;  // Of the compressed upload.
   int64_t sent_bytes = 0;
-  std::string url;  // the URL that responded; set by follow_redirects()
+  std::string url;  // The URL that responded; set by follow_redirects().
 };
 
 class HttpClient {
  public:
   virtual ~HttpClient() = default;
-  /// Does not follow redirects; engine/images/registry/redirects.h does.
-  /// Any status is an answer. Errors: kUnavailable: no connection came about; kForbidden: the server's
-  /// certificate does not do; kTimeout: the connection broke or stood still, what had come stays in
-  /// save_file; kTooLarge: more than limit_bytes; kCancelled: halted.
+  // Sends one request and does not follow redirects; see follow_redirects(). Any HTTP status is a success.
+  // The errors are:
+  //   kUnavailable  No connection could be established.
+  //   kForbidden    The server's certificate was rejected.
+  //   kTimeout      The connection broke or stalled. The received data stays in save_file.
+  //   kTooLarge     The body exceeds limit_bytes.
+  //   kCancelled    The request was cancelled.
   virtual Task<Result<HttpResponse>> round_trip(HttpClientRequest request) = 0;
-  /// Addresses of a host name; none when it has none.
+  // Returns the addresses of a host name, or an empty list if the lookup fails.
   virtual Task<std::vector<std::string>> resolve(std::string host) = 0;
 };
 

@@ -1,4 +1,4 @@
-// Where entries of a log are sent: journald, syslog, Graylog, Fluentd. Implemented in sys/log.
+// A connection to a log collector such as journald, syslog, Graylog or Fluentd. sys/log implements it.
 #pragma once
 #include <functional>
 #include <memory>
@@ -13,19 +13,19 @@ namespace panal {
 class LogSink {
  public:
   virtual ~LogSink() = default;
-  /// Hands one entry over, whole. Then, if `answer` is not empty, waits until the peer has said it. After an
-  /// error the sink is of no more use.
+  // Sends one entry. If `expected_ack` is not empty, it then waits until the peer sends that text. The sink
+  // is unusable after an error.
   virtual Task<Result<>> send(std::string_view entry, std::string_view expected_ack) = 0;
 };
-/// Where a log daemon listens.
+// The address and connection options of a log collector.
 struct LogAddress {
-  std::string scheme, target;    // unix, unixgram, udp, tcp, tcp+tls; a path or "host:port"
-  std::string delimiter = "\n";  // what follows each entry, unless it is a datagram
-  Duration timeout = 10s;        // for connecting, sending and an answer, each
-  // Of tcp+tls:
-  std::string ca_file, certificate_file, key_file;  // PEM, of this machine; may be empty
+  std::string scheme, target;    // unix, unixgram, udp, tcp or tcp+tls; a path or "host:port".
+  std::string delimiter = "\n";  // Follows each entry, except in datagrams.
+  Duration timeout = 10s;        // For each of connect, send and acknowledgment.
+  // For tcp+tls:
+  std::string ca_file, certificate_file, key_file;  // Optional PEM files on this host.
   bool skip_verify = false;
-  bool octet_counting = false;  // each entry is led by its length (RFC 5425)
+  bool octet_counting = false;  // Prefix each entry with its length (RFC 5425).
 };
 using OpenLogSink = std::function<Task<Result<std::unique_ptr<LogSink>>>(LogAddress address)>;
 

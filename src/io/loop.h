@@ -1,5 +1,5 @@
-// The seam to time and scheduling: one thread, a queue of callbacks, timers, and a small pool for work that
-// blocks. The daemon implements it on Asio (sys/loop), the simulator on virtual time.
+// The event loop: one thread with a callback queue and timers, and thread pools for blocking work. The daemon
+// implements it on Asio (sys/loop), and the simulator on virtual time.
 #pragma once
 #include <functional>
 #include <memory>
@@ -12,12 +12,13 @@ namespace panal {
 
 using TimerId = uint64_t;
 
-/// Work that blocks has threads of its own kind, so that what may hang keeps nothing waiting that must go on.
+// Selects a thread pool. Each kind of blocking work has its own, so that work that may hang cannot delay
+// urgent work.
 enum class Lane {
-  kQuick,    // milliseconds: mounts, rules, small files
-  kLong,     // as long as the disk takes for much: big trees, whole file systems
-  kRemote,   // as long as another machine takes: names, network file systems
-  kRaftLog,  // the Raft log, in order of coming
+  kQuick,    // Milliseconds: mounts, firewall rules, small files.
+  kLong,     // Bound by the disk: large trees, whole filesystems.
+  kRemote,   // Bound by another host: name lookups, network filesystems.
+  kRaftLog,  // Raft log writes, strictly in order.
 };
 
 class Loop {
@@ -25,12 +26,12 @@ class Loop {
   virtual ~Loop() = default;
   virtual MonoTime now() const = 0;
   virtual WallTime wall_now() const = 0;
-  /// Runs `fn` later on the loop's thread, in order of posting.
+  // Runs `fn` later on the loop's thread. Callbacks run in the order of posting.
   virtual void post(std::function<void()> fn) = 0;
   virtual TimerId call_at(MonoTime when, std::function<void()> fn) = 0;
   virtual void cancel(TimerId timer) = 0;
-  /// Runs `work` on a thread of the lane, then `done` on the loop's thread. Begun in order of coming; the
-  /// queue is bounded by who waits: a task has one piece of work at a time.
+  // Runs `work` on a thread of the lane, and then `done` on the loop's thread. Work starts in FIFO order. The
+  // queue needs no limit, because each coroutine waits for one job at a time.
   virtual void offload(std::function<void()> work, std::function<void()> done, Lane lane) = 0;
   void offload(std::function<void()> work, std::function<void()> done) {
     offload(std::move(work), std::move(done), Lane::kQuick);
@@ -52,7 +53,7 @@ class Loop {
     };
     return Awaiter{this, duration};
   }
-  /// Continues from the loop's queue.
+  // Suspends the coroutine until the callbacks that are already queued have run.
   auto yield() {
     struct Awaiter {
       Loop* loop;
@@ -66,7 +67,8 @@ class Loop {
   }
 };
 
-/// Runs a blocking function on the pool: `auto r = co_await blocking(loop, [..] { return f(); });`
+// Runs a blocking function on a thread pool and returns its result:
+//   auto result = co_await blocking(loop, [path] { return read_file(path); });
 template <class F>
 auto blocking(Loop& loop, F work, Lane lane = Lane::kQuick) -> Task<std::invoke_result_t<F>> {
   using R = std::invoke_result_t<F>;

@@ -1,4 +1,4 @@
-// Loops for tests of what only reads, writes and waits for the pool.
+// Event loops for unit tests of code that only reads, writes and offloads work.
 #pragma once
 #include <deque>
 
@@ -6,7 +6,7 @@
 
 namespace panal::test {
 
-/// No time passes; what is posted is done at once, work of the pool as well.
+// Runs posted and offloaded work immediately. Time stands still and timers never fire.
 class ImmediateLoop : public Loop {
  public:
   MonoTime now() const override { return {}; }
@@ -20,8 +20,8 @@ class ImmediateLoop : public Loop {
   }
 };
 
-/// Work of the pool waits until it is run: a crash before that is a write that never happened. So do timers,
-/// if there are to be any.
+// Queues offloaded work until the test runs it, so that a test can simulate a crash before a write. Timers
+// are queued too if `timers` is set.
 class ManualLoop final : public ImmediateLoop {
  public:
   std::deque<std::pair<std::function<void()>, std::function<void()>>> work;

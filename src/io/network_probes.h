@@ -10,7 +10,7 @@
 
 namespace panal {
 
-/// Sees probes that have passed the host's firewall, also if another socket owns the port.
+// Receives probes that have passed the host's firewall, even if another socket owns the port.
 class ProbeListener {
  public:
   virtual ~ProbeListener() = default;

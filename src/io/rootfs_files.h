@@ -1,6 +1,5 @@
-// A container's files, as its processes see them: its root with the volumes and bind mounts in place.
-// Implemented on panal-unpack, a process of its own in a mount namespace of its own that has nothing else in
-// sight.
+// Reads and writes a container's files as its processes see them: the root filesystem with volumes and bind
+// mounts in place. The implementation runs panal-unpack in a mount namespace that contains nothing else.
 #pragma once
 #include <functional>
 #include <memory>
@@ -13,10 +12,10 @@
 
 namespace panal {
 
-/// Somebody works in a root file system: it stays mounted until the last copy of this is gone.
+// Keeps a root filesystem mounted until the last reference is released.
 struct RootfsLease {
   virtual ~RootfsLease() = default;
-  std::function<void()> stop;  // ends the work at once; set by the adapter while a process is at it
+  std::function<void()> stop;  // Aborts the operation. It is set while a process runs.
 };
 
 struct RootfsMount {
@@ -28,72 +27,74 @@ struct RootfsView {
   std::string root;
   bool read_only = false;
   std::vector<RootfsMount> mounts;
-  std::string user_ns;                  // whose ids are read and written; empty: the host's
-  uint32_t root_uid = 0, root_gid = 0;  // of root there, on the host
-  std::shared_ptr<RootfsLease> lease;   // let go as soon as the process has ended
+  std::string user_ns;                  // The user namespace for file owners; empty for the host's.
+  uint32_t root_uid = 0, root_gid = 0;  // The host IDs of that namespace's root.
+  std::shared_ptr<RootfsLease> lease;   // Released as soon as the process exits.
 };
 
 struct ExtractOptions {
-  bool no_overwrite_dir_non_dir = false;  // a folder is not replaced by a file, nor a file by a folder
+  bool no_overwrite_dir_non_dir = false;  // Never replace a directory with a file or vice versa.
   std::optional<std::pair<uint32_t, uint32_t>>
-      owner;  // uid, gid of all that is written; none: as the archive says
+      owner;  // UID and GID of all files; by default, those in the archive.
 };
 
-/// What COPY and ADD of a Dockerfile take and where it goes.
+// One source of a Dockerfile's COPY or ADD instruction.
 struct CopySource {
-  size_t tree = 0;      // which of `trees`
-  std::string pattern;  // relative to it; Go's path patterns; one that names nothing is an error
-  bool unpack = false;  // ADD: a local archive is unpacked
+  size_t tree = 0;      // An index into CopyRequest::trees.
+  std::string pattern;  // A Go path pattern, relative to the tree. It must match something.
+  bool unpack = false;  // Extract a local archive, as ADD does.
 };
 struct CopyTree {
-  std::string root;                 // on this machine
-  std::vector<std::string> ignore;  // lines of .dockerignore
-  bool is_stage = false;  // an image's or a stage's root, no build context: owners stay unless `owned`
+  std::string root;                 // A path on the host.
+  std::vector<std::string> ignore;  // The lines of .dockerignore.
+  bool is_stage = false;            // An image or stage, whose owners are kept unless `has_owner` is set.
 };
 struct CopyRequest {
   std::vector<CopyTree> trees;
-  std::vector<CopySource> sources;  // none, and no `texts`: the destination is made as a folder (WORKDIR)
-  std::vector<std::pair<std::string, std::string>> heredocs;  // here-documents: name, content
-  std::string destination;                                    // absolute; a slash at its end says folder
+  // Without sources and heredocs, this creates the destination directory (WORKDIR).
+  std::vector<CopySource> sources;
+  std::vector<std::pair<std::string, std::string>> heredocs;  // Name and content.
+  std::string destination;                                    // Absolute. A trailing slash means a directory.
   std::vector<std::string> exclude;
-  bool parents = false;  // --parents: the sources' folders are kept
-  /// As BuildKit: a pattern may match nothing, files may follow each other to one name.
+  bool parents = false;  // --parents: keep the directories of the sources.
+  // As in BuildKit, a pattern may match nothing, and several files may be copied to the same name.
   bool buildkit_semantics = false;
-  std::pair<uint32_t, uint32_t> owner;  // of all that is copied; of what is unpacked only when `owned`
+  std::pair<uint32_t, uint32_t> owner;  // Applies to extracted files only if `has_owner` is set.
   bool has_owner = false;
-  std::string chmod;             // as image/mode_change.h reads it; "": modes stay
-  WallTime now;                  // of folders that are made
-  std::optional<int64_t> epoch;  // seconds: nothing is newer (SOURCE_DATE_EPOCH)
+  std::string chmod;             // See image/mode_change.h. If empty, modes are kept.
+  WallTime now;                  // The modification time of new directories.
+  std::optional<int64_t> epoch;  // SOURCE_DATE_EPOCH: clamps all times.
 };
 struct CopyDigest {
-  std::string kind;    // "file", "dir" or "multi", as Docker's history has it
-  std::string digest;  // 64 hex digits over names, kinds, modes, attributes, links and contents, owners of a
-                       // stage; not times
+  std::string kind;  // "file", "dir" or "multi", as in Docker's image history.
+  // A hex digest of names, types, modes, attributes, links, contents and, for a stage, owners. It excludes
+  // times.
+  std::string digest;
 };
 
 class RootfsFiles {
  public:
   virtual ~RootfsFiles() = default;
-  /// Docker's path stat as JSON. A path that does not exist is kNotFound, also below.
+  // Returns Docker's path stat as JSON. All methods fail with kNotFound if the path does not exist.
   virtual Task<Result<std::string>> stat(RootfsView rootfs, std::string path) = 0;
-  /// Calls `begin` with the path stat, then streams a tar of what lies there.
+  // Calls `on_stat` with the path stat, and then streams a tar archive of the path.
   virtual Task<Result<>> read_archive(RootfsView rootfs, std::string path,
                                       std::function<Task<Result<>>(std::string stat)> on_stat, Sink sink) = 0;
-  /// Unpacks a tar (plain, gzip, bzip2, xz, zstd) into the folder `path`.
+  // Extracts a tar archive (plain, gzip, bzip2, xz or zstd) into the directory `path`.
   virtual Task<Result<>> extract_archive(RootfsView rootfs, std::string path, ExtractOptions options,
                                          Source source) = 0;
-  /// Streams a tar of the whole root.
+  // Streams a tar archive of the whole root filesystem.
   virtual Task<Result<>> export_rootfs(RootfsView rootfs, Sink sink) = 0;
-  /// Streams a layer: what the folder `upper` changes, as a tar with whiteouts; nothing in it is newer than
-  /// `epoch` (seconds).
+  // Streams the overlay directory `upper` as a layer: a tar archive with whiteouts. Times are clamped to
+  // `epoch`, in seconds.
   virtual Task<Result<>> export_layer(std::string upper, std::optional<int64_t> epoch, Sink sink) = 0;
-  /// Streams Docker's list of changes (JSON): what the folder `upper` changes in `layers`, lowest first.
+  // Streams Docker's JSON list of the changes that `upper` makes to `layers`, which are ordered lowest first.
   virtual Task<Result<>> list_changes(std::string upper, std::vector<std::string> layers, Sink sink) = 0;
-  /// What a copy would take, by content. Sources that are not there and a destination that does not fit are
-  /// kInvalid, in the words that Docker puts after "COPY failed: ".
+  // Computes the cache key of a copy from the content of its sources. A missing source or an invalid
+  // destination is kInvalid, with the message that Docker prints after "COPY failed: ".
   virtual Task<Result<CopyDigest>> copy_digest(CopyRequest request) = 0;
-  /// Streams the layer that the copy adds to the root file system at `base`, as a tar; nothing when it
-  /// changes nothing.
+  // Streams the layer that the copy adds to the root filesystem at `base`. The stream is empty if the copy
+  // changes nothing.
   virtual Task<Result<>> copy_layer(std::string base, CopyRequest request, Sink sink) = 0;
 };
 

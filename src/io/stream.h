@@ -1,4 +1,5 @@
-// A byte stream (socket, TLS session, fifo) and what an HTTP exchange offers to api/. Implemented in sys/.
+// Byte streams such as sockets, TLS sessions and FIFOs, and the server side of an HTTP exchange as API
+// handlers see it. sys/ implements them.
 #pragma once
 #include <functional>
 #include <map>
@@ -17,19 +18,20 @@ namespace panal {
 class Stream {
  public:
   virtual ~Stream() = default;
-  /// Bytes read; 0 is the peer's end.
+  // Returns the number of bytes read, or 0 at EOF.
   virtual Task<Result<size_t>> read(std::span<char> buffer) = 0;
   /// Writes all of `data`, or fails.
   virtual Task<Result<>> write(std::string_view data) = 0;
   virtual void close_write() = 0;
-  /// Returns once the peer is gone for good, not when it only says that no more comes (read() tells that);
-  /// also after close().
+  // Returns once the peer has closed both directions, or after close(). A half-close only makes read() return
+  // EOF.
   virtual Task<void> wait_for_hangup() = 0;
-  /// Wakes both directions with an error; safe to repeat.
+  // Fails all pending reads and writes. It is idempotent.
   virtual void close() = 0;
 };
 
-/// A socket in a folder. Each connection is one call of `serve`; end() closes what is open and waits.
+// A listening Unix socket that calls `serve` for each connection. shutdown() closes all connections and waits
+// for their handlers.
 class LocalListener {
  public:
   virtual ~LocalListener() = default;
@@ -38,17 +40,17 @@ class LocalListener {
 using ListenLocal = std::function<Result<std::unique_ptr<LocalListener>>(
     const std::string& path, std::function<Task<void>(Stream&)> serve)>;
 
-/// Pulls the next piece of an upload; empty at its end.
+// Returns the next chunk of an upload, or an empty string at EOF.
 using Source = std::function<Task<Result<std::string>>()>;
-/// Takes a piece of a download.
+// Receives one chunk of a download.
 using Sink = std::function<Task<Result<>>(std::string_view)>;
 
 struct HttpRequest {
   std::string method;
-  std::string path;         // decoded, without the version prefix and the query
-  std::string api_version;  // "1.43", or empty when the client named none
+  std::string path;         // Decoded, without the version prefix and the query.
+  std::string api_version;  // Such as "1.43"; empty if the path has no version.
   std::multimap<std::string, std::string> query;
-  std::map<std::string, std::string> headers;  // names in lower case
+  std::map<std::string, std::string> headers;  // Names are lowercase.
   std::string remote;
   bool has_body = false;
 
@@ -69,35 +71,33 @@ struct HttpRequest {
   }
 };
 
-/// One exchange: read the body, then answer once (reply) or stream (begin, write..., end) or take the
-/// connection over.
+// One request and its response. A handler reads the body and then does one of three things: it calls reply(),
+// it streams from begin_chunked() to end_chunked(), or it takes over the connection.
 class HttpExchange {
  public:
   virtual ~HttpExchange() = default;
   virtual const HttpRequest& request() const = 0;
-  /// Next piece of the body; empty at its end.
+  // Returns the next chunk of the body, or an empty string at EOF.
   virtual Task<Result<std::string>> read_body() = 0;
-  /// Whole body, up to `limit_bytes`.
+  // Reads the whole body, and fails if it exceeds `limit_bytes`.
   virtual Task<Result<std::string>> body(size_t limit_bytes) = 0;
   virtual Task<void> reply(int status, std::string body, std::string content_type = "application/json") = 0;
   virtual void add_header(std::string name, std::string value) = 0;
-  /// Starts a chunked response.
   virtual Task<Result<>> begin_chunked(int status, std::string content_type) = 0;
   virtual Task<Result<>> write(std::string_view data) = 0;
   virtual Task<Result<>> end_chunked() = 0;
-  /// Answers 101 (when the client asked to upgrade) or 200 and hands the raw connection over; valid until the
-  /// handler returns.
+  // Responds with 101 if the client requested an upgrade, or else with 200, and returns the raw connection.
+  // The stream is valid until the handler returns.
   virtual Task<Result<Stream*>> hijack(std::string content_type) = 0;
-  /// The same for another protocol that the client asked for, with the headers added before.
+  // Like hijack(), but switches to `protocol` and sends the headers that were added before.
   virtual Task<Result<Stream*>> upgrade(std::string protocol) = 0;
-  /// Hands the raw connection over without an answer: somebody else gives it. Until anything is written to
-  /// it, reply() still answers.
+  // Returns the raw connection without responding, so that a proxy can relay another server's response.
+  // reply() still works until the first write.
   virtual Stream* take_connection() = 0;
-  /// True once any part of a response has been sent.
+  // Returns true once any part of a response has been sent.
   virtual bool has_started() const = 0;
-  /// Calls `fn` once when the peer hangs up before the handler is done; for streams that must end with their
-  /// reader. The body must have been read, the answer not begun:
-  /// its head says that the connection is closed after such an exchange.
+  // Calls `fn` once if the client disconnects before the handler returns. Call it after reading the body and
+  // before starting the response, whose header then announces that the connection will close.
   virtual void on_close(std::function<void()> fn) = 0;
   virtual bool is_closed() const = 0;
 };

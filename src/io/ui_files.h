@@ -1,4 +1,4 @@
-// The files of the web UI. cmake/page.py compiles page/built/ into the client and the daemon.
+// The files of the web UI, which the build embeds in the client and the daemon.
 #pragma once
 #include <cstddef>
 #include <span>
@@ -10,11 +10,11 @@
 namespace panal {
 
 struct PageFile {
-  std::string_view name;        // relative to page/built/
-  std::string_view type;        // for Content-Type
-  std::string_view etag;        // a hash of the content, for ETag
-  std::string_view compressed;  // compressed with gzip
-  size_t size_bytes = 0;        // uncompressed
+  std::string_view name;        // Relative to the UI's build directory.
+  std::string_view type;        // For Content-Type.
+  std::string_view etag;        // A hash of the content.
+  std::string_view compressed;  // With gzip.
+  size_t size_bytes = 0;        // Uncompressed.
 };
 std::span<const PageFile> page_files();
 

@@ -89,7 +89,7 @@ Task<Result<size_t>> WebSocketStream::read(std::span<char> buffer) {
     } else if (message->kind == WebSocketParser::Kind::kPing) {
       CO_TRYV(co_await inner_.write(websocket_frame(kPong, message->payload)));
     } else if (message->kind == WebSocketParser::Kind::kClose) {
-      eof_ = true;  // for both directions (RFC 6455, 5.5.1)
+      eof_ = true;  // This closes both directions (RFC 6455, 5.5.1).
       co_await send_close();
       inner_.close();
     }

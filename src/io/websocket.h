@@ -1,5 +1,5 @@
-// WebSocket (RFC 6455), as much as terminals need: binary frames carry bytes, text frames what is said about
-// them. The connection was taken over from HTTP before.
+// The server side of WebSocket (RFC 6455), as far as terminals need it. Binary frames carry the data, and
+// text frames carry control messages.
 #pragma once
 #include <functional>
 #include <string>
@@ -8,15 +8,15 @@
 
 namespace panal {
 
-/// Sec-WebSocket-Accept for a client's Sec-WebSocket-Key.
+// Returns the Sec-WebSocket-Accept value for a client's Sec-WebSocket-Key.
 std::string websocket_accept(const std::string& key);
-/// Whether this is a handshake.
 bool is_websocket_handshake(const HttpRequest& request);
-/// Answers it: the bare connection, whose frames are WebSocketStream's. kInvalid where it is none.
+// Completes the handshake and returns the raw connection, to be wrapped in a WebSocketStream. Fails with
+// kInvalid if the request is not a handshake.
 Task<Result<Stream*>> accept_websocket(HttpExchange& http);
 std::string websocket_frame(int opcode, std::string_view payload);
 
-/// Takes apart what a client sends. A frame may carry 1 MiB at most; a client must mask.
+// Parses the frames of a client. They must be masked and carry at most 1 MiB.
 class WebSocketParser {
  public:
   enum class Kind { kData, kText, kPing, kPong, kClose };
@@ -25,17 +25,17 @@ class WebSocketParser {
     std::string payload;
   };
   void feed(std::string_view bytes) { buffer_ += bytes; }
-  /// nullopt: more bytes are needed.
+  // Returns nullopt if more bytes are needed.
   Result<std::optional<Message>> next();
 
  private:
   std::string buffer_;
 };
 
-/// The payloads as a plain stream; pings are answered, a close is the end.
+// Presents the payloads as a byte stream. It responds to pings, and treats a close frame as EOF.
 class WebSocketStream final : public Stream {
  public:
-  /// `on_text` gets what comes in text frames, which are no part of the stream then.
+  // If `on_text` is set, it receives the text frames, which are then not part of the stream.
   explicit WebSocketStream(Stream& inner, std::function<void(std::string_view)> on_text = {})
       : inner_(inner), on_text_(std::move(on_text)) {}
   Task<Result<size_t>> read(std::span<char> buffer) override;
@@ -43,7 +43,7 @@ class WebSocketStream final : public Stream {
   void close_write() override { inner_.close_write(); }
   Task<void> wait_for_hangup() override { return inner_.wait_for_hangup(); }
   void close() override { inner_.close(); }
-  /// Says goodbye, once.
+  // Sends a close frame. It is idempotent.
   Task<void> send_close();
 
  private:

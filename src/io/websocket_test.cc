@@ -16,11 +16,11 @@ std::string masked(int opcode, std::string text) {
 
 }  // namespace
 
-TEST_CASE("websocket: the key of the specification's example") {
+TEST_CASE("websocket: the accept key matches the example in RFC 6455") {
   CHECK(websocket_accept("dGhlIHNhbXBsZSBub25jZQ==") == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
 }
 
-TEST_CASE("websocket: frames of every size, byte by byte") {
+TEST_CASE("websocket: frames of every size are parsed byte by byte") {
   for (const size_t size : {0u, 1u, 125u, 126u, 70'000u}) {
     const std::string text(size, 'x'), frame = masked(2, text);
     WebSocketParser parser;
@@ -36,7 +36,7 @@ TEST_CASE("websocket: frames of every size, byte by byte") {
   }
 }
 
-TEST_CASE("websocket: kinds, and what is refused") {
+TEST_CASE("websocket: frame types are recognized, and invalid frames are rejected") {
   WebSocketParser parser;
   parser.feed(masked(1, "{}") + masked(9, "ping") + masked(8, ""));
   CHECK(parser.next().value()->kind == WebSocketParser::Kind::kText);

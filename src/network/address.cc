@@ -72,7 +72,8 @@ std::optional<Cidr> find_free_subnet(const std::vector<Cidr>& pools, int prefix,
     uint64_t base = pool.first();
     for (const auto& subnet : sorted) {
       if (subnet.first() > base + step - 1) break;
-      if (subnet.last() >= base) base += ((subnet.last() - base) / step + 1) * step;  // the next one after it
+      if (subnet.last() >= base)
+        base += ((subnet.last() - base) / step + 1) * step;  // Skip past this subnet.
     }
     if (base + step - 1 <= pool.last()) return Cidr{static_cast<Ip4>(base), prefix};
   }

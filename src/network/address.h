@@ -1,4 +1,4 @@
-// IPv4 addresses and pools as numbers; pure.
+// IPv4 addresses and subnets as integers, plus parsers for MAC addresses and port ranges. Pure.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace panal {
 
-using Ip4 = uint32_t;  // host order
+using Ip4 = uint32_t;  // In host byte order.
 
 struct Cidr {
   Ip4 base = 0;
@@ -24,18 +24,19 @@ struct Cidr {
 
 std::optional<Ip4> parse_ip4(std::string_view text);
 std::string format_ip4(Ip4 ip);
-/// "10.0.0.5/24"; the host part is kept in `base`.
+// Parses "10.0.0.5/24". The host bits are kept in `base`.
 std::optional<Cidr> parse_cidr(std::string_view text);
 std::string format_cidr(const Cidr& cidr);
-/// "02:42:" and the address, as Docker makes MACs.
+// Returns "02:42:" followed by the four bytes of the address, which is how Docker derives MAC addresses.
 std::string mac_for_ip(Ip4 ip);
-/// "02-42-AC-11-00-02" -> "02:42:ac:11:00:02"; nullopt when it is no address of Ethernet.
+// Converts "02-42-AC-11-00-02" to "02:42:ac:11:00:02". Returns nullopt if the text is not an Ethernet
+// address.
 std::optional<std::string> normalize_mac(std::string_view text);
 
-/// "80" or "8000-8002": first and last port; nullopt when it is no such thing. "0" stands for any.
+// Parses "80" or "8000-8002" into the first and last port. "0" means any port.
 std::optional<std::pair<uint16_t, uint16_t>> parse_port_range(std::string_view text);
 
-/// First free subnet of `prefix` bits from `pools` that overlaps none of `taken`.
+// Returns the first subnet of `prefix` bits in `pools` that overlaps no subnet in `used`.
 std::optional<Cidr> find_free_subnet(const std::vector<Cidr>& pools, int prefix,
                                      const std::vector<Cidr>& used);
 

@@ -6,7 +6,7 @@ namespace panal {
 
 static Cidr cidr(const char* text) { return parse_cidr(text).value(); }
 
-TEST_CASE("addresses both ways") {
+TEST_CASE("IPv4 and MAC addresses are parsed and formatted") {
   for (const auto* text : {"0.0.0.0", "10.0.0.1", "255.255.255.255"})
     CHECK(format_ip4(parse_ip4(text).value()) == text);
   for (const auto* text : {"", "1.2.3", "1.2.3.4.5", "1.2.3.256", "1.2.3.-1", "1.2.3.-0", "1..2.3",
@@ -20,7 +20,7 @@ TEST_CASE("addresses both ways") {
     CHECK_MESSAGE(!normalize_mac(text), std::string(text));
 }
 
-TEST_CASE("networks") {
+TEST_CASE("a CIDR knows its range and the subnets that it overlaps") {
   const Cidr c = cidr("10.1.2.3/24");
   CHECK(format_cidr(c) == "10.1.2.0/24");
   CHECK(c.base == parse_ip4("10.1.2.3"));
@@ -36,7 +36,7 @@ TEST_CASE("networks") {
     CHECK_MESSAGE(!parse_cidr(text), std::string(text));
 }
 
-TEST_CASE("free subnets go round what is taken, pool after pool") {
+TEST_CASE("subnet allocation skips used subnets and continues in the next pool") {
   const std::vector<Cidr> pools = {cidr("10.0.0.0/23"), cidr("192.168.0.0/24")};
   std::vector<Cidr> used;
   std::vector<std::string> allocated;
@@ -52,7 +52,7 @@ TEST_CASE("free subnets go round what is taken, pool after pool") {
         "255.255.255.128/25");
 }
 
-TEST_CASE("ranges of ports") {
+TEST_CASE("port ranges are parsed and validated") {
   CHECK(parse_port_range("80") == std::pair<uint16_t, uint16_t>{80, 80});
   CHECK(parse_port_range("8000-8002") == std::pair<uint16_t, uint16_t>{8000, 8002});
   CHECK(parse_port_range("0") == std::pair<uint16_t, uint16_t>{0, 0});

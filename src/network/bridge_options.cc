@@ -77,7 +77,7 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
     } else if (key == "com.docker.network.bridge.gateway_mode_ipv6") {
       TRYV(read_mode(value, out.mode6));
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
-      TRYV(parse_ip_version_option(options, key));  // whoever makes the network has read it
+      TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
     } else if (key != "com.docker.network.bridge.default_bridge" && key.starts_with("com.docker.network.")) {
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }

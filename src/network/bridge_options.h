@@ -1,4 +1,4 @@
-// Options of a bridge network by Docker's names, read once into what they mean; pure.
+// Parses and validates the driver options of a bridge network, which have Docker's names. Pure.
 #pragma once
 #include <map>
 #include <optional>
@@ -8,17 +8,17 @@
 
 namespace panal {
 
-/// Of one family: how a network's containers and the world outside reach each other.
+// How the containers of a network and external hosts reach each other, for one IP version.
 enum class GatewayMode {
   kNat,
-  kRouted,       // by the containers' own addresses: published ports are open there
-  kUnprotected,  // as kNat, and all ports are open to whoever has a route to the container
-  kIsolated,     // the host has no address on the bridge; for internal networks
+  kRouted,       // No NAT: published ports are open on the container's address.
+  kUnprotected,  // Like kNat, but any host with a route can reach all ports.
+  kIsolated,     // The host has no address on the bridge. Only for internal networks.
 };
 
 struct BridgeOptions {
   std::string name, host_binding = "", interface_prefix = "eth";
-  std::string snat4 = {}, snat6 = {};  // source address of outgoing traffic; empty: masquerade
+  std::string snat4 = {}, snat6 = {};  // Source of outgoing traffic; empty to masquerade.
   int mtu = 1500;
   bool icc = true, masquerade = true, inhibit_ipv4 = false;
   GatewayMode mode4 = GatewayMode::kNat, mode6 = GatewayMode::kNat;
@@ -26,10 +26,11 @@ struct BridgeOptions {
   bool is_routed(bool ipv6) const { return mode(ipv6) == GatewayMode::kRouted; }
 };
 
-/// Refuses values that say nothing, and by name what is not there.
+// Rejects invalid values, and rejects unsupported options by name.
 Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::string>& options);
 
-/// com.docker.network.enable_ipv4 or enable_ipv6, which stand for fields of the request; nothing: not given.
+// Parses com.docker.network.enable_ipv4 or enable_ipv6, which replace fields of the create request. Returns
+// nullopt if the option is not set.
 Result<std::optional<bool>> parse_ip_version_option(const std::map<std::string, std::string>& options,
                                                     const std::string& key);
 

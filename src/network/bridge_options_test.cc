@@ -6,7 +6,7 @@ namespace panal {
 
 static const std::string kBridge = "com.docker.network.bridge.";
 
-TEST_CASE("a bridge's options mean what Docker's mean") {
+TEST_CASE("bridge options have the same meaning as in Docker") {
   const auto defaults = parse_bridge_options({});
   CHECK((defaults->icc && defaults->masquerade && defaults->mtu == 1500 &&
          defaults->interface_prefix == "eth" && defaults->mode4 == GatewayMode::kNat));
@@ -24,7 +24,7 @@ TEST_CASE("a bridge's options mean what Docker's mean") {
          options->mtu == 1400 && options->interface_prefix == "lan"));
 }
 
-TEST_CASE("a bridge's options that mean nothing are refused") {
+TEST_CASE("invalid and unsupported bridge options are rejected") {
   for (const auto& [key, value] :
        std::map<std::string, std::string>{{kBridge + "enable_icc", "maybe"},
                                           {"com.docker.network.driver.mtu", "big"},

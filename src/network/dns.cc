@@ -18,13 +18,13 @@ static void append_u16(std::string& out, unsigned v) {
   out += static_cast<char>(v);
 }
 
-// End of the question section's only name, or npos.
+// Reads the name of the question. Returns the offset after it, or npos if it is malformed.
 static size_t read_name(std::string_view packet, size_t offset, std::string& name) {
   while (offset < packet.size()) {
     const auto length = static_cast<uint8_t>(packet[offset]);
     if (length == 0) return offset + 1;
     if (length > 63 || offset + 1 + length > packet.size() || name.size() > 255)
-      return std::string_view::npos;  // no compression in a question
+      return std::string_view::npos;  // A question cannot use compression.
     if (!name.empty()) name += '.';
     name += packet.substr(offset + 1, length);
     offset += 1u + length;
@@ -47,7 +47,7 @@ std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
 
 static std::string response_header(std::string_view query, int rcode, unsigned answers) {
   std::string out(query.substr(0, 2));
-  out += static_cast<char>(0x80 | (static_cast<uint8_t>(query[2]) & 0x01));  // QR, RD as asked
+  out += static_cast<char>(0x80 | (static_cast<uint8_t>(query[2]) & 0x01));  // QR, and RD from the query
   out += static_cast<char>(0x80 | rcode);                                    // RA
   append_u16(out, 1);
   append_u16(out, answers);
@@ -101,9 +101,9 @@ std::string dns_error_response(std::string_view query, int rcode) {
 
 namespace {
 
-/// Ends of the records after the question, and where the OPT record's size field stands.
+// The result of scanning the records of a message.
 struct RecordScan {
-  size_t answers_end = 0;  // of the question, or the last whole answer inside the room
+  size_t answers_end = 0;  // After the last answer that fits, or else after the question.
   unsigned answers = 0;
   std::optional<uint16_t> udp_size;
 };

@@ -1,5 +1,5 @@
-// DNS messages (RFC 1035): just enough to answer names of the engine and to recognise what must be forwarded.
-// Pure.
+// Parses and builds DNS messages (RFC 1035), as far as the embedded resolver needs to answer for its own
+// names and to forward all others. Pure.
 #pragma once
 #include <optional>
 #include <string>
@@ -9,25 +9,26 @@
 namespace panal {
 
 struct DnsQuestion {
-  std::string name;  // lower case, without the final dot
+  std::string name;  // Lowercase, without the trailing dot.
   uint16_t type = 0, klass = 0;
 };
 
 constexpr uint16_t kDnsA = 1, kDnsPtr = 12, kDnsAaaa = 28, kDnsOpt = 41;
 
-/// The single question of a query; nullopt when it is none we understand (then it is answered with FORMERR).
+// Returns the single question of a query, or nullopt if the query is malformed and deserves a FORMERR.
 std::optional<DnsQuestion> parse_dns_query(std::string_view packet);
-/// Answer with an A or AAAA record for each address, TTL 600 s as Docker's; none: an empty NOERROR answer.
+// Builds a response with one A or AAAA record per address and Docker's TTL of 600 seconds. Without addresses,
+// it is an empty NOERROR response.
 std::string dns_address_response(std::string_view query, const std::vector<std::string>& addresses);
 std::string dns_ptr_response(std::string_view query, const std::string& name);
-/// rcode: 1 FORMERR, 2 SERVFAIL, 3 NXDOMAIN.
+// `rcode` is 1 for FORMERR, 2 for SERVFAIL or 3 for NXDOMAIN.
 std::string dns_error_response(std::string_view query, int rcode);
-/// How long a datagram to this client may be: what its EDNS record says, else 512.
+// Returns the largest UDP response that the client accepts: the size in its EDNS record, or 512.
 size_t dns_max_udp_size(std::string_view query);
-/// A reply that is longer than `room` keeps the whole answers that fit and the mark that there are more (the
-/// client asks again over TCP).
+// Shortens a response that exceeds `max_size` to the complete answer records that fit, and sets the TC bit so
+// that the client retries over TCP.
 std::string truncate_dns_response(std::string response, size_t max_size);
-/// "4.3.2.1.in-addr.arpa" -> "1.2.3.4", and the 32 digits before ".ip6.arpa".
+// Converts "4.3.2.1.in-addr.arpa" to "1.2.3.4", and a name in ip6.arpa to an IPv6 address.
 std::optional<std::string> address_of_reverse_name(std::string_view name);
 
 }  // namespace panal

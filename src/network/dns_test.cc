@@ -16,7 +16,7 @@ static std::string query(const std::string& labels, uint16_t type = kDnsA) {
 }
 static int rcode(const std::string& answer) { return answer[3] & 15; }
 
-TEST_CASE("a query is read, in lower case") {
+TEST_CASE("a DNS query is parsed and its name is converted to lowercase") {
   const auto q = parse_dns_query(query("\3Web\7example"));
   REQUIRE(q.has_value());
   CHECK(q->name == "web.example");
@@ -26,7 +26,7 @@ TEST_CASE("a query is read, in lower case") {
   CHECK(parse_dns_query(query("\3web") + "EDNS and more").has_value());
 }
 
-TEST_CASE("what is no single question is none, at any length") {
+TEST_CASE("truncated and malformed DNS queries are rejected") {
   const std::string full = query("\3web");
   for (size_t size = 0; size < full.size(); ++size) CHECK(!parse_dns_query(full.substr(0, size)));
   std::string answer = full;
@@ -42,7 +42,7 @@ TEST_CASE("what is no single question is none, at any length") {
   CHECK(!parse_dns_query(query(too_long)));
 }
 
-TEST_CASE("answers carry id, question and addresses") {
+TEST_CASE("a DNS response carries the ID, the question and the addresses") {
   const std::string q = query("\3web");
   const std::string a = dns_address_response(q, {"10.0.0.2", "10.0.0.3"});
   CHECK(a.substr(0, 2) == q.substr(0, 2));
@@ -62,7 +62,7 @@ TEST_CASE("answers carry id, question and addresses") {
                                    11)));
 }
 
-TEST_CASE("errors answer what can be answered") {
+TEST_CASE("a DNS error response echoes as much of the query as is valid") {
   CHECK(rcode(dns_error_response(query("\3web"), 3)) == 3);
   CHECK(rcode(dns_error_response(query("\3web").substr(0, 12), 1)) == 1);
   CHECK(dns_error_response(query("\3web").substr(0, 13), 1).size() == 12);
@@ -70,7 +70,7 @@ TEST_CASE("errors answer what can be answered") {
   CHECK(dns_error_response("short", 1).empty());
 }
 
-TEST_CASE("reverse names") {
+TEST_CASE("reverse lookup names are converted to addresses") {
   CHECK(address_of_reverse_name("4.3.2.1.in-addr.arpa") == "1.2.3.4");
   CHECK(!address_of_reverse_name("3.2.1.in-addr.arpa"));
   CHECK(!address_of_reverse_name("web"));
@@ -87,7 +87,7 @@ TEST_CASE("IPv6 addresses are AAAA records") {
   CHECK(a.ends_with(std::string("\xfd\0\0\0\0\0\0\0\0\0\0\0\0\0\0\2", 16)));
 }
 
-TEST_CASE("a client gets as much in a datagram as it said it takes") {
+TEST_CASE("the maximum UDP response size follows the client's EDNS record") {
   const auto with_edns = [](unsigned size) {
     std::string q = query("\3web");
     q[11] = 1;
@@ -101,7 +101,7 @@ TEST_CASE("a client gets as much in a datagram as it said it takes") {
   CHECK(dns_max_udp_size("x") == 512);
 }
 
-TEST_CASE("a long reply is cut between two answers, and says so") {
+TEST_CASE("a long DNS response is truncated between two records and has the TC bit") {
   const std::string q = query("\4pool");
   const std::string full = dns_address_response(q, std::vector<std::string>(100, "10.0.0.1"));
   CHECK(truncate_dns_response(full, full.size()) == full);

@@ -12,7 +12,7 @@ static bool is_sysctl_word(std::string_view text) {
   });
 }
 
-// "net.X.Y.IFNAME.Z=V"
+// Parses "net.X.Y.IFNAME.Z=V".
 static Result<std::pair<std::string, std::string>> parse_sysctl(const std::string& text) {
   const size_t equals = text.find('=');
   const auto parts = split(text.substr(0, equals), '.');
@@ -41,7 +41,7 @@ Result<EndpointOptions> parse_endpoint_options(const std::map<std::string, std::
         return fail(Code::kInvalid, "invalid endpoint settings:\n'" + value.substr(0, 64) +
                                         "' is not a valid interface name");
       out.interface = value;
-    } else if (key.starts_with("com.docker.network.")) {  // others are labels to a bridge
+    } else if (key.starts_with("com.docker.network.")) {  // Other keys are ignored.
       return fail(Code::kUnsupported, "endpoint option " + key.substr(0, 256) + " is not supported yet");
     }
   }

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("options of an endpoint") {
+TEST_CASE("endpoint options are parsed and validated") {
   const auto with = [](const char* key, std::string value) {
     return parse_endpoint_options({{std::string("com.docker.network.endpoint.") + key, std::move(value)}});
   };

@@ -5,11 +5,11 @@
 namespace panal {
 
 static constexpr int kMissedRounds = 3, kRecoveryRounds = 3,
-                     kMaxRecoveryDoublings = 6;  // doublings of kRecoveryRounds
+                     kMaxRecoveryDoublings = 6;  // Of kRecoveryRounds.
 static constexpr int kRetryProbes = 3;
-static constexpr Duration kFailureResetTime = 5min;  // after that long without a change
+static constexpr Duration kFailureResetTime = 5min;  // Without a change of state.
 static constexpr std::chrono::seconds kIdleProbeInterval = 1s;
-static constexpr int kMaxIdleDoublings = 6;  // doublings of it
+static constexpr int kMaxIdleDoublings = 6;  // Of kIdleProbeInterval.
 static constexpr Duration kMaxLatency = 1s, kIdleProbeSpacing = 100ms;
 
 void NeighborMonitor::record_response(const std::string& name, Node& node, MonoTime now) {
@@ -46,7 +46,8 @@ void NeighborMonitor::set_nodes(const std::set<std::string>& nodes) {
     if (nodes_.try_emplace(name).second) unconfirmed_.emplace(MonoTime{}, name);
 }
 
-// Who has never answered may not know how. Thousands of them are asked no more often than a few.
+// A node that has never responded may not support probes. The interval grows with the number of such nodes,
+// so that the total probe rate is bounded.
 Duration NeighborMonitor::idle_probe_interval(const Node& node) const {
   if (node.has_responded) return kIdleProbeInterval;
   if (node.idle_probes == 0) return {};
@@ -95,7 +96,7 @@ std::vector<std::string> NeighborMonitor::next_round(const std::set<std::string>
       pending_.erase(name);
     unconfirmed_.erase({node.due_at, name});
     if (!is_unconfirmed) continue;
-    // Until an answer could have come each round is counted: it tells how long the line is.
+    // Count every round while a response could still arrive, because the count measures the latency.
     const bool may_still_respond = now - node.idle_probed_at < kMaxLatency;
     node.due_at = may_still_respond ? now : node.idle_probed_at + idle_probe_interval(node);
     unconfirmed_.emplace(node.due_at, name);

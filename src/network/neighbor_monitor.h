@@ -1,7 +1,9 @@
-// Which of the nodes that this one sends to have fallen silent. Each is asked in rounds, and its kernel
-// answers. Who misses some rounds is silent until it has answered again for a while: longer each time, so
-// that a bad line does not move connections to and fro. What is decided holds for this node alone: another
-// may still reach who is silent here. Pure.
+// Detects which of the nodes that this node sends traffic to have stopped responding. The caller probes them
+// in rounds, and their kernels respond. A node that misses several rounds is silent until it has responded
+// for a while. That time doubles with each failure, so that an unreliable link does not move connections back
+// and forth.
+//
+// The verdict is local: another node may still reach a node that is silent here. Pure.
 #pragma once
 #include <map>
 #include <set>
@@ -15,32 +17,32 @@ namespace panal {
 
 class NeighborMonitor {
  public:
-  /// Three rounds without an answer are half a second.
+  // Three missed rounds take about half a second.
   static constexpr Duration kProbeInterval = 150ms;
 
-  /// All that there are. Before the first round, and when somebody has come or gone.
+  // Sets all nodes of the mesh. Call it before the first round and whenever a node joins or leaves.
   void set_nodes(const std::set<std::string>& nodes);
-  /// `busy`: those that are sent to; `answered`: who has since the last round. Costs as much as there are of
-  /// them, and of those that are silent.
-  /// Returns whom to ask now; who has just missed an answer is asked several times at once, since packets get
-  /// lost.
+  // Advances by one round and returns the nodes to probe. `active` are the nodes that receive traffic from
+  // this one, and `responded` those that have responded since the last round. A node that just missed a probe
+  // is listed several times, because packets get lost. The cost is proportional to the number of active and
+  // silent nodes.
   std::vector<std::string> next_round(const std::set<std::string>& active,
                                       const std::set<std::string>& responded, MonoTime now);
   const std::set<std::string>& silent() const { return silent_; }
 
  private:
   struct Node {
-    bool has_responded = false;         // has answered once: who never does may not know how
-    bool was_probed = false;            // in the last round
-    bool has_measured_latency = false;  // since it is asked again
-    int missed_rounds = 0;              // rounds since its last answer
-    int latency_rounds = 0;             // rounds that an answer takes on a long line
-    int responsive_rounds = 0;          // rounds with an answer, one after the other
-    int failure_count = 0;              // how often it fell silent of late
-    int idle_probes = 0;                // without an answer so far
-    MonoTime changed_at{};              // when it last fell silent or came back
-    MonoTime idle_probed_at{};          // when it was last asked without need
-    MonoTime due_at{};                  // of a stranger, as in strangers_
+    bool has_responded = false;         // A node that never responded may not support probes.
+    bool was_probed = false;            // In the last round.
+    bool has_measured_latency = false;  // Since probing resumed.
+    int missed_rounds = 0;              // Since its last response.
+    int latency_rounds = 0;             // Rounds that a response takes on a slow link.
+    int responsive_rounds = 0;          // Consecutive rounds with a response.
+    int failure_count = 0;              // How often it became silent recently.
+    int idle_probes = 0;                // Probes sent while it was not active.
+    MonoTime changed_at{};              // When it last became silent or recovered.
+    MonoTime idle_probed_at{};          // When it was last probed while not active.
+    MonoTime due_at{};                  // Its key in unconfirmed_.
   };
   Duration idle_probe_interval(const Node& node) const;
   void record_response(const std::string& name, Node& node, MonoTime now);
@@ -48,9 +50,9 @@ class NeighborMonitor {
 
   std::map<std::string, Node> nodes_;
   std::set<std::string> silent_;
-  std::set<std::string> pending_;  // these, and who was asked last
-  /// Who has never answered, and nothing is sent to, by when to look at it again. Until then it costs
-  /// nothing.
+  std::set<std::string> pending_;  // The silent nodes and those probed in the last round.
+  // Inactive nodes that have never responded, ordered by when to consider them again. They cost nothing until
+  // then.
   std::set<std::pair<MonoTime, std::string>> unconfirmed_;
 };
 

@@ -6,14 +6,14 @@ namespace panal {
 
 namespace {
 
-/// Rounds with neighbours whose lines a test cuts.
+// Runs probe rounds against nodes that a test can make unreachable.
 struct ProbeFixture {
   NeighborMonitor monitor;
   std::set<std::string> nodes{"a", "b"}, active{"a", "b"}, unreachable;
   MonoTime now{1h};
   std::vector<std::string> probed;
   std::vector<std::set<std::string>> in_flight =
-      std::vector<std::set<std::string>>(1);  // longer: a long line
+      std::vector<std::set<std::string>>(1);  // Its length is the latency in rounds.
 
   void round() {
     std::set<std::string> responded = in_flight.front();
@@ -37,7 +37,7 @@ struct ProbeFixture {
 
 }  // namespace
 
-TEST_CASE("a neighbour that falls silent is noticed within 0.6 s, and used again when it answers") {
+TEST_CASE("a silent neighbor is detected within 0.6 s and recovers when it responds") {
   ProbeFixture fixture;
   fixture.rounds(10);
   CHECK(fixture.monitor.silent().empty());
@@ -48,7 +48,7 @@ TEST_CASE("a neighbour that falls silent is noticed within 0.6 s, and used again
   CHECK(fixture.rounds_until(false) * NeighborMonitor::kProbeInterval <= 1s);
 }
 
-TEST_CASE("two lost answers are no silence, and make it ask more often") {
+TEST_CASE("two lost responses do not make a neighbor silent, but cause extra probes") {
   ProbeFixture fixture;
   fixture.rounds(5);
   fixture.unreachable = {"a"};
@@ -60,7 +60,7 @@ TEST_CASE("two lost answers are no silence, and make it ask more often") {
   CHECK(fixture.monitor.silent().empty());
 }
 
-TEST_CASE("a neighbour that comes and goes must answer longer each time") {
+TEST_CASE("a flapping neighbor needs longer to recover each time") {
   ProbeFixture fixture;
   fixture.rounds(5);
   int last = 0;
@@ -72,14 +72,14 @@ TEST_CASE("a neighbour that comes and goes must answer longer each time") {
     CHECK(needed > last);
     last = needed;
   }
-  fixture.now += 10min;  // forgiven
+  fixture.now += 10min;  // Resets the failure count.
   fixture.unreachable = {"a"};
   fixture.rounds_until(true);
   fixture.unreachable = {};
   CHECK(fixture.rounds_until(false) <= 5);
 }
 
-TEST_CASE("who has never answered is not given up, and hardly asked without need") {
+TEST_CASE("a neighbor that never responded is not marked silent, and is rarely probed while idle") {
   ProbeFixture fixture;
   fixture.unreachable = {"a", "b"};
   fixture.rounds(50);
@@ -99,10 +99,10 @@ TEST_CASE("who has never answered is not given up, and hardly asked without need
   CHECK(probed <= 2 * 16);
 }
 
-TEST_CASE("thousands who never answer are asked at once, and then ten in a second at most") {
+TEST_CASE("thousands of unresponsive neighbors are probed once, and then at most ten per second") {
   ProbeFixture fixture;
   fixture.active = fixture.nodes = {};
-  fixture.now = MonoTime{5min};  // the machine has just started
+  fixture.now = MonoTime{5min};  // The host has just booted.
   for (int i = 0; i < 3000; ++i) fixture.nodes.insert(std::to_string(i));
   fixture.unreachable = fixture.nodes;
   fixture.round();
@@ -116,14 +116,14 @@ TEST_CASE("thousands who never answer are asked at once, and then ten in a secon
   CHECK(probed <= 6000);
 }
 
-TEST_CASE("who is known and not sent to is not asked") {
+TEST_CASE("a responsive neighbor that receives no traffic is not probed") {
   ProbeFixture fixture;
   fixture.active = {};
   fixture.rounds(10);
   CHECK(fixture.probed.empty());
 }
 
-TEST_CASE("a long line is no silence") {
+TEST_CASE("a neighbor with high latency is not marked silent") {
   ProbeFixture fixture;
   fixture.in_flight.resize(6);  // 0.9 s
   fixture.rounds(30);
@@ -138,7 +138,7 @@ TEST_CASE("a long line is no silence") {
   CHECK(fixture.monitor.silent() == std::set<std::string>{"a"});
 }
 
-TEST_CASE("a dead node that nothing is sent to is asked now and then, until it is back") {
+TEST_CASE("a silent idle neighbor is probed periodically until it recovers") {
   ProbeFixture fixture;
   fixture.rounds(10);
   fixture.unreachable = {"a"};
@@ -155,7 +155,7 @@ TEST_CASE("a dead node that nothing is sent to is asked now and then, until it i
   CHECK(fixture.rounds_until(false) < 40);
 }
 
-TEST_CASE("a node that has left the tables is forgotten") {
+TEST_CASE("a removed neighbor is no longer reported as silent") {
   ProbeFixture fixture;
   fixture.rounds(5);
   fixture.unreachable = {"a"};

@@ -5,7 +5,7 @@
 namespace panal {
 
 static constexpr int kVxlanOverhead = 50, kMinMtu = 68;  // RFC 791
-static constexpr int kEspOverhead = 38;                  // ESP's header, filling and end
+static constexpr int kEspOverhead = 38;                  // The header, padding and trailer of ESP.
 
 Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options) {
   OverlayOptions out;
@@ -22,7 +22,7 @@ Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::st
       if (!encrypted) return fail(Code::kInvalid, "failed to parse encrypted value: " + value);
       out.encrypted = *encrypted;
     } else if (key.starts_with("com.docker.network.") && key != "com.docker.network.enable_ipv4" &&
-               key != "com.docker.network.enable_ipv6") {  // whoever makes the network has read these
+               key != "com.docker.network.enable_ipv6") {  // The API handler applies these.
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }
   }

@@ -1,4 +1,4 @@
-// Options of overlay networks (docker network create -d overlay --opt); pure.
+// Parses and validates the driver options of an overlay network. Pure.
 #pragma once
 #include <map>
 #include <string>
@@ -8,11 +8,11 @@
 namespace panal {
 
 struct OverlayOptions {
-  int mtu = 1450;  // of containers' interfaces: what the nodes' wire takes, without what is added there
+  int mtu = 1450;  // Of container interfaces: the underlay's MTU minus the encapsulation.
   bool encrypted = false;
 };
 
-/// Refuses what is not supported.
+// Rejects invalid values, and rejects unsupported options by name.
 Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options);
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("options of overlay networks") {
+TEST_CASE("overlay options are parsed and validated") {
   CHECK(parse_overlay_options({})->mtu == 1450);
   CHECK(parse_overlay_options({{"com.docker.network.driver.mtu", "9000"}, {"mine", "x"}})->mtu == 8950);
   CHECK(parse_overlay_options({{"com.docker.network.driver.mtu", "0"}})->mtu == 1450);

@@ -10,7 +10,8 @@ static std::optional<IpSubnet> ipv6_subnet_of(const std::vector<IpamPool>& pools
   return std::nullopt;
 }
 
-// The whole address where there is room for it, so that people recognise it; else its place in the subnet.
+// Embeds the whole IPv4 address if it fits, so that users recognize it. Otherwise it uses the offset in the
+// subnet.
 static std::optional<IpAddress> derive_ipv6(const IpSubnet& ipv6, const IpSubnet& subnet,
                                             const IpAddress& ipv4) {
   const bool embeds_address = ipv6.prefix <= 96;

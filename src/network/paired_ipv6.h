@@ -1,14 +1,14 @@
-// On an overlay network with IPv6 each address of IPv4 has one of IPv6 that follows from it: managers give
-// out one, and every node knows both. Pure.
+// Derives the IPv6 address of an overlay endpoint from its IPv4 address. The managers allocate only the IPv4
+// address, and every node computes the other. Pure.
 #pragma once
 #include "base/result.h"
 #include "model/image.h"
 
 namespace panal {
 
-/// The IPv6 address that goes with `four`, by a network's pools of both families; empty without IPv6.
+// Returns the IPv6 address that belongs to `ipv4`, or an empty string if `pools` has no IPv6 subnet.
 std::string paired_ipv6_address(const std::vector<IpamPool>& pools, const std::string& ipv4);
-/// Has the IPv6 subnet room for all addresses of the others?
+// Checks that the IPv6 subnet is large enough for all addresses of the IPv4 subnets.
 Result<> validate_paired_ipv6(const std::vector<IpamPool>& pools);
 
 }  // namespace panal

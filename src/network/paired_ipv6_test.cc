@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("an overlay network's IPv6 addresses follow from those of IPv4") {
+TEST_CASE("the IPv6 addresses of an overlay network are derived from the IPv4 addresses") {
   const auto pools = [](const char* ipv6) { return std::vector<IpamPool>{{"10.0.9.0/24"}, {ipv6}}; };
   CHECK(paired_ipv6_address(pools("fd00:9::/64"), "10.0.9.7") == "fd00:9::a00:907");
   CHECK(paired_ipv6_address(pools("fd00:9::/120"), "10.0.9.7") == "fd00:9::7");

@@ -15,7 +15,7 @@ bool uses_parent_interface(const std::string& driver) { return driver == "macvla
 template <size_t N>
 static Result<> read_choice(const std::string& driver, std::string_view option, const std::string& text,
                             const std::array<const char*, N>& choices, std::string& out) {
-  if (text.empty()) return {};  // what a script sends for a variable that is not set
+  if (text.empty()) return {};  // Scripts pass unset variables as empty values.
   if (std::ranges::find(choices, text) == choices.end())
     return fail(Code::kInvalid, "requested " + driver + " " + std::string(option) + " '" +
                                     text.substr(0, 64) + "' is not valid, '" + out +
@@ -58,7 +58,7 @@ Result<ParentOptions> parse_parent_options(const std::string& driver,
         return fail(Code::kInvalid, "failed to parse " + key + " value: " + value.substr(0, 64));
       out.mtu = static_cast<int>(*mtu);
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
-      TRYV(parse_ip_version_option(options, key));  // whoever makes the network has read it
+      TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
     } else if (key.starts_with("com.docker.network.") || key == "macvlan_mode" || key == "ipvlan_mode" ||
                key == "ipvlan_flag") {
       return fail(Code::kUnsupported,

@@ -1,5 +1,5 @@
-// Options of networks whose containers share one of the host's interfaces (macvlan, ipvlan), by Docker's
-// names, read once into what they mean; pure.
+// Parses and validates the driver options of macvlan and ipvlan networks, whose containers share a parent
+// interface of the host. The options have Docker's names. Pure.
 #pragma once
 #include <map>
 #include <string>
@@ -9,25 +9,25 @@
 namespace panal {
 
 struct ParentOptions {
-  std::string parent;  // the host's interface; empty: one that leads nowhere
+  std::string parent;  // If empty, the engine creates a dummy interface.
   std::string mode;    // macvlan: bridge, private, vepa, passthru; ipvlan: l2, l3, l3s
   std::string flag;    // ipvlan: bridge, private, vepa
-  int mtu = 0;         // 0: the parent's
-  /// Packets are routed to the parent, without a neighbour that would be a gateway.
+  int mtu = 0;         // 0 to use the parent's MTU.
+  // In the L3 modes, packets are routed to the parent interface and there is no gateway.
   bool is_routed() const { return mode == "l3" || mode == "l3s"; }
 };
 
 bool uses_parent_interface(const std::string& driver);
 
-/// Refuses values that say nothing, and by name what such a driver does not have.
+// Rejects invalid values, and rejects options that the driver does not have by name.
 Result<ParentOptions> parse_parent_options(const std::string& driver,
                                            const std::map<std::string, std::string>& options);
 
 struct VlanName {
-  std::string parent;  // the interface that carries it
+  std::string parent;
   int id = 0;
 };
-/// "eth0.50": VLAN 50 on eth0.
+// Parses "eth0.50" as VLAN 50 on eth0.
 Result<VlanName> parse_vlan_name(const std::string& name);
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("options of macvlan and ipvlan mean what Docker's mean") {
+TEST_CASE("macvlan and ipvlan options have the same meaning as in Docker") {
   const auto defaults = parse_parent_options("macvlan", {});
   CHECK((defaults->parent.empty() && defaults->mode == "bridge" && defaults->mtu == 0 &&
          !defaults->is_routed()));
@@ -20,7 +20,7 @@ TEST_CASE("options of macvlan and ipvlan mean what Docker's mean") {
   CHECK((l3->mode == "l3s" && l3->flag == "vepa" && l3->is_routed()));
 }
 
-TEST_CASE("options of macvlan and ipvlan that mean nothing are refused") {
+TEST_CASE("invalid macvlan and ipvlan options are rejected") {
   const auto error_of = [](const char* driver, const char* key, const char* value) {
     const auto read = parse_parent_options(driver, {{key, value}});
     return read ? std::string("accepted") : read.error().message;
@@ -35,7 +35,7 @@ TEST_CASE("options of macvlan and ipvlan that mean nothing are refused") {
   CHECK(error_of("macvlan", "com.docker.network.bridge.name", "b").contains("not supported"));
 }
 
-TEST_CASE("a VLAN is named after the interface that carries it") {
+TEST_CASE("a VLAN name consists of the parent interface and the VLAN ID") {
   const auto vlan = parse_vlan_name("eth0.50");
   CHECK((vlan->parent == "eth0" && vlan->id == 50));
   for (const char* invalid : {"eth0", "eth0.", "eth0.x", "eth0.0", "eth0.4095", ".5", "a.b.5", "eth0.-1"}) {

@@ -8,7 +8,7 @@ bool is_ipv6(const IpamPool& pool) {
   return (pool.subnet.empty() ? pool.gateway : pool.subnet).contains(':');
 }
 
-// What stands for the network itself and for all of it, and what is kept for others.
+// Returns the network address, the broadcast address and the auxiliary addresses.
 static std::set<IpAddress> reserved_addresses(const IpamPool& pool, const IpSubnet& subnet) {
   std::set<IpAddress> out;
   if (!subnet.base.ipv6 && subnet.prefix < 31) out = {subnet.first(), subnet.last()};

@@ -1,4 +1,4 @@
-// What a network says of its addresses (IPAM); pure.
+// Validates and completes the IPAM pools of a network. Pure.
 #pragma once
 #include "base/result.h"
 #include "model/image.h"
@@ -6,14 +6,14 @@
 
 namespace panal {
 
-/// Whether the user's range, gateway and reserved addresses fit the subnet, which is there.
+// Checks that the subnet is valid and contains the IP range, the gateway and the auxiliary addresses.
 Result<> validate_pool(const IpamPool& pool);
-/// The first address that nobody has reserved.
+// Returns the first address of the subnet that is not reserved.
 Result<IpAddress> default_gateway(const IpamPool& pool);
-/// Of IPv6, by what it names.
+// Decides by the subnet, or by the gateway if there is no subnet.
 bool is_ipv6(const IpamPool& pool);
-/// A bridge that was there keeps its addresses (CIDR): where the user named no subnet of that family, the
-/// network is theirs, and where no gateway, the host's own address is it.
+// Completes `pools` from the `addresses` (CIDR) of an existing bridge, for one IP version. If the user gave
+// no subnet, the bridge's subnet is used. If the user gave no gateway, the bridge's address is used.
 void adopt_bridge_addresses(std::vector<IpamPool>& pools, const std::vector<std::string>& addresses,
                             bool ipv6);
 

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("what a subnet is said to hold must be inside") {
+TEST_CASE("the range, gateway and auxiliary addresses of a pool must be inside its subnet") {
   const auto error_of = [](const IpamPool& pool) {
     const auto checked = validate_pool(pool);
     return checked ? std::string() : checked.error().message;
@@ -20,14 +20,14 @@ TEST_CASE("what a subnet is said to hold must be inside") {
   CHECK(error_of({"10.2.0.0/24", "", "", printer}).contains("invalid auxiliary address 10.1.0.9"));
 }
 
-TEST_CASE("a gateway nobody names is the first address that is free") {
+TEST_CASE("the default gateway is the first free address") {
   CHECK(format_ip(*default_gateway({"10.1.0.0/24", "", "", {}})) == "10.1.0.1");
   CHECK(format_ip(*default_gateway({"10.1.0.0/24", "", "", {{"a", "10.1.0.1"}, {"b", "10.1.0.2"}}})) ==
         "10.1.0.3");
   CHECK_FALSE(default_gateway({"10.1.0.0/32", "", "", {{"a", "10.1.0.0"}}}).has_value());
 }
 
-TEST_CASE("a network on a bridge that was there has the bridge's addresses") {
+TEST_CASE("a network on an existing bridge adopts the bridge's addresses") {
   const std::vector<std::string> assigned = {"192.168.1.10/24", "10.9.0.1/16", "fd00:9::5/64"};
   const auto adopt = [&](std::vector<IpamPool> pools, bool ipv6) {
     adopt_bridge_addresses(pools, assigned, ipv6);

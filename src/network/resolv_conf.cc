@@ -63,7 +63,7 @@ std::string container_resolv_conf(const ResolvConf& host, const DnsOptions& daem
   std::string out;
   for (const auto& server : servers) out += "nameserver " + server + "\n";
   auto search = first_non_empty(container.search, daemon.search, host.search);
-  if (search.size() == 1 && search[0] == ".") search.clear();  // as asked: none
+  if (search.size() == 1 && search[0] == ".") search.clear();  // "." requests no search domain.
   if (!search.empty()) out += "search " + join(search, " ") + "\n";
   auto options = first_non_empty(container.options, daemon.options, host.options);
   if (resolver == ResolverMode::kEmbedded &&

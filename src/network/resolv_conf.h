@@ -1,4 +1,4 @@
-// resolv.conf(5): the host's, and the one a container gets. Pure.
+// Parses the host's resolv.conf(5) and generates the one for a container. Pure.
 #pragma once
 #include <string>
 #include <string_view>
@@ -11,28 +11,28 @@ struct ResolvConf {
   bool operator==(const ResolvConf&) const = default;
 };
 
-/// Comments and unknown lines are left out; the last `search` or `domain` line counts.
+// Skips comments and unknown lines. The last `search` or `domain` line wins.
 ResolvConf parse_resolv_conf(std::string_view text);
-/// Servers that a container can reach by itself: none on the host's loopback.
+// Returns the servers that a container can reach directly, which excludes the host's loopback addresses.
 std::vector<std::string> non_loopback_servers(const std::vector<std::string>& servers);
 
 struct DnsOptions {
   std::vector<std::string> servers, search, options;
 };
-/// Whom a container asks.
+// Which DNS servers a container queries.
 enum class ResolverMode {
-  kHostNetwork,  // as the host does, on its loopback, too
-  kDirect,       // the servers themselves
-  kForwarder,    // the engine at 127.0.0.11, since the host's servers listen on its loopback only
-  kEmbedded,     // the engine at 127.0.0.11, which knows other containers' names
+  kHostNetwork,  // The host's servers, including those on loopback.
+  kDirect,       // The configured servers, directly.
+  kForwarder,    // 127.0.0.11, because the host's servers listen only on loopback.
+  kEmbedded,     // 127.0.0.11, which also resolves the names of containers.
 };
 inline bool uses_embedded_resolver(ResolverMode r) {
   return r == ResolverMode::kForwarder || r == ResolverMode::kEmbedded;
 }
-/// kDirect or kForwarder.
+// Returns kDirect or kForwarder, for a container whose networks do not resolve container names.
 ResolverMode default_bridge_resolver_mode(const ResolvConf& host, const DnsOptions& daemon,
                                           const DnsOptions& container);
-/// What a container names of its own goes before the daemon's, that before the host's.
+// The container's options take precedence over the daemon's, and those over the host's.
 std::string container_resolv_conf(const ResolvConf& host, const DnsOptions& daemon,
                                   const DnsOptions& container, ResolverMode resolver);
 

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("resolv.conf is read as the resolver reads it") {
+TEST_CASE("resolv.conf is parsed like the C library parses it") {
   const auto c = parse_resolv_conf(
       "# made by hand\nnameserver 192.0.2.53\nnameserver\t2001:db8::53 ; second\nsearch a.example\ndomain "
       "b.example\nsearch c.example d.example\noptions edns0 ndots:2\noptions rotate\nsortlist "
@@ -15,12 +15,12 @@ TEST_CASE("resolv.conf is read as the resolver reads it") {
   CHECK(parse_resolv_conf("") == ResolvConf{});
 }
 
-TEST_CASE("a server on the host's loopback is none for a container") {
+TEST_CASE("a container does not get DNS servers on the host's loopback") {
   CHECK(non_loopback_servers({"127.0.0.53", "192.0.2.1", "::1", "fe80::1%eth0"}) ==
         std::vector<std::string>{"192.0.2.1", "fe80::1%eth0"});
 }
 
-TEST_CASE("the container's wish goes before the daemon's, that before the host's") {
+TEST_CASE("DNS options of the container override the daemon's, which override the host's") {
   const ResolvConf host{{"127.0.0.53", "192.0.2.1"}, {"host.example"}, {"edns0"}};
   CHECK(container_resolv_conf(host, {}, {}, ResolverMode::kDirect) ==
         "nameserver 192.0.2.1\nsearch host.example\noptions edns0\n");
@@ -36,7 +36,7 @@ TEST_CASE("the container's wish goes before the daemon's, that before the host's
   CHECK(container_resolv_conf({}, {}, {}, ResolverMode::kDirect).empty());
 }
 
-TEST_CASE("servers on the host's loopback alone are asked by the engine") {
+TEST_CASE("the engine forwards queries if the host's servers are all on loopback") {
   const ResolvConf local{{"127.0.0.1", "::1"}, {"host.example"}, {}},
       mixed{{"127.0.0.1", "192.0.2.1"}, {}, {}};
   CHECK(default_bridge_resolver_mode(local, {}, {}) == ResolverMode::kForwarder);

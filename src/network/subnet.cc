@@ -67,9 +67,9 @@ std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, b
         if (candidate.overlaps(subnet)) blocker = &subnet;
       if (!blocker) return candidate;
       const IpSubnet skipped{std::max(blocker->last(), candidate.last()),
-                             pool.prefix};  // every step leaves one of `taken` behind
+                             pool.prefix};  // Each step passes one used subnet.
       const IpAddress next{ipv6, skipped.last().value + 1};
-      if (next <= candidate.base) break;  // past the last address there is
+      if (next <= candidate.base) break;  // The address space wrapped around.
       candidate.base = next;
     }
   }
@@ -79,8 +79,7 @@ std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, b
 std::optional<IpAddress> find_free_ip(const IpSubnet& subnet, const IpSubnet& range,
                                       const std::set<IpAddress>& used, std::optional<IpAddress> after) {
   IpAddress low = range.first(), high = range.last();
-  if (subnet.prefix <
-      subnet.bits() - 1) {  // the ends of a subnet belong to nobody (RFC 3021 leaves the pairs)
+  if (subnet.prefix < subnet.bits() - 1) {  // The ends are reserved, except in a /31 (RFC 3021).
     if (low == subnet.first()) ++low.value;
     if (high == subnet.last()) --high.value;
   }

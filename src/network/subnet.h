@@ -1,5 +1,5 @@
-// Addresses and subnets of both families as numbers, and what is free among them; pure. network/address.h is
-// the overlay's IPv4.
+// IPv4 and IPv6 addresses and subnets as integers, and the search for free ones. The swarm's allocator uses
+// the IPv4-only types in network/address.h. Pure.
 #pragma once
 #include <compare>
 #include <optional>
@@ -12,7 +12,7 @@ namespace panal {
 
 struct IpAddress {
   bool ipv6 = false;
-  unsigned __int128 value = 0;  // host order
+  unsigned __int128 value = 0;  // In host byte order.
   auto operator<=>(const IpAddress&) const = default;
 };
 
@@ -29,22 +29,23 @@ struct IpSubnet {
 
 std::optional<IpAddress> parse_ip(std::string_view text);
 std::string format_ip(const IpAddress& ip);
-/// "10.0.0.5/24", "fd00::1/64"; the host part is kept in `base`.
+// Parses "10.0.0.5/24" or "fd00::1/64". The host bits are kept in `base`.
 std::optional<IpSubnet> parse_subnet(std::string_view text);
-/// The subnet's own spelling, without a host part.
+// Returns the canonical form, without host bits.
 std::string format_subnet(const IpSubnet& subnet);
 
-/// A supply of subnets: those of `prefix` bits inside `base`.
+// An address pool that is divided into subnets of `prefix` bits.
 struct SubnetPool {
   IpSubnet base;
   int prefix = 0;
 };
 std::vector<SubnetPool> default_subnet_pools();
-/// First subnet of that family from `pools` that overlaps none of `taken`.
+// Returns the first subnet of the IP version in `pools` that overlaps no subnet in `used`.
 std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,
                                          const std::vector<IpSubnet>& used);
 
-/// Next free address of `range` after `after` (round robin): never in `taken`, nor the ends of `subnet`.
+// Returns the next address in `range` after `after`, wrapping around. It skips the addresses in `used` and
+// the first and last address of `subnet`.
 std::optional<IpAddress> find_free_ip(const IpSubnet& subnet, const IpSubnet& range,
                                       const std::set<IpAddress>& used, std::optional<IpAddress> after);
 

@@ -11,7 +11,7 @@ static std::string allocate(const char* subnet, const char* range, std::set<IpAd
   return ip ? format_ip(*ip) : "none";
 }
 
-TEST_CASE("addresses and subnets are read and written in both families") {
+TEST_CASE("IPv4 and IPv6 addresses and subnets are parsed and formatted") {
   for (const char* text :
        {"10.0.0.1", "0.0.0.0", "255.255.255.255", "::", "::1", "fd00:1:2::3", "2001:db8::ffff"})
     CHECK(format_ip(*parse_ip(text)) == text);
@@ -27,7 +27,7 @@ TEST_CASE("addresses and subnets are read and written in both families") {
   CHECK(format_ip(net("::/0").last()) == "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff");
 }
 
-TEST_CASE("containing and overlapping never cross the families") {
+TEST_CASE("subnets of different IP versions never contain or overlap each other") {
   CHECK(net("10.0.0.0/8").contains(net("10.9.0.0/16")));
   CHECK(!net("10.9.0.0/16").contains(net("10.0.0.0/8")));
   CHECK(net("10.9.0.0/16").overlaps(net("10.0.0.0/8")));
@@ -35,7 +35,7 @@ TEST_CASE("containing and overlapping never cross the families") {
   CHECK(!net("0.0.0.0/0").contains(*parse_ip("::1")));
 }
 
-TEST_CASE("a free subnet is the first that nothing stands in") {
+TEST_CASE("subnet allocation returns the first subnet without an overlap") {
   const auto pools = default_subnet_pools();
   CHECK(format_subnet(*find_free_subnet(pools, false, {})) == "172.17.0.0/16");
   CHECK(format_subnet(*find_free_subnet(pools, false, {net("172.16.0.0/14")})) == "172.20.0.0/16");
@@ -51,7 +51,7 @@ TEST_CASE("a free subnet is the first that nothing stands in") {
                           {net("255.255.255.0/25"), net("255.255.255.128/25")}));
 }
 
-TEST_CASE("addresses go round and never repeat while taken") {
+TEST_CASE("address allocation wraps around and skips used addresses") {
   CHECK(allocate("10.0.0.0/24", "10.0.0.0/24", {}) == "10.0.0.1");
   CHECK(allocate("10.0.0.0/24", "10.0.0.0/24", {*parse_ip("10.0.0.1")}) == "10.0.0.2");
   CHECK(allocate("10.0.0.0/24", "10.0.0.0/24", {}, parse_ip("10.0.0.7")) == "10.0.0.8");

@@ -12,9 +12,9 @@ namespace panal {
 
 static constexpr Duration kAllocationTimeout = 15s;
 static constexpr size_t kMaxAttachRequestBytes = 64 << 10;
-static constexpr std::ptrdiff_t kMaxAttachmentsPerNode = 4096;  // of one node
+static constexpr std::ptrdiff_t kMaxAttachmentsPerNode = 4096;
 
-// ---- the leader's side
+// ---- The leader
 
 Task<Result<std::string>> Manager::on_attach(Peer peer, std::string bytes) {
   if (!replica_->is_ready() || stopping_)
@@ -72,7 +72,7 @@ Task<Result<std::string>> Manager::on_attach(Peer peer, std::string bytes) {
   co_return fail(Code::kUnavailable, "not the leader: " + leader_address());
 }
 
-// ---- the asking node's side
+// ---- The requesting node
 
 Task<Result<Networks::ClusterAttachment>> TaskExecutor::attach(const Container& c, std::string network,
                                                                const Endpoint& endpoint) {
@@ -102,7 +102,7 @@ void TaskExecutor::detach(const std::string& id) {
   if (on_attachments_changed) on_attachments_changed();
 }
 
-// What this process attached, and what an earlier one did: the containers' records tell.
+// The container records also cover the attachments that an earlier daemon process made.
 Executor::AttachmentState TaskExecutor::attachment_state(const std::string& id) {
   for (const auto& [container_id, live] : deps_.containers.all())
     for (const auto& [name, e] : live->record.networks) {
@@ -119,7 +119,7 @@ bool TaskExecutor::has_attachment_on(const std::string& network_id) const {
   return std::ranges::any_of(attachments_, [&](const auto& a) { return a.second == network_id; });
 }
 
-// ---- what its agent tells the managers
+// ---- Status reports of the agent
 
 void Agent::report_attachments() {
   for (auto& [id, known] : attachments_) {

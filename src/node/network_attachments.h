@@ -1,7 +1,7 @@
-// Plain containers on attachable overlay networks: a node asks the leader for a place, which is a task
-// without a service in the replicated state. It has its address from the cluster's allocator, stands in the
-// endpoint tables, and goes when its node says that the container is gone, or with the node. Include in .cc
-// files only.
+// The request with which a node attaches a standalone container to an attachable overlay network. The leader
+// stores the attachment as a task without a service, so it gets an address from the allocator and appears in
+// the endpoint tables. The task is removed when the node reports that the container is gone, or with the
+// node.
 #pragma once
 #include "model/cluster_json.h"
 
@@ -10,7 +10,7 @@ namespace panal {
 constexpr const char* kAttachMethod = "/panal.Manager/Attach";
 
 struct AttachRequest {
-  std::string id;  // chosen by the asker, so that asking again is the same wish
+  std::string id;  // Chosen by the caller, so that a retry is idempotent.
   std::string network, container_id, name, address;
   std::vector<std::string> aliases;
   bool ipv6_disabled = false;

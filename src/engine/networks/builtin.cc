@@ -1,4 +1,4 @@
-// The networks host and none give a container no interface, but clients see its endpoint and events there.
+// The networks host and none give a container no interface, but API clients still see an endpoint and events.
 #include "engine/networks/networks.h"
 
 namespace panal {

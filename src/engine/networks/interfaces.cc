@@ -1,4 +1,5 @@
-// The host's end of a network: a bridge, of its own or lent, or the interface that its members share.
+// Manages the host's interface of a network: a bridge that the engine created or found, or the parent
+// interface of a macvlan or ipvlan network.
 #include <algorithm>
 
 #include "engine/networks/networks.h"
@@ -15,7 +16,7 @@ bool is_isolated(const Network& network) {
          (uses_parent_interface(network.driver) && parent_options_of(network).parent.empty());
 }
 
-// ---- when the network is made
+// ---- Choosing the interface
 
 Result<> Networks::choose_parent(Network& network) const {
   TRY(const ParentOptions options, parse_parent_options(network.driver, network.options));
@@ -23,8 +24,9 @@ Result<> Networks::choose_parent(Network& network) const {
   network.interface_preexists = kernel_.interface_exists(network.bridge);
   for (const auto& [id, other] : networks_) {
     if (!uses_parent_interface(other.driver) || other.bridge != network.bridge) continue;
-    if (!other.interface_preexists) network.interface_preexists = false;  // whoever goes last takes it along
-    if (other.driver != network.driver) continue;  // who has it first is the kernel's matter
+    if (!other.interface_preexists)
+      network.interface_preexists = false;         // The last network to be removed deletes it.
+    if (other.driver != network.driver) continue;  // The kernel decides between the two drivers.
     if (network.driver == "ipvlan")
       return fail(Code::kForbidden,
                   "network dm-" + id.substr(0, 12) + " is already using parent interface " + network.bridge);
@@ -56,7 +58,7 @@ Result<> Networks::choose_interface(Network& network) const {
   return {};
 }
 
-// ---- in the kernel
+// ---- Creating and removing the interface
 
 static std::string gateway_cidr(const IpamPool& pool) {
   return pool.gateway + "/" + std::to_string(parse_subnet(pool.subnet)->prefix);
@@ -79,7 +81,8 @@ Task<Result<>> Networks::ensure_bridge(const Network& network) {
   if (network.interface_preexists) {
     CO_TRY(assigned, kernel_.bridge_addresses(network.bridge));
   }
-  // A lent bridge that has an address in the subnet has no other: the gateway may be a router on its wire.
+  // An existing bridge that has an address in the subnet gets no second one, because the gateway may be an
+  // external router.
   const auto has_address_in = [&assigned](const IpamPool& pool) {
     const IpSubnet subnet = *parse_subnet(pool.subnet);
     return std::ranges::any_of(assigned, [&](const std::string& text) {

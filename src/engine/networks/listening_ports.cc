@@ -8,12 +8,13 @@
 
 namespace panal {
 
-// 127.0.0.0/8 and ::1, in the byte order of x86 and ARM.
+// Matches 127.0.0.0/8 and ::1 in little-endian byte order.
 static bool is_loopback(std::string_view address) {
   return address.size() == 8 ? address.ends_with("7F") : address == "00000000000000000000000001000000";
 }
 
-// "   0: 00000000:0BB8 00000000:0000 0A ...": number, local and remote address in hex, state (0A: listens).
+// A line looks like "0: 00000000:0BB8 00000000:0000 0A ...": a number, the local and remote address in hex,
+// and the state.
 std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope, SocketState state) {
   const std::string_view wanted = state == SocketState::kListening ? "0A" : "07";
   std::set<uint16_t> out;

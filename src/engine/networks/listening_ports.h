@@ -1,5 +1,5 @@
-// Whether a task's program takes connections yet. The kernel tells nobody when a socket begins to listen, so
-// whoever wants to know looks.
+// Finds out which ports have a listening socket in a network namespace. The kernel sends no notification when
+// a socket starts to listen, so callers poll.
 #pragma once
 #include <cstdint>
 #include <set>
@@ -8,14 +8,16 @@
 namespace panal {
 
 enum class ListenScope { kAnyAddress, kNotLoopback };
-enum class SocketState { kListening, kUnconnected };  // of TCP; of UDP
-/// Ports on which somebody listens, of a /proc/PID/net/tcp, tcp6, udp or udp6 (proc_net_tcp.rst).
+enum class SocketState { kListening, kUnconnected };  // For TCP and UDP, respectively.
+// Returns the local ports of the matching sockets in the text of /proc/PID/net/tcp, tcp6, udp or udp6.
 std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope = ListenScope::kAnyAddress,
                                    SocketState state = SocketState::kListening);
 
-/// On all of these, in the network namespace of a process; false when that is gone.
+// Returns whether all of the TCP ports have a listener in the network namespace of the process. It is false
+// if the process has exited.
 bool is_listening_on_all(int pid, const std::set<uint16_t>& ports);
-/// On one of these where others can reach it; no ports: on any.
+// Returns whether one of the TCP ports has a listener on a non-loopback address. An empty set matches any
+// port.
 bool is_listening_externally(int pid, const std::set<uint16_t>& ports);
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("tables of sockets") {
+TEST_CASE("listening ports are parsed from the socket tables in /proc") {
   const char* table =
       "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
       "   0: 00000000:0BB8 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 12345 1\n"

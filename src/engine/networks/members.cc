@@ -1,4 +1,5 @@
-// Who is on which network: addresses, interfaces, default routes.
+// Connects containers to networks: it allocates their addresses, creates their interfaces and sets their
+// default routes.
 #include <algorithm>
 
 #include "base/text.h"
@@ -40,7 +41,7 @@ std::set<IpAddress> Networks::used_addresses(const Network& network) const {
   };
   for (const auto& pool : network.pools) {
     if (const auto subnet = parse_subnet(pool.subnet); subnet && !subnet->base.ipv6 && subnet->prefix < 31)
-      out.insert({subnet->first(), subnet->last()});  // the network itself, and all of it
+      out.insert({subnet->first(), subnet->last()});  // The network and broadcast addresses.
     mark_used(pool.gateway);
     for (const auto& [name, address] : pool.auxiliary) mark_used(address);
   }
@@ -79,7 +80,7 @@ Result<Networks::Allocation> Networks::allocate_address(const Network& network, 
       return fail(Code::kForbidden, "Address already in use");
     return Allocation{*ip, match->pool};
   }
-  // Whoever asked for an address finds it free, also after having been down.
+  // A static address stays reserved while its container is stopped.
   if (fixed_addresses)
     for (const auto& fixed : fixed_addresses(network.name))
       if (const auto ip = parse_ip(fixed)) used.insert(*ip);
@@ -87,7 +88,7 @@ Result<Networks::Allocation> Networks::allocate_address(const Network& network, 
     for (const auto& choice : choices)
       if (choice.range.contains(*ip)) return Allocation{*ip, choice.pool};
   for (const auto& choice : choices)
-    if (const auto ip = find_free_ip(choice.subnet, choice.range, used, {}))  // the lowest, as in Docker
+    if (const auto ip = find_free_ip(choice.subnet, choice.range, used, {}))  // The lowest, as in Docker.
       return Allocation{*ip, choice.pool};
   return fail(Code::kForbidden, std::string("no available IPv") + (ipv6 ? "6" : "4") +
                                     " addresses on this network's address pools: " + network.name + " (" +
@@ -114,7 +115,7 @@ static Networks::Member member_of(const Container& container, const Endpoint& en
 }
 
 Task<Result<>> Networks::ensure_egress_bridge() {
-  auto lock = co_await egress_mutex_.lock(loop_);  // the row is there before the bridge
+  auto lock = co_await egress_mutex_.lock(loop_);  // The record exists before the bridge does.
   if (find(kEgressBridge)) co_return Result<>{};
   Network network;
   network.name = kEgressBridge;
@@ -126,8 +127,8 @@ Task<Result<>> Networks::ensure_egress_bridge() {
   co_return Result<>{};
 }
 
-// A plain container on a network of the cluster has its place from the managers; theirs is also the network
-// itself.
+// For a standalone container on a swarm network, the leader allocates the address and sends the network's
+// definition.
 Task<Result<>> Networks::attach_if_cluster(const Container& container, const std::string& network_name,
                                            Endpoint& endpoint, std::string& address) {
   endpoint.attachment.clear();
@@ -177,7 +178,7 @@ AttachPlan Networks::attach_plan(const Container& container, const Network& netw
     return networks_.contains(id) && networks_.at(id).ingress;
   };
   if (!endpoint.gateway.empty() && std::ranges::any_of(networks_of_.at(container.id), is_ingress)) {
-    plan.reply_address = endpoint.ip_address;  // its default route is the mesh's
+    plan.reply_address = endpoint.ip_address;  // The default route leads to the mesh.
     plan.reply_gateway = endpoint.gateway;
   }
   if (network.driver == "overlay") {
@@ -220,7 +221,7 @@ Result<> Networks::assign_addresses(const Container& container, const Network& n
   endpoint.ip6_address.clear();
   endpoint.gateway6.clear();
   endpoint.ip6_prefix_len = 0;
-  Ip4 mac_suffix = 0;  // of its address, for the MAC
+  Ip4 mac_suffix = 0;
   if (pool_of(network, false) || !requested.empty()) {
     TRY(const Allocation ipv4, allocate_address(network, false, requested, endpoint.previous_address));
     mac_suffix = static_cast<Ip4>(ipv4.address.value);
@@ -252,7 +253,7 @@ Result<> Networks::assign_addresses(const Container& container, const Network& n
   if (network.driver != "ipvlan") return {};
   if (!endpoint.requested_mac.empty())
     return fail(Code::kInvalid, "ipvlan interfaces do not support custom mac address assignment");
-  endpoint.mac_address.clear();  // all have their parent's
+  endpoint.mac_address.clear();  // ipvlan interfaces use the MAC address of their parent.
   return {};
 }
 
@@ -273,12 +274,12 @@ Task<Result<>> Networks::attach_endpoint(const Container& container, const std::
   std::vector<std::string> names = {container.name};
   names.insert(names.end(), endpoint.aliases.begin(), endpoint.aliases.end());
   names.insert(names.end(), {container.id.substr(0, 12), container.hostname});
-  if (network.name == "bridge") names.clear();  // the default bridge has no DNS
+  if (network.name == "bridge") names.clear();  // The default bridge has no DNS.
   for (const auto& name : names)
     if (!name.empty() && std::ranges::find(endpoint.dns_names, name) == endpoint.dns_names.end())
       endpoint.dns_names.push_back(name);
   members_[network.id][container.id] =
-      member_of(container, endpoint, network);  // reserves the address before the first wait
+      member_of(container, endpoint, network);  // Reserves the address before the first co_await.
   networks_of_[container.id].push_back(network.id);
 
   const std::string ns = namespace_path(container.id);
@@ -287,8 +288,8 @@ Task<Result<>> Networks::attach_endpoint(const Container& container, const std::
     result = co_await kernel_.attach_mesh(ns, "t-" + host_interface_name(container, index).substr(4),
                                           interface_name(network, endpoint, index), endpoint.ip_address);
   } else {
-    if (uses_parent_interface(network.driver))
-      (void)co_await ensure_host_interface(network);  // its parent may have come later, or anew
+    // The parent may have appeared or been recreated since.
+    if (uses_parent_interface(network.driver)) (void)co_await ensure_host_interface(network);
     result = co_await kernel_.attach(attach_plan(container, network, endpoint, routes));
   }
   if (!result) {
@@ -305,8 +306,8 @@ Task<Result<>> Networks::disconnect(const Container& container, const std::strin
                                     Endpoint& endpoint, int index, bool namespace_gone) {
   const Network* found = network_of(network_name, endpoint);
   const std::string id = found ? found->id : endpoint.network_id;
-  // Interfaces that share one of the host's do not wait until the kernel has cleared away their namespace:
-  // the next life of the container would find its address taken.
+  // The kernel destroys a namespace asynchronously. A macvlan or ipvlan interface is therefore removed
+  // explicitly, or a restarted container would find its address in use.
   const bool needs_detach =
       !namespace_gone || (found && uses_parent_interface(found->driver) && endpoint.index >= 0);
   const std::string interface =
@@ -369,7 +370,7 @@ Task<Result<bool>> Networks::restore(const Container& container, const std::stri
              kernel_.interface_exists(host_interface_name(container, endpoint.index))) {
     co_return false;
   }
-  members_[network.id].erase(container.id);  // which has its address
+  members_[network.id].erase(container.id);  // Frees the address for the new endpoint.
   std::erase(networks_of_[container.id], network.id);
   Endpoint restored = endpoint;
   restored.ipam = {endpoint.ip_address, endpoint.ip6_address};
@@ -382,7 +383,7 @@ Task<Result<bool>> Networks::restore(const Container& container, const std::stri
 
 Task<void> Networks::remove_stale_veths(const std::set<std::string>& ids,
                                         const std::set<std::string>& known) {
-  std::set<std::string> prefixes;  // of our containers: another engine's interfaces are called alike
+  std::set<std::string> prefixes;  // Another engine on this host uses similar interface names.
   for (const auto& id : ids) prefixes.insert("veth" + id.substr(0, 7));
   const auto host_interfaces = kernel_.list_interfaces("veth");
   if (!host_interfaces) co_return;
@@ -391,7 +392,7 @@ Task<void> Networks::remove_stale_veths(const std::set<std::string>& ids,
       (void)co_await kernel_.remove_interface(name);
 }
 
-// Only what is named as ours: a container may have made some of its own.
+// Removes only interfaces with the engine's names, because a container may have created some of its own.
 Task<void> Networks::remove_stale_subinterfaces(const Container& container) {
   if (std::ranges::none_of(networks_,
                            [](const auto& network) { return uses_parent_interface(network.second.driver); }))
@@ -402,7 +403,7 @@ Task<void> Networks::remove_stale_subinterfaces(const Container& container) {
   for (const auto& [name, endpoint] : container.networks)
     if (const Network* network = network_of(name, endpoint))
       known.insert(interface_name(*network, endpoint, endpoint.index));
-  const auto is_engine_interface = [&](const std::string& name) {  // made half, or whole
+  const auto is_engine_interface = [&](const std::string& name) {  // The temporary or the final name.
     return name.starts_with("veth" + container.id.substr(0, 7)) ||
            (name.starts_with("eth") && parse_int(name.substr(3)).has_value());
   };
@@ -430,7 +431,7 @@ Task<Result<>> Networks::update_default_routes(const Container& container) {
     auto network = find(name);
     const Endpoint& endpoint = container.networks.at(name);
     if (!network || endpoint.index < 0) continue;
-    if ((*network)->ingress) has_route.ipv4 = true;  // the mesh leads out
+    if ((*network)->ingress) has_route.ipv4 = true;  // The mesh provides the default route.
     std::vector<std::string> gateways;
     const std::string ipv4 = default_gateway_of(**network, endpoint, false);
     const std::string ipv6 = default_gateway_of(**network, endpoint, true);

@@ -30,7 +30,8 @@ class MeshPorts::Listeners {
   std::map<std::pair<std::string, ListenScope>, std::set<uint16_t>> ports_;
 };
 
-// Rules lead IPv6 traffic to tasks that accept it. For the others, the daemon relays it to the IPv4 port.
+// NAT rules forward IPv6 traffic to tasks that accept it. For the others, the daemon relays it to the IPv4
+// port.
 static PublishedPort binding(const MeshPorts::Key& key, bool ipv6) {
   PublishedPort port;
   port.protocol = key.first;

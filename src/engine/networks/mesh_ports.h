@@ -1,5 +1,5 @@
-// Holds the routing mesh's ports on this node, so that no host process or container can take them. A port
-// that was already in use stays with its user, and the mesh takes it once that user is gone.
+// Binds the routing mesh's ports on this node, so that no host process or container can take them. A port
+// that was already in use stays with its user, and the mesh binds it once it is free.
 #pragma once
 #include <functional>
 #include <map>
@@ -16,7 +16,7 @@ namespace panal {
 class MeshPorts {
  public:
   using Key = std::pair<std::string, uint16_t>;  // protocol, port
-  /// Who else uses a port on this node.
+  // What else uses a port on this node.
   enum class Conflict { kNone, kLoopbackProcess, kProcess, kContainer };
   struct Deps {
     std::function<Result<>(const PublishedPort&)> acquire;
@@ -26,9 +26,9 @@ class MeshPorts {
   };
   explicit MeshPorts(Deps deps) : deps_(std::move(deps)) {}
 
-  /// Takes the ports that are new and releases those that are no longer wanted.
+  // Binds the new ports and releases those that are no longer wanted.
   void reconcile(const std::set<Key>& wanted);
-  /// Tries again to take the ports that were in use. Returns true if a conflict changed.
+  // Tries again to bind the ports that were in use. Returns true if a conflict changed.
   bool retry(MonoTime now);
 
   Conflict conflict(const Key& key) const;
@@ -43,7 +43,7 @@ class MeshPorts {
   struct State {
     bool has_ipv4 = false, has_ipv6_relay = false;
     Conflict conflict = Conflict::kNone;
-    bool listener_was_missing = false;  // at the last check
+    bool listener_was_missing = false;  // At the last check.
   };
   class Listeners;
   void try_acquire(const Key& key, State& state, Listeners& listeners);

@@ -1,4 +1,4 @@
-// Names: what a container's resolver at 127.0.0.11 is answered, and the resolv.conf it gets.
+// Answers the DNS queries that containers send to 127.0.0.11, and generates their resolv.conf.
 #include <algorithm>
 #include <random>
 
@@ -47,7 +47,8 @@ Task<std::string> Networks::handle_query(std::string container_id, std::string q
 
 static std::string without_prefix(const std::string& cidr) { return cidr.substr(0, cidr.find('/')); }
 
-/// A program that takes the first address does not meet a task that has just ended again and again.
+// Omits tasks that recently refused a connection, so that a client that takes the first address does not keep
+// trying a task that has just exited.
 Task<std::vector<std::string>> Networks::filter_refusing(std::string container_id,
                                                          std::vector<std::string> addresses) {
   if (addresses.size() < 2) co_return addresses;
@@ -151,7 +152,8 @@ std::vector<KernelNetwork::DnsUpstream> Networks::upstreams(const std::string& c
     if (has_external_network) out.push_back({server, ""});
   };
   const auto from_container = [&](const std::string& server) {
-    if (server != "127.0.0.11") out.push_back({server, namespace_path(container_id)});  // that would loop
+    // That would be a loop.
+    if (server != "127.0.0.11") out.push_back({server, namespace_path(container_id)});
   };
   const auto& daemon = options_.defaults.resolv.servers;
   if (const auto own = custom_dns_.find(container_id); own != custom_dns_.end()) {
@@ -192,7 +194,7 @@ Task<std::string> Networks::resolve_query(std::string container_id, std::string 
   }
   auto response = co_await kernel_.forward_dns(query, upstreams(container_id), transport);
   if (response) co_return *response;
-  // An unknown name without a dot does not exist. For other names, the truth is that no server responded.
+  // An unknown name without a dot does not exist. For other names, report that no server responded.
   co_return dns_error_response(query, question->name.contains('.') ? kServerFailure : kNoSuchName);
 }
 

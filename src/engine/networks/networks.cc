@@ -38,14 +38,15 @@ Task<void> Networks::forget_cluster_network(std::string id) {
 }
 
 Result<> Networks::load() {
-  // Those of the cluster, too: containers on them are adopted before a manager tells of them again.
+  // Swarm networks are loaded too, because their containers are adopted before a manager sends the networks
+  // again.
   for (const char* kind : {"cluster-network", "network"}) {
     TRY(const auto rows, db_.list(kind));
     for (const auto& [id, json] : rows) {
       auto row = decode_json<Network>(json);
       if (row)
         networks_[id] = std::move(*row);
-      else  // must not take the others along
+      else  // The other networks must still load.
         log::error("msg=\"ignoring a network whose stored record cannot be read\" network={} error=\"{}\"",
                    id, row.error().message);
     }
@@ -53,7 +54,7 @@ Result<> Networks::load() {
   return {};
 }
 
-// ---- the predefined ones
+// ---- Predefined networks
 
 static std::map<std::string, std::string> default_bridge_options(const NetworkDefaults& defaults,
                                                                  const std::string& name) {
@@ -66,8 +67,8 @@ static std::map<std::string, std::string> default_bridge_options(const NetworkDe
           {"com.docker.network.driver.mtu", std::to_string(defaults.mtu)}};
 }
 
-// Its options follow the daemon's. Its subnet does, too, and gives way to a route that the host has
-// meanwhile, as long as nobody uses it.
+// The options and the subnet of the default bridge follow the daemon's settings. An unused default bridge
+// also moves to another subnet if a new host route overlaps it.
 Task<Result<>> Networks::reconcile_default_bridge(Network& network, bool has_running_containers) {
   const NetworkDefaults& defaults = options_.defaults;
   network.options = default_bridge_options(defaults, network.bridge);
@@ -111,7 +112,7 @@ Task<Result<>> Networks::reconcile_default_bridge(Network& network, bool has_run
     co_return Result<>{};
   }
   const auto before = std::exchange(network.pools, {});
-  networks_.erase(network.id);  // it does not stand in its own way
+  networks_.erase(network.id);  // Its old subnet must not count as used.
   CO_TRY(IpamPool pool, choose_subnet(wanted, false));
   network.pools = {std::move(pool)};
   network.enable_ipv6 = ipv6;
@@ -135,7 +136,7 @@ Task<Result<>> Networks::remove_default_bridge() {
 
 static constexpr const char* kDocker0 = "docker0";
 
-// A network whose own bridge is called docker0 has the first claim to the name.
+// A network whose own bridge is called docker0 takes precedence over the alias.
 void Networks::update_docker0_alias() {
   const bool is_claimed = std::ranges::any_of(
       networks_, [](const auto& n) { return n.second.driver == "bridge" && n.second.bridge == kDocker0; });
@@ -174,7 +175,7 @@ Task<Result<>> Networks::setup(bool has_running_containers) {
   for (const auto& [id, n] : networks_) {
     auto created = co_await ensure_host_interface(n);
     if (!created && n.name == "bridge") co_return created;
-    if (!created)  // IPv6 has been switched off, say: the others work, and this one can be removed
+    if (!created)  // For example, IPv6 was disabled. The user can still remove this network.
       log::error("msg=\"failed to create the network\" network={} error=\"{}\"", n.name,
                  created.error().message);
   }
@@ -201,7 +202,7 @@ Result<const Network*> Networks::find(const std::string& name) const {
   return fail(Code::kNotFound, "network " + name + " not found");
 }
 
-// Whoever is on a network stays on that one when another takes its name.
+// An endpoint stays on its network when another network takes the name.
 const Network* Networks::network_of(const std::string& name, const Endpoint& endpoint) const {
   if (const auto it = networks_.find(endpoint.network_id); it != networks_.end()) return &it->second;
   const auto found = find(name);
@@ -221,7 +222,7 @@ void Networks::add_default_options(const std::string& driver,
   if (found != all.end()) options.insert(found->second.begin(), found->second.end());
 }
 
-// What the network was made with stays its own: the other one may be made anew meanwhile.
+// The network keeps a copy of the configuration, because the configuration network may be recreated later.
 Result<> Networks::apply_config_from(Network& network) const {
   for (const auto& [id, other] : networks_) {
     if (!other.config_only || other.name != network.config_from) continue;
@@ -263,8 +264,8 @@ Task<Result<std::string>> Networks::create(Network network) {
                      "could not find plugin " + network.driver + " in v1 plugin registry: plugin not found");
     if (network.enable_ipv6 && !kernel_.has_ipv6())
       co_return fail(Code::kInvalid, "IPv6 is not enabled on this host's kernel");
-    if (bridge_options_of(network).name == kDocker0)
-      kernel_.alias_as_docker0("");  // or it would adopt the default bridge
+    // Otherwise it would adopt the default bridge.
+    if (bridge_options_of(network).name == kDocker0) kernel_.alias_as_docker0("");
     auto chosen = choose_interface(network);
     if (chosen) chosen = choose_subnets(network);
     if (!chosen) {
@@ -272,9 +273,9 @@ Task<Result<std::string>> Networks::create(Network network) {
       co_return std::unexpected(chosen.error());
     }
   }
-  CO_TRYV(db_.put(
-      "network", network.id,
-      encode_json(network)));  // announced before it is made: a crash leaves a row that setup() completes
+  CO_TRYV(db_.put("network", network.id,
+                  // Persist the intent first: after a crash, setup() creates the interface.
+                  encode_json(network)));
   const Database::WriteSequence write = db_.begin_sync();
   networks_[network.id] = network;
   if (auto created = co_await ensure_host_interface(network); !created) {
@@ -302,7 +303,8 @@ Task<Result<>> Networks::remove(const std::string& name) {
         return other.second.config_from == network.name;
       }))
     co_return fail(Code::kForbidden, "configuration network \"" + network.name + "\" is in use");
-  // The row goes last: a crash leaves a network whose bridge setup() makes again, never a bridge without one.
+  // The record is erased last. After a crash, setup() recreates the bridge, and no bridge is left without a
+  // record.
   networks_.erase(network.id);
   Result<> removed = co_await remove_host_interface(network);
   if (removed) removed = db_.erase("network", network.id);

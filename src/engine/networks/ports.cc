@@ -1,4 +1,4 @@
-// Published ports: who holds which port of the host, and where it leads.
+// Allocates the host ports of published container ports.
 #include <algorithm>
 
 #include "base/log.h"
@@ -61,8 +61,8 @@ void Networks::release_port(const PublishedPort& p) {
   ports_.erase({p.protocol, p.host_port, p.host_ip});
 }
 
-// Where no address is named a port is the same on IPv4 and IPv6. A container without IPv6 is reached there by
-// a relay, SCTP apart.
+// Without a host IP, the same port is bound on IPv4 and IPv6. The daemon relays IPv6 traffic to a container
+// that has no IPv6 address, except for SCTP.
 Result<std::vector<PublishedPort>> Networks::allocate_ports(const PortRequest& request,
                                                             const PortTarget& target,
                                                             const std::set<MeshPorts::Key>& fixed) {

@@ -1,4 +1,4 @@
-// What follows from the records of networks and endpoints alone. Pure.
+// Properties that follow from the records of networks and endpoints alone. Pure.
 #pragma once
 #include <string>
 
@@ -9,7 +9,7 @@
 
 namespace panal {
 
-/// The bridge over which containers on overlay networks reach the world outside.
+// The bridge through which containers on overlay networks reach external hosts.
 constexpr const char* kEgressBridge = "docker_gwbridge";
 /// Whether the engine, and not the user, connected the container to `network` to give it a default route.
 inline bool is_egress_endpoint(const Container& container, const std::string& network) {
@@ -17,19 +17,19 @@ inline bool is_egress_endpoint(const Container& container, const std::string& ne
          (container.managed_by_swarm || container.host.network_mode != kEgressBridge);
 }
 
-/// Gone from the cluster, see retire_cluster_network().
+// Returns whether the swarm has removed the network. See Networks::retire_cluster_network().
 inline bool is_retired(const Network& network) { return network.name == network.id; }
-/// The network's first pool of that family; null when it has none.
+// Returns the network's first pool of the IP version, or null.
 const IpamPool* pool_of(const Network& network, bool ipv6);
-/// They were checked when the network was made.
+// These cannot fail, because the options were validated when the network was created.
 BridgeOptions bridge_options_of(const Network& network);
 ParentOptions parent_options_of(const Network& network);
-/// Its members reach each other and nobody else.
+// Returns whether the network's containers can reach only each other.
 bool is_isolated(const Network& network);
-/// The gateway of a default route over this network. "0.0.0.0" or "::": straight over the interface; empty:
-/// none leads there.
+// Returns the gateway for a default route through this network. "0.0.0.0" or "::" means a route without a
+// gateway, and an empty string means no default route.
 std::string default_gateway_of(const Network& network, const Endpoint& endpoint, bool ipv6);
-/// Name of a container's interface on the network.
+// Returns the name of a container's interface on the network.
 std::string interface_name(const Network& network, const Endpoint& endpoint, int index);
 
 }  // namespace panal

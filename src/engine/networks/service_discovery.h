@@ -17,9 +17,9 @@
 namespace panal {
 
 struct NameQuery {
-  std::string name;            // in lower case
-  std::string stack;           // restricts the query to this stack; empty: no restriction
-  std::string client_address;  // on the network that is queried
+  std::string name;            // In lowercase.
+  std::string stack;           // If set, only this stack's names match.
+  std::string client_address;  // On the queried network.
 };
 
 /// Addresses of both families. Returns nullopt if nothing has the name, and an empty list if the name exists

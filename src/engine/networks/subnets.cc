@@ -1,4 +1,4 @@
-// Which subnets a network has: the user's, or free ones that the host does not route to.
+// Chooses the subnets of a new network: those that the user gave, or free ones that overlap no host route.
 #include <algorithm>
 
 #include "engine/networks/networks.h"
@@ -9,7 +9,7 @@ namespace panal {
 std::vector<IpSubnet> Networks::subnets_in_use() const {
   std::vector<IpSubnet> out;
   for (const auto& [id, network] : networks_) {
-    if (network.config_only) continue;  // its subnets are those of the networks that use it
+    if (network.config_only) continue;  // Its subnets count once a network uses it.
     for (const auto& pool : network.pools)
       if (auto c = parse_subnet(pool.subnet)) out.push_back(*c);
   }
@@ -36,11 +36,11 @@ std::vector<std::string> Networks::external_routes() const {
 Result<IpamPool> Networks::choose_subnet(IpamPool pool, bool ipv6, bool needs_gateway) const {
   auto used = subnets_in_use();
   if (pool.subnet.empty()) {
-    const auto routes = host_routes();  // as they are now: they come and go
+    const auto routes = host_routes();  // Routes change, so they are read each time.
     used.insert(used.end(), routes.begin(), routes.end());
     auto found = find_free_subnet(options_.defaults.pools, ipv6, used);
-    for (int attempt = 0; ipv6 && !found && attempt < 16;
-         ++attempt) {  // a local prefix of random digits (RFC 4193)
+    // A random unique local prefix (RFC 4193).
+    for (int attempt = 0; ipv6 && !found && attempt < 16; ++attempt) {
       IpSubnet random{{true, 0xfd}, 64};
       for (const char c : entropy_.bytes(5))
         random.base.value = random.base.value << 8 | static_cast<uint8_t>(c);
@@ -78,7 +78,8 @@ Result<> Networks::choose_subnets(Network& network) const {
     return !is_isolated(network) && !parent_options_of(network).is_routed();
   };
   network.pools.clear();
-  const bool ipv6_first = requested[0].empty() && !requested[1].empty();  // given subnets are listed first
+  const bool ipv6_first =
+      requested[0].empty() && !requested[1].empty();  // Explicit subnets are listed first.
   for (const bool ipv6 : {ipv6_first, !ipv6_first}) {
     if (!enabled[ipv6]) continue;
     if (requested[ipv6].size() > 1 && !uses_parent)

@@ -1,5 +1,5 @@
-// gRPC's wire over a connection that somebody else has opened and handed over. BuildKit's clients call the
-// daemon that way, and answer its calls on another connection. Calls between nodes: io/rpc/transport.h.
+// gRPC over an existing connection. BuildKit clients call the daemon this way, and serve its calls on a
+// second connection. For calls between nodes, see io/rpc/transport.h.
 #pragma once
 #include <functional>
 #include <map>
@@ -14,7 +14,7 @@ namespace panal {
 
 using RpcHeaders = std::multimap<std::string, std::string>;
 
-/// How a call ends. `details`: a serialized google.rpc.Status.
+// The final status of a call. `details` is a serialized google.rpc.Status.
 struct RpcStatus {
   int status = 0;
   std::string message, details;
@@ -24,18 +24,18 @@ struct IncomingCall {
   std::string method;
   RpcHeaders headers;
   RpcStream& stream;
-  std::shared_ptr<CancelToken> cancel;  // the caller has gone or does not want the answer any more
+  std::shared_ptr<CancelToken> cancel;  // Cancelled when the client disconnects or cancels the call.
   std::string header(const std::string& name) const {
     const auto it = headers.find(name);
     return it == headers.end() ? std::string() : it->second;
   }
 };
 
-/// The side that calls.
+// The client side of a connection.
 class GrpcClient {
  public:
   virtual ~GrpcClient() = default;
-  /// Until the connection ends. `open` works from the start on.
+  // Runs until the connection closes. open() may be called at any time.
   virtual Task<void> run() = 0;
   virtual Result<std::unique_ptr<RpcStream>> open(std::string method, RpcHeaders headers) = 0;
   virtual void close() = 0;
@@ -45,7 +45,7 @@ class Grpc {
  public:
   using Handler = std::function<Task<RpcStatus>(IncomingCall&)>;
   virtual ~Grpc() = default;
-  /// Returns when the connection has ended, and with it the last call.
+  // Returns when the connection has closed and all of its calls have finished.
   virtual Task<void> serve(Stream& stream, Handler handler) = 0;
   /// `stream` must outlive run().
   virtual std::shared_ptr<GrpcClient> create_client(Stream& stream) = 0;

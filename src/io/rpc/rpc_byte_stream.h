@@ -1,4 +1,4 @@
-// A call between nodes as a stream of bytes. An empty message says that its sender writes no more.
+// Presents a streaming RPC between nodes as a byte stream. An empty message means EOF.
 #pragma once
 #include "io/rpc/transport.h"
 #include "io/stream.h"
@@ -13,7 +13,7 @@ class RpcByteStream final : public Stream {
   void close_write() override;
   Task<void> wait_for_hangup() override { return call_.wait_closed(); }
   void close() override { call_.stop_reading(); }
-  /// Returns once the last word of close_write() is on its way.
+  // Waits until the EOF message of close_write() has been queued.
   auto join() { return scope_.join(); }
 
  private:
@@ -21,7 +21,7 @@ class RpcByteStream final : public Stream {
 
   RpcStream& call_;
   std::string message_;
-  size_t read_offset_ = 0;  // of it
+  size_t read_offset_ = 0;  // In message_.
   bool received_eof_ = false, sent_eof_ = false;
   Scope scope_;
 };

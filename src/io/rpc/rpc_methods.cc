@@ -53,8 +53,8 @@ static std::unexpected<Error> permission_denied(const std::string& role, const s
   return fail(Code::kForbidden, "a " + caller + " is not allowed to call " + method);
 }
 
-// The role that the peer has now. Who has just come, or was just promoted, may call before this node has
-// heard of it.
+// Returns the peer's current role. A node that has just joined or been promoted may call before this node's
+// roster shows the change, so a denied call is retried briefly.
 Task<Result<std::string>> RpcMethods::authorize(Loop& loop, std::string method, Peer peer) const {
   const auto it = methods_.find(method);
   if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);

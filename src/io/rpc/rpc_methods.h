@@ -1,5 +1,5 @@
-// The methods a transport serves, and the calls of them that run: the same for the daemon's transport and the
-// simulator's.
+// The registry of the RPC methods that a transport serves. It authorizes each call and tracks the running
+// ones. The daemon's and the simulator's transports share it.
 #pragma once
 #include <list>
 #include <map>
@@ -15,19 +15,19 @@ class RpcMethods {
  public:
   void serve(std::string method, std::vector<std::string> roles, Transport::UnaryHandler handler);
   void serve_stream(std::string method, std::vector<std::string> roles, Transport::StreamHandler handler);
-  /// Removes the method, cancels its calls and waits for their handlers to end.
+  // Removes the method, cancels its calls and waits for their handlers to return.
   Task<void> stop_serving(Loop& loop, std::string method);
   void set_roster(std::shared_ptr<const Roster> roster) { roster_ = std::move(roster); }
-  /// Cancels calls of what only managers may call, by peers that are none any more. What every node may call
-  /// goes on: it ends with the connection.
+  // Cancels calls of manager-only methods by peers that are no longer managers. Other calls continue until
+  // their connection closes.
   void recheck_peers();
-  /// Checks that `peer` may call, and runs the handler, which is told the role that the peer has now.
+  // Authorizes `peer` and runs the handler, which receives the peer's current role.
   Task<Result<>> run(Loop& loop, std::string method, Peer peer, RpcStream& stream);
 
  private:
   struct RunningCall {
     RpcStream* stream;
-    Peer peer;  // with the role of its certificate
+    Peer peer;  // With the role in its certificate.
   };
   struct Method {
     std::vector<std::string> roles;

@@ -33,7 +33,7 @@ struct QueueLoop final : Loop {
   }
 };
 
-/// A call whose peer says nothing more.
+// A call whose peer sends no messages.
 struct SilentStream final : RpcStream {
   explicit SilentStream(Loop& event_loop) : loop(event_loop) {}
   Loop& loop;
@@ -55,7 +55,7 @@ struct SilentStream final : RpcStream {
   }
 };
 
-/// The same node's role for everybody to change.
+// A roster that gives every peer the same role, which a test can change.
 struct FixedRoster final : Roster {
   std::string role = "manager";
   std::string role_of(const Peer&, const std::string&) const override { return role; }
@@ -76,14 +76,14 @@ struct Call {
 
 }  // namespace
 
-TEST_CASE("a method taken away has no handler running when its owner goes on, and is unknown afterwards") {
+TEST_CASE("stop_serving waits for running handlers, and the method is unknown afterwards") {
   QueueLoop loop;
   RpcMethods methods;
   int running = 0;
   auto handler = [&](Peer, RpcStream& stream) -> Task<Result<>> {
     ++running;
     auto message = co_await stream.read();
-    co_await loop.yield();  // it still has something to do with its owner
+    co_await loop.yield();  // The handler still uses its owner.
     --running;
     co_return message ? Result<>{} : std::unexpected(message.error());
   };
@@ -108,7 +108,7 @@ TEST_CASE("a method taken away has no handler running when its owner goes on, an
   CHECK(running_at_removal == 0);
   CHECK(first.result.has_value());
   CHECK(second.result.has_value());
-  CHECK(!other.result.has_value());  // calls of other methods go on
+  CHECK(!other.result.has_value());  // Calls of other methods continue.
   Call late(loop, methods, "/stream");
   REQUIRE(late.result.has_value());
   CHECK(late.result->error().message == "unknown method /stream");
@@ -116,7 +116,7 @@ TEST_CASE("a method taken away has no handler running when its owner goes on, an
   loop.run();
 }
 
-TEST_CASE("a certificate says what its node may do only as long as it is so") {
+TEST_CASE("the roster overrides the role in a certificate after a demotion or removal") {
   QueueLoop loop;
   RpcMethods methods;
   const auto roster = std::make_shared<FixedRoster>();
@@ -149,7 +149,7 @@ TEST_CASE("a certificate says what its node may do only as long as it is so") {
   loop.run();
 }
 
-TEST_CASE("a node that has just come is waited for until the news of it is there") {
+TEST_CASE("a call from a new node waits until the roster lists the node") {
   QueueLoop loop;
   RpcMethods methods;
   const auto roster = std::make_shared<FixedRoster>();
@@ -168,7 +168,7 @@ TEST_CASE("a node that has just come is waited for until the news of it is there
   CHECK(reached);
 }
 
-TEST_CASE("who may not call does not reach the handler") {
+TEST_CASE("an unauthorized call does not reach the handler") {
   QueueLoop loop;
   RpcMethods methods;
   methods.serve("/open", {""},

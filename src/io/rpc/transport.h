@@ -1,6 +1,6 @@
-// Node-to-node calls: gRPC's wire in the daemon (sys/rpc), a lossy virtual network in the simulator. Messages
-// are bytes. Methods are "/panal.Service/Method". Every call has a deadline; a peer is who its certificate
-// says.
+// RPC between nodes: gRPC in the daemon (sys/rpc), and a lossy virtual network in the simulator. Messages are
+// opaque bytes, and methods have names like "/panal.Service/Method". Every unary call has a timeout, and
+// certificates identify the peers.
 #pragma once
 #include <functional>
 #include <memory>
@@ -14,21 +14,23 @@
 namespace panal {
 
 struct Peer {
-  std::string node_id, role, cluster, address;  // role "manager" or "worker"; empty: no certificate
+  // The role is "manager", "worker", or empty without a certificate.
+  std::string node_id, role, cluster, address;
 };
 
-/// Who belongs to the cluster now, as far as this node knows: a certificate outlives what it says.
+// The swarm's current members, as far as this node knows. It is needed because a certificate stays valid
+// after its node is demoted or removed.
 class Roster {
  public:
   virtual ~Roster() = default;
-  /// What a peer with a certificate may call `method` as, "manager" or "worker"; empty: it is none of the
-  /// cluster's nodes. Without a method: what it is.
+  // Returns the role, "manager" or "worker", with which a peer may call `method`, or an empty string if the
+  // peer is not a member. With an empty method, it returns the peer's own role.
   virtual std::string role_of(const Peer& peer, const std::string& method) const = 0;
-  /// Whether a certificate that has ended counts still.
   virtual bool accepts_expired_certificates() const { return false; }
 };
 
-/// What only managers answer: whoever is asked must have a manager's certificate.
+// Returns whether only managers serve the method. The caller then requires a manager certificate from the
+// server.
 inline bool is_manager_method(std::string_view method) {
   return method.starts_with("/panal.Raft/") || method.starts_with("/panal.Manager/") ||
          method.starts_with("/panal.Dispatcher/") || method.starts_with("/panal.Join/");
@@ -38,18 +40,19 @@ inline bool is_manager_method(std::string_view method) {
 class RpcStream {
  public:
   virtual ~RpcStream() = default;
-  /// The peer's next message; nullopt at its end, an error when the stream broke or the peer refused.
+  // Returns the peer's next message, or nullopt at the end of the stream. Fails if the stream broke or the
+  // peer rejected the call.
   virtual Task<Result<std::optional<std::string>>> read() = 0;
-  /// Waits while the peer is slow: at most 256 KiB are queued.
+  // Waits while more than 256 KiB are queued for the peer.
   virtual Task<Result<>> write(std::string message) = 0;
-  /// No more messages from this side.
+  // Ends the stream in the sending direction.
   virtual void finish() = 0;
   virtual void cancel() = 0;
-  /// Ends this side's reads with an error, also one that waits. What was written still goes out.
+  // Fails the pending read and all later ones. Queued messages are still sent.
   virtual void stop_reading() = 0;
-  /// Returns once the peer has answered for good, has cancelled or is gone; also after stop_reading().
+  // Returns once the peer has finished or cancelled the call or has disconnected, or after stop_reading().
   virtual Task<void> wait_closed() = 0;
-  /// So long nothing may come before the peer's kernel is asked whether it is still there.
+  // Sets how long the connection may be idle before TCP keepalive probes start.
   virtual void set_keepalive(Duration idle_time) { (void)idle_time; }
 };
 
@@ -58,27 +61,28 @@ class Transport {
   virtual ~Transport() = default;
   using UnaryHandler = std::function<Task<Result<std::string>>(Peer, std::string)>;
   using StreamHandler = std::function<Task<Result<>>(Peer, RpcStream&)>;
-  /// `roles`: who may call, e.g. {"manager"}; {""} also those without a certificate.
+  // `roles` lists who may call, such as {"manager"}. The empty role admits all peers, even without a
+  // certificate.
   virtual void serve(std::string method, std::vector<std::string> roles, UnaryHandler handler) = 0;
   virtual void serve_stream(std::string method, std::vector<std::string> roles, StreamHandler handler) = 0;
-  /// Takes a method away: its calls are cancelled, and when this returns none of its handlers runs any more.
-  /// Not from inside one.
+  // Removes a method and cancels its calls. When this returns, none of its handlers is running. Do not call
+  // it from one of them.
   virtual Task<void> stop_serving(std::string method) = 0;
   virtual Task<Result<std::string>> call(std::string address, std::string method, std::string request,
                                          Duration timeout) = 0;
   virtual Task<Result<std::unique_ptr<RpcStream>>> open(std::string address, std::string method) = 0;
-  /// A call to a manager whose certificate cannot be checked yet: `pin` (hex SHA-256 of the CA's DER) is
-  /// checked against the CA it presents; empty accepts any.
+  // Calls a manager before this node has the CA certificate. The CA that the manager presents must match
+  // `pin`, the SHA-256 of its DER encoding in hex. An empty pin accepts any CA.
   virtual Task<Result<std::string>> call_pinned(std::string address, std::string method, std::string request,
                                                 std::string pin, Duration timeout) = 0;
-  /// Identity of this node from now on: certificate, key and the CA, PEM.
+  // Sets this node's certificate, key and trusted CAs, in PEM.
   virtual Result<> set_identity(const std::string& certificate, const std::string& key,
                                 const std::string& ca) = 0;
   virtual void clear_identity() = 0;
-  /// Asked before each call from now on; without a roster certificates are believed.
+  // Sets the roster that authorizes each call. Without one, the role in a certificate is trusted.
   virtual void set_roster(std::shared_ptr<const Roster> roster) = 0;
-  /// The roster has changed: what peers may not do any more ends, and so do connections of those who are
-  /// gone.
+  // Call it when the roster changes. It cancels calls that are no longer authorized, and disconnects removed
+  // nodes.
   virtual void recheck_peers() = 0;
   virtual Result<> listen(const std::string& address, uint16_t port) = 0;
   virtual void stop_listening() = 0;

@@ -13,7 +13,7 @@ namespace panal {
 namespace {
 
 constexpr size_t kNonceBytes = 12, kTagBytes = 16, kSecretBytes = 32, kSaltBytes = 16, kKeyIdLength = 16;
-// The zero cannot begin a record of what was written before there were seals.
+// No record of an unencrypted file starts with a zero byte.
 constexpr std::string_view kSealNamePrefix{"\0panal sealed 1 ", 16};
 
 const uint8_t* bytes(std::string_view text) { return reinterpret_cast<const uint8_t*>(text.data()); }

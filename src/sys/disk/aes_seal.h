@@ -1,5 +1,5 @@
-// Seal on AES-256-GCM. Each file's key is derived from the vault's and a salt in the seal's name, so that the
-// random nonces of one file never meet those of another.
+// Implements Seal with AES-256-GCM. Each file's key is derived from a vault key and a salt in the seal's
+// name, so random nonces cannot collide across files.
 #pragma once
 #include <optional>
 
@@ -7,21 +7,21 @@
 
 namespace panal {
 
-/// Bytes that a sealed record has more than its text: a nonce before it, a tag behind it.
+// The nonce before the ciphertext and the tag after it.
 constexpr size_t kSealOverheadBytes = 12 + 16;
 
 struct VaultKey {
-  std::string id;      // 16 hex digits
-  std::string secret;  // 32 bytes
+  std::string id;      // 16 hex digits.
+  std::string secret;  // 32 bytes.
 };
 VaultKey generate_vault_key();
-/// Of a text that nobody can guess.
+// Derives a key without stretching, so the text must have high entropy.
 VaultKey derive_vault_key(std::string_view text);
 
 SealPtr create_seal(const VaultKey& key);
-/// The id of the key that a seal of this name needs; nothing if it is no seal's name.
+// Returns the ID of the key that a seal needs, or nullopt if `name` is not the name of a seal.
 std::optional<std::string> key_id_of_seal(std::string_view name);
-/// With the key of the id that the name says.
+// `key` must be the key whose ID is in `name`.
 SealPtr open_seal(const VaultKey& key, std::string_view name);
 
 }  // namespace panal

@@ -13,7 +13,7 @@
 
 namespace panal {
 
-static constexpr int64_t kBlockBytes = 512;  // in which the kernel counts
+static constexpr int64_t kBlockBytes = 512;  // The unit of the kernel's limits.
 
 static int quotactl_project(const Fd& dir, int command, uint32_t id, void* data) {
   const auto encoded = static_cast<unsigned>(QCMD(static_cast<unsigned>(command), PRJQUOTA));
@@ -26,8 +26,8 @@ static bool has_quotas(const Fd& dir) {
   return quotactl_project(dir, Q_XGETQSTATV, 0, &state) == 0 && (state.qs_flags & FS_QUOTA_PDQ_ENFD);
 }
 
-// Nobody keeps a list of projects. The folder's own number names one, in the upper half, since people count
-// theirs from 1; one that somebody has limited already is left out.
+// There is no registry of project IDs, so the ID is derived from the directory's inode number. It lies in the
+// upper half, because administrators count theirs from 1. IDs that already have a limit are skipped.
 static Result<uint32_t> find_free_project_id(const Fd& dir, const std::string& path) {
   struct stat info{};
   if (::fstat(dir.get(), &info) != 0) return fail(sys_error(errno, "stat", path));

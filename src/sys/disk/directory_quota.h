@@ -1,5 +1,5 @@
-// SetDirectoryQuota (io/layer_store.h) on project quotas: the file system must be mounted with prjquota (xfs:
-// pquota).
+// Implements SetDirectoryQuota with project quotas. The filesystem must be mounted with prjquota, or pquota
+// for XFS.
 #pragma once
 #include <cstdint>
 #include <string>

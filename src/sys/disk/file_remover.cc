@@ -20,7 +20,7 @@ void FileRemover::remove_next() {
       [this, alive = std::weak_ptr<char>(alive_), path, done] {
         if (alive.expired()) return;
         busy_ = false;
-        if (!*done) return;  // again with the next one
+        if (!*done) return;  // The next add() retries.
         if (!paths_.empty() && paths_.front() == path) paths_.pop_front();
         remove_next();
       },

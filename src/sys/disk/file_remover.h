@@ -1,5 +1,5 @@
-// Files that are not needed any more. One of 64 MB takes a disk its time: they go aside, one after the other,
-// so that other writes come between, and in the order of coming, so that a crash leaves no gap.
+// Deletes obsolete files in the background, because deleting a 64 MiB file is slow. It deletes one at a time,
+// so that other writes can interleave, and in FIFO order, so that a crash leaves no gap in the log.
 #pragma once
 #include <deque>
 
@@ -13,9 +13,9 @@ class FileRemover {
   FileRemover(Loop& loop, std::shared_ptr<DurableFiles> files, std::string dir)
       : loop_(loop), files_(std::move(files)), dir_(std::move(dir)) {}
 
-  /// A file of the folder. It goes once the folder is synced: what takes its place is sure to stay then.
+  // Queues a file of the directory. The directory is synced first, so that the file's replacement is durable.
   void add(std::string path);
-  /// What is still there, at once and for good, the last first.
+  // Deletes all queued files synchronously and durably, in reverse order.
   Result<> finish();
 
  private:

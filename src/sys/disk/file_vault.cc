@@ -12,7 +12,7 @@ namespace panal {
 namespace {
 
 constexpr size_t kMaxKeysFileBytes = 1 << 20;
-// Files name their key at their begin; the certificate's name it behind the certificate.
+// Most files name their key at the start, but a certificate file names it after the certificate.
 constexpr size_t kKeySearchBytes = 64 << 10;
 
 struct KeyRow {
@@ -25,9 +25,9 @@ void fields(A& a, KeyRow& r) {
 }
 
 struct KeysFile {
-  std::vector<KeyRow> keys;  // the newest last
-  uint64_t version = 0;      // of the swarm's last decision on the unlock key
-  std::string seal, sealed;  // instead of them: this file, sealed with the unlock key
+  std::vector<KeyRow> keys;  // The newest is last.
+  uint64_t version = 0;      // Of the swarm's last change of the unlock key.
+  std::string seal, sealed;  // With autolock, these hold the other fields in encrypted form.
 };
 template <class A>
 void fields(A& a, KeysFile& f) {
@@ -45,7 +45,7 @@ class FileVault final : public Vault {
   Result<> open() override {
     if (opened_) return {};
     TRYV(files_->make_dirs(dir_));
-    TRYV(files_->remove(path() + ".new"));  // what a crash left half done
+    TRYV(files_->remove(path() + ".new"));  // A crash may have left it behind.
     TRY(const auto names, files_->list(dir_));
     if (std::ranges::find(names, kName) == names.end()) {
       keys_ = {generate_vault_key()};
@@ -123,7 +123,7 @@ class FileVault final : public Vault {
     if (keys_.size() < 2) return;
     std::string prefixes;
     for (const std::string& directory : {dir_, dir_ + "/raft"})
-      if (!read_file_prefixes(directory, prefixes)) return;  // another time
+      if (!read_file_prefixes(directory, prefixes)) return;  // The next call retries.
     const auto before = keys_;
     std::erase_if(keys_, [&](const VaultKey& key) {
       return key.id != before.back().id && prefixes.find(key.id) == std::string::npos;
@@ -175,11 +175,11 @@ class FileVault final : public Vault {
     return replace_durably(*files_, path(), encode_json(file));
   }
 
-  // False: one of them could not be read.
+  // Returns false if a file could not be read.
   bool read_file_prefixes(const std::string& directory, std::string& prefixes) const {
     const auto names = files_->list(directory);
-    if (!names) return directory != dir_;            // no manager
-    if (!files_->sync_dir(directory)) return false;  // or a crash brings back a file that was replaced
+    if (!names) return directory != dir_;            // A worker has no raft directory.
+    if (!files_->sync_dir(directory)) return false;  // Otherwise a crash could bring back a replaced file.
     for (const auto& name : *names) {
       if (name == "raft" || name == kName) continue;
       const auto file = files_->open_to_read(directory + "/" + name);
@@ -193,7 +193,7 @@ class FileVault final : public Vault {
   const std::shared_ptr<DurableFiles> files_;
   const std::string dir_;
   bool opened_ = false;
-  std::vector<VaultKey> keys_;  // none: not opened, or locked
+  std::vector<VaultKey> keys_;  // Empty until opened and unlocked.
   KeysFile locked_file_;
   std::string unlock_key_;
   uint64_t version_ = 0;

@@ -1,4 +1,5 @@
-// Vault on a file of the folder whose files it seals: `keys.json` has the keys, or one sealed text of them.
+// Implements Vault with the file `keys.json`, in the directory whose files it encrypts. With autolock, the
+// file's content is encrypted with the unlock key.
 #pragma once
 #include "io/durable_files.h"
 #include "io/vault.h"

@@ -18,11 +18,11 @@ class InotifyWatch final : public FileWatch {
   ~InotifyWatch() override { state_->fd.close(); }
 
   Task<void> wait_for_change(Event& interrupt) override {
-    // Whoever notifies first; a change seen while nobody waited counts.
+    // A change since the last call counts. Otherwise, wait on `interrupt`, which read_events() also notifies.
     if (std::exchange(state_->dirty, false)) co_return;
     state_->interrupt = &interrupt;
     (void)co_await interrupt.wait(
-        loop_, state_->fd.is_closed() ? 500ms : 5s);  // a lost wake-up costs a delay, not the reader
+        loop_, state_->fd.is_closed() ? 500ms : 5s);  // A lost wakeup only delays the reader.
     state_->interrupt = nullptr;
     state_->dirty = false;
   }

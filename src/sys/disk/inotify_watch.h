@@ -1,4 +1,4 @@
-// FileWatch on inotify(7).
+// Implements FileWatch with inotify(7).
 #pragma once
 #include "io/file_watch.h"
 #include "sys/loop/asio_loop.h"

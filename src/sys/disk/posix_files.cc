@@ -43,7 +43,7 @@ class PosixReader final : public DurableFiles::Reader {
     std::string out;
     size_t total = 0;
     while (total < size) {
-      // Bit by bit: a damaged file may ask for more than there is memory.
+      // Grow the buffer in steps, because a corrupt file may claim a size that exceeds the available memory.
       if (total == out.size()) out.resize(std::min(size, total + kMaxReadBytes));
       const ssize_t n =
           ::pread(fd_.get(), out.data() + total, out.size() - total, static_cast<off_t>(offset + total));

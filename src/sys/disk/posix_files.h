@@ -1,4 +1,4 @@
-// io/durable_files.h on system calls.
+// Implements DurableFiles with system calls.
 #pragma once
 #include "io/durable_files.h"
 

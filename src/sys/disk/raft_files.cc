@@ -26,8 +26,8 @@ class RaftFiles final : public raft::Disk {
   RaftFiles(Loop& loop, std::shared_ptr<DurableFiles> files, std::string dir, Vault* vault)
       : loop_(loop), files_(std::move(files)), dir_(std::move(dir)), vault_(vault) {}
 
-  // What a process that was killed has left in the kernel's cache alone counts from here on: it is written
-  // anew before it is believed.
+  // A killed process may have left data that exists only in the page cache. Raft relies on everything that
+  // this returns, so the directory is synced and the last segment is rewritten.
   Result<raft::PersistentState> load() override {
     if (vault_) TRYV(vault_->open());
     if (vault_ && vault_->locked())
@@ -50,7 +50,7 @@ class RaftFiles final : public raft::Disk {
       TRY(state.snapshot->file, RaftSnapshotFile::open(files_, vault_, dir_ + "/snapshot", *state.snapshot));
     }
     segments_.clear();
-    for (const auto& name : names)  // what a crash left half done
+    for (const auto& name : names)  // Temporary files that a crash left behind.
       if (name.ends_with(".new")) (void)files_->remove(dir_ + "/" + name);
     for (const auto& name : names)
       if (name.starts_with("log-") && !name.ends_with(".new"))
@@ -122,21 +122,21 @@ class RaftFiles final : public raft::Disk {
     }
     TRYV(static_cast<const RaftSnapshotFile&>(*state).move_to(dir_ + "/snapshot"));
     ++snapshot_generation_;
-    if (!uses_newest_key(static_cast<const RaftSnapshotFile&>(*state).seal()))
-      schedule_key_rotation();  // begun before
+    // It was started before the key changed.
+    if (!uses_newest_key(static_cast<const RaftSnapshotFile&>(*state).seal())) schedule_key_rotation();
     if (!reset) {
       needs_new_segment_ = true;
       return state;
     }
     TRYV(files_->sync_dir(dir_));
     ++log_generation_;
-    // The replica forgot what was on its way; a write under way ends in a file nobody reads.
+    // The replica has discarded its pending appends. A write in progress ends up in a deleted file.
     buffer_.clear();
     callbacks_.clear();
     file_.reset();
     size_ = 0;
     previous_bytes_.reset();
-    // The newest first: what a crash leaves never looks as if it followed on the snapshot.
+    // Delete the newest segment first, so that the remains of a crash never appear to continue the snapshot.
     for (; !segments_.empty(); segments_.pop_back()) TRYV(files_->remove(segment_path(segments_.back())));
     TRYV(remover_.finish());
     return state;
@@ -148,14 +148,14 @@ class RaftFiles final : public raft::Disk {
   }
 
  private:
-  // What still counts of older segments is below the number.
+  // All valid entries of older segments have an index below `number`.
   std::string segment_path(Index number) const {
     char name[32];
     std::snprintf(name, sizeof name, "/log-%016llx", static_cast<unsigned long long>(number));
     return dir_ + name;
   }
 
-  // Of a vault that load() has opened.
+  // This cannot fail, because load() has opened the vault.
   SealPtr new_seal() {
     if (!vault_) return nullptr;
     auto seal = vault_->create_seal();
@@ -164,7 +164,7 @@ class RaftFiles final : public raft::Disk {
   }
   bool uses_newest_key(const SealPtr& seal) const { return !vault_ || (seal && vault_->is_newest(*seal)); }
 
-  // Where there is no room for another one it stays as it is until the next snapshot.
+  // If the disk has no space for a copy, the snapshot keeps its old key until the next one replaces it.
   void reencrypt_snapshot(raft::Snapshot& snapshot) {
     if (uses_newest_key(static_cast<const RaftSnapshotFile&>(*snapshot.file).seal())) return;
     const auto write = [&]() -> Result<std::shared_ptr<const raft::SnapshotFile>> {
@@ -179,7 +179,8 @@ class RaftFiles final : public raft::Disk {
       log::warn("msg=\"failed to encrypt the latest Raft snapshot\" error=\"{}\"", state.error().message);
   }
 
-  // What nothing came of: what comes next may not be what it was named for.
+  // Removes trailing segments without a complete record, because the next append may not start at the index
+  // in their name.
   Result<> remove_empty_tail_segments() {
     for (; !segments_.empty(); segments_.pop_back()) {
       const std::string path = segment_path(segments_.back());
@@ -200,7 +201,7 @@ class RaftFiles final : public raft::Disk {
     const std::string path = segment_path(number);
     TRY(const std::string data, files_->read(path, kMaxRaftFileBytes));
     size_t offset = 0;
-    uint64_t position = 0;  // as plain records
+    uint64_t position = 0;  // The offset that the record would have without encryption.
     TRY(const SealPtr seal, find_seal(vault_, data, offset));
     const SealPtr current_seal = new_seal();
     const bool must_rewrite = last || !uses_newest_key(seal);
@@ -227,7 +228,7 @@ class RaftFiles final : public raft::Disk {
       for (auto& [from, entries] : appends) {
         if (from < state.log_start || state.log_start == 0) {
           state.log_start = from;
-          state.entries.clear();  // all before it is cut, whatever of it is still there
+          state.entries.clear();  // This append truncates all earlier entries.
         }
         if (from > state.log_start + state.entries.size())
           return fail(Code::kInternal, "raft: " + path + ": entries are missing");
@@ -236,8 +237,8 @@ class RaftFiles final : public raft::Disk {
       }
     }
     if (!must_rewrite) return {};
-    // Of the last one a sync would not do: one that failed before has left pages that the kernel takes for
-    // written.
+    // Syncing the last segment would not be enough: after a failed sync, the kernel treats the unwritten
+    // pages as clean.
     const auto written = replace_durably(*files_, path, rewritten);
     if (!last) {
       if (!written)
@@ -252,8 +253,8 @@ class RaftFiles final : public raft::Disk {
     return {};
   }
 
-  // After a write that failed the last segment's end is anybody's guess: the next one says how much of it
-  // counts. One that holds nothing yet begins anew.
+  // After a failed write, the tail of the last segment is undefined, so the next segment records how many of
+  // its bytes are valid. A segment that is still empty is recreated instead.
   Result<> open_segment(Index from) {
     Index number = segments_.empty() ? from : std::max(from, segments_.back() + 1);
     if (write_error_ && size_ > 0) previous_bytes_ = size_;
@@ -269,14 +270,14 @@ class RaftFiles final : public raft::Disk {
     return {};
   }
 
-  // One write at a time; what gathers meanwhile goes with the next one. A new segment begins only here, when
-  // nothing is on its way to the old one.
+  // Only one write is in progress at a time, and appends that arrive meanwhile are batched into the next. A
+  // new segment starts only here, when no write to the old one is in progress.
   void flush() {
     if (writing_ || retry_pending_) return;
     if (std::exchange(key_changed_, false)) start_key_rotation();
     if (std::exchange(key_cleanup_pending_, false)) finish_key_rotation();
     if (callbacks_.empty()) return;
-    if (file_ && size_ == 0) needs_new_segment_ = false;  // it is a new one
+    if (file_ && size_ == 0) needs_new_segment_ = false;  // The segment is already new.
     if (!file_ || needs_new_segment_ || size_ >= kSegmentBytes)
       if (auto opened = open_segment(buffered_from_); !opened) return retry_write(opened.error());
     struct Write {
@@ -297,11 +298,11 @@ class RaftFiles final : public raft::Disk {
           write->done = write_durably(*file, seal_record(seal.get(), offset, body));
         },
         [this, alive = std::weak_ptr<char>(alive_), file = file_, write] {
-          if (alive.expired()) return;  // its manager is gone
+          if (alive.expired()) return;  // This object was destroyed.
           writing_ = false;
-          if (file != file_) return flush();  // the log was replaced meanwhile
+          if (file != file_) return flush();  // A snapshot replaced the log meanwhile.
           if (!write->done) {
-            // Behind it comes what has gathered since: together they are one write.
+            // Retry the failed write together with the appends that have arrived since.
             buffer_.insert(0, write->body);
             buffered_from_ = write->from;
             std::ranges::move(callbacks_, std::back_inserter(write->callbacks));
@@ -319,7 +320,7 @@ class RaftFiles final : public raft::Disk {
         Lane::kRaftLog);
   }
 
-  // ---- another key
+  // ---- Key rotation
 
   void schedule_key_rotation() {
     key_changed_ = true;
@@ -328,12 +329,12 @@ class RaftFiles final : public raft::Disk {
     });
   }
 
-  // What comes next is sealed with it. What lies there is written anew aside, one file after the other.
+  // New records use the new key. Existing files are re-encrypted in the background, one at a time.
   void start_key_rotation() {
     if (file_ && size_ == 0)
       seal_ = new_seal();
     else if (file_ && !open_segment(next_index_))
-      needs_new_segment_ = true;  // with the next write
+      needs_new_segment_ = true;  // Retry at the next write.
     segments_to_reencrypt_ = segments_;
     if (size_ == 0 || file_)
       segments_to_reencrypt_.resize(segments_to_reencrypt_.size() -
@@ -352,7 +353,7 @@ class RaftFiles final : public raft::Disk {
     if (!start_reencrypting_snapshot()) finish_key_rotation();
   }
 
-  // False: there is nothing to do, or no way to.
+  // Returns false if the segment already uses the newest key or cannot be read.
   bool start_reencrypting_segment(Index number) {
     const std::string path = segment_path(number);
     const auto reader = files_->open_to_read(path);
@@ -407,7 +408,7 @@ class RaftFiles final : public raft::Disk {
     return true;
   }
 
-  // What is on its way to the disk may need an older key still.
+  // Old keys are removed only when no write is in progress, because that write may still use one.
   void finish_key_rotation() {
     const bool writers_finished =
         std::ranges::all_of(state_writers_, &std::weak_ptr<raft::SnapshotWriter>::expired);
@@ -415,13 +416,13 @@ class RaftFiles final : public raft::Disk {
     if (writers_finished && !writing_ && !key_changed_ && remover_.finish()) vault_->remove_unused_keys();
   }
 
-  // A full disk, mostly: what could not be written is kept until it can.
+  // The usual cause is a full disk. The data stays buffered until a retry succeeds.
   void retry_write(const Error& error) {
     if (!write_error_)
       log::warn("msg=\"failed to write the Raft log; retrying every second\" error=\"{}\"", error.message);
     write_error_ = error;
     retry_pending_ = true;
-    if (buffer_.size() > kMaxBufferedBytes) {  // for good
+    if (buffer_.size() > kMaxBufferedBytes) {  // Give up and stop retrying.
       const auto callbacks = std::exchange(callbacks_, {});
       buffer_.clear();
       for (auto& callback : callbacks) callback(std::unexpected(error));
@@ -439,23 +440,23 @@ class RaftFiles final : public raft::Disk {
   const std::string dir_;
   Vault* const vault_;
   std::string buffer_;
-  Index buffered_from_ = 0;  // the first that buffer_ holds
+  Index buffered_from_ = 0;  // The first index in buffer_.
   std::vector<std::function<void(Result<>)>> callbacks_;
   std::shared_ptr<DurableFiles::File> file_;
-  SealPtr seal_;     // of file_
-  size_t size_ = 0;  // of file_, as plain records
+  SealPtr seal_;     // Of file_.
+  size_t size_ = 0;  // Of file_, without the encryption overhead.
   std::vector<Index> segments_;
-  FileRemover remover_{loop_, files_, dir_};  // segments
-  Index next_index_ = 1;                      // behind the last entry
-  uint64_t state_file_count_ = 0;             // that were begun
+  FileRemover remover_{loop_, files_, dir_};  // Deletes compacted segments.
+  Index next_index_ = 1;                      // The index after the last entry.
+  uint64_t state_file_count_ = 0;             // Makes temporary file names unique.
   bool writing_ = false, needs_new_segment_ = false, retry_pending_ = false;
-  // Another key
+  // The state of a key rotation.
   bool key_changed_ = false, reencrypting_ = false, key_cleanup_pending_ = false;
-  std::vector<Index> segments_to_reencrypt_;               // segments that are to be written anew
-  uint64_t snapshot_generation_ = 0, log_generation_ = 0;  // that others took the place of
+  std::vector<Index> segments_to_reencrypt_;
+  uint64_t snapshot_generation_ = 0, log_generation_ = 0;  // Incremented when each is replaced.
   std::vector<std::weak_ptr<raft::SnapshotWriter>> state_writers_;
-  std::optional<Error> write_error_;        // since a write failed, until one has not
-  std::optional<uint64_t> previous_bytes_;  // for the first record of the segment that is open
+  std::optional<Error> write_error_;        // Set until a write succeeds again.
+  std::optional<uint64_t> previous_bytes_;  // Stored in the first record of the open segment.
   std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 

@@ -1,10 +1,14 @@
-// raft::Disk on files of one folder: `vote`, `snapshot` (each replaced atomically; raft_state.h) and segments
-// `log-<number>` of records (raft_records.h), each a protobuf RaftLogWrite. One write is one record and is
-// synced before the next begins: what a crash leaves of the last one is cut off and never fatal, and a sound
-// record behind a damaged one says that the disk lost what was promised. An append below an earlier index
-// cuts the log there, so truncation changes nothing in place. A new segment starts with each snapshot and
-// beyond 64 MiB; drop_prefix() deletes whole segments. Appends are group-committed on the loop's pool.
-// With a vault all but the vote is sealed, and load() seals what it finds plain or with an older key.
+// Implements raft::Disk in one directory. It holds the files `vote` and `snapshot`, which are replaced
+// atomically, and log segments named `log-<number>`. A segment is a sequence of records (raft_records.h),
+// each with one RaftLogWrite protobuf.
+//
+// Each write is one record and is synced before the next one starts. An incomplete last record is therefore
+// the harmless result of a crash, whereas a valid record after a corrupt one proves that the disk lost
+// acknowledged data. An append at an earlier index truncates the log logically, so no file is modified in
+// place. Appends are group-committed on the thread pool.
+//
+// A new segment starts after each snapshot and at 64 MiB, and drop_prefix() deletes whole segments. With a
+// vault, all files but `vote` are encrypted, and load() re-encrypts those that are plain or use an older key.
 #pragma once
 #include "io/durable_files.h"
 #include "io/loop.h"
@@ -13,7 +17,7 @@
 
 namespace panal {
 
-/// Without a vault files are as up to 0.4.0.
+// Without a vault, the files are not encrypted, as in releases up to 0.4.0.
 std::unique_ptr<raft::Disk> open_raft_files(Loop& loop, const std::string& dir, Vault* vault = nullptr);
 std::unique_ptr<raft::Disk> open_raft_files(Loop& loop, std::shared_ptr<DurableFiles> files,
                                             const std::string& dir, Vault* vault = nullptr);

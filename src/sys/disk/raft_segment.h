@@ -1,15 +1,15 @@
-// Segments of Raft's log as files by themselves.
+// Operations on single segment files of the Raft log.
 #pragma once
 #include "sys/disk/raft_records.h"
 
 namespace panal {
 
 std::unexpected<Error> corrupt_log_error(const std::string& path);
-/// What the segment says of the one before it: how much of that counts.
+// Returns how many bytes of the preceding segment are valid, if the segment at `path` records that.
 Result<std::optional<uint64_t>> valid_bytes_of_previous_segment(DurableFiles& files, Vault* vault,
                                                                 const std::string& path);
-/// Copies a file of records up to the first that is not sound, and seals it anew. `at` is behind the name of
-/// its own seal, if it has one.
+// Copies the records of a file up to the first invalid one, and encrypts them with `new_seal`. `at` is the
+// offset after the name of `old_seal`, if there is one.
 Result<> copy_reencrypted(DurableFiles& files, const std::string& from, const std::string& to,
                           const Seal* old_seal, size_t at, const Seal& new_seal);
 

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// What is written goes to the disk in portions: the log's own syncs do not wait for all of it at once.
+// The file is synced in steps, so that a sync of the log never waits for the whole snapshot.
 static constexpr size_t kSyncBytes = 1 << 20;
 
 static std::unexpected<Error> corrupt_snapshot_error() {
@@ -75,7 +75,7 @@ RaftSnapshotFile::~RaftSnapshotFile() {
 }
 
 Result<> RaftSnapshotFile::move_to(const std::string& path) const {
-  if (path_.empty()) return {};  // it lies there
+  if (path_.empty()) return {};  // It is already in place.
   TRYV(files_->rename(path_, path));
   path_.clear();
   return {};

@@ -11,7 +11,7 @@ namespace panal {
 
 namespace {
 
-// On a full disk people remove things, and each removal must be written down first.
+// Space that is released when the disk is full, because removing an object to free space needs a write first.
 constexpr off_t kReserveBytes = 1 << 20;
 constexpr Duration kSyncDelay = 200ms;
 
@@ -54,8 +54,9 @@ class SqliteDatabase final : public Database {
     return result;
   }
 
-  // On the loop's thread: with synchronous=NORMAL a write is a memcpy and one pwrite, tens of microseconds;
-  // only a checkpoint (every 1000 pages) waits for the disk. So writes keep program order without a queue.
+  // Writes run on the loop's thread, which keeps them in program order without a queue. With
+  // synchronous=NORMAL, a write takes tens of microseconds, and only a checkpoint (every 1000 pages) waits
+  // for the disk.
   Result<> put(const std::string& kind, const std::string& id, const std::string& json,
                Durability durability) override {
     if (durability == Durability::kDurable) schedule_sync();
@@ -87,7 +88,7 @@ class SqliteDatabase final : public Database {
     while ((result = sqlite3_step(statement)) == SQLITE_ROW) out.emplace_back(text(0), text(1));
     const auto failed = error("read");
     sqlite3_finalize(statement);
-    // Half a table must not pass for a whole one: what no row names is collected as garbage.
+    // A partial result must be an error, because garbage collection deletes whatever has no row.
     if (result != SQLITE_DONE) return failed;
     return out;
   }
@@ -155,14 +156,14 @@ class SqliteDatabase final : public Database {
 
   Loop& loop_;
   sqlite3* db_;
-  const std::string wal_path_;                              // where SQLite writes first
-  WriteSequence written_ = 0, requested_ = 0, synced_ = 0;  // rows that last, counted
-  WriteSequence attempted_ = 0;   // the last row that a finished sync covered, even a failed one
-  std::optional<Error> failure_;  // of the last sync
+  const std::string wal_path_;
+  WriteSequence written_ = 0, requested_ = 0, synced_ = 0;  // Counts of durable writes.
+  WriteSequence attempted_ = 0;   // The last write that a finished sync covered, even a failed one.
+  std::optional<Error> failure_;  // Of the last sync.
   bool sync_scheduled_ = false, syncing_ = false;
-  Event sync_finished_;             // a sync is over
-  const std::string reserve_path_;  // a file of no content
-  int last_code_ = SQLITE_OK;       // of the last write
+  Event sync_finished_;
+  const std::string reserve_path_;  // An empty file of kReserveBytes.
+  int last_code_ = SQLITE_OK;       // Of the last write.
   sqlite3_stmt *put_ = nullptr, *erase_ = nullptr;
 };
 
@@ -178,8 +179,9 @@ Result<std::unique_ptr<Database>> open_database(Loop& loop, const std::string& p
   }
   auto database = std::make_unique<SqliteDatabase>(loop, db, path);
   sqlite3_busy_timeout(db, 5000);
+  // In this order, SQLite needs no -shm file.
   const char* setup =
-      "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; "  // in this order no -shm file is needed
+      "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; "
       "PRAGMA synchronous=NORMAL; PRAGMA cache_size=-256;"
       "CREATE TABLE IF NOT EXISTS rows(kind TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL, PRIMARY "
       "KEY(kind,id));";

@@ -1,6 +1,6 @@
-// Database on SQLite: WAL, synchronous=NORMAL. A crash of the daemon loses nothing; a power cut can lose the
-// last moments before it, never consistency (sqlite.org/wal.html). One sync for all writes of a moment
-// follows them; who promises somebody that a row lasts asks for it at once, and waits.
+// Implements Database on SQLite, in WAL mode with synchronous=NORMAL. A daemon crash loses nothing. A power
+// failure can lose the latest writes but cannot corrupt the database (sqlite.org/wal.html). One delayed sync
+// covers a batch of writes, and a caller that needs durability can request it immediately.
 #pragma once
 #include <memory>
 

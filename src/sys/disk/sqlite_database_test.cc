@@ -13,7 +13,7 @@ namespace {
 
 struct DatabaseFixture {
   std::string dir = std::filesystem::temp_directory_path() / ("panal-rows-" + std::to_string(::getpid()));
-  test::ManualLoop loop;  // its work is the disk's
+  test::ManualLoop loop;  // Its queued work is the disk's.
   std::unique_ptr<Database> db;
   Scope scope;
   int succeeded = 0;
@@ -37,14 +37,14 @@ struct DatabaseFixture {
 
 }  // namespace
 
-TEST_CASE("an answer waits until the disk has what it tells of, and one sync serves many") {
+TEST_CASE("a caller waits until its write is synced, and one sync serves many callers") {
   DatabaseFixture t;
   t.create("a");
   CHECK(t.succeeded == 0);
   t.create("b");
   t.create("c");
   CHECK(t.loop.work.size() == 1);
-  t.loop.run_one();  // may have missed what was written after its begin
+  t.loop.run_one();  // This sync may have missed the later writes.
   CHECK(t.succeeded == 1);
   CHECK(t.loop.work.size() == 1);
   t.loop.run_one();
@@ -68,7 +68,7 @@ TEST_CASE("a failed sync is reported, and the next one writes the rows again") {
   CHECK(t.db->list("volume")->size() == 2);
 }
 
-TEST_CASE("nobody waits for what is on the disk already, nor for what need not last") {
+TEST_CASE("no sync runs for volatile writes or for writes that are already synced") {
   DatabaseFixture t;
   t.create("a");
   t.loop.run();

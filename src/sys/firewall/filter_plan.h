@@ -15,12 +15,12 @@ constexpr const char* kInputChain = "PANAL-INPUT";
 constexpr const char* kDropChain = "PANAL-DROP";
 
 struct FilterSpec {
-  bool enabled = true;  // false: remove Panal's rules
+  bool enabled = true;  // If false, Panal's rules are removed.
   std::set<std::string> interfaces = {};
   std::set<uint16_t> tcp_ports = {}, udp_ports = {};
   bool esp = false;
-  bool drop_others = false;                  // drop forwarded packets that no other program accepts
-  std::set<std::string> other_bridges = {};  // needed with drop_others
+  bool drop_others = false;                  // Drop forwarded packets that no other program accepts.
+  std::set<std::string> other_bridges = {};  // Needed with drop_others.
   /// Docker sets the FORWARD policy to DROP only if it enables forwarding itself. If this is set, Panal does
   /// that for Docker when it stops dropping.
   bool hand_over_to_docker = false;

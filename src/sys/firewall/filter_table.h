@@ -11,12 +11,12 @@ namespace panal::firewall {
 enum class IpVersion { k4, k6 };
 
 struct FilterRule {
-  std::string in, out;          // exact interface names; empty: any
-  uint8_t protocol = 0;         // 0: any
-  std::vector<uint16_t> ports;  // single destination ports
-  std::string target;           // a verdict such as ACCEPT, an extension such as REJECT, or a chain
+  std::string in, out;          // Exact interface names; empty for any.
+  uint8_t protocol = 0;         // 0 for any.
+  std::vector<uint16_t> ports;  // Single destination ports.
+  std::string target;           // A verdict such as ACCEPT, an extension such as REJECT, or a chain.
   bool other_conditions = false;
-  uint64_t id = 0;  // the nftables handle, or the position from 1 with legacy; 0: not in the kernel
+  uint64_t id = 0;  // The nftables handle or the legacy position from 1; 0 for a new rule.
 
   bool is_unconditional() const {
     return in.empty() && out.empty() && protocol == 0 && ports.empty() && !other_conditions;
@@ -40,8 +40,8 @@ struct FilterEdit {
   Kind kind;
   std::string chain;
   FilterRule rule = {};
-  size_t position = 0;  // kInsert: the rule's position from 1 once it is inserted
-  uint64_t before = 0;  // kInsert: the ID of the existing rule that will follow it; 0: none
+  size_t position = 0;  // For kInsert, the new rule's position from 1.
+  uint64_t before = 0;  // For kInsert, the ID of the rule that will follow it, or 0.
 };
 
 }  // namespace panal::firewall

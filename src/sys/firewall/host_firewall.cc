@@ -49,7 +49,7 @@ void HostFirewall::stop() {
   progress_.notify(loop_);
 }
 
-// ---- declarations
+// ---- Declarations
 
 void HostFirewall::declare() {
   ++declared_;
@@ -105,7 +105,7 @@ FirewallStatus HostFirewall::status() const {
   return out;
 }
 
-// ---- reconciliation
+// ---- Reconciliation
 
 bool HostFirewall::is_idle(const Reconciler& reconciler) const {
   return !stopped_ && !reconciler.needs_recheck && reconciler.reconciled == declared_;

@@ -39,7 +39,8 @@ class HostFirewall {
   FirewallStatus status() const;
 
  private:
-  /// firewalld has its own, because its commands take seconds, and its reload flushes iptables meanwhile.
+  // iptables and firewalld have separate reconcilers, because firewalld's commands take seconds, and its
+  // reload flushes iptables meanwhile.
   struct Reconciler {
     uint64_t reconciled = 0;  // the number of declarations that it has handled
     bool needs_recheck = false;

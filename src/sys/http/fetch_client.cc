@@ -88,7 +88,8 @@ Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
     }
     co_return Result<>{};
   };
-  const auto on_process = [&request](int pid) {  // reaped before running(0): never a stranger's pid
+  // Called with 0 right after the process is reaped, so no reused PID is killed.
+  const auto on_process = [&request](int pid) {
     if (!request.cancel) return;
     if (pid)
       request.cancel->on_cancel(&request, [pid] { ::kill(pid, SIGKILL); });

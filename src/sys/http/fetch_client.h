@@ -1,4 +1,5 @@
-// HttpClient on `panal-unpack fetch`: each exchange is a process of its own in an empty folder of its own.
+// Implements HttpClient with `panal-unpack fetch`. Each request runs in its own process, confined to an empty
+// directory.
 #pragma once
 #include "io/entropy.h"
 #include "io/http_client.h"
@@ -8,7 +9,7 @@ namespace panal {
 
 class FetchClient final : public HttpClient {
  public:
-  /// `rooms`: an existing folder for the empty ones.
+  // `sandboxes_dir` must exist. The empty directories are created in it.
   FetchClient(AsioLoop& loop, Entropy& entropy, std::string unpack_path, std::string sandboxes_dir)
       : loop_(loop),
         entropy_(entropy),

@@ -66,7 +66,7 @@ struct HttpParser::State {
   Sink sink;
   std::unique_ptr<BeastParser<true>> request;
   std::unique_ptr<BeastParser<false>> response;
-  bool needs_more = false;  // what is there was not enough to go on with
+  bool needs_more = false;  // The last input ended in the middle of an element.
 };
 
 HttpParser::HttpParser(Kind kind) : state_(std::make_unique<State>()) {
@@ -77,8 +77,8 @@ HttpParser::HttpParser(Kind kind) : state_(std::make_unique<State>()) {
 }
 HttpParser::~HttpParser() = default;
 
-// Beast, once it has seen the last chunk's "0\r\n", must not be asked again before all of "0\r\n\r\n" can be
-// there.
+// Once Beast has seen the last chunk's "0\r\n", it must not be called again until all of "0\r
+// \r\n" has arrived.
 static bool is_partial_last_chunk(std::string_view data) { return data.size() < 5 && data.starts_with('0'); }
 
 template <class P>

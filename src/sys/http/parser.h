@@ -1,5 +1,5 @@
-// HTTP/1.1 message parser over Beast's basic_parser, which stays in one translation unit. Limits: 64 KiB of
-// header, bodies are streamed and never gathered here.
+// An incremental HTTP/1.1 parser that confines Boost.Beast to one translation unit. The header is limited to
+// 64 KiB, and the body is streamed without buffering.
 #pragma once
 #include <functional>
 #include <memory>
@@ -13,9 +13,9 @@
 namespace panal {
 
 struct HttpHead {
-  std::string method, target, reason;  // method and target of a request, reason of a response
+  std::string method, target, reason;  // `reason` is for responses, the others for requests.
   int status = 0;
-  std::vector<std::pair<std::string, std::string>> fields;  // names in lower case
+  std::vector<std::pair<std::string, std::string>> fields;  // Names are lowercase.
   bool keep_alive = true;
   bool upgrade = false;
   bool chunked = false;
@@ -28,10 +28,10 @@ class HttpParser {
   explicit HttpParser(Kind kind);
   ~HttpParser();
 
-  /// Consumes from `data`; returns bytes taken. Body bytes go to `on_body`. Stops after the header so that
-  /// the caller can look.
+  // Parses as much of `data` as possible, passes body bytes to `on_body` and returns the number of bytes
+  // consumed.
   Result<size_t> feed(std::string_view data, const std::function<void(std::string_view)>& on_body);
-  Result<> finish();  // end of stream
+  Result<> finish();  // Call it at EOF.
   bool header_done() const;
   bool done() const;
   HttpHead& head();

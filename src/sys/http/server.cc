@@ -74,10 +74,10 @@ bool parse_target(std::string_view target, HttpRequest& out) {
 
 namespace {
 
-// Bytes read beyond the request head that a hijacker must still see, then the connection itself.
+// A hijacked connection. It first returns the bytes that were read beyond the request header.
 class HijackedStream final : public Stream {
  public:
-  /// `wrote` is told of the first byte that goes out.
+  // `wrote` is set to true at the first write.
   HijackedStream(Stream& inner, std::string buffered, bool* wrote = nullptr)
       : inner_(inner), buffered_(std::move(buffered)), wrote_(wrote) {}
   Task<Result<size_t>> read(std::span<char> buffer) override {
@@ -107,7 +107,7 @@ class Exchange final : public HttpExchange {
       : stream_(stream), buffer_(buffer), parser_(parser) {}
 
   HttpRequest request_;
-  std::string body_;  // decoded body bytes not yet taken
+  std::string body_;  // Decoded body bytes that the handler has not read yet.
   bool started_ = false, chunked_ = false, ended_ = false, hijacked_ = false, broken_ = false,
        closed_ = false;
 
@@ -115,7 +115,8 @@ class Exchange final : public HttpExchange {
   bool has_started() const override { return started_; }
   bool is_closed() const override { return closed_ || broken_; }
 
-  /// Feeds what is buffered, or reads more; false at the end of the body.
+  // Parses buffered input and reads more until body bytes are available. Returns false at the end of the
+  // body.
   Task<Result<bool>> fill_body() {
     const auto on_body =
         std::function<void(std::string_view)>([this](std::string_view data) { body_ += data; });
@@ -247,13 +248,13 @@ class Exchange final : public HttpExchange {
   }
 
   void on_close(std::function<void()> fn) override {
-    CHECK(!started_);  // the head says that the connection will be closed
+    CHECK(!started_);  // The header must announce that the connection will close.
     on_close_ = std::move(fn);
     if (!watching_) watch_.spawn(watch());
     watching_ = true;
   }
 
-  /// Ends the watch by closing the connection; false when there was none.
+  // Closes the connection to stop watching it. Returns false if it was not being watched.
   Task<bool> end_watch() {
     if (!watching_) co_return false;
     on_close_ = nullptr;
@@ -303,9 +304,9 @@ std::string error_body(std::string_view message) {
 static constexpr size_t kMaxDiscardBytes = 1 << 20;
 static constexpr Duration kDiscardTimeout = 10s;
 
-// What is left of a body is read and dropped, so that a client that is still sending comes to read the answer
-// and the connection can go on: closed before, the kernel would take the answer back. With a loop the limit
-// is a time, else a size. False: no end was reached.
+// Reads and discards the rest of the request body. Closing a socket with unread data would reset the
+// connection, and a client that is still sending would lose the response. The limit is a timeout if there is
+// a loop, and a size otherwise. Returns false if the body did not end within it.
 static Task<bool> discard_body(Stream& stream, Exchange& exchange, HttpParser& parser, Loop* loop) {
   std::optional<TimerId> timer;
   if (loop && !parser.done()) timer = loop->call_after(kDiscardTimeout, [&stream] { stream.close(); });
@@ -320,14 +321,14 @@ static Task<bool> discard_body(Stream& stream, Exchange& exchange, HttpParser& p
   co_return ended;
 }
 
-// The body stays in the buffer as it came, for those that pass it on.
+// Only the header is parsed at first, so that a proxy can forward the body as it arrived.
 static std::string_view request_head_of(std::string_view buffer) {
   static constexpr std::string_view kEnd = "\r\n\r\n";
   const size_t end = buffer.find(kEnd);
   return end == std::string_view::npos ? buffer : buffer.substr(0, end + kEnd.size());
 }
 
-// What every HTTP/2 connection begins with (RFC 9113, 3.4); in HTTP/1.1 it is no request.
+// Every HTTP/2 connection starts with this (RFC 9113, 3.4). It is not a valid HTTP/1.1 request.
 static constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 Task<void> serve_http(Stream& stream, std::string remote,
@@ -381,8 +382,9 @@ Task<void> serve_http(Stream& stream, std::string remote,
       co_await exchange.reply(500, error_body("internal error: the request handler sent no response"),
                               "application/json");
     if (exchange.hijacked_ || exchange.broken_ || exchange.closed_) co_return;
-    if (exchange.chunked_ && !exchange.ended_) co_return;  // cut in the middle: the client must see it
-    exchange.expects_continue_ = false;                    // who still waits for leave to send has its answer
+    // The client must see that the response was truncated.
+    if (exchange.chunked_ && !exchange.ended_) co_return;
+    exchange.expects_continue_ = false;  // A client that still waits for 100 Continue has its response.
     const bool is_complete = co_await discard_body(stream, exchange, parser, loop);
     if (!is_complete || !head.keep_alive) co_return;
   }
@@ -407,12 +409,12 @@ Task<void> HttpServer::accept_loop(Listener& listener) {
     if (!fd) {
       if (fd.error().code == Code::kCancelled) co_return;
       log::warn("msg=\"failed to accept a connection\" error=\"{}\"", fd.error().message);
-      co_await loop_.sleep(100ms);  // out of descriptors: wait for some to come back
+      co_await loop_.sleep(100ms);  // Probably out of file descriptors.
       continue;
     }
     if (listener.open_connections >=
         (listener.origin == Origin::kLocal ? kMaxConnections : kMaxRemoteConnections))
-      continue;  // closes it
+      continue;  // This closes the connection.
     scope_.spawn(serve_connection(listener, std::move(*fd), std::move(peer)));
   }
 }

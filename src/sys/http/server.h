@@ -1,5 +1,6 @@
-// HTTP/1.1 server: accepts on any number of listeners, runs `handler` once per exchange, keeps connections
-// alive. Owned by the composition root; stop() closes listeners and connections, join() waits for them.
+// The HTTP/1.1 server of the API. It accepts connections on any number of listeners, keeps them alive, and
+// calls the handler once per request. Its owner calls stop() to close all listeners and connections, and then
+// join().
 #pragma once
 #include <functional>
 #include <list>
@@ -12,12 +13,13 @@
 
 namespace panal {
 
-/// Splits a target into path (version prefix removed), version and query.
+// Splits a request target into the API version, the path and the query.
 bool parse_target(std::string_view target, HttpRequest& out);
 
-/// Serves one connection until it closes. `stream` is closed by whoever owns it. `waiting(true)` when a
-/// request may come, `waiting(false)` when its head is there. `loop`: for time limits; null: none are kept.
-/// `http2` gets a connection that begins with HTTP/2; none: it is refused.
+// serve_http() serves one connection until it ends, but does not close `stream`. It calls `set_idle(true)`
+// while it waits for a request, and `set_idle(false)` when the header has arrived. Without `loop` it enforces
+// no timeouts. `http2` receives a connection that starts with the HTTP/2 preface, which is rejected
+// otherwise.
 using ServeStream = std::function<Task<void>(Stream&)>;
 Task<void> serve_http(
     Stream& stream, std::string remote, const std::function<Task<void>(HttpExchange&)>& handler,
@@ -26,15 +28,15 @@ Task<void> serve_http(
 
 class HttpServer {
  public:
-  static constexpr size_t kMaxConnections = 4096, kMaxRemoteConnections = 1024;  // of one listener
+  static constexpr size_t kMaxConnections = 4096, kMaxRemoteConnections = 1024;  // Per listener.
   static constexpr size_t kMaxHandshakes = 64;
-  static constexpr Duration kHandshakeTimeout = 10s, kHeaderTimeout = 300s;  // both of remote connections
+  static constexpr Duration kHandshakeTimeout = 10s, kHeaderTimeout = 300s;  // For remote connections.
   HttpServer(AsioLoop& loop, std::function<Task<void>(HttpExchange&)> handler, ServeStream http2 = nullptr)
       : loop_(loop), handler_(std::move(handler)), http2_(std::move(http2)) {}
 
   enum class Origin { kLocal, kRemote };
-  /// With a context its connections speak TLS. When more than kMaxHandshakes are under way the oldest is
-  /// given up, so that strangers who connect and say nothing hold nobody up.
+  // With a context, the listener uses TLS. If more than kMaxHandshakes are in progress, the oldest is
+  // aborted, so that idle connections cannot lock out clients.
   void listen(Fd listener, Origin origin, TlsContext tls = nullptr);
   void stop();
   auto join() { return scope_.join(); }

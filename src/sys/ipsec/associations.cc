@@ -19,8 +19,8 @@ static std::string hmac_sha256(const std::string& key, const std::string& text) 
   return {reinterpret_cast<const char*>(out.data()), size};
 }
 
-// Each direction of each pair has a key of its own, since AES-GCM must never see two packets with the same
-// key and number.
+// Each direction of each pair has its own key, because AES-GCM must never reuse a sequence number with the
+// same key.
 static std::string derived_key(const std::string& secret, const std::string& from, const std::string& to) {
   const std::string direction = from + " > " + to;
   const std::string cipher = hmac_sha256(secret, "panal overlay key " + direction);
@@ -29,7 +29,7 @@ static std::string derived_key(const std::string& secret, const std::string& fro
 }
 
 uint32_t spi_of(uint16_t port, uint32_t sender, uint32_t key_number) {
-  constexpr uint32_t kSpiBase = 1u << 31;  // the first 256 are reserved
+  constexpr uint32_t kSpiBase = 1u << 31;  // The first 256 values are reserved.
   const uint32_t network = static_cast<uint32_t>(port - kFirstEncryptedPort) % kEncryptedPorts;
   return kSpiBase | network << 18 | (key_number & 3) << 16 | (sender & 0xffff);
 }

@@ -1,24 +1,24 @@
-// Which security associations (RFC 4301) the packets of an encrypted overlay network need on this node: one
-// for each neighbour, direction and key. Pure.
+// Computes the security associations (RFC 4301) that an encrypted overlay network needs on this node: one for
+// each peer, direction and key. Pure.
 #pragma once
 #include "io/kernel_network.h"
 
 namespace panal::ipsec {
 
 struct Association {
-  std::string from, to;  // addresses of nodes
+  std::string from, to;  // The addresses of the nodes.
   uint32_t spi = 0;
-  std::string key;  // AES-256 and its salt, RFC 4106
+  std::string key;  // The AES-256 key and its salt (RFC 4106).
   auto operator<=>(const Association&) const = default;
 };
 
 constexpr size_t kKeyBytes = 36;
 
-/// Tells a receiver who sends, for which network, with which key.
+// The SPI encodes the network, the sender and the key number.
 uint32_t spi_of(uint16_t port, uint32_t sender, uint32_t key_number);
-/// The one that packets to this node are sent with.
+// Returns the association for packets to the peer.
 Association outgoing_association(const OverlayEncryption& encryption, const OverlayEncryption::Peer& to);
-/// Those that are to be there: what neighbours may send with, and what this node sends with.
+// Returns all associations that must exist: the outgoing one and three incoming ones for each peer.
 std::vector<Association> desired_associations(const OverlayEncryption& encryption);
 
 }  // namespace panal::ipsec

@@ -22,7 +22,7 @@ static bool accepts(const OverlayEncryption& receiver, const Association& packet
   return std::ranges::count(desired_associations(receiver), packet) == 1;
 }
 
-TEST_CASE("who has a key more or less still hears, and is heard") {
+TEST_CASE("nodes that are one key rotation apart can still communicate") {
   for (uint32_t number = 1; number < 9; ++number)
     for (const uint32_t other : {number, number + 1}) {
       const auto a = encryption_for(1, {2, 3}, number), b = encryption_for(2, {1, 3}, other);
@@ -33,7 +33,7 @@ TEST_CASE("who has a key more or less still hears, and is heard") {
   CHECK(!accepts(newer, outgoing_association(older, older.peers[0])));
 }
 
-TEST_CASE("every direction has a key of its own, and a receiver tells all senders apart") {
+TEST_CASE("every direction has its own key, and every sender has a distinct SPI") {
   std::set<std::string> keys;
   std::set<std::pair<std::string, uint32_t>> found;
   size_t count = 0;

@@ -18,9 +18,9 @@ namespace {
 
 constexpr const char* kCipher = "rfc4106(gcm(aes))";
 constexpr uint32_t kTagBits = 128;
-constexpr uint32_t kAllowPriority = 1000, kBlockPriority = 2000;  // priorities: the lower number counts
+constexpr uint32_t kAllowPriority = 1000, kBlockPriority = 2000;  // The lower number wins.
 
-/// A request with its answer, and a list of what there is.
+// A netlink socket for XFRM requests and dumps.
 class Xfrm {
  public:
   static Result<Xfrm> open() {
@@ -93,9 +93,9 @@ xfrm_lifetime_cfg unlimited_lifetime() {
           .hard_use_expires_seconds = 0};
 }
 
-// ---- associations
+// ---- Associations
 
-// No window against repeated packets: a node that was restarted counts from the start.
+// There is no replay window, because a restarted node resets its sequence numbers.
 Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
   TRY(const auto from, netlink::parse_address(a.from));
   TRY(const auto to, netlink::parse_address(a.to));
@@ -148,9 +148,9 @@ Result<std::set<Association>> list_associations(Xfrm& xfrm, uint16_t port) {
   return out;
 }
 
-// ---- policies
+// ---- Policies
 
-/// Packets of one network in one direction: to and from one neighbour, or anybody where the address is empty.
+// Selects the packets of one network in one direction, for one peer or, if `peer` is empty, for all hosts.
 struct Policy {
   uint8_t direction = XFRM_POLICY_OUT;
   std::string peer;
@@ -174,7 +174,7 @@ Result<xfrm_selector> selector_of(const Policy& policy, const std::string& self,
   return out;
 }
 
-/// `spi` 0: whichever of the network's associations.
+// An `spi` of 0 allows any of the network's associations.
 Result<> update_policy(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port,
                        uint32_t spi) {
   netlink::Message message(XFRM_MSG_UPDPOLICY);
@@ -216,7 +216,8 @@ Result<std::map<Policy, InstalledPolicy>> list_policies(Xfrm& xfrm, uint16_t por
     const auto* info = static_cast<const xfrm_userpolicy_info*>(mnl_nlmsg_get_payload(h));
     const xfrm_selector& sel = info->sel;
     if (sel.proto != IPPROTO_UDP || sel.dport != htons(port)) return;
-    if (info->priority != kAllowPriority && info->priority != kBlockPriority) return;  // somebody else's
+    if (info->priority != kAllowPriority && info->priority != kBlockPriority)
+      return;  // It belongs to another program.
     Policy policy{info->dir, "", sel.family};
     InstalledPolicy installed;
     if (sel.prefixlen_s != 0) {
@@ -233,7 +234,7 @@ Result<std::map<Policy, InstalledPolicy>> list_policies(Xfrm& xfrm, uint16_t por
   return out;
 }
 
-/// What stands there, with the association that packets leave by.
+// Returns the policies that must exist, each with the SPI for outgoing packets.
 std::map<Policy, uint32_t> desired_policies(const OverlayEncryption& encryption) {
   std::map<Policy, uint32_t> out;
   for (const uint16_t family : {AF_INET, AF_INET6})
@@ -246,10 +247,10 @@ std::map<Policy, uint32_t> desired_policies(const OverlayEncryption& encryption)
   return out;
 }
 
-/// A kernel that is locked down shows nobody a key.
+// A kernel in lockdown mode reports keys as zeros.
 bool is_hidden(const std::string& key) { return key.find_first_not_of('\0') == std::string::npos; }
 
-/// Does this kernel know the cipher? Tried with an association that nothing uses.
+// Checks that the kernel supports the cipher by adding and removing an unused association.
 Result<> probe_cipher(Xfrm& xfrm, uint16_t port) {
   const Association probe{"127.0.0.1", "127.0.0.2", spi_of(port, 0, 0), std::string(kKeyBytes, '\1')};
   auto added = add(xfrm, probe, port);
@@ -261,7 +262,7 @@ Result<> probe_cipher(Xfrm& xfrm, uint16_t port) {
 
 }  // namespace
 
-// New associations come before packets are sent with them, and old ones go last.
+// New associations are added before the policies that use them, and old ones are removed last.
 Result<bool> reconcile(const OverlayEncryption& encryption) {
   auto opened = Xfrm::open();
   if (!opened)
@@ -278,7 +279,7 @@ Result<bool> reconcile(const OverlayEncryption& encryption) {
                             (installed->key == a.key || is_hidden(installed->key));
     if (!is_current) {
       changed = true;
-      if (installed != before.end()) TRYV(remove(xfrm, *installed));  // of an earlier network at this port
+      if (installed != before.end()) TRYV(remove(xfrm, *installed));  // Of an earlier network on this port.
       TRYV(add(xfrm, a, encryption.port));
     }
     if (installed != before.end()) before.erase(installed);

@@ -22,7 +22,7 @@ static TreeJob job_of(const RootfsView& rootfs) {
   return job;
 }
 
-// The use of the tree ends with the process, even while a client is still to be heard out.
+// Releases the lease when the process exits, even if the client is still sending or receiving.
 static std::function<void(int)> track_process(std::shared_ptr<RootfsLease> lease) {
   return [lease = std::move(lease)](int pid) mutable {
     if (!lease) return;
@@ -35,7 +35,7 @@ static std::function<void(int)> track_process(std::shared_ptr<RootfsLease> lease
   };
 }
 
-// A short answer of one verb.
+// Returns a sink that collects the short output of a command.
 static Sink collect_output(std::string& text, const char* verb) {
   return [&text, verb](std::string_view data) -> Task<Result<>> {
     if (text.size() + data.size() > kMaxOutputBytes)
@@ -58,7 +58,7 @@ Task<Result<std::string>> ConfinedFiles::stat(RootfsView rootfs, std::string pat
 Task<Result<>> ConfinedFiles::read_archive(RootfsView rootfs, std::string path,
                                            std::function<Task<Result<>>(std::string stat)> on_stat,
                                            Sink sink) {
-  std::string stat_line;  // the first line is the path stat, the archive follows
+  std::string stat_line;  // The first line is the path stat, and the archive follows.
   bool has_stat = false;
   const Sink split_stat_line = [&](std::string_view data) -> Task<Result<>> {
     if (has_stat) co_return co_await sink(data);
@@ -132,8 +132,7 @@ static CopyJob copy_job(const CopyRequest& request) {
   return job;
 }
 
-// An empty root in memory, and in it what is copied and, when there is one, what it is copied to. All of it
-// read-only.
+// The job's root is an empty tmpfs with read-only mounts of the source trees and, if there is one, the base.
 static TreeJob trees_of(const CopyRequest& request, const std::string& base) {
   TreeJob job;
   job.read_only = true;

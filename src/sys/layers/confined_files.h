@@ -1,4 +1,4 @@
-// Files on panal-unpack, which sees nothing but the container it works for.
+// Implements RootfsFiles by running panal-unpack, which can see only the files of the one container.
 #pragma once
 #include "io/rootfs_files.h"
 #include "sys/loop/asio_loop.h"

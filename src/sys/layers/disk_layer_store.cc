@@ -30,8 +30,8 @@ DiskLayerStore::DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string roo
                                std::string run_unpack_command)
     : loop_(loop), entropy_(entropy), root_(std::move(root)), unpack_path_(std::move(run_unpack_command)) {}
 
-// Nobody waits for what a killed daemon has left. A full disk has no room for a new folder, so the old one
-// stays.
+// Leftovers of a killed daemon are removed in the background. The ingest directory itself is kept, because a
+// full disk would have no space to recreate it.
 Result<> DiskLayerStore::open() {
   const std::string ingest = root_ + "/ingest";
   std::vector<std::string> leftovers;
@@ -42,7 +42,7 @@ Result<> DiskLayerStore::open() {
   for (const char* dir : {"/blobs/sha256", "/layers", "/ingest"}) {
     const std::string path = root_ + dir;
     TRYV(make_dirs(path, 0711));
-    // Images hold programs that run as root for whoever starts them.
+    // Images contain setuid programs, which other users of the host must not reach.
     if (::chmod(path.c_str(), 0700) != 0) return fail(sys_error(errno, "chmod", path));
   }
   return {};
@@ -60,7 +60,7 @@ Task<Result<std::string>> DiskLayerStore::run_unpack_command(std::vector<std::st
   auto done = co_await run_unpack(loop_, std::move(args), std::move(source), sink);
   if (done) co_return output;
   if (done.error().code != Code::kInvalid)
-    done.error().code = Code::kInternal;  // no client has named these files
+    done.error().code = Code::kInternal;  // These paths did not come from the client.
   co_return fail(done.error());
 }
 
@@ -102,7 +102,7 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
                                                             Source source,
                                                             std::function<void(int64_t)> progress) {
   const std::string dir = layer_dir(number);
-  CO_TRYV(remove_tree(dir));  // files of an earlier attempt must not become part of the layer
+  CO_TRYV(remove_tree(dir));  // Files of an earlier attempt must not become part of the layer.
   CO_TRYV(make_dirs(dir, 0755));
   args.insert(args.begin(), unpack_path_);
   args.push_back(dir);
@@ -121,8 +121,8 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
     done = fail(Code::kInternal, "panal-unpack exited without a result for the layer");
   if (done) co_return StoredLayer{{"", "", "", last.blob, last.blob_size}, {last.digest, last.size}};
   if (done.error().code != Code::kInvalid)
-    done.error().code = Code::kInternal;  // no client has named these files
-  (void)co_await remove_layer(number);    // the next startup removes a layer without a record
+    done.error().code = Code::kInternal;  // These paths did not come from the client.
+  (void)co_await remove_layer(number);    // The next startup removes a layer without a record.
   co_return std::unexpected(done.error());
 }
 
@@ -172,8 +172,7 @@ Result<> DiskLayerStore::adopt_blob(const std::string& file, const std::string& 
 
 Result<> DiskLayerStore::write_blob(const std::string& digest, std::string_view data) {
   if (has_blob(digest)) return {};
-  // Whole or not there for everybody; whether it outlives a crash of the machine, its row tells, as for
-  // layers.
+  // The rename makes the blob appear atomically. As for layers, its record says whether it has been synced.
   const std::string temporary = blob_path(digest) + ".new";
   TRYV(write_file(temporary, data));
   if (::rename(temporary.c_str(), blob_path(digest).c_str()) != 0)
@@ -232,18 +231,17 @@ void DiskLayerStore::unmount_shm(const std::string& dir) {
 
 std::string DiskLayerStore::new_ingest_dir() {
   const std::string dir = root_ + "/ingest/" + hex(entropy_.bytes(8));
-  (void)make_dirs(dir, 0700);  // the first write to the directory reports the failure
+  (void)make_dirs(dir, 0700);  // The first write to the directory reports a failure.
   return dir;
 }
 
 Task<void> DiskLayerStore::remove_ingest_dir(std::string dir) {
   auto work = [dir] { return remove_tree(dir); };
-  (void)co_await blocking(loop_, work, Lane::kLong);  // open() removes what is left
+  (void)co_await blocking(loop_, work, Lane::kLong);  // open() removes what is left.
 }
 
-// A folder that the kernel makes in a mount's work folder says that what it wrote may not be on the disk. It
-// is there still after the mount's own end; after a crash of the machine the container is removed and its
-// folder is not mounted any more.
+// The kernel creates this directory for a volatile mount and refuses to mount again while it exists. Removing
+// it is safe, because such a container is removed after a host crash and never mounted again.
 static constexpr const char* kVolatileMarker = "/work/work/incompat/volatile";
 
 static constexpr std::string_view kVolatileOption = ",volatile";
@@ -258,7 +256,7 @@ static Result<> mount_overlay(const std::string& dir, std::string options, bool 
       inside.st_dev != outside.st_dev)
     return {};
   TRYV(remove_tree(dir + kVolatileMarker));
-  // Overlayfs writes as who has mounted it: somebody whom the map knows.
+  // overlayfs writes with the credentials of the mounting user, who must exist in the ID map.
   const ScopedFsUser mapped(id_map.root_uid(), id_map.root_gid());
   const auto try_mount = [&] {
     return ::mount("overlay", merged.c_str(), "overlay", 0, options.c_str()) == 0;
@@ -266,7 +264,7 @@ static Result<> mount_overlay(const std::string& dir, std::string options, bool 
   if (!is_durable) {
     const std::string durable_options = std::exchange(options, options + std::string(kVolatileOption));
     if (try_mount()) return {};
-    options = durable_options;  // Linux 5.10 knows that word
+    options = durable_options;  // The option needs Linux 5.10.
   }
   if (!try_mount()) return fail(sys_error(errno, "mount overlay", merged));
   return {};
@@ -280,7 +278,7 @@ Task<Result<>> DiskLayerStore::mount_rootfs(std::string dir, std::vector<int64_t
   std::string lower = exists(dir + "/init") ? visible_path(dir + "/init") : "";
   for (auto it = layers.rbegin(); it != layers.rend(); ++it)
     lower += (lower.empty() ? "" : ":") + visible_path(layer_dir(*it));
-  if (lower.empty()) {  // an image without layers: an empty lower directory
+  if (lower.empty()) {  // overlayfs needs a lower directory, even for an image without layers.
     CO_TRYV(make_dirs(dir + "/empty", 0755));
     lower = visible_path(dir + "/empty");
   }
@@ -302,7 +300,7 @@ Task<Result<>> DiskLayerStore::mount_layers(std::string dir, std::string lower, 
     const std::string options = "lowerdir=" + lower + upper;
     if (options.size() + kVolatileOption.size() < kMaxMountOptionsBytes)
       return mount_overlay(dir, options, durability == Durability::kDurable, map);
-    std::vector<Fd> lower_fds;  // the page that the kernel takes has room for short names of many layers
+    std::vector<Fd> lower_fds;  // Mount options must fit in one page, so use the shorter /proc/self/fd paths.
     std::string short_paths;
     for (const auto& path : split(lower, ':')) {
       lower_fds.emplace_back(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
@@ -317,8 +315,8 @@ Task<Result<>> DiskLayerStore::mount_layers(std::string dir, std::string lower, 
   co_return co_await blocking(loop_, work);
 }
 
-// In the pool: the kernel forces the whole disk's changes out first (a kVolatile one's not), which takes
-// seconds where others write much.
+// Call it on the thread pool. Unless the mount is volatile, the kernel first syncs the whole filesystem,
+// which can take seconds.
 static Result<> unmount_overlay(const std::string& dir) {
   if (::umount2((dir + "/merged").c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
     return fail(sys_error(errno, "umount", dir));
@@ -332,7 +330,7 @@ Task<Result<>> DiskLayerStore::unmount_rootfs(std::string dir) {
 
 Task<Result<>> DiskLayerStore::remove_rootfs(std::string dir) {
   auto work = [dir] {
-    (void)unmount_overlay(dir);  // remove_tree() fails if the mount is still there
+    (void)unmount_overlay(dir);  // remove_tree() fails if the mount is still there.
     return remove_tree(dir);
   };
   co_return co_await blocking(loop_, work, Lane::kLong);
@@ -359,14 +357,14 @@ Result<std::string> DiskLayerStore::make_dir_in_root(const std::string& root, co
   return path_of(fd);
 }
 
-// A copy that was cut short must not pass for a volume with data of its own: while it lasts a file stands
-// beside the target.
+// A marker file exists next to the volume during the copy, so that an interrupted copy is not mistaken for
+// the user's data.
 static std::string copy_marker_path(const std::string& target) {
   const size_t slash = target.rfind('/');
   return target.substr(0, slash + 1) + ".filling-" + target.substr(slash + 1);
 }
 
-// A mark that stays would make the next start delete the volume's data.
+// A marker that remains would make the next start delete the volume's data.
 static Result<> remove_marker(const std::string& marker) {
   if (::unlink(marker.c_str()) != 0) return fail(sys_error(errno, "unlink", marker));
   return {};
@@ -397,11 +395,11 @@ Task<Result<>> DiskLayerStore::populate_if_empty(std::string root, std::string p
   if (!std::filesystem::is_empty(target, error) || error) co_return Result<>{};
   CO_TRY(const Fd root_fd, open_root(root));
   if (!open_in_root(root_fd.get(), path, O_PATH | O_DIRECTORY))
-    co_return Result<>{};  // the image has nothing there
+    co_return Result<>{};  // The image has no such directory.
 
   CO_TRYV(write_file(marker, ""));
   const auto copied = co_await run_unpack_command({"populate", root, path, target}, {});
-  // If the partial copy cannot be removed, the mark stays, and the next start tries again.
+  // If the partial copy cannot be removed, the marker remains, and the next start tries again.
   if (copied || co_await blocking(loop_, clear, Lane::kLong)) CO_TRYV(remove_marker(marker));
   if (!copied)
     co_return fail(Code::kInternal, "copy " + path + " into the volume: " + copied.error().message);
@@ -410,7 +408,7 @@ Task<Result<>> DiskLayerStore::populate_if_empty(std::string root, std::string p
 
 std::string DiskLayerStore::sha256(std::string_view data) const { return "sha256:" + sha256_hex(data); }
 
-// Each level that is open takes a descriptor; what a hostile container has made deeper is not counted.
+// Each open level needs a file descriptor, so files that a container has nested more deeply are not counted.
 static constexpr int kMaxWalkDepth = 1000;
 
 Task<int64_t> DiskLayerStore::disk_usage(std::string dir) {

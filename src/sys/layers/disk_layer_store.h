@@ -1,7 +1,8 @@
-// Layers on a local disk. Layout below the data root:
-//   blobs/sha256/<hex>   content store (OCI layout)      layers/<n>/   unpacked layers, overlayfs lower
-//   directories ingest/<id>/         unfinished work, emptied at start
-// Archives are opened only by panal-unpack, a process of its own.
+// Implements LayerStore on the local disk. Archives are opened only by the sandboxed program panal-unpack.
+// The layout below the data root is:
+//   blobs/sha256/<hex>  The content store, as in the OCI image layout.
+//   layers/<n>/         Unpacked layers, which are overlayfs lower directories.
+//   ingest/<id>/        Work in progress, which is removed at startup.
 #pragma once
 #include <set>
 
@@ -15,9 +16,9 @@ namespace panal {
 class DiskLayerStore final : public LayerStore {
  public:
   DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root, std::string run_unpack_command);
-  /// Makes the folders and clears unfinished ingests.
+  // Creates the directories and removes unfinished ingests.
   Result<> open();
-  /// After open(): how owners appear where kMapped is asked for. `dir`: a folder for that, made new.
+  // Sets the ID map for IdMapping::kMapped. Call it after open(). It creates its mounts in `dir`.
   Result<> map_ids(const IdMap& id_map, const std::string& dir);
 
   Task<Result<std::vector<ArchiveFile>>> open_archive(Source source, std::string ingest_dir) override;
@@ -61,11 +62,11 @@ class DiskLayerStore final : public LayerStore {
   Task<int64_t> disk_usage(std::string dir) override;
 
  private:
-  /// `words`: a verb of the helper and what it takes before the layer's folder.
+  // `args` are the panal-unpack command and the arguments that precede the layer's directory.
   Task<Result<StoredLayer>> unpack_into_layer(std::vector<std::string> args, int64_t number, Source source,
                                               std::function<void(int64_t)> progress);
   Task<Result<>> populate_if_empty(std::string root, std::string path, std::string target);
-  /// Runs the helper, feeding `source` to its standard input; its standard output comes back.
+  // Runs panal-unpack with `source` as its standard input, and returns its standard output.
   Task<Result<std::string>> run_unpack_command(std::vector<std::string> args, Source source);
   const IdMap& id_map_for(IdMapping mapping) const;
   Task<Result<>> mount_layers(std::string dir, std::string lower, Durability durability, IdMapping mapping);
@@ -74,8 +75,8 @@ class DiskLayerStore final : public LayerStore {
   Entropy& entropy_;
   std::string root_, unpack_path_;
   IdMap id_map_;
-  std::string mapped_root_;           // the data root with owners mapped
-  std::set<std::string> populating_;  // targets of copy_up() in progress
+  std::string mapped_root_;           // The data root with mapped owners.
+  std::set<std::string> populating_;  // The targets of copy_up() calls in progress.
   Event populated_;
 };
 

@@ -1,3 +1,4 @@
+// Computes and verifies the SHA-256 digests of blobs with OpenSSL.
 #include <fcntl.h>
 #include <openssl/evp.h>
 

@@ -1,6 +1,6 @@
-// The data root seen with containers' users as owners (userns-remap): one mount of it with an id map, in a
-// folder that only root may enter, since through it those users are root's equals. Overlays of mapped
-// containers lie on it, so nothing on the disk is changed.
+// Implements userns-remap with one ID-mapped mount of the data root. The overlays of remapped containers are
+// built on that mount, so no owner changes on disk. Only root may enter its directory, because the mount
+// gives the remapped users root's access.
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -31,8 +31,8 @@ static Result<> mount_mapped(const std::string& source, const std::string& user_
 
 Result<> DiskLayerStore::map_ids(const IdMap& ids, const std::string& dir) {
   const std::string user = dir + "/user", view = dir + "/view";
-  TRYV(
-      unmount(view));  // of an earlier daemon, perhaps with another map; containers keep what they have of it
+  // An earlier daemon may have used another map. Running containers keep their mounts.
+  TRYV(unmount(view));
   TRYV(unmount(user));
   if (ids.empty()) return {};
   TRYV(make_dirs(dir, 0700));

@@ -1,5 +1,4 @@
-// Mounts that volumes need: a device or server that the local driver's options name, and folders inside
-// volumes.
+// The mounts that volumes need: the device or share in the local driver's options, and subpaths of volumes.
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -15,7 +14,7 @@ namespace {
 
 struct MountOptions {
   unsigned long flags = 0, propagation = 0;
-  std::string data;  // what the file system itself understands
+  std::string data;  // The filesystem-specific options.
 };
 
 MountOptions parse_options(const std::string& text) {
@@ -80,8 +79,8 @@ std::string without_password(std::string data) {
 
 }  // namespace
 
-// The kernel's network file systems take numbers only ("addr=..."); mount(8)'s helpers, which look names up,
-// are not asked. Text as Docker's.
+// The kernel's network filesystems accept only a numeric "addr=", and the mount(8) helpers that resolve names
+// are not used. The error message is Docker's.
 static Result<> resolve_address(const std::string& type, std::string& data) {
   if (!type.starts_with("nfs") && type != "cifs") return {};
   std::string out;
@@ -102,7 +101,7 @@ Task<Result<>> DiskLayerStore::mount_device(std::string device, std::string type
   const auto work = [&]() -> Result<> {
     MountOptions parsed = parse_options(options);
     TRYV(resolve_address(type, parsed.data));
-    TRYV(unmount(target));  // left over from an earlier run of the daemon
+    TRYV(unmount(target));  // An earlier daemon process may have left it mounted.
     if (::mount(device.c_str(), target.c_str(), type.c_str(), parsed.flags, parsed.data.c_str()) != 0)
       return fail(
           sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(parsed.data)));
@@ -111,7 +110,7 @@ Task<Result<>> DiskLayerStore::mount_device(std::string device, std::string type
     if ((needs_remount && ::mount("", target.c_str(), "", parsed.flags | MS_REMOUNT, nullptr) != 0) ||
         (parsed.propagation && ::mount("", target.c_str(), "", parsed.propagation, nullptr) != 0)) {
       auto error = sys_error(errno, "mount " + device + ":" + target);
-      (void)unmount(target);  // the mount has already failed, so no container uses it
+      (void)unmount(target);  // The mount has failed, so no container uses it.
       return fail(std::move(error));
     }
     return {};

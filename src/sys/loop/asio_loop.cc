@@ -12,7 +12,7 @@ namespace panal {
 
 struct ThreadPool {
   explicit ThreadPool(size_t max_threads) : max_threads(max_threads) {}
-  const size_t max_threads;  // threads; they come when there is work for them
+  const size_t max_threads;  // Threads are started on demand.
   std::mutex mutex;
   std::condition_variable wake;
   std::deque<std::function<void()>> jobs;

@@ -1,5 +1,5 @@
-// The daemon's Loop on Asio: one io_context on one thread, and a few more for work that blocks.
-// Built and run by the composition root; stop() may be called from the loop's thread only.
+// Implements Loop with one Asio io_context on one thread, and a thread pool for each Lane. stop() may be
+// called only on the loop's thread.
 #pragma once
 #include <memory>
 

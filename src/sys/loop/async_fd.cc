@@ -23,7 +23,7 @@ struct AsyncFd::State {
   State(AsioLoop& l, int fd) : loop(l), descriptor(context_of(l).io) {
     boost::system::error_code error;
     descriptor.assign(fd, error);
-    if (error) {  // a regular file, or no descriptor at all: never ready
+    if (error) {  // A regular file or an invalid descriptor is never ready.
       if (fd >= 0) ::close(fd);
       is_closed = true;
     }
@@ -48,7 +48,8 @@ void AsyncFd::close() {
   state_->descriptor.close(ignored);
 }
 
-// The handler keeps the state alive; a timer races the readiness and the first of both wins.
+// The readiness handler and the timer race, and the first one resumes the coroutine. Both keep the state
+// alive.
 template <class State>
 static Task<AsyncFd::Ready> wait_ready(std::shared_ptr<State> state,
                                        asio::posix::stream_descriptor::wait_type type,
@@ -108,7 +109,7 @@ Task<void> AsyncFd::wait_for_hangup() {
         Ready::kClosed)
       co_return;
     if (::poll(&poll_request, 1, 0) == 0)
-      co_await state_->loop.sleep(1s);  // urgent data, which nobody here reads, wakes too
+      co_await state_->loop.sleep(1s);  // Unread urgent data also causes a wakeup.
   }
 }
 
@@ -118,7 +119,7 @@ Task<Result<size_t>> FdStream::read(std::span<char> buffer) {
     const ssize_t n = ::read(fd_.get(), buffer.data(), buffer.size());
     if (n >= 0) co_return static_cast<size_t>(n);
     if (errno == EINTR) continue;
-    if (errno == EIO) co_return size_t{0};  // a pty whose other side is gone
+    if (errno == EIO) co_return size_t{0};  // The other side of a terminal was closed.
     if (errno != EAGAIN) co_return fail(sys_error(errno, "read"));
     const auto ready = co_await fd_.readable();
     if (ready != AsyncFd::Ready::kYes) co_return fail(Code::kCancelled, "read: closed");
@@ -158,7 +159,8 @@ static sockaddr_un unix_address(const std::string& path) {
   return address;
 }
 
-// A socket path longer than sun_path is reached through /proc/self/fd of its folder.
+// A socket path that does not fit in sun_path is reached through a descriptor of its directory in
+// /proc/self/fd.
 static Result<std::pair<std::string, Fd>> short_path(const std::string& path) {
   if (path.size() < sizeof(sockaddr_un::sun_path)) return std::pair{path, Fd()};
   const size_t slash = path.rfind('/');

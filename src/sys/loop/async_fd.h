@@ -1,5 +1,5 @@
-// AsyncFd: readiness of one non-blocking descriptor on the loop. FdStream: a Stream over it (sockets, fifos,
-// ptys).
+// Non-blocking I/O on the event loop. AsyncFd waits until a file descriptor is ready, and FdStream is a
+// Stream on a socket, FIFO or terminal. The functions open and accept sockets.
 #pragma once
 #include <memory>
 #include <optional>
@@ -19,12 +19,12 @@ class AsyncFd {
 
   int get() const;
   enum class Ready { kYes, kTimeout, kClosed };
-  /// One waiter per direction at a time.
+  // Each direction may have only one waiter at a time.
   Task<Ready> readable(std::optional<Duration> timeout = std::nullopt);
   Task<Ready> writable(std::optional<Duration> timeout = std::nullopt);
-  /// Returns when the other side is gone in both directions, broken, or this one closed.
+  // Returns when the peer has closed both directions, the connection has failed, or close() was called.
   Task<void> wait_for_hangup();
-  /// Cancels waits (they see kClosed) and refuses new ones; the descriptor is closed at once.
+  // Closes the descriptor immediately. Pending and later waits return kClosed.
   void close();
   bool is_closed() const;
 
@@ -47,18 +47,18 @@ class FdStream final : public Stream {
   AsyncFd fd_;
 };
 
-/// Listening sockets. Unix: removes a stale socket file, sets `mode`, group by name where it exists.
+// Replaces a stale socket file, and sets the socket's `mode` and `group`.
 Result<Fd> listen_unix(const std::string& path, int mode, const std::string& group);
 Result<Fd> listen_tcp(const std::string& host, uint16_t port);
 Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer);
-/// The numbers of a name or number; blocks.
+// Returns the IP addresses of a host name or address. It blocks.
 Result<std::vector<std::string>> resolve_host(const std::string& host);
 Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout);
-/// `type`: SOCK_STREAM and the like. With SOCK_NONBLOCK a listener whose queue is full is kUnavailable;
-/// without it is waited for, without end.
+// `type` is a socket type such as SOCK_STREAM. If the listener's backlog is full, the call fails with
+// kUnavailable if `type` has SOCK_NONBLOCK, and blocks otherwise.
 Result<Fd> connect_unix(const std::string& path, int type);
 
-/// Resolves when the process behind `pid` has ended (pidfd); the exit status is left to whoever waits for it.
+// Waits on a pidfd until the process has exited. It does not reap the process.
 Task<Result<>> wait_pid(AsioLoop& loop, int pid, std::optional<Duration> timeout = std::nullopt);
 
 }  // namespace panal

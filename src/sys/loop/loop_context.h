@@ -1,4 +1,4 @@
-// Internal to sys/loop: the Asio objects behind AsioLoop.
+// The Asio objects behind AsioLoop. Only sys/loop includes this header.
 #pragma once
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>

@@ -1,4 +1,4 @@
-// LocalListener on a unix socket.
+// Implements LocalListener on a Unix socket.
 #pragma once
 #include <list>
 
@@ -25,7 +25,7 @@ class UnixListener final : public LocalListener {
   Scope scope_;
 };
 
-/// ListenLocal (io/stream.h) on `loop`.
+// Returns a ListenLocal function that creates listeners on `loop`.
 ListenLocal unix_listener_factory(AsioLoop& loop);
 
 }  // namespace panal

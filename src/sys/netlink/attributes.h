@@ -1,4 +1,4 @@
-// Loops over netlink attributes that C++ accepts (libmnl's macros assign void*).
+// Iterates over netlink attributes. libmnl's own macros do not compile as C++.
 #pragma once
 #include <libmnl/libmnl.h>
 

@@ -1,4 +1,5 @@
-// Requests to the kernel as rtnetlink has them, and addresses in their bytes. Include in .cc files only.
+// Builds netlink request messages, and converts IP and MAC addresses to their binary form. Include it only in
+// .cc files.
 #pragma once
 #include <arpa/inet.h>
 #include <libmnl/libmnl.h>
@@ -48,7 +49,7 @@ inline std::string format_mac(const uint8_t* b) {
   return text;
 }
 
-/// Of whoever has this IPv4 address in the mesh.
+// Returns the MAC address that belongs to an IPv4 address in the mesh.
 inline std::string mesh_mac(const std::string& address) {
   std::array<uint8_t, 6> bytes{0x02, 0x42};
   ::inet_pton(AF_INET, address.c_str(), &bytes[2]);

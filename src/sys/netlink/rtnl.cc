@@ -35,7 +35,7 @@ Result<NamespaceGuard> NamespaceGuard::enter(const std::string& path) {
 
 NamespaceGuard::~NamespaceGuard() {
   if (original_ && ::setns(original_.get(), CLONE_NEWNET) != 0)
-    std::abort();  // a thread lost in a namespace must not go on
+    std::abort();  // A pool thread must not continue in the wrong namespace.
 }
 
 bool is_namespace(const std::string& path) {
@@ -336,7 +336,7 @@ Result<std::vector<std::string>> Rtnl::addresses(const std::string& name) {
   TRYV(dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(h));
     if (body->ifa_index != wanted || body->ifa_scope >= RT_SCOPE_LINK) return;
-    std::string local, address;  // where both are there, the second is the other end's
+    std::string local, address;  // If both are present, `address` is the peer's.
     each_attribute(h, sizeof(ifaddrmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == IFA_LOCAL) local = address_text(a, body->ifa_family);
       if (mnl_attr_get_type(a) == IFA_ADDRESS) address = address_text(a, body->ifa_family);

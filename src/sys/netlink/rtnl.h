@@ -1,6 +1,6 @@
-// Links, addresses, routes, neighbours by raw rtnetlink (rtnetlink(7), linux/if_link.h) in the network
-// namespace of the calling thread. Blocking: used on the loop's pool. Every call makes things so: "already
-// there" and "already gone" are success.
+// Configures links, addresses, routes and neighbors through rtnetlink(7), in the calling thread's network
+// namespace. The calls block, so they run on the thread pool. They are idempotent: adding what exists and
+// removing what does not are successes.
 #pragma once
 #include <sys/socket.h>
 
@@ -17,7 +17,8 @@ struct nlmsghdr;
 
 namespace panal {
 
-/// Moves the calling thread into a network namespace until it is destroyed. Pool threads only.
+// Moves the calling thread into a network namespace until the guard is destroyed. Use it only on pool
+// threads.
 class NamespaceGuard {
  public:
   static Result<NamespaceGuard> enter(const std::string& path);
@@ -26,12 +27,12 @@ class NamespaceGuard {
 
  private:
   explicit NamespaceGuard(Fd original) : original_(std::move(original)) {}
-  Fd original_;  // empty: nothing to restore
+  Fd original_;  // Invalid if there is nothing to restore.
 };
 
-/// Does the file hold a namespace? A plain file is what a reboot leaves of one.
+// Returns whether a namespace is mounted on the file. After a reboot, only a plain file remains.
 bool is_namespace(const std::string& path);
-/// "net/ipv4/ip_forward" in the calling thread's namespace.
+// Sets a key such as "net/ipv4/ip_forward" in the calling thread's namespace.
 Result<> sysctl(const std::string& key, const std::string& value);
 /// Sets net.ipv6.conf.INTERFACE.KEY. Does nothing if the kernel or the interface has no IPv6.
 Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value);
@@ -39,13 +40,14 @@ Result<> create_net_namespace(const std::string& path);
 Result<> remove_net_namespace(const std::string& path);
 
 struct Route {
-  std::string destination;  // CIDR, empty: default
+  std::string destination;  // CIDR; empty for the default route.
   std::string via, device;
   uint32_t table = 254, metric = 0;
   bool onlink = false, unreachable = false, link_scope = false;
 };
 
-/// What comes from there (CIDR) and bears the mark goes by that table; empty and 0: whatever does.
+// Routes packets from `source` (CIDR) that have `mark` by `table`. An empty source or a mark of 0 matches all
+// packets.
 struct PolicyRule {
   std::string source;
   uint32_t mark = 0, table = 0;
@@ -58,9 +60,9 @@ struct FdbEntry {
 
 struct LinkInfo {
   std::string name;
-  std::string kind;  // "bridge", "macvlan"; empty for hardware
+  std::string kind;  // Such as "bridge" or "macvlan"; empty for hardware.
   uint32_t index = 0, master = 0, group = 0;
-  bool is_isolated = false;  // as a port of a bridge
+  bool is_isolated = false;  // As a bridge port.
 };
 /// Reads an RTM_NEWLINK or RTM_DELLINK message.
 LinkInfo parse_link(const nlmsghdr* message);
@@ -71,26 +73,26 @@ class Rtnl {
   Rtnl(Rtnl&& other) noexcept;
   ~Rtnl();
 
-  /// 0: no such interface.
+  // Returns 0 if there is no such interface.
   int index(const std::string& name);
   Result<> add_bridge(const std::string& name, uint32_t group, int mtu);
-  /// veth pair: `name` here, `peer` born in the namespace behind `peer_ns`.
+  // Creates a veth pair, with `name` in this namespace and `peer` in the namespace of the descriptor
+  // `peer_ns`.
   Result<> add_veth(const std::string& name, const std::string& peer, int peer_ns,
                     const std::string& peer_mac, int mtu, const std::string& master);
-  /// VXLAN device whose socket stays in this namespace, born here and moved to `target_ns`.
+  // Creates a VXLAN device. Its socket stays in this namespace even if the device is moved.
   Result<> add_vxlan(const std::string& name, uint32_t vni, uint16_t port, const std::string& local,
                      bool proxy, const std::string& mac);
-  /// Leads nowhere.
   Result<> add_dummy(const std::string& name);
   Result<> add_vlan(const std::string& name, const std::string& parent, int id);
-  /// An interface that shares `parent`, born in the namespace behind `ns`. `mtu` 0: the parent's. Linux 6.1
-  /// refuses a name that an interface of this namespace has.
+  // These create a subinterface of `parent` in the namespace of the descriptor `ns`. An `mtu` of 0 means the
+  // parent's. Linux 6.1 rejects a name that also exists in this namespace.
   Result<> add_macvlan(const std::string& name, const std::string& parent, int ns, uint32_t mode,
                        const std::string& mac, int mtu);
   Result<> add_ipvlan(const std::string& name, const std::string& parent, int ns, uint16_t mode,
                       uint16_t flags, int mtu);
   Result<> move(const std::string& name, int ns, const std::string& new_name);
-  /// Of an interface that is down.
+  // The interface must be down.
   Result<> rename(const std::string& name, const std::string& new_name);
   Result<> remove(const std::string& name);
   /// An alternative name works wherever the kernel looks an interface up by name.
@@ -114,16 +116,16 @@ class Rtnl {
   Result<> set_fdb(const std::string& name, const std::string& mac, const std::string& destination);
   Result<> remove_fdb(const std::string& name, const std::string& mac, const std::string& destination);
   Result<std::set<FdbEntry>> fdb(const std::string& name);
-  /// Permanent neighbours: address -> MAC.
+  // Returns the MAC addresses of the permanent neighbors, by IP address.
   Result<std::map<std::string, std::string>> neighbors(const std::string& name);
-  /// Destinations of the main table's IPv4 routes, in CIDR form, default left out.
+  // Returns the destinations of the main table's IPv4 routes in CIDR form, without the default route.
   Result<std::vector<std::string>> routes();
   Result<std::vector<std::string>> routes_through(const std::string& name, int family = AF_INET);
   Result<std::vector<std::string>> link_names(const std::string& prefix);
   Result<std::vector<LinkInfo>> list_links();
-  /// What it is ("bridge", "macvlan"), by name; an interface of the hardware has no kind.
+  // Returns the kind of each link by name, as in LinkInfo::kind.
   Result<std::map<std::string, std::string>> link_kinds();
-  /// CIDR, of both families, those that only count on the link left out.
+  // Returns the IPv4 and IPv6 addresses in CIDR form, without link-local ones.
   Result<std::vector<std::string>> addresses(const std::string& name);
 
  private:

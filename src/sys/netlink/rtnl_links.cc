@@ -1,4 +1,4 @@
-// Links: made, changed and removed. What stands on them is in rtnl.cc.
+// The methods of Rtnl that create, change and remove links. Addresses, routes and neighbors are in rtnl.cc.
 #include <linux/if_bridge.h>
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
@@ -13,7 +13,7 @@ namespace panal {
 
 using namespace netlink;
 
-// What a link is, and what only its kind knows.
+// Adds the link's kind and the attributes that are specific to it.
 template <class F>
 static void put_kind(Message& message, const char* kind, F put_data) {
   nlattr* info = mnl_attr_nest_start(message.header, IFLA_LINKINFO);
@@ -47,7 +47,7 @@ Result<> Rtnl::add_veth(const std::string& name, const std::string& peer, int pe
   if (!master.empty()) mnl_attr_put_u32(message.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
   put_kind(message, "veth", [&] {
     nlattr* peer_info = mnl_attr_nest_start(message.header, VETH_INFO_PEER);
-    message.body<ifinfomsg>();  // the peer cannot be up before it is connected: its namespace does that
+    message.body<ifinfomsg>();  // The peer is brought up later, in its own namespace.
     mnl_attr_put_strz(message.header, IFLA_IFNAME, peer.c_str());
     mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
     mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(peer_ns));

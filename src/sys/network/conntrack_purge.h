@@ -1,4 +1,4 @@
-// Forgetting, some time later, where packets went by earlier rules.
+// A delayed second purge of conntrack entries after a change of NAT rules.
 #pragma once
 #include <set>
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace panal {
 
-/// A packet that was on its way while the rules changed may have left an entry behind, which would hold its
-/// connection to where nobody answers.
+// A packet that was in flight while the rules changed may have created an entry that pins its connection to a
+// removed endpoint.
 Task<void> purge_conntrack_later(Loop& loop, std::string ns_path, std::set<std::string> addresses);
 
 }  // namespace panal

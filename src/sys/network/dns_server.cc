@@ -1,5 +1,5 @@
-// The DNS listener of a container: UDP and TCP at 127.0.0.11 in its namespace, at ports that rules there show
-// as 53; answers by the engine.
+// The DNS server of a container. It listens on UDP and TCP at 127.0.0.11 in the container's namespace, on
+// ports that nftables rules present as port 53. The engine supplies the responses.
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -27,7 +27,7 @@ struct LinuxNetwork::DnsServer {
 
 static constexpr int kMaxDnsInFlight = 256;
 
-// Over TCP a message's length goes before it.
+// Over TCP, each message is preceded by its length.
 static std::string add_length_prefix(const std::string& message) {
   std::string out = {static_cast<char>(message.size() >> 8), static_cast<char>(message.size())};
   return out + message;
@@ -165,7 +165,7 @@ Task<void> LinuxNetwork::dns_tcp(std::shared_ptr<DnsServer> server) {
   for (;;) {
     auto fd = co_await accept_fd(server->tcp, nullptr);
     if (!fd && server->tcp.is_closed()) co_return;
-    if (!fd) {  // no descriptor left, say
+    if (!fd) {  // Probably out of file descriptors.
       co_await loop_.sleep(100ms);
       continue;
     }
@@ -195,7 +195,7 @@ Task<void> LinuxNetwork::dns_connection(std::shared_ptr<DnsServer> server, Fd fd
   --server->in_flight;
 }
 
-// ---- forwarding to upstream servers
+// ---- Forwarding to upstream servers
 
 static Result<sockaddr_storage> server_address(const std::string& server, socklen_t& length) {
   sockaddr_storage out{};
@@ -287,8 +287,8 @@ Task<Result<std::string>> LinuxNetwork::forward_dns(std::string query, std::vect
                                                     : co_await query_udp(loop_, query, server, 2s);
     if (!response) continue;
     const int code = (*response)[3] & 15;
-    if (code != 2 && code != 5)
-      co_return std::move(*response);  // SERVFAIL and REFUSED: the next one may know
+    // After SERVFAIL or REFUSED, try the next server.
+    if (code != 2 && code != 5) co_return std::move(*response);
     if (!refusal) refusal = std::move(*response);
   }
   if (refusal) co_return std::move(*refusal);

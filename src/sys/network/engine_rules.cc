@@ -1,5 +1,5 @@
-// The node's own rules: bridges and published ports in the table inet engine, and their repair after another
-// program has changed them. HostFirewall handles the tables of other programs.
+// Maintains the rules for bridges and published ports in the table "inet engine", and repairs them after
+// another program has changed them. HostFirewall handles the tables of other programs.
 #include <net/if.h>
 #include <sys/ioctl.h>
 #include <sys/random.h>
@@ -29,7 +29,7 @@ using nft::Transaction;
 
 static const nft::TableName kEngineTable{Family::kInet, "engine"}, kIsolationTable{Family::kBridge, "engine"};
 static constexpr Duration kRepairInterval =
-    200ms;  // who fights over our tables does not get all of a processor
+    200ms;  // Bounds the CPU use if another program keeps interfering.
 
 static bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
 
@@ -53,7 +53,7 @@ std::vector<std::string> LinuxNetwork::warnings() {
   return out;
 }
 
-// ---- loading and guarding
+// ---- Loading and repair
 
 Task<Result<>> LinuxNetwork::run_nft(std::string ns_path, std::string text) {
   std::shared_ptr<RulesWatch> watch;
@@ -65,7 +65,7 @@ Task<Result<>> LinuxNetwork::run_nft(std::string ns_path, std::string text) {
   auto output = co_await run_program(loop_, argv, std::move(text), 60s);
   if (watch) {
     --watch->pending_loads;
-    // Changes to our tables were our own.
+    // The changes to Panal's tables came from this load.
     if (!watch->fd.is_closed() && nft::read_changes(watch->fd.get(), watch->tables).other_chains_changed &&
         watch == node_watch_)
       firewall_->recheck();
@@ -90,7 +90,7 @@ Task<Result<std::shared_ptr<LinuxNetwork::RulesWatch>>> LinuxNetwork::watch_rule
 
 Task<void> LinuxNetwork::watch_loop(std::shared_ptr<RulesWatch> watch) {
   bool needs_repair = false;
-  MonoTime next_log_at{};  // who fights over our tables does not fill the log
+  MonoTime next_log_at{};  // Limits the log rate if another program keeps interfering.
   while (!watch->fd.is_closed()) {
     if (!needs_repair && co_await watch->fd.readable() == AsyncFd::Ready::kClosed) co_return;
     const nft::RulesetChanges changes = nft::read_changes(watch->fd.get(), watch->tables);
@@ -111,11 +111,12 @@ Task<void> LinuxNetwork::watch_loop(std::shared_ptr<RulesWatch> watch) {
         log::warn("msg=\"restored firewall rules that another program changed\" namespace={}", where);
         next_log_at = loop_.now() + 10s;
       }
-      // What is lost here was told of our own loading. Taken for damage, it would make us load for ever.
+      // An overflow here is caused by the reload itself. Treating it as damage would reload forever.
       const nft::RulesetChanges new_changes = nft::read_changes(watch->fd.get(), watch->tables);
       needs_repair = !done || new_changes.own_tables_changed;
       if (new_changes.other_chains_changed && watch == node_watch_) firewall_->recheck();
-      // Taken away once more while we loaded, where its notification counted as ours?
+      // A table that was deleted again during the reload went unnoticed, because the reload discards its
+      // notifications.
       auto tables_exist = [watch]() -> bool {
         auto ns = NamespaceGuard::enter(watch->ns_path);
         return !ns || std::ranges::all_of(watch->tables, [](const auto& transaction) {
@@ -170,18 +171,18 @@ Task<Result<>> LinuxNetwork::setup() {
   if (!is_loaded) CO_TRYV(co_await load_engine_rules());
   lock.release();
   CO_TRY(const bool needs_isolation_rules, co_await blocking(loop_, adopt_isolated_ports));
-  if (needs_isolation_rules) co_await ensure_isolation_rules();  // it logs a failure
+  if (needs_isolation_rules) co_await ensure_isolation_rules();  // It logs a failure.
   CO_TRYV(firewall_->start());
   co_await firewall_->sync();
   scope_.spawn(check_loop());
   co_return Result<>{};
 }
 
-// ---- elements
+// ---- Elements
 
-/// Removes those of {set, key} that the table inet engine has. Any other would fail the whole transaction.
+// Removes those elements that exist. Removing a missing one would fail the whole transaction.
 static Result<> remove_if_present(const std::vector<std::pair<std::string, std::string>>& names) {
-  std::map<std::string, std::set<std::string>> keys;  // by set
+  std::map<std::string, std::set<std::string>> keys;  // By set.
   Transaction transaction;
   for (const auto& [set, key] : names) {
     if (!keys.contains(set)) {
@@ -193,11 +194,11 @@ static Result<> remove_if_present(const std::vector<std::pair<std::string, std::
   return transaction.commit();
 }
 
-// A removal, of what is there or not, makes the kernel wait for all processors (10 to 20 ms): one transaction
-// for all of them, none before an addition.
+// Any removal makes the kernel wait for an RCU grace period of 10 to 20 ms. Removals therefore share one
+// transaction, and an addition is not preceded by one.
 Task<Result<>> LinuxNetwork::change_elements(Elements add, std::vector<ElementName> remove) {
   auto lock = co_await rules_mutex_.lock(loop_);
-  std::vector<ElementName> known, unknown;  // unknown: of an earlier life, perhaps
+  std::vector<ElementName> known, unknown;  // An earlier daemon may have added the unknown ones.
   for (auto& name : remove) (elements_.erase(name) ? known : unknown).push_back(std::move(name));
   for (const auto& [name, data] : add) elements_[name] = data;
   auto work = [add, known, unknown]() -> Result<> {
@@ -212,14 +213,15 @@ Task<Result<>> LinuxNetwork::change_elements(Elements add, std::vector<ElementNa
       return transaction.commit();
     };
     if (add_elements()) return {};
-    std::vector<ElementName> names;  // an earlier daemon may have left them with other values
+    std::vector<ElementName> names;  // An earlier daemon may have left them with other values.
     for (const auto& [name, data] : add) names.push_back(name);
     TRYV(remove_if_present(names));
     return add_elements();
   };
   auto done = co_await blocking(loop_, work);
   if (done) co_return done;
-  auto reloaded = co_await load_engine_rules();  // the table may be gone, and its guard be waiting for us
+  // The table may be gone, with its repair waiting for this lock.
+  auto reloaded = co_await load_engine_rules();
   if (!reloaded)
     for (const auto& [name, data] : add) elements_.erase(name);
   co_return reloaded;
@@ -249,7 +251,7 @@ LinuxNetwork::Elements LinuxNetwork::elements_of(const std::vector<PublishedPort
            Bytes().ip(port.container_ip).protocol(port.protocol).pad().port(port.port).pad().data()}] = "";
       continue;
     }
-    if (is_ipv6(port.host_ip) != ipv6) continue;  // relayed
+    if (is_ipv6(port.host_ip) != ipv6) continue;  // HostPorts relays these.
     const bool any = port.host_ip == "0.0.0.0" || port.host_ip == "::";
     Bytes key;
     if (!any) key.ip(port.host_ip);
@@ -260,7 +262,7 @@ LinuxNetwork::Elements LinuxNetwork::elements_of(const std::vector<PublishedPort
   return out;
 }
 
-// ---- bridges
+// ---- Bridges
 
 // Until its address is set explicitly, a bridge takes the lowest address among its ports, which changes as
 // containers come and go. The other containers would keep a stale ARP entry for their gateway.
@@ -272,9 +274,9 @@ static Result<> pin_mac_address(Rtnl& rtnl, const std::string& bridge) {
     return fail(sys_error(errno, "read the MAC address of", bridge));
   netlink::Mac mac;
   std::copy_n(request.ifr_hwaddr.sa_data, mac.bytes.size(), mac.bytes.begin());
-  if (mac.bytes == netlink::Mac{}.bytes) {  // its last port was removed
+  if (mac.bytes == netlink::Mac{}.bytes) {  // Its last port was removed.
     if (::getrandom(mac.bytes.data(), mac.bytes.size(), 0) < 0) return fail(sys_error(errno, "getrandom"));
-    mac.bytes[0] = 0x02;  // unicast, locally administered
+    mac.bytes[0] = 0x02;  // Unicast and locally administered.
   }
   return rtnl.set_mac(bridge, netlink::format_mac(mac.bytes.data()));
 }
@@ -317,7 +319,7 @@ Task<Result<>> LinuxNetwork::remove_interface(std::string name) {
 }
 
 Task<Result<>> LinuxNetwork::remove_bridge_rules(std::string name) {
-  std::vector<ElementName> stale;  // setup has seen to all bridges: what is not known is not there
+  std::vector<ElementName> stale;  // elements_ is complete, because every bridge is ensured at startup.
   const BridgePlan all_options{.name = name,
                                .internal = true,
                                .masquerade4 = false,
@@ -371,7 +373,8 @@ Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers peers) {
       wanted[{is_ipv6(address) ? "nodes6" : "nodes4", Bytes().ip(address).data()}] = "";
   auto list = [] {
     std::vector<ElementName> out;
-    for (const char* set : {"vxlan_port", "nodes4", "nodes6"})  // without the table, its repair follows
+    // If the table is missing, its repair follows.
+    for (const char* set : {"vxlan_port", "nodes4", "nodes6"})
       for (const auto& key :
            nft::list_set_keys(Family::kInet, "engine", set).value_or(std::vector<std::string>{}))
         out.emplace_back(set, key);
@@ -391,7 +394,7 @@ Task<Result<>> LinuxNetwork::set_vxlan_peers(VxlanPeers peers) {
   co_return Result<>{};
 }
 
-// ---- published ports
+// ---- Published ports
 
 Task<Result<>> LinuxNetwork::publish(std::vector<PublishedPort> ports) {
   CO_TRYV(co_await change_elements(elements_of(ports), {}));
@@ -399,7 +402,7 @@ Task<Result<>> LinuxNetwork::publish(std::vector<PublishedPort> ports) {
   for (const auto& port : ports)
     if (port.protocol == "udp" && !port.routed) udp.insert(port.host_port);
   auto work = [udp]() -> Result<> {
-    (void)nft::purge_udp_ports(udp);  // stale entries expire by themselves
+    (void)nft::purge_udp_ports(udp);  // Stale entries also expire by themselves.
     return {};
   };
   co_return co_await blocking(loop_, work);

@@ -13,13 +13,14 @@
 namespace panal {
 
 static constexpr int kMaxRelayed = 4096;
-static constexpr Duration kUdpFlowTimeout = 90s;   // as Docker's proxy
-static constexpr int kMaxDatagramsPerWakeup = 64;  // datagrams read before others have their turn
+static constexpr Duration kUdpFlowTimeout = 90s;   // As in docker-proxy.
+static constexpr int kMaxDatagramsPerWakeup = 64;  // Then other coroutines get to run.
 // Beyond this many bindings, one dual-stack socket holds a port on both families, which halves the file
 // descriptors of a large port range. Rules translate IPv4 traffic before it can reach that socket.
 static constexpr size_t kMaxSingleStackBindings = 1024;
 
-/// Who sent a datagram, and to which address of this host: the answer comes from there.
+// The sender of a datagram and the local address that it was sent to, which must be the source of the
+// response.
 struct HostPorts::Client {
   sockaddr_in6 from{};
   in6_pktinfo local_address{};
@@ -31,7 +32,7 @@ struct HostPorts::Client {
   }
 };
 
-/// The way of one client's datagrams.
+// The upstream socket for one UDP client.
 struct HostPorts::Flow {
   Flow(AsioLoop& loop, Fd fd, const Client& c) : upstream(loop, std::move(fd)), client(c) {}
   AsyncFd upstream;
@@ -39,7 +40,8 @@ struct HostPorts::Flow {
   MonoTime last_active;
 };
 
-/// What a published port relays: ended with it, so that nothing waits for a container that is gone.
+// The relayed connections of one published port. They are closed with the port, so that none waits for a
+// container that is gone.
 struct HostPorts::Connections {
   std::string to;
   uint16_t port = 0;
@@ -64,7 +66,7 @@ struct HostPorts::Relay {
 
 static bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
 
-/// Its length; 0 for what is no address. An empty host is any of IPv4.
+// Returns the length of the address, or 0 if `host` is invalid. An empty host means 0.0.0.0.
 static socklen_t to_sockaddr(const std::string& host, uint16_t port, sockaddr_storage& out) {
   auto* ipv6 = reinterpret_cast<sockaddr_in6*>(&out);
   auto* ipv4 = reinterpret_cast<sockaddr_in*>(&out);
@@ -86,7 +88,7 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
   const socklen_t length = to_sockaddr(port.host_ip, port.host_port, address);
   if (length == 0) return fail(Code::kInvalid, "invalid IP address: " + port.host_ip);
   for (const int reuse :
-       {0, 1}) {  // the second try is for connections of an ended server that linger in TIME_WAIT
+       {0, 1}) {  // The second attempt succeeds if only TIME_WAIT connections hold the port.
     Fd fd(::socket(ipv6 ? AF_INET6 : AF_INET, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC,
                    port.protocol == "sctp" ? IPPROTO_SCTP : 0));
     if (!fd && errno == EPROTONOSUPPORT)
@@ -99,7 +101,7 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
     if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), length) == 0 &&
         (!listening || ::listen(fd.get(), 256) == 0)) {
       ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &none,
-                   sizeof none);  // or a server that sets it could bind beside us
+                   sizeof none);  // Otherwise a server that sets it could bind the same port.
       return fd;
     }
     if (errno != EADDRINUSE || !tcp) break;
@@ -117,12 +119,13 @@ static std::optional<Fd> connect_udp(const std::string& to, uint16_t port) {
   return fd;
 }
 
-// Bound, not listening, where rules lead to the container: should they be gone, a client is refused and does
-// not wait in a queue nobody serves.
+// If NAT rules forward the port, the socket is bound but does not listen. Should the rules be missing,
+// clients are then refused instead of waiting in the backlog.
 Result<> HostPorts::bind(const PublishedPort& port) {
   const auto key = std::tuple(port.protocol, port.host_ip, port.host_port);
+  // It was released a moment ago.
   if (auto it = bindings_.find(key); it != bindings_.end())
-    if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&it->second)) {  // released a moment ago
+    if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&it->second)) {
       (*relay)->set_target(port);
       return {};
     }
@@ -154,7 +157,7 @@ Result<> HostPorts::bind(const PublishedPort& port) {
   return {};
 }
 
-// A listener closes when its coroutine has ended, which is after this call: until then it may be held again.
+// A relay's listener is closed asynchronously, so bind() can still reuse it until then.
 void HostPorts::release(const PublishedPort& port) {
   const auto key = std::tuple(port.protocol, port.host_ip, port.host_port);
   auto it = bindings_.find(key);
@@ -186,7 +189,7 @@ Task<void> HostPorts::accept_loop(std::shared_ptr<Relay> relay) {
     auto client = co_await accept_fd(relay->listener, nullptr);
     if (relay->listener.is_closed()) co_return;
     if (!client)
-      co_await loop_.sleep(100ms);  // out of descriptors, for a while
+      co_await loop_.sleep(100ms);  // Probably out of file descriptors.
     else if (relayed_count_ < kMaxRelayed && !relay->connections->closed)
       scope_.spawn(relay_tcp(relay->connections, std::move(*client)));
   }
@@ -209,7 +212,7 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
   ++relayed_count_;
   const int one = 1;
   ::setsockopt(client.get(), SOL_SOCKET, SO_REUSEADDR, &one,
-               sizeof one);  // once it lingers in TIME_WAIT the port can be bound again
+               sizeof one);  // Lets the port be bound again while this is in TIME_WAIT.
   auto server = co_await connect_tcp(loop_, connections->to, connections->port, 10s);
   if (server && !connections->closed) {
     for (const int fd : {client.get(), server->get()})
@@ -226,7 +229,7 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
   --relayed_count_;
 }
 
-// ---- UDP. What cannot go on at once is dropped, as on any network.
+// ---- UDP. A datagram that cannot be sent immediately is dropped.
 
 Task<void> HostPorts::relay_udp_requests(std::shared_ptr<Relay> relay) {
   const int fd = relay->listener.get(), one = 1;
@@ -263,7 +266,7 @@ void HostPorts::forward(const std::shared_ptr<Relay>& relay, const Client& clien
     scope_.spawn(relay_udp_responses(relay, connections, flow));
   }
   flow->last_active = loop_.now();
-  // An error is the word that an earlier one was refused; this one is not sent then.
+  // A send fails without sending if it reports the ICMP error of an earlier datagram, so it is retried once.
   for (int attempt = 0; attempt < 2; ++attempt)
     if (::send(flow->upstream.get(), datagram.data(), datagram.size(), MSG_DONTWAIT) >= 0) return;
 }
@@ -278,7 +281,7 @@ Task<void> HostPorts::relay_udp_responses(std::shared_ptr<Relay> relay,
     if (ready == AsyncFd::Ready::kClosed) break;
     for (int n = 0; ready == AsyncFd::Ready::kYes && n < kMaxDatagramsPerWakeup; ++n) {
       const ssize_t size = ::recv(flow->upstream.get(), datagram_.data(), datagram_.size(), MSG_DONTWAIT);
-      if (size < 0 && errno != ECONNREFUSED) break;  // nobody listens there now: somebody may later
+      if (size < 0 && errno != ECONNREFUSED) break;  // The container may start to listen later.
       if (size < 0) continue;
       flow->last_active = loop_.now();
       alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))> control{};

@@ -1,5 +1,6 @@
-// Sockets that keep published ports taken on the host, so that no program of the host believes to serve what
-// never reaches it. Those on IPv6 also relay: from [::1], and to containers without IPv6, no rule leads.
+// Keeps published ports bound on the host, so that no host process can listen on a port whose traffic is
+// redirected. The IPv6 sockets also act as a userland proxy, because NAT rules cover neither [::1] nor
+// containers without IPv6.
 #pragma once
 #include <map>
 
@@ -11,7 +12,7 @@ namespace panal {
 class HostPorts {
  public:
   HostPorts(AsioLoop& loop, Scope& scope) : loop_(loop), scope_(scope) {}
-  /// Fails with the kernel's reason, in lower case as Docker prints it.
+  // Fails with the kernel's error message, in lowercase as Docker prints it.
   Result<> bind(const PublishedPort& port);
   void release(const PublishedPort& port);
   void stop();
@@ -31,9 +32,9 @@ class HostPorts {
   AsioLoop& loop_;
   Scope& scope_;
   std::map<std::tuple<std::string, std::string, uint16_t>, std::variant<Fd, std::shared_ptr<Relay>>>
-      bindings_;           // protocol, host address, port
-  int relayed_count_ = 0;  // connections, and clients of UDP that were heard of lately
-  std::string datagram_;   // the one in hand
+      bindings_;           // By protocol, host address and port.
+  int relayed_count_ = 0;  // TCP connections and recently active UDP flows.
+  std::string datagram_;   // The shared receive buffer.
 };
 
 }  // namespace panal

@@ -18,7 +18,7 @@
 
 namespace panal {
 
-static constexpr uint32_t kFirstReplyTable = 1000;  // of routes in a container, one for each interface
+static constexpr uint32_t kFirstReplyTable = 1000;  // A container has one such routing table per interface.
 
 Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<NamespaceOwner> owner) {
   vips_.erase(path);
@@ -30,7 +30,7 @@ Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<Na
     TRY(auto ns, NamespaceGuard::enter(path));
     TRY(auto rtnl, Rtnl::open());
     (void)sysctl("net/ipv4/ip_unprivileged_port_start",
-                 "0");  // as Docker: a container's root need not be root
+                 "0");  // As in Docker, any user may bind low ports.
     (void)sysctl("net/ipv4/ping_group_range", "0 2147483647");
     return rtnl.set_up("lo");
   };
@@ -50,34 +50,35 @@ Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
   co_return co_await blocking(loop_, work);
 }
 
-/// A pair of interfaces, one end at the bridge.
+// Creates a veth pair between the bridge and the container.
 static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortIsolation isolation) {
   TRY(auto bridge_ns, NamespaceGuard::enter(plan.bridge_ns));
   TRY(auto rtnl, Rtnl::open());
-  if (rtnl.index(plan.bridge) == 0)  // the kernel would take a 0 for "none"
+  if (rtnl.index(plan.bridge) == 0)  // The kernel would take index 0 as "no master".
     return fail(Code::kInternal,
                 "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
   TRYV(rtnl.remove(plan.host_name));
   TRYV(rtnl.add_veth(plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
   auto configured = configure_bridge_port(rtnl, plan, isolation);
-  if (!configured) TRYV(rtnl.remove(plan.host_name));  // a running container could bring it up unisolated
+  // A running container could bring it up without isolation.
+  if (!configured) TRYV(rtnl.remove(plan.host_name));
   return configured;
 }
 
-// A gateway of nothing but zeros is none: all is sent straight over the interface.
+// An all-zero gateway means a route without a gateway.
 static Route default_route(const std::string& gateway, const std::string& device) {
   if (gateway == "0.0.0.0") return {.destination = "0.0.0.0/0", .device = device, .link_scope = true};
   if (gateway == "::") return {.destination = "::/0", .device = device};
   return {.via = gateway, .device = device};
 }
 
-/// Addresses and routes of an interface that is in the container already.
+// Sets the addresses and routes of an interface. Call it in the container's namespace.
 static Result<> configure_interface(const AttachPlan& plan) {
   TRY(auto rtnl, Rtnl::open());
   const bool ipv6 = std::ranges::any_of(
       plan.addresses, [](const std::string& a) { return a.find(':') != std::string::npos; });
-  TRYV(
-      ipv6_sysctl(plan.name, "disable_ipv6", ipv6 ? "0" : "1"));  // no IPv6 at all where the network has none
+  // IPv6 is disabled if the network has none.
+  TRYV(ipv6_sysctl(plan.name, "disable_ipv6", ipv6 ? "0" : "1"));
   for (const auto& address : plan.addresses) TRYV(rtnl.add_address(plan.name, address));
   TRYV(rtnl.set_up(plan.name));
   for (auto [key, value] : plan.sysctls) {
@@ -105,7 +106,7 @@ Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
                                   : attach_to_parent(plan, container_ns.get()));
     TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
     auto done = configure_interface(plan);
-    if (!done)  // a container that goes on has no half of an interface
+    if (!done)  // A running container must not keep a half-configured interface.
       if (auto rtnl = Rtnl::open()) (void)rtnl->remove(plan.name);
     return done;
   };

@@ -1,6 +1,6 @@
-// KernelNetwork on Linux: rtnetlink for links and neighbours, nftables for ports, VIPs and the mesh, a DNS
-// listener per namespace. The kernel holds everything: a daemon that dies leaves the network working, the
-// next one finds it and goes on.
+// Implements KernelNetwork on Linux, with rtnetlink for links and neighbors, nftables for ports, virtual IPs
+// and the mesh, and a DNS server in each namespace. All forwarding state is in the kernel, so traffic
+// continues while the daemon is down, and the next daemon adopts the state.
 #pragma once
 #include <map>
 
@@ -86,7 +86,7 @@ class LinuxNetwork final : public KernelNetwork {
   Task<void> dns_respond(std::shared_ptr<DnsServer> server, std::string query, std::string peer);
   Task<void> dns_connection(std::shared_ptr<DnsServer> server, Fd fd);
 
-  /// An element of the table inet engine: {set, key}, data.
+  // An element of the table "inet engine" is named by its set and key, and maps to its data.
   using ElementName = std::pair<std::string, std::string>;
   using Elements = std::map<ElementName, std::string>;
   static Elements elements_of(const BridgePlan& plan);
@@ -98,53 +98,53 @@ class LinuxNetwork final : public KernelNetwork {
   Task<bool> ensure_isolation_rules();
   Task<Result<>> repair_node();
 
-  /// Rules in one namespace; whoever else changes them finds them as they were.
+  // Watches the tables of one namespace and restores them when another program changes them.
   struct RulesWatch;
   using Repair = std::function<Task<Result<>>()>;
   Task<Result<std::shared_ptr<RulesWatch>>> watch_rules(std::string ns_path, std::set<nft::TableName> tables,
                                                         Repair repair);
   Task<void> watch_loop(std::shared_ptr<RulesWatch> watch);
-  /// Loads text; the watch of that namespace takes it for ours.
+  // Loads a ruleset. The watch of that namespace ignores the resulting notifications.
   Task<Result<>> run_nft(std::string ns_path, std::string text);
   Task<Result<>> load_mesh_rules(MeshTable table);
   Task<Result<>> repair_mesh_rules();
 
-  /// Looks, now and then, whether all stands that nobody tells of: interfaces, neighbours, routes,
-  /// containers' rules. Each of the others mends one thing, and says whether it had to.
+  // Periodically checks the state for which there are no notifications: interfaces, neighbors, routes and the
+  // rules in containers. Each repair method returns whether it changed anything.
   Task<void> check_loop();
   Task<Result<bool>> repair_overlay(std::string sandbox);
   Task<Result<bool>> repair_mesh_links();
-  Task<Result<bool>> repair_encryption();  // of one network, the next one at each call
+  Task<Result<bool>> repair_encryption();  // Checks one network per call.
   Task<Result<bool>> repair_namespace_rules(std::string ns_path);
   Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
 
   AsioLoop& loop_;
   std::string dir_;
-  /// What each namespace has, once it has been told. Another one at the same path begins with nothing.
+  // The table that each namespace was last programmed with. A new namespace at the same path starts empty.
   std::map<std::string, std::shared_ptr<std::optional<VipTable>>> vips_;
   struct DnsPorts {
-    uint16_t udp = 0, tcp = 0;  // where questions to port 53 are sent; 0: they are asked there
+    uint16_t udp = 0, tcp = 0;  // The targets of the redirect; 0 if the server uses port 53.
   };
   struct NamespaceRules {
     DnsPorts dns;
-    uint32_t generation = 0;  // of all rules in there, when ours were right
+    uint32_t generation = 0;  // The ruleset's generation when the rules were last correct.
   };
-  std::map<std::string, NamespaceRules> rules_;            // by namespace
-  std::map<std::string, OverlayPlan> overlays_;            // by sandbox
-  std::map<std::string, std::vector<OverlayPeer>> peers_;  // by sandbox, as the kernel has them
-  std::map<uint16_t, OverlayEncryption> encrypted_;        // by port
+  std::map<std::string, NamespaceRules> rules_;            // By namespace.
+  std::map<std::string, OverlayPlan> overlays_;            // By sandbox.
+  std::map<std::string, std::vector<OverlayPeer>> peers_;  // By sandbox, as programmed.
+  std::map<uint16_t, OverlayEncryption> encrypted_;        // By port.
   uint16_t last_checked_port_ = 0;
-  AsyncMutex links_mutex_;  // over the six above and what follows from them
-  AsyncMutex rules_mutex_;  // over the node's and the mesh's rules and what follows here
-  Elements elements_;       // what the table inet engine should hold
+  AsyncMutex links_mutex_;  // Guards the six fields above and their kernel state.
+  AsyncMutex rules_mutex_;  // Guards the host's and the mesh's rules and the fields below.
+  Elements elements_;       // The desired elements of the table "inet engine".
   MeshTable mesh_;
-  bool mesh_is_set_ = false;          // in the kernel
-  std::shared_ptr<Fd> probe_socket_;  // to neighbours; empty until some are asked
+  bool mesh_is_set_ = false;          // Whether the kernel has mesh_.
+  std::shared_ptr<Fd> probe_socket_;  // Opened by the first probe.
   std::shared_ptr<RulesWatch> node_watch_, mesh_watch_;
-  std::optional<VxlanPeers> vxlan_peers_;  // as the kernel has them
+  std::optional<VxlanPeers> vxlan_peers_;  // As programmed.
   bool stopped_ = false;
-  Event state_changed_;                                                 // there is something to look after
-  std::map<std::string, std::vector<std::shared_ptr<DnsServer>>> dns_;  // by namespace
+  Event state_changed_;                                                 // Wakes check_loop().
+  std::map<std::string, std::vector<std::shared_ptr<DnsServer>>> dns_;  // By namespace.
   Scope scope_;
   HostPorts host_ports_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};

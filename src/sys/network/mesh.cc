@@ -1,5 +1,5 @@
-// The routing mesh: a sandbox on each node, joined to the others' by a VXLAN that is routed over. Published
-// ports lead into it, and from there to a task on any node.
+// The routing mesh. Each node has a sandbox namespace, and a routed VXLAN connects the sandboxes. Published
+// ports are forwarded into the sandbox, and from there to a task on any node.
 #include <arpa/inet.h>
 #include <fcntl.h>
 
@@ -27,14 +27,15 @@ using nft::Transaction;
 
 static const nft::TableName kMeshTable{Family::kInet, "mesh"};
 
-static constexpr const char* kGateway = "172.31.255.253";  // node side of the veth into the mesh sandbox
+// The host's end of the veth pair to the sandbox.
+static constexpr const char* kGateway = "172.31.255.253";
 static constexpr const char* kSandboxSide = "172.31.255.254";
 static const nft::SandboxAddress kSandbox{kSandboxSide, mesh6::kSandboxSide};
 static constexpr const char* kDummyHopMac = "02:42:00:00:00:01";
 static constexpr uint32_t kMeshVni = 4095, kMarkBase = 0x10000;
-static constexpr uint32_t kResponseTable = 999;  // routing table in a task's namespace
+static constexpr uint32_t kResponseTable = 999;  // A routing table in a task's namespace.
 
-/// Inside the sandbox: its two legs and the ways out of them.
+// Configures the sandbox's two interfaces and their routes. Call it in the sandbox.
 static Result<> configure_sandbox(const MeshTable& table) {
   TRY(auto rtnl, Rtnl::open());
   for (const char* name : {"gw0", "mesh0"})
@@ -57,7 +58,7 @@ struct MeshStatus {
   bool rules, links;
 };
 
-/// The sandbox with its two legs. What was there already?
+// Creates the sandbox and its two interfaces, and returns what already existed.
 static Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table) {
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
   Fd ns(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
@@ -104,7 +105,7 @@ Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
   auto work = [=]() -> Result<MeshStatus> {
     TRY(const MeshStatus status, create_mesh(sandbox, table));
     TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.set_group("panal-gw", nft::kBridgeGroup));  // earlier releases created it without a group
+    TRYV(rtnl.set_group("panal-gw", nft::kBridgeGroup));  // Earlier releases created it without a group.
     return status;
   };
   CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
@@ -117,7 +118,7 @@ Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
   firewall_->add_interface("panal-gw", firewall::HostFirewall::Ownership::kOwn);
   const bool is_complete = status.rules && status.links;
   if (is_complete) {
-    mesh_ = table;  // as far as is known: a repair puts it back
+    mesh_ = table;  // The best guess until set_mesh(); a repair restores it.
   } else if (mesh_.subnet.empty()) {
     mesh_.subnet = table.subnet;
     mesh_.port = table.port;
@@ -127,7 +128,7 @@ Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
 
 // The kernel rejects overlapping ranges, and a removed network can briefly overlap its successor.
 static void add_overlay_subnets(Transaction& transaction, const std::vector<std::string>& subnets) {
-  std::map<uint32_t, uint64_t> ranges;  // first address -> end
+  std::map<uint32_t, uint64_t> ranges;  // From the first address to the end.
   for (const auto& text : subnets) {
     const auto subnet = netlink::parse_address(text);
     if (!subnet || subnet->family != AF_INET) continue;
@@ -183,7 +184,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
   }
 }
 
-// There may be thousands of nodes: the kernel is told only what it does not know yet.
+// There may be thousands of nodes, so only missing FDB and neighbor entries are added.
 static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   TRY(auto fdb, rtnl.fdb("mesh0"));
   TRY(const mesh6::NeighborTable known, rtnl.neighbors("mesh0"));
@@ -211,7 +212,7 @@ static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   return mesh6::program_routes(rtnl, table, known);
 }
 
-/// Does everything lead where program_mesh_routes() would make it lead?
+// Returns whether everything that program_mesh_routes() adds is present.
 static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) {
   TRY(const auto fdb, rtnl.fdb("mesh0"));
   TRY(const auto neighbors, rtnl.neighbors("mesh0"));
@@ -249,7 +250,8 @@ static std::set<uint16_t> udp_ports(const MeshTable& table) {
 }
 
 Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
-  if (mesh_is_set_ && mesh_ == table) co_return Result<>{};  // each change would wait for all processors
+  // Each change would cost an RCU grace period.
+  if (mesh_is_set_ && mesh_ == table) co_return Result<>{};
   const std::string sandbox = dir_ + "/ingress";
   std::set<std::string> removed;
   for (const auto& port : mesh_.ports)
@@ -258,7 +260,7 @@ Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
     for (const auto& target : port.targets) removed.erase(target.address);
   for (const auto& address : std::set(removed)) removed.insert(mesh6::ipv6_of(address));
   std::set<uint16_t> new_udp_ports =
-      udp_ports(table);  // who sent datagrams there before is remembered with an answer from the node
+      udp_ports(table);  // conntrack remembers earlier datagrams to these ports as local.
   for (const uint16_t port : udp_ports(mesh_)) new_udp_ports.erase(port);
   if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::has_global_address())
     firewall_->require_forwarding(firewall::IpVersion::k6);
@@ -277,7 +279,7 @@ Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
     (void)nft::purge_conntrack(removed);
     return {};
   };
-  mesh_ = std::move(table);  // also when it fails: a repair brings the newest
+  mesh_ = std::move(table);  // Even on failure, so that a repair applies the newest table.
   mesh_is_set_ = false;
   auto done = co_await blocking(loop_, work);
   mesh_is_set_ = done.has_value();
@@ -291,7 +293,7 @@ Task<Result<>> LinuxNetwork::load_mesh_rules(MeshTable table) {
   co_return co_await run_nft(dir_ + "/ingress", nft::mesh_sandbox_tables(table.subnet, kGateway));
 }
 
-/// With rules_mutex_ held, both sides.
+// Reloads the rules on the host and in the sandbox. The caller holds rules_mutex_.
 Task<Result<>> LinuxNetwork::repair_mesh_rules() {
   if (mesh_.subnet.empty()) co_return Result<>{};
   CO_TRYV(co_await load_mesh_rules(mesh_));
@@ -310,7 +312,7 @@ Task<Result<bool>> LinuxNetwork::repair_mesh_links() {
   if (!mesh_is_set_) co_return false;
   auto work = [table = mesh_, sandbox = dir_ + "/ingress"]() -> Result<MeshStatus> {
     TRY(MeshStatus status, create_mesh(sandbox, table));
-    status.rules &= status.links;  // some go with the interface they are for
+    status.rules &= status.links;  // The kernel deletes some rules together with their interface.
     TRY(auto inside, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     TRY(const bool is_current, are_mesh_routes_current(rtnl, table));
@@ -354,7 +356,7 @@ static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& devi
   return rtnl.add_rule({.source = address + "/32", .table = kResponseTable});
 }
 
-/// Between the sandbox and a task: the only neighbour of each is the other.
+// Creates a point-to-point veth pair between the sandbox and a task.
 static Result<> connect_task(const std::string& sandbox, const std::string& ns_path,
                              const std::string& host_name, const std::string& name,
                              const std::string& address) {

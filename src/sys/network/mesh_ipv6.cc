@@ -26,7 +26,7 @@ bool is_available() {
 bool has_global_address() {
   const std::string addresses = read_file("/proc/thread-self/net/if_inet6").value_or("");
   for (const auto& line : split(addresses, '\n')) {
-    const auto columns = split(line, ' ');  // address, interface, prefix, scope, flags, name
+    const auto columns = split(line, ' ');  // Address, interface, prefix, scope, flags, name.
     const bool global = line.find(" 00 ") != std::string::npos && !line.starts_with("0000000000000000");
     if (columns.size() >= 6 && global && !line.ends_with(" panal-gw")) return true;
   }
@@ -95,7 +95,7 @@ Result<> add_task_end(Rtnl& rtnl, const std::string& device, const std::string& 
                       const std::string& gateway) {
   if (!is_available()) return {};
   const std::string own = ipv6_of(task) + "/128";
-  if (!rtnl.add_address(device, own)) return {};  // the user wants no IPv6 in there
+  if (!rtnl.add_address(device, own)) return {};  // The user disabled IPv6 in the container.
   TRYV(rtnl.set_neighbor(device, ipv6_of(gateway), netlink::mesh_mac(gateway)));
   TRYV(rtnl.add_route({.via = ipv6_of(gateway), .device = device, .table = kReplyTable, .onlink = true}));
   return rtnl.add_rule({.source = own, .table = kReplyTable});

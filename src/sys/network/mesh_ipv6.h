@@ -1,5 +1,5 @@
-// The mesh's part in IPv6: each address there has one of IPv6 that follows from it. Where the kernel has no
-// IPv6, nothing of it is made. Blocking, in the calling thread's namespace.
+// The IPv6 configuration of the routing mesh, in which each IPv6 address is derived from an IPv4 address. The
+// functions do nothing in a namespace without IPv6. Blocking, in the calling thread's namespace.
 #pragma once
 #include "io/kernel_network.h"
 #include "sys/netlink/rtnl.h"
@@ -9,23 +9,24 @@ namespace panal::mesh6 {
 constexpr const char *kNodeSide = "fd70:616e:616c:1::1", *kSandboxSide = "fd70:616e:616c:1::2";
 
 std::string ipv6_of(const std::string& ipv4);
-/// Is there IPv6 in this namespace?
+// Returns whether this namespace has IPv6.
 bool is_available();
-/// Whether this namespace has a global IPv6 address other than the mesh's.
+// Returns whether this namespace has a global IPv6 address other than the mesh's.
 bool has_global_address();
 
-/// In the node's namespace: its end of the way into the sandbox.
+// In the host's namespace, configures the host's end of the veth pair to the sandbox.
 Result<> configure_node(Rtnl& rtnl);
-/// In the sandbox: its ends, and the way back to the node where a client came in. `hop`: see mesh.cc.
+// In the sandbox, configures its interfaces and the return route to the ingress node. `hop` and `mac` are the
+// placeholder next hop, which an egress rule replaces with that node.
 Result<> configure_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string& hop,
                            const std::string& mac);
-/// Addresses of neighbours with their MACs, as the kernel has them.
+// The MAC addresses of the kernel's neighbors, by IP address.
 using NeighborTable = std::map<std::string, std::string>;
 bool has_neighbor(const NeighborTable& neighbors, const std::string& address, const std::string& mac);
-/// In the sandbox: the ways to tasks on other nodes.
+// In the sandbox, programs the routes to tasks on other nodes.
 Result<> program_routes(Rtnl& rtnl, const MeshTable& table, const NeighborTable& neighbors);
-/// In the sandbox, and in a task's own namespace: the two ends between them. A task answers over the mesh,
-/// and has no other way out over IPv6 by it.
+// These configure the two ends of the veth pair between the sandbox and a task. The task uses it only for
+// responses, not as its IPv6 default route.
 Result<> add_sandbox_end(Rtnl& rtnl, const std::string& device, const std::string& task);
 Result<> add_task_end(Rtnl& rtnl, const std::string& device, const std::string& task,
                       const std::string& gateway);

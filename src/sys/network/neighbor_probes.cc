@@ -1,5 +1,5 @@
-// Questions to neighbours in the mesh. They are ARP requests, since a kernel answers them by itself, and they
-// take the way of all packets between nodes: encapsulated, to the port of the cluster's data.
+// Probes other nodes of the mesh. The probes are ARP requests, because the peer's kernel responds to them
+// without a daemon, and because they take the same VXLAN path as the data.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <linux/if_ether.h>
@@ -22,7 +22,7 @@ namespace {
 
 constexpr uint16_t kEthernet = 1, kRequest = 1, kReply = 2;
 
-/// RFC 826, over Ethernet and for IPv4.
+// RFC 826, for Ethernet and IPv4.
 struct [[gnu::packed]] ArpFrame {
   netlink::Mac to, from;
   uint16_t ether_type = htons(ETH_P_ARP);
@@ -98,7 +98,7 @@ Task<Result<std::set<std::string>>> LinuxNetwork::probe_neighbors(std::vector<st
   co_await loop_.sleep(timeout);
   auto responses = read_probe_responses(*socket);
   if (sent && responses) co_return responses;
-  if (probe_socket_ == socket) probe_socket_.reset();  // the mesh may have been made anew
+  if (probe_socket_ == socket) probe_socket_.reset();  // The mesh may have been recreated.
   co_return std::unexpected(sent ? responses.error() : sent.error());
 }
 
@@ -122,7 +122,7 @@ Task<Result<>> LinuxNetwork::stop_answering_probes() {
   if (!exists(sandbox)) co_return Result<>{};
   auto work = [sandbox]() -> Result<> {
     TRY(auto ns, NamespaceGuard::enter(sandbox));
-    return sysctl("net/ipv4/conf/mesh0/arp_ignore", "8");  // for all addresses
+    return sysctl("net/ipv4/conf/mesh0/arp_ignore", "8");  // Ignore ARP requests for all addresses.
   };
   co_return co_await blocking(loop_, work);
 }

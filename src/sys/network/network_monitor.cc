@@ -1,12 +1,12 @@
-// What the kernel has lost of the network comes back. It tells of changes in a namespace only there, and of
-// some not at all: so everything is looked at in turn.
+// Restores interfaces, neighbors, routes and rules that another program removed. The kernel reports changes
+// only inside the affected namespace, and some not at all, so everything is checked periodically.
 #include "base/log.h"
 #include "sys/network/linux_network.h"
 
 namespace panal {
 
 static constexpr Duration kCheckInterval = 3s,
-                          kCheckIntervalPerNode = 10ms;  // a look takes 6 us for each
+                          kCheckIntervalPerNode = 10ms;  // A check takes about 6 us per node.
 
 template <class Map>
 static std::vector<std::string> keys_of(const Map& map) {
@@ -16,7 +16,7 @@ static std::vector<std::string> keys_of(const Map& map) {
 }
 
 Task<void> LinuxNetwork::check_loop() {
-  MonoTime next_log_at{};  // who takes it away again and again does not fill the log
+  MonoTime next_log_at{};  // Limits the log rate if another program keeps interfering.
   const auto report = [&](const std::string& where, const Result<bool>& repaired) {
     if ((repaired && !*repaired) || loop_.now() < next_log_at) return;
     next_log_at = loop_.now() + 10s;

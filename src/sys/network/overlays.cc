@@ -1,5 +1,5 @@
-// Overlay networks: one sandbox namespace for each, with a bridge and a VXLAN device whose socket stays in
-// the node's namespace.
+// Each overlay network has a sandbox namespace with a bridge and a VXLAN device, whose socket stays in the
+// host's namespace.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 
 namespace panal {
 
-/// True: it was there.
+// Returns true if the overlay already existed.
 static Result<bool> create_overlay(const OverlayPlan& plan) {
   if (!is_namespace(plan.sandbox)) TRYV(create_net_namespace(plan.sandbox));
   Fd sandbox(::open(plan.sandbox.c_str(), O_RDONLY | O_CLOEXEC));
@@ -27,7 +27,8 @@ static Result<bool> create_overlay(const OverlayPlan& plan) {
     if (rtnl.index("vxlan0") != 0) return true;
   }
   TRY(auto rtnl, Rtnl::open());
-  const std::string temporary = fmt::format("panal-vx{:x}", plan.vni);  // fits an interface's name
+  // Short enough for an interface name.
+  const std::string temporary = fmt::format("panal-vx{:x}", plan.vni);
   TRYV(rtnl.remove(temporary));
   TRYV(rtnl.add_vxlan(temporary, plan.vni, plan.port, plan.underlay_address, true, ""));
   TRYV(rtnl.move(temporary, sandbox.get(), "vxlan0"));
@@ -53,7 +54,7 @@ Task<Result<>> LinuxNetwork::remove_overlay(OverlayPlan plan) {
   overlays_.erase(plan.sandbox);
   auto work = [plan]() -> Result<> {
     if (is_namespace(plan.sandbox)) {
-      // The VXLAN socket is in the node's namespace, so the device is removed before its sandbox.
+      // The VXLAN socket is in the host's namespace, so the device is removed before its sandbox.
       TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
       TRY(auto rtnl, Rtnl::open());
       TRYV(rtnl.remove("vxlan0"));
@@ -87,7 +88,7 @@ Task<Result<>> LinuxNetwork::remove_encryption(uint16_t port) {
   co_return co_await blocking(loop_, [port] { return ipsec::remove_all(port); });
 }
 
-/// True: something was not as it is now.
+// Returns true if it changed anything.
 static Result<bool> program_peers(const std::string& sandbox, const std::vector<OverlayPeer>& peers) {
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRY(auto rtnl, Rtnl::open());
@@ -118,7 +119,7 @@ static Result<bool> program_peers(const std::string& sandbox, const std::vector<
 
 Task<Result<>> LinuxNetwork::set_peers(std::string sandbox, std::vector<OverlayPeer> peers) {
   if (const auto set = peers_.find(sandbox); set != peers_.end() && set->second == peers)
-    co_return Result<>{};  // containers wait for this at their start
+    co_return Result<>{};  // Skip the lock, because starting containers wait for this.
   auto lock = co_await links_mutex_.lock(loop_);
   peers_.erase(sandbox);
   CO_TRYV(co_await blocking(loop_, [=] { return program_peers(sandbox, peers); }));

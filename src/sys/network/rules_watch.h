@@ -1,4 +1,4 @@
-// What a guarded set of tables is known by; part of LinuxNetwork.
+// The state with which LinuxNetwork watches the nftables tables of one namespace.
 #pragma once
 #include "sys/network/linux_network.h"
 
@@ -11,7 +11,7 @@ struct LinuxNetwork::RulesWatch {
   std::string ns_path;
   std::set<nft::TableName> tables;
   Repair repair;
-  int pending_loads = 0;  // our own nft runs: what it changes is no damage
+  int pending_loads = 0;  // Changes during the daemon's own loads are not damage.
 };
 
 }  // namespace panal

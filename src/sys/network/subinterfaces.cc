@@ -30,7 +30,7 @@ Result<> attach_to_parent(const AttachPlan& plan, int container_ns) {
   {
     TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
     TRY(auto rtnl, Rtnl::open());
-    for (const auto& name : {plan.name, plan.host_name})  // of a connect that a death of the daemon cut short
+    for (const auto& name : {plan.name, plan.host_name})  // A daemon crash may have left them behind.
       TRYV(rtnl.remove(name));
   }
   TRY(auto rtnl, Rtnl::open());
@@ -41,7 +41,8 @@ Result<> attach_to_parent(const AttachPlan& plan, int container_ns) {
   TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
   TRY(auto container_rtnl, Rtnl::open());
   TRYV(container_rtnl.rename(plan.host_name, plan.name));
-  // Born with its parent's address: what it is given here the parent has, too, until the container goes.
+  // A passthru interface starts with its parent's MAC address, and the parent shares the new one until the
+  // container exits.
   return plan.parent.mode == "passthru" ? container_rtnl.set_mac(plan.name, plan.mac) : Result<>{};
 }
 

@@ -1,4 +1,4 @@
-// Virtual addresses of services, in the namespace of each container on a network of the cluster.
+// Programs the virtual IPs of services into the namespace of each container on an overlay network.
 #include "sys/netlink/rtnl.h"
 #include "sys/network/conntrack_purge.h"
 #include "sys/network/linux_network.h"
@@ -60,8 +60,8 @@ Task<void> purge_conntrack_later(Loop& loop, std::string ns_path, std::set<std::
   (void)co_await blocking(loop, work);
 }
 
-// At a container's start, too: no process is started, and what is right is left alone, since whatever takes
-// an element away makes the kernel wait for all processors.
+// This is on the path of a container's start, so it starts no process and skips an unchanged table. Each
+// removal of an element costs an RCU grace period.
 Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
   auto& entry = vips_[ns_path];
   if (!entry) entry = std::make_shared<std::optional<VipTable>>();
@@ -73,9 +73,8 @@ Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
   for (const auto& address : endpoints_of(table)) removed.erase(address);
   auto work = [=]() -> Result<uint32_t> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
-    if (!known ||
-        !program_vips(table, TableState::kUsed))  // a program in there may have taken the table away
-      TRYV(recreate_vips(table));
+    // A process in the container may have deleted the table.
+    if (!known || !program_vips(table, TableState::kUsed)) TRYV(recreate_vips(table));
     (void)nft::purge_conntrack(removed);
     return nft::generation();
   };
@@ -86,7 +85,7 @@ Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
   co_return Result<>{};
 }
 
-// Side by side, since each waits for all processors.
+// The namespaces are updated concurrently, because each update waits for an RCU grace period.
 Task<Result<>> LinuxNetwork::set_vips(std::map<std::string, VipTable> tables) {
   auto lock = co_await links_mutex_.lock(loop_);
   Result<> outcome;
@@ -115,7 +114,7 @@ Task<Result<uint64_t>> LinuxNetwork::count_requests(std::string ns_path) {
   CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
   CO_TRYV(co_await run_nft(ns_path, nft::request_counter_table()));
   CO_TRY(const uint32_t now, co_await blocking(loop_, generation));
-  // Or this would be taken for another program's change.
+  // Otherwise the next check would take this for another program's change.
   if (const auto rules = rules_.find(ns_path); rules != rules_.end() && rules->second.generation == before)
     rules->second.generation = now;
   co_return 0;
@@ -145,7 +144,7 @@ Task<Result<bool>> LinuxNetwork::repair_namespace_rules(std::string ns_path) {
   };
   const auto now = co_await blocking(loop_, work);
   const auto current = rules_.find(ns_path);
-  if (current == rules_.end()) co_return false;  // the container has gone meanwhile
+  if (current == rules_.end()) co_return false;  // The container was removed meanwhile.
   if (!now && !exists(ns_path)) {
     rules_.erase(current);
     co_return false;

@@ -15,7 +15,7 @@ static const sockaddr_nl kKernel{.nl_family = AF_NETLINK};
 Result<Fd> netfilter_socket(uint32_t groups) {
   Fd fd(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
   if (!fd) return fail(sys_error(errno, "netfilter socket"));
-  const int size = 16 << 20;  // for tables with ten thousands of elements
+  const int size = 16 << 20;  // For tables with tens of thousands of elements.
   ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size);
   ::setsockopt(fd.get(), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size);
   if (groups) {
@@ -33,7 +33,7 @@ static void put_family(nlmsghdr* h, Family family, uint16_t resource) {
   g->res_id = htons(resource);
 }
 
-// Unbound it would be given the process's id, or any number when that is taken.
+// An unbound socket would get the PID as its port, or an arbitrary number if that is in use.
 static void bind_own_port(int socket) {
   static std::atomic<uint32_t> next{0};
   for (int attempt = 0; attempt < 1024; ++attempt) {
@@ -71,7 +71,7 @@ std::expected<void, Batch::Failure> Batch::commit() {
   if (::sendto(socket->get(), out_.data(), out_.size(), 0, reinterpret_cast<const sockaddr*>(&kKernel),
                sizeof kKernel) < 0)
     return std::unexpected(Failure{sys_error(errno, "nftables")});
-  // The kernel has run the whole batch inside sendto(); what it queued are errors only.
+  // The kernel runs the whole batch inside sendto(), and queues only errors.
   alignas(8) std::array<char, 65536> response;
   for (;;) {
     const ssize_t n = ::recv(socket->get(), response.data(), response.size(), MSG_DONTWAIT);

@@ -1,5 +1,5 @@
-// Messages to nftables and conntrack: one batch is one transaction of the kernel, all or nothing. Blocking,
-// in the calling thread's namespace.
+// Sends netlink messages to nftables and conntrack. The kernel applies a batch as one atomic transaction.
+// Blocking, in the calling thread's namespace.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -11,13 +11,13 @@ namespace panal::nft {
 
 enum class Family : uint8_t { kAny = 0, kInet = 1, kIp = 2, kNetdev = 5, kBridge = 7, kIp6 = 10 };
 
-/// A netlink socket of netfilter's. `groups` are multicast groups to hear, none for requests.
+// Opens a netfilter netlink socket that subscribes to the multicast `groups`.
 Result<Fd> netfilter_socket(uint32_t groups = 0);
 
 class Batch {
  public:
   Batch();
-  /// Adds a message of nftables (NFT_MSG_*); `fill` puts its attributes, at most `room` bytes of them.
+  // Adds an NFT_MSG_* message. `fill` writes its attributes, which must not exceed `max_bytes`.
   template <class F>
   void add(int type, int flags, Family family, size_t max_bytes, F fill) {
     const size_t start = out_.size();
@@ -29,7 +29,7 @@ class Batch {
   size_t size() const { return count_; }
   struct Failure {
     Error error;
-    size_t message_index = 0;  // which of the added
+    size_t message_index = 0;  // The position of the rejected message.
   };
   std::expected<void, Failure> commit();
 
@@ -40,14 +40,14 @@ class Batch {
   size_t count_ = 0;
 };
 
-/// Did a batch of ours cause this notification? Batches are sent from netlink ports of this range, far from
-/// all process ids.
+// Batches are sent from netlink ports in this range, far above all PIDs. That identifies the notifications
+// that this daemon caused.
 constexpr uint32_t kOwnPortBase = 0x50a00000, kOwnPortMask = 0xfff00000;
 
-/// Sends a dump request and hands over each answer. `fill` puts attributes that say of what.
+// Sends a dump request and calls `visit` for each response. `fill` adds attributes that select what to dump.
 Result<> dump(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& visit,
               const std::function<void(nlmsghdr*)>& fill = nullptr);
-/// The same of a request for one thing.
+// Like dump(), for a request that has a single response.
 Result<> query(int subsystem, int type, Family family, const std::function<void(const nlmsghdr*)>& visit);
 
 }  // namespace panal::nft

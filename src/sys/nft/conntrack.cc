@@ -16,14 +16,14 @@ namespace panal::nft {
 namespace {
 
 struct Tuple {
-  std::string source;  // raw bytes
+  std::string source;  // Raw bytes.
   uint8_t protocol = 0;
   uint16_t destination_port = 0;
 };
 
 struct Flow {
   uint8_t family = AF_INET;
-  std::string original;  // the whole CTA_TUPLE_ORIG attribute
+  std::string original;  // The whole CTA_TUPLE_ORIG attribute.
   std::string zone, id;
   Tuple original_tuple, reply_tuple;
   uint32_t status = 0;
@@ -99,7 +99,7 @@ Result<> purge(Family family, F predicate) {
     if (::sendto(socket.get(), out.data(), out.size(), 0, reinterpret_cast<const sockaddr*>(&kernel),
                  sizeof kernel) < 0)
       return fail(sys_error(errno, "conntrack delete"));
-    (void)::recv(socket.get(), message.data(), message.size(), 0);  // gone already is fine
+    (void)::recv(socket.get(), message.data(), message.size(), 0);  // The entry may already have expired.
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// Forgetting tracked connections that point where nothing stands any more. Blocking, in the calling thread's
+// Deletes conntrack entries that a change of NAT rules has made stale. Blocking, in the calling thread's
 // namespace.
 #pragma once
 #include <cstdint>
@@ -9,10 +9,10 @@
 
 namespace panal::nft {
 
-/// Entries whose replies come from there: UDP and unanswered ones.
+// Deletes the UDP and unreplied entries that were translated to one of the addresses.
 Result<> purge_conntrack(const std::set<std::string>& addresses);
-/// UDP entries sent to these ports: a client that asked before a port was published would be remembered as
-/// unpublished. The table is read once.
+// Deletes the UDP entries for these destination ports. Otherwise a client that sent a datagram before a port
+// was published would keep bypassing its NAT rule.
 Result<> purge_udp_ports(const std::set<uint16_t>& ports);
 
 }  // namespace panal::nft

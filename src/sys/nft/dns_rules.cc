@@ -12,7 +12,7 @@ namespace panal::nft {
 namespace {
 
 constexpr const char* kTable = "panal-dns";
-constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // in the IPv4 header
+constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // In the IPv4 header.
 
 class DnsRule : public Rule {
  public:
@@ -32,7 +32,7 @@ class DnsRule : public Rule {
     load(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 1).equals(&value, 1);
     return *this;
   }
-  /// Where `from` stands `to` is written, the checksum at `checksum` corrected.
+  // Replaces the port `from` at `offset` with `to`, and corrects the checksum at the offset `checksum`.
   DnsRule& rewrite(uint32_t offset, uint16_t from, uint16_t to, uint32_t checksum) {
     const uint16_t old_port = htons(from), new_port = htons(to);
     load(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2).equals(&old_port, 2);
@@ -73,9 +73,8 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
     mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, "filter");
     nlattr* hook = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);
     mnl_attr_put_u32(h, NFTA_HOOK_HOOKNUM, htonl(NF_INET_LOCAL_OUT));
-    mnl_attr_put_u32(
-        h, NFTA_HOOK_PRIORITY,
-        htonl(static_cast<uint32_t>(-350)));  // before any connection tracking of the container's own
+    mnl_attr_put_u32(h, NFTA_HOOK_PRIORITY,
+                     htonl(static_cast<uint32_t>(-350)));  // Before any conntrack rules of the container.
     mnl_attr_nest_end(h, hook);
   });
   const auto rule = [&](auto fill) {
@@ -98,7 +97,8 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
   rule([&](DnsRule& r) {
     r.address(kSourceAddressOffset).protocol(IPPROTO_TCP).rewrite(0, tcp_port, 53, kTcpChecksum);
   });
-  // "Port unreachable" quotes the datagram: its sender must recognise it, or it waits while no daemon runs.
+  // An ICMP port unreachable error quotes the datagram. The quoted port is rewritten too, so that the client
+  // fails fast while no daemon is running.
   constexpr uint32_t kQuotedPort = 8 + 20 + 2;
   rule([&](DnsRule& r) {
     r.address(kSourceAddressOffset)
@@ -109,11 +109,11 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
   return batch.commit();
 }
 
-// A removal makes the kernel wait for all processors (10 to 20 ms); a new namespace has nothing to remove.
+// A removal costs an RCU grace period of 10 to 20 ms, so the first attempt assumes that the namespace is new.
 Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port) {
   auto done = load_rules(udp_port, tcp_port, false);
-  if (!done && done.error().message_index == 0)
-    done = load_rules(udp_port, tcp_port, true);  // the table is there
+  // The table already exists.
+  if (!done && done.error().message_index == 0) done = load_rules(udp_port, tcp_port, true);
   if (!done) return fail(wrap("redirect 127.0.0.11:53", done.error().error));
   return {};
 }

@@ -1,6 +1,6 @@
-// Lets a container's resolver be found at 127.0.0.11:53 while it listens at another port, so that port 53 is
-// free for programs of the container. Stateless: ports are rewritten on the way out of a socket, connection
-// tracking stays out of the container's namespace.
+// Presents a container's resolver at 127.0.0.11:53 while it listens on another port, so that port 53 stays
+// free for the container's own processes. The rules rewrite ports statelessly, so they do not enable
+// conntrack in the container's namespace.
 #pragma once
 #include <cstdint>
 
@@ -8,8 +8,8 @@
 
 namespace panal::nft {
 
-/// In the calling thread's namespace, by netlink: no nft process at a container's start; replaces what an
-/// earlier daemon left.
+// Loads the rules into the calling thread's namespace, replacing those of an earlier daemon. It uses netlink,
+// so that starting a container needs no nft process.
 Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port);
 
 }  // namespace panal::nft

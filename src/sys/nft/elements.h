@@ -1,6 +1,6 @@
-// nftables map and set elements by raw netlink (linux/netfilter/nf_tables.h): one transaction per send, all
-// or nothing. Static rules are text (sys/nft/tables.h); nothing else changes at run time. Blocking, in the
-// calling thread's namespace.
+// Changes the elements of nftables sets and maps through netlink, in atomic transactions. The rules
+// themselves are static (sys/nft/tables.h), so only elements change at run time. Blocking, in the calling
+// thread's namespace.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -11,19 +11,19 @@
 
 namespace panal::nft {
 
-/// Raw register content. Concatenated fields are padded to 4 bytes each; addresses, ports and MACs in network
-/// order, marks, zones and slots in host order.
+// Builds a key or value in register format. Each field of a concatenation is padded to 4 bytes. Addresses and
+// ports are in network byte order, and marks, zones and slots in host byte order.
 class Bytes {
  public:
   Bytes& ip4(const std::string& address);
-  Bytes& ip(const std::string& address);  // of either family
+  Bytes& ip(const std::string& address);  // IPv4 or IPv6.
   Bytes& port(uint16_t port);
-  Bytes& protocol(const std::string& name);  // tcp, udp
+  Bytes& protocol(const std::string& name);  // tcp, udp or sctp.
   Bytes& u32(uint32_t host_order);
   Bytes& u16(uint16_t host_order);
   Bytes& mac(const std::string& text);
   Bytes& ifname(const std::string& name);
-  /// Pads the last field; call between the fields of a concatenation and after its last one.
+  // Pads the last field. Call it after each field of a concatenation.
   Bytes& pad();
   const std::string& data() const { return data_; }
 
@@ -31,7 +31,7 @@ class Bytes {
   std::string data_;
 };
 
-/// Keys of a set's elements, as raw bytes.
+// Returns the keys of a set's elements as raw bytes.
 Result<std::vector<std::string>> list_set_keys(Family family, const std::string& table,
                                                const std::string& set);
 

@@ -15,21 +15,22 @@ namespace panal::nft {
 namespace {
 
 constexpr const char* kRefusing = "refusing";
-constexpr uint64_t kRefusalTimeoutMs = 5000;  // as long as managers may need to see that a task is gone
+constexpr uint64_t kRefusalTimeoutMs = 5000;  // Long enough for the managers to notice a failed task.
 constexpr uint32_t kFirstWord = NFT_REG32_00, kSecondWord = NFT_REG32_01;
-constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // in the IPv4 header
+constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // In the IPv4 header.
 constexpr uint32_t kSourcePortOffset = 0, kDestinationPortOffset = 2, kSequenceOffset = 4,
-                   kFlagsOffset = 13;                                // in TCP's
-constexpr uint8_t kSynRstAck = 0x16, kRstAck = 0x14;                 // of its flags
-constexpr uint32_t kAddressType = 7, kPortType = 13, kTypeBits = 6;  // nft's own
+                   kFlagsOffset = 13;                                // In the TCP header.
+constexpr uint8_t kSynRstAck = 0x16, kRstAck = 0x14;                 // TCP flags.
+constexpr uint32_t kAddressType = 7, kPortType = 13, kTypeBits = 6;  // nft's type IDs.
 constexpr uint8_t kReply = 1;                                        // IP_CT_DIR_REPLY
 
-/// Among how many slots a rule draws, and from which one on.
+// One attempt chooses randomly among `slots` slots, starting at `first`.
 struct SlotRange {
   int slots, first = 0;
 };
 
-// A few endpoints are all looked at in the end. Of many, hardly ever do all that were drawn refuse.
+// With few endpoints, a random attempt is followed by one for each endpoint. With many, two random attempts
+// rarely both hit a refusing one.
 std::vector<SlotRange> attempts_for(int slots) {
   constexpr int kMaxExhaustiveSlots = 6;
   std::vector<SlotRange> out;
@@ -85,8 +86,8 @@ class RefusalRule : public Rule {
     });
   }
 
-  // What a kernel says to a first packet when nobody listens: its sequence number is 0, which that of a
-  // connection that was open never is but by chance.
+  // Matches the reset that a kernel sends for a SYN to a closed port. Its sequence number is 0, unlike that
+  // of a reset in an established connection.
   void match_refusal() {
     protocol(IPPROTO_TCP);
     load(NFT_PAYLOAD_TRANSPORT_HEADER, kFlagsOffset, 1);

@@ -1,6 +1,6 @@
-// Tasks that refuse connections are passed over for some seconds, by the kernel itself: no daemon needs to
-// run here, nor where the task was. Where all refuse, connections are tried as if none did. This is for
-// services' virtual addresses, in containers' namespaces; the mesh's rules (tables.cc) do the same.
+// Rules that make the load balancer skip a task for a few seconds after it refused a connection. The kernel
+// does this alone, so it works while the daemons are down. If all tasks refuse, any of them is chosen. These
+// rules serve virtual IPs in container namespaces, and tables.cc has equivalent ones for the mesh.
 #pragma once
 #include <set>
 #include <string>
@@ -9,13 +9,14 @@
 
 namespace panal::nft {
 
-/// The set of {address, TCP port} that have refused of late.
+// Adds the set of the {address, TCP port} pairs that recently refused a connection.
 void add_refusing_set(Batch& batch, uint32_t number);
-/// The rule that fills it, for the chain "refusals".
+// Adds the rule that fills the set to the chain "refusals".
 void add_refusal_recording_rule(Batch& batch);
-/// The addresses in the set.
+// Returns the addresses in the set.
 std::set<std::string> refusing_addresses();
-/// Rules for a chain that chooses among so many slots, before those that take whichever comes.
+// Adds rules that choose a non-refusing endpoint among `slots`. They must precede the chain's unconditional
+// rules.
 void add_skip_refusing_rules(Batch& batch, const std::string& chain, int slots);
 
 }  // namespace panal::nft

@@ -12,8 +12,8 @@ namespace panal::nft {
 
 static constexpr std::string_view kTable = "requests";
 
-// A program's last packet of what it says at once bears the flag psh, one without content never does. A
-// connection that was asked something has the bit until the answer. Its other bits are the container's own.
+// The last packet of each write has the PSH flag, and a packet without payload never does. One bit of the
+// connection's mark is set from the request until the response. The other bits belong to the container.
 std::string request_counter_table() {
   return R"(table inet requests { }
 delete table inet requests

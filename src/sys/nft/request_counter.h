@@ -1,9 +1,10 @@
-// How many requests are answered in a container's namespace, whatever the protocol and however long its
-// connections last: the kernel counts how often a program that was connected to says something after it was
-// asked something. So an answer in pieces counts once, and so does a large upload. Encrypted connections are
-// no secret to this; opening one counts as an answer or two. Several requests that are on their way over one
-// connection at the same time (HTTP/2) count less than they are. What comes over the loopback interface does
-// not count: health checks. Blocking, in the calling thread's namespace.
+// Counts the requests that the TCP servers in a container's namespace answer, for any protocol and any
+// connection lifetime. The kernel counts one request each time a server sends data after it has received
+// some.
+//
+// A streamed response or a large upload therefore counts once. TLS works too, and its handshake counts as one
+// or two requests. Concurrent requests on one connection (HTTP/2) are undercounted. Loopback traffic, such as
+// health checks, is excluded. Blocking, in the calling thread's namespace.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -13,9 +14,9 @@
 
 namespace panal::nft {
 
-/// The rules, for nft.
+// Returns the ruleset, as input for nft.
 std::string request_counter_table();
-/// nullopt: nobody counts here.
+// Returns nullopt if the counter is not installed.
 Result<std::optional<uint64_t>> read_request_counter();
 
 }  // namespace panal::nft

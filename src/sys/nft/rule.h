@@ -1,5 +1,5 @@
-// One rule's expressions as netlink attributes, for rules that no nft process may load: in a container's
-// namespace, at its start. What is loaded or looked up goes through register 1.
+// Encodes the expressions of one rule as netlink attributes. It is used where running nft would be too slow,
+// such as at a container's start. Loads and lookups use register 1.
 #pragma once
 #include <arpa/inet.h>
 #include <linux/netfilter/nf_tables.h>
@@ -10,7 +10,7 @@ namespace panal::nft {
 
 class Rule {
  public:
-  /// Into the message of NFT_MSG_NEWRULE; end() closes it.
+  // Writes into an NFT_MSG_NEWRULE message. Call end() after the last expression.
   Rule(nlmsghdr* h, const char* table, const char* chain) : h_(h) {
     mnl_attr_put_strz(h, NFTA_RULE_TABLE, table);
     mnl_attr_put_strz(h, NFTA_RULE_CHAIN, chain);

@@ -28,7 +28,7 @@ TableName table_of(const nlmsghdr* h) {
                 ""};
   each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
     if (mnl_attr_get_type(a) == 1 && mnl_attr_validate(a, MNL_TYPE_NUL_STRING) == 0)
-      out.second = mnl_attr_get_str(a);  // attribute 1 names the table in every message
+      out.second = mnl_attr_get_str(a);  // Attribute 1 is the table name in every message.
   });
   return out;
 }
@@ -46,8 +46,8 @@ std::optional<std::string> table_comment(const TableName& table) {
     out = "";
     each_attribute(h, sizeof(nfgenmsg), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) != NFTA_TABLE_USERDATA || mnl_attr_get_payload_len(a) < 3) return;
-      const auto* data =
-          static_cast<const char*>(mnl_attr_get_payload(a));  // type 0 (comment), length, text with its end
+      // Type (0 for a comment), length and NUL-terminated text.
+      const auto* data = static_cast<const char*>(mnl_attr_get_payload(a));
       const size_t length = std::min<size_t>(static_cast<uint8_t>(data[1]), mnl_attr_get_payload_len(a) - 2u);
       if (data[0] == 0 && length > 0) out = std::string(data + 2, length - 1);
     });
@@ -108,16 +108,16 @@ struct ForwardChain {
   TableName table;
   std::string name;
   bool drops = false;
-  bool last_rule_drops_all = false;  // the last rule stops everything that came so far
-  int accepted = 0;                  // sides of our bridges that a rule accepts
+  bool last_rule_drops_all = false;
+  int accepted = 0;  // The directions in which a rule accepts Panal's bridges.
 };
 
 struct RuleEffect {
-  bool drops_all = false;  // drops or rejects whatever comes
-  int accepted = 0;        // sides of our bridges it accepts
+  bool drops_all = false;  // It drops or rejects unconditionally.
+  int accepted = 0;        // The directions in which it accepts Panal's bridges.
 };
 
-// An interface group is compared as an nft expression, or inside iptables' match of that name.
+// A rule matches an interface group either with a meta expression or with iptables' devgroup extension.
 RuleEffect effect_of(const nlattr* expressions) {
   RuleEffect out;
   bool conditions = false, stops = false, accepts = false;

@@ -1,5 +1,5 @@
-// What stands in nftables, and who changed it: notifications of other programs' changes to our tables, and
-// what others drop that is forwarded. Blocking, in the calling thread's namespace.
+// Inspects the nftables ruleset: which tables exist, whether another program has changed Panal's tables, and
+// which other chains drop forwarded traffic. Blocking, in the calling thread's namespace.
 #pragma once
 #include <set>
 #include <string_view>
@@ -11,33 +11,33 @@ namespace panal::nft {
 
 using TableName = std::pair<Family, std::string>;
 
-/// The table's comment; nullopt when there is no such table.
+// Returns the table's comment, or nullopt if the table does not exist.
 std::optional<std::string> table_comment(const TableName& table);
 inline bool table_exists(const TableName& table) { return table_comment(table).has_value(); }
 
-/// Counts the transactions of nftables in this namespace: as long as it stands, nobody has changed a rule.
+// Returns the namespace's transaction counter. If it is unchanged, so is the ruleset.
 Result<uint32_t> generation();
 
-/// A socket that hears every change of nftables in this namespace.
+// Opens a socket that receives a notification for each change of the namespace's ruleset.
 Result<Fd> subscribe_to_changes();
 struct RulesetChanges {
-  bool own_tables_changed = false;    // somebody else changed one of our tables
-  bool other_chains_changed = false;  // somebody else's chains came, went or changed
-  bool overflowed = false;            // more came than was read: anything may have happened
+  bool own_tables_changed = false;    // Another program changed one of Panal's tables.
+  bool other_chains_changed = false;  // Another program's chains or rules changed.
+  bool overflowed = false;            // Notifications were lost, so anything may have changed.
 };
-/// All that has come since the last time.
+// Reads all pending notifications.
 RulesetChanges read_changes(int fd, const std::set<TableName>& own_tables);
-/// What one read says; pure.
+// Parses the notifications of one read. Pure.
 RulesetChanges parse_changes(std::string_view messages, const std::set<TableName>& own_tables);
 
 struct ClosedChain {
   TableName table;
-  bool is_iptables = false;  // the FORWARD chain of iptables or ip6tables
-  std::string description;   // "FORWARD of table ip filter (policy drop)"
-  std::string remedy;        // commands for its owner
+  bool is_iptables = false;  // The FORWARD chain of iptables or ip6tables.
+  std::string description;   // Such as "FORWARD of table ip filter (policy drop)".
+  std::string remedy;        // Commands for the administrator.
 };
-/// Base chains of others at the forward hook that drop what no rule of theirs accepts, and that do not accept
-/// our bridges by their group.
+// Returns other programs' forward chains that drop packets by default and do not accept the interface group
+// of Panal's bridges.
 Result<std::vector<ClosedChain>> closed_forward_chains();
 
 }  // namespace panal::nft

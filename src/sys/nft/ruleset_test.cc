@@ -17,7 +17,7 @@ static std::string notification(int type, Family family, const std::string& tabl
   return {buffer, MNL_ALIGN(h->nlmsg_len)};
 }
 
-TEST_CASE("a change of our table by somebody else is damage, nothing else is") {
+TEST_CASE("only another program's change to one of Panal's tables needs a repair") {
   const std::set<TableName> own_tables{{Family::kInet, "engine"}};
   const auto changes = [&](const std::string& text) { return parse_changes(text, own_tables); };
   for (const int type : {NFT_MSG_DELTABLE, NFT_MSG_NEWTABLE, NFT_MSG_DELRULE, NFT_MSG_NEWRULE,
@@ -37,7 +37,7 @@ TEST_CASE("a change of our table by somebody else is damage, nothing else is") {
   CHECK((combined.other_chains_changed && combined.own_tables_changed));
 }
 
-TEST_CASE("notifications cut short are read to their end and no further") {
+TEST_CASE("truncated nftables notifications are ignored without reading past their end") {
   const std::string message = notification(NFT_MSG_DELTABLE, Family::kInet, "engine", 7);
   for (size_t size = 0; size < message.size(); ++size)
     CHECK(!parse_changes(message.substr(0, size), {{Family::kInet, "engine"}}).own_tables_changed);

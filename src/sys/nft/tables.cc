@@ -18,7 +18,8 @@ void for_each_slot_count(const std::function<void(int slots)>& fn) {
   for (const int n : {256, 1024, 4096}) fn(n);
 }
 
-// The comment tells what text the kernel has: another version's is replaced at the daemon's start.
+// The table's comment is a hash of its text, so that the daemon can replace another version's table at
+// startup.
 static std::string versioned(std::string_view table, const std::string& body) {
   uint64_t hash = 14695981039346656037ull;  // FNV-1a
   for (const char c : body) hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ull;
@@ -118,7 +119,7 @@ std::string isolation_table() {
                                                 kIsolatedGroup));
 }
 
-// Questions to neighbours, and answers to theirs, do not count as sent: 58 bytes are an ARP frame in VXLAN.
+// Neighbor probes and their responses do not count as traffic. An ARP frame in VXLAN has a UDP length of 58.
 std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet, int data_port) {
   return versioned("inet mesh", fmt::format(R"(  set pub {{ type inet_proto . inet_service; }}
   set pub6 {{ type inet_proto . inet_service; }}
@@ -160,7 +161,8 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
                                             kFirstEncryptedPort + kEncryptedPorts - 1, sandbox.ipv6, subnet));
 }
 
-// A slot is drawn into the packet's mark, and the connection keeps it: whoever refuses is known by it.
+// The chosen slot is stored in the packet mark and then in the connection mark, which identifies the endpoint
+// if it refuses.
 static std::string mesh_endpoint_rules(int slots) {
   constexpr int kMaxExhaustiveSlots = 6;
   const std::string random_slot = fmt::format("    meta mark set numgen random mod {}\n", slots);
@@ -176,7 +178,8 @@ static std::string mesh_endpoint_rules(int slots) {
   if (slots > kMaxExhaustiveSlots) out += random_slot + unless_refusing;
   for (int slot = 0; slots > 1 && slots <= kMaxExhaustiveSlots && slot < slots; ++slot)
     out += fmt::format("    meta mark set {}\n", slot) + unless_refusing;
-  // All refuse, or it is not TCP. The slot that was drawn may be gone by now, the first one is not.
+  // This is the fallback if all endpoints refuse or the protocol is not TCP. A concurrent update may have
+  // removed the chosen slot, but slot 0 always exists.
   for (const std::string& last : {random_slot, std::string("    meta mark set 0\n")}) {
     out += last + "    ct mark set meta mark\n";
     for (const char* protocol : {"tcp", "udp", "sctp"}) {

@@ -12,9 +12,9 @@ namespace panal::nft {
 
 namespace {
 
-constexpr uint32_t kDestinationAddressOffset = 16;                   // in the IPv4 header
-constexpr uint32_t kAddressType = 7, kMarkType = 19, kTypeBits = 6;  // nft's own, for those who list them
-constexpr uint32_t kAfterAddress = NFT_REG32_01;                     // the second word of register 1
+constexpr uint32_t kDestinationAddressOffset = 16;                   // In the IPv4 header.
+constexpr uint32_t kAddressType = 7, kMarkType = 19, kTypeBits = 6;  // nft's type IDs, for `nft list`.
+constexpr uint32_t kAfterAddress = NFT_REG32_01;                     // The second word of register 1.
 
 class VipRule : public Rule {
  public:
@@ -129,8 +129,8 @@ Result<bool> create_vip_table() {
     const std::string name = "n" + std::to_string(slots);
     add_chain(batch, name.c_str());
     add_skip_refusing_rules(batch, name, slots);
-    // A transaction is not atomic for a packet that makes two lookups: the slot that it has drawn may be
-    // gone, the first one is not.
+    // A transaction is not atomic for a packet that makes two lookups. The chosen slot may have been removed,
+    // but slot 0 always exists.
     for (const int wanted : slots > 1 ? std::vector{slots, 1} : std::vector{1})
       add_rule(batch, name.c_str(),
                [&](VipRule& rule) { rule.dnat_to_endpoint(static_cast<uint32_t>(wanted)); });

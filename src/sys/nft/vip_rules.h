@@ -1,17 +1,17 @@
-// The table that leads virtual addresses of services to their tasks, in the namespace of each container on a
-// network of the cluster: there before its program runs, so it is loaded by netlink alone. Its elements are
-// changed by sys/nft/elements. Blocking, in the calling thread's namespace.
+// The table that load-balances the virtual IPs of services, in the namespace of each container on an overlay
+// network. It must exist before the container's process starts, so it is loaded through netlink without
+// running nft. Blocking, in the calling thread's namespace.
 #pragma once
 #include "base/result.h"
 
 namespace panal::nft {
 
 constexpr const char* kVipTable = "lb";
-/// Virtual address -> the chain for its number of slots; {virtual address, slot} -> a task's address; virtual
-/// addresses behind which nothing serves.
+// kVipServices maps a virtual IP to the chain for its slot count, and kVipEndpoints maps {virtual IP, slot}
+// to a task's address. kVipDown holds the virtual IPs without endpoints.
 constexpr const char *kVipServices = "svc", *kVipEndpoints = "eps", *kVipDown = "down";
 
-/// False: it was there.
+// Returns false if the table already existed.
 Result<bool> create_vip_table();
 
 }  // namespace panal::nft

@@ -1,10 +1,11 @@
-// Where a program is.
+// Looks up executables.
 #pragma once
 #include <string>
 
 namespace panal {
 
-/// A path as it is, a name by PATH; "" when there is nothing to be run.
+// Returns the path of an executable, searching PATH if `program` has no slash. Returns an empty string if
+// there is none.
 std::string find_program(const std::string& program);
 
 }  // namespace panal

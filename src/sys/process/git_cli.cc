@@ -82,9 +82,9 @@ Task<Result<>> GitCli::checkout(GitCheckoutOptions options) {
   CO_TRYV(co_await run({"init", "-q"}));
   auto fetched = co_await run({"fetch", "-q", "--depth", "1", "--no-tags", options.url, ref});
   std::string revision = "FETCH_HEAD";
-  if (!fetched && options.ref.empty()) {  // a plain web server knows no shallow clones
+  if (!fetched && options.ref.empty()) {  // The dumb HTTP protocol has no shallow clones.
     if (co_await run({"fetch", "-q", "--no-tags", options.url, ref})) fetched = "";
-  } else if (!fetched) {  // a commit that the server gives only with its history
+  } else if (!fetched) {  // Some servers do not serve a commit by its ID.
     if (!co_await run({"fetch", "-q", "--no-tags", "--update-head-ok", options.url,
                        "+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*"}))
       co_return fail(fetched.error());

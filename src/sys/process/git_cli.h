@@ -1,11 +1,12 @@
+// Implements GitClient by running the git program.
 #pragma once
 #include "io/git_client.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {
 
-/// Nothing of the machine's or the user's configuration counts, no program is asked for a password, and no
-/// address leads to local files.
+// git ignores the system's and the user's configuration, never prompts for a password, and cannot fetch from
+// local paths.
 class GitCli final : public GitClient {
  public:
   explicit GitCli(AsioLoop& loop) : loop_(loop) {}

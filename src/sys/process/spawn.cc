@@ -17,9 +17,9 @@ extern char** environ;
 
 namespace panal {
 
-// Programs make what containers see: mount points, copies of their files. They get the usual umask, not the
-// daemon's, which hides what it makes. A umask is the whole process' except for a thread that has left the
-// others in this.
+// Child processes create mount points and files that containers see, so they need the usual umask instead of
+// the daemon's restrictive one. The umask is per process, except in a thread that has called
+// unshare(CLONE_FS).
 static int start_program(pid_t& pid, const posix_spawn_file_actions_t& actions,
                          const posix_spawnattr_t& attributes, char* const* argv, char* const* env) {
   int error = 0;
@@ -43,7 +43,7 @@ Result<int> spawn(const SpawnOptions& options) {
   for (int n = 0; n < 3; ++n)
     if (!given[static_cast<size_t>(n)])
       posix_spawn_file_actions_addopen(&actions, n, "/dev/null", n == 0 ? O_RDONLY : O_WRONLY, 0);
-  // Targets may collide with sources: first move everything out of the way, then to its place.
+  // A target number may equal another source, so all sources are first duplicated to high numbers.
   std::vector<Fd> moved_fds;
   for (const auto& [parent_fd, child_fd] : options.fds) {
     moved_fds.emplace_back(::fcntl(parent_fd, F_DUPFD_CLOEXEC, 100));
@@ -98,8 +98,7 @@ Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> t
     co_return std::unexpected(exited.error());
   }
   int status = 0;
-  while (!exited &&
-         ::waitpid(pid, &status, WNOHANG) == 0) {  // no descriptor left to wait with: look now and then
+  while (!exited && ::waitpid(pid, &status, WNOHANG) == 0) {  // No descriptor is left for a pidfd, so poll.
     co_await loop.sleep(20ms);
     if (::waitpid(pid, &status, WNOHANG) == pid)
       co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
@@ -143,7 +142,7 @@ Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string>
   scope.spawn(read_output(loop, std::move(out.first), result.out));
   scope.spawn(read_output(loop, std::move(err.first), result.err));
   auto status = co_await wait_status(loop, pid, timeout);
-  if (!status) ::kill(-pid, SIGKILL);  // whom it has started hold its pipes
+  if (!status) ::kill(-pid, SIGKILL);  // Its children still hold the pipes open.
   co_await scope.join();
   if (!status) co_return fail(wrap(name, status.error()));
   result.status = *status;

@@ -1,4 +1,5 @@
-// Starts programs without a shell. All our descriptors are close-on-exec; what a child needs is named here.
+// Starts programs without a shell. All of the daemon's descriptors are close-on-exec, so a child inherits
+// only those that its options list.
 #pragma once
 #include <string>
 #include <utility>
@@ -10,23 +11,25 @@
 namespace panal {
 
 struct SpawnOptions {
-  std::vector<std::string> argv;  // argv[0] is a path, or a name looked up in PATH
-  std::vector<std::string> env;   // over the daemon's own
+  std::vector<std::string> argv;  // argv[0] is a path or a name in PATH.
+  std::vector<std::string> env;   // Overrides variables of the daemon's environment.
   std::string cwd;
-  bool new_process_group = false;        // a process group of its own, named by its pid
-  std::vector<std::pair<int, int>> fds;  // {ours, number in the child}; 0-2 default to /dev/null
+  bool new_process_group = false;        // The group's ID is the child's PID.
+  std::vector<std::pair<int, int>> fds;  // {parent's, child's} descriptor; 0 to 2 default to /dev/null.
 };
 
-/// The child's pid. It must be waited for (wait_status).
+// Returns the child's PID. The caller must reap it with wait_status().
 Result<int> spawn(const SpawnOptions& options);
-/// Exit status of a child of ours: code, or 128 + signal.
+// Reaps a child and returns its exit code, or 128 plus the signal number. It kills the child if `timeout`
+// expires.
 Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> timeout = std::nullopt);
 
 struct ProgramOutput {
   int status = 0;
   std::string out, err;
 };
-/// Runs a program to its end, feeding `input`; output is limited to 16 MiB. Kills it at the deadline.
+// Runs a program with `input` as its standard input, and kills it if `timeout` expires. Each output is
+// limited to 16 MiB.
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input = {},
                                         Duration timeout = 60s);
 

@@ -10,7 +10,7 @@
 
 namespace panal {
 
-TEST_CASE("a child's environment is the daemon's, and what is named for it wins") {
+TEST_CASE("a child inherits the daemon's environment, and its own variables override it") {
   ::setenv("PANAL_SPAWN_TEST", "daemon's", 1);
   ::setenv("PANAL_SPAWN_TEST_TOO", "stays", 1);
   SpawnOptions options;

@@ -1,5 +1,6 @@
-// systemd's two protocols, sd_listen_fds(3) and sd_notify(3). Read once at start: what children must not
-// inherit leaves the environment.
+// Implements socket activation and readiness notification for systemd; see sd_listen_fds(3) and sd_notify(3).
+// Their variables are read once at startup and removed from the environment, so that children do not inherit
+// them.
 #pragma once
 #include <optional>
 #include <string>
@@ -19,11 +20,11 @@ class Systemd {
   };
   static Systemd from_environment();
 
-  /// Sockets that were handed over, in order; each may be taken once.
+  // The sockets that systemd passed, in order. The caller may move them out.
   std::vector<Socket>& sockets() { return sockets_; }
-  /// Half of what WatchdogSec= allows; nullopt: nobody watches.
+  // Returns half of WatchdogSec=, or nullopt if the watchdog is disabled.
   std::optional<Duration> watchdog_interval() const { return watchdog_interval_; }
-  /// "READY=1", several lines at once. Without a service manager nothing happens.
+  // Sends one or more lines such as "READY=1". It does nothing without a service manager.
   void notify(std::string_view state) const;
 
  private:

@@ -22,8 +22,8 @@ static Task<void> feed_stdin(AsioLoop& loop, Fd fd, Source source, std::optional
     }
     if (chunk->empty()) co_return;
     if (auto sent = co_await stream.write(*chunk); !sent)
-      co_return;            // the helper stopped reading: its error says why
-    co_await loop.yield();  // a fast client must not keep the others waiting
+      co_return;            // The program stopped reading, and reports why.
+    co_await loop.yield();  // A fast client must not starve the others.
   }
 }
 

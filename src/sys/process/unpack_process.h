@@ -1,5 +1,5 @@
-// Runs panal-unpack with its standard input and output as streams. Its exit status tells whose fault a
-// failure is (unpack/main.cc).
+// Runs panal-unpack with streams as its standard input and output. Its exit status selects the error code;
+// see unpack/main.cc.
 #pragma once
 #include <functional>
 #include <string>
@@ -10,8 +10,8 @@
 
 namespace panal {
 
-/// `source` may be null: no input. A sink or a source that fails ends the program. `running(pid)` when it has
-/// started, `running(0)` when it has ended; the call itself may last longer, until source and sink are done.
+// `source` may be null. If the source or the sink fails, the program is ended. `on_process` receives the PID
+// after the start and 0 after the exit. The call returns once the source and the sink have finished too.
 Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
                           std::function<void(int)> on_process = {});
 

@@ -13,8 +13,8 @@ namespace panal {
 
 namespace {
 
-/// In the child of a process with threads: system calls only. A byte from the parent says go on, an error
-/// number tells it how that went.
+// Runs in the fork of a multithreaded process, so it may only make system calls. After each step it sends an
+// errno to the parent and waits for one byte.
 [[noreturn]] void run_namespace_child(int parent, int joined, bool with_net) {
   const auto report = [parent](int result) {
     const int error = result == 0 ? 0 : errno;

@@ -1,4 +1,4 @@
-// User namespaces: made by a process that lives for the moment, kept by mounts of their files.
+// Creates user namespaces in a short-lived child process, and keeps them alive with bind mounts.
 #pragma once
 #include <string>
 
@@ -7,8 +7,8 @@
 
 namespace panal {
 
-/// Makes a user namespace and, unless `net_path` is empty, a network namespace that belongs to it. With
-/// `joined` (a namespace's file) it is that one instead of a new one. Blocks; makes the files.
+// Creates a user namespace at `user_path` and, unless `net_path` is empty, a network namespace that it owns.
+// If `joined` is the path of a user namespace, that one is used instead of a new one. It blocks.
 Result<> create_user_namespace(const IdMap& ids, const std::string& joined, const std::string& user_path,
                                const std::string& net_path);
 

@@ -18,7 +18,7 @@ ConnectionLimiter::Ticket ConnectionLimiter::add(const std::string& key, std::fu
 
 void ConnectionLimiter::remove(Ticket ticket) {
   const auto connection = connections_.find(ticket);
-  if (connection == connections_.end()) return;  // sent away
+  if (connection == connections_.end()) return;  // It was evicted.
   const auto tickets = tickets_by_key_.find(connection->second.key);
   tickets->second.erase(ticket);
   if (tickets->second.empty()) tickets_by_key_.erase(tickets);

@@ -1,5 +1,5 @@
-// Who is connected, or about to be. A newcomer always comes in: where there are too many of its kind, or too
-// many at all, the one that has been here longest goes. So nobody who says nothing keeps others out.
+// Limits the number of connections, in total and per key. A new connection is always admitted, and the oldest
+// one of its key or overall is evicted to make room. Idle connections therefore cannot lock out other peers.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -15,7 +15,8 @@ class ConnectionLimiter {
       : max_total_(max_total), max_per_key_(max_per_key) {}
 
   using Ticket = uint64_t;
-  /// `who`: an address, or a node. `close` is called when it has to go; it leaves all the same.
+  // `key` is an address or a node ID. `close` is called if the connection is evicted, and calling remove()
+  // afterwards is harmless.
   Ticket add(const std::string& key, std::function<void()> close);
   void remove(Ticket ticket);
   size_t count() const { return connections_.size(); }
@@ -29,7 +30,7 @@ class ConnectionLimiter {
 
   const size_t max_total_, max_per_key_;
   Ticket last_ticket_ = 0;
-  std::map<Ticket, Connection> connections_;  // in order of coming
+  std::map<Ticket, Connection> connections_;  // Oldest first.
   std::map<std::string, std::set<Ticket>> tickets_by_key_;
 };
 

@@ -7,7 +7,7 @@
 
 namespace panal {
 
-TEST_CASE("too many silent connections of one address cost it its own oldest one, and nobody else") {
+TEST_CASE("an address with too many connections loses only its own oldest one") {
   ConnectionLimiter limiter(10, 3);
   std::vector<std::string> evicted;
   const auto add = [&](const std::string& key, const std::string& name) {
@@ -19,7 +19,7 @@ TEST_CASE("too many silent connections of one address cost it its own oldest one
   CHECK(limiter.count() == 4);
 }
 
-TEST_CASE("where all places are taken the oldest connection makes room") {
+TEST_CASE("at the total limit, the oldest connection is evicted") {
   ConnectionLimiter limiter(3, 2);
   std::vector<std::string> evicted;
   const auto add = [&](const std::string& key) {
@@ -33,7 +33,7 @@ TEST_CASE("where all places are taken the oldest connection makes room") {
   CHECK(evicted.empty());
   add("e");
   CHECK(evicted == std::vector<std::string>{"a"});
-  limiter.remove(first);  // it ends by itself, after it was sent away
+  limiter.remove(first);  // An evicted connection still calls remove().
   CHECK(limiter.count() == 3);
 }
 

@@ -12,31 +12,31 @@
 namespace panal {
 
 static constexpr Duration kOldIdentityGracePeriod = 30s, kDialTimeout = 10s;
-// Managers send each other snapshots. The longest that a worker says are the statuses of all its tasks. Who
-// has no certificate comes to get one, and may say no more than that takes.
-static constexpr size_t kMaxTlsRecordBytes = 16 << 10;  // of TLS, the longest: more is never read at once
+// Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks. A peer
+// without a certificate only needs to request one.
+static constexpr size_t kMaxTlsRecordBytes = 16 << 10;  // A single read never returns more.
 static constexpr H2Limits kManagerLimits = {
     .message_bytes = 64 << 20, .streams = 1000, .buffered_bytes = 96 << 20, .read_bytes = kMaxTlsRecordBytes};
 static constexpr H2Limits kWorkerLimits = {
     .message_bytes = 16 << 20, .streams = 256, .buffered_bytes = 32 << 20, .read_bytes = kMaxTlsRecordBytes};
 static constexpr H2Limits kAnonymousLimits = {
     .message_bytes = 64 << 10, .streams = 8, .buffered_bytes = 128 << 10, .read_bytes = kMaxTlsRecordBytes};
-static constexpr H2Limits kClientLimits = {.read_bytes =
-                                               kMaxTlsRecordBytes};  // of connections that this side makes
+static constexpr H2Limits kClientLimits = {.read_bytes = kMaxTlsRecordBytes};  // For outgoing connections.
 static constexpr Duration kAnonymousTimeout = 60s;
-// A node that was removed hears that it has nothing to run any more.
+// A removed node stays connected long enough to learn that it has no tasks.
 static constexpr Duration kRemovedNodeGracePeriod = 5s;
 
 namespace {
 
-// The kernel asks the peer's, and gives it up when it does not answer for five seconds.
+// After `idle_time` the kernel sends keepalive probes, and it closes the connection if the peer does not
+// respond for five seconds.
 void set_keepalive_idle(int fd, std::chrono::seconds idle_time) {
   const int idle = static_cast<int>(idle_time.count()), timeout_ms = (idle + 5) * 1000;
   ::setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
   ::setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
 }
 
-// A peer that vanished is noticed within ten seconds, also while nothing is said.
+// Detects a vanished peer within ten seconds, even on an idle connection.
 void enable_keepalive(int fd) {
   const int one = 1, interval = 2, count = 3;
   ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
@@ -57,13 +57,13 @@ H2Limits limits_of(const Peer& peer) {
   return peer.role == "manager" ? kManagerLimits : kWorkerLimits;
 }
 
-// "192.0.2.1:2377", "[2001:db8::1]:2377", "node1:2377".
+// Connects to an address such as "192.0.2.1:2377", "[2001:db8::1]:2377" or "node1:2377".
 Task<Result<Fd>> dial(AsioLoop& loop, std::string address) {
   const auto at = parse_host_port(address, 0);
   if (!at || at->port == 0) co_return fail(Code::kInvalid, "invalid address " + address);
   const std::string host = at->host;
   Result<Fd> fd = co_await connect_tcp(loop, host, at->port, 5s);
-  if (fd || fd.error().code != Code::kInvalid) co_return fd;  // it was a number
+  if (fd || fd.error().code != Code::kInvalid) co_return fd;  // The host was an IP address.
   CO_TRY(const auto found, co_await blocking(loop, [host] { return resolve_host(host); }, Lane::kRemote));
   for (const auto& ip : found) {
     fd = co_await connect_tcp(loop, ip, at->port, 5s);
@@ -72,7 +72,7 @@ Task<Result<Fd>> dial(AsioLoop& loop, std::string address) {
   co_return fd;
 }
 
-// A worker's certificate at a manager's address: nothing is said to it.
+// A request for managers must not be sent to a peer that presents a worker certificate.
 Result<> check_server_role(const H2Connection& connection, const std::string& address,
                            const std::string& method) {
   if (!is_manager_method(method) || connection.peer.role == "manager") return {};
@@ -85,7 +85,7 @@ Result<> check_server_role(const H2Connection& connection, const std::string& ad
 Result<> GrpcTransport::set_identity(const std::string& certificate, const std::string& key,
                                      const std::string& ca) {
   TRY(context_, make_tls_context(certificate, key, ca, &accepts_expired_));
-  // New calls go under the new name; those that run may end under the old one.
+  // New calls use the new certificate. Running calls get a grace period on their old connections.
   for (auto& [address, connection] : std::exchange(connections_, {}))
     loop_.call_after(kOldIdentityGracePeriod, [weak = std::weak_ptr(connection)] {
       if (auto c = weak.lock()) c->close();
@@ -161,8 +161,7 @@ Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
     co_return;
   }
   Peer peer = stream->peer();
-  peer.address =
-      address.starts_with("::ffff:") ? address.substr(7) : address;  // on a socket of both families
+  peer.address = address.starts_with("::ffff:") ? address.substr(7) : address;  // On a dual-stack socket.
   const bool is_anonymous = peer.role.empty();
   auto connection =
       std::make_shared<H2Connection>(loop_, stream, H2Connection::Side::kServer, limits_of(peer));
@@ -187,7 +186,7 @@ Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
 
 Task<void> GrpcTransport::serve_call(std::shared_ptr<H2Connection> connection,
                                      std::shared_ptr<H2Stream> stream, Peer peer) {
-  co_await loop_.yield();  // not from inside nghttp2's callback
+  co_await loop_.yield();  // Leave nghttp2's callback first.
   connection->start_response(*stream);
   ServerStream rpc(connection, stream);
   const Result<> result = co_await methods_.run(loop_, stream->path, std::move(peer), rpc);
@@ -225,8 +224,8 @@ Task<void> GrpcTransport::run_dial_attempt(std::string address, std::shared_ptr<
   result->finished.notify(loop_);
 }
 
-// Callers of one address share one attempt, and its failure: a machine that is off costs each of them one,
-// not one after the other.
+// Concurrent callers share one dial attempt and its result, so that they do not wait for an unreachable host
+// one after the other.
 Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connection_to(std::string address,
                                                                          Duration timeout) {
   if (auto it = connections_.find(address); it != connections_.end() && !it->second->is_closed())
@@ -257,7 +256,7 @@ Task<Result<std::string>> GrpcTransport::unary(std::shared_ptr<H2Connection> con
   connection->finish(*stream);
   Result<std::optional<std::string>> response = std::optional<std::string>();
   if (sent) response = co_await connection->read(stream);
-  if (sent && response && *response) {  // trailers tell whether the reply counts
+  if (sent && response && *response) {  // The status in the trailers decides whether the call succeeded.
     auto end = co_await connection->read(stream);
     if (!end) response = std::unexpected(end.error());
   }

@@ -1,5 +1,5 @@
-// Transport on gRPC's wire: HTTP/2 over mutual TLS 1.3. One connection per peer address, made on first use
-// and kept.
+// Implements Transport with gRPC over mutual TLS 1.3. It keeps one connection per peer address, which is
+// opened on first use.
 #pragma once
 #include <list>
 #include <map>
@@ -40,7 +40,7 @@ class GrpcTransport final : public Transport {
   /// Receives all listening ports whenever they change.
   std::function<void(std::set<uint16_t>)> on_listening;
   void stop();
-  /// After stop(): waits for the last of its tasks.
+  // Call it after stop() to wait for all coroutines.
   auto join() { return scope_.join(); }
 
  private:
@@ -63,15 +63,15 @@ class GrpcTransport final : public Transport {
   TlsContext context_, anonymous_context_;
   RpcMethods methods_;
   std::map<std::string, std::shared_ptr<H2Connection>> connections_;
-  std::map<std::string, std::shared_ptr<DialAttempt>> connecting_;  // under way
+  std::map<std::string, std::shared_ptr<DialAttempt>> connecting_;  // By address.
   std::list<std::weak_ptr<H2Connection>> accepted_;
   std::shared_ptr<const Roster> roster_;
   const std::function<bool()> accepts_expired_ = [this] {
     return roster_ && roster_->accepts_expired_certificates();
   };
-  ConnectionLimiter handshake_limiter_{1024, 256};  // their handshake is under way
-  // With a certificate, by node: one has a connection to each of our ports, and more for a moment when it has
-  // become another. Without one, by address: who comes to join.
+  ConnectionLimiter handshake_limiter_{1024, 256};  // Connections in the TLS handshake.
+  // Members are limited per node, which has one connection to each port and briefly more after a certificate
+  // change. Anonymous peers, which come to join, are limited per address.
   ConnectionLimiter member_limiter_{20000, 32}, anonymous_limiter_{256, 32};
   std::vector<std::shared_ptr<AsyncFd>> listeners_;
   std::set<uint16_t> listening_ports_;

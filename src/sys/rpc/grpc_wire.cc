@@ -20,7 +20,7 @@ class H2GrpcClient final : public GrpcClient {
   std::shared_ptr<H2Connection> connection_;
 };
 
-// Owned by whoever handed it over, who waits until the connection has ended.
+// Returns a non-owning pointer. The caller keeps the stream alive until the connection has closed.
 std::shared_ptr<Stream> borrowed(Stream& stream) {
   return {&stream, [](Stream*) {}};
 }
@@ -41,7 +41,7 @@ Task<void> GrpcWire::serve(Stream& stream, Handler handler) {
 
 Task<void> GrpcWire::serve_call(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
                                 const Handler& handler) {
-  co_await loop_.yield();  // not from inside nghttp2's callback
+  co_await loop_.yield();  // Leave nghttp2's callback first.
   connection->start_response(*stream);
   ServerStream rpc(connection, stream);
   IncomingCall call{stream->path, stream->headers, rpc, std::make_shared<CancelToken>()};

@@ -1,4 +1,4 @@
-// Grpc on H2Connection.
+// Implements Grpc with H2Connection.
 #pragma once
 #include "io/rpc/grpc.h"
 #include "sys/rpc/h2.h"

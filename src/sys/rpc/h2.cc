@@ -13,7 +13,7 @@ namespace panal {
 // nghttp2 accepts headers of up to 64 KiB each. A request may have one for each line of a .dockerignore file.
 static constexpr size_t kMaxHeaderBytes = 2 << 20, kHeaderOverheadBytes = 128, kMaxSentHeaderBytes = 16 << 20;
 static constexpr size_t kStreamWindow = 1 << 20, kConnectionWindow = 16 << 20, kMaxQueued = 256 << 10;
-// A manager has thousands of streams that say little.
+// Larger buffers are freed when empty, because a manager has thousands of mostly idle streams.
 static constexpr size_t kMaxRetainedBytes = 4 << 10;
 
 static void clear_buffer(std::string& buffer) {
@@ -94,8 +94,8 @@ struct Callbacks {
     const std::string_view name(reinterpret_cast<const char*>(n), nlen),
         value(reinterpret_cast<const char*>(v), vlen);
     stream->header_bytes += nlen + vlen + kHeaderOverheadBytes;
-    if (stream->header_bytes > kMaxHeaderBytes)
-      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // resets the stream
+    // This resets the stream.
+    if (stream->header_bytes > kMaxHeaderBytes) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     if (name == ":path")
       stream->path = std::string(value.substr(0, 256));
     else if (!is_protocol_header(name))
@@ -121,7 +121,7 @@ struct Callbacks {
                      void* user_data) {
     auto& connection = self(user_data);
     auto stream = find(connection, id);
-    if (!stream || stream->reply_status >= 0) {  // whoever has been answered is not listened to
+    if (!stream || stream->reply_status >= 0) {  // Data that arrives after the response is discarded.
       nghttp2_session_consume(session, id, size);
       return 0;
     }
@@ -135,7 +135,7 @@ struct Callbacks {
     connection.buffered_ += size;
     stream->unconsumed += size;
     if (connection.side_ == H2Connection::Side::kClient) nghttp2_session_consume_connection(session, size);
-    size_t used = 0;  // of `partial`: whole messages
+    size_t used = 0;  // Bytes of `partial` that formed complete messages.
     while (stream->partial.size() - used >= 5) {
       const auto* b = reinterpret_cast<const uint8_t*>(stream->partial.data() + used);
       const size_t length = static_cast<size_t>(b[1]) << 24 | static_cast<size_t>(b[2]) << 16 |
@@ -145,8 +145,8 @@ struct Callbacks {
         return 0;
       }
       if (stream->partial.size() - used < 5 + length) {
-        // A message larger than the window could never arrive: what is buffered of it is given back as it
-        // comes.
+        // A message larger than the window could never arrive, so the credit for a large message is returned
+        // as it comes in.
         if (length > kStreamWindow / 2 && stream->unconsumed > 0)
           connection.return_flow_credit(*stream, stream->unconsumed);
         break;
@@ -168,7 +168,7 @@ struct Callbacks {
     if (stream->unconsumed > 0 && connection.side_ == H2Connection::Side::kServer)
       nghttp2_session_consume_connection(connection.session_, std::exchange(stream->unconsumed, 0));
     connection.release_buffered(*stream, stream->buffered);
-    stream->partial.clear();  // no more of it comes
+    stream->partial.clear();  // The rest of the message will never arrive.
     stream->closed = stream->remote_done = true;
     stream->event.notify(connection.loop_);
     connection.streams_.erase(id);
@@ -235,7 +235,7 @@ H2Connection::H2Connection(AsioLoop& loop, std::shared_ptr<Stream> stream, Side 
 H2Connection::~H2Connection() { nghttp2_session_del(session_); }
 
 void H2Connection::flush() {
-  if (closed_) return;  // the streams that nghttp2 would read from are gone
+  if (closed_) return;  // The streams that nghttp2 would read from are gone.
   for (;;) {
     const uint8_t* data;
     const ssize_t n = nghttp2_session_mem_send(session_, &data);
@@ -327,8 +327,8 @@ void H2Connection::start_response(H2Stream& stream) {
   flush();
 }
 
-// A server's window over all streams bounds what peers can make it hold. A client has opened its streams
-// itself, and one that it reads later must not hold up the others.
+// On a server, the connection's window bounds the memory that a peer can occupy. A client returns the
+// connection's credit on arrival instead, so that a stream that it reads later does not block the others.
 void H2Connection::return_flow_credit(H2Stream& stream, size_t bytes) {
   stream.unconsumed -= bytes;
   if (side_ == Side::kServer)

@@ -1,9 +1,8 @@
-// One HTTP/2 connection carrying gRPC calls, on nghttp2. Both sides. The connection runs until its stream
-// fails or close().
+// The client or server side of one HTTP/2 connection that carries gRPC calls, built on nghttp2. It runs until
+// its stream fails or close() is called. Its users and its own read and write loops share ownership.
 //
-// Owned through shared_ptr by whoever uses it (a pool entry, or the server) and by its own reader and writer.
-// Limits: 1 MiB of unread data per stream (HTTP/2 flow control holds the peer), 256 KiB queued for sending,
-// and those of H2Limits.
+// Flow control limits each stream to 1 MiB of unread data, and a writer waits once 256 KiB are queued.
+// H2Limits has the other limits.
 #pragma once
 #include <deque>
 #include <map>
@@ -18,31 +17,32 @@ struct nghttp2_session;
 
 namespace panal {
 
-/// What a peer may make this side hold.
+// Bounds the memory that a peer can make this side use.
 struct H2Limits {
   size_t message_bytes = 64 << 20;
   uint32_t streams = 1000;
-  size_t buffered_bytes = SIZE_MAX;  // of all streams, unread: the call that goes beyond is broken off
-  size_t read_bytes = 64 << 10;      // at once, into a buffer that lasts as long as the connection
+  size_t buffered_bytes = SIZE_MAX;  // Unread data of all streams. The call that exceeds it is reset.
+  size_t read_bytes = 64 << 10;      // The size of the connection's read buffer.
 };
 
 struct H2Stream {
   int32_t id = 0;
-  std::multimap<std::string, std::string> headers;  // of the request: all but HTTP's and gRPC's own
-  std::string path, out;  // out: framed bytes; nghttp2 has taken those before `taken`
+  // The request's headers, except those of HTTP/2 and gRPC.
+  std::multimap<std::string, std::string> headers;
+  std::string path, out;  // `out` holds framed messages, which are sent up to out_offset.
   size_t out_offset = 0;
-  size_t header_bytes = 0;  // received so far
-  std::string partial;      // received bytes of an unfinished message
+  size_t header_bytes = 0;  // Received so far.
+  std::string partial;      // The received part of an incomplete message.
   std::deque<std::string> inbox;
-  size_t unconsumed = 0;  // bytes of inbox and partial that flow control still counts
-  size_t buffered = 0;    // bytes of inbox and partial
+  size_t unconsumed = 0;  // Bytes of inbox and partial that flow control still counts.
+  size_t buffered = 0;    // All bytes of inbox and partial.
   bool remote_done = false, local_done = false, closed = false, deferred = false;
-  int grpc_status = -1;  // of the peer's trailers
+  int grpc_status = -1;  // From the peer's trailers.
   std::string grpc_message;
-  int reply_status = -1;  // server: trailers to send once `out` is empty
+  int reply_status = -1;  // On the server, the trailers to send once `out` is empty.
   std::string reply_message, reply_details;
-  bool handler_finished = false;  // for the server's handler
-  bool reading_stopped = false;   // nobody reads it any more
+  bool handler_finished = false;
+  bool reading_stopped = false;
   Event event;
 };
 
@@ -52,13 +52,13 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   H2Connection(AsioLoop& loop, std::shared_ptr<Stream> stream, Side side, H2Limits limits = {});
   ~H2Connection();
 
-  /// Who is at the other end, by its certificate.
+  // The peer's identity, from its certificate.
   Peer peer;
-  /// Server: called for each new stream once its headers are there.
+  // On the server, called for each new stream once its headers have arrived.
   std::function<void(std::shared_ptr<H2Stream>)> on_stream;
-  /// As RpcStream's.
+  // Implements RpcStream::set_keepalive().
   std::function<void(Duration)> set_keepalive;
-  /// Reads until the connection ends.
+  // Reads until the connection closes.
   Task<void> run();
   void close();
   bool is_closed() const { return closed_; }
@@ -67,8 +67,8 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
                                          const std::multimap<std::string, std::string>& headers = {});
   Task<Result<std::optional<std::string>>> read(std::shared_ptr<H2Stream> stream);
   Task<Result<>> write(std::shared_ptr<H2Stream> stream, std::string message);
-  void finish(H2Stream& stream);                         // client: half close
-  void reply(H2Stream& stream, const Result<>& result);  // server: trailers
+  void finish(H2Stream& stream);                         // Half-closes a client's stream.
+  void reply(H2Stream& stream, const Result<>& result);  // Sends a server's trailers.
   void reply(H2Stream& stream, int status, std::string message, std::string details = {});
   void cancel(H2Stream& stream);
   void stop_reading(H2Stream& stream);
@@ -93,10 +93,10 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   Event output_ready_;
   Scope scope_;
   bool closed_ = false;
-  size_t buffered_ = 0;  // by streams that are open
+  size_t buffered_ = 0;  // The total of all open streams.
 };
 
-/// gRPC status codes for ours and back (grpc.io/docs/guides/status-codes).
+// These map between error codes and gRPC status codes (grpc.io/docs/guides/status-codes).
 int grpc_status_of(Code code);
 Code code_of_grpc(int status);
 

@@ -1,4 +1,4 @@
-// The two ends of a call, as RpcStream.
+// Adapts the client's and the server's end of an HTTP/2 stream to RpcStream.
 #pragma once
 #include "sys/rpc/h2.h"
 
@@ -24,14 +24,14 @@ class H2RpcStream : public RpcStream {
   std::shared_ptr<H2Stream> stream_;
 };
 
-/// A call that came in. H2Connection::reply() ends it.
+// An incoming call, which H2Connection::reply() finishes.
 class ServerStream final : public H2RpcStream {
  public:
   using H2RpcStream::H2RpcStream;
   void finish() override {}
 };
 
-/// A call of this side. Whoever lets an unfinished one go has cancelled it.
+// An outgoing call. Destroying it cancels the call if it is unfinished.
 class ClientStream final : public H2RpcStream {
  public:
   using H2RpcStream::H2RpcStream;

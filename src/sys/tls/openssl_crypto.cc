@@ -13,7 +13,7 @@
 namespace panal {
 namespace {
 
-constexpr int64_t kBackdateSeconds = 3600;  // clocks of nodes differ
+constexpr int64_t kBackdateSeconds = 3600;  // Allows for clock skew between nodes.
 
 template <class T, void (*F)(T*)>
 struct Free {
@@ -76,7 +76,8 @@ void set_serial(X509* certificate) {
   BN_free(number);
 }
 
-// PEM is ASCII: marks of byte order, the zeros of UTF-16 and whatever else an editor adds are none of it.
+// PEM is ASCII, so this removes byte order marks, the zero bytes of UTF-16 and anything else that an editor
+// may have added.
 std::string sanitize_pem(const std::string& text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -89,7 +90,7 @@ std::string sanitize_pem(const std::string& text) {
   return out;
 }
 
-// What a self-made form of signature needs: some kinds of keys bring their own digest.
+// Returns null for key types such as Ed25519, which define their own digest.
 const EVP_MD* digest_for(EVP_PKEY* key) {
   int nid = NID_undef;
   const bool has_builtin_digest = EVP_PKEY_get_default_digest_nid(key, &nid) == 2 && nid == NID_undef;
@@ -224,7 +225,7 @@ class OpensslCrypto final : public Crypto {
     if (!cert) return invalid_ca("the CA certificate cannot be read: it must be in PEM format");
     if (Cert(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)))
       return invalid_ca("the desired CA certificate cannot contain multiple certificates");
-    ERR_clear_error();  // of the one that is not there
+    ERR_clear_error();  // The search for a second certificate left an error.
     if (X509_check_ca(cert.get()) == 0 || !(X509_get_key_usage(cert.get()) & KU_KEY_CERT_SIGN))
       return invalid_ca("the certificate is not a CA certificate, so it cannot sign other certificates");
     if (key.empty()) return KeyPair{pem(cert.get()), ""};
@@ -257,11 +258,11 @@ class OpensslCrypto final : public Crypto {
       ASN1_TIME_to_tm(time, &parts);
       return timegm(&parts);
     };
-    // Beyond what nanoseconds can count, "never" is far enough.
+    // WallTime counts nanoseconds and would overflow at later dates.
     static constexpr int64_t kMaxUnixSeconds = 9'000'000'000;
     const int64_t from = seconds(X509_get0_notBefore(cert.get())),
                   until = std::min<int64_t>(seconds(X509_get0_notAfter(cert.get())), kMaxUnixSeconds);
-    // Other authorities may date back less, and give less than that.
+    // An external CA may backdate less, and may issue certificates that are valid for less than that.
     s.issued =
         WallTime(std::chrono::seconds(from + kBackdateSeconds < until ? from + kBackdateSeconds : from));
     s.expires = WallTime(std::chrono::seconds(until));
@@ -269,7 +270,7 @@ class OpensslCrypto final : public Crypto {
   }
 
  private:
-  /// To read a key takes ten times as long as to sign with it, and thousands of nodes may come at once.
+  // Parsing a key takes ten times as long as signing with it, and thousands of nodes may join at once.
   struct ParsedCa {
     explicit ParsedCa(const KeyPair& ca)
         : text(ca),
@@ -279,7 +280,7 @@ class OpensslCrypto final : public Crypto {
     const Cert certificate;
     const Key key;
   };
-  std::unique_ptr<ParsedCa> cached_ca_;  // that signed last
+  std::unique_ptr<ParsedCa> cached_ca_;  // The CA that signed last.
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Crypto on OpenSSL 3.
+// Implements Crypto with OpenSSL 3.
 #pragma once
 #include <memory>
 

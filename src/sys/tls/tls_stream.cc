@@ -27,7 +27,7 @@ static TlsContext new_context() {
   SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
   SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                       SSL_MODE_RELEASE_BUFFERS);
-  SSL_CTX_set_read_ahead(context.get(), 1);  // a record's head and body in one read
+  SSL_CTX_set_read_ahead(context.get(), 1);  // Read a record's header and body in one call.
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_alpn_protos(context.get(), kAlpn, sizeof kAlpn);
   SSL_CTX_set_alpn_select_cb(
@@ -52,10 +52,10 @@ static bool is_expired(const X509* certificate) {
   return certificate && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
 }
 
-// A certificate that is valid only from tomorrow on says that clocks differ: nobody but the swarm has signed
-// it. And whose own one has ended does not hold that against others: a swarm that was off as a whole could
-// never elect a leader again, and without one no manager can tell who belongs to it. A manager without a
-// leader forgives it, too (Roster::accepts_expired_certificates).
+// Relaxes the check of the validity period. A certificate that is not valid yet only indicates clock skew,
+// because the swarm's CA signed it. An expired one is accepted if this node's own has expired too: otherwise
+// a swarm that was powered off for a long time could never elect the leader that renews certificates. A
+// manager without a leader also accepts it; see Roster::accepts_expired_certificates().
 static int verify_validity_period(int is_valid, X509_STORE_CTX* store) {
   if (is_valid) return is_valid;
   const int error = X509_STORE_CTX_get_error(store);
@@ -84,16 +84,17 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
   if (SSL_CTX_use_certificate(context.get(), leaf.get()) != 1 ||
       SSL_CTX_use_PrivateKey(context.get(), secret.get()) != 1)
     return std::unexpected(tls_error("node certificate"));
-  // Users bring authorities that another one has signed: what is given is trusted by itself.
+  // A user-supplied CA may be an intermediate, which is trusted without its root.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
-  // Several while the swarm's authority changes.
+  // There are several CAs during a root rotation.
   const auto roots = bio(ca);
   int count = 0;
   while (auto root = owned(PEM_read_bio_X509(roots.get(), nullptr, nullptr, nullptr), X509_free)) {
     ++count;
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context.get()), root.get());
+    // A joining node checks this CA against its token.
     if (X509_verify(leaf.get(), X509_get0_pubkey(root.get())) == 1)
-      SSL_CTX_add1_chain_cert(context.get(), root.get());  // a joiner pins the CA it is shown
+      SSL_CTX_add1_chain_cert(context.get(), root.get());
   }
   ERR_clear_error();
   if (count == 0) return fail(Code::kInvalid, "node certificate: no trusted CA is configured");
@@ -123,7 +124,8 @@ Result<TlsContext> make_api_context(const std::string& certificate, const std::s
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(c, 0);
-  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });  // never asks a terminal
+  // Never prompt for a passphrase.
+  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });
   static constexpr unsigned char kHttp[] = "\x08http/1.1";
   SSL_CTX_set_alpn_select_cb(
       c,
@@ -156,7 +158,8 @@ Result<TlsContext> make_client_context(const std::string& ca, const std::string&
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
   SSL_CTX_set_mode(
       c, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });  // never asks a terminal
+  // Never prompt for a passphrase.
+  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });
   SSL_CTX_set_verify(c, skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
   ERR_clear_error();
   (void)SSL_CTX_set_default_verify_paths(c);
@@ -201,7 +204,7 @@ bool TlsStream::has_peer_closed() {
   return status <= 0 && SSL_get_error(ssl_, status) != SSL_ERROR_WANT_READ;
 }
 
-// Of a certificate that was refused, in Docker's words.
+// Returns Docker's error message for a rejected certificate.
 static std::string verification_error(long verify_result, const std::string& host) {
   std::string reason = "certificate signed by unknown authority";
   if (verify_result == X509_V_ERR_HOSTNAME_MISMATCH || verify_result == X509_V_ERR_IP_ADDRESS_MISMATCH)
@@ -292,7 +295,7 @@ Task<Result<>> TlsStream::write(std::string_view data) {
 void TlsStream::close_write() {
   if (fd_.is_closed() || !SSL_is_init_finished(ssl_)) return;
   ERR_clear_error();
-  (void)SSL_shutdown(ssl_);  // says that no more comes: without it the peer takes the end for a cut
+  (void)SSL_shutdown(ssl_);  // Without close_notify, the peer would report a truncated stream.
   ERR_clear_error();
 }
 
@@ -320,8 +323,8 @@ std::string TlsStream::chain_root_fingerprint() const {
   if (!chain || sk_X509_num(chain) == 0) return {};
   X509* leaf = SSL_get0_peer_certificate(ssl_);
   X509* root = sk_X509_value(chain, sk_X509_num(chain) - 1);
-  // The root must really have signed what the peer proved to hold, else anybody could present a public
-  // certificate.
+  // The root must have signed the leaf, whose key the peer has proved to hold. Otherwise any server could
+  // present the public CA certificate.
   EVP_PKEY* key = X509_get0_pubkey(root);
   if (!leaf || !key || X509_verify(leaf, key) != 1) return {};
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest;

@@ -1,5 +1,4 @@
-// TLS 1.3 over a non-blocking socket. A context is built from PEM texts and shared by connections; replacing
-// it affects new ones.
+// TLS over a non-blocking socket. Connections share a context, and replacing it affects only new connections.
 #pragma once
 #include <functional>
 #include <memory>
@@ -14,33 +13,35 @@ namespace panal {
 
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 
-/// Server: own certificate; peers may show one, checked against `ca`. Client: the same, and the server must
-/// be of the cluster. `forgives_ended` outlives the context; it is asked about certificates that have ended.
+// Creates the TLS 1.3 context for connections between nodes, from PEM text. Clients may omit their
+// certificate, but servers must have one that `ca` signed. `accepts_expired` decides about expired
+// certificates and must outlive the context.
 Result<TlsContext> make_tls_context(const std::string& certificate, const std::string& key,
                                     const std::string& ca, const std::function<bool()>* accepts_expired);
-/// Client without identity that accepts any server (the caller checks what it presents).
+// Creates a client context without a certificate that accepts any server. The caller must check the server's
+// chain.
 Result<TlsContext> make_anonymous_context();
 
-/// For the API, by files: `ca` empty means that clients need no certificate. TLS 1.2 and up, as Docker's
-/// clients speak it.
+// Creates the API server's context from files. If `ca_file` is empty, clients need no certificate. It allows
+// TLS 1.2 and later, as Docker's clients require.
 Result<TlsContext> make_api_context(const std::string& certificate_file, const std::string& key_file,
                                     const std::string& ca_file);
 
-/// To servers of the world: `ca_file`, which may be empty, is trusted besides the system's authorities; the
-/// certificate is shown to who asks. TLS 1.2 and up. Errors are in the words of Docker's clients.
+// Creates a context for external servers, with TLS 1.2 and later. The optional `ca_file` is trusted in
+// addition to the system's CAs. The error messages are those of Docker's clients.
 Result<TlsContext> make_client_context(const std::string& ca_file, const std::string& certificate_file,
                                        const std::string& key_file, bool skip_verify);
 
 class TlsStream final : public Stream {
  public:
-  /// kWebServer: who speaks HTTP without TLS is told so.
+  // kWebServer responds to a plain HTTP request with an explanation.
   enum class Side { kClient, kServer, kWebServer };
   TlsStream(AsioLoop& loop, Fd fd, const TlsContext& context, Side side);
   ~TlsStream() override;
 
-  /// Before the handshake: the server's certificate must name this host, if it is checked at all.
+  // Sets the host name that the server's certificate must match. Call it before the handshake.
   void expect_host(const std::string& host);
-  /// Whole, within `timeout`.
+  // `timeout` applies to the whole handshake.
   Task<Result<>> handshake(Duration timeout);
   Task<Result<size_t>> read(std::span<char> buffer) override;
   Task<Result<>> write(std::string_view data) override;
@@ -48,15 +49,16 @@ class TlsStream final : public Stream {
   Task<void> wait_for_hangup() override { return fd_.wait_for_hangup(); }
   void close() override { fd_.close(); }
   int fd() const { return fd_.get(); }
-  /// Whether the peer has said that it is gone; what it says besides is not read.
+  // Returns whether the peer has closed the connection. It consumes no data.
   bool has_peer_closed();
-  /// A peer that reads nothing is waited for this long; nullopt: as long as it stays.
+  // Sets how long a write waits for a peer that does not read. nullopt means no limit.
   void set_write_timeout(std::optional<Duration> timeout) { write_timeout_ = timeout; }
-  /// From the peer's certificate; empty fields when it showed none.
+  // Returns the identity in the peer's verified certificate. The fields are empty if it has none.
   Peer peer() const;
-  /// What the peer's certificate calls it, whoever has signed that: for whoever checks the chain's root.
+  // Returns the role in the peer's certificate without verifying it. The caller must check
+  // chain_root_fingerprint().
   std::string unverified_role() const;
-  /// Hex SHA-256 of the last certificate of the chain the peer presented (the CA).
+  // Returns the SHA-256 in hex of the last certificate in the peer's chain, which is its CA.
   std::string chain_root_fingerprint() const;
 
  private:
