@@ -14,8 +14,9 @@ std::string apparmor_profile_for(const HostConfig& host, const HostFeatures& mac
   return machine.apparmor_default ? kDefaultAppArmorProfile : "";
 }
 
-// The language knows no "all below this folder but that": one pattern for each place where a path can part
-// from what is kept. `also` joins the characters that may follow the folder.
+// AppArmor cannot express "everything below `dir` except `allowed`", so this emits one rule for each position
+// at which a path can differ from `allowed`. Paths that begin with one of `allowed_first_chars` are exempt,
+// too.
 static std::string deny_all_except(std::string_view dir, std::string_view allowed,
                                    std::string_view allowed_first_chars, std::string_view permissions) {
   std::string out;
@@ -31,7 +32,8 @@ std::string default_apparmor_profile(const std::string& daemon_profile) {
   const std::string profile_name = kDefaultAppArmorProfile;
   std::string out = "profile " + profile_name + " flags=(attach_disconnected, mediate_deleted) {\n";
   out += "  capability,\n  file,\n  network,\n  umount,\n  unix,\n\n";
-  // Who may reach in: each other, and the host's programs; nothing reaches out.
+  // Containers and host processes may signal and trace a container, but a container may not do so to the
+  // host.
   out += "  signal (send, receive) peer=" + profile_name + ",\n";
   out += "  signal (receive) peer={unconfined,crun,runc,conmon";
   if (!daemon_profile.empty() && daemon_profile != "unconfined") out += "," + daemon_profile;
@@ -39,7 +41,8 @@ std::string default_apparmor_profile(const std::string& daemon_profile) {
   out += "  ptrace (trace, read, tracedby, readby) peer=" + profile_name + ",\n";
   out += "  ptrace (tracedby, readby) peer=unconfined,\n\n";
   out += "  deny mount,\n";
-  // In /proc a program writes to what belongs to processes, and to its own namespace's shared memory limits.
+  // In /proc, a container may write only to the process directories and to the shared memory limits of its
+  // own namespace.
   out += deny_all_except("/proc/", "sys/kernel/shm", "1-9", "wl");
   out += "  deny /proc/{kcore,sysrq-trigger} rwklx,\n";
   out += deny_all_except("/sys/", "fs/cgroup/", "", "wklx");

@@ -1,17 +1,19 @@
-// AppArmor: under which profile a container's programs run, and the profile that the daemon brings. Pure.
+// Selects the AppArmor profile of a container and generates the daemon's default profile. These functions do
+// no I/O.
 #pragma once
 #include "container/resources.h"
 
 namespace panal {
 
-/// Docker's name for the profile of containers that name none; people write it into --security-opt.
+// The default profile has Docker's name, because users pass that name to --security-opt.
 inline constexpr const char* kDefaultAppArmorProfile = "docker-default";
 
-/// "": nothing is set, since the kernel has no AppArmor or the daemon cannot load its profile.
+// Returns an empty string if no profile applies, because the kernel has no AppArmor or the daemon cannot load
+// its profile.
 std::string apparmor_profile_for(const HostConfig& host, const HostFeatures& machine);
 
-/// The default profile in apparmor_parser's language. `daemon`: the profile that the daemon itself runs
-/// under, whose signals must arrive.
+// Returns the default profile in the syntax of apparmor_parser. It allows signals from `daemon_profile`,
+// under which the daemon itself runs.
 std::string default_apparmor_profile(const std::string& daemon_profile);
 
 }  // namespace panal

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-TEST_CASE("under which AppArmor profile a container runs") {
+TEST_CASE("AppArmor: the profile depends on the options and the host") {
   HostConfig plain, custom, unconfined, privileged;
   custom.security_opt = {"apparmor=mine"};
   unconfined.security_opt = {"apparmor:unconfined"};
@@ -26,7 +26,7 @@ TEST_CASE("under which AppArmor profile a container runs") {
   CHECK(apparmor_profile_for(privileged, with_default_profile) == "unconfined");
 }
 
-// Whether a rule of the profile that begins with "deny" names this path and this kind of access.
+// Returns whether a deny rule of the profile matches this path and kind of access.
 static bool is_denied(const std::string& profile, const std::string& path, char access) {
   for (const auto& line : split(profile, '\n')) {
     const auto tokens = split(trim(line), ' ');
@@ -44,7 +44,7 @@ static bool is_denied(const std::string& profile, const std::string& path, char 
   return false;
 }
 
-TEST_CASE("what the default AppArmor profile keeps from a container") {
+TEST_CASE("AppArmor: the default profile denies access to host settings") {
   const std::string profile = default_apparmor_profile("unconfined");
   for (const auto* path :
        {"/proc/sys/kernel/core_pattern", "/proc/sys/kernel/modprobe", "/proc/sys/vm/drop_caches",

@@ -4,7 +4,7 @@ namespace panal {
 
 std::string slice_path(const std::string& name) {
   if (!name.ends_with(".slice") || name.contains('/')) return name;
-  if (name == "-.slice") return "/";  // the root's
+  if (name == "-.slice") return "/";  // the root slice
   std::string out;
   for (size_t dash = name.find('-'); dash != std::string::npos; dash = name.find('-', dash + 1))
     out += "/" + name.substr(0, dash) + ".slice";

@@ -1,12 +1,13 @@
-// Where a parent of control groups (--cgroup-parent) stands in their hierarchy. Pure.
+// Computes the cgroup path of a container from --cgroup-parent.
 #pragma once
 #include <string>
 
 namespace panal {
 
-/// A slice's name as systemd nests it: "/a.slice/a-b.slice" for "a-b.slice"; all else as it is.
+// Expands a slice name as systemd nests it: "a-b.slice" becomes "/a.slice/a-b.slice". Other names are
+// returned unchanged.
 std::string slice_path(const std::string& name);
-/// The control group of a container: "/panal/ID" without a parent.
+// Returns the container's cgroup, which is "/panal/ID" if `parent` is empty.
 std::string cgroup_path(const std::string& parent, const std::string& id);
 
 }  // namespace panal

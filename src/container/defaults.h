@@ -1,4 +1,4 @@
-// What the daemon's settings give to a new container that asks for nothing else. Pure.
+// The daemon's defaults for new containers. They fill in only the settings that a request leaves unset.
 #pragma once
 #include "model/container.h"
 

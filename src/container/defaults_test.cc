@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("defaults fill in what a container does not ask for") {
+TEST_CASE("defaults fill in unset container options") {
   ContainerDefaults defaults;
   defaults.log = {"local", {{"max-size", "1m"}, {"max-file", "3"}}};
   defaults.ulimits = {{"nofile", {"nofile", 10, 20}}, {"core", {"core", 0, 0}}};
@@ -25,7 +25,7 @@ TEST_CASE("defaults fill in what a container does not ask for") {
   CHECK(h.dns_search == std::vector<std::string>{"example.org"});
 }
 
-TEST_CASE("what a container asks for stands") {
+TEST_CASE("defaults do not override container options") {
   ContainerDefaults defaults;
   defaults.log = {"local", {{"max-size", "1m"}, {"max-file", "3"}}};
   defaults.ulimits = {{"nofile", {"nofile", 10, 20}}};

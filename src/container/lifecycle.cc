@@ -7,7 +7,7 @@
 namespace panal {
 
 bool should_restart(const Container& c, Trigger trigger) {
-  // A task lives once: the swarm makes another one in its place.
+  // A task runs only once, and the swarm replaces it with a new one.
   if (c.managed_by_swarm || c.is_build_step || c.desired_state == DesiredState::kRemoved) return false;
   if (c.desired_state == DesiredState::kRestart) return trigger == Trigger::kDaemonStart;
   const RestartPolicy& policy = c.host.restart_policy;
@@ -60,7 +60,7 @@ std::vector<std::string> namespace_dependencies(const Container& c) {
 
 std::vector<std::string> start_dependencies(const Container& c) {
   std::vector<std::string> out = namespace_dependencies(c);
-  if (c.host.network_mode != "bridge") return out;  // elsewhere a link is a name that is looked up when used
+  if (c.host.network_mode != "bridge") return out;  // other networks resolve links by DNS
   for (const auto& text : c.host.links)
     if (const auto link = parse_link(text)) out.push_back(link->target);
   return out;
@@ -78,7 +78,7 @@ Duration next_health_check_delay(const Container& c, WallTime now) {
   const Duration interval = duration_or(check.interval, 30s);
   const Duration start_period_left = c.state.started_at + Duration(check.start_period) - now;
   if (c.state.health != "starting" || start_period_left <= Duration{0}) return interval;
-  // The start's own pace ends with the start.
+  // The start interval applies only until the start period ends.
   return std::min(duration_or(check.start_interval, 5s), std::max(start_period_left, interval));
 }
 

@@ -1,5 +1,5 @@
-// What follows on what in a container's life. Pure: told from its record alone, so that every daemon that
-// reads the record decides the same.
+// The restart policy, start dependencies and health status of a container. These functions depend only on the
+// record, so every daemon that reads it makes the same decision.
 #pragma once
 #include <string>
 #include <vector>
@@ -8,29 +8,31 @@
 
 namespace panal {
 
-/// When the question is asked: a life has ended or a repair has failed; or the daemon begins and finds the
-/// container at rest.
+// Why the restart policy is evaluated: a run has exited or a restart has failed, or the daemon has started
+// and found the container stopped.
 enum class Trigger { kExit, kDaemonStart };
 
-/// Whether a container at rest lives again although nobody asks for it now. One that is being restarted by
-/// command does so at kDaemonStart only: before that the command itself sees to it.
+// Returns whether a stopped container starts again without a command. A pending `docker restart` counts only
+// at kDaemonStart, because the command itself starts the container otherwise.
 bool should_restart(const Container& c, Trigger trigger);
-/// A life begins: of the one before nothing is told any more.
+// Marks the container as running and clears the results of the previous run.
 void begin_run(Container& c, WallTime now, const std::string& boot_id);
-/// The record of a container whose life has ended, or whose start has failed: it waits for another life or
-/// stays down, and repairs are counted. What the machine cut short is none of its program's failures.
+// Moves a container whose run has exited, or whose start has failed, to restarting or exited, and counts the
+// restart. A run that the host or the daemon interrupted is not counted.
 void apply_restart_policy(Container& c, Trigger trigger);
 
-/// The containers, by id or name, that must be up before this one can be.
+// Returns the IDs or names of the containers that must run before this one can start.
 std::vector<std::string> start_dependencies(const Container& c);
-/// Of these, whose namespaces it lives in: when they live anew, this one is left with dead ones.
+// Returns the dependencies whose namespaces the container joins. When one of them restarts, the container is
+// left in a dead namespace.
 std::vector<std::string> namespace_dependencies(const Container& c);
 
-/// The configuration says so; what the last check has found does not matter.
+// Returns whether a health check is configured, regardless of its results.
 bool has_health_check(const Container& c);
-/// From now to the next health check.
+// Returns the time from `now` to the next probe.
 Duration next_health_check_delay(const Container& c, WallTime now);
-/// Docker's state machine: starting until the first success; failures inside the start period do not count.
+// Updates the health status as Docker does: it is "starting" until the first success, and failures during the
+// start period do not count.
 void record_health_result(Container& c, const HealthResult& result);
 
 }  // namespace panal

@@ -16,7 +16,7 @@ static Container exited_container(const std::string& policy, DesiredState desire
   return c;
 }
 
-TEST_CASE("life: who lives again after an end") {
+TEST_CASE("restart policy: which containers restart after an exit") {
   for (const DesiredState desired_state :
        {DesiredState::kNone, DesiredState::kRunning, DesiredState::kStopped, DesiredState::kRestart,
         DesiredState::kRemoved}) {
@@ -30,7 +30,7 @@ TEST_CASE("life: who lives again after an end") {
   CHECK(should_restart(exited_container("always", DesiredState::kRunning, 0), Trigger::kExit));
 }
 
-TEST_CASE("life: who is started with the daemon") {
+TEST_CASE("restart policy: which containers start with the daemon") {
   CHECK(should_restart(exited_container("always", DesiredState::kStopped), Trigger::kDaemonStart));
   CHECK(!should_restart(exited_container("unless-stopped", DesiredState::kStopped), Trigger::kDaemonStart));
   CHECK(!should_restart(exited_container("on-failure", DesiredState::kStopped), Trigger::kDaemonStart));
@@ -38,7 +38,7 @@ TEST_CASE("life: who is started with the daemon") {
   CHECK(!should_restart(exited_container("no", DesiredState::kRunning), Trigger::kDaemonStart));
   for (const char* policy : {"no", "always", "unless-stopped", "on-failure"}) {
     CHECK_MESSAGE(should_restart(exited_container(policy, DesiredState::kRestart), Trigger::kDaemonStart),
-                  "a restart that was cut off");
+                  "an interrupted restart");
     CHECK(!should_restart(exited_container(policy, DesiredState::kRemoved), Trigger::kDaemonStart));
   }
   Container never_started = exited_container("always", DesiredState::kNone);
@@ -46,7 +46,7 @@ TEST_CASE("life: who is started with the daemon") {
   CHECK(!should_restart(never_started, Trigger::kDaemonStart));
 }
 
-TEST_CASE("life: on-failure counts, and what the machine cut short is a failure") {
+TEST_CASE("restart policy: on-failure limits retries and treats an interrupted run as failed") {
   Container c = exited_container("on-failure", DesiredState::kRunning);
   c.host.restart_policy.maximum_retry_count = 2;
   c.restart_count = 1;
@@ -58,7 +58,7 @@ TEST_CASE("life: on-failure counts, and what the machine cut short is a failure"
   CHECK(should_restart(interrupted, Trigger::kDaemonStart));
 }
 
-TEST_CASE("life: repairs are counted, and a start is none") {
+TEST_CASE("restart policy: only restarts after a real exit are counted") {
   Container c = exited_container("always", DesiredState::kRunning);
   apply_restart_policy(c, Trigger::kExit);
   CHECK(c.state.phase == Phase::kRestarting);
@@ -76,7 +76,7 @@ TEST_CASE("life: repairs are counted, and a start is none") {
   CHECK(c.restart_count == 0);
 }
 
-TEST_CASE("life: a task lives once") {
+TEST_CASE("restart policy: a swarm task never restarts") {
   Container task = exited_container("always", DesiredState::kRunning);
   task.managed_by_swarm = true;
   for (const DesiredState desired_state :
@@ -87,7 +87,7 @@ TEST_CASE("life: a task lives once") {
   }
 }
 
-TEST_CASE("life: whom a container needs") {
+TEST_CASE("start dependencies: shared namespaces and links on the default bridge") {
   Container c;
   c.host.network_mode = "container:vpn";
   c.host.pid_mode = "container:vpn";
@@ -116,7 +116,7 @@ static Container container_with_health_check(Duration start_period, Duration sta
   return c;
 }
 
-TEST_CASE("life: the start's pace of health checks ends with the start period") {
+TEST_CASE("health: the start interval ends with the start period") {
   const WallTime begin(1000s);
   Container c = container_with_health_check(10s, 2s, 60s);
   CHECK(next_health_check_delay(c, begin) == 2s);
@@ -127,7 +127,7 @@ TEST_CASE("life: the start's pace of health checks ends with the start period") 
   CHECK(next_health_check_delay(c, begin) == 1s);
 }
 
-TEST_CASE("life: health") {
+TEST_CASE("health: failures count only after the start period") {
   Container c = container_with_health_check(10s, 1s, 1s);
   HealthResult failure;
   failure.start = WallTime(1005s);
@@ -144,7 +144,7 @@ TEST_CASE("life: health") {
   CHECK(c.state.health == "healthy");
 }
 
-TEST_CASE("container: rows of releases without wishes, and what these read of ours") {
+TEST_CASE("container records: the desired state is compatible with older releases") {
   const auto read = [](const std::string& json) { return decode_json<Container>(json).value(); };
   const std::string started_at = R"("StartedAt":1000)";
   CHECK(read(R"({"StoppedByUser":false,"State":{"Phase":"created"}})").desired_state == DesiredState::kNone);
@@ -152,7 +152,7 @@ TEST_CASE("container: rows of releases without wishes, and what these read of ou
         DesiredState::kStopped);
   CHECK(read(R"({"StoppedByUser":false,"State":{"Phase":"exited",)" + started_at + "}}").desired_state ==
         DesiredState::kRunning);
-  // Restarted by hand: the stop was still on record.
+  // After a manual restart, these releases kept the earlier stop in the record.
   CHECK(read(R"({"StoppedByUser":true,"State":{"Phase":"running",)" + started_at + "}}").desired_state ==
         DesiredState::kRunning);
   CHECK(read(R"({"StoppedByUser":false,"State":{"Phase":"removing"}})").desired_state ==

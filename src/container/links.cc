@@ -69,7 +69,7 @@ static bool links_to(const std::string& endpoint_link, const std::string& name) 
   return endpoint_link == name || endpoint_link.starts_with(name + ":");
 }
 
-template <class C>  // const or not
+template <class C>  // Container or const Container
 static auto namespace_modes(C& c) {
   return std::array{&c.host.network_mode, &c.host.pid_mode, &c.host.ipc_mode, &c.host.uts_mode};
 }

@@ -1,3 +1,5 @@
+// Builds the "mounts" list of the OCI configuration: the kernel file systems, the container's mounts, and the
+// generated files in /etc.
 #include <algorithm>
 #include <set>
 
@@ -45,7 +47,7 @@ static Json mount_point_json(const MountPoint& m, const OciInputs& inputs) {
   if (m.type == "tmpfs") return tmpfs_json(m);
   const auto source_override = inputs.source_overrides.find(m.destination);
   std::string propagation = m.propagation.empty() ? "rprivate" : m.propagation;
-  if (!m.recursive && propagation[0] == 'r') propagation.erase(0, 1);  // crun takes the one for the other
+  if (!m.recursive && propagation[0] == 'r') propagation.erase(0, 1);  // crun would bind recursively
   std::vector<std::string> options = {m.recursive ? "rbind" : "bind", propagation};
   bool rw = m.rw;
   if (const auto flags = inputs.source_flags.find(m.destination); flags != inputs.source_flags.end())
@@ -79,7 +81,8 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
     out.push_back(mount("/dev/shm", "tmpfs", "shm",
                         {"nosuid", "noexec", "nodev", "mode=1777", "size=" + std::to_string(shm)}));
   }
-  std::vector<std::pair<std::string, Json>> ordered;  // where, what: what lies above comes first
+  // Pairs of destination and mount. They are sorted so that a parent is mounted before its children.
+  std::vector<std::pair<std::string, Json>> ordered;
   for (const auto& m : c.mounts) ordered.emplace_back(m.destination, mount_point_json(m, inputs));
   for (const auto& m : inputs.submounts) ordered.emplace_back(m.destination, mount_point_json(m, inputs));
   std::set<std::string> destinations;
@@ -95,7 +98,7 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
   }
   std::ranges::stable_sort(ordered, {}, [](const auto& m) { return std::ranges::count(m.first, '/'); });
   for (auto& [where, mount_json] : ordered) out.push_back(std::move(mount_json));
-  // Docker's own files lie over a user's /etc, under a user's /etc/hosts.
+  // The generated files cover a user's mount of /etc, but a user's mount of the file itself replaces them.
   for (const auto& [path, file] :
        {std::pair<const char*, const std::string&>{"/etc/resolv.conf", inputs.resolv_file},
         {"/etc/hostname", inputs.hostname_file},

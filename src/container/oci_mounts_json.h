@@ -1,4 +1,4 @@
-// The mounts of a container in the OCI runtime's configuration. Include in .cc files only.
+// The mounts of a container in the OCI configuration. Include this header only in .cc files.
 #pragma once
 #include "base/json.h"
 #include "container/oci_spec.h"

@@ -76,7 +76,7 @@ void set_env(std::vector<std::string>& env, const std::string& entry, bool repla
   env.push_back(entry);
 }
 
-// "NAME=value" sets, "NAME" alone takes away what was set before.
+// "NAME=value" sets a variable, and "NAME" alone unsets it.
 static void apply_env(std::vector<std::string>& env, const std::vector<std::string>& entries) {
   for (const auto& e : entries)
     if (e.contains('='))
@@ -97,7 +97,7 @@ std::vector<std::string> process_env(const Container& c, const ResolvedUser& use
 }
 
 static Json user_json(const ResolvedUser& user, const std::vector<uint32_t>& extra_groups = {}) {
-  std::vector<uint32_t> all = {user.gid};  // also among the supplementary ones (CVE-2022-36109)
+  std::vector<uint32_t> all = {user.gid};  // also a supplementary group (CVE-2022-36109)
   const auto add = [&](uint32_t g) {
     if (std::ranges::find(all, g) == all.end()) all.push_back(g);
   };
@@ -110,7 +110,7 @@ static Json user_json(const ResolvedUser& user, const std::vector<uint32_t>& ext
 
 static Json capabilities_json(const std::vector<std::string>& caps, bool is_root) {
   JsonObject out{{"bounding", string_array(caps)}};
-  // An unprivileged user keeps them in the bounding set only, as runc does without ambient capabilities.
+  // A non-root user has the capabilities only in the bounding set, as with runc without ambient capabilities.
   out["permitted"] = is_root ? string_array(caps) : JsonArray{};
   out["effective"] = is_root ? string_array(caps) : JsonArray{};
   return out;
@@ -187,7 +187,8 @@ static void set_rlimits(JsonObject& process, const Container& c) {
   if (!rlimits.empty()) process["rlimits"] = rlimits;
 }
 
-// Mounts come and go in the container with the host's only if its root lets them through.
+// Mount events propagate between the host and a bind mount only if the container's root mount propagates
+// them, too.
 static std::string rootfs_propagation(const Container& c) {
   std::string out;
   for (const auto& m : c.mounts) {

@@ -1,5 +1,5 @@
-// From a container to the OCI runtime's configuration (runtime-spec config.md): isolation defaults are
-// Docker's. Pure.
+// Translates a container into the configuration of an OCI runtime (runtime-spec config.md), with Docker's
+// isolation defaults. The caller gathers all facts about the host in OciInputs, so these functions do no I/O.
 #pragma once
 #include <optional>
 #include <string>
@@ -20,49 +20,50 @@ struct ResolvedUser {
   std::string home = "/";
 };
 
-/// "", "name", "uid", "name:group", "uid:gid" against the image's /etc/passwd and /etc/group. Docker's
-/// errors.
+// Resolves "", "name", "uid", "name:group" or "uid:gid" against the contents of the image's /etc/passwd and
+// /etc/group. The error messages are Docker's.
 Result<ResolvedUser> resolve_user(const std::string& user, const std::vector<std::string>& extra_groups,
                                   const std::string& passwd, const std::string& group);
 
 struct OciInputs {
   std::string rootfs, network_ns, hosts_file, hostname_file, resolv_file;
-  std::string shm_source;  // what to bind at /dev/shm; empty: a file system of its own
+  std::string shm_source;  // bound at /dev/shm; empty for a new tmpfs
   ResolvedUser user;
-  std::vector<std::string> daemon_capabilities;  // what the daemon has: a container gets no more
+  std::vector<std::string> daemon_capabilities;  // a container cannot get others
   uint64_t max_open_files = 1048576;             // the daemon's own hard limit
-  std::string pid_ns, ipc_ns, uts_ns;            // "/proc/N/ns/.." to join, "host", or "" for one of its own
+  // A namespace to join ("/proc/N/ns/..."), "host", or empty for a new one.
+  std::string pid_ns, ipc_ns, uts_ns;
   bool cgroup_v2 = false;
-  std::string seccomp;                // "linux.seccomp", or "" for no filter
+  std::string seccomp;                // "linux.seccomp"; empty for no filter
   std::string init_path;              // docker-init or tini, for --init
   std::string cgroup;                 // "/panal/ID"
-  std::string apparmor;               // profile; "" for none
-  std::string user_ns;                // file of the user namespace; "": the host's
-  IdMap ids;                          // its map
-  std::vector<MountPoint> submounts;  // bind mounts beside the container's own
+  std::string apparmor;               // the profile; empty for none
+  std::string user_ns;                // the namespace file; empty for the host's
+  IdMap ids;                          // the ID map of `user_ns`
+  std::vector<MountPoint> submounts;  // bind mounts in addition to the container's
   bool mount_mqueue = true;           // at /dev/mqueue
-  std::vector<DeviceNode> devices;    // beside those every container has
-  DeviceNumbers block_devices;        // of the limits for block devices
-  OciEdits edits;                     // of device requests; its nodes are among `devices`
-  std::vector<std::string> link_env;  // what --link tells of other containers
-  std::map<std::string, std::string>
-      source_overrides;  // destination of a mount -> what is bound there instead of its own source
-  /// Destination -> "ro", "nosuid", "nodev", "noexec": what its source is mounted with. The runtime gives a
-  /// bind mount just the flags that it is told (crun 1.8); a host's read-only mount must not become writable.
+  std::vector<DeviceNode> devices;    // in addition to the default devices
+  DeviceNumbers block_devices;        // for the block I/O limits
+  OciEdits edits;                     // from device requests; their nodes are in `devices`
+  std::vector<std::string> link_env;  // the variables of linked containers
+                                      // Maps a mount destination to the path that is bound there instead of
+                                      // the mount's own source.
+  std::map<std::string, std::string> source_overrides;
+  // Maps a mount destination to the flags of its source's mount: "ro", "nosuid", "nodev" and "noexec". crun
+  // 1.8 sets only the listed flags on a bind mount, and a read-only host mount must not become writable.
   std::map<std::string, std::vector<std::string>> source_flags;
 };
 
-/// What a container does not see, and what it cannot write, unless it says otherwise.
+// The paths that are hidden or read-only in a container by default.
 std::vector<std::string> default_masked_paths();
 std::vector<std::string> default_readonly_paths();
 
-/// Puts "NAME=value" in the place of the entry of that name, or at the end; without `replace` an entry that
-/// is there stays.
+// Appends "NAME=value" to `env`. If NAME is already set, `replace` decides which entry stays.
 void set_env(std::vector<std::string>& env, const std::string& entry, bool replace);
-/// The value of NAME in a list of "NAME=value".
+// Returns the value of NAME in a list of "NAME=value" entries.
 std::optional<std::string> env_value(const std::vector<std::string>& env, const std::string& name);
-/// Environment: PATH, HOSTNAME, TERM (tty), HOME come first as in Docker, then image and user values (already
-/// merged).
+// Returns the environment of a process: Docker's defaults for PATH, HOSTNAME, TERM and HOME, overridden by
+// the container's variables, which already include the image's.
 std::vector<std::string> process_env(const Container& c, const ResolvedUser& user,
                                      const std::vector<std::string>& link_env = {}, bool tty = false);
 bool is_known_capability(const std::string& name);

@@ -51,7 +51,7 @@ TEST_CASE("capabilities: defaults, additions, drops, and never more than the dae
   CHECK(caps({}, {"ALL"}, true).size() == kDaemonCapabilities.size());
 }
 
-TEST_CASE("environment: Docker's first, then the image's and the user's") {
+TEST_CASE("environment: the container's variables override the defaults") {
   Container c = container();
   ResolvedUser u;
   u.home = "/home/u";
@@ -62,7 +62,7 @@ TEST_CASE("environment: Docker's first, then the image's and the user's") {
         Strings{"PATH=/bin", "HOSTNAME=host", "TERM=vt100", "A=2", "EMPTY=", "AB=3", "HOME=/x"});
 }
 
-TEST_CASE("the runtime's configuration isolates as Docker does") {
+TEST_CASE("OCI spec: the isolation defaults match Docker's") {
   const Json spec = config(container());
   CHECK(spec.at_pointer("/process/args") == Json{"sh", "-c", "true"});
   CHECK(spec.at_pointer("/process/cwd") == "/");
@@ -90,7 +90,7 @@ TEST_CASE("the runtime's configuration isolates as Docker does") {
   }
 }
 
-TEST_CASE("what device requests add to the runtime's configuration") {
+TEST_CASE("OCI spec: device requests add variables, mounts, hooks and devices") {
   Container c = container();
   c.config.env = {"A=own"};
   c.mounts.push_back({.type = "bind", .source = "/mine", .destination = "/taken"});
@@ -154,7 +154,7 @@ TEST_CASE("privileged, read-only, limits and host namespaces") {
   CHECK(!host.get_object().contains("hostname"));
 }
 
-TEST_CASE("a user namespace: its file, its map, and what only the host's root may do is left out") {
+TEST_CASE("OCI spec: a user namespace adds ID maps and omits privileged settings") {
   Container c = container();
   c.host.oom_score_adj = -7;
   OciInputs inputs;
@@ -187,7 +187,7 @@ TEST_CASE("an unprivileged user has no effective capabilities") {
   CHECK(spec.at_pointer("/process/user/additionalGids") == Json{7, 9});
 }
 
-TEST_CASE("mounts lie in order of depth, and a user's file wins over Docker's") {
+TEST_CASE("OCI spec: mounts are ordered by depth, and a user's mount replaces a generated file") {
   Container c = container();
   MountPoint deep, top, hosts, tmp;
   deep.type = top.type = hosts.type = "bind";
@@ -220,7 +220,7 @@ TEST_CASE("mounts lie in order of depth, and a user's file wins over Docker's") 
   CHECK(etc_hosts == 1);
 }
 
-TEST_CASE("devices, their rules, profile, annotations' neighbours and what is bound in a mount's stead") {
+TEST_CASE("OCI spec: devices, device rules, AppArmor and source overrides are applied") {
   Container c = container();
   MountPoint sub;
   sub.type = "volume";

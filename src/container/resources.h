@@ -1,5 +1,5 @@
-// Limits of a container's CPU, memory and processes: what Docker refuses, with its words, and what an update
-// may change. Pure.
+// Validates the CPU, memory, block I/O and process limits of a container, and applies updates to them. The
+// error messages and warnings are Docker's. These functions do no I/O.
 #pragma once
 #include <set>
 
@@ -9,37 +9,39 @@
 
 namespace panal {
 
-/// What the machine has to give; 0 or empty: not known, then not checked.
+// What the host and its kernel support. A zero or empty value is unknown and is not checked.
 struct HostFeatures {
   int cpus = 0;
   std::string cpuset_cpus, cpuset_mems;  // "0-3"
   bool blkio_weight = true, blkio_weight_device = true, cpu_realtime = true;
-  bool apparmor = false;             // the kernel has it
-  bool apparmor_default = false;     // and the daemon can load its own profile
-  bool recursive_read_only = false;  // mounts can be made so with all below them (Linux 5.12)
+  bool apparmor = false;             // the kernel has AppArmor
+  bool apparmor_default = false;     // the daemon can load its default profile
+  bool recursive_read_only = false;  // requires Linux 5.12
   // The cgroup controllers that the kernel has enabled.
   bool memory = true, swap = true, cpu_shares = true, cpu_quota = true, cpuset = true, pids = true;
 };
 
-/// Numbers of a kernel list: "0-2,7". nullopt: not such a list.
+// Parses a kernel CPU list such as "0-2,7". Returns nullopt if it is malformed.
 std::optional<std::set<int>> parse_cpu_list(const std::string& text);
 
 Result<> check_resources(const HostConfig& host, const HostFeatures& machine);
-/// Drops what this kernel cannot do and Docker drops, too, with Docker's warnings.
+// Removes the limits that this kernel does not support and that Docker discards, too. Returns Docker's
+// warnings.
 std::vector<std::string> discard_unsupported_limits(HostConfig& host, const HostFeatures& machine,
                                                     bool cgroup_v2);
 
-/// What POST /containers/{id}/update asks for; zero and empty say "as it is".
+// The body of POST /containers/{id}/update. A zero or empty value leaves the setting unchanged.
 struct UpdateRequest {
-  HostConfig limits;  // resources only
-  // Of block devices: a list takes the place of the one before, an empty one, too.
+  HostConfig limits;  // only the resource limits are used
+  // Block device limits. A list replaces the previous one, even if it is empty.
   std::optional<std::vector<WeightDevice>> weights;
   std::optional<std::vector<ThrottleDevice>> read_bps, write_bps, read_iops, write_iops;
   RestartPolicy restart_policy;
 };
-/// The limits as they are after the update, checked: `host` with what the wish names replaced.
+// Returns `host` with the limits of `request` applied and validated.
 Result<HostConfig> apply_update(HostConfig host, const UpdateRequest& request, const HostFeatures& machine);
-/// Limits of devices that are named no more: the kernel keeps them until they are lifted.
+// Returns the device limits that are in `before` but not in `after`. The kernel keeps them until they are
+// reset explicitly.
 std::vector<DeviceLimit> removed_device_limits(const BlkioLimits& before, const BlkioLimits& after,
                                                const DeviceNumbers& numbers);
 

@@ -1,5 +1,5 @@
-// The OCI runtime's form of a container's limits (runtime-spec config-linux.md, "resources"). Include in .cc
-// files only.
+// Translates a container's limits to the "resources" object of the OCI configuration (runtime-spec
+// config-linux.md). Include this header only in .cc files.
 #pragma once
 #include "base/json.h"
 #include "container/devices/devices.h"

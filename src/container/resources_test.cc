@@ -25,7 +25,7 @@ TEST_CASE("lists of CPUs") {
     CHECK_MESSAGE(!parse_cpu_list(text), std::string(text));
 }
 
-TEST_CASE("impossible limits are refused with Docker's words") {
+TEST_CASE("resources: invalid limits get Docker's error messages") {
   CHECK(error_of([](HostConfig&) {}) == "");
   CHECK(error_of([](HostConfig& host) { host.memory = 1 << 20; }) == "Minimum memory limit allowed is 6MB");
   CHECK(error_of([](HostConfig& host) { host.memory = 64 << 20, host.memory_swap = 32 << 20; }) ==
@@ -50,10 +50,10 @@ TEST_CASE("impossible limits are refused with Docker's words") {
   HostConfig oversized;
   oversized.nano_cpus = 1'000'000'000'000;
   oversized.cpuset_cpus = "77";
-  CHECK(check_resources(oversized, {}));  // a machine that is not known is not judged
+  CHECK(check_resources(oversized, {}));  // unknown host features are not checked
 }
 
-TEST_CASE("an update replaces what it names and keeps the rest") {
+TEST_CASE("resources: an update changes only the limits that it sets") {
   HostConfig host;
   host.memory = 64 << 20, host.memory_swap = 128 << 20, host.cpu_shares = 512;
   UpdateRequest request;
@@ -76,7 +76,7 @@ TEST_CASE("an update replaces what it names and keeps the rest") {
   CHECK(!apply_update(host, cpus, kMachine));
 }
 
-TEST_CASE("limits in the runtime's form") {
+TEST_CASE("resources: limits are translated to the OCI format") {
   HostConfig host;
   CHECK(resources_json(host, false).get_object().empty());
   host.memory = 64 << 20, host.memory_swap = -1, host.nano_cpus = 1'500'000'000, host.pids_limit = 9,
@@ -89,7 +89,7 @@ TEST_CASE("limits in the runtime's form") {
   CHECK(v2.at_pointer("/pids/limit") == 9);
 }
 
-TEST_CASE("limits of block devices, by their numbers") {
+TEST_CASE("resources: block device limits use device numbers") {
   HostConfig host;
   host.blkio.weight = 300;
   host.blkio.weights = {{"/dev/a", 200}};
@@ -106,7 +106,7 @@ TEST_CASE("limits of block devices, by their numbers") {
         "Range of blkio weight is from 10 to 1000");
 }
 
-TEST_CASE("an update replaces whole lists of devices, and lifts what is named no more") {
+TEST_CASE("resources: an update replaces device lists and resets omitted devices") {
   HostConfig host;
   host.blkio.read_bps = {{"/dev/a", 1}, {"/dev/b", 1}};
   host.blkio.write_iops = {{"/dev/a", 1}};
@@ -119,7 +119,7 @@ TEST_CASE("an update replaces whole lists of devices, and lifts what is named no
         std::vector<DeviceLimit>{{DeviceLimit::Kind::kReadBps, 8, 0}});
 }
 
-TEST_CASE("what the kernel cannot do is dropped with Docker's warnings") {
+TEST_CASE("resources: unsupported limits are discarded with Docker's warnings") {
   HostConfig host;
   host.oom_kill_disable = true;
   host.memory_swappiness = 60;

@@ -1,4 +1,4 @@
-// Which program runs a container. Pure.
+// Resolves the --runtime option to the OCI runtime that runs a container.
 #pragma once
 #include <optional>
 
@@ -7,9 +7,9 @@
 
 namespace panal {
 
-/// Docker's names of what it brings itself, and Panal's: all of them are crun.
+// Returns whether `name` is one of Docker's or Panal's names for the built-in runtime, which is crun.
 bool is_builtin_runtime(const std::string& name);
-/// By --runtime; none: the engine's own.
+// Returns the configured runtime of that name, or nullopt for the built-in one.
 Result<std::optional<NamedRuntime>> find_runtime(const std::string& name, const NamedRuntimes& configured);
 
 }  // namespace panal

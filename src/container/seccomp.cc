@@ -1,5 +1,5 @@
-// Translation of a seccomp profile; the format is the one of Docker's documentation ("Seccomp security
-// profiles for Docker").
+// Translates a seccomp profile from Docker's format ("Seccomp security profiles for Docker") to the OCI
+// format.
 #include <algorithm>
 #include <array>
 
@@ -99,7 +99,7 @@ std::optional<std::pair<int64_t, int64_t>> parse_kernel_version(const std::strin
   return std::pair{*major, *minor};
 }
 
-// Names are checked for what they look like only: which of them exist, the runtime's libseccomp knows.
+// System call names are not validated here, because only the runtime's libseccomp knows which ones exist.
 Result<> check_profile(const Profile& p) {
   static constexpr std::array<std::string_view, 7> kOperators = {
       "SCMP_CMP_NE", "SCMP_CMP_LT", "SCMP_CMP_LE",       "SCMP_CMP_EQ",

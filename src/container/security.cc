@@ -8,7 +8,7 @@
 namespace panal {
 
 static std::pair<std::string, std::optional<std::string>> key_and_value(const std::string& option) {
-  const size_t separator = option.find_first_of("=:");  // the colon is Docker's old spelling
+  const size_t separator = option.find_first_of("=:");  // ":" is Docker's legacy separator
   if (separator == std::string::npos) return {option, std::nullopt};
   return {option.substr(0, separator), option.substr(separator + 1)};
 }
@@ -20,7 +20,7 @@ static std::optional<bool> parse_bool(const std::string& text) {
   return std::nullopt;
 }
 
-// The last word counts.
+// If an option is repeated, the last value applies.
 static std::optional<bool> last_bool_option(const std::vector<std::string>& options, std::string_view name) {
   std::optional<bool> out;
   for (const auto& option : options)

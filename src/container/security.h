@@ -1,5 +1,6 @@
-// --security-opt, and seccomp: Docker's profile format (rules that depend on architecture, kernel and
-// capabilities) translated into the OCI runtime's. Pure.
+// Parses --security-opt and selects a container's seccomp filter. Docker's profiles have rules that depend on
+// the architecture, the kernel and the capabilities, and these are resolved here for the OCI runtime. These
+// functions do no I/O.
 #pragma once
 #include <map>
 #include <optional>
@@ -12,18 +13,19 @@ namespace panal {
 
 struct SecurityOptions {
   bool no_new_privileges = false;
-  std::string seccomp;   // "" the daemon's default, "builtin", "unconfined", or a profile's JSON
-  std::string apparmor;  // "" the daemon's default, "unconfined", or a profile's name
+  std::string seccomp;   // empty for the default, "builtin", "unconfined", or JSON
+  std::string apparmor;  // empty for the default, "unconfined", or a name
 };
-/// Whether /sys/fs/cgroup may be written; without a word: as --privileged has it.
+// Returns whether /sys/fs/cgroup is writable, or nullopt if no option sets it. --privileged decides in that
+// case.
 std::optional<bool> writable_cgroups(const std::vector<std::string>& options);
-/// The last word on no-new-privileges among options that parse.
+// Returns the value of the last no-new-privileges option.
 bool no_new_privileges(const std::vector<std::string>& options);
-/// Refuses by name what is not there (SELinux labels) and profiles that cannot be read.
+// Rejects unknown options and invalid seccomp profiles.
 Result<SecurityOptions> parse_security_options(const std::vector<std::string>& options);
 
 struct SeccompHost {
-  std::string architecture = "amd64";  // as Docker names it
+  std::string architecture = "amd64";  // Docker's name for it
   int kernel_major = 0, kernel_minor = 0;
 };
 /// Translates a profile in Docker's format into the "linux.seccomp" value of the OCI configuration, for a
@@ -31,7 +33,8 @@ struct SeccompHost {
 Result<std::string> seccomp_config(const std::string& profile, const std::vector<std::string>& capabilities,
                                    const SeccompHost& machine);
 
-/// The profile of containers that name none, read once; its translations are kept per capability set.
+// Selects the seccomp profile of a container. The translations of the default profiles are cached per
+// capability set.
 class SeccompProfiles {
  public:
   /// `setting` is "builtin", "unconfined", or the path that `text` was read from.
@@ -41,7 +44,7 @@ class SeccompProfiles {
   SeccompProfiles() : SeccompProfiles("unconfined", std::string(), {}) {}
   /// Validates the profile that was read from a file.
   Result<> check() const;
-  /// Text for a container; empty: no filter.
+  // Returns the "linux.seccomp" value for a container, or an empty string for no filter.
   Result<std::string> config(const SecurityOptions& options, bool privileged,
                              const std::vector<std::string>& capabilities);
 

@@ -11,7 +11,7 @@ namespace {
 using Strings = std::vector<std::string>;
 const SeccompHost kAmd{"amd64", 6, 1};
 
-// name -> {action, errno, arguments as text}, one entry per rule
+// Maps each system call to its action, errno and arguments, with one entry per rule.
 std::multimap<std::string, std::string> rules(const std::string& profile, const Strings& caps,
                                               const SeccompHost& machine = kAmd) {
   std::multimap<std::string, std::string> out;
@@ -44,7 +44,7 @@ constexpr const char* kConditional =
 
 }  // namespace
 
-TEST_CASE("rules hold for architecture, kernel and capabilities") {
+TEST_CASE("seccomp: rules depend on the architecture, kernel and capabilities") {
   auto plain = rules(kConditional, {"CAP_KILL"});
   CHECK(plain.find("bpf")->second == "ERRNO1");
   CHECK(plain.find("mount")->second == "ALLOW");
@@ -69,7 +69,7 @@ TEST_CASE("seccomp: the built-in profile depends on the container's capabilities
   CHECK(plain.find("read")->second == "ALLOW");
   for (const auto* name : {"mount", "keyctl", "reboot"})
     CHECK_MESSAGE(plain.find(name)->second == "ERRNO1", std::string(name));
-  CHECK(plain.count("clone") == 8);  // each namespace flag refused, none of them allowed
+  CHECK(plain.count("clone") == 8);  // one denial per namespace flag, and one rule for none
   CHECK(plain.find("clone3")->second == "ERRNO38");
   bool threads = false;
   for (auto [it, end] = plain.equal_range("clone"); it != end; ++it)
@@ -82,7 +82,7 @@ TEST_CASE("seccomp: the built-in profile depends on the container's capabilities
   CHECK(admin.find("keyctl")->second == "ERRNO1");
 }
 
-TEST_CASE("profiles that cannot be used are refused with their fault") {
+TEST_CASE("seccomp: invalid profiles are rejected with the reason") {
   CHECK(error_of(R"({"defaultAction":"SCMP_ACT_ALLOW"})") == "");
   CHECK(error_of("nonsense").starts_with("Decoding seccomp profile failed: "));
   CHECK(error_of("{}") == "invalid seccomp profile: unknown action \"\"");
@@ -130,7 +130,7 @@ TEST_CASE("security options") {
   CHECK(!writable_cgroups({"no-new-privileges"}));
 }
 
-TEST_CASE("which profile a container gets") {
+TEST_CASE("seccomp: the container's option overrides the daemon's default") {
   const std::string inline_profile = R"({"defaultAction":"SCMP_ACT_LOG"})",
                     file = R"({"defaultAction":"SCMP_ACT_TRAP"})";
   const auto with = [](std::string seccomp) { return SecurityOptions{false, std::move(seccomp)}; };

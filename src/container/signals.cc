@@ -10,7 +10,7 @@
 
 namespace panal {
 
-// Linux's numbers on amd64 and arm64, with the older names that some have.
+// Linux's signal numbers on amd64 and arm64, including legacy aliases.
 static constexpr std::array<std::pair<std::string_view, int>, 34> kSignalNames = {
     {{"HUP", 1},    {"INT", 2},   {"QUIT", 3},  {"ILL", 4},   {"TRAP", 5},  {"ABRT", 6},    {"IOT", 6},
      {"BUS", 7},    {"FPE", 8},   {"KILL", 9},  {"USR1", 10}, {"SEGV", 11}, {"USR2", 12},   {"PIPE", 13},
@@ -18,7 +18,7 @@ static constexpr std::array<std::pair<std::string_view, int>, 34> kSignalNames =
      {"TTIN", 21},  {"TTOU", 22}, {"URG", 23},  {"XCPU", 24}, {"XFSZ", 25}, {"VTALRM", 26}, {"PROF", 27},
      {"WINCH", 28}, {"IO", 29},   {"POLL", 29}, {"PWR", 30},  {"SYS", 31},  {"STKFLT", 16}}};
 
-// The first two real-time signals are the C library's own.
+// The C library reserves the first two real-time signals.
 static constexpr int kFirstRealTime = 34, kLastSignal = 64;
 
 static std::optional<int> parse_real_time_signal(std::string_view name) {

@@ -1,4 +1,4 @@
-// Signals as Docker's clients, images and settings name them. Pure.
+// Parses signal names as Docker's clients, images and settings write them.
 #pragma once
 #include <string>
 
@@ -6,7 +6,7 @@
 
 namespace panal {
 
-/// "SIGTERM", "term", "15", "RTMIN+3", "SIGRTMAX-1".
+// Accepts forms such as "SIGTERM", "term", "15", "RTMIN+3" and "SIGRTMAX-1".
 Result<int> parse_signal(const std::string& text);
 
 }  // namespace panal

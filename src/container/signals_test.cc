@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("signals by every name that Docker takes, and by number") {
+TEST_CASE("signals are parsed by name and by number") {
   for (const auto* text : {"SIGTERM", "TERM", "term", "sigTerm", "15"})
     CHECK(parse_signal(text).value() == 15);
   CHECK(parse_signal("KILL").value() == 9);

@@ -53,7 +53,7 @@ Result<ProcessTable> parse_ps(const std::string& output, const std::set<int>& pi
       in_container = pids.contains(static_cast<int>(*pid));
     }
     if (!in_container) continue;
-    while (columns.size() > table.titles.size()) {  // the command has blanks
+    while (columns.size() > table.titles.size()) {  // the command contains spaces
       columns[columns.size() - 2] += " " + columns.back();
       columns.pop_back();
     }

@@ -1,4 +1,5 @@
-// docker top: ps runs on the host, and of its answer the container's processes are kept. Pure.
+// Supports `docker top`, which runs ps on the host and keeps the lines of the container's processes. These
+// functions do no I/O.
 #pragma once
 #include <set>
 #include <string>
@@ -13,9 +14,10 @@ struct ProcessTable {
   std::vector<std::vector<std::string>> rows;
 };
 
-/// Words of `ps_args`, "-ef" when there are none; refuses a column that is only called PID.
+// Splits `ps_args`, which defaults to "-ef". Rejects a column that has the title PID but holds something
+// else.
 Result<std::vector<std::string>> parse_ps_args(const std::string& ps_args);
-/// Threads (a "-" for their pid) follow their process.
+// Keeps the rows of `pids`. A thread, whose PID is shown as "-", belongs to the preceding process.
 Result<ProcessTable> parse_ps(const std::string& output, const std::set<int>& pids);
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("ps: words, and columns that are only called PID") {
+TEST_CASE("ps: arguments are split, and a fake PID column is rejected") {
   CHECK(parse_ps_args("").value() == std::vector<std::string>{"-ef"});
   CHECK(parse_ps_args("-o pid,cmd").value() == std::vector<std::string>{"-o", "pid,cmd"});
   CHECK(parse_ps_args("-o pid=PID").has_value());
@@ -12,7 +12,7 @@ TEST_CASE("ps: words, and columns that are only called PID") {
   CHECK(parse_ps_args("-o ppid= PIDX").error().message == "specifying \"ppid=PIDX\" is not allowed");
 }
 
-TEST_CASE("ps: the container's processes, whole commands, threads with their process") {
+TEST_CASE("ps: the output is filtered to the container's processes and threads") {
   const auto table = parse_ps(
                          "UID  PID PPID CMD\nroot 1 0 /sbin/init splash\nroot 7 1 sleep 1000\nroot - - "
                          "-\nroot 8 1 sh -c 'x  y'\nroot - - -\n",

@@ -14,7 +14,7 @@ static Result<ResolvedUser> resolve(const std::string& user, const std::vector<s
   return resolve_user(user, extra, kPasswd, kGroup);
 }
 
-TEST_CASE("users by name, number and both with a group") {
+TEST_CASE("users: names and IDs are resolved, with or without a group") {
   CHECK(resolve("")->uid == 0);
   CHECK(resolve("")->home == "/root");
   const auto web = resolve("web");

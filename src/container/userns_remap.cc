@@ -9,7 +9,7 @@ namespace panal {
 
 namespace {
 
-constexpr size_t kMaxMapBytes = 4096;  // the kernel takes less than a page
+constexpr size_t kMaxMapBytes = 4096;  // a map must be shorter than a page
 constexpr int64_t kMaxId = std::numeric_limits<uint32_t>::max();
 
 struct AccountEntry {
@@ -17,7 +17,7 @@ struct AccountEntry {
   uint32_t id = 0;
 };
 
-/// A line of /etc/passwd or /etc/group: NAME:x:ID:...
+// Returns the first matching NAME:x:ID:... line of /etc/passwd or /etc/group.
 std::optional<AccountEntry> find_entry(const std::string& text, auto&& matches) {
   for (const auto& line : split(text, '\n')) {
     const auto row = split(line, ':');

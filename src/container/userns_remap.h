@@ -1,4 +1,5 @@
-// userns-remap: whose subordinate ids containers get, and which (subuid(5)). Pure; Docker's texts.
+// Resolves the userns-remap setting to a user and its subordinate ID ranges (subuid(5)). The callers read the
+// files, and the error messages are Docker's.
 #pragma once
 #include <string>
 
@@ -12,16 +13,16 @@ struct RemapUser {
   uint32_t uid = 0;
 };
 
-/// "default" (the user dockremap), "USER", "UID", "USER:GROUP", "UID:GID" against the host's /etc/passwd and
-/// /etc/group. kNotFound for "default" where there is no such user.
+// Resolves "default" (the user dockremap), "USER", "UID", "USER:GROUP" or "UID:GID" against the contents of
+// /etc/passwd and /etc/group. Returns kNotFound for "default" if that user does not exist.
 Result<RemapUser> resolve_remap_user(const std::string& setting, const std::string& passwd,
                                      const std::string& group);
-/// The user's lines of `file` (/etc/subuid or /etc/subgid, whose content is `text`) as one map, in their
-/// order.
+// Returns the user's ranges in file order. `text` is the content of `file`, which is /etc/subuid or
+// /etc/subgid.
 Result<std::vector<IdRange>> parse_subordinate_ids(const RemapUser& user, const std::string& file,
                                                    const std::string& text);
-/// Where kDefaultRangeSize ids begin that no line of such a file gives to anybody, from 100000 on; nullopt:
-/// nowhere.
+// find_free_range() returns the first ID from 100000 on that starts an unassigned range of this size, or
+// nullopt.
 constexpr uint32_t kDefaultRangeSize = 65536;
 std::optional<uint32_t> find_free_range(const std::string& text);
 

@@ -17,7 +17,7 @@ static std::string range_error(const std::string& text) {
   return ranges ? "" : ranges.error().message;
 }
 
-TEST_CASE("userns-remap names a user") {
+TEST_CASE("userns-remap resolves users and groups") {
   const auto resolved_name = [](const std::string& setting) {
     const auto user = resolve_remap_user(setting, kPasswd, kGroup);
     return user ? user->name + ":" + user->group : user.error().message;
@@ -30,7 +30,7 @@ TEST_CASE("userns-remap names a user") {
   CHECK(resolved_name("root:0") == "root:root");
 }
 
-TEST_CASE("userns-remap: users that are none") {
+TEST_CASE("userns-remap rejects unknown users and groups") {
   CHECK(user_error("a:b:c") == "Invalid user/group specification in --userns-remap: \"a:b:c\"");
   CHECK(user_error("bob") == "Error during uid lookup for \"bob\": no such user");
   CHECK(user_error("77") == "Uid 77 has no entry in /etc/passwd");
@@ -41,7 +41,7 @@ TEST_CASE("userns-remap: users that are none") {
   CHECK(!user_error("").empty());
 }
 
-TEST_CASE("subordinate ids") {
+TEST_CASE("subordinate ID ranges are mapped in file order") {
   const RemapUser ann{"ann", "ann", 1000};
   const auto ids =
       parse_subordinate_ids(ann, "/etc/subuid", "# x\nbob:1:2\n ann:100000:65536 \n\nann:300000:10\n");
@@ -51,13 +51,13 @@ TEST_CASE("subordinate ids") {
   CHECK(to_host_id(*ids, 0) == 100000);
   CHECK(to_host_id(*ids, 65537) == 300001);
   CHECK(!to_host_id(*ids, 65546));
-  // The user's number goes before its name, as in Docker.
+  // As in Docker, lines with the user's ID take precedence over lines with its name.
   CHECK(parse_subordinate_ids(ann, "/etc/subuid", "ann:5:1\n1000:7:1\n").value() ==
         std::vector<IdRange>{{0, 7, 1}});
   CHECK(parse_subordinate_ids(ann, "/etc/subuid", "ann:4294967294:1\n"));
 }
 
-TEST_CASE("a range that nobody has") {
+TEST_CASE("the first unassigned ID range is found") {
   CHECK(find_free_range("") == 100000);
   CHECK(find_free_range("# x\nann:100000:65536\n") == 165536);
   CHECK(find_free_range("bob:300000:10\nann:100000:65536\nbad:x:1\n") == 165536);
@@ -67,7 +67,7 @@ TEST_CASE("a range that nobody has") {
   CHECK(find_free_range("a:1:4294967290\n") == std::nullopt);
 }
 
-TEST_CASE("subordinate ids that cannot be") {
+TEST_CASE("invalid subordinate ID ranges are rejected") {
   CHECK(range_error("bob:1:2\n").starts_with("no subuid ranges found for user \"ann\""));
   CHECK(range_error("ann:1:0\n").starts_with("no subuid ranges found for user \"ann\""));
   CHECK(range_error("ann:1\n") ==

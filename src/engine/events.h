@@ -1,5 +1,5 @@
-// The engine's events (GET /events): a bounded memory of the latest and whoever listens now.
-// A listener that falls more than the memory behind is told so and cut.
+// The events of GET /events. A bounded buffer keeps the latest ones, and each listener reads from it at its
+// own pace. A listener that falls behind by more than the buffer gets an error.
 #pragma once
 #include <deque>
 #include <map>
@@ -21,38 +21,38 @@ struct EngineEvent {
 
 class Events {
  public:
-  /// Of each scope: what containers do all the time does not push out what the swarm has told.
+  // The limit is per scope, so that frequent container events do not evict swarm events.
   static constexpr size_t kMaxBuffered = 1024;
   explicit Events(Loop& loop) : loop_(loop) {}
 
   void publish(std::string type, std::string action, std::string id,
                std::map<std::string, std::string> attributes);
-  /// With its own time, if it has one.
+  // Keeps the event's time if it is set.
   void publish(EngineEvent event);
   Event& changed() { return changed_; }
   int listeners() const { return listeners_; }
 
   enum class StartAt { kNow, kOldestBuffered };
-  /// Where one listener is; stands while it listens.
+  // The position of one listener, which is counted for as long as this object exists.
   class Reader {
    public:
     Reader(Events& events, StartAt start_at);
     ~Reader() { --events_.listeners_; }
     Reader(const Reader&) = delete;
     Reader& operator=(const Reader&) = delete;
-    /// The next one, or null when there is none yet. Fails when some were forgotten that it had not read.
+    // Returns the next event, or null if there is none yet. Fails if unread events were dropped.
     Result<const EngineEvent*> next();
 
    private:
     Events& events_;
     uint64_t next_ = 1;
-    std::map<std::string, uint64_t> dropped_before_start_;  // before it came
+    std::map<std::string, uint64_t> dropped_before_start_;  // by scope
   };
 
  private:
   struct Buffer {
     std::deque<EngineEvent> events;
-    uint64_t last_dropped = 0;  // the number of the last one that had to go
+    uint64_t last_dropped = 0;  // the number of the last evicted event
   };
   Loop& loop_;
   std::map<std::string, Buffer> buffers_;  // by scope

@@ -1,4 +1,4 @@
-// Containers: create, list, inspect, and the verbs that move their state.
+// The container endpoints that create, list, inspect, update and remove containers or change their state.
 #include <algorithm>
 
 #include "api/api.h"
@@ -28,7 +28,7 @@ Task<Result<Json>> read_json_body(Call& call) {
   co_return std::move(*parsed);
 }
 
-// Some lists may be given as one string: {"Cmd": "ls"}.
+// Docker accepts a single string for some lists, as in {"Cmd": "ls"}.
 static void accept_strings_as_lists(Json& object, std::initializer_list<const char*> keys) {
   if (!object.is_object()) return;
   for (const char* key : keys)
@@ -90,7 +90,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// "80", "80/udp", "8000-8010/tcp" against a port and its protocol.
+// The value of a port filter: "80", "80/udp" or "8000-8010/tcp".
 struct PortRange {
   int first = 0, last = 0;
   std::string protocol = "tcp";
@@ -251,8 +251,8 @@ static void add_legacy_aliases(const Container& c, Json& view) {
 static Task<Result<>> inspect(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
-  // Between the two lives of a `docker restart` clients hear of the second one, as from Docker: Compose takes
-  // a container that it finds exited for gone.
+  // Inspect waits while `docker restart` is between two runs, as in Docker. Compose treats a container that
+  // it finds exited as gone.
   while (live->pending_restarts > 0 && !is_up(live->record.state.phase) && !live->removed)
     (void)co_await live->changed.wait(deps.loop);
   Json out = container_inspect(deps, *live);
@@ -347,7 +347,8 @@ void fields(A& a, UpdateRequest& request) {
     a.refuse(name, "it cannot be changed after the container is created");
 }
 
-// Who changes one limit may send back all that inspect has shown.
+// A client that changes one limit may send back everything that inspect returned, including the immutable
+// fields.
 static void drop_unchanged_fields(Json& body, const HostConfig& current) {
   const Json inspected = to_json(current);
   for (const char* name : kImmutableFields) {
@@ -362,7 +363,7 @@ static Task<Result<>> update(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   drop_unchanged_fields(body, live->record.host);
   CO_TRY(auto request, from_json<UpdateRequest>(body));
-  if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // not known then
+  if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // added in API 1.40
   CO_TRY(auto warnings, co_await api.deps().containers.update(live, std::move(request)));
   co_await call.http.reply(
       200, dump(JsonObject{{"Warnings", warnings.empty() ? Json(nullptr) : to_json(warnings)}}));
@@ -383,7 +384,7 @@ static Result<int> parse_dimension(const HttpRequest& request, const char* key, 
   if (!n && (text.empty() || text.find_first_not_of("0123456789", text[0] == '-') != std::string::npos))
     return fail(Code::kInvalid, prefix + "invalid syntax");
   if (!n || *n < 0 || *n > UINT32_MAX) return fail(Code::kInvalid, prefix + "value out of range");
-  return static_cast<int>(std::min<int64_t>(*n, UINT16_MAX));  // a terminal has no more
+  return static_cast<int>(std::min<int64_t>(*n, UINT16_MAX));  // the kernel's limit
 }
 Result<TerminalSize> terminal_size(const HttpRequest& request) {
   TerminalSize out;

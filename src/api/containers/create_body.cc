@@ -1,3 +1,4 @@
+// Adapts the body of POST /containers/create to the API version of the request.
 #include "api/containers/create_body_json.h"
 
 namespace panal {
@@ -55,7 +56,7 @@ static Result<> apply_api_version(Mount& m, int minor) {
 
 Result<> apply_api_version(CreateBody& body, int minor, bool cgroup_v2) {
   HostConfig& host = body.host;
-  if (minor < 25) host.auto_remove = false;  // such clients remove the container themselves
+  if (minor < 25) host.auto_remove = false;  // older clients remove it themselves
   if (minor < 40 && host.ipc_mode.empty()) host.ipc_mode = "shareable";
   if (minor < 41 && !cgroup_v2 && host.cgroupns_mode.empty()) host.cgroupns_mode = "host";
   if (minor < 42) host.console_size.clear();

@@ -1,4 +1,5 @@
-// The body of POST /containers/create. Include in .cc files only.
+// The body of POST /containers/create, and the rules that depend on the client's API version. Include this
+// header only in .cc files.
 #pragma once
 #include "model/container_json.h"
 
@@ -25,13 +26,14 @@ void fields(A& a, CreateBody& b) {
   a("MacAddress", b.mac_address);
 }
 
-/// An address for the container as a whole is its first network's: the way of clients before API 1.44.
+// Moves the container-wide MAC address, which clients before API 1.44 send, to the endpoint of the primary
+// network.
 Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::string, Endpoint>& endpoints);
 /// Removes limits that Docker accepts on Linux without applying them. Returns a warning for each.
 std::vector<std::string> discard_unused_limits(Json& body);
 /// Applies the defaults of API version 1.`minor`, and drops or rejects the options that it does not have.
 Result<> apply_api_version(CreateBody& body, int minor, bool cgroup_v2);
-/// Refuses mounts with options of another kind of mount.
+// Rejects a mount that has the options of another mount type.
 Result<> check_mount_options(const Json& body, int minor);
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// Exec: processes started in a running container.
+// The exec endpoints, which start a process in a running container and connect the client to it.
 #include <signal.h>
 
 #include "api/api.h"
@@ -64,14 +64,16 @@ static Task<Result<>> create(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-/// How an exec and its client are joined.
+// How the streams of an exec are connected to its client.
 struct ExecStreamOptions {
-  bool raw = false;                  // no frames that tell the streams apart
-  std::string detach_keys;           // that let go of it
-  bool hang_up_with_client = false;  // else it goes on, as in Docker; its monitor takes what it still says
+  bool raw = false;  // stdout and stderr are not multiplexed
+  std::string detach_keys;
+  // Sends SIGHUP when the client disconnects. Otherwise the process keeps running, as in Docker, and conmon
+  // discards its output.
+  bool hang_up_with_client = false;
 };
 
-/// Until the process has ended or the client has gone.
+// Copies input and output until the process exits or the client disconnects.
 static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecSession> exec, Stream& client,
                               AttachStream& process, ExecStreamOptions options) {
   Scope scope;
@@ -95,7 +97,8 @@ static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecS
   };
   watch.spawn(watcher());
   co_await pump_output(client, process, options.raw, exec->attach_stdout, exec->attach_stderr);
-  // The exit code is known before the client is told of the end: `docker exec` asks for it right after.
+  // The exit code must be known before the stream ends, because `docker exec` requests it immediately
+  // afterwards.
   while (exec->running && !detached) (void)co_await exec->exited.wait(deps.loop, 10s);
   co_await close_hijacked(deps.loop, client, scope);
   co_await watch.join();
@@ -117,8 +120,9 @@ static Task<Result<>> start(Api& api, Call& call) {
   }
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
   CO_TRYV(check_can_exec(live->record));
-  const bool raw = body.tty;  // as the client reads it, whatever the program has
-  // The connection is taken over before the program runs: clients read from then on.
+  // The client's setting decides the framing, even if the process has a different one.
+  const bool raw = body.tty;
+  // The connection is hijacked before the process starts, because clients begin to read at that point.
   CO_TRY(Stream * client, co_await call.http.hijack(stream_type(call.request(), raw)));
   auto started = co_await deps.containers.exec_start(exec, false);
   if (!started) {
@@ -137,7 +141,7 @@ static Task<Result<>> start(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// ---- a terminal in a browser
+// A WebSocket message with which a browser resizes its terminal.
 
 struct ScreenSize {
   int rows = 0, columns = 0;
@@ -156,8 +160,8 @@ static void apply_resize_message(ExecSession& exec, std::string_view text) {
   if (exec.running) exec.process->resize(exec.rows, exec.columns);
 }
 
-/// Binary frames are what is typed and shown, text frames the size of the screen: {"rows": 24, "cols": 80}. A
-/// terminal that is closed hangs up, as any other.
+// Runs an exec for a browser. Binary frames carry input and output, and text frames carry the terminal size:
+// {"rows": 24, "cols": 80}. Closing the socket hangs up the terminal.
 static Task<Result<>> start_over_websocket(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
@@ -205,7 +209,7 @@ static Task<Result<>> resize(Api& api, Call& call) {
   CO_TRY(const auto size, terminal_size(call.request()));
   CO_TRY(auto exec, api.deps().containers.find_exec(call.arg()));
   if (!exec->running && exec->exit_code) co_return fail(Code::kConflict, "exec process is not running");
-  exec->rows = size.rows;  // also of one that is yet to begin
+  exec->rows = size.rows;  // applied at the start if it is not running yet
   exec->columns = size.columns;
   if (exec->running) exec->process->resize(size.rows, size.columns);
   co_await call.http.reply(200, "");

@@ -1,4 +1,4 @@
-// A container's files: archive (docker cp), export, changes (docker diff).
+// The endpoints for a container's files: archive (docker cp), export, and changes (docker diff).
 #include "api/api.h"
 #include "base/text.h"
 
@@ -20,7 +20,8 @@ static Error describe_missing_file(Error error, const Call& call) {
   return error;
 }
 
-/// Answers 200 with the first piece, so that what fails before it is still told by a status.
+// Returns a sink that sends status 200 with the first chunk, so that an earlier failure still gets an error
+// status.
 static Sink response_sink(HttpExchange& http, const char* type) {
   return [&http, type](std::string_view data) -> Task<Result<>> {
     if (!http.has_started()) CO_TRYV(co_await http.begin_chunked(200, type));

@@ -1,4 +1,4 @@
-// Containers: logs. The files and their turns are those of engine/logs/.
+// The logs endpoint. engine/logs/ owns the files and their rotation.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/streams.h"
@@ -27,7 +27,7 @@ static Task<Result<>> logs(Api& api, Call& call) {
     co_await live->changed.wait(deps.loop, remaining);
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, stream_type(call.request(), tty)));
-  std::string lines;  // many go at once, as long as there are more
+  std::string lines;  // batched while more are available
   const auto flush = [&]() -> Task<Result<>> {
     const std::string out = std::exchange(lines, {});
     co_return out.empty() ? Result<>{} : co_await call.http.write(out);
@@ -42,7 +42,7 @@ static Task<Result<>> logs(Api& api, Call& call) {
 
 namespace {
 
-/// One reader of a container's log, whatever file that is in.
+// Streams the log of one container to one client, across rotated files.
 class LogStreamer {
  public:
   LogStreamer(ApiDeps& deps, LivePtr live, LogQuery query, std::function<bool()> is_cancelled,
@@ -80,7 +80,7 @@ class LogStreamer {
       if (is_cancelled_()) co_return Result<>{};
       if (!query_.follow || !running || live_->removed) co_return co_await send_pending();
       if (query_.until && deps_.loop.wall_now() > *query_.until) co_return Result<>{};
-      // The log was complete before the state changed, so after an end one more pass sees everything.
+      // The log is complete before the state changes, so one more pass after an exit reads everything.
       if (!may_write_more()) continue;
       if (json_)
         co_await live_->changed.wait(deps_.loop, 5s);
@@ -98,7 +98,7 @@ class LogStreamer {
     return (entry.stream == 1 ? query_.out : query_.err) && (!query_.since || entry.time >= *query_.since) &&
            (!query_.until || entry.time <= *query_.until);
   }
-  // What the container has written is in the file now, or else in `late_`.
+  // Converts the raw log. Afterwards, all output so far is in the JSON file or in `pending_`.
   Task<void> catch_up() {
     if (!json_) co_return;
     pending_.clear();
@@ -107,7 +107,8 @@ class LogStreamer {
       if (auto entry = parse_log_line(line); entry && matches(*entry)) pending_.push_back(std::move(*entry));
   }
   size_t count_pending() {
-    if (query_.follow && is_up(live_->record.state.phase)) pending_.clear();  // it comes by the file
+    if (query_.follow && is_up(live_->record.state.phase))
+      pending_.clear();  // they will arrive through the file
     if (pending_.size() > *query_.tail)
       pending_.erase(pending_.begin(), pending_.end() - static_cast<ptrdiff_t>(*query_.tail));
     return pending_.size();
@@ -132,7 +133,7 @@ class LogStreamer {
         continue;
       }
       if (matches(*line)) CO_TRYV(co_await send_line(*line));
-      if (++lines_ % 1024 == 0) co_await deps_.loop.yield();  // others have their turn
+      if (++lines_ % 1024 == 0) co_await deps_.loop.yield();  // lets other requests run
     }
     co_return flush_ ? co_await flush_() : Result<>{};
   }

@@ -1,4 +1,4 @@
-// Containers: stats and top. Nothing is measured while nobody listens.
+// The stats and top endpoints. The daemon reads the counters only while a client is connected.
 #include "api/api.h"
 #include "api/body.h"
 #include "base/fd.h"
@@ -49,8 +49,8 @@ static Json counts_json(const std::vector<BlkioCounter>& counts) {
   return out;
 }
 
-// /proc/PID/net/dev: "  eth0: bytes packets errs drop fifo frame compressed multicast | bytes packets errs
-// drop ..."
+// Parses /proc/PID/net/dev, whose lines are "eth0: bytes packets errs drop fifo frame compressed multicast"
+// for received data, followed by the same for sent data.
 static std::optional<JsonObject> networks_json(ApiDeps& deps, const Container& c) {
   const Container* owner = &network_owner(deps.containers, c);
   if (network_mode(*owner) == "host" || is_on_none_network(*owner) || owner->state.pid <= 0)
@@ -80,7 +80,7 @@ static std::optional<JsonObject> networks_json(ApiDeps& deps, const Container& c
 namespace {
 struct Sample {
   CgroupStats usage;
-  std::optional<WallTime> at;  // none: not measured
+  std::optional<WallTime> at;  // unset if nothing was measured
 };
 }  // namespace
 
@@ -166,7 +166,7 @@ static Task<Result<>> top(Api& api, Call& call) {
   args_with_pids.push_back(list);
   auto output = co_await deps.containers.runtime().ps(std::move(args_with_pids));
   if (!output)
-    output = co_await deps.containers.runtime().ps(std::move(args));  // some of its options do not go with -q
+    output = co_await deps.containers.runtime().ps(std::move(args));  // some options of ps conflict with -q
   if (!output) co_return std::unexpected(output.error());
   CO_TRY(const ProcessTable table, parse_ps(*output, pids));
   JsonArray titles, processes;

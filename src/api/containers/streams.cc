@@ -1,4 +1,4 @@
-// Containers: attach and wait.
+// The attach and wait endpoints.
 #include <algorithm>
 
 #include "api/api.h"
@@ -24,7 +24,7 @@ static Task<Result<>> write_frame(Stream& client, int stream, std::string text) 
   co_return co_await client.write(stream_frame(stream, text));
 }
 
-// Client -> process, until the client ends or hangs up, or the detach keys are typed.
+// Copies the client's input to the process until the input ends or contains the detach keys.
 Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_keys,
                       std::function<void()> on_detach) {
   std::string chunk(16384, '\0'), partial_keys;
@@ -47,7 +47,7 @@ Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_
         }
     }
     (void)co_await process.write(
-        data);  // a program that is gone leaves the rest unread: it is taken and dropped
+        data);  // If the process has exited, the remaining input is read and discarded.
   }
   process.close_stdin();
 }
@@ -60,7 +60,7 @@ Task<void> pump_output(Stream& client, AttachStream& process, bool raw, bool wan
     if (client_gone || (chunk->stream == 1 ? !want_out : !want_err)) continue;
     auto sent = raw ? co_await client.write(chunk->data)
                     : co_await client.write(stream_frame(chunk->stream, chunk->data));
-    if (!sent) client_gone = true;  // keep draining: an unread socket would stop the container
+    if (!sent) client_gone = true;  // Keep draining, because an unread socket would block the container.
   }
 }
 
@@ -77,7 +77,8 @@ Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input) {
   client.close();
 }
 
-// python3-docker loses what its buffer takes together with the head; dockerd is never so quick.
+// python3-docker loses output that its buffer reads together with the headers. dockerd is never fast enough
+// to trigger this.
 Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request) {
   if (request.header("user-agent").starts_with("docker-sdk-python")) co_await loop.sleep(25ms);
 }
@@ -136,15 +137,14 @@ static Task<Result<>> attach(Api& api, Call& call, Transport transport) {
   CO_TRY(const std::string keys, detach_keys_param(request));
   CO_TRYV(check_can_attach(live->record));
   const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
-  const bool all_streams =
-      transport == Transport::kWebSocket && api_minor_version(request) < 42;  // these versions had no choice
+  // these versions cannot select streams
+  const bool all_streams = transport == Transport::kWebSocket && api_minor_version(request) < 42;
   const bool in = (all_streams || request.flag("stdin")) && live->record.config.open_stdin;
   const bool out = all_streams || request.flag("stdout");
   const bool err = all_streams || request.flag("stderr");
   if (logs) CO_TRYV(check_log_readable(live->record));
-  const bool raw =
-      tty ||
-      transport == Transport::kWebSocket;  // frames of that protocol tell no streams apart, as in Docker
+  // As in Docker, WebSocket frames do not distinguish stdout from stderr.
+  const bool raw = tty || transport == Transport::kWebSocket;
   std::unique_ptr<WebSocketStream> socket;
   CO_TRY(Stream * client, co_await hijack_connection(call, transport, tty, socket));
   if (logs) {
@@ -156,8 +156,8 @@ static Task<Result<>> attach(Api& api, Call& call, Transport transport) {
     if (socket) co_await socket->send_close();
     co_return Result<>{};
   }
-  // A client may end its input and still listen, so only a hang-up says that it is gone; the container need
-  // not say a word for that.
+  // A client may close its input and keep reading, so only a hang-up means that it has disconnected. The
+  // watcher notices that even if the container writes nothing.
   bool client_gone = false;
   AttachStream* process = nullptr;
   Scope watch;
@@ -178,7 +178,7 @@ static Task<Result<>> attach(Api& api, Call& call, Transport transport) {
     };
     auto input = [&]() -> Task<void> {
       if (in) co_return co_await pump_input(*client, *process, tty ? keys : "", detach);
-      std::string ignored(4096, '\0');  // what a client that only listens sends is taken and dropped
+      std::string ignored(4096, '\0');  // input of a client without stdin is discarded
       for (;;)
         if (auto n = co_await client->read(ignored); !n || *n == 0) co_return;
     };
@@ -203,7 +203,7 @@ static Task<Result<>> wait(Api& api, Call& call) {
   if (condition.empty() || api_minor_version(call.request()) < 30) condition = "not-running";
   if (condition != "not-running" && condition != "next-exit" && condition != "removed")
     co_return fail(Code::kInvalid, "invalid condition: \"" + condition + "\"");
-  // The headers go out at once: the CLI starts the container only after it has seen them.
+  // The headers are sent immediately, because the CLI starts the container only after it has received them.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   auto code = co_await deps.containers.wait(live, condition, [&call] { return call.http.is_closed(); });

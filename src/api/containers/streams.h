@@ -1,4 +1,5 @@
-// Moving bytes between clients, processes and logs.
+// Copies data between API clients and the streams and logs of containers. The attach, exec and logs endpoints
+// share these functions.
 #pragma once
 #include "api/api.h"
 #include "engine/logs/log_reader.h"
@@ -8,13 +9,13 @@ namespace panal {
 Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_keys,
                       std::function<void()> on_detach);
 Task<void> pump_output(Stream& client, AttachStream& process, bool raw, bool want_out, bool want_err);
-/// Ends a taken-over connection: says that no more comes, lets the client finish (unread input would reset
-/// it), then closes.
+// Closes a hijacked connection gracefully: shuts down the write side and lets the client finish first,
+// because closing a socket with unread input resets the connection.
 Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input);
 std::string stream_type(const HttpRequest& request, bool tty);
-/// Between the head of a stream and the first output: time that some clients need.
+// Delays the first output for clients that lose data which arrives together with the response headers.
 Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request);
-/// "ctrl-p,ctrl-q" -> the bytes.
+// Converts a key list such as "ctrl-p,ctrl-q" to the bytes that a terminal sends.
 std::string parse_detach_keys(const std::string& text, std::string& error);
 
 struct LogQuery {
@@ -22,12 +23,13 @@ struct LogQuery {
   std::optional<size_t> tail;
   std::optional<WallTime> since, until;
 };
-/// Refuses a container whose log driver keeps nothing.
+// Fails if the container's log driver stores nothing.
 Result<> check_log_readable(const Container& c);
 Result<LogQuery> parse_log_query(const HttpRequest& request, WallTime now);
 using LogWriter = std::function<Task<Result<>>(const LogLine&, const std::string& text)>;
 using LogFlush = std::function<Task<Result<>>()>;
-/// Reads a container's log as asked, following it until the container has ended or `gone()`.
+// Writes the log lines that match `query`. When following, returns once the container exits or `is_cancelled`
+// returns true.
 Task<Result<>> follow_log(ApiDeps& deps, LivePtr live, LogQuery query, std::function<bool()> is_cancelled,
                           LogWriter write, LogFlush flush = nullptr);
 

@@ -44,7 +44,7 @@ Json mount_json(const MountPoint& m) {
   return out;
 }
 
-// What --tmpfs asked for stands in HostConfig.Tmpfs alone.
+// A mount from --tmpfs appears only in HostConfig.Tmpfs.
 static bool is_listed_mount(const Container& c, const MountPoint& m) {
   return m.type != "tmpfs" || std::ranges::none_of(c.host.tmpfs, [&](const auto& requested) {
            return requested.first == m.destination || requested.first == m.destination + "/";
@@ -121,7 +121,7 @@ static Json state_json(const Container& c) {
   return out;
 }
 
-// What clients read also where nobody has asked for it.
+// Adds the fields that clients expect even if they were never set.
 static Json host_json(const HostConfig& host, const SystemInfo& facts) {
   Json out = to_json(host);
   JsonObject& o = out.get_object();

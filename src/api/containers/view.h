@@ -1,4 +1,4 @@
-// The API's views of a container.
+// Builds the JSON that the inspect and list endpoints return for a container.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
@@ -6,11 +6,11 @@
 namespace panal {
 
 Json container_inspect(ApiDeps& deps, const LiveContainer& live);
-/// `links`: of all containers, made once for a list.
+// `links` holds the link names of all containers, so that a list computes them only once.
 Json container_summary(ApiDeps& deps, const Container& c, const Containers::LinkNames& links);
-/// SizeRw and SizeRootFs; the writable layer is measured.
+// Adds SizeRw and SizeRootFs, which requires measuring the writable layer.
 Task<void> add_sizes(ApiDeps& deps, LivePtr live, Json& view);
-/// "Up 3 minutes (healthy)", "Exited (0) 2 hours ago".
+// Returns a text such as "Up 3 minutes (healthy)" or "Exited (0) 2 hours ago".
 std::string status_text(const Container& c, WallTime now);
 Json mount_json(const MountPoint& m);
 

@@ -27,7 +27,7 @@ struct SpecFile {
   Edits edits;
 };
 
-// All fields are always written, too: find_unknown_field() compares.
+// Every field is also written, because find_unknown_field() compares the input with its round trip.
 template <class A>
 void fields(A& a, Edits& e) {
   a("env", e.edits.env);
@@ -87,7 +87,7 @@ namespace {
 
 std::unexpected<Error> invalid(const std::string& reason) { return fail(Code::kInvalid, reason); }
 
-/// A key of what was read that is not in what was understood; empty: none.
+// Returns a key of `input` that `known_fields` lacks, or an empty string.
 std::string find_unknown_field(const Json& input, const Json& known_fields) {
   std::string found;
   if (input.is_object() && known_fields.is_object())
@@ -106,7 +106,7 @@ std::string find_unknown_field(const Json& input, const Json& known_fields) {
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-/// Letters, digits and some more, none of these at either end.
+// A name consists of letters, digits and `punctuation`, and neither begins nor ends with punctuation.
 bool is_valid_cdi_name(std::string_view name, std::string_view punctuation, bool allow_leading_digit) {
   if (name.empty() || name.size() > 253 ||
       !(is_letter(name[0]) || (allow_leading_digit && is_digit(name[0]))))
@@ -159,7 +159,7 @@ bool is_empty(const Edits& e) {
          e.edits.gids.empty() && !e.net_devices && !e.intel_rdt;
 }
 
-/// As parsed, with what Panal does not do by name.
+// Cleans the mount paths and records the use of unsupported fields.
 OciEdits normalize_edits(Edits& e) {
   for (auto& m : e.edits.mounts) m.target = "/" + clean_path(m.target);
   if (e.net_devices && !is_blank(*e.net_devices)) e.edits.unsupported_field = "netDevices";
@@ -170,7 +170,7 @@ OciEdits normalize_edits(Edits& e) {
 constexpr const char* kVersions[] = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0",
                                      "0.6.0", "0.7.0", "0.8.0", "1.0.0", "1.1.0"};
 
-/// The first version that knows all that the file uses.
+// Returns the oldest CDI version that has all features that the file uses.
 std::string_view required_version(const SpecFile& f, std::string_view device_class) {
   bool needs_v04 = false, needs_v05 = false, needs_v06 = !f.annotations.empty() || device_class.contains('.'),
        needs_v07 = false, needs_v11 = false;
@@ -209,7 +209,7 @@ Result<SpecFile> parse_spec_file(const std::string& text) {
   TRY(Json parsed, json ? parse_json(text) : parse_yaml(text));
   if (!parsed.is_object()) return invalid("no Spec data");
   if (Json* devices = parsed.get_object().if_contains("devices"); devices && devices->is_array())
-    for (auto& d : devices->get_array())  // a plain 0 in YAML
+    for (auto& d : devices->get_array())  // YAML parses an unquoted name 0 as a number
       if (Json* name = d.is_object() ? d.get_object().if_contains("name") : nullptr; name && name->is_int64())
         *name = std::to_string(name->get_int64());
   TRY(SpecFile file, from_json<SpecFile>(parsed));
@@ -270,7 +270,7 @@ void CdiDevices::add(const std::string& file, int priority, const Result<std::st
 std::map<std::string, const CdiSpec*> CdiDevices::by_name(
     std::map<std::string, std::vector<std::string>>* conflicts) const {
   std::map<std::string, const CdiSpec*> out;
-  std::map<std::string, int> conflicting;  // name -> priority at which it is not to be told whose it is
+  std::map<std::string, int> conflicting;  // the priority at which each name is ambiguous
   for (const auto& spec : specs)
     for (const auto& [device, edits] : spec.devices) {
       const std::string name = spec.kind + "=" + device;

@@ -1,6 +1,6 @@
-// Container Device Interface (CDI, version 1.1): files in which vendors of devices say what a container that
-// asks for one gets: nodes, variables, mounts, hooks. Pure; node/ reads the files and looks at the host's
-// nodes.
+// Parses Container Device Interface specs (CDI 1.1), in which device vendors list the nodes, variables,
+// mounts and hooks that a device needs. These functions do no I/O: engine/containers/host_devices reads the
+// files and the host's device nodes.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -13,9 +13,10 @@
 namespace panal {
 
 struct CdiNode {
-  std::string path, host_path, type;  // host_path "": the same; type "": as on the host, else b, c, u, p
+  // An empty `host_path` means `path`. `type` is b, c, u, p, or empty for the type on the host.
+  std::string path, host_path, type;
   int64_t major = 0, minor = 0;
-  std::string permissions;  // "": rwm, "none": none
+  std::string permissions;  // empty means "rwm"; may be "none"
   std::optional<uint32_t> mode, uid, gid;
 };
 struct OciMount {
@@ -23,38 +24,38 @@ struct OciMount {
   std::vector<std::string> options;
 };
 struct OciHook {
-  std::string stage, path;  // when: prestart, createRuntime ...
+  std::string stage, path;  // a stage such as prestart or createRuntime
   std::vector<std::string> args, env;
   std::optional<int> timeout_seconds;
 };
-/// What is added to a container's OCI configuration.
+// Additions to a container's OCI configuration.
 struct OciEdits {
   std::vector<std::string> env;
   std::vector<CdiNode> nodes;
   std::vector<OciMount> mounts;
   std::vector<OciHook> hooks;
   std::vector<uint32_t> gids;
-  std::string unsupported_field;  // names what it asks for and Panal does not do
+  std::string unsupported_field;  // a field in use that Panal does not support
   void append(const OciEdits& other);
 };
 
 struct CdiSpec {
   std::string file;
-  int priority = 0;  // of its folder: the highest one's devices count
+  int priority = 0;  // of its directory; the highest wins a conflict
   std::string kind;  // "vendor.com/class"
-  OciEdits edits;    // with any of its devices
+  OciEdits edits;    // applied if any of its devices is used
   std::map<std::string, OciEdits> devices;
 };
-/// One file's text, JSON or YAML.
+// Parses one spec file in JSON or YAML.
 Result<CdiSpec> parse_cdi(const std::string& text);
 
 struct CdiDevices {
   std::vector<CdiSpec> specs;
-  std::map<std::string, std::vector<std::string>> errors;  // file -> what is wrong with it
+  std::map<std::string, std::vector<std::string>> errors;  // by file
 
   void add(const std::string& file, int priority, const Result<std::string>& text);
-  /// Qualified names, "vendor.com/class=name". A name that two files of one priority give is nobody's: a
-  /// problem of both.
+  // Returns the spec of each qualified name ("vendor.com/class=name"). A name that two files of the same
+  // priority define is omitted and reported in `conflicts` for both.
   std::map<std::string, const CdiSpec*> by_name(
       std::map<std::string, std::vector<std::string>>* conflicts = nullptr) const;
   Result<OciEdits> edits(const std::vector<std::string>& names) const;

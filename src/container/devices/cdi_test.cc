@@ -43,7 +43,7 @@ std::string request_error(const DeviceRequest& r, const DeviceDrivers& drivers =
 
 }  // namespace
 
-TEST_CASE("CDI: a file with all of its parts, as JSON and as YAML") {
+TEST_CASE("CDI: a complete spec is parsed from JSON and YAML") {
   const auto s = parse_cdi(spec("0.7.0", R"({"name": "0", "annotations": {"a": "b"}, "containerEdits": {
       "deviceNodes": [{"path": "/dev/x", "hostPath": "/dev/y", "type": "c", "major": 1, "minor": 3, "permissions": "rw", "fileMode": 438, "uid": 5, "gid": 6}],
       "mounts": [{"hostPath": "/h", "containerPath": "/c", "type": "tmpfs", "options": ["ro"]}],
@@ -66,7 +66,7 @@ TEST_CASE("CDI: a file with all of its parts, as JSON and as YAML") {
   CHECK(yaml->edits.env == Strings{"NVIDIA_VISIBLE_DEVICES=void"});
 }
 
-TEST_CASE("CDI: files that cannot be") {
+TEST_CASE("CDI: invalid specs are rejected") {
   CHECK(error_of(spec("0.3.0", kDevice)) == "");
   CHECK(error_of(spec("9.0.0", kDevice)) == "invalid version \"9.0.0\"");
   CHECK(error_of(spec("", kDevice)) == "invalid version \"\"");
@@ -109,7 +109,7 @@ TEST_CASE("CDI: files that cannot be") {
     CHECK_MESSAGE(error_of(text) != "", std::string(text));
 }
 
-TEST_CASE("CDI: devices of several files") {
+TEST_CASE("CDI: devices are resolved across files by priority") {
   const auto devices = two_files();
   CHECK(devices.errors.empty());
   const auto combined = devices.edits({"vendor.com/class=one", "vendor.com/class=two"});
@@ -135,7 +135,7 @@ TEST_CASE("CDI: devices of several files") {
         "CDI device injection failed: intelRdt is not supported");
 }
 
-TEST_CASE("device requests: who gives what") {
+TEST_CASE("device requests: the matching driver provides the devices") {
   CHECK(request_error(gpu(-1)) == "could not select device driver \"\" with capabilities: [[gpu]]");
   CHECK(request_error({"cdi", 0, {"vendor.com/class=one"}, {}, {}}) ==
         "could not select device driver \"cdi\" with capabilities: []");

@@ -20,7 +20,7 @@ bool nvidia_supports(const std::string& capability) {
 }
 bool amd_supports(const std::string& capability) { return capability == "gpu" || capability == "amd"; }
 
-/// The first of the lists whose words are all known.
+// Returns the first capability list that the driver supports completely, or null.
 const Strings* first_supported(const std::vector<Strings>& any_of, bool (*supports)(const std::string&)) {
   const auto it =
       std::ranges::find_if(any_of, [&](const Strings& all) { return std::ranges::all_of(all, supports); });

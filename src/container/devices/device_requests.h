@@ -1,19 +1,20 @@
-// Which driver gives a container the devices that it asks for: --gpus, --device vendor.com/class=name. Pure.
+// Selects the driver for each device request (--gpus, --device vendor.com/class=name) and returns its
+// additions to the OCI configuration. These functions do no I/O.
 #pragma once
 #include "container/devices/cdi.h"
 #include "model/container.h"
 
 namespace panal {
 
-/// What there is on this machine.
+// The device drivers that are installed on the host.
 struct DeviceDrivers {
-  std::vector<std::string> cdi_dirs;     // empty: no CDI
-  std::string nvidia_hook;               // path of nvidia-container-runtime-hook, or ""
+  std::vector<std::string> cdi_dirs;     // empty if CDI is disabled
+  std::string nvidia_hook;               // the path of nvidia-container-runtime-hook, if any
   bool nvidia_cdi = false, amd = false;  // nvidia-cdi-hook, amd-container-runtime
-  std::vector<std::string> environment;  // of the daemon, for the hook
+  std::vector<std::string> environment;  // the daemon's, passed to the hook
 };
 
-/// `cdi`: the devices in the folders of `drivers`. Docker's errors.
+// `cdi` holds the specs in `drivers.cdi_dirs`. The error messages are Docker's.
 Result<OciEdits> resolve_device_requests(const std::vector<DeviceRequest>& requests,
                                          const DeviceDrivers& drivers, const CdiDevices& cdi);
 

@@ -18,7 +18,8 @@ static std::string log_tag_of(const Container& c) {
   return expand_log_tag(text.empty() ? "{{.ID}}" : text, c).value_or(c.id.substr(0, 12));
 }
 
-// Upper case, digits and underscores, none of these first.
+// A journal field name consists of uppercase letters, digits and underscores, and does not begin with an
+// underscore.
 static std::string journal_field_name(const std::string& text) {
   std::string out;
   for (char ch : text) {
@@ -128,7 +129,7 @@ FluentdSource fluentd_source(const Container& c) {
   return out;
 }
 
-// ---- MessagePack (github.com/msgpack/msgpack, spec.md)
+// The following functions write MessagePack (github.com/msgpack/msgpack, spec.md).
 
 static void append_number(std::string& out, uint64_t value, int bytes) {
   while (bytes-- > 0) out += static_cast<char>(value >> (8 * bytes));
@@ -177,7 +178,7 @@ std::string fluentd_record(const FluentdSource& source, const LogEntry& entry,
   std::string out(1, chunk.empty() ? '\x93' : '\x94');
   append_string(out, source.tag);
   if (nanoseconds) {
-    out += "\xd7";  // 8 bytes of type 0: Fluentd's EventTime
+    out += "\xd7";  // fixext 8 of type 0, Fluentd's EventTime
     out += '\0';
     append_number(out, ns / 1'000'000'000, 4);
     append_number(out, ns % 1'000'000'000, 4);

@@ -1,4 +1,5 @@
-// A container's output as other programs take it. Pure, but for the daemon's time zone.
+// Encodes log entries in the wire formats of journald, syslog, GELF and Fluentd. The results depend only on
+// the arguments and, for syslog, on the daemon's time zone.
 #pragma once
 #include <map>
 #include <optional>
@@ -11,13 +12,13 @@ namespace panal {
 
 struct LogEntry {
   WallTime time;
-  bool is_stderr = false, partial = false;  // partial: the line goes on in the next entry
-  std::string text;                         // without its newline
+  bool is_stderr = false, partial = false;  // a partial line continues in the next entry
+  std::string text;                         // without the newline
 };
 
-/// What every entry of a container's journal has.
+// Returns the fields that all journal entries of a container share.
 std::map<std::string, std::string> journal_fields(const Container& c);
-/// An entry in journald's native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL).
+// Encodes an entry in journald's native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL).
 std::string journal_record(const std::map<std::string, std::string>& fields, const LogEntry& entry);
 
 struct SyslogOptions {
@@ -28,9 +29,9 @@ struct SyslogOptions {
 SyslogOptions syslog_options(const Container& c, const std::string& hostname, int pid);
 std::string syslog_record(const SyslogOptions& options, const LogEntry& entry);
 
-/// What every entry of a container has, as the begin of a JSON object.
+// Returns the fields that all entries of a container share, as a JSON object without its closing brace.
 std::string gelf_fields(const Container& c, const std::string& hostname);
-/// An entry in Graylog's format 1.1.
+// Encodes an entry in GELF 1.1.
 std::string gelf_record(const std::string& fields, const LogEntry& entry);
 
 struct FluentdSource {
@@ -38,14 +39,14 @@ struct FluentdSource {
   std::map<std::string, std::string> fields;
 };
 FluentdSource fluentd_source(const Container& c);
-/// One piece of a line that is longer than an entry; they have the id in common.
+// Marks an entry as one part of a long line. All parts of the line have the same ID.
 struct PartialMessage {
   std::string id;
-  int number = 0;  // from 1
+  int number = 0;  // starts at 1
   bool last = false;
 };
-/// An event of Fluentd's forward protocol, in MessagePack. Fluentd answers an event with a `chunk` by naming
-/// it.
+// Encodes an event of Fluentd's forward protocol in MessagePack. If `chunk` is set, Fluentd acknowledges the
+// event with that ID.
 std::string fluentd_record(const FluentdSource& source, const LogEntry& entry,
                            const std::optional<PartialMessage>& partial, bool nanoseconds,
                            const std::string& chunk);

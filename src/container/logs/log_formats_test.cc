@@ -24,7 +24,7 @@ const LogEntry kEntry{WallTime(Duration(1'700'000'000'123'456'789)), true, false
 
 }  // namespace
 
-TEST_CASE("journald: an entry's fields, and values of more than one line") {
+TEST_CASE("journald: fields and multi-line values are encoded") {
   const auto fields = journal_fields(container({{"labels", "team.name"}, {"tag", "{{.Name}}"}}));
   CHECK(fields.at("TEAM_NAME") == "red");
   CHECK(fields.at("CONTAINER_TAG") == "web");
@@ -38,7 +38,7 @@ TEST_CASE("journald: an entry's fields, and values of more than one line") {
         std::string::npos);
 }
 
-TEST_CASE("syslog: the formats") {
+TEST_CASE("syslog: entries are encoded in each format") {
   ::setenv("TZ", "UTC", 1);
   const auto record = [](const char* format) {
     return syslog_record(
@@ -52,7 +52,7 @@ TEST_CASE("syslog: the formats") {
         "<131>1 2023-11-14T22:13:20.123456+00:00 host aaaaaaaaaaaa 7 aaaaaaaaaaaa - it broke");
 }
 
-TEST_CASE("gelf: an entry as Graylog takes it") {
+TEST_CASE("gelf: an entry is encoded as GELF 1.1") {
   Container c = container({{"labels", "team.name"}, {"tag", "{{.Name}}"}});
   c.image_id = "sha256:b";
   c.path = "sh";

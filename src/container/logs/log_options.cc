@@ -15,11 +15,10 @@ namespace {
 
 constexpr std::array<const char*, 5> kCommonOptions = {"env", "env-regex", "labels", "labels-regex", "tag"};
 constexpr size_t kMaxPatternLength = 256;
-constexpr int kMaxRawFiles = 1000;  // the daemon removes them when it has moved them
+constexpr int kMaxRawFiles = 1000;  // the daemon deletes them after conversion
 
-// regcomp(3) copies what `+`, `?` and {n,m} repeat, once more for each level: "a++++..." would fill the
-// memory. What they could make of the expression together is limited; two of them in a row are no expression
-// in Go either.
+// regcomp(3) copies the operand of `+`, `?` and {n,m} at every nesting level, so "a++++..." would exhaust
+// memory. This limits the total expansion and rejects consecutive quantifiers, which Go rejects, too.
 bool is_bounded(const std::string& text) {
   size_t copies = 1;
   bool after_quantifier = false;
@@ -43,7 +42,8 @@ bool is_bounded(const std::string& text) {
   return true;
 }
 
-// An expression as `labels-regex` has it. Go's and POSIX's extended syntax agree on what people write there.
+// A regular expression of labels-regex or env-regex. Go's syntax and POSIX extended syntax agree on the
+// patterns that are common there.
 class Pattern {
  public:
   explicit Pattern(const std::string& text)
@@ -64,7 +64,7 @@ class Pattern {
   bool valid_;
 };
 
-// Sizes of logs are powers of 1000, unlike those of memory.
+// Log sizes use powers of 1000, unlike memory sizes.
 Result<int64_t> parse_size(const std::string& text) {
   const std::string body = lower(trim(text));
   size_t digits = 0;
@@ -131,9 +131,9 @@ Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::st
   return limits;
 }
 
-// What the monitor may write while no daemon takes it away: as much as the user keeps, and at least what a
-// busy program says while a daemon is replaced. It begins a new file when one is full, and two of them are
-// safe from that.
+// Limits what conmon writes while no daemon converts it. A raw file holds as much as the user keeps, and at
+// least what a busy container writes during a daemon upgrade. conmon starts a new file when one is full, and
+// two files always survive that.
 LogLimits raw_log_limits(const LogLimits& json) {
   constexpr int64_t kMinRawBytes = 64'000'000;
   if (json.max_size_bytes == 0) return {0, kMaxRawFiles, false};
@@ -325,7 +325,7 @@ std::map<std::string, std::string> log_attributes(const Container& c) {
 }
 
 std::string format_log_details(const std::map<std::string, std::string>& attributes) {
-  const auto escaped = [](const std::string& text) {  // as in a query: a space is a plus
+  const auto escaped = [](const std::string& text) {  // as in a URL query, a space becomes "+"
     std::string out;
     for (const auto& word : split(text, ' ')) out += "+" + url_encode(word);
     return out.substr(1);

@@ -1,8 +1,9 @@
-// --log-driver and --log-opt: what Docker refuses, with its words, and what they come to. Pure.
+// Validates --log-driver and --log-opt with Docker's error messages, and derives how a container's output is
+// stored and forwarded.
 //
-// Whatever the driver (but "none"), a container's output is kept in files that `docker logs` reads: Docker
-// keeps such a cache, too, beside drivers that cannot be read. As in Docker, only json-file keeps everything
-// unless max-size is set; others do so for max-size=-1.
+// With every driver except "none", the output is stored in files that `docker logs` reads, like Docker's
+// cache for drivers that cannot be read. As in Docker, json-file is unlimited unless max-size is set, and the
+// other drivers only with max-size=-1.
 #pragma once
 #include <map>
 #include <optional>
@@ -15,33 +16,33 @@
 namespace panal {
 
 struct LogLimits {
-  int64_t max_size_bytes = 20'000'000;  // of one file; 0: no limit
-  int max_files = 5;                    // with the one being written
-  bool compress = false;                // files that are no longer written
+  int64_t max_size_bytes = 20'000'000;  // per file; 0 means unlimited
+  int max_files = 5;                    // including the active file
+  bool compress = false;                // applies to rotated files
   bool operator==(const LogLimits&) const = default;
 };
 
 struct LogPlan {
-  bool stored = true;             // false: driver "none"
-  LogLimits limits;               // of the monitor's files
-  std::optional<LogLimits> json;  // of those that json-file makes of them
-  std::string forward_driver;     // a driver that hands entries on, or ""
+  bool stored = true;             // false for the driver "none"
+  LogLimits limits;               // for the raw files that conmon writes
+  std::optional<LogLimits> json;  // for the JSON files, with json-file only
+  std::string forward_driver;     // empty unless entries go to a log server
 };
 
 Result<LogPlan> make_log_plan(const LogConfig& config);
 
-/// Of `syslog-address` alone: scheme and target.
+// Parses the value of syslog-address into a scheme and a target.
 Result<LogAddress> parse_syslog_address(const std::string& text);
-/// Of all of syslog's options.
+// Returns the address together with its TLS options.
 Result<LogAddress> syslog_address(const std::map<std::string, std::string>& options);
-/// "daemon", "local0", "3" -> the facility's number.
+// Returns the number of a facility such as "daemon", "local0" or "3".
 Result<int> parse_syslog_facility(const std::string& text);
 
-/// The attributes that labels, env, labels-regex, env-regex and tag of the log's options choose.
+// Returns the attributes that the options labels, labels-regex, env, env-regex and tag select.
 std::map<std::string, std::string> log_attributes(const Container& c);
-/// The tag option's template filled in. Unknown fields are an error that names them.
+// Expands the template of the tag option. An unknown field is an error.
 Result<std::string> expand_log_tag(const std::string& text, const Container& c);
-/// As `docker logs --details` shows attributes: "key=value,key=value", escaped.
+// Formats attributes as `docker logs --details` shows them: "key=value,key=value", URL-encoded.
 std::string format_log_details(const std::map<std::string, std::string>& attributes);
 
 }  // namespace panal

@@ -19,7 +19,7 @@ LogLimits limits(const std::string& driver, Options options) {
 
 }  // namespace
 
-TEST_CASE("log options: json-file keeps everything unless told otherwise, as in Docker; others are bounded") {
+TEST_CASE("log options: only json-file is unlimited by default") {
   for (const auto* driver : {"local", "journald", "syslog", "fluentd"})
     CHECK_MESSAGE((limits(driver, {}) == LogLimits{20'000'000, 5, true}), std::string(driver));
   CHECK(limits("json-file", {}) == LogLimits{0, 1, false});
@@ -32,7 +32,7 @@ TEST_CASE("log options: json-file keeps everything unless told otherwise, as in 
   CHECK(!make_log_plan({"none", {{"whatever", "x"}}})->stored);
 }
 
-TEST_CASE("log options: sizes are decimal, as Docker's for logs") {
+TEST_CASE("log options: sizes use decimal units") {
   CHECK(limits("json-file", {{"max-size", "100k"}}).max_size_bytes == 100'000);
   CHECK(limits("json-file", {{"max-size", "1.5m"}}).max_size_bytes == 1'500'000);
   CHECK(limits("json-file", {{"max-size", "2GB"}}).max_size_bytes == 2'000'000'000);
@@ -46,7 +46,7 @@ TEST_CASE("log options: sizes are decimal, as Docker's for logs") {
                   std::string(text));
 }
 
-TEST_CASE("log options: refused with Docker's words") {
+TEST_CASE("log options: invalid options get Docker's error messages") {
   CHECK(error_of("nosuch", {}) == "logger: no log driver named 'nosuch' is registered");
   CHECK(error_of("json-file", {{"nonsense", "1"}}) == "unknown log opt 'nonsense' for json-file log driver");
   CHECK(error_of("local", {{"nonsense", "1"}}) == "unknown log opt 'nonsense' for log driver local");
@@ -74,7 +74,7 @@ TEST_CASE("log options: refused with Docker's words") {
   CHECK(error_of("json-file", {{"tag", "{{.Nope}}"}}).starts_with("log opt tag: {{.Nope}} is not supported"));
 }
 
-TEST_CASE("gelf and fluentd: options, and refusals with Docker's words") {
+TEST_CASE("log options: gelf and fluentd options are validated") {
   const std::pair<const char*, const char*> udp{"gelf-address", "udp://logs:12201"},
       tcp{"gelf-address", "tcp://logs:1"};
   CHECK(error_of("gelf", {udp, {"gelf-compression-type", "zlib"}, {"gelf-compression-level", "-1"}}) == "");
@@ -153,7 +153,7 @@ TEST_CASE("syslog addresses and facilities") {
   CHECK(!parse_syslog_facility("24"));
 }
 
-TEST_CASE("attributes of a log: what labels, env, their expressions and tag choose") {
+TEST_CASE("log options: labels, env and tag select the attributes") {
   Container c;
   c.id = std::string(64, 'a');
   c.name = "web";

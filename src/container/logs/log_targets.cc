@@ -40,15 +40,13 @@ static Result<bool> bool_option(const Options& options, const char* key) {
   return text.empty() ? Result<bool>(false) : parse_bool_option(text);
 }
 
-// "host:port" with a port that is one.
+// Returns whether `target` is "host:port" with a valid port.
 static bool has_port(const std::string& target) {
   const size_t colon = target.rfind(':');
   if (colon == std::string::npos || colon == 0 || target.find(']', colon) != std::string::npos) return false;
   const auto port = parse_int(target.substr(colon + 1));
   return port && *port >= 1 && *port <= 65535 && target.size() <= 255;
 }
-
-// ---- GELF
 
 static Result<LogTarget> gelf_target(const Options& options) {
   const std::string address = string_option(options, "gelf-address");
@@ -100,8 +98,6 @@ Result<GelfOptions> parse_gelf_options(const Options& options) {
   return out;
 }
 
-// ---- Fluentd
-
 static Result<LogAddress> fluentd_address(const std::string& text) {
   const auto invalid = [&text] { return fail(Code::kInvalid, "invalid fluentd-address " + text); };
   LogAddress out;
@@ -122,7 +118,7 @@ static Result<LogAddress> fluentd_address(const std::string& text) {
   return out;
 }
 
-// A number alone is nothing in Go, but 0.
+// As in Go, a duration other than 0 needs a unit.
 static Result<Duration> duration_option(const Options& options, const char* key, Duration fallback) {
   const std::string text = string_option(options, key);
   if (text.empty()) return fallback;
@@ -161,7 +157,7 @@ static Result<LogTarget> fluentd_target(const Options& options) {
       return fail(Code::kInvalid, "strconv.ParseUint: parsing \"" + text + "\": invalid syntax");
     out.max_retries = *n;
   }
-  // What waits is in the log's own files.
+  // The limit is validated but unused, because unsent entries wait in the log files.
   if (const std::string text = string_option(options, "fluentd-buffer-limit");
       !text.empty() && !parse_bytes(text))
     return fail(Code::kInvalid, "invalid size: '" + text + "'");

@@ -1,4 +1,5 @@
-// Log drivers that hand entries to another program: where it listens, and how long it is waited for. Pure.
+// Parses the options of the log drivers that forward entries to a server: its address, the retry policy and
+// the encoding. These functions do no I/O.
 #pragma once
 #include <map>
 #include <optional>
@@ -13,13 +14,13 @@ namespace panal {
 
 struct LogTarget {
   LogAddress address;
-  bool required_at_start = true;       // the container does not start without it
-  Duration retry_delay = 1s;           // before it is tried again; doubles, up to a minute
-  std::optional<int64_t> max_retries;  // then an entry is given up; nullopt: never
-  Duration reconnect_interval{0};  // a connection is opened anew, so that others get their share; 0: never
+  bool required_at_start = true;       // the start fails if the server is unreachable
+  Duration retry_delay = 1s;           // doubles up to one minute
+  std::optional<int64_t> max_retries;  // per entry, which is then dropped; unset means unlimited
+  Duration reconnect_interval{0};      // spreads the load over servers; 0 disables it
 };
 
-/// What `--log-opt` may name for this driver; nullptr: it hands nothing on.
+// Returns the --log-opt keys of a forwarding driver, or null for any other driver.
 const std::set<std::string>* forwarding_driver_options(const std::string& driver);
 Result<LogTarget> parse_log_target(const std::string& driver,
                                    const std::map<std::string, std::string>& options);
@@ -36,7 +37,7 @@ struct FluentdOptions {
 };
 Result<FluentdOptions> parse_fluentd_options(const std::map<std::string, std::string>& options);
 
-/// Go's strconv.ParseBool, with its error.
+// Parses a boolean as Go's strconv.ParseBool does, with the same error message.
 Result<bool> parse_bool_option(const std::string& text);
 
 }  // namespace panal

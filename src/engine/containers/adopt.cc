@@ -1,4 +1,5 @@
-// At the daemon's start: what runs is taken back, what ended meanwhile is recorded, what must run is started.
+// Reconciles the records with the kernel when the daemon starts: reattaches to running containers, records
+// the exits that happened in the meantime, and applies restart policies.
 #include <algorithm>
 
 #include "base/fd.h"
@@ -11,7 +12,8 @@ Task<void> Containers::adopt(std::optional<int> stop_within_seconds) {
   const auto lock = co_await adoption_.lock(loop_);
   co_await runtime_.wait_for_orphaned_creates();
   co_await load_default_apparmor_profile();
-  // Addresses and ports of what runs are taken first, before anything that starts could be given them.
+  // The addresses and ports of running containers are reserved first, so that no starting container can get
+  // them.
   for (const auto& [id, live] : containers_) {
     const Container& c = live->record;
     if (!is_up(c.state.phase)) continue;
@@ -24,7 +26,7 @@ Task<void> Containers::adopt(std::optional<int> stop_within_seconds) {
   for (const auto& [id, live] : containers_) all.push_back(live);
   for (const auto& live : all) {
     auto lock = co_await live->mutex.lock(loop_);
-    if (live->removed) continue;  // its end was told meanwhile
+    if (live->removed) continue;  // its exit was handled in the meantime
     co_await logs_.rename_legacy_files(live);
     const Phase phase = live->record.state.phase;
     if (is_up(phase))
@@ -51,14 +53,14 @@ Task<void> Containers::adopt_active(LivePtr live) {
                      runtime_.process_start_time(c.state.pid) == c.state.pid_start;
   if (alive) co_return co_await adopt_running(live);
   live->interrupted = rebooted && !code;
-  logs_.start(live);  // what it said meanwhile
+  logs_.start(live);  // processes the output since the last daemon
   co_await handle_exit(live, co_await runtime_.wait_for_exit_code(c.id, dir(c)), Trigger::kDaemonStart);
 }
 
 Task<void> Containers::adopt_stopped(LivePtr live) {
   const Container& c = live->record;
   logs_.finish(live);
-  // A start that the daemon's death cut short; its monitor may be about to record the end.
+  // The previous daemon may have died during a start, whose conmon may be about to record the exit.
   (void)co_await tear_down(live, Records::Write::kImmediate);
   (void)co_await runtime_.wait_for_exit_code(c.id, dir(c));
   runtime_.clear_exit(c.id);
@@ -71,8 +73,8 @@ Task<void> Containers::adopt_stopped(LivePtr live) {
     (void)co_await remove_locked(live, true);
 }
 
-// A daemon that dies in the middle of a connect has not recorded it: it did not happen. One that dies in the
-// middle of a disconnect has not recorded that either: adopt_running() plugs in again.
+// A connect that the previous daemon did not record is undone here. A disconnect that it did not record is
+// undone by adopt_running().
 Task<void> Containers::remove_unrecorded_interfaces() {
   std::set<std::string> ids, host_interfaces;
   for (const auto& [id, live] : containers_) {
@@ -106,19 +108,19 @@ Task<void> Containers::adopt_running(LivePtr live) {
     records_.update_best_effort(live,
                                 [](Container& record) { record.desired_state = DesiredState::kRunning; });
   // A known status stays, unlike in Docker: proxies would drop a container that is "starting" again.
-  if (has_health_check(c) && c.state.health.empty())  // an older release started it
+  if (has_health_check(c) && c.state.health.empty())  // started by an older release
     records_.update_best_effort(live, [](Container& record) { record.state.health = "starting"; });
-  if (!c.ports.empty())  // rules may have been flushed meanwhile
+  if (!c.ports.empty())  // the rules may have been flushed
     if (auto restored = co_await networks_.kernel().publish(c.ports); !restored)
       log::warn("msg=\"failed to restore the container's published ports\" container={} error=\"{}\"", c.id,
                 restored.error().message);
-  // The daemon may have died between "running" on record and the start itself.
+  // The previous daemon may have died after it recorded the run and before it started the process.
   if (c.state.phase == Phase::kRunning) (void)co_await runtime_.start(c.id);
   runtime_.watch_orphan(c.id, dir(c), c.state.pid);
   for (const auto& m : c.mounts)
     if (m.type == "volume") volumes_.adopt_mount(m.name);
   logs_.adopt(live);
-  // Its programs ask whom they were told of, whatever the host's resolver is by now.
+  // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
   if (uses_embedded_resolver(resolver_of(c, networks_)) ||
       read_file(dir(c) + "/resolv.conf").value_or("").contains("nameserver 127.0.0.11"))
     (void)co_await networks_.start_resolver(c);
@@ -127,9 +129,11 @@ Task<void> Containers::adopt_running(LivePtr live) {
   log::info("msg=\"reattached to a running container\" container={} pid={}", c.id, c.state.pid);
 }
 
-// Folders of a creation that was cut short and of execs whose daemon has died; and of images what nobody has.
+// Removes what a crash left behind: the directories and volumes of incomplete creations and removals, the
+// directories of old execs, and unused image data.
 Task<void> Containers::remove_orphans() {
-  std::vector<std::string> orphans;  // before the first wait: afterwards containers are made
+  // Listed before the first suspension, after which new containers can be created.
+  std::vector<std::string> orphans;
   for (const auto& [name, v] : volumes_.all())
     if (!v.owner_container.empty() && !containers_.contains(v.owner_container) &&
         containers_using_volume(name).empty())

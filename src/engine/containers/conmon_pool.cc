@@ -58,7 +58,7 @@ Result<std::unique_ptr<Conmon>> ConmonPool::acquire(const std::string& id, const
   auto conmon = std::move(it->second.conmon);
   (void)release(id);
   if (conmon->is_waiting()) return conmon;
-  conmon.reset();  // somebody has ended it
+  conmon.reset();  // it was killed
   return launch(id, kind);
 }
 
@@ -71,7 +71,7 @@ bool ConmonPool::release(const std::string& id) {
 }
 
 void ConmonPool::on_container_started(const ConmonKind& kind) {
-  if (stopping_ || kind.program) return;  // other programs load when they have their configuration
+  if (stopping_ || kind.program) return;  // custom runtimes are not started in advance
   if (spare_timer_) loop_.cancel(*spare_timer_);
   spare_timer_ = loop_.call_after(kSpareDelay, [this, kind] {
     spare_timer_.reset();
@@ -115,7 +115,7 @@ std::string ConmonPool::new_exec_id(const std::string& container, bool tty, bool
   return spare.exec_id;
 }
 
-// Whose user is root decides about the streams that it gets.
+// Only whether the user is root matters, because that decides how the streams are set up.
 static bool is_compatible(const RuntimeExecOptions& a, const RuntimeExecOptions& b) {
   return a.exec_id == b.exec_id && a.tty == b.tty && a.open_stdin == b.open_stdin && a.attach == b.attach &&
          (a.uid == 0) == (b.uid == 0) && a.root_uid == b.root_uid && a.root_gid == b.root_gid;

@@ -1,11 +1,10 @@
-// Monitors that load before they are needed. conmon and the runtime take longer to be loaded than for all
-// they do for a container, so the monitor of a created container begins at once, for the start that follows
-// as a rule; and after a start a spare one begins for the next container, whose id is then known before it is
-// created. A user's exec is followed by a spare one, too, for the next like it in the same container.
+// Starts conmon before it is needed, because loading conmon and the runtime takes longer than their work for
+// a container. Creating a container launches its conmon for the start that usually follows. A start launches
+// a spare for the next container, whose ID is therefore chosen in advance, and a user's exec launches a spare
+// for the next exec in that container.
 //
-// Owned by Containers. A monitor that nobody takes ends after kCreatedIdleTimeout or kSpareIdleTimeout, with
-// the daemon, and when the daemon dies; a spare's folder is removed, after a crash as garbage. At most kMost
-// wait.
+// At most kMaxIdle wait. An unused conmon exits after its idle timeout or with the daemon. The directory of a
+// spare is then removed, or removed as an orphan after a crash.
 #pragma once
 #include <map>
 #include <memory>
@@ -19,15 +18,15 @@
 
 namespace panal {
 
-/// What a monitor depends on before its container is made.
+// The settings that conmon needs before the container's configuration is known.
 struct ConmonKind {
   bool tty = false, open_stdin = false, stdin_once = false, mapped_users = false;
-  std::optional<LogLimits> log_limits;  // nothing: output is not kept
+  std::optional<LogLimits> log_limits;  // unset if the output is not stored
   std::optional<NamedRuntime> program;
   bool operator==(const ConmonKind&) const = default;
 };
 
-/// `mapped`: in a user namespace. Refuses a runtime that nobody knows.
+// `mapped` is true for a container in a user namespace. Fails for an unknown runtime.
 Result<ConmonKind> conmon_kind(const Container& c, bool mapped, const NamedRuntimes& runtimes);
 
 class ConmonPool {
@@ -35,7 +34,6 @@ class ConmonPool {
   static constexpr size_t kMaxIdle = 16;
   static constexpr Duration kCreatedIdleTimeout = 2s, kSpareIdleTimeout = 60s, kSpareDelay = 20ms;
 
-  /// `folder`: the containers' folders are in it; `execs`: those of execs.
   ConmonPool(Loop& loop, Entropy& entropy, Runtime& runtime, std::string containers_dir,
              std::string execs_dir)
       : loop_(loop),
@@ -44,30 +42,29 @@ class ConmonPool {
         containers_dir_(std::move(containers_dir)),
         execs_dir_(std::move(execs_dir)) {}
 
-  /// For a new container: the spare's, if that is of its kind, or any.
+  // Returns the ID of the spare if it is of this kind, or else a random ID.
   std::string new_container_id(const ConmonKind& kind);
-  /// A container is created, its folder there. What goes wrong the start will tell.
+  // Launches conmon for a new container whose directory exists. Errors are reported by the start.
   void on_container_created(const std::string& id, const ConmonKind& kind);
-  /// The one that waits for this container, or a new one.
+  // Returns the container's idle conmon, or launches one.
   Result<std::unique_ptr<Conmon>> acquire(const std::string& id, const ConmonKind& kind);
-  /// There is no start to wait for any more. False: nothing waited.
+  // Ends the container's idle conmon. Returns false if it had none.
   bool release(const std::string& id);
-  /// A monitor waits in this container's folder.
   bool has_idle_conmon(const std::string& id) const { return idle_.contains(id); }
-  /// A container of this kind was started: others like it may follow.
+  // Schedules a spare of this kind, because similar containers often follow.
   void on_container_started(const ConmonKind& kind);
 
-  /// For a new exec: the spare's id, if that may be of its kind, or any.
+  // Returns the ID of the spare exec if it may be compatible, or else a random ID.
   std::string new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach);
-  /// The one that waits for this exec, or a new one.
+  // Returns the exec's idle conmon, or launches one.
   Task<Result<std::unique_ptr<Conmon>>> acquire_for_exec(RuntimeExecOptions start);
-  /// By the beginning of its id.
+  // `id` may be a prefix.
   bool has_spare_exec(const std::string& id) const {
     return spare_exec_ && spare_exec_->start.exec_id.starts_with(id);
   }
-  /// A user's exec was started: others like it may follow.
+  // Schedules a spare for a similar exec.
   void on_exec_started(const RuntimeExecOptions& model);
-  /// No exec is possible there any more.
+  // Drops the container's spare exec.
   void on_container_exited(const std::string& container);
   std::string exec_dir(const std::string& id) const { return execs_dir_ + "/" + id.substr(0, 24); }
   void shutdown();
@@ -100,12 +97,12 @@ class ConmonPool {
   Entropy& entropy_;
   Runtime& runtime_;
   std::string containers_dir_, execs_dir_;
-  std::map<std::string, IdleConmon> idle_;  // by container
-  std::optional<Spare> spare_;              // its monitor is among them
+  std::map<std::string, IdleConmon> idle_;  // by container ID
+  std::optional<Spare> spare_;              // its conmon is in `idle_`
   std::optional<SpareExec> spare_exec_;
-  std::optional<TimerId> spare_timer_, spare_exec_timer_;  // make them
-  std::string spare_exec_container_;                       // the container of the exec to come
-  std::set<std::string> cleaning_up_;                      // execs whose spare monitor ends
+  std::optional<TimerId> spare_timer_, spare_exec_timer_;
+  std::string spare_exec_container_;   // the container of the scheduled spare exec
+  std::set<std::string> cleaning_up_;  // execs whose spare conmon is exiting
   Event cleaned_up_;
   bool stopping_ = false;
   Scope scope_;

@@ -42,7 +42,7 @@ Result<> Containers::load() {
   TRYV(make_dirs(settings_.execs_dir, 0700));
   TRY(const auto found, records_.load(has_unreadable_records_));
   for (const auto& live : found) {
-    // A crash of the machine may have kept the row and not its folder, in which then nothing was that lasts.
+    // A power loss may have kept the record but not its directory, which then held nothing durable.
     if (!exists(dir(live->record))) (void)make_dirs(dir(live->record), 0710);
     (void)ensure_mount_id(dir(live->record), live->record.id);  // a full disk must not stop the load
     live->layer_pin = std::make_unique<Images::Pin>(images_, all_layers(live->record));
@@ -52,8 +52,8 @@ Result<> Containers::load() {
   return {};
 }
 
-// In no slice or scope of systemd's: a start asks no other daemon and works without systemd, which leaves
-// these groups alone.
+// The cgroup is outside systemd's slices and scopes, so a start needs no call to systemd and works without
+// it.
 std::string Containers::cgroup(const Container& c) const {
   if (!c.state.cgroup.empty()) return c.state.cgroup;
   const std::string& parent = c.host.cgroup_parent;
@@ -69,8 +69,7 @@ void Containers::emit_event(const Container& c, std::string action,
                             std::map<std::string, std::string> extra) {
   extra.insert({{"name", c.name}, {"image", c.image_ref}});
   for (const auto& [key, value] : c.config.labels) extra.try_emplace(key, value);
-  if (action.size() > 4096)
-    action.resize(4096);  // a command may be long, and the memory of events holds many
+  if (action.size() > 4096) action.resize(4096);  // an exec command can be long, and many events are buffered
   events_.publish("container", std::move(action), c.id, std::move(extra));
 }
 
@@ -92,15 +91,15 @@ Result<LivePtr> Containers::find(const std::string& reference) const {
   return fail(Code::kNotFound, "No such container: " + reference);
 }
 
-// The pid may be another process by now: its start time tells.
+// The start time detects a PID that another process has reused.
 Result<> Containers::send_signal(const Container& c, int signal) {
   if (c.state.pid <= 0 || runtime_.process_start_time(c.state.pid) != c.state.pid_start)
-    return {};  // it has ended, news are on their way
+    return {};  // it has exited, and the exit event follows
   return runtime_.signal(c.state.pid, signal);
 }
 
-// With the mutex held at entry; it is given up while the container ends and stays so. `wish` is on record
-// before the signal; nothing: this end is not asked for by anybody.
+// Requires the mutex, and releases it before it waits for the exit. `desired_state` is stored before the
+// signal is sent. It is unset if no user requested the stop.
 Task<Result<>> Containers::stop_locked(LivePtr live, std::optional<int> timeout_seconds,
                                        std::string signal_name, std::optional<DesiredState> desired_state,
                                        AsyncMutex::Guard& lock) {
@@ -145,7 +144,7 @@ Task<Result<>> Containers::stop_locked(LivePtr live, std::optional<int> timeout_
                                          ": tried to kill container, but did not receive an exit event");
     killed = true;
     (void)send_signal(c, 9);
-    if (c.state.phase == Phase::kPaused) (void)co_await runtime_.resume(c.id);  // paused since
+    if (c.state.phase == Phase::kPaused) (void)co_await runtime_.resume(c.id);  // paused during the stop
     emit_event(c, "kill", {{"signal", "9"}});
   }
   emit_event(c, "stop");
@@ -164,7 +163,7 @@ Task<Result<>> Containers::kill(LivePtr live, std::string signal_name) {
   const int stop_signal =
       parse_signal(c.config.stop_signal.empty() ? "SIGTERM" : c.config.stop_signal).value_or(15);
   const bool terminates = signal == 9 || signal == stop_signal;
-  if (c.state.phase == Phase::kRestarting) {  // no process now: only what ends the container counts
+  if (c.state.phase == Phase::kRestarting) {  // there is no process to signal
     if (terminates) co_return co_await stop(live, std::nullopt, "");
     co_return Result<>{};
   }
@@ -196,13 +195,13 @@ Task<Result<>> Containers::restart(LivePtr live, std::optional<int> timeout_seco
   Result<> stopped;
   {
     auto lock = co_await live->mutex.lock(loop_);
-    // It is on record that a start follows: one that removes itself stays, and a daemon that dies now leaves
-    // the start to the next one.
+    // The pending restart is stored, so that an --rm container is not removed, and the next daemon starts the
+    // container if this one dies.
     stopped = co_await stop_locked(live, timeout_seconds, std::move(signal), DesiredState::kRestart, lock);
   }
   if (!stopped && is_up(live->record.state.phase) && stopped.error().code != Code::kNotModified)
     co_return stopped;
-  if (live->record.managed_by_swarm) co_return Result<>{};  // its worker tells the swarm, which replaces it
+  if (live->record.managed_by_swarm) co_return Result<>{};  // the swarm replaces the task
   auto lock = co_await live->mutex.lock(loop_);
   auto started = co_await start_by_request(live);
   if (!started && started.error().code != Code::kNotModified) co_return started;
@@ -281,7 +280,7 @@ Task<Result<>> Containers::remove_files(std::string dir) {
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
-// Of a container that is not known any more. What a crash leaves, collect() finds.
+// Deletes the files of a removed container. After a crash, remove_orphans() deletes the rest.
 Task<void> Containers::delete_files_in_background(std::string id) {
   deleting_.insert(id);
   if (auto removed = co_await remove_files(settings_.containers_dir + "/" + id); !removed)
@@ -292,13 +291,13 @@ Task<void> Containers::delete_files_in_background(std::string id) {
   deleting_.erase(id);
 }
 
-// Files of --rm containers that go while nobody waits for the disk; what a crash leaves is garbage.
+// Limits how many --rm containers have their files deleted in the background.
 static constexpr size_t kMaxBackgroundDeletions = 8;
 
 Task<Result<>> Containers::remove_locked(LivePtr live, bool volumes, Leftovers leftovers) {
   const Container& c = live->record;
   if (live->restart_timer) loop_.cancel(*std::exchange(live->restart_timer, std::nullopt));
-  // A full disk must not keep anybody from making room: only a crash in between could tell the difference.
+  // The write is best effort, because a removal must be able to free space on a full disk.
   records_.update_best_effort(live, [volumes](Container& record) {
     record.state.phase = Phase::kRemoving;
     record.desired_state = DesiredState::kRemoved;
@@ -306,8 +305,8 @@ Task<Result<>> Containers::remove_locked(LivePtr live, bool volumes, Leftovers l
   });
   const Database::WriteSequence pending_sync = restarts_after_reboot(c) ? records_.begin_sync() : 0;
   const auto mark_dead = [&](const Error& reason) {
-    records_.update_best_effort(
-        live, [](Container& record) { record.state.phase = Phase::kDead; });  // may be removed again
+    // the removal can be retried
+    records_.update_best_effort(live, [](Container& record) { record.state.phase = Phase::kDead; });
     return fail(wrap("container " + c.id, reason));
   };
   if (leftovers == Leftovers::kUnknown) {
@@ -318,7 +317,7 @@ Task<Result<>> Containers::remove_locked(LivePtr live, bool volumes, Leftovers l
   if (!c.host.storage_opt.empty()) (void)settings_.set_quota(rootfs(c), 0);
   const bool in_background =
       leftovers == Leftovers::kFilesOnly &&
-      deleting_.size() < kMaxBackgroundDeletions;  // with --rm nobody is told of a failure anyway
+      deleting_.size() < kMaxBackgroundDeletions;  // with --rm, no client waits for the result
   if (auto removed = in_background ? Result<>{} : co_await remove_files(dir(c)); !removed)
     co_return mark_dead(removed.error());
   runtime_.clear_exit(c.id);
@@ -384,7 +383,7 @@ Task<Result<std::unique_ptr<AttachStream>>> Containers::attach(LivePtr live, boo
     if (is_cancelled && is_cancelled()) break;
   }
   std::erase(live->pending_attaches, waiting);
-  co_return std::move(waiting->attachment);  // null: it never started
+  co_return std::move(waiting->attachment);  // null if it never started
 }
 
 Result<> Containers::resize(LivePtr live, int rows, int columns) {

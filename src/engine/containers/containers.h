@@ -1,10 +1,8 @@
-// The node's containers: their life cycle from create to remove, over the ports Runtime, Layers and
-// KernelNetwork.
+// Owns the node's containers from creation to removal. It runs on the event loop, and a mutex per container
+// serializes state changes, while readers need no lock.
 //
-// Owned by the composition root, lives on the loop's thread. Each container has a mutex: one operation at a
-// time moves its state; readers look at any time. What must survive a crash is stored before the next step
-// depends on it, and adopt() brings the table to the truth after a restart of the daemon: conmon kept the
-// containers running meanwhile.
+// State that must survive a crash is stored before the next step depends on it. conmon keeps containers
+// running without a daemon, and adopt() reconciles the records with them at startup.
 #pragma once
 #include <functional>
 
@@ -31,12 +29,12 @@ class Containers {
   /// `stop_within_seconds` (live-restore is off), it stops the containers that a killed daemon left running.
   Task<void> adopt(std::optional<int> stop_within_seconds = std::nullopt);
 
-  /// By id, name, or unique id prefix: "No such container: NAME".
+  // Finds a container by ID, name or unique ID prefix.
   Result<LivePtr> find(const std::string& name) const;
-  /// By a link: "web/db" is what the container web calls db. find() does so, too.
+  // Resolves a link name: "web/db" is the container that web knows as db. find() accepts these, too.
   Result<LivePtr> find_linked(const std::string& name) const;
   const std::map<std::string, LivePtr>& all() const { return containers_; }
-  /// The names that links give containers, by the container's own: "db" -> "/web/alias".
+  // Maps a container's name to its link names, such as "db" to "/web/alias".
   using LinkNames = std::multimap<std::string, std::string>;
   LinkNames link_names() const;
 
@@ -45,7 +43,7 @@ class Containers {
                                     std::map<std::string, Endpoint> endpoints,
                                     Creator creator = Creator::kUser);
   Task<Result<>> start(LivePtr live);
-  /// nullopt timeout: the container's own; negative: wait for ever.
+  // An unset timeout means the container's own, and a negative one means no limit.
   Task<Result<>> stop(LivePtr live, std::optional<int> timeout_seconds, std::string signal);
   Task<Result<>> kill(LivePtr live, std::string signal);
   Task<Result<>> restart(LivePtr live, std::optional<int> timeout_seconds, std::string signal);
@@ -53,14 +51,15 @@ class Containers {
   Task<Result<>> pause(LivePtr live, PauseReason reason = PauseReason::kUser);
   Task<Result<>> unpause(LivePtr live);
   Task<Result<>> rename(LivePtr live, std::string name);
-  /// Limits and restart policy, in force at once. Warnings of what this kernel cannot do.
+  // Changes the limits and the restart policy immediately. Returns warnings about limits that the kernel does
+  // not support.
   Task<Result<std::vector<std::string>>> update(LivePtr live, UpdateRequest request);
   Task<Result<>> remove(LivePtr live, bool force, bool volumes);
-  /// "web/db": the container web does not know db by that name any more.
+  // Removes a link such as "web/db".
   Task<Result<>> remove_link(std::string name);
-  /// A build's container stays, as if a user had made it.
+  // Turns a build container into an ordinary one that outlives the build.
   Task<Result<>> release_from_build(LivePtr live);
-  /// "not-running", "next-exit", "removed" -> exit code. Null `gone`: never given up.
+  // Waits for "not-running", "next-exit" or "removed", and returns the exit code. `is_cancelled` may be null.
   Task<Result<int>> wait(LivePtr live, std::string condition, std::function<bool()> is_cancelled);
   Task<Result<std::unique_ptr<AttachStream>>> attach(LivePtr live, bool want_stdin,
                                                      std::function<bool()> is_cancelled);
@@ -70,46 +69,47 @@ class Containers {
 
   Task<Result<std::string>> exec_create(LivePtr live, ExecConfig config, bool in, bool out, bool err);
   Result<std::shared_ptr<ExecSession>> find_exec(const std::string& id) const;
-  /// The running process: whoever reads its output holds it, also past its end.
+  // Starts the process. The caller can keep the result to read its output after it has exited.
   Task<Result<std::shared_ptr<RunningExec>>> exec_start(std::shared_ptr<ExecSession> exec, bool detach);
-  /// Runs to its end, output gathered (limited); for health checks.
+  // Runs a health probe and returns its exit code and truncated output.
   Task<Result<std::pair<int, std::string>>> exec_run(LivePtr live, ExecConfig config, Duration timeout);
 
-  /// Docker's path stat (JSON) of a file as the container sees it; kNotFound when there is none.
+  // Returns Docker's path stat (JSON) of a file as the container sees it, or kNotFound.
   Task<Result<std::string>> stat_path(LivePtr live, std::string path);
-  /// `begin` gets the path stat, then the sink a tar.
+  // Passes the path stat to `begin` and then a tar archive to `sink`.
   Task<Result<>> read_path(LivePtr live, std::string path,
                            std::function<Task<Result<>>(std::string stat)> begin, Sink sink);
   enum class FileOwner { kFromArchive, kContainerUser };
   Task<Result<>> write_path(LivePtr live, std::string path, bool no_overwrite_dir_non_dir, FileOwner owner,
                             Source source);
   Task<Result<>> export_root(LivePtr live, Sink sink);
-  /// What it has changed, as a layer tar; nothing when it never started. It stands still meanwhile when
-  /// `pause` says so.
+  // Writes the container's changes as a layer archive, or nothing if it never started. `pause_mode` decides
+  // whether it is paused meanwhile.
   enum class PauseMode { kNo, kYes };
   Task<Result<>> export_layer(LivePtr live, PauseMode pause_mode, Sink sink,
                               std::optional<int64_t> epoch = std::nullopt);
-  Task<Result<>> changes(LivePtr live, Sink sink);  // Docker's list, JSON
+  Task<Result<>> changes(LivePtr live, Sink sink);  // Docker's JSON list
 
   std::string dir(const Container& c) const { return settings_.containers_dir + "/" + c.id; }
   std::string cgroup(const Container& c) const;
-  /// As inspect tells it; "": none.
+  // Returns the profile that inspect shows, or an empty string.
   std::string apparmor_profile_name(const Container& c) const {
     return apparmor_profile_for(c.host, settings_.machine);
   }
   ContainerLogs& logs() { return logs_; }
   std::string rootfs(const Container& c) const { return dir(c) + "/rootfs"; }
   std::string shm(const Container& c) const { return dir(c) + "/shm"; }
-  /// Which container stands against removal of an image or volume; empty: none.
+  // These find the containers that prevent the removal of an image or a volume.
   std::string container_using_image(const std::string& image_id, bool& running) const;
   std::vector<std::string> containers_using_volume(const std::string& name) const;
   Runtime& runtime() { return runtime_; }
   void emit_event(const Container& c, std::string action, std::map<std::string, std::string> extra = {});
-  std::function<void(const Container&)> on_change;  // after each change of a container's state
+  std::function<void(const Container&)> on_change;  // called after each state change
   void shutdown();
-  /// Stops what runs, each within its own grace and `most_seconds` (negative: its own only).
+  // Stops all containers, each within the shorter of its own timeout and `max_seconds`. A negative value sets
+  // no limit.
   Task<void> stop_all(int max_seconds);
-  /// Kills what builds run: nobody takes their result any more.
+  // Kills the containers of builds, whose results are lost with the daemon.
   Task<void> kill_build_containers();
   auto join() { return scope_.join(); }
 
@@ -131,7 +131,7 @@ class Containers {
   Task<void> handle_start_failure(LivePtr live, Container draft, Error reason);
   void notify_dependents(const Container& c);
   Task<void> rejoin_namespaces(LivePtr live);
-  // What plugs in and out works on a copy of the record, `c`, whose networks and ports then go on record.
+  // The network functions change `c`, a draft of the record, whose networks and ports are stored afterwards.
   Task<Result<>> set_up_network(LivePtr live, Container& c);
   Task<Result<>> reconcile_network(LivePtr live, Container& c);
   Task<Result<>> publish_ports(LivePtr live, Container& c, std::vector<PortRequest> requests);
@@ -184,7 +184,7 @@ class Containers {
   Task<void> adopt_running(LivePtr live);
   void adopt_pause(LivePtr live);
   Task<void> on_oom_kill(std::string id);
-  /// Runs, or would run, in a user namespace of its own.
+  // Returns whether the container runs, or would run, in its own user namespace.
   bool uses_user_namespace(const Container& c) const;
   LayerStore::IdMapping id_mapping(const Container& c) const;
   std::string mapped_root(const Container& c) const { return settings_.mapped_roots_dir + "/" + c.id; }
@@ -210,16 +210,16 @@ class Containers {
   Volumes& volumes_;
   ContainerSettings settings_;
   std::map<std::string, LivePtr> containers_;
-  std::set<std::string> announced_mounts_;    // container and destination of volumes whose "mount" was told
-  std::map<std::string, std::string> names_;  // name -> id
+  std::set<std::string> announced_mounts_;    // container ID and destination of each "mount" event
+  std::map<std::string, std::string> names_;  // IDs by name
   std::map<std::string, std::weak_ptr<LiveContainer>> execs_;
-  std::set<std::string> deleting_;  // removed ones whose files still go
+  std::set<std::string> deleting_;  // removed containers whose files are being deleted
   ConmonPool conmon_pool_;
   ContainerLogs logs_;
   bool stopping_ = false;
-  bool stopping_with_daemon_ = false;    // nobody asks for their end: restart policies hold at the next start
-  bool has_unreadable_records_ = false;  // a row was not understood, so nothing may be called garbage
-  AsyncMutex adoption_;                  // nothing is started before it is known what runs
+  bool stopping_with_daemon_ = false;    // restart policies apply at the next daemon start
+  bool has_unreadable_records_ = false;  // disables the removal of orphans
+  AsyncMutex adoption_;                  // delays restarts until adoption is complete
   Scope scope_;
 };
 

@@ -1,4 +1,4 @@
-// Creating containers: names, what the image gives, networks.
+// Creates a container: reserves its name, merges the image's configuration, and selects its networks.
 #include <algorithm>
 
 #include "base/fd.h"
@@ -13,7 +13,7 @@
 
 namespace panal {
 
-// Compose names a port without its protocol, the image with it: they are one.
+// Compose omits the protocol of a port and the image includes it, so the keys are normalized before merging.
 static void merge_ports(ContainerConfig& config, const ContainerConfig& base) {
   for (const auto& [port, nothing] : std::exchange(config.exposed_ports, base.exposed_ports))
     config.exposed_ports.try_emplace(port.contains('/') ? port : port + "/tcp");
@@ -27,15 +27,15 @@ Result<> merge_image_config(ContainerConfig& config, const Image& image) {
   if (!config.stop_timeout) config.stop_timeout = base.stop_timeout;
   const auto name_of = [](const std::string& e) { return std::string_view(e).substr(0, e.find('=')); };
   const size_t user_values = config.env.size();
-  for (const auto& e : base.env)  // a name alone counts too: the start takes the variable away
+  for (const auto& e : base.env)  // a name without a value counts, too: it unsets the variable
     if (std::none_of(config.env.begin(), config.env.begin() + static_cast<ptrdiff_t>(user_values),
                      [&](const std::string& user_entry) { return name_of(user_entry) == name_of(e); }))
       config.env.push_back(e);
   for (const auto& [key, value] : base.labels) config.labels.try_emplace(key, value);
   for (const auto& [path, nothing] : base.volumes) config.volumes.try_emplace(path);
   merge_ports(config, base);
-  // An entrypoint given by the user also drops the image's command. [""] resets the image's entrypoint; []
-  // does, too, and keeps its command.
+  // A user's entrypoint also drops the image's command. Both [""] and [] reset the image's entrypoint, but
+  // only [] keeps the image's command.
   if (!config.entrypoint || config.entrypoint->empty()) {
     if (!config.cmd || config.cmd->empty()) config.cmd = base.cmd;
     if (!config.entrypoint) config.entrypoint = base.entrypoint;
@@ -108,7 +108,7 @@ Result<> Containers::choose_networks(Container& c, std::map<std::string, Endpoin
       mode != "none") {
     auto primary = networks_.find(mode);
     c.networks[primary ? (*primary)->name : mode] =
-        {};  // a network that is missing is the start's error, as in Docker
+        {};  // as in Docker, a missing network fails only the start
   }
   for (auto& [network, endpoint] : endpoints) {
     const std::string key = network == "default" ? "bridge" : network;
@@ -152,7 +152,7 @@ static Result<> resolve_shared_namespaces(HostConfig& host, const Containers& co
   return {};
 }
 
-// --storage-opt size: how much it may write.
+// Applies --storage-opt size to the writable layer.
 static Result<> apply_storage_quota(const Container& c, const std::string& root,
                                     const SetDirectoryQuota& set_quota) {
   for (const auto& [key, value] : c.host.storage_opt) {
@@ -225,7 +225,7 @@ Task<Result<CreateResult>> Containers::create(std::string name, ContainerConfig 
   c.config = std::move(config);
   c.host = std::move(host);
   CO_TRYV(choose_networks(c, std::move(endpoints), creator));
-  CO_TRYV(check_name_free());  // a wait may have passed
+  CO_TRYV(check_name_free());
   CO_TRY(const ConmonKind kind, conmon_kind(c, uses_user_namespace(c), *settings_.runtimes));
   result.id = c.id = conmon_pool_.new_container_id(kind);
   fill_hostname(c);

@@ -1,5 +1,6 @@
-// A container's /etc/hosts, /etc/hostname and /etc/resolv.conf. Each start writes them from scratch. While
-// the container runs, its own edits are preserved: a copy of the engine's last text shows what they are.
+// Generates a container's /etc/hosts, /etc/hostname and /etc/resolv.conf. Each start writes them from
+// scratch. Updates to a running container preserve its own edits, which are found by comparing with a copy of
+// the last generated text.
 #include <unistd.h>
 
 #include <algorithm>

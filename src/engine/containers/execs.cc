@@ -1,4 +1,4 @@
-// Processes started in a running container: exec, and the health checks built on it.
+// Runs processes in a running container, for exec and for health checks.
 #include <signal.h>
 
 #include "base/fd.h"
@@ -17,7 +17,7 @@ static std::string command_line(const ExecConfig& config) {
 static Result<ResolvedUser> resolve_user_in_container(LayerStore& layers, const Container& c,
                                                       const std::string& user) {
   const std::string root =
-      "/proc/" + std::to_string(c.state.pid) + "/root";  // the mount may be another run's
+      "/proc/" + std::to_string(c.state.pid) + "/root";  // the host's mount may belong to another run
   const auto passwd = layers.read_in_root(root, "/etc/passwd");
   const auto group = layers.read_in_root(root, "/etc/group");
   return resolve_user(user, c.host.group_add, passwd.value_or(""), group.value_or(""));
@@ -31,7 +31,7 @@ Task<Result<std::string>> Containers::exec_create(LivePtr live, ExecConfig confi
     config.user = live->record.config.user;
   else if (const auto user = resolve_user_in_container(layers_, live->record, config.user); !user)
     co_return fail(Code::kInvalid, user.error().message);
-  // A client asks for the exit code after the end, so one that has just ended stays.
+  // Old execs are evicted, but recent ones stay because clients request the exit code after the exit.
   for (const auto& [max_count, max_age] : {std::pair<size_t, Duration>{256, 60s}, {4096, 5s}})
     if (live->execs.size() >= max_count)
       std::erase_if(live->execs, [&](const auto& e) {
@@ -75,7 +75,7 @@ Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_start(std::shared_pt
   exec->started = true;
   exec->idle_since = loop_.now();
   auto process = co_await exec_process(live, exec, detach);
-  if (!process && !exec->exit_code) exec->exit_code = 126;  // as a shell's for what cannot be run
+  if (!process && !exec->exit_code) exec->exit_code = 126;  // a shell's code for "cannot execute"
   co_return process;
 }
 
@@ -115,7 +115,8 @@ Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_process(LivePtr live
                                                                                                       : 126;
     co_await runtime_.wait_for_conmon_exit(exec->id);
     (void)remove_tree(model.dir);
-    std::string reason = text;  // the same words, without what belongs to a container's creation
+    // Replaces the prefix of a failed container creation with that of a failed exec.
+    std::string reason = text;
     const std::string create_prefix =
         "failed to create task for container: failed to create shim task: OCI runtime create failed: ";
     if (reason.starts_with(create_prefix))
@@ -126,10 +127,10 @@ Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_process(LivePtr live
   exec->pid = exec->process->pid();
   exec->running = true;
   if (exec->rows > 0)
-    exec->process->resize(exec->rows, exec->columns);  // changed since, or missed by the runtime
+    exec->process->resize(exec->rows, exec->columns);  // the size may have changed during the start
   if (!exec->is_health_check && live->exit_count == run && live->record.state.phase == Phase::kRunning)
     conmon_pool_.on_exec_started(model);
-  const auto process = exec->process;  // it may have ended before this returns
+  const auto process = exec->process;  // watch_exec() may reset it immediately
   scope_.spawn(watch_exec(live, exec));
   co_return process;
 }
@@ -140,7 +141,7 @@ Task<void> Containers::watch_exec(LivePtr live, std::shared_ptr<ExecSession> exe
   exec->exit_code = code.value_or(137);
   exec->running = false;
   exec->idle_since = loop_.now();
-  exec->process.reset();  // whoever still reads its output holds it
+  exec->process.reset();  // readers of the output keep their own reference
   exec->exited.notify(loop_);
   (void)remove_tree(conmon_pool_.exec_dir(exec->id));
   if (!live->removed)
@@ -227,7 +228,7 @@ Task<void> Containers::health_loop(LivePtr live, uint64_t run_number) {
     Container after = c;
     record_health_result(after, result);
     const bool status_changed = after.state.health != c.state.health;
-    // Only a new status is written. A row for every probe would wear out flash storage.
+    // Only a change of status is written, because a write per probe would wear out flash storage.
     const auto row = status_changed ? Records::Write::kImmediate : Records::Write::kLazy;
     records_.update_best_effort(
         live, [&result](Container& record) { record_health_result(record, result); }, row);

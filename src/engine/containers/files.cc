@@ -1,6 +1,6 @@
-// A container's files: read, written and compared by a helper process, whether it runs or not. A container
-// that does not run has its root mounted for as long as somebody works there; the container itself is not
-// locked meanwhile, so that a slow client stops nobody.
+// Reads, writes and compares a container's files through a helper process. The root file system of a stopped
+// container stays mounted while a file operation uses it. The container is not locked meanwhile, so that a
+// slow client blocks no other command.
 #include "base/fd.h"
 #include "base/log.h"
 #include "engine/containers/containers.h"
@@ -9,7 +9,7 @@
 
 namespace panal {
 
-static constexpr Duration kFileOperationTimeout = 10s;  // a removal lets work on the files go on for so long
+static constexpr Duration kFileOperationTimeout = 10s;  // how long a removal waits
 
 struct Containers::RootUse final : RootfsLease {
   Containers& owner;
@@ -32,10 +32,10 @@ Task<void> Containers::unmount_unused(LivePtr live) {
       log::warn("msg=\"failed to unmount the container's filesystem\" container={} error=\"{}\"",
                 live->record.id, unmounted.error().message);
   }
-  live->changed.notify(loop_);  // who waits for the container at rest looks at the mutex, too
+  live->changed.notify(loop_);  // waiters also check the mutex
 }
 
-/// With the mutex held, before a removal.
+// Waits for the file operations before a removal, and then cancels those that remain. Requires the mutex.
 Task<void> Containers::cancel_file_operations(LivePtr live) {
   const MonoTime deadline = loop_.now() + kFileOperationTimeout;
   while (!live->file_operations.empty() && loop_.now() < deadline)
@@ -182,7 +182,7 @@ Task<Result<>> Containers::export_layer(LivePtr live, PauseMode pause_mode, Sink
     if (auto frozen = co_await pause(live, PauseReason::kCommit); !frozen) {
       if (runtime_.process_start_time(live->record.state.pid) == live->record.state.pid_start)
         co_return frozen;
-      paused = false;  // it has ended on its own
+      paused = false;  // it has exited
     }
   auto result = co_await files_.export_layer(upper, epoch, std::move(sink));
   if (paused) (void)co_await unpause(live);

@@ -30,7 +30,7 @@ static std::optional<DeviceNode> stat_device(const std::string& path) {
   return node;
 }
 
-// Depth-first; what is no device is passed over, links too: their target is met where it is.
+// Walks `dir` depth-first. Symlinks are skipped, because their targets are found under their own paths.
 static void collect_devices(const std::string& dir, int depth, const std::set<std::string>& excluded,
                             std::vector<DeviceNode>& out) {
   for (const auto& name : list_dir(dir)) {
@@ -48,8 +48,7 @@ static void collect_devices(const std::string& dir, int depth, const std::set<st
 Result<std::vector<DeviceNode>> gather_devices(const HostConfig& host) {
   std::vector<DeviceNode> out;
   if (host.privileged) {
-    // The container has a /dev/pts, /dev/shm and so on of its own, and the plain nodes come with every
-    // container.
+    // The container has its own /dev/pts, /dev/shm and so on, and the runtime creates the default nodes.
     collect_devices("/dev", 0,
                     {"pts", "shm", "fd", "mqueue", "console", ".udev", "null", "zero", "full", "random",
                      "urandom", "tty", "ptmx"},
@@ -58,7 +57,7 @@ Result<std::vector<DeviceNode>> gather_devices(const HostConfig& host) {
   for (const auto& requested : host.devices) {
     if (host.privileged &&
         (requested.path_in_container.empty() || requested.path_in_container == requested.path_on_host))
-      continue;  // it is there
+      continue;  // already added above
     const auto device_error = [&](const std::string& reason) {
       return fail(Code::kInvalid, "error gathering device information while adding custom device \"" +
                                       requested.path_on_host + "\": " + reason);
@@ -141,7 +140,7 @@ Result<DeviceNumbers> block_device_numbers(const BlkioLimits& limits) {
   return out;
 }
 
-// Devices by request (CDI, --gpus): the vendors' files are read anew at each start, as they come and go.
+// CDI specs are read at every start, because vendors' tools add and remove them at any time.
 static constexpr size_t kMaxCdiFiles = 256, kMaxCdiFileBytes = 1 << 20;
 
 CdiDevices read_cdi_devices(const std::vector<std::string>& dirs) {

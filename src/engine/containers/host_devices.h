@@ -1,4 +1,4 @@
-// The host's device nodes, for containers that get some of them.
+// Looks up the host's device nodes and CDI specs for containers that request devices.
 #pragma once
 #include <vector>
 
@@ -8,14 +8,14 @@
 
 namespace panal {
 
-/// What --device and --privileged give, beside the nodes every container has. A folder stands for all devices
-/// in it.
+// Returns the nodes that --device and --privileged add to the default ones. A directory stands for all
+// devices in it.
 Result<std::vector<DeviceNode>> gather_devices(const HostConfig& host);
-/// A node as a CDI file describes it, filled in from the host's; `uid` and `gid` where it says nothing.
+// Completes a node of a CDI spec from the host's node. `uid` and `gid` apply if the spec sets no owner.
 Result<DeviceNode> resolve_cdi_node(const CdiNode& requested, uint32_t uid, uint32_t gid);
-/// All vendors' files: blocking.
+// Reads all CDI specs in `dirs`. This function blocks.
 CdiDevices read_cdi_devices(const std::vector<std::string>& dirs);
-/// Numbers of the block devices that limits name.
+// Returns the major and minor numbers of the devices in `limits`.
 Result<DeviceNumbers> block_device_numbers(const BlkioLimits& limits);
 
 }  // namespace panal

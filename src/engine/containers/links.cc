@@ -1,4 +1,4 @@
-// --link: names in /etc/hosts and variables of the environment that tell of another container.
+// Legacy links (--link), which make another container known through /etc/hosts and environment variables.
 #include "container/links.h"
 
 #include <algorithm>
@@ -9,13 +9,13 @@
 
 namespace panal {
 
-// The network that links are for, which may be named by its id.
+// Returns the name of the network that links apply to. The network mode may be a network ID.
 static std::string linking_network(const Container& c, const Networks& networks) {
   const auto found = networks.find(c.host.network_mode);
   return found ? (*found)->name : c.host.network_mode;
 }
 
-// At the creation: as inspect shows links, "/db:/web/alias".
+// Rewrites the links of a new container in the form that inspect shows: "/db:/web/alias".
 Result<> Containers::resolve_links(Container& c) const {
   for (auto& text : c.host.links) {
     TRY(const Link link, parse_link(text));
@@ -66,8 +66,8 @@ Task<Result<>> Containers::remove_link(std::string name) {
   co_return is_up(owner->record.state.phase) ? write_etc_files(owner->record) : Result<>{};
 }
 
-// Before a start: links of the default network want the other to run, as in Docker; those of other networks
-// do not.
+// As in Docker, a container starts only if its link targets on the default bridge are running. Other networks
+// do not require that.
 Result<> Containers::check_links(const Container& c) const {
   if (linking_network(c, networks_) != "bridge") return {};
   for (const auto& text : c.host.links) {
@@ -117,7 +117,7 @@ std::vector<std::string> Containers::link_env(const Container& c) const {
   return out;
 }
 
-// Whoever links to a container that has started or got another address learns it.
+// Updates the hosts files of the containers that link to one that has started or changed its address.
 void Containers::update_linking_containers(const Container& changed) {
   for (const auto& [id, live] : containers_) {
     if (!is_up(live->record.state.phase) || id == changed.id) continue;

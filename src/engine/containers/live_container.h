@@ -1,4 +1,5 @@
-// A container with what only a running daemon knows of it, and its execs.
+// The in-memory state of a container and of its execs. Only the record is stored; everything else is lost
+// when the daemon exits.
 #pragma once
 #include <algorithm>
 #include <map>
@@ -19,24 +20,24 @@ struct ExecSession {
   std::string id, container_id;
   ExecConfig config;
   bool attach_stdin = false, attach_stdout = true, attach_stderr = true, started = false, running = false;
-  bool is_health_check = false;  // a health check's
-  std::string detach_keys;       // as the client wrote them
+  bool is_health_check = false;
+  std::string detach_keys;  // as the client sent them
   std::optional<int> exit_code;
   int pid = 0, rows = 0, columns = 0;
-  std::shared_ptr<RunningExec> process;  // null once it has ended
-  MonoTime idle_since;                   // its creation, start or end
+  std::shared_ptr<RunningExec> process;  // null after the exit
+  MonoTime idle_since;                   // the time of its creation, start or exit
   Event exited;
 };
 
-/// What there may be of a container that is down; kAll: somebody works in its root, which stays mounted for
-/// so long, or something went wrong.
+// What may remain of a container after teardown. kUnknown means that a file operation keeps its root file
+// system mounted, or that a step has failed.
 enum class Leftovers { kFilesOnly, kUnknown };
 
 class JsonLog;
 
 struct LiveContainer {
  private:
-  friend class Records;  // the only one that changes it
+  friend class Records;  // the only writer of the record
   Container record_;
 
  public:
@@ -44,57 +45,57 @@ struct LiveContainer {
 
   const Container& record = record_;
   AsyncMutex mutex;
-  Event changed;             // state, health
-  uint64_t exit_count = 0;   // counts ends, for wait?condition=next-exit
-  int pending_restarts = 0;  // `docker restart`s under way
+  Event changed;             // the state or health has changed
+  uint64_t exit_count = 0;   // also identifies the current run
+  int pending_restarts = 0;  // `docker restart` requests in progress
   bool removed = false;
-  bool interrupted = false;  // the daemon itself ends this life
+  bool interrupted = false;  // the daemon is stopping this run itself
   std::optional<TimerId> restart_timer;
   Duration restart_delay{0};
-  /// Attachments asked for before the start: connected between create and start so that nothing is lost.
+  // An attach that was requested before the start. It is connected before the process starts, so that no
+  // output is lost.
   struct PendingAttach {
     bool want_stdin;
     std::unique_ptr<AttachStream> attachment;
     bool ready = false;
   };
   std::vector<std::shared_ptr<PendingAttach>> pending_attaches;
-  std::vector<std::string> secret_env;  // for its next life; written nowhere
-  bool init_layer = true;  // the builder clears it for BuildKit's RUN steps, which have none in Docker
+  std::vector<std::string> secret_env;  // for the next run; never stored
+  // The builder clears this for BuildKit's RUN steps, which have no init layer in Docker.
+  bool init_layer = true;
   std::map<std::string, std::shared_ptr<ExecSession>> execs;
-  // ContainerLogs':
-  bool compressing_logs = false;  // old log files
-  bool processing_log = false;    // to another program, or into the JSON file
-  bool log_has_grown = false;     // since it was last looked at for that
+  // The following fields belong to ContainerLogs.
+  bool compressing_logs = false;
+  bool processing_log = false;  // converting or forwarding
+  bool log_has_grown = false;   // since the last pass
   std::shared_ptr<JsonLog> json_log;
-  std::set<RootfsLease*>
-      file_operations;  // work on its files: the root stays mounted until the last one is gone
-  std::unique_ptr<Images::Pin> layer_pin;  // they stay as long as it does
+  std::set<RootfsLease*> file_operations;  // they keep the root file system mounted
+  std::unique_ptr<Images::Pin> layer_pin;  // keeps the image's layers from being deleted
 };
 using LivePtr = std::shared_ptr<LiveContainer>;
 
 inline bool joins_network(const Container& c) { return network_mode(c).starts_with("container:"); }
-/// It is on a network with names: the default bridge alone has none.
+// Returns whether the container is on a network with DNS names, which is any but the default bridge.
 inline bool has_embedded_dns(const Container& c) {
   return std::ranges::any_of(c.networks, [](const auto& n) { return n.first != "bridge"; });
 }
-/// Whom its programs ask for names.
+// Returns which name server the container uses.
 ResolverMode resolver_of(const Container& c, const Networks& networks);
-/// The root file systems of its image and of those it mounts.
+// Returns the layers of the container's image and of its image mounts.
 inline std::vector<std::string> all_layers(const Container& c) {
   std::vector<std::string> out = c.layers;
   for (const auto& m : c.mounts) out.insert(out.end(), m.layers.begin(), m.layers.end());
   return out;
 }
 
-/// What a --link leads to.
+// The target of a link.
 struct LinkedContainer {
   LivePtr live;
-  std::string alias, address, address6;  // the first of either family, and IPv6's
+  std::string alias, address, address6;  // `address` is IPv6 only if there is no IPv4 address
 };
 
-/// What is left of a life's first moment, in which a program has neither said anything nor asked for signals
-/// yet. Docker takes longer than that to answer a start: whoever stops a container or reads its log right
-/// after does not expect to come too early.
+// A process that has just started has neither written output nor installed signal handlers. Docker takes
+// longer than this to respond to a start, so clients do not expect a stop or a log request to come too early.
 constexpr Duration kStartupGracePeriod = 100ms;
 inline Duration startup_grace_left(const Container& c, WallTime now) {
   const Duration age = now - c.state.started_at;
@@ -103,7 +104,7 @@ inline Duration startup_grace_left(const Container& c, WallTime now) {
              : Duration{0};
 }
 
-/// A task of the swarm lives once: what ended, or could not begin, is replaced by another.
+// A swarm task runs only once. After an exit or a failed start, the swarm replaces it.
 inline bool is_finished_task(const Container& c) {
   return c.managed_by_swarm && !is_up(c.state.phase) &&
          (c.state.phase != Phase::kCreated || !c.state.error.empty());

@@ -1,4 +1,5 @@
-// -v, --mount, --tmpfs, --volumes-from and the image's VOLUMEs: what is mounted where.
+// Resolves -v, --mount, --tmpfs, --volumes-from and the image's VOLUME entries to the mount points of a new
+// container.
 #include <algorithm>
 
 #include "base/fd.h"
@@ -58,7 +59,8 @@ static Result<Mount> parse_bind(const std::string& text) {
   return m;
 }
 
-// A container that sees the engine's own folder must let go of what is unmounted there.
+// A mount that overlaps the data root must receive unmount events, or it would keep the mounts of removed
+// containers busy.
 static constexpr std::string_view kPropagations[] = {"private", "rprivate", "shared",
                                                      "rshared", "slave",    "rslave"};
 static Result<std::string> propagation_of(const Mount& m, const std::string& data_root) {
@@ -74,7 +76,7 @@ static Result<std::string> propagation_of(const Mount& m, const std::string& dat
   return m.propagation;
 }
 
-// What the kernel tells there is not to be forged; runc permits the same few.
+// Mounts must not fake the kernel's files in /proc. runc allows the same exceptions.
 static bool is_forbidden_proc_path(const std::string& target) {
   if (target == "/proc") return true;
   if (!target.starts_with("/proc/")) return false;
@@ -84,7 +86,7 @@ static bool is_forbidden_proc_path(const std::string& target) {
   return true;
 }
 
-using MountRequest = std::pair<Mount, bool>;  // the second: from --mount
+using MountRequest = std::pair<Mount, bool>;  // true if it comes from --mount
 
 static Result<std::vector<MountRequest>> mount_requests(const Container& c) {
   std::vector<MountRequest> out;
@@ -184,7 +186,7 @@ Result<> Containers::resolve_bind(const Mount& m, bool from_mount_api, MountPoin
   point.source = m.source;
   point.recursive = !m.non_recursive;
   point.ro_recursive = m.read_only && !m.ro_non_recursive && settings_.machine.recursive_read_only &&
-                       exists(m.source + "/.");  // crun 1.8: of folders only
+                       exists(m.source + "/.");  // crun 1.8 supports it only for directories
   if (!from_mount_api) point.mode = m.consistency;
   return {};
 }
@@ -200,14 +202,14 @@ Task<Result<>> Containers::resolve_volume(const Container& c, Mount m, bool from
   point.source = v->mountpoint;
   point.driver = v->driver;
   point.copy_up = !m.no_copy;
-  // As inspect shows it.
+  // The mode is only shown by inspect.
   point.mode = from_mount_api ? "z" : !m.consistency.empty() ? m.consistency : m.source.empty() ? "" : "z";
   co_return Result<>{};
 }
 
 Result<> Containers::resolve_image(const Container& c, const Mount& m, MountPoint& point) const {
-  const auto found =
-      images_.find(m.source);  // not "not found": the CLI would pull the container's image for that
+  // Not reported as kNotFound, which would make the CLI pull the container's image.
+  const auto found = images_.find(m.source);
   if (!found) return fail(Code::kInvalid, invalid_mount_prefix(m) + found.error().message);
   const Image* image = *found;
   point.name = m.source;
@@ -219,14 +221,15 @@ Result<> Containers::resolve_image(const Container& c, const Mount& m, MountPoin
 }
 
 static void resolve_tmpfs(const Mount& m, bool from_mount_api, MountPoint& point) {
-  if (!from_mount_api) point.mode = m.consistency;  // of --mount that means nothing on Linux
+  if (!from_mount_api) point.mode = m.consistency;  // with --mount, it has no effect on Linux
   for (const auto& option : m.tmpfs_options)
     point.mode += (point.mode.empty() ? "" : ",") + panal::join(option, "=");
   point.tmpfs_size_bytes = m.tmpfs_size_bytes;
   point.tmpfs_mode = m.tmpfs_mode;
 }
 
-// Of --volumes-from, but for places that are asked for otherwise. The last one counts.
+// Adds the mounts of --volumes-from, except at targets that the request mounts explicitly. For a repeated
+// target, the last one wins.
 Result<> Containers::inherit_mounts(Container& c, const std::set<std::string>& explicit_targets,
                                     std::set<std::string>& targets) const {
   for (const auto& spec : c.host.volumes_from) {
@@ -250,7 +253,7 @@ Task<Result<>> Containers::resolve_mounts(Container& c) {
     if (m.type != "volume" || !m.source.empty() || from_mount_api)
       explicit_targets.insert(absolute(m.target));
   CO_TRYV(inherit_mounts(c, explicit_targets, targets));
-  // A volume that the image asks for and another container gives is not made.
+  // An inherited mount replaces the image's anonymous volume at the same target.
   std::erase_if(requests, [&](const auto& request) {
     return request.first.type == "volume" && request.first.source.empty() && !request.second &&
            targets.contains(absolute(request.first.target));

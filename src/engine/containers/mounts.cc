@@ -1,5 +1,5 @@
-// What must be mounted on the host before a container's own mounts: volumes with a file system of their own,
-// folders inside volumes.
+// Prepares the host side of a container's mounts: bind sources, volumes with their own file system, image
+// mounts and subpaths.
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/mount.h>
@@ -176,7 +176,7 @@ static Result<std::vector<std::string>> mount_flags(const std::string& path) {
 Task<Result<>> Containers::prepare_mount_points(const Container& c, OciInputs& inputs) {
   if (c.mounts.empty()) co_return Result<>{};
   const auto work = [this, &c, &inputs, ids = id_mapping(c)]() -> Result<> {
-    std::vector<MountPoint> ordered = c.mounts;  // as the runtime mounts them
+    std::vector<MountPoint> ordered = c.mounts;  // in the runtime's mount order
     std::ranges::stable_sort(ordered, {},
                              [](const MountPoint& m) { return std::ranges::count(m.destination, '/'); });
     MountTable table(inputs.rootfs);
@@ -202,7 +202,7 @@ Task<Result<>> Containers::prepare_mount_points(const Container& c, OciInputs& i
   co_return co_await blocking(loop_, work, Lane::kRemote);
 }
 
-// "NAME", "NAME:ro", "NAME:rw": the mounts of another container.
+// Returns the mounts that --volumes-from "NAME", "NAME:ro" or "NAME:rw" inherits.
 Result<std::vector<MountPoint>> Containers::mounts_from(const std::string& spec) const {
   const size_t colon = spec.find(':');
   const std::string name = spec.substr(0, colon);
@@ -218,7 +218,7 @@ Result<std::vector<MountPoint>> Containers::mounts_from(const std::string& spec)
   TRY(const LivePtr other, find(name));
   std::vector<MountPoint> out;
   for (MountPoint m : other->record.mounts) {
-    if (m.type == "tmpfs" || m.type == "image") continue;  // their files are that container's own
+    if (m.type == "tmpfs" || m.type == "image") continue;  // these are private to that container
     m.rw = m.rw && !read_only;
     m.copy_up = false;
     out.push_back(std::move(m));

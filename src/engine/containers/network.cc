@@ -1,4 +1,5 @@
-// A container's part in networks: at its start and end, and while it runs.
+// Connects a container to its networks and publishes its ports, at its start and while it runs, and undoes
+// that after its exit.
 #include <algorithm>
 
 #include "base/fd.h"
@@ -64,7 +65,7 @@ static std::vector<PortRequest> requested_ports(const Container& c) {
   return out;
 }
 
-// What containers asked for by number is kept for them while they are down.
+// Fixed addresses and host ports stay reserved while their container is stopped.
 void Containers::register_fixed_reservations() {
   networks_.fixed_addresses = [this](const std::string& network) {
     std::set<std::string> out;
@@ -87,7 +88,7 @@ Task<Result<>> Containers::publish_ports(LivePtr live, Container& c, std::vector
   const auto target = networks_.port_target(c);
   if (requests.empty() || !target.has_address()) co_return Result<>{};
   CO_TRY(c.ports, networks_.reserve_ports(c, target, requests));
-  // Known before it is made: after a crash they are taken back.
+  // The ports are stored before they are published, so that they can be unpublished after a crash.
   CO_TRYV(records_.update(live, [&c](Container& record) { copy_network_state(record, c); }));
   co_return co_await networks_.kernel().publish(c.ports);
 }
@@ -100,7 +101,7 @@ Task<Result<>> Containers::set_up_network(LivePtr live, Container& c) {
   CO_TRYV(co_await networks_.kernel().create_namespace(ns, std::move(owner)));
   int index = 0;
   Networks::DefaultRoutes missing_routes{true, true};
-  bool needs_egress = false;  // over an overlay, which has no gateway
+  bool needs_egress = false;  // an overlay network has no gateway
   for (const auto& name : networks_.gateway_order(c)) {
     if (networks_.is_disabled(name)) continue;
     Endpoint& e = c.networks[name];
@@ -133,11 +134,12 @@ Task<void> Containers::tear_down_network(Container& c) {
               removed.error().message);
 }
 
-// After a network came or went: default routes and published ports follow, with their numbers.
+// Updates the default routes and the published ports after a connect or disconnect. The host port numbers
+// stay the same.
 Task<Result<>> Containers::reconcile_network(LivePtr live, Container& c) {
   CO_TRYV(co_await networks_.update_default_routes(c));
   if (uses_embedded_resolver(resolver_of(c, networks_)))
-    CO_TRYV(co_await networks_.start_resolver(c));  // the host's resolver may have moved
+    CO_TRYV(co_await networks_.start_resolver(c));  // the host's resolver may have changed
   const auto target = networks_.port_target(c);
   const bool ports_unchanged = std::ranges::all_of(c.ports, [&](const PublishedPort& p) {
     return p.container_ip == target.ipv4 || p.container_ip == target.ipv6;
@@ -168,7 +170,7 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
   if (!n && !networks_.in_cluster()) co_return std::unexpected(n.error());
   if (n) CO_TRYV(check_endpoint_on(**n, endpoint));
   const std::string name = n ? (*n)->name : network,
-                    driver = n ? (*n)->driver : "";  // one of the cluster's may not be known here yet
+                    driver = n ? (*n)->driver : "";  // a swarm network may not exist on this node yet
   if (c.networks.contains(name) && is_up(c.state.phase))
     co_return fail(Code::kForbidden, "endpoint with name " + c.name + " already exists in network " + name);
   if (network_mode(c) == "host" || joins_network(c))

@@ -1,4 +1,4 @@
-// Containers that stand still.
+// Pauses and unpauses containers through the cgroup freezer.
 #include "base/log.h"
 #include "engine/containers/containers.h"
 
@@ -10,7 +10,7 @@ Task<Result<>> Containers::pause(LivePtr live, PauseReason reason) {
     co_return fail(Code::kConflict, "Container " + live->record.id + " is already paused");
   if (live->record.state.phase != Phase::kRunning) co_return std::unexpected(not_running_error(live->record));
   const bool for_commit = reason == PauseReason::kCommit;
-  if (for_commit || live->record.paused_for_commit)  // a daemon's death must not leave it so
+  if (for_commit || live->record.paused_for_commit)  // so that the next daemon unpauses it
     CO_TRYV(
         records_.update(live, [for_commit](Container& record) { record.paused_for_commit = for_commit; }));
   CO_TRYV(co_await runtime_.pause(live->record.id));
@@ -32,14 +32,14 @@ Task<Result<>> Containers::unpause(LivePtr live) {
   co_return Result<>{};
 }
 
-// The copy for which the container was paused ended with the daemon.
+// The commit for which the container was paused ended with the previous daemon.
 static Task<void> unpause_after_commit(Containers& containers, LivePtr live) {
   if (auto resumed = co_await containers.unpause(live); !resumed)
     log::warn("msg=\"failed to unpause the container after copying files\" container={} error=\"{}\"",
               live->record.id, resumed.error().message);
 }
 
-// The kernel knows whether it stands still; the daemon may have died between that and its record.
+// The kernel's state wins, because the previous daemon may have died between the freeze and the write.
 void Containers::adopt_pause(LivePtr live) {
   const Container& c = live->record;
   const bool frozen = runtime_.is_frozen(cgroup(c));

@@ -4,9 +4,9 @@
 
 namespace panal {
 
-/// Returns `first` and those `candidates` that are in its session or descend from one of these. Every exec
-/// has its own session, which covers orphans, and descent covers processes that started a session of their
-/// own.
+// Returns `root_pid` and those `candidates` that are in its session or descend from one of these. Every exec
+// has its own session, which covers orphans, and descent covers processes that started a session of their
+// own.
 std::set<int> process_tree(int root_pid, const std::set<int>& candidates);
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// Names for what its user has not named: two words of the beehive.
+// Generates names for containers that were created without one.
 #pragma once
 #include <functional>
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace panal {
 
-/// "amber_clover"; with a number when that is hard to get.
+// Returns a name such as "amber_clover", with a number appended after repeated conflicts.
 std::string random_name(Entropy& entropy, const std::function<bool(const std::string& name)>& is_taken);
 
 }  // namespace panal

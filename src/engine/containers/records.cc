@@ -9,7 +9,7 @@ static constexpr Duration kWriteDelay = 2s;
 
 void copy_network_state(Container& record, const Container& from) {
   auto networks = from.networks;
-  for (auto& [name, e] : networks)  // another container may have been renamed meanwhile
+  for (auto& [name, e] : networks)  // a link target may have been renamed meanwhile
     if (const auto current = record.networks.find(name); current != record.networks.end())
       e.links = current->second.links;
   record.networks = std::move(networks);
@@ -23,7 +23,7 @@ bool restarts_after_reboot(const Container& c) {
   return is_durable(c) && !policy.empty() && policy != "no";
 }
 
-// Of one that removes itself a crash of the machine leaves nothing worth keeping.
+// A container with --rm has nothing that must survive a power loss.
 static Database::Durability durability_of(const Container& c) {
   return c.host.auto_remove ? Database::Durability::kVolatile : Database::Durability::kDurable;
 }
@@ -71,7 +71,7 @@ void Records::flush() {
   write_pending();
 }
 
-// Of a release whose records did not say where a port leads.
+// Older releases did not record the target address of a published port.
 static void fill_legacy_port_targets(Container& c) {
   for (auto& port : c.ports)
     for (const auto& [name, e] : c.networks)

@@ -1,5 +1,5 @@
-// Lives that follow without a command: repairs under a restart policy, what the daemon's start brings back,
-// and those who live in another's namespaces.
+// Starts containers without a command: by their restart policy, at daemon startup, and after a container
+// whose namespaces they share has restarted.
 #include <algorithm>
 
 #include "base/log.h"
@@ -7,8 +7,7 @@
 
 namespace panal {
 
-// 100 ms, doubled for each quick end up to a minute; a life of ten seconds starts over (Docker's
-// restartmanager).
+// As in Docker, the backoff doubles from 100 ms to one minute, and a run of ten seconds resets it.
 void Containers::schedule_restart(LivePtr live) {
   const bool first = live->restart_delay == Duration{0};
   live->restart_delay = first ? 100ms : std::min<Duration>(live->restart_delay * 2, 60s);
@@ -18,9 +17,8 @@ void Containers::schedule_restart(LivePtr live) {
   });
 }
 
-// Those it cannot start without are on their way up themselves: it waits for them. One that does not come up
-// in this time, or that waits for this one, is no reason to wait for ever: the start fails and is tried
-// again.
+// Waits for dependencies that are starting, too. The wait is limited because they may fail or form a cycle;
+// the start then fails and is retried.
 Task<void> Containers::restart_when_ready(LivePtr live) {
   (co_await adoption_.lock(loop_)).release();
   const MonoTime deadline = loop_.now() + 30s;
@@ -43,8 +41,8 @@ Task<void> Containers::restart_when_ready(LivePtr live) {
               started.error().message);
 }
 
-// A new life of `c` has begun. Who waits for it need not wait for its own next try, and who lives in
-// namespaces of the life before lives in dead ones: its policy brings it back into these.
+// Called when `c` has started. Containers that wait for it skip their backoff. Containers in the namespaces
+// of its previous run are stopped, so that their restart policy moves them to the new ones.
 void Containers::notify_dependents(const Container& c) {
   const auto is_this_container = [&](const std::string& name) {
     const auto found = find(name);
@@ -73,7 +71,7 @@ Task<void> Containers::rejoin_namespaces(LivePtr live) {
   Container interrupted = live->record;
   interrupted.state.interrupted = true;
   if (!should_restart(interrupted, Trigger::kExit))
-    co_return;  // without a policy it stays as it is, as in Docker
+    co_return;  // without a policy it keeps running, as in Docker
   live->interrupted = true;
   if (auto stopped = co_await stop_locked(live, std::nullopt, "", std::nullopt, lock); !stopped)
     log::warn(

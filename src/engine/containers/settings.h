@@ -1,4 +1,4 @@
-// What the composition root tells the containers of this machine and its settings.
+// The settings and host facts that the daemon passes to the container engine.
 #pragma once
 #include <functional>
 
@@ -16,29 +16,29 @@
 namespace panal {
 
 struct ContainerLogsDeps {
-  std::string hostname;  // as syslog entries name this machine
+  std::string hostname;  // the host's name in syslog and GELF entries
   NotifyOnWrite notify_on_write;
   OpenLogSink open_sink;
 };
 
 struct ContainerSettings {
-  std::string containers_dir;   // containers/<id>: bundle, log, writable layer
-  std::string init_layers_dir;  // the directory of the shared init layers, below the data root
-  std::string boot_id;          // names this boot of the machine
+  std::string containers_dir;   // one directory per container: bundle, log, writable layer
+  std::string init_layers_dir;  // below the data root
+  std::string boot_id;
   std::string execs_dir;
   std::string init_path = "/usr/bin/tini-static";
   bool cgroup_v2 = false;
   HostFeatures machine;
   SeccompProfiles seccomp;
   ContainerDefaults defaults;
-  // As the settings are now: a reload changes them.
+  // These point to the current values, which a configuration reload changes.
   const NamedRuntimes* runtimes = nullptr;
   const std::string* default_runtime = nullptr;
   ContainerLogsDeps log;
-  std::function<Task<Result<>>(std::string profile)> load_apparmor_profile;  // it is there, or why not
-  IdMap ids;                     // userns-remap; empty: containers' users are the host's
-  std::string mapped_roots_dir;  // where the runtime finds the roots of containers with mapped users
-  std::string mapped_namespace;  // a user namespace with these ids
+  std::function<Task<Result<>>(std::string profile)> load_apparmor_profile;
+  IdMap ids;                     // userns-remap; empty if it is off
+  std::string mapped_roots_dir;  // root file systems of containers in user namespaces
+  std::string mapped_namespace;  // a user namespace with the map `ids`
   DeviceDrivers device_drivers;
   SetDirectoryQuota set_quota;
 };

@@ -1,4 +1,4 @@
-// The daemon's own end, where containers are to end with it.
+// Stops containers when the daemon exits or the host shuts down.
 #include <algorithm>
 
 #include "base/log.h"

@@ -1,4 +1,5 @@
-// Starting and ending: root file system, network, runtime; and the way back.
+// Starts a container and handles its exit: sets up and tears down the root file system, the network and the
+// runtime's state.
 #include <unistd.h>
 
 #include <algorithm>
@@ -62,7 +63,7 @@ Result<std::string> Containers::shared_shm_path(const Container& c) const {
       "container " + owner->id + ": non-shareable IPC (hint: use IpcMode:shareable for the donor container)");
 }
 
-// Whoever shares the namespace shares /dev/shm, too.
+// Containers that share an IPC namespace also share /dev/shm.
 Result<> Containers::set_up_ipc(const Container& c, OciInputs& inputs) {
   TRY(inputs.ipc_ns, namespace_for(c, c.host.ipc_mode, "ipc"));
   if (c.host.ipc_mode == "shareable") TRYV(layers_.mount_shm(shm(c), c.host.shm_size, id_mapping(c)));
@@ -95,7 +96,7 @@ Task<Leftovers> Containers::tear_down(LivePtr live, Container& c) {
               runtime_removed.error().message);
   co_await tear_down_network(c);
   if (c.host.ipc_mode == "shareable") layers_.unmount_shm(shm(c));
-  if (!live->file_operations.empty()) co_return Leftovers::kUnknown;  // the last of them unmounts
+  if (!live->file_operations.empty()) co_return Leftovers::kUnknown;  // the last operation unmounts
   co_await tear_down_mounts(c);
   const auto unmounted = co_await layers_.unmount_rootfs(rootfs(c));
   if (!unmounted)
@@ -123,7 +124,7 @@ static void set_etc_files(const std::string& dir, OciInputs& inputs) {
   inputs.resolv_file = dir + "/resolv.conf";
 }
 
-// Where its next life is known by on the host.
+// Sets the cgroup and the host IDs of root for the next run.
 static void assign_host_identity(Container& c, const IdMap& ids) {
   c.state.cgroup = cgroup_path(c.host.cgroup_parent, c.id);
   c.state.root_uid = ids.root_uid();
@@ -152,14 +153,15 @@ static int exit_code_of_runtime_error(const std::string& error) {
   return error.contains("ermission denied") || error.contains("is a directory") ? 126 : kStartFailed;
 }
 
-// Creates the container's first process, which waits for the start, and enters it in the draft `c`.
+// Creates the init process, which waits for the start, and records it in the draft `c`.
 static Task<Result<>> create_process(Runtime& runtime, std::unique_ptr<Conmon> conmon,
                                      RuntimeCreateOptions spec, Container& c) {
   auto pid = co_await runtime.create(std::move(conmon), std::move(spec));
   if (!pid) c.state.exit_code = exit_code_of_runtime_error(pid.error().message);
   CO_TRY(c.state.pid, std::move(pid));
   c.state.pid_start = runtime.process_start_time(c.state.pid);
-  if (c.state.root_uid != 0 && c.host.oom_score_adj < 0)  // nothing that a user namespace lets the runtime do
+  // the runtime cannot lower it in a user namespace
+  if (c.state.root_uid != 0 && c.host.oom_score_adj < 0)
     CO_TRYV(write_file("/proc/" + std::to_string(c.state.pid) + "/oom_score_adj",
                        std::to_string(c.host.oom_score_adj)));
   co_return Result<>{};
@@ -176,7 +178,7 @@ static void adapt_to_host(Container& c, const ContainerSettings& settings) {
 Task<Result<>> Containers::start_steps(LivePtr live, Container& c) {
   const bool mapped = uses_user_namespace(c);
   if (mapped) CO_TRYV(check_user_namespace_options(c.host, settings_.ids));
-  if (c.state.root_uid && !mapped) remove_etc_files(dir(c));  // they belong to a root that is no more
+  if (c.state.root_uid && !mapped) remove_etc_files(dir(c));  // they belong to the previous mapped root
   assign_host_identity(c, mapped ? settings_.ids : IdMap{});
   adapt_to_host(c, settings_);
   CO_TRYV(check_links(c));
@@ -228,8 +230,8 @@ Task<Result<>> Containers::start_steps(LivePtr live, Container& c) {
   CO_TRYV(co_await create_process(runtime_, std::move(conmon), make_create_options(*live, c, inputs), c));
   CO_TRYV(co_await networks_.reach_cluster(c));
   co_await connect_pending_attaches(runtime_, live, dir(c));
-  // From here on the container counts as running: a daemon that dies between these lines finds it and adopts
-  // it.
+  // From here on the container counts as running, so the next daemon adopts it if this one dies before the
+  // process starts.
   const WallTime now = loop_.wall_now();
   CO_TRYV(records_.update(live, [&](Container& record) {
     copy_network_state(record, c);
@@ -240,7 +242,8 @@ Task<Result<>> Containers::start_steps(LivePtr live, Container& c) {
   co_return co_await runtime_.start(c.id);
 }
 
-// At the daemon's start, so that the first container does not wait for it. What is wrong now is told by each.
+// Runs at daemon startup, so that the first container need not wait. After a failure, each start reports the
+// error again.
 Task<void> Containers::load_default_apparmor_profile() {
   if (!settings_.machine.apparmor_default) co_return;
   if (auto ready = co_await settings_.load_apparmor_profile(kDefaultAppArmorProfile); !ready)
@@ -280,7 +283,8 @@ Task<Result<>> Containers::start_locked(LivePtr live) {
   co_return result;
 }
 
-// A repair that has failed is tried again; so is a restart, whose container was up.
+// A failed automatic restart is retried according to the policy, and so is a failed `docker restart` of a
+// running container.
 Task<void> Containers::handle_start_failure(LivePtr live, Container draft, Error reason) {
   const Container& c = live->record;
   for (auto& pending : std::exchange(live->pending_attaches, {})) pending->ready = true;
@@ -289,7 +293,7 @@ Task<void> Containers::handle_start_failure(LivePtr live, Container draft, Error
       draft.state.phase == Phase::kRestarting || draft.desired_state == DesiredState::kRestart;
   records_.update_best_effort(live, [&](Container& record) {
     copy_network_state(record, draft);
-    record.state = draft.state;  // its phase is that of before
+    record.state = draft.state;  // with the phase from before the start
     record.state.pid = 0;
     record.state.pid_start = 0;
     record.state.error = reason.message;
@@ -309,13 +313,13 @@ Task<Result<>> Containers::start(LivePtr live) {
   co_return co_await start_by_request(live);
 }
 
-// Because somebody wants it: its restart policy begins from the beginning, too.
+// A manual start resets the restart count and the backoff.
 Task<Result<>> Containers::start_by_request(LivePtr live) {
   live->restart_delay = Duration{0};
   if (live->record.restart_count != 0)
     records_.update_best_effort(
         live, [](Container& record) { record.restart_count = 0; }, Records::Write::kDelayed);
-  // Its policy holds from now on, which reaches the disk while it is started.
+  // The restart policy applies from now on. The desired state is synced in parallel with the start.
   const DesiredState before = live->record.desired_state;
   const bool changes_desired_state = !live->removed && restarts_after_reboot(live->record) &&
                                      (before == DesiredState::kNone || before == DesiredState::kStopped);
@@ -340,7 +344,7 @@ Task<void> Containers::on_process_exit(std::string id, int exit_code) {
   co_await handle_exit(live, exit_code, Trigger::kExit);
 }
 
-// A process of the container was killed for want of memory; the container may live on.
+// The kernel has killed a process of the container for lack of memory. The container may keep running.
 Task<void> Containers::on_oom_kill(std::string id) {
   const auto it = containers_.find(id);
   if (it == containers_.end() || it->second->record.state.phase != Phase::kRunning ||
@@ -351,10 +355,10 @@ Task<void> Containers::on_oom_kill(std::string id) {
   emit_event(live->record, "oom");
 }
 
-// With the mutex held: the container's program has ended.
+// Handles the exit of the container's process. Requires the mutex.
 Task<void> Containers::handle_exit(LivePtr live, int exit_code, Trigger trigger) {
   const Container& c = live->record;
-  // Who removes itself leaves no row to read, unless the daemon dies right now.
+  // The record of an --rm container is about to be deleted, so the write is delayed.
   const auto write = c.host.auto_remove ? Records::Write::kDelayed : Records::Write::kImmediate;
   const bool oom_reported = c.state.oom_killed, oom = oom_reported || runtime_.was_oom_killed(dir(c));
   const bool interrupted = std::exchange(live->interrupted, false) || stopping_with_daemon_;
@@ -370,7 +374,7 @@ Task<void> Containers::handle_exit(LivePtr live, int exit_code, Trigger trigger)
         record.state.pid_start = 0;
         if (!record.state.health.empty()) record.state.health = "unhealthy";
         if (stopping_with_daemon_)
-          record.state.phase = Phase::kExited;  // what follows is the next daemon's
+          record.state.phase = Phase::kExited;  // the next daemon applies the policy
         else
           apply_restart_policy(record, trigger);
       },
@@ -379,7 +383,7 @@ Task<void> Containers::handle_exit(LivePtr live, int exit_code, Trigger trigger)
   emit_event(c, "die",
              {{"exitCode", std::to_string(exit_code)},
               {"execDuration", std::to_string((now - c.state.started_at) / 1s)}});
-  // Ports, addresses and mounts are free before anybody hears of the end.
+  // Ports, addresses and mounts are released before waiters are woken.
   const Leftovers leftovers = co_await tear_down(live, write);
   ++live->exit_count;
   notify_changed(live);

@@ -1,4 +1,4 @@
-// docker update: new limits and restart policy for a container, running or not.
+// Implements `docker update`, which changes the limits and restart policy of a running or stopped container.
 #include "base/json.h"
 #include "container/resources_json.h"
 #include "engine/containers/containers.h"
@@ -35,12 +35,12 @@ Task<Result<std::vector<std::string>>> Containers::update(LivePtr live, UpdateRe
   if (Json* cpu = desired.get_object().if_contains("cpu"); cpu && update.no_cpu_quota)
     cpu->get_object().erase("quota");
   update.resources_json = dump(desired);
-  // The kernel first: what it refuses is not stored.
+  // The kernel is updated first, so that limits that it rejects are not stored.
   if (is_up(c.state.phase) && (desired != before || update.no_pids_limit || update.no_cpu_quota))
     if (auto result = co_await runtime_.update(std::move(update)); !result) co_return reject(result.error());
   if (!policy.name.empty()) after->restart_policy = policy;
   CO_TRYV(records_.update(live, [&after](Container& record) {
-    after->links = record.host.links;  // one of them may have another name by now
+    after->links = record.host.links;  // a link target may have been renamed meanwhile
     record.host = *after;
   }));
   emit_event(c, "update");

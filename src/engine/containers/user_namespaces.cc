@@ -1,6 +1,7 @@
-// User namespaces (userns-remap). A container with mapped users has one of its own, made together with its
-// network's, and sees the owners of its files mapped (Layers::Ids::kMapped). Host paths are closed to such
-// users; of its root the runtime finds a second mount, in a folder that only they and root may enter.
+// User namespaces (userns-remap). Each remapped container has its own user namespace, created together with
+// its network namespace, and sees its files through an ID-mapped mount. Mapped users cannot traverse the data
+// root, so the runtime gets a second mount of the root file system in a directory that only they and root may
+// enter.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,7 +38,7 @@ LayerStore::IdMapping Containers::id_mapping(const Container& c) const {
   return uses_user_namespace(c) ? LayerStore::IdMapping::kMapped : LayerStore::IdMapping::kAsStored;
 }
 
-// Namespaces of another container can only be joined from within its user namespace.
+// The namespaces of another container can be joined only from within its user namespace.
 Result<std::string> Containers::joined_user_namespace(const Container& c) const {
   for (const auto* mode : {&c.host.network_mode, &c.host.pid_mode, &c.host.ipc_mode}) {
     if (!mode->starts_with("container:")) continue;
@@ -57,7 +58,7 @@ Result<std::optional<NamespaceOwner>> Containers::namespace_owner(const Containe
   return std::optional(NamespaceOwner{settings_.ids, std::move(joined)});
 }
 
-// As /proc/self/mountinfo has them: spaces and the like are "\040".
+// Returns the mount points in /proc/self/mountinfo, with escapes such as "\040" decoded.
 static std::set<std::string> mounted_paths() {
   std::set<std::string> out;
   for (const auto& line : split(read_file("/proc/self/mountinfo").value_or(""), '\n')) {
@@ -75,7 +76,7 @@ static std::set<std::string> mounted_paths() {
   return out;
 }
 
-/// Whether a mapped root can enter all folders from `top` to `path`: what lies behind others it never sees.
+// Returns whether the mapped root can enter every directory from `top` to `path`.
 static bool can_traverse(const Container& c, const std::string& top, const std::string& path) {
   for (size_t at = top.size(); at != std::string::npos;) {
     at = path.find('/', at + 1);
@@ -87,8 +88,8 @@ static bool can_traverse(const Container& c, const std::string& top, const std::
   return true;
 }
 
-// crun 1.8 takes a bind mount into a user namespace without what is mounted below it: each of these becomes a
-// mount more. Our own mounts of containers' roots are none of them.
+// In a user namespace, crun 1.8 omits the submounts of a bind mount, so each one becomes a mount of its own.
+// The daemon's mounts of root file systems are excluded.
 static void find_submounts(const Container& c, const std::string& mapped_roots_dir,
                            std::vector<MountPoint>& out) {
   std::set<std::string> mounted;
@@ -103,7 +104,8 @@ static void find_submounts(const Container& c, const std::string& mapped_roots_d
       MountPoint submount = m;
       submount.source = *it;
       submount.destination += "/" + it->substr(below.size());
-      submount.ro_recursive = m.ro_recursive && exists(submount.source + "/.");  // crun 1.8: of folders only
+      // crun 1.8 supports it only for directories
+      submount.ro_recursive = m.ro_recursive && exists(submount.source + "/.");
       out.push_back(std::move(submount));
     }
   }
@@ -111,7 +113,7 @@ static void find_submounts(const Container& c, const std::string& mapped_roots_d
 
 Result<> Containers::set_up_user_namespace(const Container& c, OciInputs& inputs) {
   find_submounts(c, settings_.mapped_roots_dir + "/", inputs.submounts);
-  if (inputs.ipc_ns == "host") {  // only the host's root could mount its message queues anew
+  if (inputs.ipc_ns == "host") {  // only the host's root could mount its message queues
     inputs.mount_mqueue = false;
     if (exists("/dev/mqueue"))
       inputs.submounts.push_back({.type = "bind", .source = "/dev/mqueue", .destination = "/dev/mqueue"});

@@ -1,4 +1,3 @@
-// What a container may ask for: refused here in Docker's words, before anything is made.
 #include <algorithm>
 
 #include "base/text.h"
@@ -22,7 +21,7 @@ Result<> check_restart_policy(const RestartPolicy& policy) {
   return {};
 }
 
-// Who joins another's network has that one's settings of it.
+// A container that joins another container's network cannot have network settings of its own.
 static Result<> check_shared_network(const ContainerConfig& config, const HostConfig& host) {
   const bool joins = host.network_mode.starts_with("container:");
   const auto conflict = [](const char* what) {
@@ -40,7 +39,7 @@ static Result<> check_shared_network(const ContainerConfig& config, const HostCo
   return {};
 }
 
-// "name:IP", "name=IP"; they become lines of /etc/hosts.
+// Validates "name:IP" or "name=IP", which becomes a line of /etc/hosts.
 static Result<> check_extra_host(const std::string& text) {
   const size_t separator = text.find_first_of("=:");
   if (separator == std::string::npos || separator == 0 || text.find_first_of(" \t\n\r#") < separator)

@@ -1,4 +1,5 @@
-// What a container may ask for, as Docker checks it.
+// Validates the configuration of a new container before anything is created. The rules and error messages are
+// Docker's.
 #pragma once
 #include "container/resources.h"
 #include "model/container.h"
@@ -13,20 +14,19 @@ struct CreateResult {
 };
 
 Result<> check_restart_policy(const RestartPolicy& policy);
-/// What a user asks of one network; Docker's texts.
+// Validates the options for one network and normalizes the MAC address.
 Result<> check_endpoint(Endpoint& endpoint);
-/// What the predefined networks cannot give.
+// Rejects options that the predefined networks do not support.
 Result<> check_endpoint_on(const Network& network, const Endpoint& endpoint);
-/// Whether `path` is `directory` or lies below it. Both are absolute, and symlinks are not resolved.
+// Returns whether `path` is `directory` or is below it. Both are absolute, and symlinks are not resolved.
 bool is_within(const std::string& path, const std::string& directory);
-/// What a --mount may ask for, whatever the machine has.
+// Validates a mount without looking at the host.
 Result<> check_mount(const Mount& mount);
-/// Checks what a user asks of a new container; Docker's texts.
 Result<> validate_container(const ContainerConfig& config, const HostConfig& host,
                             const HostFeatures& machine);
-/// What cannot be where containers' users are mapped (userns-remap); Docker's texts.
+// Rejects options that conflict with userns-remap.
 Result<> check_user_namespace_options(const HostConfig& host, const IdMap& ids);
-/// Fills in what the image gives: command, environment, user, working directory...
+// Fills in the command, environment, user and other settings that the request leaves to the image.
 Result<> merge_image_config(ContainerConfig& config, const Image& image);
 
 }  // namespace panal

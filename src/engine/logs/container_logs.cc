@@ -11,7 +11,7 @@ void ContainerLogs::on_rotated(const LivePtr& live) {
   if (!plan || !plan->stored) return;
   handle_log_rotation(path(live->record), plan->limits, plan->json ? OnGap::kKeepOlder : OnGap::kDropOlder);
   live->log_has_grown = true;
-  live->changed.notify(loop_);  // readers go on in the next file
+  live->changed.notify(loop_);  // readers continue in the next file
   scope_.spawn(compress_rotated(live));
 }
 
@@ -103,7 +103,7 @@ Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
     if (next == JsonLog::StepResult::kDone || log.has_converted(end)) break;
     if (next != JsonLog::StepResult::kRotate) continue;
     while (live->compressing_logs && !should_stop(live))
-      co_await live->changed.wait(loop_);  // that file has its name until then
+      co_await live->changed.wait(loop_);  // the rotation would rename the file being compressed
     CO_TRYV(log.rotate());
     scope_.spawn(compress_rotated(live));
   }
@@ -115,7 +115,7 @@ Task<void> ContainerLogs::wait_until_idle(LivePtr live) {
   if (const auto log = live->json_log) (void)co_await log->mutex.lock(loop_);
 }
 
-// Sets `log_grown` and wakes who waits for the container, once.
+// On the next write to the log, sets `log_has_grown` and wakes the container's waiters.
 void ContainerLogs::watch_for_growth(const LivePtr& live) {
   live->log_has_grown = false;
   deps_.notify_on_write(path(live->record), [weak = std::weak_ptr(live), this] {
@@ -126,14 +126,13 @@ void ContainerLogs::watch_for_growth(const LivePtr& live) {
   });
 }
 
-// While the container runs, and after its end until all is there. One that says little is left alone until it
-// says something, one that says much is looked after a few times a second.
+// Converts the log while the container runs, and once more after its exit. An idle container causes no work,
+// and a busy one is converted a few times per second.
 Task<void> ContainerLogs::convert_loop(LivePtr live) {
   constexpr Duration kInterval = 100ms, kFollowedInterval = 10ms, kMaxBackoff = 60s;
   const auto log = json_log(live);
   const auto is_active = [&] { return is_up(live->record.state.phase); };
-  co_await loop_.sleep(
-      kInterval);  // the start, and containers that live no longer with --rm, have none of this
+  co_await loop_.sleep(kInterval);  // keeps this work away from the start and from short --rm runs
   for (Duration backoff = 1s; !should_stop(live);) {
     const bool was_active = is_active();
     watch_for_growth(live);
@@ -146,7 +145,7 @@ Task<void> ContainerLogs::convert_loop(LivePtr live) {
       continue;
     }
     backoff = 1s;
-    live->changed.notify(loop_);  // readers go on
+    live->changed.notify(loop_);  // wakes the readers
     if (!was_active && !is_active()) break;
     while (!live->log_has_grown && is_active() == was_active && !should_stop(live))
       co_await live->changed.wait(loop_);

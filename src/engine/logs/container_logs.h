@@ -1,8 +1,8 @@
-// What the daemon does for containers' logs while they run. conmon writes them (log_files.h); from there the
-// lines go to the file that other programs read (json_log.h) or to another program (log_forward.cc), and old
-// files are packed. All of it catches up after a time in which no daemon ran.
+// Processes the raw logs that conmon writes (log_files.h): converts them to Docker's JSON files (json_log.h)
+// or forwards them to a log server, and compresses rotated files. All of this catches up after a time without
+// a daemon.
 //
-// Owned by Containers, lives on the loop's thread. What is kept of a container for this is in LiveContainer.
+// It runs on the event loop and keeps its per-container state in LiveContainer.
 #pragma once
 #include <memory>
 #include <string>
@@ -15,39 +15,38 @@ namespace panal {
 
 class ContainerLogs {
  public:
-  /// `folder`: the containers' folders are in it; `boot`: names this boot of the machine.
   ContainerLogs(Loop& loop, ContainerLogsDeps deps, std::string containers_dir, std::string boot_id)
       : loop_(loop),
         deps_(std::move(deps)),
         containers_dir_(std::move(containers_dir)),
         boot_id_(std::move(boot_id)) {}
 
-  /// The file that the container's monitor writes.
+  // Returns the file that the container's conmon writes.
   std::string path(const Container& c) const { return raw_log_path(containers_dir_ + "/" + c.id); }
-  /// Null unless the driver is json-file.
+  // Returns null unless the driver is json-file.
   std::shared_ptr<JsonLog> json_log(const LivePtr& live);
-  /// What became of moving a log, and the lines that are not in its JSON file yet.
+  // The outcome of a conversion, and the lines that are not in the JSON file yet.
   struct ConvertResult {
     Result<> status;
     std::string pending_lines;
   };
-  /// Afterwards all that the container has said by now is in one of both.
+  // Converts the raw log. Afterwards, all output so far is in the JSON file or in the result.
   Task<ConvertResult> convert(LivePtr live);
 
-  /// Before a start: whether the program that takes the entries is there.
+  // Fails if the container's log server must be reachable for a start and is not.
   Task<Result<>> check_driver(const Container& c);
   /// Moves a json-file container of release 0.5.0 or earlier to the current file names (log_files.h). A
   /// running container whose conmon rotates its log keeps the old names until its next start.
   Task<void> rename_legacy_files(LivePtr live);
-  /// The container runs, or has run while no daemon did: its lines go their way.
+  // Starts converting or forwarding the log of a container that runs, or that ran while no daemon did.
   void start(const LivePtr& live);
-  /// Found running at the daemon's start.
+  // Resumes the work for a container that was found running at daemon startup.
   void adopt(const LivePtr& live);
-  /// Found at rest: an earlier daemon may not have come to the log's end.
+  // Completes the log of a stopped container, which the previous daemon may have left unfinished.
   void finish(const LivePtr& live);
-  /// Its monitor has begun a new file.
+  // Called after conmon has started a new file.
   void on_rotated(const LivePtr& live);
-  /// Before a removal: afterwards nothing is written into the container's folder any more.
+  // Waits until nothing writes to the container's directory any more, so that it can be removed.
   Task<void> wait_until_idle(LivePtr live);
   void shutdown() { stopping_ = true; }
 

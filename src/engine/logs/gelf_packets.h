@@ -1,5 +1,4 @@
-// Entries for Graylog as its UDP input takes them: packed, and in pieces where one datagram does not hold
-// them.
+// Prepares GELF messages for UDP: compresses them and splits those that exceed one datagram into chunks.
 #pragma once
 #include <string>
 #include <vector>
@@ -9,8 +8,8 @@
 namespace panal {
 
 std::string compress_gelf(const std::string& entry, const GelfOptions& options);
-/// `id`: tells the pieces of one entry from those of others. Nothing when it is longer than Graylog puts
-/// together.
+// All chunks carry `id`, which must be unique per message. Returns nothing if the message needs more chunks
+// than GELF allows.
 std::vector<std::string> split_gelf_message(const std::string& compressed, uint64_t id);
 
 }  // namespace panal

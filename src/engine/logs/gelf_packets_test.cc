@@ -24,7 +24,7 @@ std::string decompress(const std::string& compressed) {
 
 }  // namespace
 
-TEST_CASE("gelf: packed as asked for") {
+TEST_CASE("gelf: messages are compressed as configured") {
   const std::string entry(5000, 'x');
   const auto compressed = [&](GelfOptions::Compression compression) {
     return compress_gelf(entry, {compression, 1, true});
@@ -36,7 +36,7 @@ TEST_CASE("gelf: packed as asked for") {
     CHECK(decompress(compressed(compression)) == entry);
 }
 
-TEST_CASE("gelf: what one datagram does not hold comes in pieces") {
+TEST_CASE("gelf: a long message is split into chunks") {
   CHECK(split_gelf_message("short", 1) == std::vector<std::string>{"short"});
   std::string entry;
   for (int i = 0; i < 1000; ++i) entry += std::to_string(i);

@@ -49,7 +49,7 @@ namespace {
 
 constexpr char kHex[] = "0123456789abcdef";
 
-// What goes into a JSON string as it is. Go's encoder, and so Docker, also keeps HTML's characters out.
+// The bytes that need no escape. Go's encoder, and therefore Docker, also escapes <, > and &.
 constexpr std::array<bool, 256> plain_bytes() {
   std::array<bool, 256> out{};
   for (int c = 0x20; c < 0x7f; ++c) out[static_cast<size_t>(c)] = true;
@@ -107,8 +107,8 @@ std::optional<unsigned> parse_unicode_escape(std::string_view text, size_t at) {
   return out;
 }
 
-// The string that begins at `at`, behind its quote, up to its end, which `at` then is; false when it has
-// none.
+// Parses the string that begins at `at`, just after its opening quote, and moves `at` past its end. Returns
+// false if it is malformed.
 bool parse_string(std::string_view line, size_t& at, std::string& out) {
   for (;;) {
     const size_t end = line.find_first_of("\"\\", at);
@@ -172,7 +172,7 @@ std::optional<LogLine> parse_json_line(std::string_view line) {
   rest.remove_prefix(kStream.size());
   if (!rest.starts_with("out\"") && !rest.starts_with("err\"")) return std::nullopt;
   out.stream = rest[0] == 'e' ? 2 : 1;
-  const size_t time_at = rest.rfind(kTime);  // the last: attributes may be called so, too
+  const size_t time_at = rest.rfind(kTime);  // an attribute may be named "time", too
   if (time_at == std::string_view::npos || !rest.ends_with("\"}")) return std::nullopt;
   rest = rest.substr(time_at + kTime.size());
   const auto time = parse_rfc3339(rest.substr(0, rest.size() - 2));

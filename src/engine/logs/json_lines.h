@@ -1,9 +1,9 @@
-// Lines of a json-file log, as Docker writes them and programs that gather logs read them:
+// Encodes and parses the lines of a json-file log, as Docker writes them and log shippers read them:
 //
-//   {"log":"text\n","stream":"stdout","attrs":{"tag":"web"},"time":"2026-11-20T16:57:59.123456789Z"}
+//   {"log":"text","stream":"stdout","attrs":{"tag":"web"},"time":"2026-11-20T16:57:59.123456789Z"}
 //
-// JSON holds no bytes that are no UTF-8. Such a byte, 0xNN, is written as \udcNN: other readers show a
-// replacement character, as in a log of Docker's, and `docker logs` gives back what the program wrote.
+// JSON cannot hold invalid UTF-8, so such a byte 0xNN is written as \udcNN. Other readers show a replacement
+// character, as for Docker's logs, and `docker logs` returns the original byte.
 #pragma once
 #include <optional>
 #include <string>
@@ -13,33 +13,33 @@
 
 namespace panal {
 
-/// A line of conmon's log, still as text.
+// The unparsed fields of a line in conmon's log.
 struct RawLine {
-  std::string_view timestamp, text;  // text: without its newline
+  std::string_view timestamp, text;  // `text` has no newline
   int stream = 1;
-  bool complete = true;  // the program wrote a newline
+  bool complete = true;  // the process wrote a newline
 };
 std::optional<RawLine> split_log_line(std::string_view line);
 
-/// A time as JSON has it.
+// A timestamp in the format of the JSON log.
 struct Timestamp {
   char text[32] = {};
-  size_t size = 0;  // 0: none
+  size_t size = 0;  // 0 if invalid
   std::string_view view() const { return {text, size}; }
 };
-/// Turns conmon's times, which are local ones, into Docker's.
+// Converts conmon's local timestamps to Docker's UTC timestamps.
 class TimestampConverter {
  public:
   Timestamp to_utc(std::string_view local);
 
  private:
-  std::string local_, utc_;  // of the last second
+  std::string local_, utc_;  // the cached conversion of the last second
 };
 
-/// `attributes`: a JSON object, or empty. `time` as Stamps has it.
+// `attributes` is a JSON object or empty, and `time` comes from TimestampConverter.
 void append_json_line(std::string& out, std::string_view text, bool newline, int stream,
                       std::string_view attributes, std::string_view time);
-/// A line that append_json_line has written, without its final newline; nullopt when it is none.
+// Parses a line that append_json_line() wrote, without its newline. Returns nullopt if it is malformed.
 std::optional<LogLine> parse_json_line(std::string_view line);
 
 }  // namespace panal

@@ -17,10 +17,9 @@ namespace {
 
 constexpr size_t kMaxBatchBytes = 1 << 20;  // a few milliseconds of work
 constexpr size_t kMinBatchBytes = 256 << 10;
-constexpr size_t kMaxPartialLineLag =
-    64 << 10;                                // what an unfinished line may hold up; belongs to what is stored
-constexpr size_t kFreeThreshold = 1 << 20;   // text that is moved, and still there
-constexpr size_t kMaxLineBytes = 256 << 10;  // of JSON: LineJoiner's, with each byte escaped
+constexpr size_t kMaxPartialLineLag = 64 << 10;  // part of the checkpoint format; do not change
+constexpr size_t kFreeThreshold = 1 << 20;       // converted raw data that may stay on disk
+constexpr size_t kMaxLineBytes = 256 << 10;      // LineJoiner's limit with every byte escaped
 
 Result<size_t> size_of(int file) {
   struct stat s{};
@@ -45,9 +44,9 @@ Result<> truncate_file(int file, size_t size) {
 
 struct JsonLog::Batch {
   std::string lines;          // JSON
-  std::string pending_lines;  // as rest()
-  Checkpoint next;            // when all of them are in the file
-  bool reached_end = false;   // of the text
+  std::string pending_lines;  // see JsonLog::pending_lines()
+  Checkpoint next;            // valid once all of `lines` are written
+  bool reached_end = false;   // of the raw file
 };
 
 JsonLog::JsonLog(const std::string& dir, const std::string& id, LogLimits limits, std::string boot_id)
@@ -82,7 +81,7 @@ std::optional<LogSegment> JsonLog::next_to_compress() const {
   return std::nullopt;
 }
 
-// Older files move up to the first number that is free: there is one where a crash has cut a turn short.
+// Shifts the older files up to the first free number. A gap exists only if a crash interrupted a rotation.
 Result<> JsonLog::rotate() {
   const auto files = numbered_files(path_);
   const auto name = [this](uint64_t number, bool compressed) {
@@ -92,7 +91,7 @@ Result<> JsonLog::rotate() {
   uint64_t free_number = 1;
   while (free_number < limit && files.contains(free_number)) ++free_number;
   for (const auto& [number, file] : files) {
-    if (file.compressed) ::unlink(name(number, false).c_str());  // from before it was packed
+    if (file.compressed) ::unlink(name(number, false).c_str());  // left over from the compression
     if (number > limit || number == free_number) ::unlink(file.path.c_str());
   }
   for (; free_number > 1; --free_number) {
@@ -106,7 +105,7 @@ Result<> JsonLog::rotate() {
   return {};
 }
 
-// All of one length, so that it is overwritten as a whole.
+// The checkpoint has a fixed length, so one write replaces it completely.
 Result<> JsonLog::save_checkpoint(const Checkpoint& checkpoint) {
   const Fd file(::open(checkpoint_path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (!file) return fail(sys_error(errno, "open", checkpoint_path_));
@@ -131,13 +130,14 @@ Result<> JsonLog::load_checkpoint(int file) {
   return {};
 }
 
-// The machine itself went down: behind the last line that the JSON file has, or else where it was.
+// After a power loss, resumes after the last complete line of the JSON file, or at the checkpoint if there is
+// none.
 Result<> JsonLog::resume_by_timestamp(int file, Checkpoint checkpoint) {
   TRY(checkpoint.json_size, size_of(file));
   const size_t from = checkpoint.json_size - std::min(checkpoint.json_size, 2 * kMaxLineBytes);
   const std::string end = read_at(file, from, checkpoint.json_size - from);
   const size_t last = end.rfind('\n');
-  if (last == std::string::npos) {  // no line that is whole
+  if (last == std::string::npos) {  // no complete line
     checkpoint.json_size = from;
     TRYV(truncate_file(file, from));
     return save_checkpoint(checkpoint);
@@ -153,7 +153,7 @@ Result<> JsonLog::resume_by_timestamp(int file, Checkpoint checkpoint) {
   for (const auto& segment : log_segments(raw_path_)) {
     TRY(const Fd text, open_segment(segment));
     checkpoint.number = segment.number;
-    const off_t data = ::lseek(text.get(), 0, SEEK_DATA);  // what was freed is not read
+    const off_t data = ::lseek(text.get(), 0, SEEK_DATA);  // skips the freed data
     TRY(checkpoint.offset, size_of(text.get()));
     if (data < 0 && errno == ENXIO) continue;
     checkpoint.offset = static_cast<size_t>(std::max<off_t>(data, 0));
@@ -171,11 +171,11 @@ Result<> JsonLog::resume_by_timestamp(int file, Checkpoint checkpoint) {
   return save_checkpoint(checkpoint);
 }
 
-// What a step has added that was cut short before it noted its place.
+// Accounts for the lines that an interrupted step wrote before it could save its checkpoint.
 Result<> JsonLog::count_unrecorded_lines(int file) {
   TRY(const size_t size, size_of(file));
   Checkpoint checkpoint = *checkpoint_;
-  if (size < checkpoint.json_size) {  // a new file; or somebody has emptied this one
+  if (size < checkpoint.json_size) {  // the file is new or was truncated
     checkpoint.json_size = size;
     return save_checkpoint(checkpoint);
   }
@@ -191,8 +191,7 @@ Result<> JsonLog::count_unrecorded_lines(int file) {
   }
   if (complete_size < size) TRYV(truncate_file(file, complete_size));
   checkpoint.json_size = complete_size;
-  if (checkpoint != *checkpoint_)
-    TRYV(save_checkpoint(checkpoint));  // before a turn, after which nothing could be counted
+  if (checkpoint != *checkpoint_) TRYV(save_checkpoint(checkpoint));  // a rotation would lose the count
   return {};
 }
 
@@ -205,7 +204,7 @@ Result<JsonLog::StepResult> JsonLog::step(const std::string& attributes, bool ex
   TRYV(count_unrecorded_lines(file.get()));
   if (all.size() > 1 && all.back().path == raw_path_) return StepResult::kNumberRawFile;
   auto from = std::ranges::find_if(all, [this](const auto& s) { return s.number >= checkpoint_->number; });
-  if (from == all.end()) from = all.begin();  // somebody has removed conmon's files
+  if (from == all.end()) from = all.begin();  // conmon's files were deleted
   TRY(const Fd text, open_segment(*from));
   TRY(const size_t size, size_of(text.get()));
   if (from->number != checkpoint_->number || size < checkpoint_->offset)
@@ -261,7 +260,7 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
     const Timestamp time = timestamps.to_utc(raw->timestamp);
     if (time.size > 0) joiner.add({raw->stream, time, raw->text, raw->complete}, offset);
   }
-  if (at == 0 && (!out.reached_end || !last)) at = block.size();  // nothing of conmon's
+  if (at == 0 && (!out.reached_end || !last)) at = block.size();  // skips data that conmon did not write
   const size_t reached = checkpoint.offset + at;
   out.next = checkpoint;
   if (last && exited && out.reached_end && joiner.resume_point()) {
@@ -278,7 +277,7 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
   return out;
 }
 
-// False: the file has reached its size, and the rest is for the next one.
+// Returns false if the file is full and the remaining lines belong in the next one.
 Result<bool> JsonLog::write_batch(int file, Batch& batch) {
   size_t fits = batch.lines.size();
   const size_t size = checkpoint_->json_size;
@@ -287,13 +286,13 @@ Result<bool> JsonLog::write_batch(int file, Batch& batch) {
     const size_t room = limit > size ? limit - size : 0;
     const size_t end = room == 0 ? std::string::npos : batch.lines.rfind('\n', room - 1);
     fits = end == std::string::npos ? 0 : end + 1;
-    if (size == 0 && fits == 0) fits = batch.lines.find('\n') + 1;  // longer than a whole file
+    if (size == 0 && fits == 0) fits = batch.lines.find('\n') + 1;  // the line exceeds max-size
   }
   if (auto written = write_all(file, std::string_view(batch.lines).substr(0, fits)); !written) {
     TRY(const size_t now, size_of(file));
     pending_lines_ = batch.lines + batch.pending_lines;
     if (now > size)
-      pending_lines_.erase(0, pending_lines_.rfind('\n', now - size - 1) + 1);  // lines that found room
+      pending_lines_.erase(0, pending_lines_.rfind('\n', now - size - 1) + 1);  // these lines were written
     return std::unexpected(written.error());
   }
   Checkpoint next = batch.next;
@@ -307,7 +306,7 @@ Result<bool> JsonLog::write_batch(int file, Batch& batch) {
   return fits == batch.lines.size();
 }
 
-// Up to the place and not a byte more: conmon may be writing the next one.
+// Frees the raw data exactly up to the checkpoint, because conmon may be writing the next byte.
 void JsonLog::free_raw_data(const LogSegment& from, bool all) {
   if (freed_number_ != from.number) freed_ = 0;
   freed_number_ = from.number;
@@ -320,7 +319,7 @@ void JsonLog::free_raw_data(const LogSegment& from, bool all) {
   freed_ = converted;
 }
 
-// What there is of conmon's text now.
+// Returns the current end of the raw log.
 JsonLog::RawPosition JsonLog::raw_end() const {
   const auto all = log_segments(raw_path_);
   struct stat s{};

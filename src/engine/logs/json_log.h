@@ -1,18 +1,17 @@
-// The log of the driver json-file where other programs look for Docker's, in a container's folder:
+// Maintains the files of the json-file driver in a container's directory, where log shippers expect Docker's:
 //
 // - ID-json.log: the newest lines (json_lines.h)
-// - ID-json.log.1: those before, when max-size was reached; .2 and so on, up to max-file; .1.gz when packed
-// - ID-json.place: how far it has come
+// - ID-json.log.1, .2 and so on: rotated files, up to max-file; .1.gz if compressed
+// - ID-json.place: the checkpoint
 //
-// conmon writes text (log_files.h), without end unless max-size is set, also while no daemon runs. The daemon
-// moves it: a step appends a piece of the text as JSON, notes the place that it has reached, and takes that
-// text from the disk: by a hole in the file that conmon writes, older ones as a whole. Nothing is kept twice
-// but the last megabyte of a container that runs.
+// conmon writes a raw log (log_files.h), even while no daemon runs. Each step appends a batch of it as JSON,
+// saves the checkpoint, and frees the raw data by punching a hole in the active file or deleting an older
+// one. Only the last megabyte of a running container is stored twice.
 //
-// A step depends on nothing but the files and the place, and the same text always gives the same lines. So
-// whatever cuts a step short, a full disk or the daemon's death, the next one begins at the noted place and
-// leaves out as many lines as the JSON file has gained since. Only after the machine itself went down, when
-// each file may have lost its end, their times say where to go on.
+// A step depends only on the files and the checkpoint, and the same raw data always gives the same lines.
+// After a full disk or a crash of the daemon, the next step therefore starts at the checkpoint and skips as
+// many lines as the JSON file has gained since. After a power loss, when every file may have lost its end,
+// the timestamps decide where to resume.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -32,18 +31,18 @@ inline std::string json_log_path(const std::string& dir, const std::string& id) 
 
 class JsonLog {
  public:
-  /// `boot`: names this boot of the machine.
   JsonLog(const std::string& dir, const std::string& id, LogLimits limits, std::string boot_id);
 
   enum class StepResult {
-    kDone,  // all there is has been moved
+    kDone,  // everything has been converted
     kMore,
-    kRotate,         // the file has reached its size: turn()
-    kNumberRawFile,  // conmon's file has no number yet: handle_log_rotation()
+    kRotate,         // the file is full; call rotate()
+    kNumberRawFile,  // conmon's file has no number; call handle_log_rotation()
   };
-  /// Moves some of the text; blocks. `ended`: nothing comes after it, so unfinished lines count, too.
+  // Converts one batch. This function blocks. If the container has `exited`, unfinished lines are written,
+  // too.
   Result<StepResult> step(const std::string& attributes, bool exited);
-  /// Begins a new file; the oldest one goes.
+  // Starts a new JSON file and deletes the oldest.
   Result<> rotate();
 
   /// Renames conmon's files with rename_legacy_log(), and continues with the new names.
@@ -56,25 +55,26 @@ class JsonLog {
   RawPosition raw_end() const;
   bool has_converted(const RawPosition& end) const;
 
-  /// Whether a step has begun before, by this daemon or an earlier one.
+  // Returns whether this daemon or an earlier one has begun the conversion.
   bool has_checkpoint() const { return exists(checkpoint_path_); }
   const std::string& path() const { return path_; }
-  /// As log_segments(): numbers grow with each turn, as long as this daemon lives.
+  // Like log_segments(). A file keeps its number across rotations for as long as this daemon runs.
   std::vector<LogSegment> segments() const;
   std::optional<LogSegment> next_to_compress() const;
-  /// JSON lines that are not in the files: unfinished ones, and what a full disk did not take.
+  // Returns the JSON lines that are not in the files: unfinished ones, and those that did not fit on a full
+  // disk.
   const std::string& pending_lines() const { return pending_lines_; }
 
-  AsyncMutex mutex;  // held around all of the above but segments() and path()
+  AsyncMutex mutex;  // required for all methods except segments() and path()
   size_t followers = 0;
 
  private:
   struct Checkpoint {
-    uint64_t number = 0;      // of conmon's file
-    size_t offset = 0;        // there
-    size_t emitted = 0;       // lines from there on that the JSON file has already
-    size_t json_size = 0;     // of the JSON file then
-    size_t flush_offset = 0;  // unfinished lines before this offset were ended there; 0: nowhere
+    uint64_t number = 0;  // of the raw file
+    size_t offset = 0;    // in the raw file
+    size_t emitted = 0;   // lines after `offset` that are already written
+    size_t json_size = 0;
+    size_t flush_offset = 0;  // unfinished lines were flushed here; 0 if none
     bool operator==(const Checkpoint&) const = default;
   };
   struct Batch;
@@ -94,7 +94,7 @@ class JsonLog {
   uint64_t freed_number_ = 0;
   size_t freed_ = 0;
   std::string pending_lines_;
-  uint64_t rotations_ = 1'000'000;  // more than there may be files
+  uint64_t rotations_ = 1'000'000;  // more than the number of files
 };
 
 }  // namespace panal

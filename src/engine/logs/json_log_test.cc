@@ -23,7 +23,7 @@ using test::ImmediateLoop;
 
 const std::string kTimestamp = "2026-11-20T16:57:59.500000000+01:00";
 
-/// A container's folder with a conmon as far as its log goes, and the daemon that moves the log.
+// A container directory, with a fake conmon that writes the raw log and a JsonLog that converts it.
 struct Fixture {
   std::string dir, attributes;
   LogLimits limits{0, 1, false};
@@ -96,7 +96,7 @@ size_t size_of(const std::string& path) { return exists(path) ? fs::file_size(pa
 
 }  // namespace
 
-TEST_CASE("json-file: a line is as Docker's, whatever the machine's time zone") {
+TEST_CASE("json-file: lines match Docker's in any time zone") {
   TimestampConverter timestamps;
   std::string out;
   const auto put = [&](const char* local) {
@@ -115,7 +115,7 @@ TEST_CASE("json-file: a line is as Docker's, whatever the machine's time zone") 
     CHECK_MESSAGE(timestamps.to_utc(invalid).size == 0, std::string(invalid));
 }
 
-TEST_CASE("json-file: every byte comes back") {
+TEST_CASE("json-file: every byte survives a round trip") {
   std::string all;
   for (int c = 0; c < 256; ++c) all += static_cast<char>(c);
   all += "\xf0\x9f\x90\x9d \xed\xb2\x80 \xe2\x82 \xc0\x80 \xf4\x90\x80\x80 \xef\xbf\xbd";
@@ -137,7 +137,7 @@ TEST_CASE("json-file: every byte comes back") {
     CHECK_MESSAGE(!parse_log_line(invalid), std::string(invalid));
 }
 
-TEST_CASE("json-file: what a program writes in pieces is one line") {
+TEST_CASE("json-file: partial writes are joined into one line") {
   Fixture f;
   f.write("ho");
   f.write("er", 2);
@@ -154,7 +154,7 @@ TEST_CASE("json-file: what a program writes in pieces is one line") {
   CHECK(f.log->pending_lines().empty());
 }
 
-TEST_CASE("json-file: an unfinished line ends with the container, and holds nothing up for ever") {
+TEST_CASE("json-file: an unfinished line is flushed at the exit or when it lags too far") {
   Fixture f;
   f.write("no newline");
   f.convert(true);
@@ -170,7 +170,7 @@ TEST_CASE("json-file: an unfinished line ends with the container, and holds noth
   CHECK((f.read_back(2) == f.written[2]));
 }
 
-TEST_CASE("json-file: turned over at max-size, as Docker names the files") {
+TEST_CASE("json-file: the log rotates at max-size with Docker's file names") {
   Fixture f;
   f.limits = {2000, 3, false};
   f.start_daemon();
@@ -203,7 +203,7 @@ TEST_CASE("json-file: turned over at max-size, as Docker names the files") {
   CHECK(!exists(f.json() + ".1"));
 }
 
-TEST_CASE("json-file: a turn that was cut short loses no file") {
+TEST_CASE("json-file: an interrupted rotation loses no file") {
   Fixture f;
   f.limits = {100, 4, false};
   for (const char* name : {".1", ".2"}) REQUIRE(write_file(f.json() + name, name).has_value());
@@ -217,7 +217,7 @@ TEST_CASE("json-file: a turn that was cut short loses no file") {
   CHECK(read_file(f.json() + ".3").value() == ".2");
 }
 
-TEST_CASE("json-file: the text goes from the disk when it is moved") {
+TEST_CASE("json-file: raw data is freed after conversion") {
   Fixture f;
   const std::string line(1000, 'x');
   for (int i = 0; i < 5000; ++i) f.write(line + "\n");
@@ -233,7 +233,7 @@ TEST_CASE("json-file: the text goes from the disk when it is moved") {
   CHECK((f.read_back(1) == f.written[1]));
 }
 
-TEST_CASE("json-file: somebody empties or removes the file") {
+TEST_CASE("json-file: conversion continues after the file is truncated or deleted") {
   Fixture f;
   f.write("one\n");
   f.convert();
@@ -248,7 +248,7 @@ TEST_CASE("json-file: somebody empties or removes the file") {
   CHECK(f.read_back(1) == "three\n");
 }
 
-TEST_CASE("json-file: what an earlier release has written is moved, too") {
+TEST_CASE("json-file: the raw logs of an earlier release are converted") {
   Fixture f;
   const LogLimits old{1000, 5, false};
   f.conmon.reset();
@@ -257,7 +257,7 @@ TEST_CASE("json-file: what an earlier release has written is moved, too") {
   f.start_run();
   for (int rotate = 0; rotate < 3; ++rotate) {
     for (int i = 0; i < 10; ++i) f.write(std::to_string(rotate) + " " + std::to_string(i) + "\n");
-    const std::string temporary = raw_log_path(f.dir) + ".tmp";  // as conmon turns it over
+    const std::string temporary = raw_log_path(f.dir) + ".tmp";  // rotates as conmon does
     f.conmon = Fd(::open(temporary.c_str(), O_WRONLY | O_TRUNC | O_CREAT | O_CLOEXEC, 0600));
     REQUIRE(::rename(temporary.c_str(), raw_log_path(f.dir).c_str()) == 0);
     if (rotate < 1) handle_log_rotation(raw_log_path(f.dir), old, OnGap::kKeepOlder);
@@ -271,8 +271,8 @@ TEST_CASE("json-file: what an earlier release has written is moved, too") {
   CHECK(f.read_back(1).ends_with("end\nmore\n"));
 }
 
-// A daemon that is killed has appended some of a step's lines, or all, and has noted its place, or not.
-TEST_CASE("json-file: a daemon killed at any moment neither loses nor doubles a byte") {
+// A killed daemon has appended some or all lines of a step, and may or may not have saved its checkpoint.
+TEST_CASE("json-file: a daemon crash neither loses nor duplicates output") {
   for (unsigned seed = 1; seed <= 60; ++seed) {
     std::mt19937 random(seed);
     const auto chance = [&](unsigned percent) { return random() % 100 < percent; };
@@ -292,14 +292,14 @@ TEST_CASE("json-file: a daemon killed at any moment neither loses nor doubles a 
       const auto next = f.step(exited);
       const size_t now = size_of(f.json());
       if (!before.empty() && chance(50)) {
-        // What is noted before the lines are appended: a new file, and where unfinished lines are cut.
+        // A new file and the flush offset are saved in the checkpoint before any lines are appended.
         if (*parse_int(before.substr(63, 20)) > static_cast<int64_t>(size))
           before.replace(63, 20, fmt::format("{:020}", size));
         if (exited && *parse_int(before.substr(84, 20)) == 0)
           before.replace(84, 20, fmt::format("{:020}", text.size()));
         REQUIRE(write_file(f.checkpoint(), before).has_value());
-        const Fd file(
-            ::open(raw_log_path(f.dir).c_str(), O_WRONLY | O_CLOEXEC));  // it goes after the place is noted
+        // raw data is freed only after the checkpoint is saved
+        const Fd file(::open(raw_log_path(f.dir).c_str(), O_WRONLY | O_CLOEXEC));
         REQUIRE(::pwrite(file.get(), text.data(), text.size(), 0) == static_cast<ssize_t>(text.size()));
         if (chance(50)) fs::resize_file(f.json(), size + random() % (now - size + 1));
         f.start_daemon();
@@ -314,7 +314,7 @@ TEST_CASE("json-file: a daemon killed at any moment neither loses nor doubles a 
   }
 }
 
-TEST_CASE("json-file: after a crash of the machine it goes on behind the last line") {
+TEST_CASE("json-file: conversion resumes after the last line after a power loss") {
   for (const size_t lost : {0u, 1u, 50u, 400u}) {
     Fixture f;
     for (int i = 0; i < 20; ++i) f.write(std::to_string(i) + "\n");
@@ -329,13 +329,13 @@ TEST_CASE("json-file: after a crash of the machine it goes on behind the last li
   }
 }
 
-TEST_CASE("a reader that wants lines from a time on begins near them") {
+TEST_CASE("log reader: seek_time starts near the requested time") {
   Fixture f;
   f.ns = 0;
   const std::string line(1000, 'x');
   for (int i = 0; i < 5000; ++i) {
     f.write(line + "\n");
-    f.ns += 9'999'000;  // 50 s in all
+    f.ns += 9'999'000;  // 50 s in total
   }
   f.convert();
   ImmediateLoop loop;
@@ -349,12 +349,13 @@ TEST_CASE("a reader that wants lines from a time on begins near them") {
     return out;
   };
   CHECK(lines_from("2026-11-20T16:57:10Z") == 5000);
-  const size_t recent = lines_from("2026-11-20T16:58:40Z");  // a minute before: the last 10 s
+  // starts a minute earlier, which covers the last 10 s
+  const size_t recent = lines_from("2026-11-20T16:58:40Z");
   CHECK(recent >= 1000);
   CHECK(recent < 2500);
 }
 
-TEST_CASE("json-file: a place in a hole of freed text is no line") {
+TEST_CASE("json-file: freed raw data is skipped after a power loss") {
   Fixture f;
   const std::string line(1000, 'x');
   for (int i = 0; i < 3000; ++i) f.write(line + "\n");

@@ -1,5 +1,5 @@
-// conmon writes down what a program writes as it comes: a line may stand in several pieces, and those of the
-// other stream between them. Here they are joined, as Docker does it before a line goes to its log.
+// conmon records output as it arrives, so a line can be split into chunks with chunks of the other stream
+// between them. LineJoiner reassembles the lines, as Docker does before it logs them.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -10,22 +10,22 @@
 
 namespace panal {
 
-/// `Time`: as the caller has it; a line gets that of its last piece.
+// `Time` is the caller's timestamp type. A line gets the time of its last chunk.
 template <class Time>
 class LineJoiner {
  public:
-  static constexpr size_t kMaxLineBytes = 16 << 10;  // of what is given in one, as Docker's
+  static constexpr size_t kMaxLineBytes = 16 << 10;  // longer lines are split, as in Docker
   struct Line {
     int stream = 1;
     Time time;
-    std::string_view text;  // without its newline
+    std::string_view text;  // without the newline
     bool newline = true;
   };
   using Consumer = std::function<void(const Line&)>;
-  /// `far`: how far behind an unfinished line may be before it is given as it is.
+  // An unfinished line is emitted as it is once it lags behind by more than `max_lag`.
   LineJoiner(size_t max_lag, Consumer consumer) : max_lag_(max_lag), consumer_(std::move(consumer)) {}
 
-  /// `at`: where the piece stands in the log; grows.
+  // `offset` is the position of the chunk in the log, and must increase.
   void add(const Line& chunk, size_t offset) {
     if (resume_point_ && offset - resume_point_->offset > max_lag_) flush();
     auto& partial = partial_[chunk.stream == 2];
@@ -37,14 +37,14 @@ class LineJoiner {
     if (!chunk.newline && partial->text.size() < kMaxLineBytes) return;
     finish(partial, chunk.newline);
   }
-  /// Gives lines that wait for their ends.
+  // Emits the unfinished lines.
   void flush() {
     const bool error_first = partial_[0] && partial_[1] && partial_[1]->offset < partial_[0]->offset;
     for (const size_t index : {size_t{error_first}, size_t{!error_first}})
       if (partial_[index]) finish(partial_[index], false);
   }
-  /// Where to begin again so that the same lines are given: since then some line has always been unfinished,
-  /// and so many were given. Nothing when none is unfinished.
+  // Where to restart in order to get the same lines. Some line has been unfinished ever since `offset`, and
+  // `emitted` lines were emitted since then. Unset if no line is unfinished.
   struct ResumePoint {
     size_t offset = 0, emitted = 0;
   };

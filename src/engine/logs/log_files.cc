@@ -96,7 +96,7 @@ std::map<uint64_t, LogSegment> numbered_files(const std::string& path) {
     const auto n = static_cast<uint64_t>(*number);
     if (!out.contains(n) || compressed)
       out[n] = {n, dir + "/" + name, compressed,
-                false};  // a crash in between leaves both: the packed one is whole
+                false};  // if a crash left both, the compressed one is complete
   }
   return out;
 }
@@ -110,7 +110,7 @@ std::vector<LogSegment> log_segments(const std::string& path) {
       if (const auto s = segment.compressed ? std::nullopt : status_of(segment.path);
           s && inode_of(*s) == inode_of(*active))
         segment.active = is_numbered = true;
-    // Not numbered yet, after turns nobody saw: one number is left out.
+    // After rotations that the daemon missed, the active file has no number yet, and one number is skipped.
     const uint64_t highest = files.empty() ? 0 : files.rbegin()->first;
     if (!is_numbered)
       files[highest == 0 ? 1 : highest + 2] = {highest == 0 ? 1 : highest + 2, path, false, true};
@@ -129,19 +129,19 @@ Result<> prepare_log(const std::string& path, const LogLimits& limits) {
     --number;
     if (all.back().path == path && ::link(path.c_str(), numbered(path, number).c_str()) != 0)
       return fail(sys_error(errno, "link", path));
-    if (active->st_size >= limits.max_size_bytes / 2) ++number;  // conmon counts from its start
+    if (active->st_size >= limits.max_size_bytes / 2) ++number;  // conmon counts bytes from its own start
   }
   const std::string temporary = path + ".new";
   TRYV(link_to(temporary, numbered(path, number)));
   if (::rename(temporary.c_str(), path.c_str()) != 0) return fail(sys_error(errno, "rename", temporary));
   TRYV(link_to(path + ".tmp", numbered(path, number + 1)));
-  prune(path, static_cast<size_t>(limits.max_files) -
-                  (exists(path) ? 0 : 1));  // the file that conmon is about to make counts, too
+  prune(path,
+        static_cast<size_t>(limits.max_files) - (exists(path) ? 0 : 1));  // conmon's next file counts, too
   return {};
 }
 
 void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap on_gap) {
-  // A monitor that an earlier release started may have a limit all the same.
+  // A conmon that an earlier release started may rotate even though there is no limit.
   if (limits.max_size_bytes == 0 && numbered_files(path).empty()) return;
   for (int attempt = 0; attempt < 8; ++attempt) {
     auto all = log_segments(path);
@@ -159,14 +159,15 @@ void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap
         for (const auto& s : all) remove_segment(s);
     }
     const std::string next = numbered(path, active.number + 1);
-    // One that is there is never taken away: conmon may have it open and end itself when it cannot rename it.
-    // A link leads to `next`, as a turn uses it up; a plain file is a turn on its way, of which we are told.
+    // An existing output.tmp is never removed, because conmon may have it open and exits if it cannot rename
+    // it. A symlink already points to `next`, since each rotation consumes it. A plain file is a rotation in
+    // progress, which will be reported.
     if (::symlink(file_name(next).c_str(), (path + ".tmp").c_str()) != 0 && errno != EEXIST)
       log::warn("msg=\"failed to prepare the next log file\" error=\"{}\"",
                 sys_error(errno, "symlink", path + ".tmp").message);
     const auto current = log_segments(path);
     if (!current.empty() && current.back().number == active.number && current.back().path != path)
-      break;  // else it was turned over meanwhile
+      break;  // otherwise conmon has rotated again
   }
   prune(path, static_cast<size_t>(limits.max_files));
 }
@@ -191,7 +192,7 @@ Result<> compress_log(const LogSegment& segment) {
   for (ssize_t n; ok && (n = ::read(in.get(), buffer.data(), buffer.size())) != 0;)
     ok = n > 0 && ::gzwrite(zip, buffer.data(), static_cast<unsigned>(n)) == n;
   ok = ::gzclose(zip) == Z_OK && ok;
-  // Removed meanwhile: it stays so.
+  // A file that was deleted in the meantime must not reappear.
   if (ok)
     ok = exists(segment.path) && ::fsync(out.get()) == 0 &&
          ::rename(part.c_str(), (segment.path + ".gz").c_str()) == 0;

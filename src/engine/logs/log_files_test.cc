@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 using test::ImmediateLoop;
-// conmon as far as its log goes: it writes to what it has open and turns it over by name.
+// Imitates conmon's logging: it writes to its open file and rotates by name.
 struct FakeConmon {
   ImmediateLoop loop;
   std::string dir, path;
@@ -90,7 +90,7 @@ const LogLimits kThreeFiles{1000, 3, false};
 
 }  // namespace
 
-TEST_CASE("log files: each turn leaves the last one in place, the oldest go") {
+TEST_CASE("log files: a rotation keeps the previous file and deletes the oldest") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
@@ -108,7 +108,7 @@ TEST_CASE("log files: each turn leaves the last one in place, the oldest go") {
   CHECK(conmon.tail(99) == FakeConmon::range(5, 10));
 }
 
-TEST_CASE("log files: a turn on its way is left alone, also one that found no link") {
+TEST_CASE("log files: a rotation in progress is not disturbed") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
@@ -117,22 +117,22 @@ TEST_CASE("log files: a turn on its way is left alone, also one that found no li
   conmon.write(2);
   const std::string temporary = conmon.path + ".tmp";
   conmon.fd = Fd(::open(temporary.c_str(), O_WRONLY | O_TRUNC | O_CREAT | O_CLOEXEC,
-                        0600));  // conmon's second turn, halfway
+                        0600));  // the first half of a second rotation
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
-  REQUIRE(::rename(temporary.c_str(), conmon.path.c_str()) == 0);  // conmon ends itself when this fails
+  REQUIRE(::rename(temporary.c_str(), conmon.path.c_str()) == 0);  // conmon exits if this fails
   conmon.write(2);
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kKeepOlder);
   CHECK(conmon.all() == FakeConmon::range(1, 6));
 }
 
-TEST_CASE("log files: one turn while no daemon looks loses nothing") {
+TEST_CASE("log files: one rotation without a daemon loses nothing") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
   conmon.write(2);
   conmon.rotate();
   conmon.write(2);
-  CHECK(conmon.all() == FakeConmon::range(1, 4));  // also before the daemon has done its part
+  CHECK(conmon.all() == FakeConmon::range(1, 4));  // even before the daemon handles the rotation
   handle_log_rotation(conmon.path, kThreeFiles, OnGap::kKeepOlder);
   conmon.rotate();
   conmon.write(1);
@@ -141,7 +141,7 @@ TEST_CASE("log files: one turn while no daemon looks loses nothing") {
   CHECK(conmon.all() == FakeConmon::range(1, 5));
 }
 
-TEST_CASE("log files: many turns while no daemon looks leave the last, and a number is left out") {
+TEST_CASE("log files: many rotations without a daemon keep the last file and skip a number") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
@@ -161,7 +161,7 @@ TEST_CASE("log files: many turns while no daemon looks leave the last, and a num
   CHECK(conmon.all() == std::vector<int>{3, 4, 13, 14, 15});
 }
 
-TEST_CASE("log files: turns faster than a living daemon leave the end without a hole") {
+TEST_CASE("log files: rotations that outpace the daemon leave no gap") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
@@ -174,7 +174,7 @@ TEST_CASE("log files: turns faster than a living daemon leave the end without a 
   CHECK(conmon.all() == FakeConmon::range(13, 14));
 }
 
-TEST_CASE("log files: a follower goes on across turns") {
+TEST_CASE("log files: a follower continues across rotations") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();
@@ -194,7 +194,7 @@ TEST_CASE("log files: a follower goes on across turns") {
   }
   conmon.write(1);
   CHECK(conmon.read_remaining(reader).back() == conmon.written);
-  // Turns it has slept through: it goes on with the oldest that is left.
+  // A reader that has missed rotations continues with the oldest remaining file.
   LogReader lagging(conmon.path);
   REQUIRE(conmon.advance(lagging));
   const int first = std::atoi(lagging.next()->text.c_str());
@@ -204,11 +204,11 @@ TEST_CASE("log files: a follower goes on across turns") {
     handle_log_rotation(conmon.path, kThreeFiles, OnGap::kDropOlder);
   }
   const auto read_remaining = conmon.read_remaining(lagging);
-  CHECK(read_remaining.front() == first + 1);  // of the file it holds
+  CHECK(read_remaining.front() == first + 1);  // from the file that it has open
   CHECK(read_remaining.back() == conmon.written);
 }
 
-TEST_CASE("log files: a restart goes on in the same file, or in the next when that is half full") {
+TEST_CASE("log files: a restart continues in the same file unless it is half full") {
   FakeConmon conmon;
   const LogLimits two{400, 2, false};
   REQUIRE(prepare_log(conmon.path, two).has_value());
@@ -228,8 +228,7 @@ TEST_CASE("log files: a restart goes on in the same file, or in the next when th
   CHECK(conmon.numbers() == "2 3*");
 }
 
-TEST_CASE(
-    "log files: one file is kept when only one is wanted; a plain file of an older daemon is taken over") {
+TEST_CASE("log files: max-file=1 keeps one file, and an older daemon's plain file is adopted") {
   FakeConmon conmon;
   conmon.start();
   conmon.write(3);
@@ -246,7 +245,7 @@ TEST_CASE(
   CHECK(conmon.all() == FakeConmon::range(5, 5));
 }
 
-TEST_CASE("log files: packed ones are read and counted like others") {
+TEST_CASE("log files: compressed files are read and counted like others") {
   FakeConmon conmon;
   const LogLimits compressed{1000, 4, true};
   REQUIRE(prepare_log(conmon.path, compressed).has_value());
@@ -262,12 +261,12 @@ TEST_CASE("log files: packed ones are read and counted like others") {
   CHECK(conmon.numbers() == "2z 3z 4z 5*");
   CHECK(conmon.all() == FakeConmon::range(4, 13));
   CHECK(conmon.tail(5) == FakeConmon::range(9, 13));
-  // A crash between packing and removing leaves both.
+  // A crash between compressing and deleting leaves both files.
   REQUIRE(write_file(conmon.path + ".4", "half").has_value());
   CHECK(conmon.numbers() == "2z 3z 4z 5*");
 }
 
-TEST_CASE("log files: a place that was noted is found again") {
+TEST_CASE("log files: a reader resumes at a saved position") {
   FakeConmon conmon;
   REQUIRE(prepare_log(conmon.path, kThreeFiles).has_value());
   conmon.start();

@@ -1,6 +1,6 @@
-// Log drivers that hand entries to another program: each line of a container's own log is handed on, in
-// order, also those written while no daemon ran. The container never waits for that program; one that is away
-// for longer than the log files last misses entries.
+// Forwards a container's log to a log server, in order and including the lines written while no daemon ran.
+// The container never waits for the server. Entries are lost if the server is unreachable until their file is
+// rotated away.
 #include <deque>
 
 #include "base/fd.h"
@@ -19,10 +19,10 @@ namespace {
 
 using Joiner = LineJoiner<WallTime>;
 
-/// An entry as it is sent.
+// An encoded log entry.
 struct Message {
   std::vector<std::string> packets;
-  std::string expected_ack;  // what the other side says when it has it
+  std::string expected_ack;  // empty if the server sends none
 };
 using Encoder = std::function<Message(const LogEntry&)>;
 
@@ -30,7 +30,7 @@ Encoder gelf_encoder(const Container& c, const std::string& hostname) {
   const GelfOptions options = parse_gelf_options(c.host.log_config.config).value_or(GelfOptions{});
   uint64_t id = std::hash<std::string>()(c.id + std::to_string(::getpid()));
   return [options, fields = gelf_fields(c, hostname), id](const LogEntry& entry) mutable -> Message {
-    if (entry.text.empty()) return {};  // Graylog refuses them
+    if (entry.text.empty()) return {};  // Graylog rejects empty messages
     const std::string record = gelf_record(fields, entry);
     if (!options.udp) return {{record}, {}};
     return {split_gelf_message(compress_gelf(record, options), ++id), {}};
@@ -70,9 +70,9 @@ Encoder make_encoder(const Container& c, const std::string& driver, const std::s
   };
 }
 
-constexpr size_t kMaxPartialLineLag = 1000;  // pieces that an unfinished line may hold up
+constexpr size_t kMaxPartialLineLag = 1000;  // in chunks
 
-/// The way of one container's lines, from its log to the other program.
+// Forwards the log of one container and saves how far it has come.
 class LogForwarder {
  public:
   LogForwarder(Loop& loop, const ContainerLogsDeps& deps, LivePtr live, const std::string& driver,
@@ -99,14 +99,15 @@ class LogForwarder {
     for (const auto& word : fields)
       if (const auto n = parse_int(word); n && *n >= 0) numbers.push_back(static_cast<size_t>(*n));
     if (numbers.size() != fields.size() || numbers.size() < 2 || numbers[0] == 0) {
-      (void)co_await reader_.advance(loop_);  // open, it can be read to its end when the container is removed
+      // an open file stays readable after the container is removed
+      (void)co_await reader_.advance(loop_);
       co_return;
     }
     to_skip_ = numbers.size() > 2 ? numbers[2] : 0;
     co_await reader_.seek(loop_, {numbers[0], numbers[1]});
   }
 
-  /// Sends all there is. `ended`: also a line that has no end.
+  // Sends all available lines. If the container has `exited`, that includes an unfinished line.
   Task<void> send_all(bool exited) {
     size_t unsaved = 0;
     while (!should_stop_()) {
@@ -143,7 +144,8 @@ class LogForwarder {
     while (!positions_.empty() && (!resume_point || positions_.front().first < resume_point->offset))
       positions_.pop_front();
   }
-  // Where a daemon after this one goes on. One that is cut short would send all of the log again.
+  // Saves where the next daemon resumes. The write is atomic, because a truncated checkpoint would cause the
+  // whole log to be sent again.
   void save_checkpoint() {
     if (should_stop_() || live_->removed || live_->record.state.phase == Phase::kRemoving) return;
     const auto resume_point = joiner_.resume_point();
@@ -200,10 +202,10 @@ class LogForwarder {
   const std::function<bool()> should_stop_;
   LogReader reader_;
   std::deque<LogEntry> ready_;
-  size_t to_skip_ = 0;  // entries after the noted place that were sent before
+  size_t to_skip_ = 0;  // entries after the checkpoint that were already sent
   Joiner joiner_;
   size_t chunk_count_ = 0;
-  /// Of pieces that belong to unfinished lines, or follow.
+  // The positions of the chunks since the oldest unfinished line.
   std::deque<std::pair<size_t, LogReader::Position>> positions_;
   std::unique_ptr<LogSink> sink_;
   MonoTime opened_;
@@ -225,8 +227,8 @@ Task<Result<>> ContainerLogs::check_driver(const Container& c) {
                                                         : opened.error().message));
 }
 
-// While the container runs, and after its end until all is handed over; one at a time for each. What a
-// container with --rm said last is still handed over when its files are gone.
+// Runs while the container does, and after its exit until everything is sent. The last output of an --rm
+// container is still sent after its files are deleted.
 Task<void> ContainerLogs::forward(LivePtr live, std::string driver) {
   const auto is_active = [&] { return is_running(live->record.state.phase) && !should_stop(live); };
   std::optional<MonoTime> drain_deadline;

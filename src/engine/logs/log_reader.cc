@@ -49,7 +49,7 @@ Task<bool> LogReader::open(Loop& loop, LogSegment segment, size_t offset) {
   const auto work = [&segment] { return open_segment(segment); };
   auto opened = segment.compressed ? co_await blocking(loop, work) : work();
   struct stat s{};
-  if (!opened || ::fstat(opened->get(), &s) != 0) co_return false;  // removed meanwhile
+  if (!opened || ::fstat(opened->get(), &s) != 0) co_return false;  // deleted in the meantime
   fd_ = std::move(*opened);
   number_ = segment.number;
   inode_ = segment.compressed ? 0 : s.st_ino;
@@ -62,18 +62,18 @@ Task<bool> LogReader::open(Loop& loop, LogSegment segment, size_t offset) {
 Task<bool> LogReader::advance(Loop& loop) {
   struct stat active_file{};
   if (fd_ && inode_ != 0 && ::stat(path_.c_str(), &active_file) == 0 && active_file.st_ino == inode_)
-    co_return false;  // the one being written
+    co_return false;  // it is still the active file
   for (int attempt = 0; attempt < 4; ++attempt) {
     const auto all = list_segments_();
     const auto after = std::ranges::find_if(all, [&](const LogSegment& s) {
       if (!fd_ || s.number > number_) return true;
-      // The number was a guess, and the file that has it now is another.
+      // The number was provisional, and now belongs to another file.
       struct stat now{};
       return s.number == number_ && s.active && inode_ != 0 && ::stat(s.path.c_str(), &now) == 0 &&
              now.st_ino != inode_;
     });
     if (after == all.end()) co_return false;
-    if (fill()) co_return true;  // what was written before the turn
+    if (fill()) co_return true;  // data written just before the rotation
     if (co_await open(loop, *after, 0)) co_return true;
   }
   co_return false;
@@ -82,7 +82,7 @@ Task<bool> LogReader::advance(Loop& loop) {
 Task<void> LogReader::seek(Loop& loop, Position position) {
   for (const auto& s : list_segments_())
     if (s.number == position.number && co_await open(loop, s, position.offset)) co_return;
-  // That file is gone: what comes after it, or all there is.
+  // That file was deleted, so reading continues with the next one, or else from the beginning.
   number_ = position.number;
   for (const auto& s : list_segments_())
     if (s.number > position.number && co_await open(loop, s, 0)) co_return;
@@ -94,16 +94,17 @@ Task<Result<>> LogReader::seek_tail(Loop& loop, size_t lines, Filter filter) {
   const auto all = list_segments_();
   for (size_t i = all.size(); i-- > 0 && !scan.done();) {
     if (!co_await open(loop, all[i], 0)) break;
-    const auto work = [&scan, fd = fd_.get()] { return scan.scan(fd); };  // all of it, where few lines fit
+    // reads the whole file if few lines match
+    const auto work = [&scan, fd = fd_.get()] { return scan.scan(fd); };
     CO_TRY(offset_, co_await blocking(loop, work, Lane::kLong));
   }
   co_return Result<>{};
 }
 
-// Lines are in order of time, but for steps of the machine's clock: smaller ones than this do not matter.
+// Lines are ordered by time unless the clock was set back. The search tolerates steps up to this size.
 static constexpr Duration kClockStep = 60s;
 
-// The begin of a line before all that are younger than `time`, by halves.
+// Finds the start of a line that precedes all lines from `time` on, by binary search.
 static size_t find_time(int fd, WallTime time) {
   constexpr size_t kPrecisionBytes = 1 << 20, kBlockBytes = 256 << 10;
   size_t low = 0, high = static_cast<size_t>(std::max<off_t>(::lseek(fd, 0, SEEK_END), 0));
@@ -137,7 +138,7 @@ Task<void> LogReader::seek_time(Loop& loop, WallTime time) {
   }
 }
 
-// Backwards in blocks: starts of lines, newest first, until enough whole lines are found.
+// Reads blocks backwards and visits the line starts, newest first, until enough lines are found.
 Result<size_t> TailScan::scan(int fd) {
   const off_t size = ::lseek(fd, 0, SEEK_END);
   const bool newest = std::exchange(newest_, false);
@@ -146,16 +147,17 @@ Result<size_t> TailScan::scan(int fd) {
     return static_cast<size_t>(size);
   }
   off_t block_end = size;
-  std::string rest;    // from block_end on, up to the first known line start
-  off_t start = size;  // where the wanted lines begin
+  std::string rest;    // from `block_end` to the first known line start
+  off_t start = size;  // of the lines found so far
   while (block_end > 0) {
     const off_t from = block_end > 65536 ? block_end - 65536 : 0;
     std::string block(static_cast<size_t>(block_end - from), '\0');
     if (::pread(fd, block.data(), block.size(), from) < 0) return fail(sys_error(errno, "read", "log"));
     block += rest;
     size_t line_end = block.size();
+    // the last line is incomplete
     if (newest && block_end == size && !block.empty() && block.back() != '\n')
-      line_end = block.rfind('\n') == std::string::npos ? 0 : block.rfind('\n') + 1;  // not whole yet
+      line_end = block.rfind('\n') == std::string::npos ? 0 : block.rfind('\n') + 1;
     while (line_end > 0) {
       const size_t newline = line_end >= 2 ? block.rfind('\n', line_end - 2) : std::string::npos;
       if (newline == std::string::npos && from > 0) break;

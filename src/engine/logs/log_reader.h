@@ -1,5 +1,6 @@
-// Reads containers' logs across their files: those of conmon (log_files.h; CRI format:
-// "2026-11-20T16:57:59.123456789+00:00 stdout F text") and Docker's (json_log.h).
+// Reads a container's log across its rotated files. It understands conmon's raw files (log_files.h), which
+// have the CRI format "2026-11-20T16:57:59.123456789+00:00 stdout F text", and Docker's JSON files
+// (json_log.h).
 #pragma once
 #include <sys/types.h>
 
@@ -18,21 +19,20 @@ namespace panal {
 
 struct LogLine {
   WallTime time;
-  int stream = 1;    // 1 stdout, 2 stderr
-  std::string text;  // with its newline, when the program wrote one
+  int stream = 1;    // 1 is stdout, 2 is stderr
+  std::string text;  // with the newline, if the process wrote one
 };
 
-/// One line of either file without its final newline; nullopt when it is not one.
+// Parses a line of either format, without its newline. Returns nullopt if it is malformed.
 std::optional<LogLine> parse_log_line(std::string_view line);
 
-/// Where the last `lines` lines that pass `keep` begin, looked for from the newest file backwards. Partial
-/// lines count as one.
+// Finds the start of the last `lines` lines that pass `filter`, searching backwards from the newest file. The
+// chunks of one line count once.
 class TailScan {
  public:
   TailScan(size_t lines, std::function<bool(const LogLine&)> filter)
       : lines_(lines), filter_(std::move(filter)) {}
-  /// Looks through one file, which is older than those before; the offset where the wanted lines begin as far
-  /// as is known now.
+  // Scans the next older file. Returns the offset in it at which the lines found so far begin.
   Result<size_t> scan(int fd);
   bool done() const { return done_; }
 
@@ -40,30 +40,29 @@ class TailScan {
   size_t lines_, found_ = 0;
   std::function<bool(const LogLine&)> filter_;
   bool in_line_ = false, done_ = false,
-       newest_ = true;  // inside: the line after the current one was found; partial ones belong together
+       newest_ = true;  // `in_line_`: a later chunk was found, which a partial chunk belongs to
 };
 
-/// Reads a log line by line from its oldest file on, or from the tail, to the end for now; keeps its place
-/// when the log is turned over.
+// Reads a log line by line, from its oldest file or from a chosen start. It keeps its position when the log
+// rotates.
 class LogReader {
  public:
   using Filter = std::function<bool(const LogLine&)>;
   using ListSegments = std::function<std::vector<LogSegment>()>;
   explicit LogReader(std::string path) : LogReader(path, [path] { return log_segments(path); }) {}
-  /// `path`: the file being written; `list`: all, oldest first, with numbers that stay theirs.
+  // `path` is the active file. `list_segments` returns all files, oldest first, with stable numbers.
   LogReader(std::string path, ListSegments list_segments)
       : path_(std::move(path)), list_segments_(std::move(list_segments)) {}
-  /// Before the first next().
+  // Skips to the last `lines` lines. Call it before the first next().
   Task<Result<>> seek_tail(Loop& loop, size_t lines, Filter filter);
-  /// Before the first next(): somewhere before the first line of that time, and not far from it in a long
-  /// log.
+  // Skips to a point shortly before the first line of that time. Call it before the first next().
   Task<void> seek_time(Loop& loop, WallTime time);
-  /// The next complete line of the file that is open, or nullopt at its end for now.
+  // Returns the next complete line of the open file, or nullopt at its current end.
   std::optional<LogLine> next();
-  /// After next() found no more: opens the file that comes after. False: there is none yet.
+  // Opens the following file after next() has reached the end. Returns false if there is none yet.
   Task<bool> advance(Loop& loop);
 
-  /// A place to come back to: in the file with this number, the next line begins here.
+  // The file number and offset at which the next line begins.
   struct Position {
     uint64_t number = 0;
     size_t offset = 0;

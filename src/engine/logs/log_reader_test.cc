@@ -59,7 +59,7 @@ struct LogFile {
 
 }  // namespace
 
-TEST_CASE("one line of conmon's") {
+TEST_CASE("log reader: a raw line is parsed") {
   const auto l = parse_log_line("2026-11-20T16:57:59.5+01:00 stderr F hello  world ");
   REQUIRE(l.has_value());
   CHECK(rfc3339(l->time) == "2026-11-20T15:57:59.5Z");
@@ -73,7 +73,7 @@ TEST_CASE("one line of conmon's") {
     CHECK_MESSAGE(!parse_log_line(text), std::string(text));
 }
 
-TEST_CASE("a reader gives whole lines of a growing file") {
+TEST_CASE("log reader: only complete lines of a growing file are returned") {
   LogFile f;
   LogReader r(f.path);
   CHECK(!r.next());
@@ -91,7 +91,7 @@ TEST_CASE("a reader gives whole lines of a growing file") {
   CHECK(!wait_for(none.advance(now_loop)));
 }
 
-TEST_CASE("lines longer than a block are whole") {
+TEST_CASE("log reader: lines longer than a block are not split") {
   LogFile f;
   f.line(std::string(200'000, 'x'));
   f.line("end");
@@ -120,7 +120,7 @@ TEST_CASE("the tail counts lines, with partial ones joined") {
   CHECK(f.tail(2) == "3\n4 unfinished");
 }
 
-TEST_CASE("the tail counts what is kept only") {
+TEST_CASE("the tail counts only lines that pass the filter") {
   LogFile f;
   for (int i = 0; i < 6; ++i) f.line(std::to_string(i), i % 2 ? "stderr" : "stdout");
   const auto out = [](const LogLine& l) { return l.stream == 1; };
@@ -139,7 +139,7 @@ TEST_CASE("an interleaved stream does not break a partial line") {
   CHECK(f.tail(2, out) == "a1err\na2\nz\n");
 }
 
-TEST_CASE("tails across many blocks, each length") {
+TEST_CASE("the tail spans many blocks") {
   LogFile f;
   std::string text;
   std::vector<std::string> lines;
@@ -156,7 +156,7 @@ TEST_CASE("tails across many blocks, each length") {
   }
 }
 
-TEST_CASE("a tail of a file whose last line is not whole yet") {
+TEST_CASE("the tail ignores an incomplete last line") {
   LogFile f;
   f.line("1");
   f.line("2");

@@ -12,15 +12,15 @@
 
 namespace panal {
 
-// The folder leaves its place before the row goes: whoever makes the name anew after a crash in between finds
-// nothing old in it.
-static constexpr const char* kRemovalPrefix = ".removed-";  // NAME:N; the name may be given again meanwhile
+// A removal renames the directory before it deletes the record, so that a volume of the same name never finds
+// old data after a crash.
+static constexpr const char* kRemovalPrefix =
+    ".removed-";  // followed by NAME:N, since the name can be reused
 
 static std::string volume_option(const Volume& volume, const char* key) {
   const auto it = volume.options.find(key);
   return it == volume.options.end() ? "" : it->second;
 }
-/// Else it is just a folder.
 static bool needs_mount(const Volume& volume) { return volume.options.contains("device"); }
 
 static std::string volume_name_of_removal(const std::string& dir_name) {
@@ -47,14 +47,14 @@ Result<> Volumes::load() {
   for (const auto& [name, json] : rows) {
     if (auto row = decode_json<Volume>(json))
       volumes_[name] = std::move(*row);
-    else  // must not take the others along; what is in it stays
+    else  // the other volumes still load, and the data stays
       log::error("msg=\"ignoring a volume whose stored record cannot be read\" volume={} error=\"{}\"", name,
                  row.error().message);
   }
   std::set<std::string> being_removed;
   for (const auto& name : list_dir(dir_))
     if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
-  // A crash of the machine may have kept a row and not its folder, in which then nothing was that lasts.
+  // A power loss may have kept the record but not its directory, which then held nothing durable.
   for (const auto& [name, volume] : volumes_)
     if (!being_removed.contains(name) && list_dir(dir_ + "/" + name).empty())
       if (auto created = create_directory(volume); !created)
@@ -63,15 +63,14 @@ Result<> Volumes::load() {
   return {};
 }
 
-// What a crash in the middle of a creation or a removal left: never anything that holds data of a volume that
-// is known.
+// This never deletes data of a known volume.
 Task<void> Volumes::remove_orphans() {
   std::vector<std::string> being_removed, half_removed;
   for (const auto& name :
-       list_dir(dir_)) {  // all of this before the first wait: from then on volumes are made
+       list_dir(dir_)) {  // completes before the first suspension, after which volumes can be created
     if (!name.starts_with(kRemovalPrefix)) {
       if (volumes_.contains(name)) continue;
-      ::rmdir((dir_ + "/" + name + "/_data").c_str());  // only when nothing is in it
+      ::rmdir((dir_ + "/" + name + "/_data").c_str());  // fails unless it is empty
       ::rmdir((dir_ + "/" + name).c_str());
       continue;
     }
@@ -108,7 +107,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   if (name.empty()) {
     name = entropy_.hex_id();
     volume.anonymous = true;
-    // A daemon that was killed in a creation or in `rm -v` knows by it which volumes nobody wants.
+    // After a crash during a creation or `rm -v`, the next daemon uses this to find orphaned volumes.
     volume.owner_container = std::move(container_id);
     labels["com.docker.volume.anonymous"] = "";
   }
@@ -197,7 +196,7 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
     if (force) co_return Result<>{};
     co_return fail(Code::kNotFound, "get " + name + ": no such volume");
   }
-  CO_TRYV(co_await unmount(name));  // else what is mounted there would be removed
+  CO_TRYV(co_await unmount(name));  // or the mounted data would be deleted
   if (const auto it = volumes_.find(name); it != volumes_.end() && it->second.options.contains("size"))
     (void)set_quota_(it->second.mountpoint, 0);
   std::string dir;
@@ -209,7 +208,7 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
     ::rename(dir.c_str(), (dir_ + "/" + name).c_str());
     co_return erased;
   }
-  if (volumes_.erase(name) == 0) co_return Result<>{};  // by another removal meanwhile
+  if (volumes_.erase(name) == 0) co_return Result<>{};  // a concurrent removal was faster
   auto work = [dir] { return remove_tree(dir); };
   auto removed = co_await blocking(loop_, work, Lane::kLong);
   events_.publish("volume", "destroy", name, {{"driver", "local"}});

@@ -1,4 +1,5 @@
-// The node's volumes (driver "local"): folders below the data root.
+// Owns the node's volumes, which all use the "local" driver and are directories below the data root. A crash
+// during a creation or removal never exposes old data under a new volume. The class runs on the event loop.
 #pragma once
 #include <map>
 #include <set>
@@ -26,27 +27,27 @@ class Volumes {
         ids_(std::move(ids)),
         set_quota_(std::move(set_quota)) {}
   Result<> load();
-  /// After load(): clears away what a crash left half made or half removed.
+  // Removes what an interrupted creation or removal left behind. Call it after load().
   Task<void> remove_orphans();
 
   const std::map<std::string, Volume>& all() const { return volumes_; }
   Result<const Volume*> find(const std::string& name) const;
-  /// An existing volume of that name is returned as it is. An empty name makes an anonymous one, for the
-  /// container `made_for`.
+  // Returns the volume of that name, and creates it if necessary. An empty name creates an anonymous volume
+  // for `container_id`.
   Task<Result<const Volume*>> ensure(std::string name, std::string driver,
                                      std::map<std::string, std::string> labels,
                                      std::map<std::string, std::string> options, bool& created,
                                      std::string container_id = {});
   Task<Result<>> remove(std::string name, bool force);
-  /// Which volumes there are lasts beyond a crash of the machine from now on.
+  // Waits until the set of volumes would survive a power loss.
   Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }
-  /// An anonymous volume outlives its container.
+  // Lets an anonymous volume outlive its container.
   Task<void> detach_from_container(std::string name);
-  /// A volume with options of the driver (type, device, o) is mounted while containers use it; others are
-  /// just folders.
+  // A volume with the options type, device and o is mounted while containers use it. For other volumes these
+  // do nothing.
   Task<Result<>> mount(std::string name);
   Task<Result<>> unmount(std::string name);
-  /// A running container was found that has it mounted.
+  // Records that a running container was found with this volume mounted.
   void adopt_mount(const std::string& name) { mounted_.insert(name); }
 
  private:
@@ -58,14 +59,14 @@ class Volumes {
   Events& events_;
   LayerStore& layers_;
   std::string dir_;
-  IdMap ids_;  // whose root owns new volumes
+  IdMap ids_;  // the mapped root owns new volumes
   SetDirectoryQuota set_quota_;
   std::map<std::string, Volume> volumes_;
   std::set<std::string> mounted_;
   AsyncMutex mounting_;
 };
 
-/// What the local driver takes as options, with Docker's words.
+// Validates the options of the local driver, with Docker's error messages.
 Result<> check_volume_options(const std::map<std::string, std::string>& options);
 
 }  // namespace panal

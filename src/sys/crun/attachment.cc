@@ -33,7 +33,7 @@ Task<Result<AttachStream::Chunk>> ConmonAttachment::read() {
     if (n == 1) continue;
     if (n > 1)
       co_return Chunk{packet[0] == 3 ? 2 : 1, std::string(packet.data() + 1, static_cast<size_t>(n - 1))};
-    // A reset can overtake queued output: keep reading until the real end.
+    // A reset can overtake queued output, so reading continues until the real end.
     if (errno == EINTR || errno == ECONNRESET) continue;
     if (errno != EAGAIN) co_return fail(sys_error(errno, "attach"));
     const auto ready = co_await fd_.readable();
@@ -45,7 +45,8 @@ Task<Result<>> ConmonAttachment::write(std::string_view data) {
   if (!want_stdin_) co_return Result<>{};
   while (!data.empty()) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "attach: closed");
-    const size_t length = std::min<size_t>(data.size(), 16384);  // conmon cuts packets above 32768 silently
+    // conmon silently truncates packets above 32768
+    const size_t length = std::min<size_t>(data.size(), 16384);
     const ssize_t n = ::send(fd_.get(), data.data(), length, MSG_NOSIGNAL);
     if (n > 0) {
       data.remove_prefix(static_cast<size_t>(n));
@@ -90,13 +91,13 @@ Result<ConmonResponse> parse_conmon_line(const std::string& line) {
   return response;
 }
 
-// docker's CLI derives exit codes 126 and 127 of `docker run` from these words in the daemon's answer.
+// The Docker CLI derives the exit codes 126 and 127 of `docker run` from the text of this error.
 Error runtime_error(std::string message, const std::string& program) {
   const std::string text(trim(message));
   const std::string prefix =
       "failed to create task for container: failed to create shim task: OCI runtime create failed: ";
   const auto mentions = [&text](std::string_view phrase) { return text.find(phrase) != std::string::npos; };
-  // What crun 1.8 says of the program itself; Docker's words are runc's.
+  // These are the messages of crun 1.8 about the executable, mapped to runc's.
   std::string reason;
   if (mentions("not found in $PATH"))
     reason = program.find('/') == std::string::npos ? "executable file not found in $PATH"
@@ -107,11 +108,11 @@ Error runtime_error(std::string message, const std::string& program) {
     reason = "stat " + program + ": not a directory";
   else if (mentions("open executable: Operation not permitted") ||
            mentions("open executable: Is a directory"))
-    reason = "is a directory";  // not a plain file
+    reason = "is a directory";  // or another kind of non-regular file
   else if (mentions("open executable: Permission denied"))
     reason = "permission denied";
   if (!reason.empty()) return {Code::kInvalid, prefix + "exec: \"" + program + "\": " + reason + ": unknown"};
-  // "exec container process `/x`: Exec format error" and the like.
+  // Other messages quote a path, as in "exec container process `/x`: Exec format error".
   const size_t open = text.find('`'), close = text.find('`', open + 1);
   const std::string name =
       open != std::string::npos && close != std::string::npos ? text.substr(open + 1, close - open - 1) : "";

@@ -1,4 +1,5 @@
-// Internal to sys/crun: the attach socket of a conmon.
+// Communicates with a conmon through its attach socket, its control FIFO and its sync pipe. Internal to
+// sys/crun.
 #pragma once
 #include "io/runtime.h"
 #include "sys/loop/async_fd.h"
@@ -19,17 +20,17 @@ class ConmonAttachment final : public AttachStream {
   bool want_stdin_;
 };
 
-/// To a conmon's attach socket. One that takes nobody is waited for, some seconds.
+// Connects to an attach socket, retrying for five seconds while its backlog is full.
 Task<Result<Fd>> connect_attach(AsioLoop& loop, std::string path);
 
-/// Of the terminal of a container or exec, by its monitor's folder.
+// Resizes the terminal of the container or exec whose conmon works in `dir`.
 void resize_terminal(const std::string& dir, int rows, int columns);
 
 /// Reads newline-terminated JSON lines from a conmon pipe.
 class LineReader {
  public:
   LineReader(AsioLoop& loop, Fd fd) : stream_(loop, std::move(fd)) {}
-  /// Next line without its newline; an empty string at the end.
+  // Returns the next line without its newline, or an empty string at the end.
   Task<Result<std::string>> read_line();
   void close() { stream_.close(); }
 
@@ -43,8 +44,8 @@ struct ConmonResponse {
   std::string message;
 };
 Result<ConmonResponse> parse_conmon_line(const std::string& line);
-/// What a user should read of crun's stderr, as Docker words it around runc's. `program`: the word that was
-/// to be run.
+// Translates crun's error output to the message that Docker gives for runc's. `program` is the executable
+// that was to run.
 Error runtime_error(std::string message, const std::string& program);
 
 }  // namespace panal

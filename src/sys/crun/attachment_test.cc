@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("what crun says of a program becomes Docker's words") {
+TEST_CASE("crun's errors are translated to Docker's messages") {
   const auto translated = [](const char* crun, const char* program) {
     const std::string text = runtime_error(crun, program).message;
     return text.substr(text.find("OCI runtime create failed: ") + 27);

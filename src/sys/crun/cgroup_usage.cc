@@ -17,7 +17,7 @@ constexpr const char* kCgroupRoot = "/sys/fs/cgroup";
 std::string read_text(const std::string& path) { return read_file(path, 1 << 20).value_or(""); }
 uint64_t read_number(const std::string& path) {
   return std::strtoull(read_text(path).c_str(), nullptr, 10);
-}  // "max" is 0
+}  // "max" is read as 0
 
 std::map<std::string, uint64_t> read_counters(const std::string& path) {
   std::map<std::string, uint64_t> out;
@@ -32,7 +32,7 @@ uint64_t counter(const std::map<std::string, uint64_t>& all, const char* name) {
   return it == all.end() ? 0 : it->second;
 }
 
-// v1: "8:0 Read 4096"
+// In cgroup v1, a line is "8:0 Read 4096".
 std::vector<BlkioCounter> device_counts(const std::string& dir, const char* kind) {
   for (const char* file : {"/blkio.bfq.", "/blkio.throttle.", "/blkio."}) {
     std::vector<BlkioCounter> out;
@@ -51,7 +51,7 @@ std::vector<BlkioCounter> device_counts(const std::string& dir, const char* kind
   return {};
 }
 
-// v2: "8:0 rbytes=4096 wbytes=0 rios=1 wios=0"
+// In cgroup v2, a line is "8:0 rbytes=4096 wbytes=0 rios=1 wios=0".
 void read_io_stat(const std::string& path, CgroupStats& usage) {
   for (const auto& line : split(read_text(path), '\n')) {
     const auto fields = split(line, ' ');

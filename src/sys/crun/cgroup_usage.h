@@ -1,4 +1,4 @@
-// What the kernel's control groups count of a container.
+// Reads a container's resource usage from its cgroup, in version 1 or 2.
 #pragma once
 #include <string>
 
@@ -6,12 +6,12 @@
 
 namespace panal {
 
-/// Reads the group `cgroup` ("/panal/ID") below `root`: v1 hierarchies in folders of their names, or the
-/// unified one. False: there is none.
+// Reads `cgroup` ("/panal/ID") below `root`, which holds either the v1 hierarchies or the unified one.
+// Returns false if the cgroup does not exist.
 bool read_cgroup(const std::string& root, const std::string& cgroup, CgroupStats& usage);
-/// The unified hierarchy's line of a /proc/PID/cgroup: "/panal/ID"; "" when there is none.
+// Returns the path in the unified hierarchy from the content of /proc/PID/cgroup, or an empty string.
 std::string unified_cgroup(const std::string& table);
-/// How many processes a memory.events says were killed for want of memory.
+// Returns the number of OOM kills in a memory.events file.
 uint64_t oom_kill_count(const std::string& path);
 
 }  // namespace panal

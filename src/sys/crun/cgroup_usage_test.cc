@@ -25,7 +25,7 @@ struct FakeCgroupTree {
 
 }  // namespace
 
-TEST_CASE("kills for want of memory in a unified group") {
+TEST_CASE("OOM kills are read from a unified cgroup") {
   const FakeCgroupTree t;
   t.put("/events", "low 0\nhigh 0\nmax 35\noom 2\noom_kill 1\noom_group_kill 0\n");
   CHECK(oom_kill_count(t.root + "/events") == 1);

@@ -11,10 +11,9 @@
 
 namespace panal {
 
-// A process is moved into a group only after every processor has gone through the kernel's scheduler
-// (cgroup_threadgroup_rwsem, an RCU grace period): a third of a container's start. The kernel stays prepared
-// for about as long again, so this process moves to where it is already, while the runtime is still being
-// loaded.
+// Moving a process into a cgroup waits for an RCU grace period (cgroup_threadgroup_rwsem), which takes a
+// third of a container's start. Further moves are fast for about as long again, so the daemon moves itself
+// into its current cgroup while the runtime is still loading.
 void prepare_cgroup_migration() {
   for (const auto& line : split(read_file("/proc/self/cgroup", 65536).value_or(""), '\n')) {
     const auto fields = split(line, ':');  // 4:memory:/path, 1:name=systemd:/path, 0::/path
@@ -35,7 +34,7 @@ Result<> remove_limits(const std::string& cgroup, bool pids, bool cpu_quota, con
   return {};
 }
 
-// v1's file, where 0 lifts; v2's file and key.
+// The file in v1, where 0 removes a limit, and the file and value in v2.
 struct DeviceFiles {
   const char *v1, *v2, *unlimited;
 };
@@ -96,7 +95,7 @@ void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_r
   for (const auto& name : list_dir(cgroup_root)) (void)remove_dir(cgroup_root + "/" + name + cgroup);
 }
 
-// The status goes last: cut short by the daemon's death, the next one goes on with it.
+// The status file is deleted last, so that the next daemon can finish an interrupted removal.
 static bool remove_state(const std::string& state) {
   for (const auto& name : list_dir(state))
     if (name != "status" && !remove_tree(state + "/" + name)) return false;
@@ -105,7 +104,7 @@ static bool remove_state(const std::string& state) {
 }
 
 bool remove_exited_container(const std::string& state, const std::string& cgroup_root) {
-  if (list_dir(state).empty()) return ::rmdir(state.c_str()) == 0;  // cut short after that
+  if (list_dir(state).empty()) return ::rmdir(state.c_str()) == 0;  // only the directory was left
   const auto text = read_file(state + "/status", 65536);
   const auto json = text ? parse_json(*text) : fail(Code::kNotFound, "");
   const auto* status = json ? json->if_object() : nullptr;
@@ -115,7 +114,7 @@ bool remove_exited_container(const std::string& state, const std::string& cgroup
   if (!group || !by_systemd || !pid || !started || *by_systemd != Json(false) || !pid->is_int64() ||
       !started->is_int64())
     return false;
-  if (const auto* bundle = status->if_contains("bundle"))  // hooks of its end are the runtime's to run
+  if (const auto* bundle = status->if_contains("bundle"))  // only the runtime can run poststop hooks
     if (const auto config = read_file(str(*bundle) + "/config.json");
         config && config->contains("\"poststop\":["))
       return false;
@@ -123,7 +122,7 @@ bool remove_exited_container(const std::string& state, const std::string& cgroup
   if (path.size() < 2 || path[0] != '/' || path.find("/..") != std::string::npos ||
       is_alive(pid->get_int64(), started->get_int64()))
     return false;
-  if (!remove_dir(cgroup_root + path)) return false;  // the kernel keeps a group in which something lives
+  if (!remove_dir(cgroup_root + path)) return false;  // the kernel keeps a cgroup that has processes
   for (const auto& name : list_dir(cgroup_root))
     if (!remove_dir(cgroup_root + "/" + name + path)) return false;
   return remove_state(state);

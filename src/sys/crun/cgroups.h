@@ -1,4 +1,4 @@
-// Internal to sys/crun: what the daemon does itself with control groups, in the runtime's stead.
+// The cgroup operations that the daemon performs itself instead of running crun. Internal to sys/crun.
 #pragma once
 #include <string>
 
@@ -7,26 +7,26 @@
 
 namespace panal {
 
-/// Blocks for some 10 ms, so that whoever starts a container meanwhile does not.
+// Blocks for about 10 ms, so that a container that starts meanwhile does not have to.
 void prepare_cgroup_migration();
 
-/// Takes a limit of the group `cgroup` ("/panal/ID") away altogether. `groups`: v1 hierarchies in folders of
-/// their names, or the unified one.
+// Removes limits from `cgroup` ("/panal/ID"). `cgroup_root` holds either the v1 hierarchies or the unified
+// one.
 Result<> remove_limits(const std::string& cgroup, bool pids, bool cpu_quota,
                        const std::string& cgroup_root = "/sys/fs/cgroup");
 
 Result<> remove_device_limits(const std::string& cgroup, const std::vector<DeviceLimit>& limits,
                               const std::string& cgroup_root = "/sys/fs/cgroup");
 
-/// Whether the group `cgroup` is frozen, or is being frozen.
+// Returns whether the cgroup is frozen or freezing.
 bool is_cgroup_frozen(const std::string& cgroup, const std::string& cgroup_root = "/sys/fs/cgroup");
 
-/// Removes the group `cgroup` from all hierarchies where nothing lives in it.
+// Removes `cgroup` from every hierarchy in which it is empty.
 void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_root = "/sys/fs/cgroup");
 
-/// What `crun delete` does for a container whose processes have all ended. `state`: the folder that crun
-/// keeps of it. False: something of it lives, or another runtime wrote that folder; then what is left is the
-/// runtime's to remove.
+// Does what `crun delete` does for a container whose processes have all exited. `state` is crun's state
+// directory for it. Returns false if a process remains or another runtime wrote the state; the runtime must
+// then remove the rest.
 bool remove_exited_container(const std::string& state, const std::string& cgroup_root = "/sys/fs/cgroup");
 
 }  // namespace panal

@@ -27,7 +27,7 @@ struct Fixture {
 
 }  // namespace
 
-TEST_CASE("what crun keeps of an ended container is removed without crun") {
+TEST_CASE("the state of an exited container is removed without running crun") {
   Fixture f;
   f.status(
       R"({"pid": 4194305, "process-start-time": 12, "cgroup-path": "/panal/abc", "systemd-cgroup": false})");
@@ -38,7 +38,7 @@ TEST_CASE("what crun keeps of an ended container is removed without crun") {
   CHECK(exists(f.cgroup_root + "/pids/panal/other"));
 }
 
-TEST_CASE("a removal that was cut short goes on") {
+TEST_CASE("an interrupted removal is completed") {
   Fixture f;
   f.status(
       R"({"pid": 4194305, "process-start-time": 12, "cgroup-path": "/panal/abc", "systemd-cgroup": false})");
@@ -51,13 +51,13 @@ TEST_CASE("a removal that was cut short goes on") {
   CHECK(!exists(f.state));
 }
 
-TEST_CASE("what is not crun's, or not certainly ended, is left to the runtime") {
+TEST_CASE("unknown state and live containers are left to the runtime") {
   Fixture f;
   const auto is_kept = [&] {
     return !remove_exited_container(f.state, f.cgroup_root) && exists(f.state + "/seccomp.bpf") &&
            exists(f.cgroup_root + "/pids/panal/abc");
   };
-  CHECK(is_kept());  // runc has no such file
+  CHECK(is_kept());  // runc has no status file
   for (const char* text :
        {"", "[]", "{}",
         R"({"pid": 4194305, "process-start-time": 12, "cgroup-path": "/panal/abc", "systemd-cgroup": true})",
@@ -80,7 +80,7 @@ TEST_CASE("what is not crun's, or not certainly ended, is left to the runtime") 
   CHECK(is_kept());
 }
 
-TEST_CASE("groups of a container that was not made go where nothing lives in them") {
+TEST_CASE("the empty cgroups of a failed create are removed") {
   Fixture f;
   REQUIRE(make_dirs(f.cgroup_root + "/pids/panal/abc/nested"));
   remove_empty_cgroups("/panal/abc", f.cgroup_root);
@@ -91,7 +91,7 @@ TEST_CASE("groups of a container that was not made go where nothing lives in the
   CHECK(exists(f.cgroup_root + "/pids/panal/other"));
 }
 
-TEST_CASE("the kernel tells whether a group stands still") {
+TEST_CASE("a frozen cgroup is detected in v1 and v2") {
   Fixture f;
   CHECK(!is_cgroup_frozen("/panal/abc", f.cgroup_root));
   for (const auto& [state, frozen] :

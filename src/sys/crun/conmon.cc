@@ -1,7 +1,7 @@
-// A container's or exec's monitor from its launch to the made container or the running process. Both conmon
-// and the runtime that it starts load before anybody knows the configuration: config.json, or an exec's
-// process, is a pipe until then, on which the runtime waits. If the daemon gives it up, or dies, the runtime
-// reads an empty configuration: it fails before it has made anything, and conmon ends with it.
+// Launches conmon for a container or exec, and later creates the container or starts the process through it.
+// conmon and the runtime load before the configuration is known: until then, config.json or the exec's
+// process spec is a pipe on which the runtime waits. If the daemon abandons the launch or dies, the runtime
+// reads an empty configuration and fails before it has created anything, and conmon exits with it.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -21,16 +21,15 @@ namespace panal {
 
 struct CrunRuntime::Launch {
   std::string id, bundle;
-  Fd sync;           // conmon's answers; their end is conmon's
-  Fd config;         // for the configuration
-  Fd config_reader;  // the pipe's other end
-  Fd attach;         // an exec's: tells that it can be attached to
+  Fd sync;           // conmon's responses; closed when it exits
+  Fd config;         // the write end of the configuration pipe
+  Fd config_reader;  // the read end
+  Fd attach;         // reports when an exec accepts an attach
   bool is_exec = false, abandoned = false;
-  std::optional<ConmonOptions>
-      deferred;                 // of another runtime: nothing runs before the configuration is known
-  std::string deferred_config;  // which then is a file like any other
-  bool has_secrets = false;     // the configuration must not get onto a disk
-  Fd config_memfd;              // where it lies then
+  std::optional<ConmonOptions> deferred;  // a custom runtime starts only with its configuration
+  std::string deferred_config;            // written to an ordinary file
+  bool has_secrets = false;               // the configuration must not reach a disk
+  Fd config_memfd;                        // holds a configuration with secrets
   Result<int> child = 0;
   bool done = false;
   Event ready;
@@ -56,7 +55,7 @@ class CrunRuntime::PrestartedConmon final : public Conmon {
   std::shared_ptr<Launch> launch_;
 };
 
-static constexpr int kConfigPipe = 7;  // in conmon and the runtime
+static constexpr int kConfigPipe = 7;  // its descriptor in conmon and the runtime
 static std::string config_path() { return "/proc/self/fd/" + std::to_string(kConfigPipe); }
 
 Result<std::unique_ptr<Conmon>> CrunRuntime::launch_conmon(std::shared_ptr<Launch> pending,
@@ -65,7 +64,8 @@ Result<std::unique_ptr<Conmon>> CrunRuntime::launch_conmon(std::shared_ptr<Launc
   TRY(auto config, make_pipe());
   command.fds.emplace_back(sync.second.get(), 3);
   command.fds.emplace_back(config.first.get(), kConfigPipe);
-  std::vector<Fd> child_fds;  // it is spawned later, when others may have closed theirs
+  // The descriptors are duplicated because the spawn happens later, when their owners may have closed them.
+  std::vector<Fd> child_fds;
   for (auto& [parent_fd, number] : command.fds) {
     child_fds.emplace_back(::fcntl(parent_fd, F_DUPFD_CLOEXEC, 3));
     if (!child_fds.back()) return fail(sys_error(errno, "exec", command.argv[0]));
@@ -102,7 +102,8 @@ SpawnOptions CrunRuntime::container_command(const ConmonOptions& spec) {
   return command;
 }
 
-// Other runtimes may read their configuration more than once, and write it anew.
+// A custom runtime may read its configuration more than once or rewrite it, so it gets a file instead of a
+// pipe.
 Task<Result<>> CrunRuntime::launch_with_custom_runtime(std::shared_ptr<Launch> pending, std::string config) {
   CO_TRYV(custom_runtimes_.assign(pending->id, *pending->deferred->program));
   CO_TRY(auto sync, make_pipe());
@@ -124,7 +125,7 @@ static Result<> write_config(const std::string& bundle, const std::string& text)
   return {};
 }
 
-// config.json leads to memory of this process, until the container is made.
+// Makes config.json a symlink to a memfd of the daemon until the container is created.
 Result<> CrunRuntime::serve_config_from_memory(Launch& pending, const std::string& text) {
   pending.config_memfd = Fd(::memfd_create("config.json", MFD_CLOEXEC));
   if (!pending.config_memfd) return fail(sys_error(errno, "memfd_create", "config.json"));
@@ -138,11 +139,11 @@ Result<> CrunRuntime::serve_config_from_memory(Launch& pending, const std::strin
   return {};
 }
 
-// On a thread: until the program is loaded the kernel keeps whoever starts it waiting.
+// The spawn runs on the thread pool, because the kernel blocks the caller until the program is loaded.
 Task<void> CrunRuntime::launch(std::shared_ptr<Launch> pending, SpawnOptions command,
                                std::vector<Fd> child_fds) {
-  while (abandoned_.contains(pending->id) && !pending->abandoned)
-    co_await abandoned_changed_.wait(loop_);  // an earlier one
+  // an earlier conmon of this ID
+  while (abandoned_.contains(pending->id) && !pending->abandoned) co_await abandoned_changed_.wait(loop_);
   if (pending->abandoned)
     pending->child = fail(Code::kCancelled, "the container monitor is no longer needed");
   else if (!pending->is_exec)
@@ -152,7 +153,7 @@ Task<void> CrunRuntime::launch(std::shared_ptr<Launch> pending, SpawnOptions com
   pending->done = true;
   pending->ready.notify(loop_);
   if (pending->child)
-    (void)co_await wait_status(loop_, *pending->child);  // conmon leaves its first process soon
+    (void)co_await wait_status(loop_, *pending->child);  // conmon daemonizes, so this is short
 }
 
 Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
@@ -173,7 +174,7 @@ Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
   return 0;
 }
 
-// conmon, and with it the runtime that it has started.
+// Kills conmon, which also ends the runtime that it started.
 static void kill_conmon(const std::string& id, const std::string& bundle) {
   const auto pid = parse_int(trim(read_file(bundle + "/conmon.pid", 64).value_or("")));
   if (!pid || *pid <= 1) return;
@@ -183,7 +184,7 @@ static void kill_conmon(const std::string& id, const std::string& bundle) {
   ::kill(static_cast<pid_t>(*pid), SIGKILL);
 }
 
-// Without a configuration it ends by itself.
+// Closes the configuration pipe, which makes conmon exit, and waits for that.
 Task<void> CrunRuntime::abandon(std::shared_ptr<Launch> pending) {
   abandoned_.insert(pending->id);
   pending->abandoned = true;
@@ -206,7 +207,7 @@ Task<void> CrunRuntime::wait_for_conmon_exit(std::string id) {
   while (abandoned_.contains(id)) co_await abandoned_changed_.wait(loop_);
 }
 
-// The pipe takes all of it at once: nobody may ever read there.
+// The pipe must hold the whole configuration, because the runtime may never read it.
 static Result<> grow_pipe(const Fd& pipe, size_t bytes) {
   if (::fcntl(pipe.get(), F_GETPIPE_SZ) < static_cast<int>(bytes) &&
       ::fcntl(pipe.get(), F_SETPIPE_SZ, static_cast<int>(bytes)) < 0)
@@ -214,8 +215,7 @@ static Result<> grow_pipe(const Fd& pipe, size_t bytes) {
   return {};
 }
 
-// A runtime that has opened config.json already reads the pipe, one that comes later the file, and so does
-// whoever opens it a second time.
+// A runtime that has already opened config.json reads the pipe. Any later open gets the file.
 Result<> CrunRuntime::send_config(Launch& pending, const std::string& text) {
   TRYV(grow_pipe(pending.config, text.size()));
   const auto written =
@@ -225,7 +225,7 @@ Result<> CrunRuntime::send_config(Launch& pending, const std::string& text) {
   return write_all(pipe.get(), text);
 }
 
-// conmon keeps its end for as long as it lives: what nobody has read would stay in the kernel's memory.
+// conmon keeps the pipe open for as long as it runs, so unread data would stay in kernel memory.
 static void drain_pipe(const Fd& pipe) {
   int bytes = 0;
   if (::ioctl(pipe.get(), FIONREAD, &bytes) != 0) return;
@@ -233,9 +233,9 @@ static void drain_pipe(const Fd& pipe) {
   if (!buffer.empty()) (void)!::read(pipe.get(), buffer.data(), buffer.size());
 }
 
-// crun compiles a seccomp profile anew for each container, which takes a third of a start. What it made for
-// the first container with a profile is handed to the next ones by an annotation (crun(1),
-// run.oci.seccomp_bpf_data); a runtime that does not know that compiles.
+// crun compiles the seccomp profile for every container, which takes a third of a start. The program from the
+// first container is cached and passed to later ones in the annotation run.oci.seccomp_bpf_data (crun(1)). A
+// runtime that ignores it compiles as usual.
 static constexpr size_t kMaxCachedFilters = 64, kMaxFilterBytes = 256 << 10;
 
 Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, RuntimeCreateOptions spec) {
@@ -353,7 +353,7 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Con
   if (!line) co_return std::unexpected(line.error());
   auto response = parse_conmon_line(*line);
   if (!response || response->data < 0) {
-    // A terminal exec that could not start leaves its reason in crun's own log only.
+    // If an exec with a terminal cannot start, only crun's log has the reason.
     std::string reason = response ? response->message : std::string();
     if (reason.empty())
       reason = read_file(spec.dir + "/log").value_or("the runtime failed without an error message");

@@ -43,20 +43,20 @@ CrunRuntime::CrunRuntime(AsioLoop& loop, CrunPaths paths)
       slim_(loop, scope_, paths_.slim, {paths_.conmon, paths_.crun}) {}
 CrunRuntime::~CrunRuntime() = default;
 
-// Without a locale conmon refuses arguments that are not ASCII, and keeps 0.4 MB more in memory (of files,
-// which all of them share).
+// Without a locale, conmon rejects non-ASCII arguments. With one, it maps 0.4 MB more, which all conmons
+// share.
 static constexpr const char* kLocale = "LC_CTYPE=C.UTF-8";
 
-// conmon puts the socket over which the runtime hands it a terminal into TMPDIR, and leaves it there when it
-// is killed before it has the terminal. In its own folder it goes with the container or exec. Relative: a
-// socket's path has at most 107 characters.
+// conmon creates its console socket in TMPDIR, and leaves it behind if it is killed before it has received
+// the terminal. In conmon's own directory, the socket is deleted with the container or exec. The path is
+// relative because a socket path is limited to 107 characters.
 static constexpr const char* kTmpDir = "TMPDIR=.";
 
 std::vector<std::string> CrunRuntime::crun_arguments() const {
   return {"--root=" + paths_.state, "--cgroup-manager=cgroupfs"};
 }
 
-// What a container's conmon and an exec's have in common. The runtime's own arguments may follow.
+// Returns the command line that containers and execs have in common. The caller may append arguments.
 SpawnOptions CrunRuntime::conmon_command(const std::string& container, const std::string& dir,
                                          const RuntimeWrapper& wrapper) {
   SpawnOptions command;
@@ -89,9 +89,9 @@ void CrunRuntime::prepare_for_start() {
   loop_.offload(prepare_cgroup_migration, [this] { preparing_cgroups_ = false; });
 }
 
-// The init waits on exec.fifo; opening it for writing, writing one byte and unlinking it is all that `crun
-// start` does. In this order: an init that has seen a writer come and go without a byte fails when the next
-// one comes, and one whose fifo is gone never starts.
+// The init process waits on exec.fifo, and `crun start` only opens it, writes one byte and unlinks it. The
+// order matters: an init that has seen a writer close without a byte fails on the next writer, and one whose
+// FIFO is gone never starts.
 Task<Result<>> CrunRuntime::start(std::string id) {
   if (custom_runtimes_.find(id)) co_return co_await run_command(id, {"start"});
   const std::string fifo = paths_.state + "/" + id + "/exec.fifo";
@@ -159,7 +159,7 @@ Task<Result<>> CrunRuntime::remove(const std::string& id, const std::string& cgr
   co_await wait_for_conmon_exit(id);
   if (custom_runtimes_.find(id)) co_return co_await remove_with_custom_runtime(id, cgroup);
   const std::string state = paths_.state + "/" + id;
-  if (!exists(state)) {  // crun forgets a container that could not be made, but not its groups
+  if (!exists(state)) {  // after a failed create, crun leaves only the cgroups
     remove_empty_cgroups(cgroup);
     co_return Result<>{};
   }
@@ -168,7 +168,7 @@ Task<Result<>> CrunRuntime::remove(const std::string& id, const std::string& cgr
   co_return co_await run_command(id, {"delete", "--force"});
 }
 
-// A program that is not there any more cannot clean up; where nothing lives, nothing is lost by that.
+// The runtime may have been uninstalled. Its failure is ignored if the container has no processes.
 Task<Result<>> CrunRuntime::remove_with_custom_runtime(std::string id, std::string cgroup) {
   auto removed = co_await run_command(id, {"delete", "--force"});
   if (!removed && !processes(cgroup).empty()) co_return removed;

@@ -1,6 +1,6 @@
-// Runtime on conmon 2.1 and crun: conmon is the parent of every container and exec, holds its standard
-// streams, writes its log and its exit code; the daemon may come and go. Protocol facts: conmon(8) and its
-// source, tried in tests.
+// Implements Runtime with conmon 2.1 and crun. conmon is the parent of every container and exec: it holds the
+// standard streams and writes the log and the exit code, so containers outlive the daemon. The protocol
+// follows conmon(8) and conmon's source.
 #pragma once
 #include <map>
 #include <set>
@@ -18,8 +18,8 @@ namespace panal {
 struct CrunPaths {
   std::string state;            // crun's --root
   std::string exits;            // conmon's --exit-dir
-  std::string custom_runtimes;  // of containers with another runtime
-  std::string slim;             // panal-slim.so; "" or a file that is not there: the programs go without
+  std::string custom_runtimes;  // the state of containers with a custom runtime
+  std::string slim;             // panal-slim.so; unused if empty or missing
   std::string conmon = "/usr/bin/conmon", crun = "/usr/bin/crun";
 };
 
@@ -95,22 +95,22 @@ class CrunRuntime final : public Runtime {
   std::function<void(std::string, int)> on_exit_;
   std::function<void(std::string)> on_log_rotation_, on_oom_;
   int exits_watch_ = -1;
-  std::map<int, std::string> bundle_watches_;  // inotify's descriptor of a container's folder -> its id
-  std::map<int, std::pair<std::string, std::string>> memory_watches_;  // of a memory.events -> id, the file
+  std::map<int, std::string> bundle_watches_;  // container IDs by the inotify watch of their bundle
+  // container ID and path by memory.events watch
+  std::map<int, std::pair<std::string, std::string>> memory_watches_;
   std::unique_ptr<AsyncFd> inotify_;
-  std::map<std::string, uint64_t> runs_;  // container id -> number of the life whose end is not recorded yet
+  std::map<std::string, uint64_t> runs_;  // the run of each container whose exit is not recorded yet
   uint64_t next_run_ = 1;
-  std::multiset<std::string> abandoned_;  // containers and execs whose monitor ends without having made them
+  std::multiset<std::string> abandoned_;  // IDs whose unused conmon is exiting
   Event abandoned_changed_;
-  std::map<std::string, std::string>
-      compiled_filters_;  // seccomp profile -> its program for the kernel, base64
+  std::map<std::string, std::string> compiled_filters_;  // base64 BPF programs by seccomp profile
   std::vector<std::string> capabilities_;
   std::string version_;
   Scope scope_;
   SlimLibrary slim_;
 };
 
-/// Capabilities this process may use, by name.
+// Returns the names of this process's effective capabilities.
 std::vector<std::string> own_capabilities();
 
 }  // namespace panal

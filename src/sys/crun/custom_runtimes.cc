@@ -38,7 +38,7 @@ std::optional<NamedRuntime> CustomRuntimes::find(const std::string& id) const {
 
 Result<> CustomRuntimes::remove(const std::string& id) const { return remove_tree(dir_ + "/" + id); }
 
-// The monitor notes the container's pid once it is made.
+// conmon writes the PID file once the container is created.
 std::string CustomRuntimes::container_being_created(const std::vector<std::string>& args) const {
   const std::string root_flag = kRootFlag + dir_ + "/";
   const auto root = std::ranges::find_if(args, [&](const auto& arg) { return arg.starts_with(root_flag); });

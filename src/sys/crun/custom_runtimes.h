@@ -1,6 +1,6 @@
-// Internal to sys/crun: containers that another OCI runtime runs. What is known of them stands in a folder
-// that lives as long as the machine is up, so that a daemon that starts again, maybe with other settings,
-// still asks the program that has made them.
+// Remembers which containers use an OCI runtime other than crun. The records last until a reboot, so that a
+// restarted daemon calls the runtime that created a container even if its settings have changed. Internal to
+// sys/crun.
 #pragma once
 #include <optional>
 #include <set>
@@ -14,16 +14,17 @@ namespace panal {
 class CustomRuntimes {
  public:
   explicit CustomRuntimes(std::string dir) : dir_(std::move(dir)) {}
-  /// Before the container is made. Refuses a program that is not there.
+  // Records the runtime before the container is created. Fails if its executable does not exist.
   Result<> assign(const std::string& id, const NamedRuntime& program) const;
-  /// Its program, with the arguments that stand before those of each call; none: the engine's own.
+  // Returns the container's runtime with its global arguments, or nullopt for crun.
   std::optional<NamedRuntime> find(const std::string& id) const;
   Result<> remove(const std::string& id) const;
-  /// The container of a process that was started with `words`, if it is one of these and is not made yet.
+  // Returns the ID of the container that a process with the command line `args` is still creating, or an
+  // empty string.
   std::string container_being_created(const std::vector<std::string>& args) const;
 
  private:
-  std::string dir_;  // ID/program, and the runtime's own state
+  std::string dir_;  // holds ID/program and the runtime's own state
 };
 
 }  // namespace panal

@@ -1,6 +1,6 @@
-// How the daemon learns that a container has ended: conmon renames a file with the exit code into the exits
-// folder, also while no daemon runs. A killed conmon records nothing; then the container's pidfd tells of the
-// end, and 137 is recorded in its stead.
+// Detects container exits, OOM kills and log rotations with inotify. conmon renames a file with the exit code
+// into the exits directory, even while no daemon runs. A killed conmon records nothing, so the daemon also
+// watches the container's pidfd and records 137 in that case.
 #include <sys/inotify.h>
 
 #include <array>
@@ -44,7 +44,7 @@ void CrunRuntime::read_events(std::string_view events) {
     const auto* event = reinterpret_cast<const inotify_event*>(events.data());
     events.remove_prefix(sizeof(inotify_event) + event->len);
     const std::string name = event->len ? event->name : "";
-    if (event->mask & IN_Q_OVERFLOW) {  // some are lost: look at all
+    if (event->mask & IN_Q_OVERFLOW) {  // events were lost, so check every container
       for (const auto& [id, life] : runs_) exited.insert(id);
       for (const auto& [watch_orphan, id] : bundle_watches_) rotated.insert(id);
     } else if (event->mask & IN_IGNORED) {
@@ -93,8 +93,8 @@ uint64_t CrunRuntime::process_start_time(int pid) {
   return std::strtoull(fields[19].c_str(), nullptr, 10);
 }
 
-// Pid of the container's conmon; 0 when it is gone. Its command line names the container, so a reused pid is
-// found out.
+// Returns the PID of the container's conmon, or 0 if it has exited. The command line is checked because the
+// PID may have been reused.
 static int conmon_pid(const std::string& id, const std::string& bundle) {
   const auto pid = parse_int(trim(read_file(bundle + "/conmon.pid", 64).value_or("")));
   if (!pid || *pid <= 0) return 0;
@@ -110,8 +110,9 @@ Task<int> CrunRuntime::wait_for_exit_code(std::string id, std::string bundle) {
   co_return recorded_exit(id).value_or(137);
 }
 
-// With cgroup v2 conmon 2.1 stops looking at the first event that is not a kill, and a group that reaches its
-// limit has such ones: it knows of a kill only when the container ends. The group tells at once.
+// With cgroup v2, conmon 2.1 stops watching at the first event that is not a kill, and a cgroup that reaches
+// its limit has such events. conmon would report a kill only at the exit, so the daemon watches memory.events
+// itself.
 int CrunRuntime::watch_memory(const std::string& id, int pid) {
   const std::string cgroup =
       unified_cgroup(read_file("/proc/" + std::to_string(pid) + "/cgroup").value_or(""));
@@ -119,7 +120,7 @@ int CrunRuntime::watch_memory(const std::string& id, int pid) {
   const int watch = cgroup.empty() ? -1 : ::inotify_add_watch(inotify_->get(), file.c_str(), IN_MODIFY);
   if (watch < 0) return watch;
   memory_watches_[watch] = {id, file};
-  report_oom_kills(watch);  // while no daemon ran
+  report_oom_kills(watch);  // kills while no daemon ran
   return watch;
 }
 
@@ -129,7 +130,7 @@ void CrunRuntime::report_oom_kills(int watch) {
     on_oom_(cgroup->second.first);
 }
 
-// A group that goes does not take its watch along, as folders do.
+// Unlike an ordinary directory, a removed cgroup does not release its watches.
 void CrunRuntime::unwatch_memory(int watch) {
   report_oom_kills(watch);
   if (memory_watches_.erase(watch)) ::inotify_rm_watch(inotify_->get(), watch);
@@ -155,17 +156,16 @@ Task<void> CrunRuntime::watch_process(std::string id, std::string bundle, int pi
                                       uint64_t run) {
   const uint64_t start = process_start_time(pid);
   while (start != 0 && process_start_time(pid) == start)
-    if (!co_await wait_pid(loop_, pid))
-      co_await loop_.sleep(1s);  // no descriptor left to wait with: look now and then
+    if (!co_await wait_pid(loop_, pid)) co_await loop_.sleep(1s);  // out of file descriptors, so poll
   unwatch_memory(memory_watch);
-  // A monitor that lives reports, however long it drains the output; one that is gone without a record was
+  // A running conmon records the exit, however long it drains the output. One that exits without a record was
   // killed.
   const auto is_unreported = [&] { return runs_.contains(id) && runs_[id] == run; };
   while (const int conmon = is_unreported() ? conmon_pid(id, bundle) : 0)
     if (!co_await wait_pid(loop_, conmon)) co_await loop_.sleep(1s);
   if (!is_unreported()) co_return;
   runs_.erase(id);
-  if (recorded_exit(id)) co_return;  // on its way
+  if (recorded_exit(id)) co_return;  // inotify reports it
   log::warn("msg=\"conmon was killed; the container's exit code is unknown\" container={}", id);
   if (auto written = write_file_atomic(paths_.exits + "/" + id, "137"); !written)
     log::warn("msg=\"failed to record the container's exit\" container={} error=\"{}\"", id,

@@ -1,5 +1,5 @@
-// A daemon that is killed while conmon and crun make a container does not stop them: they go on, and nobody
-// knows of what they make.
+// conmon and crun keep creating a container after the daemon is killed. The next daemon waits for them, so
+// that it can find and remove what they created.
 #include <algorithm>
 #include <set>
 
@@ -10,7 +10,7 @@
 
 namespace panal {
 
-// Containers that a monitor or the runtime works on, and that the runtime has not recorded as made.
+// Returns the containers that conmon or the runtime is working on and that have no runtime state yet.
 static std::set<std::string> containers_being_created(const std::string& state,
                                                       const CustomRuntimes& custom_runtimes) {
   std::set<std::string> out;
@@ -23,7 +23,7 @@ static std::set<std::string> containers_being_created(const std::string& state,
     while (!args.empty() && args.back().empty()) args.pop_back();
     if (const std::string id = custom_runtimes.container_being_created(args); !id.empty()) out.insert(id);
     if (std::ranges::find(args, root_flag) == args.end()) continue;
-    const auto id_flag = std::ranges::find(args, "-c");  // conmon; the runtime has it as its last word
+    const auto id_flag = std::ranges::find(args, "-c");  // conmon's flag; the runtime has the ID last
     const std::string id = id_flag != args.end() && id_flag + 1 != args.end() ? id_flag[1] : args.back();
     if (id.size() == 64 && id.find_first_not_of("0123456789abcdef") == std::string::npos &&
         !exists(state + "/" + id + "/status"))

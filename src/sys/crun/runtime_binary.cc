@@ -24,7 +24,7 @@ std::string RuntimeBinary::add_to(SpawnOptions& command, int fd_number) {
     fd_ = open_read_only_mount(path_);
     opened_stat_ = current;
   }
-  if (!fd_) return path_;  // an old kernel
+  if (!fd_) return path_;  // the kernel is too old
   command.fds.emplace_back(fd_.get(), fd_number);
   return "/proc/self/fd/" + std::to_string(fd_number);
 }

@@ -1,4 +1,4 @@
-// Internal to sys/crun: the runtime's program, seen read-only.
+// Provides the runtime's executable through a read-only mount. Internal to sys/crun.
 #pragma once
 #include <sys/stat.h>
 
@@ -6,18 +6,17 @@
 
 namespace panal {
 
-/// Whether two looks at a path have seen one file, and unchanged.
+// Returns whether two stat results describe the same, unchanged file.
 bool is_same_file(const struct stat& a, const struct stat& b);
 
-/// A container could write to the runtime that starts it through /proc/self/exe (CVE-2019-5736). So crun,
-/// each time it is started, first makes a read-only mount of itself and starts again from there, unless its
-/// file cannot be written to anyway: then half of its loading is saved. The mount is made once, is attached
-/// nowhere, and ends with the last descriptor of it. An upgraded program is noticed.
+// A container could overwrite the runtime through /proc/self/exe (CVE-2019-5736). crun therefore re-executes
+// itself from a read-only mount unless its file is already read-only, which saves half of its load time. This
+// class creates one detached read-only mount, and replaces it when the executable is upgraded.
 class RuntimeBinary {
  public:
   explicit RuntimeBinary(std::string path) : path_(std::move(path)) {}
-  /// The path by which a process that is about to be spawned runs it; `number`: a descriptor that the process
-  /// has free for it.
+  // Passes the mount to `command` as descriptor `fd_number`, and returns the path that the command must
+  // execute.
   std::string add_to(SpawnOptions& command, int fd_number);
 
  private:

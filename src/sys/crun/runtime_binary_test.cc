@@ -18,7 +18,7 @@ static int run(RuntimeBinary& binary) {
   return WEXITSTATUS(status);
 }
 
-TEST_CASE("the runtime's program runs, also after an upgrade, and cannot be written to") {
+TEST_CASE("the runtime binary is read-only and follows upgrades") {
   const std::string dir = std::filesystem::temp_directory_path() /
                           ("panal-runtime-file-" + std::to_string(::getpid())),
                     path = dir + "/program";
@@ -29,7 +29,7 @@ TEST_CASE("the runtime's program runs, also after an upgrade, and cannot be writ
   CHECK(run(binary) == 3);
   SpawnOptions command;
   const std::string exec_path = binary.add_to(command, 5);
-  if (!command.fds.empty()) {  // who may not mount has the path itself
+  if (!command.fds.empty()) {  // without the right to mount, the plain path is used
     const int fd = ::open(("/proc/self/fd/" + std::to_string(command.fds[0].first)).c_str(),
                           O_WRONLY | O_CLOEXEC),
               error = errno;
@@ -37,7 +37,7 @@ TEST_CASE("the runtime's program runs, also after an upgrade, and cannot be writ
     CHECK(error == EROFS);
     CHECK(exec_path == "/proc/self/fd/5");
   }
-  REQUIRE(write_file_atomic(path, "#!/bin/sh\nexit 4\n", 0755));  // as a package manager does it
+  REQUIRE(write_file_atomic(path, "#!/bin/sh\nexit 4\n", 0755));  // as a package manager does
   CHECK(run(binary) == 4);
   (void)remove_tree(dir);
 }

@@ -1,16 +1,16 @@
-// Internal to sys/crun: whose the standard streams of containers and execs become.
+// Wraps the runtime in a shell script where crun would set the wrong owner of the standard streams or the
+// wrong OOM score. Internal to sys/crun.
 #pragma once
 #include "io/runtime.h"
 
 namespace panal {
 
-/// crun makes the user of a process owner of what conmon gave it as standard streams. That is right for
-/// pipes, and lets /dev/stdout be opened; but where there is no input, and with a terminal no output, it is
-/// the host's /dev/null, whose mode that user could then change for everybody: root of a user namespace when
-/// a container starts, any user of an exec. And an exec's pipes stay the host's root's in a user namespace.
-/// Where this matters a shell stands before crun. Known of crun 1.8.
+// crun 1.8 makes the process's user the owner of its standard streams. That is right for pipes, and lets it
+// open /dev/stdout. But without input, or with a terminal, a stream is the host's /dev/null, whose mode that
+// user could then change for the whole host. This affects the root of a user namespace at a start, and any
+// user of an exec. Also, an exec's pipes stay owned by the host's root in a user namespace.
 struct RuntimeWrapper {
-  std::string before, after;  // script around crun's command line
+  std::string before, after;  // shell code around crun's command line
   bool empty() const { return before.empty() && after.empty(); }
 };
 
@@ -24,9 +24,9 @@ RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec,
 RuntimeWrapper make_runtime_wrapper(const RuntimeExecOptions& spec,
                                     DaemonOomScore daemon = DaemonOomScore::kDefault);
 
-/// What conmon is to run as its runtime...
+// Returns the executable that conmon runs as its runtime.
 std::string runtime_program(const RuntimeWrapper& wrapper, const std::string& program);
-/// ...and with which first arguments.
+// Adds the arguments that make the shell run the script.
 void add_runtime_script(std::vector<std::string>& argv, const RuntimeWrapper& wrapper,
                         const std::string& program);
 

@@ -4,8 +4,7 @@
 
 namespace panal {
 
-TEST_CASE(
-    "a shell stands before crun only where it would give away the host's /dev/null, or pipes to nobody") {
+TEST_CASE("crun is wrapped only where the standard streams would get the wrong owner") {
   const auto start = [](bool mapped, bool in, bool tty) {
     ConmonOptions s;
     s.has_user_namespace = mapped;

@@ -8,7 +8,8 @@
 
 namespace panal {
 
-// The loader parts LD_PRELOAD at these; and what somebody preloads into all that the daemon starts stays.
+// The loader splits LD_PRELOAD at spaces and colons. An LD_PRELOAD that the operator has set for the daemon
+// is not replaced.
 static bool can_preload(const std::string& path) {
   return path.find_first_of(" :") == std::string::npos && !std::getenv("LD_PRELOAD");
 }

@@ -1,4 +1,4 @@
-// Internal to sys/crun: what conmon and the runtime are loaded with, to take less time and memory.
+// Preloads a library that reduces the load time and memory of conmon and crun. Internal to sys/crun.
 #pragma once
 #include <sys/stat.h>
 
@@ -8,16 +8,16 @@
 
 namespace panal {
 
-/// panal-slim.so (src/slim/slim.c says what it does) is preloaded into conmon, whose runtime inherits it.
-/// Both programs are tried with it first, every name looked up, and anew when one of the files has changed:
-/// where something is missing, and until the trial is over, they are started without it. Loop thread only.
+// Preloads panal-slim.so (src/slim/slim.c) into conmon, from which the runtime inherits it. Both programs are
+// first probed with all symbols bound, and again when one of the files changes. They run without the library
+// during a probe and after a failed one. The class runs on the event loop.
 class SlimLibrary {
  public:
-  /// path: "" for none. The trials are tasks of `scope`, and end within seconds.
+  // An empty `path` disables the library. Probes run in `scope` and end within seconds.
   SlimLibrary(AsioLoop& loop, Scope& scope, std::string path, std::vector<std::string> programs);
-  /// Begins a trial, unless there is nothing to try.
+  // Does nothing if the library is disabled or a probe is running.
   void start_probe();
-  /// Adds to the environment of a program that is about to be spawned.
+  // Adds LD_PRELOAD to `command` if the library is usable.
   void add_to(SpawnOptions& command);
 
  private:
@@ -30,7 +30,7 @@ class SlimLibrary {
   Scope& scope_;
   std::string path_;
   std::vector<std::string> programs_;
-  FileStats probed_;  // the files at the last trial's beginning; empty: none yet
+  FileStats probed_;  // the files at the start of the last probe
   bool probing_ = false, usable_ = false;
 };
 

@@ -37,7 +37,7 @@ struct Fixture {
 
 }  // namespace
 
-TEST_CASE("programs are given the library when all of them have started with it") {
+TEST_CASE("the library is preloaded after all programs pass the probe") {
   Fixture t;
   SlimLibrary slim(t.loop, t.probes, t.library, {t.first, t.second});
   t.run([&]() -> Task<void> {
@@ -48,8 +48,7 @@ TEST_CASE("programs are given the library when all of them have started with it"
   });
 }
 
-TEST_CASE(
-    "a program that lacks something in the library is given none, until another version starts with it") {
+TEST_CASE("a failed probe disables the library until the program changes") {
   Fixture t;
   REQUIRE(write_file(t.second, "#!/bin/sh\nexit 127\n", 0755));
   SlimLibrary slim(t.loop, t.probes, t.library, {t.first, t.second});
@@ -57,8 +56,8 @@ TEST_CASE(
     slim.start_probe();
     co_await t.probes.join();
     CHECK(Fixture::preload_env(slim).empty());
-    CHECK(write_file_atomic(t.second, "#!/bin/sh\nexit 0\n", 0755));  // as a package manager does it
-    CHECK(Fixture::preload_env(slim).empty());                        // this one begins the next trial
+    CHECK(write_file_atomic(t.second, "#!/bin/sh\nexit 0\n", 0755));  // as a package manager does
+    CHECK(Fixture::preload_env(slim).empty());                        // this call starts the next probe
     co_await t.probes.join();
     CHECK(Fixture::preload_env(slim).size() == 1);
     ::unlink(t.library.c_str());
@@ -66,7 +65,7 @@ TEST_CASE(
   });
 }
 
-TEST_CASE("a library that the loader could not be told of is not used") {
+TEST_CASE("a library whose path contains a space is not used") {
   Fixture t;
   const std::string with_space = t.dir + "/a b.so";
   REQUIRE(write_file(with_space, ""));

@@ -15,7 +15,7 @@ constexpr size_t kMaxAckBytes = 4096;
 
 class SocketSink final : public LogSink {
  public:
-  /// `end`: what follows an entry in a stream; nullopt: these are datagrams.
+  // `terminator` follows each entry on a stream socket. It is unset for datagrams.
   SocketSink(AsioLoop& loop, Fd fd, std::optional<std::string> terminator, Duration timeout)
       : fd_(loop, std::move(fd)), terminator_(std::move(terminator)), timeout_(timeout) {}
 
@@ -23,7 +23,7 @@ class SocketSink final : public LogSink {
     std::string data(entry);
     if (char next; terminator_ && ::recv(fd_.get(), &next, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
       co_return fail(Code::kUnavailable,
-                     "send: the log server closed the connection");  // what is sent now is lost
+                     "send: the log server closed the connection");  // the entry would be lost
     data += terminator_.value_or("");
     for (std::string_view remaining = data; !remaining.empty();) {
       const ssize_t n = ::send(fd_.get(), remaining.data(), remaining.size(), MSG_NOSIGNAL);
@@ -32,8 +32,7 @@ class SocketSink final : public LogSink {
         continue;
       }
       if (errno == EINTR) continue;
-      if (errno == EMSGSIZE)
-        co_return Result<>{};  // no datagram carries it: it stays in the container's own log
+      if (errno == EMSGSIZE) co_return Result<>{};  // too long for a datagram; it stays in the local log
       if (errno != EAGAIN && errno != ENOBUFS) co_return fail(sys_error(errno, "send"));
       if (co_await fd_.writable(timeout_) != AsyncFd::Ready::kYes)
         co_return fail(Code::kTimeout, "send: the log server is not accepting data");

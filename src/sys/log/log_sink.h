@@ -1,4 +1,4 @@
-// Sockets to the programs that take logs.
+// Connects to log servers over Unix sockets, UDP, TCP and TLS.
 #pragma once
 #include "io/log_sink.h"
 #include "sys/loop/asio_loop.h"

@@ -15,7 +15,7 @@ void WriteNotifier::watch_once(const std::string& path, std::function<void()> no
   if (watch >= 0)
     callbacks_[watch] = std::move(notify);
   else
-    loop_.call_after(1s, std::move(notify));  // too many watches, or no file yet: look now and then
+    loop_.call_after(1s, std::move(notify));  // too many watches or no file yet, so poll
 }
 
 void WriteNotifier::notify(int watch) {
@@ -35,8 +35,10 @@ Task<void> WriteNotifier::listen() {
       at += static_cast<ssize_t>(sizeof(inotify_event) + event->len);
       if (event->mask & IN_Q_OVERFLOW)
         while (!callbacks_.empty()) notify(callbacks_.begin()->first);
+      // IN_IGNORED follows IN_MODIFY and then finds no callback. On its own, it means that the file was
+      // deleted.
       else
-        notify(event->wd);  // IN_IGNORED after IN_MODIFY finds none; alone it says that the file is gone
+        notify(event->wd);
     }
   }
 }

@@ -1,4 +1,5 @@
-// NotifyOnWrite (io/file_watch.h) on one inotify(7) descriptor, of which the kernel gives a user only 128.
+// Calls a function once on the next write to a file (io/file_watch.h). All watches share one inotify(7)
+// descriptor, because the kernel allows a user only 128 of them.
 #pragma once
 #include <functional>
 #include <map>
