@@ -1,5 +1,5 @@
-// A client that hands over what a build asks for, when it asks: BuildKit's. Of a classic one all that there
-// is comes at the begin.
+// The interface through which a build requests files, secrets and credentials from a BuildKit client. A
+// classic build has no such client, because its request contains everything.
 #pragma once
 #include <optional>
 #include <string>
@@ -13,33 +13,34 @@
 
 namespace panal {
 
-/// A folder of files that COPY and mounts may take from.
+// A directory from which COPY, ADD and bind mounts read.
 struct BuildContext {
   std::string root;
   std::vector<std::string> ignore;  // lines of .dockerignore
-  std::string identity;             // the same for the same content; "": it is not known
-  bool only_dockerfile = false;     // an address had nothing else
+  std::string identity;             // equal for equal content; "" if unknown
+  bool only_dockerfile = false;     // the URL returned only a Dockerfile
 };
 
-/// What --build-context has under a name: an image, an address, or a folder.
+// The value of a --build-context: a URL, an image or a directory.
 struct NamedContext {
   std::string url;
-  std::string image_id, image_name;  // image_name: it may have to be pulled
+  std::string image_id, image_name;  // `image_name` may need a pull
   BuildContext files;
 };
 
 class BuildClient {
  public:
   virtual ~BuildClient() = default;
-  /// Brings the context. `paths`: what is needed of it; nullopt: all.
+  // Transfers the listed paths of the context, or all of it if `paths` is nullopt.
   virtual Task<Result<BuildContext>> load_context(std::optional<std::vector<std::string>> paths) = 0;
   virtual Task<Result<std::optional<NamedContext>>> find_named_context(std::string name) = 0;
-  /// None: the client has no such secret.
+  // Returns nullopt if the client has no such secret.
   virtual Task<Result<std::optional<std::string>>> get_secret(std::string id) = 0;
-  /// The client's SSH agent at a socket of this path, until it is ended; null: the client has none.
+  // Serves the client's SSH agent on a socket at `path` until the listener is closed. Returns null if the
+  // client has no such agent.
   virtual Task<Result<std::unique_ptr<LocalListener>>> forward_ssh_agent(std::string id,
                                                                          std::string path) = 0;
-  /// What other builds have done, as far as this client names it.
+  // Returns the images of the client's --cache-from sources.
   virtual Task<std::vector<CacheImage>> import_caches() = 0;
   virtual Task<Result<RegistryAuth>> get_credentials(std::string registry) = 0;
 };

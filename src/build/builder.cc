@@ -13,7 +13,7 @@
 
 namespace panal {
 
-// A build's folder with what is mounted in it.
+// Unmounts everything in a build directory and removes it.
 static Task<void> remove_build_dir(BuildDeps& deps, std::string dir) {
   for (const auto& entry : list_dir(dir)) {
     (void)deps.layers.unmount(dir + "/" + entry);
@@ -48,7 +48,7 @@ void CopyDigestCache::insert(std::string key, CopyDigest digest) {
 Build::Build(BuildDeps& deps, CacheMounts& cache_mounts, CopyDigestCache& copy_digests, BuildRequest request)
     : deps_(deps), cache_mounts_(cache_mounts), copy_digests_(copy_digests), request_(std::move(request)) {}
 
-// Proxies are taken without an ARG and leave no trace in the image.
+// Proxy arguments need no ARG instruction and are not recorded in the image.
 bool is_proxy_arg(const std::string& name) {
   static const std::set<std::string> kNames = {"http_proxy", "https_proxy", "ftp_proxy", "no_proxy",
                                                "all_proxy"};
@@ -105,7 +105,8 @@ std::string Build::build_arg(const std::string& name) const {
   return it == request_.args.end() ? "" : it->second.value_or("");
 }
 
-// One that the CLI took from standard input or from elsewhere it calls ".dockerfile." and 20 hex digits.
+// The CLI adds a Dockerfile from standard input or from outside the context as ".dockerfile." plus 20 hex
+// digits.
 std::string Build::dockerfile_name() const {
   const std::string name = request_.dockerfile.substr(request_.dockerfile.rfind('/') + 1);
   constexpr std::string_view kGeneratedPrefix = ".dockerfile.";
@@ -145,7 +146,7 @@ Result<> Build::parse_and_plan(std::string_view text) {
   const auto lookup = [this](const std::string& variable) { return global_arg(variable); };
   TRY(plan_, plan_build(file_, request_.target, lookup, name,
                         client_ ? StageSelection::kNeeded : StageSelection::kAlsoUnnamed));
-  if (!request_.labels.empty()) {  // one more step of the target
+  if (!request_.labels.empty()) {  // --label adds one step to the target stage
     Instruction instruction;
     instruction.keyword = Keyword::kLabel;
     instruction.text = "LABEL";
@@ -286,7 +287,7 @@ Task<Result<std::string>> Build::ensure_image(std::string name, std::optional<Im
   if (local && matches_platform(**local) && !request_.pull) co_return (*local)->id;
   CO_TRY(ImageRef ref, parse_tagged_reference(name));
   PullOptions options;
-  options.for_builds = local && !matches_platform(**local);  // the name stays with the image that runs here
+  options.for_builds = local && !matches_platform(**local);  // keeps the tag on the image for this platform
   if (platform) {
     options.platform = *platform;
     options.platform_requested = true;
@@ -301,7 +302,7 @@ Task<Result<std::string>> Build::ensure_image(std::string name, std::optional<Im
   if (client_)
     if (auto auth = co_await client_->get_credentials(ref.domain))
       if (!auth->username.empty() || !auth->identity_token.empty()) options.auth = *auth;
-  std::optional<Error> registry_error;  // of the registry, which says more than that no node has it
+  std::optional<Error> registry_error;  // more useful than a failed peer lookup
   const auto from_registry = [&]() -> Task<Result<std::string>> {
     auto pulled = co_await deps_.pull.pull(ref, options, report);
     if (!pulled) registry_error = pulled.error();
@@ -335,7 +336,7 @@ Task<void> Build::run_stage(size_t stage_index, BuildReporter& reporter) {
         failed_command_ = stage.command();
       }
       reporter.on_stage_failed(stage_index, status.error());
-      cancel_->cancel();  // the other stages are of no use any more
+      cancel_->cancel();  // stops the other stages
     }
   }
   result.finished = true;

@@ -1,10 +1,9 @@
-// docker build, the classic way: each step makes an image of the one before, and a step whose key was met
-// before is not done again.
+// Builds images from a Dockerfile, for both the classic API and BuildKit clients. Each step creates an image
+// from the previous one and records its cache key in `Image::build_key`, so those images are the build cache.
+// Stages that the target does not need are skipped, and independent stages run concurrently.
 //
-// A build's folder (<data>/builds/<id>) holds its context, what it downloads and its mounts; it goes with the
-// build, also after a daemon's death. Steps are images with `build_key` (engine/images/build_cache.cc): they
-// are the cache. Stages that the target does not need are left out; the others run side by side as far as
-// they do not need each other.
+// A build keeps its context, downloads and mounts in <data>/builds/<id>. That directory is removed when the
+// build closes, or at the next startup if the daemon was killed.
 #pragma once
 #include <deque>
 #include <map>
@@ -24,20 +23,20 @@ namespace panal {
 
 struct BuildRequest {
   std::string dockerfile = "Dockerfile", remote, target;
-  std::optional<std::string> dockerfile_text;  // instead of the context's
+  std::optional<std::string> dockerfile_text;  // replaces the file in the context
   std::vector<std::string> tags, cache_from;
-  std::map<std::string, std::optional<std::string>> args;  // --build-arg; nothing: named without a value
+  std::map<std::string, std::optional<std::string>> args;  // --build-arg; nullopt if it has no value
   std::map<std::string, std::string> labels;
   bool no_cache = false, pull = false, quiet = false, keep_containers = false;
   bool keep_failed_containers = false;
-  bool squash = false;                    // the layers above the target's base become one
-  std::set<std::string> no_cache_stages;  // by name, in lower case
-  bool keep_image = true;                 // false: its files are all that is wanted
+  bool squash = false;                    // merges the layers above the target's base
+  std::set<std::string> no_cache_stages;  // lowercase stage names
+  bool keep_image = true;                 // false if only the files are exported
   std::optional<ImagePlatform> platform;
   std::string network = "default";
   bool allow_host_network = false;            // the client granted the network.host entitlement
-  HostConfig host;                            // limits and options of RUN's containers
-  std::map<std::string, RegistryAuth> auths;  // by registry, as X-Registry-Config has them
+  HostConfig host;                            // limits and options for RUN containers
+  std::map<std::string, RegistryAuth> auths;  // by registry, from X-Registry-Config
 };
 
 struct BuildDeps {
@@ -54,8 +53,8 @@ struct BuildDeps {
   std::string dir;
 };
 
-/// Digests of copies from sources that are known by their identity (an image's id, a context's digest): they
-/// need not be read again.
+// Caches the digests of COPY sources that have a stable identity (an image ID or a context digest), so that
+// later builds do not read those files again.
 class CopyDigestCache {
  public:
   const CopyDigest* find(const std::string& key) const;
@@ -63,51 +62,55 @@ class CopyDigestCache {
 
  private:
   std::map<std::string, CopyDigest> digests_;
-  std::deque<std::string> order_;  // the oldest goes first
+  std::deque<std::string> order_;  // insertion order, for eviction
 };
 
-/// One build. open(), run(), close(), each once; halt() at any time.
+// One build. The caller calls open(), run() and close() once each, in that order, and may call cancel() at
+// any time.
 class Build {
  public:
   Build(BuildDeps& deps, CacheMounts& cache_mounts, CopyDigestCache& copy_digests, BuildRequest request);
-  /// Takes the context and reads the Dockerfile; nothing is built before all of it is understood.
+  // Loads the context and parses the Dockerfile. No step runs unless the whole Dockerfile is valid.
   Task<Result<>> open(Source body, BuildClient* client = nullptr);
-  /// The same with the Dockerfile's text; `client` is asked for the rest, and lives as long as the build.
+  // Parses a Dockerfile that the caller provides. The context is requested from `client` on demand, so
+  // `client` must outlive the build.
   Task<Result<>> open(std::string dockerfile, BuildClient& client);
-  /// Instead of open() and run(): downloads a remote context and returns its directory, valid until close().
+  // Downloads a remote context without building it. The returned directory is valid until close().
   Task<Result<std::string>> fetch_remote_context(std::string url, BuildClient& client);
   size_t stage_count() const { return file_.stages.size(); }
-  /// What each stage has become, after run(); the last one is the result.
+  // Returns the image ID of each stage that run() has built.
   std::vector<std::string> stage_images() const;
-  /// What open() has read.
+  // These three are valid after open().
   const Dockerfile& file() const { return file_; }
   const std::string& dockerfile_text() const { return dockerfile_text_; }
   const BuildPlan& plan() const { return plan_; }
-  /// ARG before the first FROM, and the platforms.
+  // Looks up an ARG declared before the first FROM, or a predefined platform argument.
   std::optional<std::string> global_arg(const std::string& name) const;
-  /// The image's id.
+  // Builds all needed stages and returns the ID of the resulting image.
   Task<Result<std::string>> run(BuildReporter& reporter);
   Task<void> close();
   void cancel() { cancel_->cancel(); }
-  /// Of the RUN that failed; 0: something else did.
+  // The exit code of the RUN instruction that failed, or 0 if none did.
   int exit_code() const { return exit_code_; }
-  /// Of the Dockerfile, where it failed; 0: elsewhere.
+  // The Dockerfile line of the failure, or 0 if the failure has no line.
   int failed_line() const { return failed_line_; }
-  /// With exit_code(): what was run.
+  // The command that exited with exit_code().
   const std::string& failed_command() const { return failed_command_; }
-  /// The result's files, until close().
+  // Mounts an image and returns its root directory, which is valid until close().
   Task<Result<std::string>> mount_result(std::string image_id);
-  /// One tree of several roots, each in the folder that it is given; "": it is the tree itself.
+  // Combines several roots into one tree. Each key is the subdirectory for its root; the key "" makes that
+  // root the whole tree.
   Task<Result<RootfsView>> combine_roots(std::map<std::string, std::string> roots);
   const std::vector<std::string>& tags() const { return request_.tags; }
-  /// --build-arg that no ARG took.
+  // Returns the --build-arg names that no ARG declared.
   std::vector<std::string> unused_args() const;
 
  private:
   friend class StageBuilder;
   struct StageArguments {
     std::map<std::string, std::optional<std::string>> values;
-    std::set<std::string> overriding_env;  // that came after an ENV of the same name: with BuildKit they win
+    // Arguments declared after an ENV of the same name. In BuildKit they take precedence.
+    std::set<std::string> overriding_env;
   };
   struct StageResult {
     bool finished = false;
@@ -117,34 +120,37 @@ class Build {
   };
   Task<Result<>> load_context(Source body);
   Task<Result<>> load_remote_context();
-  /// What an address has: a repository, an archive, or a Dockerfile.
+  // Downloads a context from a Git repository, an archive URL or a Dockerfile URL.
   Task<Result<BuildContext>> fetch_context(std::string url, bool keep_git_dir = false);
   Task<Result<>> extract_context(Source tar, std::string root);
-  /// The folder of a repository's files; `remote` as image/git_reference.h reads it.
+  // Checks out a Git repository and returns its directory. See image/git_reference.h for the syntax of
+  // `remote`.
   Task<Result<std::string>> check_out_repository(std::string remote, bool keep_git_dir,
                                                  std::string commit = {});
   Result<> create_work_dir();
   Result<> read_dockerfile();
   Result<> parse_and_plan(std::string_view dockerfile);
-  /// Before anything is read from the context. `whole`: also what no step of the Dockerfile names.
+  // Must be called before reading from the context. Unless `entire_context` is set, only the paths that the
+  // Dockerfile names are transferred.
   Task<Result<>> ensure_context(bool entire_context = false);
   Task<Result<std::optional<NamedContext>>> find_named_context(std::string name);
   Result<> resolve_global_args();
-  /// The value of a --build-arg; empty when there is none.
+  // Returns the value of a --build-arg, or "" if it is not set.
   std::string build_arg(const std::string& name) const;
   Task<void> run_stage(size_t stage_index, BuildReporter& reporter);
-  /// Waits for a stage that was planned for nobody, since only ONBUILD of a base image names it.
+  // Builds a stage and waits for it. The plan omits a stage that only an ONBUILD trigger of a base image
+  // refers to.
   Task<Result<>> ensure_stage(size_t stage_index);
-  /// An image by name, from a registry or another node of the swarm when it is not here or `pull` is asked
-  /// for.
+  // Returns the ID of the named image. If it is missing or --pull is set, it is fetched from a registry or
+  // another swarm node.
   Task<Result<std::string>> ensure_image(std::string name, std::optional<ImagePlatform> platform,
                                          ProgressCallback report);
-  /// The folder; its "merged" is the root.
+  // Mounts an image and returns the mount directory. The root file system is its subdirectory "merged".
   Task<Result<std::string>> mount_image(std::string id,
                                         LayerStore::IdMapping ids = LayerStore::IdMapping::kAsStored);
   std::string new_path(const std::string& kind) { return dir_ + "/" + kind + std::to_string(++path_count_); }
   bool is_cancelled() const { return cancel_->is_cancelled(); }
-  std::string dockerfile_name() const;  // of the Dockerfile, as errors have it
+  std::string dockerfile_name() const;  // the name used in error messages
 
   BuildDeps& deps_;
   CacheMounts& cache_mounts_;
@@ -153,23 +159,19 @@ class Build {
   std::string dir_;
   BuildContext context_;
   BuildClient* client_ = nullptr;
-  enum class ContextState {
-    kNotLoaded,
-    kPartial,
-    kComplete
-  } context_state_ = ContextState::kNotLoaded;  // of the client's context
+  enum class ContextState { kNotLoaded, kPartial, kComplete } context_state_ = ContextState::kNotLoaded;
   AsyncMutex context_mutex_;
-  std::string dockerfile_text_;  // of the Dockerfile
+  std::string dockerfile_text_;
   Dockerfile file_;
   BuildPlan plan_;
-  std::map<std::string, std::string> global_args_;  // ARG before FROM, and the platforms
-  std::set<std::string> declared_args_;             // names that some ARG has
-  std::set<std::string> pulling_;                   // images under way
-  std::map<std::string, std::string> pulled_;       // and the ids of those that this build has brought
+  std::map<std::string, std::string> global_args_;  // ARGs before FROM, and platform arguments
+  std::set<std::string> declared_args_;
+  std::set<std::string> pulling_;              // pulls in progress, by name and platform
+  std::map<std::string, std::string> pulled_;  // image IDs of finished pulls, by the same key
   Event pull_finished_;
   std::vector<StageResult> results_;
   std::vector<CacheImage> cache_images_;
-  std::map<std::string, BuildContext> remote_contexts_;  // of --build-context, by address
+  std::map<std::string, BuildContext> remote_contexts_;  // --build-context downloads, by URL
   Event stage_finished_;
   std::function<void(size_t stage_index)> start_stage_;
   std::shared_ptr<CancelToken> cancel_ = std::make_shared<CancelToken>();
@@ -180,11 +182,13 @@ class Build {
   int path_count_ = 0;
 };
 
+// Creates builds and owns the state that they share: the cache mounts and the COPY digest cache.
 class Builder {
  public:
   explicit Builder(BuildDeps deps)
       : deps_(std::move(deps)), cache_mounts_(deps_.loop, deps_.dir + "/cache") {}
-  /// What builds of a daemon that was killed have left: looked for at once, removed beside what comes then.
+  // Removes the build directories that a killed daemon left behind. It lists them before it first suspends,
+  // so new builds may start while it runs.
   Task<void> remove_stale_dirs();
   std::unique_ptr<Build> create_build(BuildRequest request) {
     return std::make_unique<Build>(deps_, cache_mounts_, copy_digests_, std::move(request));

@@ -1,6 +1,6 @@
-// What a classic build tells its client: JSON lines in the order of the Dockerfile, although stages run side
-// by side. The first stage that has not ended speaks directly; what others say waits its turn, up to a limit
-// at which they wait, too.
+// Formats the progress of a classic build as JSON lines in Dockerfile order, although stages run
+// concurrently. The first unfinished stage streams directly, and the output of later stages is buffered. A
+// stage suspends when its buffer is full.
 #pragma once
 #include <string>
 #include <vector>
@@ -12,12 +12,12 @@ namespace panal {
 
 class ClassicProgress final : public BuildReporter {
  public:
-  /// `quiet`: nothing is told but errors and the end.
+  // With `quiet`, the output of steps is suppressed.
   ClassicProgress(Loop& loop, size_t stage_count, bool quiet)
       : loop_(loop), stages_(stage_count), quiet_(quiet) {}
-  /// What comes next; empty when all parts have ended.
+  // Returns the next lines, or "" when all stages have finished.
   Task<std::string> next();
-  /// Nobody listens any more: nothing waits.
+  // Called when the client has disconnected. Further output is discarded, and no stage suspends.
   void abandon();
   static std::string stream_line(std::string_view text);
 

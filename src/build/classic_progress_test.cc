@@ -6,13 +6,13 @@
 
 namespace panal {
 
-// Takes all there is until the end, as the API's handler does.
+// Reads to the end, as the API handler does.
 static Task<void> collect_output(ClassicProgress& progress, std::string& out) {
   for (std::string text; !(text = co_await progress.next()).empty();) out += text;
   out += "end";
 }
 
-TEST_CASE("stages that run side by side are told one after the other") {
+TEST_CASE("concurrent stages are reported in Dockerfile order") {
   test::ImmediateLoop loop;
   ClassicProgress progress(loop, 3, false);
   std::string out;
@@ -32,7 +32,7 @@ TEST_CASE("stages that run side by side are told one after the other") {
                    ClassicProgress::stream_line("b1") + ClassicProgress::stream_line("b2") + "end");
 }
 
-TEST_CASE("what waits for its turn is bounded, and nobody waits for a client that is gone") {
+TEST_CASE("buffered output is bounded, and a disconnected client blocks no stage") {
   test::ImmediateLoop loop;
   ClassicProgress progress(loop, 2, false);
   Scope scope;

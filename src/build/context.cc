@@ -1,4 +1,4 @@
-// Where a build's files come from: a tar in the request, or an address.
+// Loads a build context from a tar archive in the request, a URL or a Git repository.
 #include <fcntl.h>
 
 #include "base/archive_magic.h"
@@ -14,8 +14,8 @@ namespace panal {
 static constexpr int64_t kMaxRemoteContextBytes = 64LL << 30;
 static constexpr size_t kMaxDockerfileBytes = 16 << 20;
 
-// The header that the client's secrets GIT_AUTH_HEADER or GIT_AUTH_TOKEN give; one named NAME.HOST comes
-// first.
+// Returns the Authorization header from the client's secret GIT_AUTH_HEADER or GIT_AUTH_TOKEN. A secret named
+// NAME.HOST takes precedence.
 static Task<std::string> git_authorization(BuildClient& client, std::string url) {
   const size_t host_start = url.find("//") + 2;
   const std::string authority = url.substr(host_start, url.find('/', host_start) - host_start);
@@ -78,8 +78,8 @@ Task<Result<std::string>> Build::check_out_repository(std::string remote, bool k
   co_return subdir_mount;
 }
 
-// The CLI's tar with a Dockerfile from standard input ends with its last file's last byte; the block is
-// filled up here.
+// When the Dockerfile comes from standard input, the CLI's archive ends without padding after the last file.
+// This source pads the last block and hashes the stream.
 static Source pad_to_tar_blocks(Source body, Hasher& hasher) {
   const auto bytes = std::make_shared<size_t>(0);
   return [body = std::move(body), bytes, &hasher]() -> Task<Result<std::string>> {
@@ -91,7 +91,7 @@ static Source pad_to_tar_blocks(Source body, Hasher& hasher) {
   };
 }
 
-// Everything in a context is root's.
+// All files of a context are owned by root.
 Task<Result<>> Build::extract_context(Source tar, std::string root) {
   RootfsView tree;
   tree.root = std::move(root);
@@ -100,7 +100,7 @@ Task<Result<>> Build::extract_context(Source tar, std::string root) {
   co_return co_await deps_.files.extract_archive(std::move(tree), "/", extract_options, std::move(tar));
 }
 
-// Appends to `data` until it has `bytes` or the source ends.
+// Appends to `data` until it has `min_bytes` or the source ends.
 static Task<Result<>> read_at_least(const Source& source, size_t min_bytes, std::string& data) {
   while (data.size() < min_bytes) {
     CO_TRY(const std::string chunk, co_await source());
@@ -141,7 +141,7 @@ Task<Result<>> Build::load_context(Source body) {
 Task<Result<>> Build::load_remote_context() {
   const bool keep_git_dir = client_ && parse_bool(build_arg("BUILDKIT_CONTEXT_KEEP_GIT_DIR")) == true;
   CO_TRY(context_, co_await fetch_context(request_.remote, keep_git_dir));
-  if (context_.only_dockerfile) request_.dockerfile = "Dockerfile";  // whatever was asked for
+  if (context_.only_dockerfile) request_.dockerfile = "Dockerfile";  // overrides the requested name
   co_return Result<>{};
 }
 

@@ -1,5 +1,5 @@
-// COPY and ADD: what they name is digested where it lies, and becomes a layer only when no step before had
-// the same.
+// Implements COPY, ADD and WORKDIR. The sources are hashed in place, and a layer is written only on a cache
+// miss.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -22,8 +22,8 @@ static bool is_url(const std::string& word) {
   return word.starts_with("http://") || word.starts_with("https://");
 }
 
-// Resolves "user:group" of --chown against the files of the image. A number alone is the group too. A name
-// alone has its primary group in BuildKit; the classic builder prefers a group of the same name.
+// Resolves the "user:group" of --chown against the image's files. A number alone is also the group. For a
+// name alone, BuildKit uses its primary group, and the classic builder prefers a group of the same name.
 static Result<std::pair<uint32_t, uint32_t>> resolve_chown(const std::string& text, LayerStore& layers,
                                                            const std::string& root,
                                                            const BuildClient* buildkit) {
@@ -40,8 +40,8 @@ static Result<std::pair<uint32_t, uint32_t>> resolve_chown(const std::string& te
   return std::pair{resolved.uid, with_group->gid};
 }
 
-// Whom the folders belong to that WORKDIR makes, as BuildKit has it: USER's user and its group. A number is
-// its group, too; a name that the image does not know is root.
+// Returns the owner of the directories that WORKDIR creates. As in BuildKit, this is the user and group of
+// USER. A numeric user is also the group, and an unknown name means root.
 static std::pair<uint32_t, uint32_t> resolve_workdir_owner(const std::string& text, LayerStore& layers,
                                                            const std::string& root) {
   const size_t colon = text.find(':');
@@ -68,8 +68,8 @@ static std::string url_file_name(const std::string& url) {
   return host == std::string::npos ? "" : path.substr(path.rfind('/') + 1);
 }
 
-// Sources, destination and flags, variables expanded. Tree 0 is the context or the image of --from; downloads
-// add theirs.
+// Expands the sources, destination and flags. Sources refer to tree 0, which the caller adds: the context or
+// the --from image. Each download adds another tree.
 Result<CopyRequest> StageBuilder::parse_copy_options(const Instruction& instruction) {
   CopyRequest options;
   const char escape = build_.file_.escape;
@@ -136,8 +136,8 @@ Task<Result<std::string>> StageBuilder::resolve_source_image(const std::string& 
   if (const auto stage = find_stage(build_.file_, from, stage_index_)) {
     const auto& source_stage = build_.results_[*stage];
     if (!source_stage.finished && build_.client_) CO_TRYV(co_await build_.ensure_stage(*stage));
-    if (!source_stage
-             .finished)  // the classic answer tells each stage's steps in order, and its place has passed
+    // Classic progress is printed in stage order, so an earlier stage cannot start now.
+    if (!source_stage.finished)
       co_return fail(Code::kInvalid,
                      "stage " + from + " has not been built, because only an ONBUILD trigger refers to it");
     co_return source_stage.image_id;
@@ -188,7 +188,7 @@ Task<Result<>> StageBuilder::download(const Instruction& instruction, const std:
 Task<Result<>> StageBuilder::run_copy(const Instruction& instruction) {
   CO_TRY(CopyRequest options, parse_copy_options(instruction));
   const std::string from = instruction.flag("from");
-  std::string identity;  // "": what it holds may change
+  std::string identity;  // "" if the source's content may change
   CO_TRY(const auto named_context, co_await build_.find_named_context(from));
   const bool is_directory = from.empty() || (named_context && named_context->image_id.empty());
   if (is_directory) {
@@ -198,9 +198,9 @@ Task<Result<>> StageBuilder::run_copy(const Instruction& instruction) {
     options.trees.push_back({context.root, context.ignore});
   } else {
     CO_TRY(identity, co_await resolve_source_image(from));
-    options.trees.push_back({"", {}, true});  // mounted when it is needed
+    options.trees.push_back({"", {}, true});  // mounted on demand
   }
-  bool has_remote_source = false;  // whether anything has one
+  bool has_remote_source = false;  // only remote sources support --checksum
   for (auto& source : options.sources) {
     if (instruction.keyword != Keyword::kAdd) break;
     if (is_git_repository(source.pattern)) {
@@ -222,7 +222,7 @@ Task<Result<>> StageBuilder::run_copy(const Instruction& instruction) {
     CO_TRYV(co_await download(instruction, source.pattern, options));
     source.tree = options.trees.size() - 1;
     source.pattern = list_dir(options.trees.back().root).at(0);
-    for (const char c : std::exchange(source.pattern, "")) {  // it is a name, no pattern
+    for (const char c : std::exchange(source.pattern, "")) {  // escapes wildcards in the file name
       if (c == '*' || c == '?' || c == '[' || c == '\\') source.pattern += '\\';
       source.pattern += c;
     }
@@ -238,7 +238,7 @@ Task<Result<>> StageBuilder::run_copy(const Instruction& instruction) {
   co_return result;
 }
 
-// All that a digest depends on besides what lies in the source.
+// Serializes everything, apart from the source's content, on which the digest of a copy depends.
 static std::string copy_digest_key(const std::string& identity, const CopyRequest& options) {
   std::string out = identity;
   const auto add = [&out](std::string_view text) {
@@ -323,8 +323,8 @@ Task<Result<>> StageBuilder::copy_sources(const Instruction& instruction, CopyRe
   co_return result;
 }
 
-// The user stands in the history: a step that was made under another one, or when all such folders were
-// root's, is not this one.
+// The history entry includes the user, so a step that created the directory for another owner is not a cache
+// hit.
 Task<Result<>> StageBuilder::create_workdir() {
   const std::string user =
       draft_.config.user == "root" || draft_.config.user == "0" ? "" : draft_.config.user;

@@ -12,7 +12,7 @@ namespace panal {
 
 namespace {
 
-// Overlayfs notes where a folder was copied from: one that the layers below have stays.
+// Overlayfs sets the `origin` attribute on entries that it copied up from a lower layer.
 bool exists_in_lower_layer(const std::string& path) {
   return ::lgetxattr(path.c_str(), overlay_attribute("origin").c_str(), nullptr, 0) >= 0;
 }
@@ -22,7 +22,7 @@ bool is_real_directory(const std::string& path) {
   return ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
 }
 
-// No part of the way may be a link: it would lead out of the changes.
+// No parent may be a symlink, because it could lead out of the upper directory.
 bool has_real_parent_dirs(const std::string& upper_dir, const std::string& target) {
   std::string path = upper_dir;
   const auto components = split(target.substr(1), '/');

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-TEST_CASE("what was only mounted on leaves nothing in a layer") {
+TEST_CASE("file mount points are removed from a layer") {
   const std::filesystem::path root = std::filesystem::temp_directory_path() / "panal-stubs";
   std::filesystem::remove_all(root);
   const auto create_file = [&](const std::string& path, const std::string& text) {

@@ -1,4 +1,5 @@
-// RUN: a container of the image so far; what it changed becomes the next one.
+// Implements RUN. The command runs in a container of the current image, and its changes become the next
+// layer.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,13 +16,13 @@ namespace panal {
 
 struct StageBuilder::RunMounts {
   std::vector<Mount> mounts;
-  std::string cache_key;                 // what of them decides what the command does
-  std::vector<std::string> cache_names;  // to give back
-  std::vector<std::string> binds;        // to unmount
-  std::vector<std::string> roots;        // to unmount after them
-  std::vector<std::string> tmpfs_dirs;   // file systems in memory
+  std::string cache_key;                 // the mounts' part of the step's cache key
+  std::vector<std::string> cache_names;  // cache mounts to release
+  std::vector<std::string> binds;        // bind mounts to unmount
+  std::vector<std::string> roots;        // root file systems to unmount after the binds
+  std::vector<std::string> tmpfs_dirs;   // tmpfs mounts that hold secrets and sockets
   std::vector<std::unique_ptr<LocalListener>> agents;
-  std::vector<std::string> environment;  // for what is mounted
+  std::vector<std::string> environment;  // such as SSH_AUTH_SOCK
   std::vector<std::string> secret_environment;
 };
 
@@ -60,14 +61,14 @@ Task<Result<>> StageBuilder::prepare_bind(const RunMount& mount, RunMounts& moun
     root = dir + "/merged";
     if (source == "/") {
       mounts.cache_key += " bind:" + id;
-    } else {  // what else is in the image is no difference
+    } else {  // only the mounted path affects the cache key
       CO_TRY(const CopyDigest digest, co_await digest_of_source(true));
       mounts.cache_key += " bind:" + digest.digest;
     }
   } else {
     CO_TRY(const CopyDigest digest, co_await digest_of_source(false));
     mounts.cache_key += " bind:" + digest.digest;
-    if (!mount.read_only) {  // what is written is dropped
+    if (!mount.read_only) {  // an overlay discards the writes
       const std::string dir = build_.new_path("root");
       CO_TRYV(make_dirs(dir, 0700));
       CO_TRYV(co_await deps_.layers.mount_directory_overlay(dir, root));
@@ -107,16 +108,17 @@ Task<Result<>> StageBuilder::prepare_cache(const RunMount& mount, RunMounts& mou
     CO_TRY(const std::string image, co_await resolve_source_image(mount.from));
     CO_TRY(const std::string dir, co_await build_.mount_image(image));
     mounts.roots.push_back(dir);
-    const std::string seed_dir = build_.new_path("cache");  // takes the folder's place when it is whole
+    const std::string seed_dir = build_.new_path("cache");  // replaces the cache once it is complete
     CO_TRYV(make_dirs(seed_dir, 0755));
     CO_TRYV(
         co_await deps_.layers.copy_up(dir + "/merged", mount.source.empty() ? "/" : mount.source, seed_dir));
     CO_TRYV(set_owner(seed_dir));
-    if (::rename(seed_dir.c_str(), cache_dir.path.c_str()) != 0 && errno != ENOTEMPTY)  // by another build
+    // ENOTEMPTY means that another build has seeded the cache first.
+    if (::rename(seed_dir.c_str(), cache_dir.path.c_str()) != 0 && errno != ENOTEMPTY)
       co_return fail(sys_error(errno, "rename", cache_dir.path));
   }
   std::string source = cache_dir.path;
-  const bool use_subdir = mount.from.empty() && !mount.source.empty();  // a folder of the cache
+  const bool use_subdir = mount.from.empty() && !mount.source.empty();
   if (use_subdir || deps_.layers.mapped_path(source) != source) {
     source = build_.new_path("bind");
     CO_TRYV(deps_.layers.bind_in_root(deps_.layers.mapped_path(cache_dir.path),
@@ -128,7 +130,8 @@ Task<Result<>> StageBuilder::prepare_cache(const RunMount& mount, RunMounts& mou
   co_return Result<>{};
 }
 
-// `dir` is a file system in memory, whose owner is the container's root, as the host sees it.
+// `dir` is a tmpfs owned by the container's root user, so its owner is the offset for user namespace
+// remapping.
 static Result<> set_owner_and_mode(const std::string& file, const std::string& dir, const RunMount& mount,
                                    uint32_t mode) {
   struct stat root{};
@@ -159,7 +162,7 @@ Task<Result<>> StageBuilder::prepare_ssh_agent(const RunMount& mount, RunMounts&
   co_return set_owner_and_mode(file, dir, mount, 0600);
 }
 
-// It lies in memory while the command runs, and is no part of the step's key.
+// The secret is kept in a tmpfs while the command runs. It is not part of the cache key.
 Task<Result<>> StageBuilder::prepare_secret(const RunMount& mount, RunMounts& mounts) {
   const std::string id = secret_id(mount);
   if (id.empty()) co_return fail(Code::kInvalid, "one of source, target required");
@@ -201,7 +204,7 @@ Task<Result<>> StageBuilder::prepare_mounts(const Instruction& instruction, RunM
         mount.type == RunMount::Type::kSecret || mount.type == RunMount::Type::kSsh;
     if (!has_default_target && resolve_mount_target(mount.target, draft_.config.working_dir) == "/")
       co_return fail(Code::kInvalid, "invalid mount target \"/\"");
-    mounts.cache_key += " " + text;  // where it is mounted is a difference, too
+    mounts.cache_key += " " + text;  // the mount options also affect the cache key
     switch (mount.type) {
       case RunMount::Type::kBind:
         CO_TRYV(co_await prepare_bind(mount, mounts));
@@ -215,7 +218,7 @@ Task<Result<>> StageBuilder::prepare_mounts(const Instruction& instruction, RunM
         tmpfs.target = resolve_mount_target(mount.target, draft_.config.working_dir);
         tmpfs.tmpfs_size_bytes = mount.size_bytes;
         tmpfs.tmpfs_mode = static_cast<int>(mount.mode.value_or(01777));
-        tmpfs.tmpfs_options = {{"exec"}};  // installers run what they unpack into /tmp
+        tmpfs.tmpfs_options = {{"exec"}};  // installers run programs from /tmp
         mounts.mounts.push_back(std::move(tmpfs));
         break;
       }
@@ -224,7 +227,7 @@ Task<Result<>> StageBuilder::prepare_mounts(const Instruction& instruction, RunM
           CO_TRYV(co_await prepare_secret(mount, mounts));
           break;
         }
-        [[fallthrough]];  // the classic API has no way to hand them over
+        [[fallthrough]];  // the classic API cannot provide secrets
       case RunMount::Type::kSsh:
         if (build_.client_) {
           CO_TRYV(co_await prepare_ssh_agent(mount, mounts));
@@ -252,7 +255,7 @@ Task<void> StageBuilder::release_mounts(RunMounts& mounts) {
   for (const auto& root : mounts.roots) (void)co_await deps_.layers.remove_rootfs(root);
 }
 
-// What the shell form hands to the shell: with here-documents also their contents, for the shell to read.
+// Returns the script for the shell form. Here-documents are appended for the shell to parse.
 static std::string shell_script(const Instruction& instruction) {
   if (instruction.heredocs.empty()) return instruction.rest;
   if (instruction.heredocs.size() == 1 && trim(instruction.rest) == instruction.heredocs[0].token)
@@ -262,7 +265,7 @@ static std::string shell_script(const Instruction& instruction) {
   return out;
 }
 
-// Programs look for one or the other; BuildKit hands over both.
+// Programs read either the lowercase or the uppercase name, so BuildKit sets both.
 static std::vector<std::string> proxy_spellings(const std::string& name, bool both_cases) {
   if (!both_cases) return {name};
   std::string upper_name = name;
@@ -271,7 +274,7 @@ static std::vector<std::string> proxy_spellings(const std::string& name, bool bo
   return {lower(name), upper_name};
 }
 
-// What no ARG names and no cache looks at.
+// Adds the proxy variables and the hostname. They need no ARG and are not part of the cache key.
 void StageBuilder::add_implicit_environment(ContainerConfig& config) const {
   const bool is_buildkit = build_.client_ != nullptr;
   const auto& args = build_.request_.args;
@@ -281,7 +284,7 @@ void StageBuilder::add_implicit_environment(ContainerConfig& config) const {
         config.env.push_back(spelling + "=" + *value);
   if (!is_buildkit) return;
   const auto hostname = args.find("BUILDKIT_SANDBOX_HOSTNAME");
-  config.hostname = "buildkitsandbox";  // the same everywhere, since commands may keep it
+  config.hostname = "buildkitsandbox";  // constant, because commands may record it
   if (hostname != args.end() && hostname->second) config.hostname = *hostname->second;
 }
 
@@ -315,7 +318,7 @@ Task<Result<>> StageBuilder::run_command(const Instruction& instruction) {
     argv = instruction.args;
   else
     argv.push_back(shell_script(instruction));
-  std::vector<std::string> build_args;  // build arguments that count
+  std::vector<std::string> build_args;  // part of the cache key
   for (const auto& [name, value] : args_) {
     if (value && (args_overriding_env_.contains(name) || !env_value(draft_.config.env, name)))
       build_args.push_back(name + "=" + *value);
@@ -329,7 +332,7 @@ Task<Result<>> StageBuilder::run_command(const Instruction& instruction) {
                           : "|" + std::to_string(build_args.size()) + " " + join(build_args, " ") + " ") +
       command_line;
   RunMounts mounts;
-  std::string script_file;  // which the command is, when it is one
+  std::string script_file;  // set if the command is a #! script
   const auto work = [&]() -> Task<Result<>> {
     CO_TRYV(co_await prepare_mounts(instruction, mounts));
     const bool is_script = instruction.heredocs.size() == 1 && argv.back().starts_with("#!") &&

@@ -1,4 +1,5 @@
-// docker build --squash: an image whose layers above the base are merged into one.
+// Implements `docker build --squash`. It creates an image in which all layers above the base image are merged
+// into one, and leaves the original image unchanged.
 #pragma once
 #include "build/builder.h"
 

@@ -41,7 +41,7 @@ Result<std::string> history_text(const Instruction& instruction, const ImageDraf
     case Keyword::kShell:
       return out + " " + history_list(draft.config.shell);
     case Keyword::kExpose: {
-      std::set<std::string> sorted_ports;  // their order is no difference
+      std::set<std::string> sorted_ports;  // the order does not affect the cache key
       for (const auto& word : instruction.args) {
         TRY(const auto ports, expand_words(word, escape, variables));
         sorted_ports.insert(ports.begin(), ports.end());
@@ -92,7 +92,7 @@ void StageBuilder::pin(const std::string& id) {
   pins_.push_back(std::make_unique<Images::Pin>(deps_.images, std::vector<std::string>{id}));
 }
 
-// Whether an image of --cache-from is `id` or was built from it.
+// Returns whether an image of --cache-from is `id` or was built from it.
 bool StageBuilder::is_cache_source(const std::string& id) const {
   const auto& all = deps_.images.all();
   for (const auto& source : build_.cache_images_) {
@@ -125,10 +125,11 @@ Task<Result<bool>> StageBuilder::try_cache(const std::string& created_by, const 
   co_return true;
 }
 
-// --cache-from: an image whose history begins like ours and goes on with this step gives its layer.
+// Looks for a --cache-from image whose history starts with the current one and continues with this step, and
+// reuses its layer.
 Task<Result<bool>> StageBuilder::try_imported_cache(const std::string& created_by, const std::string& key) {
   if (build_.cache_images_.empty()) co_return false;
-  Image current;  // of nothing
+  Image current;  // empty for scratch
   if (!image_id_.empty()) {
     CO_TRY(const Image* current_image, deps_.images.find(image_id_));
     current = *current_image;
@@ -148,7 +149,7 @@ Task<Result<bool>> StageBuilder::try_imported_cache(const std::string& created_b
     const bool adds_layer = !candidate.history[steps].empty_layer;
     if (adds_layer && candidate.chain_ids.size() == layers) continue;
     if (const auto fetch_layers = cache_image.fetch_layers;
-        adds_layer && fetch_layers) {  // another stage may be bringing it, too
+        adds_layer && fetch_layers) {  // copied, because another stage may reset it
       if (const auto fetched = co_await fetch_layers(); !fetched) {
         log::warn("msg=\"failed to import build cache\" image={} error=\"{}\"", candidate.id,
                   fetched.error().message);
@@ -209,7 +210,7 @@ Task<Result<>> StageBuilder::commit_deferred() {
   co_return co_await commit(last, key, nullptr);
 }
 
-// --build-context NAME=FOLDER, and FROM NAME: what the folder holds is all there is.
+// Handles FROM NAME where --build-context NAME is a directory: its files become the whole root file system.
 Task<Result<>> StageBuilder::use_directory_as_base(const std::string& name) {
   set_env(draft_.config.env, kDefaultPathEnv, false);
   const SourceLine line{stage().from.line, "COPY --from=" + name + " / /", {}};
@@ -249,7 +250,7 @@ Task<Result<>> StageBuilder::resolve_base() {
   co_return Result<>{};
 }
 
-// ONBUILD of the base: what its image left for those who build on it.
+// Executes the ONBUILD triggers of the base image.
 Task<Result<>> StageBuilder::run_triggers() {
   const auto lines = std::exchange(draft_.config.on_build, {});
   if (lines.empty()) co_return Result<>{};

@@ -1,4 +1,5 @@
-// One stage of a build: its base, then step by step.
+// Builds one stage: it resolves the base image and then executes each instruction. It owns the stage's
+// current image, config and arguments, and pins every image that it uses until the build closes.
 #pragma once
 #include "build/builder.h"
 #include "dockerfile/config.h"
@@ -6,9 +7,10 @@
 namespace panal {
 
 bool is_proxy_arg(const std::string& name);
-/// As Docker's history writes lists: ["a" "b"].
+// Formats a list as Docker's history does: ["a" "b"].
 std::string history_list(const std::vector<std::string>& values);
-/// An instruction as history keeps it and the cache compares it: variables expanded where they take effect.
+// Returns the text of an instruction as the history stores it and the cache compares it. Variables are
+// expanded wherever they take effect.
 Result<std::string> history_text(const Instruction& instruction, const ImageDraft& draft, char escape,
                                  const Variables& variables);
 
@@ -21,7 +23,7 @@ class StageBuilder {
   /// The image that FROM names; empty for scratch.
   const std::string& base_id() const { return base_id_; }
   int exit_code() const { return exit_code_; }
-  const std::string& command() const { return command_; }  // that ended with it
+  const std::string& command() const { return command_; }  // the command that failed
   std::vector<std::unique_ptr<Images::Pin>> release_pins() { return std::move(pins_); }
   Build::StageArguments arguments() const { return {args_, args_overriding_env_}; }
 
@@ -48,19 +50,18 @@ class StageBuilder {
   Task<Result<>> prepare_secret(const RunMount& mount, RunMounts& mounts);
   Task<void> release_mounts(RunMounts& mounts);
   Task<Result<>> run_copy(const Instruction& instruction);
-  /// `image`: what --from names, mounted when it must be read; `identity`: of the source, "" when its content
-  /// may change.
+  // `image` is the ID of the --from image, which is mounted only if it must be read. `identity` identifies
+  // the source's content, or is empty if the content may change.
   Task<Result<>> copy_sources(const Instruction& instruction, CopyRequest& options, std::string image,
                               std::string identity);
   Task<Result<CopyDigest>> compute_copy_digest(CopyRequest& options, const std::string& image,
                                                const std::string& identity);
   Task<Result<>> mount_source(CopyRequest& options, const std::string& image);
-  Task<Result<std::string>> resolve_source_image(const std::string& from);  // --from: an image's id
+  Task<Result<std::string>> resolve_source_image(const std::string& from);  // returns the image ID for --from
   Result<CopyRequest> parse_copy_options(const Instruction& instruction);
   Task<Result<>> download(const Instruction& instruction, const std::string& url, CopyRequest& options);
   Task<Result<>> create_workdir();
-  /// The step's image: one that was made before, or a new one. `pack` null: nothing but the configuration
-  /// changes.
+  // Looks for a cached result of the step. On a hit, that image becomes the current one.
   Task<Result<bool>> try_cache(const std::string& created_by, const std::string& key);
   Task<bool> try_local_cache(const std::string& key);
   bool is_cache_source(const std::string& id) const;
@@ -71,8 +72,8 @@ class StageBuilder {
   Variables variables() const {
     return [this](const std::string& name) { return lookup_variable(name); };
   }
-  void pin(const std::string& id);                              // kept until the build ends
-  std::string nop_history_text(const std::string& text) const;  // how history shows what no program did
+  void pin(const std::string& id);                              // until the build closes
+  std::string nop_history_text(const std::string& text) const;  // for steps that run no command
   ProgressCallback pull_progress() {
     return [this](ProgressLine line) { reporter_.on_progress(stage_index_, line); };
   }
@@ -89,13 +90,13 @@ class StageBuilder {
   BuildDeps& deps_;
   BuildReporter& reporter_;
   size_t stage_index_;
-  std::string image_id_;  // "": nothing yet
+  std::string image_id_;  // "" for an empty scratch stage
   std::string base_id_;
-  int config_image_count_ = 0;                  // images that this stage made for steps without a layer
-  std::vector<HistoryEntry> deferred_history_;  // steps without a layer that are in no image yet
+  int config_image_count_ = 0;                  // images created for steps without a layer
+  std::vector<HistoryEntry> deferred_history_;  // steps without a layer, not yet committed
   ImagePlatform platform_ = host_platform();
   ImageDraft draft_;
-  std::map<std::string, std::optional<std::string>> args_;  // ARG of this stage
+  std::map<std::string, std::optional<std::string>> args_;  // the ARGs in scope
   std::set<std::string> args_overriding_env_;
   std::vector<std::unique_ptr<Images::Pin>> pins_;
   int exit_code_ = 0;

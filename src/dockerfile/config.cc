@@ -14,12 +14,12 @@ namespace panal {
 
 static Error invalid(std::string message) { return {Code::kInvalid, std::move(message)}; }
 
-// What runs the shell form.
+// Returns the command that runs instructions in shell form.
 static std::vector<std::string> effective_shell(const ContainerConfig& config) {
   return config.shell.empty() ? std::vector<std::string>{"/bin/sh", "-c"} : config.shell;
 }
 
-// "/app" and "b/../c" -> "/app/c".
+// Joins "/app" and "b/../c" to "/app/c".
 static std::string join_path(const std::string& base, const std::string& path) {
   return "/" + clean_path(path.starts_with('/') ? path : base + "/" + path);
 }
@@ -37,8 +37,8 @@ static bool is_ip_address(const std::string& text) {
          ::inet_pton(AF_INET6, text.c_str(), out.data()) == 1;
 }
 
-// "80", "80/udp", "8000-8005" -> "80/tcp"... An address and a host's port before it are let pass, and mean
-// nothing: "127.0.0.1:8080:80".
+// Expands "80", "80/udp" or "8000-8005" to keys such as "80/tcp". An address and a host port, as in
+// "127.0.0.1:8080:80", are validated and then ignored.
 static Result<std::vector<std::string>> exposed_ports(const std::string& text) {
   const std::string quoted_text = text.substr(0, 128);
   const ExposedPort port = split_exposed_port(text);
@@ -62,7 +62,7 @@ static Result<std::vector<std::string>> exposed_ports(const std::string& text) {
   return out;
 }
 
-// "5s" or nothing; Docker's bounds.
+// Reads an optional flag such as "5s", with Docker's limits.
 static Result<> read_duration_flag(int64_t& out, const Instruction& instruction, std::string_view flag) {
   const std::string text = instruction.flag(flag);
   if (text.empty()) return {};
@@ -93,7 +93,7 @@ static Result<> apply_healthcheck(ImageDraft& draft, const Instruction& instruct
   return {};
 }
 
-// With its here-documents, since whoever builds on the image has only this.
+// A trigger includes its here-documents, because builds that use the image have only this text.
 static std::string trigger_text(const Instruction& instruction) {
   std::string out = instruction.rest;
   for (const auto& heredoc : instruction.heredocs) out += "\n" + heredoc.content + heredoc.name;
@@ -214,7 +214,7 @@ Result<> apply_changes(ImageDraft& draft, const std::vector<std::string>& change
     for (const auto& line : source.lines) {
       auto instruction = parse_instruction(line, source.escape, "change");
       if (!instruction) {
-        auto error = instruction.error();  // "change:1: " says nothing here
+        auto error = instruction.error();  // the prefix "change:1: " would not help the user
         if (error.message.starts_with("change:"))
           error.message = error.message.substr(error.message.find(": ") + 2);
         return fail(std::move(error));

@@ -37,7 +37,7 @@ TEST_CASE("changes of commit and import are Dockerfile instructions") {
   CHECK(draft.config.healthcheck->retries == 3);
 }
 
-TEST_CASE("EXPOSE takes a published port for its inner one") {
+TEST_CASE("EXPOSE uses the container port of a port mapping") {
   ImageDraft draft;
   REQUIRE(apply_changes(draft, {"EXPOSE 127.0.0.1:80:81 [::1]:8080:8082 5000:5001/UDP 100-101:200-201"}));
   Strings found;
@@ -51,7 +51,7 @@ TEST_CASE("ONBUILD keeps its here-documents") {
   CHECK(draft.config.on_build == Strings{"RUN <<EOT\necho a\nEOT"});
 }
 
-TEST_CASE("an entrypoint of its own drops the command that came from below") {
+TEST_CASE("ENTRYPOINT resets an inherited CMD") {
   ImageDraft draft;
   draft.config.cmd = Strings{"old"};
   REQUIRE(apply_changes(draft, {"ENTRYPOINT [\"x\"]"}));
@@ -60,7 +60,7 @@ TEST_CASE("an entrypoint of its own drops the command that came from below") {
   CHECK(*draft.config.cmd == Strings{"/bin/bash", "-ec", "go"});
 }
 
-TEST_CASE("what is no change says why") {
+TEST_CASE("an invalid change is rejected with its reason") {
   CHECK(change_error("RUN x") == "run is not a valid change command");
   CHECK(change_error("ENV") == "ENV requires at least one argument");
   CHECK(change_error("FUTURE x") == "unknown instruction: FUTURE");

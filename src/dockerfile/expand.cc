@@ -13,7 +13,7 @@ static bool is_name_char(char c, bool first) {
 }
 static Error invalid(std::string message) { return {Code::kInvalid, std::move(message)}; }
 
-// Shell patterns of ${name#pattern} and ${name/pattern/text}: * and ?, a backslash keeps the next.
+// Matches the patterns of ${name#pattern} and ${name/pattern/text}: `*`, `?` and backslash escapes.
 static bool matches_shell_pattern(std::string_view pattern, std::string_view text) {
   const auto is_star = [&](size_t p) { return pattern[p] == '*'; };
   const auto step = [&](size_t p, size_t t) -> size_t {
@@ -41,7 +41,7 @@ static std::string remove_matching_suffix(const std::string& value, const std::s
   }
   return value;
 }
-// The longest match at the first place where there is one; with `all` also after it.
+// Replaces the leftmost longest match, or every match if `all` is set.
 static std::string replace_matches(const std::string& value, const std::string& pattern,
                                    const std::string& text, bool all) {
   std::string out;
@@ -76,7 +76,7 @@ class Expander {
       } else if (c == '$') {
         TRYV(read_variable(false));
       } else if (c == escape_) {
-        if (++pos_ < text_.size()) append(text_[pos_++]);  // as the last character it is dropped
+        if (++pos_ < text_.size()) append(text_[pos_++]);  // a trailing escape is dropped
       } else {
         append_or_split(c);
         ++pos_;
@@ -156,7 +156,7 @@ class Expander {
       return end < text_.size() && std::isdigit(static_cast<unsigned char>(text_[end]));
     };
     if (end < text_.size() && std::string_view("@*#?-$!").contains(text_[end]))
-      ++end;  // the shell's, as $1: never set here
+      ++end;  // a special parameter of the shell; never set
     else if (digit())
       while (digit()) ++end;
     else
@@ -165,7 +165,7 @@ class Expander {
     pos_ = end;
     return out;
   }
-  // At "$".
+  // Starts at "$".
   Result<> read_variable(bool quoted) {
     ++pos_;
     if (pos_ < text_.size() && text_[pos_] == '{') return read_braced_variable(quoted);
@@ -177,7 +177,7 @@ class Expander {
     append_value(variables_(variable).value_or(""), quoted);
     return {};
   }
-  // Up to `stop`, itself expanded; used for the word of ${name:-word}.
+  // Reads and expands an operand, such as the word of ${name:-word}, up to one of `stops`.
   Result<std::string> read_operand(std::string_view stops) {
     if (++depth_ > kMaxNestingDepth) return fail(invalid("variables are nested too deeply"));
     std::string out;
@@ -196,7 +196,7 @@ class Expander {
         pos_ += nested.pos_;
       } else if (text_[pos_] == escape_ && pos_ + 1 < text_.size()) {
         if (text_[pos_ + 1] == '*' || text_[pos_ + 1] == '?' || text_[pos_ + 1] == '\\')
-          out += '\\';  // stays one for the pattern
+          out += '\\';  // the pattern matcher needs the escape
         out += text_[pos_ + 1];
         pos_ += 2;
       } else {
@@ -211,7 +211,7 @@ class Expander {
     ++pos_;
     return {};
   }
-  // At "{" of "${name...}".
+  // Starts at the "{" of "${name...}".
   Result<> read_braced_variable(bool quoted) {
     ++pos_;
     if (pos_ < text_.size() && text_[pos_] == '}') return fail(invalid("${}: bad substitution"));

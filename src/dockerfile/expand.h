@@ -1,6 +1,6 @@
-// Variables and quotes of a Dockerfile word, as the reference's "Environment replacement": $name, ${name},
-// ${name:-word} :+ :? and their forms without colon, # ## % %% / //; single quotes are literal; the escape
-// character keeps the next one.
+// Expands variables and removes quotes, as "Environment replacement" in the Dockerfile reference specifies.
+// It supports $name, ${name}, the modifiers :- :+ :? with and without the colon, and # ## % %% / //. Single
+// quotes are literal, and the escape character protects the next character.
 #pragma once
 #include <functional>
 #include <optional>
@@ -12,14 +12,15 @@
 
 namespace panal {
 
-/// A variable's value; nullopt: not set.
+// Returns the value of a variable, or nullopt if it is not set.
 using Variables = std::function<std::optional<std::string>(const std::string& name)>;
 
-/// One word, quotes removed.
+// Expands the text as one word and removes its quotes.
 Result<std::string> expand_word(std::string_view text, char escape, const Variables& variables);
-/// Several words: blanks in a value that is not quoted separate.
+// Expands the text and splits it at unquoted whitespace, including whitespace in values.
 Result<std::vector<std::string>> expand_words(std::string_view text, char escape, const Variables& variables);
-/// A here-document's content: quotes are text, and a backslash keeps the next character and goes itself.
+// Expands the content of a here-document. Quotes are literal, and a backslash protects the next character and
+// is removed.
 Result<std::string> expand_text(std::string_view text, const Variables& variables);
 
 }  // namespace panal

@@ -73,7 +73,7 @@ TEST_CASE("variables in a word") {
     CHECK_MESSAGE(expanded(text) == out, std::string(text));
 }
 
-TEST_CASE("words of a value that is not quoted come apart") {
+TEST_CASE("an unquoted value is split into words") {
   using Strings = std::vector<std::string>;
   CHECK(*expand_words("$two \"$two\" 'c d'", '\\', lookup_test_variable) == Strings{"x", "y", "x y", "c d"});
   CHECK(*expand_words("$none", '\\', lookup_test_variable) == Strings{});
@@ -86,7 +86,7 @@ TEST_CASE("text of a here-document") {
   CHECK(*expand_text("\\\\\n", lookup_test_variable) == "\\\n");
 }
 
-TEST_CASE("nesting has an end") {
+TEST_CASE("the nesting depth is limited") {
   std::string deep;
   for (int i = 0; i < 100; ++i) deep += "${none:-";
   CHECK(expanded(deep).starts_with("error: "));

@@ -11,8 +11,8 @@ namespace panal {
 static constexpr size_t kMaxPatterns = 10'000, kMaxPatternBytes = 4096, kMaxPatternComponents = 256,
                         kMaxEmbeddedDoubleStars = 8;
 
-// "[a-z]" at `p`: whether `c` is in it; moves behind it. No value: the class is never closed, or a range has
-// no end.
+// Returns whether `c` is in the class, such as "[a-z]", that starts at `p`, and advances `p` past it. Returns
+// nullopt if the class is malformed.
 template <class Char>
 static std::optional<bool> match_character_class(std::basic_string_view<Char> pattern, size_t& p, Char c) {
   using Value = std::make_unsigned_t<Char>;
@@ -57,7 +57,7 @@ static Result<> check_component(std::string_view pattern) {
   return {};
 }
 
-// `pattern` has been checked.
+// `pattern` must have passed check_component().
 template <class Char>
 static bool characters_match(std::basic_string_view<Char> pattern, std::basic_string_view<Char> name) {
   const auto is_star = [&](size_t p) { return pattern[p] == '*'; };
@@ -73,7 +73,7 @@ static bool characters_match(std::basic_string_view<Char> pattern, std::basic_st
   return match_with_stars(pattern.size(), name.size(), is_star, step);
 }
 
-// UTF-8 as characters; a byte that is none stands for itself.
+// Decodes UTF-8. An invalid byte becomes a distinct value outside the Unicode range.
 static std::u32string decode_utf8(std::string_view text) {
   std::u32string out;
   for (size_t i = 0; i < text.size();) {
@@ -107,7 +107,7 @@ Result<bool> match_component(std::string_view pattern, std::string_view name) {
   return component_matches(pattern, name);
 }
 
-// The first `length` components of `path`; ** is the star.
+// Matches the first `length` components of `path`, with ** as the wildcard.
 static bool components_match(const std::vector<std::string>& pattern, const std::vector<std::string>& path,
                              size_t length) {
   const auto is_star = [&](size_t p) { return pattern[p] == "**"; };
@@ -134,10 +134,10 @@ Result<> PathPatterns::add(std::string text) {
   out.components = split(cleaned, '/');
   if (out.components.back() == "**" &&
       std::ranges::any_of(out.components, [](const auto& component) { return component != "**"; }))
-    out.components.emplace_back("*");  // "a/**": all that is in it, not the folder
+    out.components.emplace_back("*");  // "a/**" matches the content of a, but not a
   if (out.components.size() > kMaxPatternComponents)
     return fail(Code::kInvalid, "a pattern has too many path components");
-  size_t embedded = 0;  // each doubles what add_normalized() makes of it
+  size_t embedded = 0;  // each one doubles the patterns that add_normalized() creates
   for (const auto& component : out.components)
     for (size_t pos = component == "**" ? std::string::npos : component.find("**"); pos != std::string::npos;
          pos = component.find("**", pos + 2))
@@ -150,7 +150,8 @@ Result<> PathPatterns::add(std::string text) {
   return add_normalized(std::move(out));
 }
 
-// Docker reads "a**b" as "a", then any folders or none, then "b": "ab" and "ax/y/b", but not "axb".
+// Rewrites a ** inside a component as separate patterns. Docker reads "a**b" as "a", then zero or more
+// directories, then "b". It matches "ab" and "ax/y/b", but not "axb".
 Result<> PathPatterns::add_normalized(Pattern pattern) {
   if (patterns_.size() >= kMaxPatterns) return fail(Code::kInvalid, "too many patterns");
   auto& components = pattern.components;
@@ -190,7 +191,7 @@ bool PathPatterns::matches(std::string_view path) const {
   const auto components = split(clean_path(path), '/');
   bool out = false;
   for (const auto& pattern : patterns_) {
-    if (pattern.exception != out) continue;  // it would change nothing
+    if (pattern.exception != out) continue;  // a match would not change the result
     for (size_t length = 1; length <= components.size(); ++length)
       if (components_match(pattern.components, components, length)) {
         out = !pattern.exception;

@@ -1,7 +1,7 @@
-// .dockerignore: which paths of a context stay out. The reference's ".dockerignore file": Go's path patterns
-// (*, ?, [a-z], backslash),
-// ** for any number of folders, "!" takes back, the last line that matches decides; a pattern that matches a
-// folder matches what is in it.
+// Matches paths against .dockerignore and --exclude patterns, as the Dockerfile reference specifies. The
+// syntax is Go's (*, ?, [a-z], backslash), plus ** for any number of directories and a leading "!" for
+// exceptions. The last matching line decides, and a pattern that matches a directory also matches its
+// content.
 #pragma once
 #include <string>
 #include <string_view>
@@ -11,31 +11,32 @@
 
 namespace panal {
 
-/// Path patterns as .dockerignore and --exclude have them.
+// An ordered list of patterns.
 class PathPatterns {
  public:
-  /// One pattern a line; blank lines and lines that begin with # do not count. At most 10,000.
+  // Parses up to 10,000 patterns, one on each line. Blank lines and lines that start with # are skipped.
   static Result<PathPatterns> parse(std::string_view text);
   Result<> add(std::string pattern);
-  /// `path` without leading slash: "a/b.txt". True when the last pattern that matches it or a folder above it
-  /// is no exception.
+  // Returns true if the last pattern that matches `path` or one of its parents is not an exception. `path` is
+  // relative, such as "a/b.txt".
   bool matches(std::string_view path) const;
-  /// Whether an exception may match something below the folder `path`.
+  // Returns whether an exception may match an entry below the directory `path`.
   bool may_include_descendant(std::string_view path) const;
   bool empty() const { return patterns_.empty(); }
 
  private:
   struct Pattern {
-    std::vector<std::string> components;  // between slashes
+    std::vector<std::string> components;
     bool exception = false;
   };
   Result<> add_normalized(Pattern pattern);
   std::vector<Pattern> patterns_;
 };
 
-/// One component against one pattern component, Go's path/filepath.Match; kInvalid "syntax error in pattern".
+// Matches one path component, like Go's filepath.Match. A malformed pattern is kInvalid.
 Result<bool> match_component(std::string_view pattern, std::string_view name);
-/// A path against a pattern with wildcards (COPY's sources): as many components, ** for any number.
+// Matches a whole path against a COPY source pattern, component by component. ** matches any number of
+// components.
 bool match_path(const std::vector<std::string>& pattern, const std::vector<std::string>& path);
 
 }  // namespace panal

@@ -12,7 +12,7 @@ static bool out(const char* patterns, const char* path) {
   return list->matches(path);
 }
 
-TEST_CASE("what a .dockerignore leaves out") {
+TEST_CASE(".dockerignore patterns match as in Docker") {
   struct Row {
     const char *patterns, *path;
     bool out;
@@ -71,7 +71,7 @@ TEST_CASE("what a .dockerignore leaves out") {
       CHECK_MESSAGE(out(patterns, path) == expected, std::string(patterns) << " : " << path);
 }
 
-TEST_CASE("patterns that are none") {
+TEST_CASE("malformed patterns are rejected") {
   CHECK(PathPatterns::parse("[a").error().message ==
         "failed to parse pattern \"[a\": syntax error in pattern");
   CHECK(PathPatterns::parse("!").error().message == "illegal exclusion pattern: \"!\"");
@@ -89,7 +89,7 @@ TEST_CASE("stars never take exponential time") {
   CHECK(!out((pattern + "b").c_str(), path.c_str()));
 }
 
-TEST_CASE("a source pattern has as many components as what it names") {
+TEST_CASE("a source pattern matches paths with the same number of components") {
   CHECK(match_path({"a", "*.c"}, {"a", "x.c"}));
   CHECK(!match_path({"*"}, {"a", "b"}));
   CHECK(match_path({"**", "b"}, {"a", "b"}));

@@ -138,7 +138,7 @@ static Result<MountOptions> parse_mount_options(const std::string& text, const E
   for (const auto& field : split_csv(text)) {
     const size_t equals = field.find('=');
     const std::string key = field.substr(0, equals);
-    if (expand && key.contains('$')) {  // a variable may hold whole options
+    if (expand && key.contains('$')) {  // a variable may expand to whole options
       TRY(const std::string expanded, expand(field));
       TRY(const MountOptions inner, parse_mount_options(expanded, {}));
       options.insert(options.end(), inner.begin(), inner.end());

@@ -1,4 +1,5 @@
-// RUN --mount=...: what the reference's "RUN --mount" lists.
+// Parses the --mount flag of RUN. It accepts the mount types and options of the Dockerfile reference, and
+// rejects an option that does not apply to the type.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -15,17 +16,17 @@ struct RunMount {
   Type type = Type::kBind;
   std::string target, source, from, id, env;
   bool read_only = false, required = false;
-  Sharing sharing = Sharing::kShared;  // of a cache
+  Sharing sharing = Sharing::kShared;  // for cache mounts
   std::optional<uint32_t> mode;
   uint32_t uid = 0, gid = 0;
-  int64_t size_bytes = 0;  // of a tmpfs; 0: no limit
+  int64_t size_bytes = 0;  // for tmpfs mounts; 0 is unlimited
 };
 
 using ExpandValue = std::function<Result<std::string>(const std::string& value)>;
 /// Parses the value of one --mount flag, a line of CSV. `expand` replaces the variables in each value. An
 /// empty target stands for the working directory.
 Result<RunMount> parse_run_mount(const std::string& text, const ExpandValue& expand = {});
-/// By which the client knows a secret; "": it has none.
+// Returns the ID by which the client knows a secret, or "" if the mount names none.
 std::string secret_id(const RunMount& mount);
 
 }  // namespace panal

@@ -11,7 +11,7 @@ namespace panal {
 
 namespace {
 
-/// Comments above a Dockerfile's lines.
+// Finds descriptions in the comments above instructions.
 class Descriptions {
  public:
   explicit Descriptions(std::string_view text) : lines_(split(text, '\n')) {}
@@ -30,7 +30,7 @@ class Descriptions {
   std::vector<std::string> lines_;
 };
 
-/// One target's parameters, gathered from its stage and those that it needs.
+// Collects the parameters of the target stage and of the stages that it depends on.
 class OutlineBuilder {
  public:
   OutlineBuilder(const Dockerfile& file, std::string_view text, const BuildPlan& plan,
@@ -52,7 +52,7 @@ class OutlineBuilder {
   }
 
  private:
-  // Arguments before the first FROM count when one of the stages takes its base or platform from them.
+  // A global argument is listed only if a needed stage uses it in its base or platform.
   Result<> add_global_args(const Stage& stage) {
     std::set<std::string> referenced;
     const auto lookup = [&](const std::string& name) {

@@ -1,5 +1,5 @@
-// What a Dockerfile offers to whoever builds it: its targets, and the arguments, secrets and SSH keys that
-// one of them takes. Descriptions are comments right above a line that begin with the name: "# VERSION of the
+// Lists the targets of a Dockerfile, and the arguments, secrets and SSH keys that one target uses. A
+// description is a comment directly above an instruction that starts with the name, such as "# VERSION of the
 // app".
 #pragma once
 #include "dockerfile/plan.h"
@@ -8,8 +8,8 @@ namespace panal {
 
 struct OutlineEntry {
   std::string name, description;
-  std::string value;      // of an argument
-  bool required = false;  // a secret or key
+  std::string value;      // for arguments
+  bool required = false;  // for secrets and SSH keys
   int line = 0;
 };
 
@@ -18,7 +18,8 @@ struct Outline {
   std::vector<OutlineEntry> arguments, secrets, ssh_keys;
 };
 
-/// `globals`: arguments before FROM and the platforms; `given`: what --build-arg says.
+// `globals` resolves the ARGs before the first FROM and the platform arguments. `build_args` resolves
+// --build-arg.
 Result<Outline> make_outline(const Dockerfile& file, std::string_view text, const BuildPlan& plan,
                              const Variables& globals, const Variables& build_args);
 

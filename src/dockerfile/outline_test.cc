@@ -18,7 +18,7 @@ static std::string format_entries(const std::vector<OutlineEntry>& entries) {
   return out;
 }
 
-TEST_CASE("an outline names what a target takes, with values and descriptions") {
+TEST_CASE("an outline lists a target's parameters with their values and descriptions") {
   const auto file = parse_dockerfile(kOutlineDockerfile);
   REQUIRE(file.has_value());
   const Variables globals = [](const std::string& name) {

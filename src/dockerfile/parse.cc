@@ -13,10 +13,10 @@ namespace panal {
 namespace {
 
 enum class ArgumentForm {
-  kWords,        // ONBUILD's and FROM's: words
-  kText,         // the whole rest
-  kShellOrExec,  // CMD: text for a shell, or a JSON array
-  kWordsOrExec,  // COPY: words, or a JSON array
+  kWords,        // FROM, EXPOSE: words
+  kText,         // USER, WORKDIR: the rest of the line
+  kShellOrExec,  // CMD, RUN: a shell command or a JSON array
+  kWordsOrExec,  // COPY, VOLUME: words or a JSON array
   kPairs,        // ENV, LABEL
   kArguments     // ARG
 };
@@ -82,7 +82,8 @@ std::string_view next_word(std::string_view& text) {
 using Parsed = Result<>;
 Error invalid(std::string message) { return {Code::kInvalid, std::move(message)}; }
 
-// A JSON array of strings; nothing when it is no JSON, which makes it shell form.
+// Parses a JSON array of strings. Returns nullopt for text that is not a JSON array, which selects the shell
+// form.
 Result<std::optional<std::vector<std::string>>> parse_json_strings(std::string_view text) {
   text = trim(text);
   if (!text.starts_with('[') || !text.ends_with(']')) return std::nullopt;
@@ -97,7 +98,7 @@ Result<std::optional<std::vector<std::string>>> parse_json_strings(std::string_v
   return out;
 }
 
-// ENV and LABEL: "a=b c=d", or the old "a b with blanks".
+// Parses the arguments of ENV and LABEL: "a=b c=d", or the legacy form "name value with spaces".
 Parsed parse_key_value_pairs(Instruction& instruction, const std::string& name, char escape) {
   const auto words = split_dockerfile_words(instruction.rest, escape);
   if (words.empty()) return fail(invalid(name + " requires at least one argument"));
@@ -229,7 +230,7 @@ Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& s
   return {};
 }
 
-// A flag's value as the shell would hand it over: quotes and escapes are gone.
+// Removes quotes and escapes from a flag, as a shell would.
 std::string without_quotes(std::string_view word, char escape) {
   std::string out;
   char quote = 0;
@@ -272,7 +273,7 @@ Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, con
   return {};
 }
 
-// Flags stand before everything else; "--" ends them. What a program is given has none.
+// Flags precede the arguments, and "--" ends them. CMD and ENTRYPOINT have no flags.
 Parsed parse_flags(Instruction& instruction, const InstructionSyntax& syntax, std::string_view& rest,
                    char escape) {
   const bool is_command = instruction.keyword == Keyword::kCmd || instruction.keyword == Keyword::kEntrypoint;

@@ -1,6 +1,5 @@
-// The Dockerfile language: instructions, their flags and forms, grouped into stages. Nothing is expanded
-// here. Source: the Dockerfile reference. Errors name file and line: "Dockerfile:7: unknown instruction: RUNN
-// (did you mean RUN?)".
+// Parses a Dockerfile into stages and instructions, following the Dockerfile reference. It does not expand
+// variables. Errors name the file and line: "Dockerfile:7: unknown instruction: RUNN (did you mean RUN?)".
 #pragma once
 #include <map>
 
@@ -32,36 +31,36 @@ enum class Keyword {
 struct Instruction {
   Keyword keyword = Keyword::kRun;
   int line = 0;
-  std::string
-      text;  // "RUN make": the name in capitals, then the rest as written, here-documents' contents left out
+  // The uppercase keyword and the rest as written, without the content of here-documents: "RUN make".
+  std::string text;
   std::vector<std::pair<std::string, std::string>>
-      flags;                      // {"from", "builder"}; a flag without a value has "true"
-  std::string rest;               // what follows name and flags
-  bool exec_form = false;         // a JSON array
-  std::vector<std::string> args;  // its strings, or the words of `rest`, as the instruction takes them
+      flags;  // Name and value, such as {"from", "builder"}. A boolean flag without a value has "true".
+  std::string rest;                                        // the text after the keyword and flags
+  bool exec_form = false;                                  // the arguments are a JSON array
+  std::vector<std::string> args;                           // the array's strings, or the words of `rest`
   std::vector<std::pair<std::string, std::string>> pairs;  // ENV, LABEL, ARG
-  std::vector<bool> has_value;                             // ARG: whether the pair has a default
+  std::vector<bool> has_value;                             // for ARG: whether each pair has a default
   std::vector<Heredoc> heredocs;
 
-  /// The last value of a flag; "" when it is not given.
+  // Returns the last value of a flag, or "" if it is absent.
   std::string flag(std::string_view name) const;
 };
 
 struct Stage {
-  Instruction from;        // args: the base, unexpanded
-  std::string base, name;  // name in lower case, "" when it has none
+  Instruction from;
+  std::string base, name;  // `base` is unexpanded; `name` is lowercase or ""
   std::vector<Instruction> steps;
 };
 
 struct Dockerfile {
   char escape = '\\';
-  std::vector<Instruction> arguments;  // ARG before the first FROM
+  std::vector<Instruction> arguments;  // ARGs before the first FROM
   std::vector<Stage> stages;           // at least one
   std::vector<std::string> warnings;
 };
 
 Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name = "Dockerfile");
-/// One instruction by itself: an ONBUILD trigger, or a `changes` entry of commit and import.
+// Parses a single instruction, such as an ONBUILD trigger or a --change of commit and import.
 Result<Instruction> parse_instruction(const SourceLine& line, char escape, std::string_view name);
 std::string_view keyword_name(Keyword keyword);
 

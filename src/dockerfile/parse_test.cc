@@ -31,7 +31,7 @@ TEST_CASE("stages, names and the arguments before them") {
   CHECK(file->stages[1].steps[0].line == 5);
 }
 
-TEST_CASE("lines are continued, comments and empty lines fall out") {
+TEST_CASE("continuation lines are joined without comments and empty lines") {
   const auto run = first_step("# a comment\nRUN a \\\n  # within\n\n  && b\\\nc\n");
   CHECK(run.args == Strings{"a   && bc"});
   CHECK(run.line == 3);
@@ -49,7 +49,7 @@ TEST_CASE("parser directives") {
   CHECK(parse_error("# escape=x\nFROM a") == "Dockerfile:1: invalid ESCAPE 'x'. Must be ` or \\");
   CHECK(parse_error("# escape=`\n# escape=`\nFROM a") ==
         "Dockerfile:2: only one escape parser directive can be used");
-  CHECK(parse_dockerfile("FROM a\n# escape=x\n").has_value());  // below an instruction it is a comment
+  CHECK(parse_dockerfile("FROM a\n# escape=x\n").has_value());  // after an instruction, it is a comment
 }
 
 TEST_CASE("exec and shell form") {
@@ -90,7 +90,7 @@ TEST_CASE("here-documents") {
   CHECK(parse_error("FROM a\nRUN <<EOT\nx\n") == "Dockerfile:2: unterminated heredoc");
 }
 
-TEST_CASE("a here-document's name may stand apart") {
+TEST_CASE("a space may precede the delimiter of a here-document") {
   const auto run = first_step("RUN cat << EOT > /x\na\nEOT\n");
   REQUIRE(run.heredocs.size() == 1);
   CHECK(run.heredocs[0].name == "EOT");
@@ -100,7 +100,7 @@ TEST_CASE("a here-document's name may stand apart") {
   CHECK(first_step("RUN echo $((1 << 2))\n").heredocs.empty());
 }
 
-TEST_CASE("lines know where they end and what is said above them") {
+TEST_CASE("a logical line records its last line and the comments above it") {
   const auto source =
       read_dockerfile("# syntax=x\n# one\n#\n# two\n# three\nRUN a \\\n\n b\nRUN c\n", "Dockerfile");
   REQUIRE(source.has_value());
@@ -110,11 +110,11 @@ TEST_CASE("lines know where they end and what is said above them") {
   CHECK((source->lines[1].comments.empty() && !source->lines[1].empty_continuation));
 }
 
-TEST_CASE("here-documents of a file with Windows' line ends") {
+TEST_CASE("here-documents in a file with CRLF line endings") {
   CHECK(first_step("RUN <<EOT\r\nset -e\r\n\r\necho a\r\nEOT\r\n").heredocs[0].content ==
         "set -e\n\necho a\n");
   CHECK(first_step("COPY <<-a.txt /\r\n\tone\r\n\ta.txt\r\n").heredocs[0].content == "one\n");
-  // Who writes them into a file with Linux' ends means them.
+  // In a file with LF line endings, a CR in a here-document is content.
   CHECK(first_step("COPY <<a.bat /\necho\r\na.bat\n").heredocs[0].content == "echo\r\n");
 }
 

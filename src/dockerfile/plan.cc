@@ -51,7 +51,7 @@ std::vector<std::string> global_arg_names(const Dockerfile& file) {
   return out;
 }
 
-// What a step takes files from: names or numbers of stages, images; "" is the context.
+// Returns the stages and images from which a step reads files. "" stands for the context.
 static Result<std::vector<std::string>> step_sources(const Instruction& step) {
   std::vector<std::string> out;
   if (step.keyword == Keyword::kCopy) {
@@ -65,7 +65,7 @@ static Result<std::vector<std::string>> step_sources(const Instruction& step) {
   for (const auto& [flag, value] : step.flags) {
     if (flag != "mount") continue;
     auto mount = parse_run_mount(value);
-    if (!mount && value.contains('$')) continue;  // it may be right when it is expanded
+    if (!mount && value.contains('$')) continue;  // it may be valid after expansion
     if (!mount) return fail(mount.error());
     if (mount->from.contains('$'))
       return fail(Code::kInvalid, "'from' doesn't support variable expansion, define alias stage instead");
@@ -74,8 +74,8 @@ static Result<std::vector<std::string>> step_sources(const Instruction& step) {
   return out;
 }
 
-// One word of COPY or ADD, or a mount's source, as a path below the context; nullopt: it may be anything
-// there.
+// Converts a source of COPY, ADD or a bind mount to a path in the context. Returns nullopt if it may refer to
+// any path.
 static std::optional<std::string> context_path(const std::string& source, char escape) {
   if (source.contains('$') || source.contains("**")) return std::nullopt;
   const auto path = expand_word(source, escape, [](const std::string&) { return std::nullopt; });
@@ -119,7 +119,8 @@ static void add_dependency(StagePlan& plan, std::optional<size_t> stage) {
     plan.dependencies.push_back(*stage);
 }
 
-// A source that is a stage, but none before `at`, is no image of that name: an error in Docker's words.
+// Rejects a source that names the current or a later stage, instead of treating it as an image. The messages
+// are Docker's.
 static Result<> check_stage_order(const Dockerfile& file, const Instruction& step, const std::string& source,
                                   size_t stage_index) {
   const bool is_copy = step.keyword == Keyword::kCopy;
@@ -166,7 +167,7 @@ static Result<> plan_base(const Dockerfile& file, size_t stage_index, const Vari
   return {};
 }
 
-// The stage's own steps, and what its base has left for it.
+// Returns the stage's own steps, followed by the ONBUILD triggers of its base stage.
 static Result<std::vector<Instruction>> steps_with_triggers(const Dockerfile& file, size_t stage_index,
                                                             const StagePlan& plan, std::string_view name) {
   std::vector<Instruction> out = file.stages[stage_index].steps;

@@ -37,7 +37,7 @@ TEST_CASE("only the stages that the target needs are built, and counted") {
   CHECK(plan(text, "nothere").error().message == "target stage \"nothere\" could not be found");
 }
 
-TEST_CASE("a stage's name is an image's outside of what comes before it") {
+TEST_CASE("a name that matches no earlier stage refers to an image") {
   const auto p = plan("FROM b AS a\nFROM a AS b\nCOPY --from=c /x /\n");
   REQUIRE(p.has_value());
   CHECK(!p->stages[0].base_stage);
@@ -45,7 +45,7 @@ TEST_CASE("a stage's name is an image's outside of what comes before it") {
   CHECK(plan("FROM $NOT\n").error().message == "Dockerfile:1: base name ($NOT) should not be blank");
 }
 
-TEST_CASE("a stage that comes later is no image") {
+TEST_CASE("a reference to a later stage is an error") {
   const auto error = [](std::string_view text) { return plan(text).error().message; };
   CHECK(error("FROM b AS a\nCOPY --from=c /x /\nFROM b AS c\nFROM a\n") ==
         "Dockerfile:2: cannot copy from stage \"c\", it needs to be defined before current stage \"a\"");
@@ -57,14 +57,14 @@ TEST_CASE("a stage that comes later is no image") {
         "Dockerfile:2: cannot mount from stage \"c\", stage needs to be defined before current command");
 }
 
-TEST_CASE("of two stages of one name the later one counts") {
+TEST_CASE("a duplicate stage name refers to the later stage") {
   const auto p = plan("FROM b AS a\nFROM b AS a\nFROM a\nCOPY --from=a /x /\n");
   REQUIRE(p.has_value());
   CHECK(p->stages[2].dependencies == std::vector<size_t>{1});
   CHECK(plan("FROM b AS a\nFROM b AS a\nFROM b\n", "a")->target == 1);
 }
 
-TEST_CASE("a platform that is none says what was meant") {
+TEST_CASE("an invalid platform suggests a similar variable") {
   CHECK(plan("FROM --platform=$BULIDPLATFORM b\n").error().message ==
         "Dockerfile:1: empty platform value from expression $BULIDPLATFORM (did you mean BUILDPLATFORM?)");
   CHECK(plan("ARG MY_ARCH\nFROM --platform=linux/${MYARCH} b\n").error().message ==
@@ -72,7 +72,7 @@ TEST_CASE("a platform that is none says what was meant") {
         "invalid argument (did you mean MY_ARCH?)");
 }
 
-TEST_CASE("what a stage's ONBUILD copies from is built for those that begin with it") {
+TEST_CASE("a stage depends on the sources of its base stage's ONBUILD triggers") {
   const auto p = plan(
       "FROM b AS src\nRUN a\nFROM b AS base\nONBUILD COPY --from=src /x /\nFROM base AS mid\nFROM scratch\n"
       "COPY --from=mid /x /\n");
@@ -80,7 +80,7 @@ TEST_CASE("what a stage's ONBUILD copies from is built for those that begin with
   CHECK(p->stages[2].dependencies == std::vector<size_t>{1, 0});
 }
 
-TEST_CASE("where files come from is said without variables, and mounts are read before anything is built") {
+TEST_CASE("--from rejects variables, and mounts are validated during planning") {
   CHECK(
       plan("FROM b\nCOPY --from=$V /x /\n").error().message ==
       "Dockerfile:2: variable expansion is not supported for --from, define a new stage with FROM using ARG "

@@ -23,7 +23,7 @@ static Error error_at(std::string_view name, size_t line, std::string message) {
   return {Code::kInvalid, std::string(name) + ":" + std::to_string(line) + ": " + std::move(message)};
 }
 
-// "# escape=`": {key, value}, or nothing when the line is no directive.
+// Parses a directive such as "# escape=`" into its key and value. Returns nullopt for any other line.
 static std::optional<std::pair<std::string, std::string>> parse_directive(std::string_view line) {
   line = trim_right(trim_left(line));
   if (!line.starts_with('#')) return std::nullopt;
@@ -38,7 +38,7 @@ static std::optional<std::pair<std::string, std::string>> parse_directive(std::s
   return std::pair{lower(key), std::string(value)};
 }
 
-// Whether the line goes on: it ends in an escape that is not itself escaped. Cuts it off.
+// If the line ends in an escape character that is not itself escaped, removes it and returns true.
 static bool strip_continuation(std::string_view& line, char escape) {
   const auto end = trim_right(line);
   if (end.empty() || end.back() != escape) return false;
@@ -47,8 +47,7 @@ static bool strip_continuation(std::string_view& line, char escape) {
   return true;
 }
 
-// Advances past one word; quotes hold blanks together. The kinds of quote that were seen are added to
-// `quotes`.
+// Returns the end of the word that starts at `i`. Quoted whitespace does not end a word.
 static size_t word_end(std::string_view text, size_t i, char escape) {
   char quote = 0;
   for (; i < text.size(); ++i) {
@@ -81,7 +80,7 @@ std::vector<std::string> split_dockerfile_words(std::string_view text, char esca
 
 static bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-// "3<<-'EOT'": a here-document's beginning. `strip`: tabs at the lines' beginning go.
+// Parses a token such as "3<<-'EOT'". Sets `strip_tabs` if leading tabs must be removed from the content.
 static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool& strip_tabs) {
   size_t i = 0;
   while (i < word.size() && is_digit(word[i])) ++i;
@@ -99,7 +98,7 @@ static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool&
       quote = quote ? 0 : c;
       out.expand = false;
     } else if (!quote && c == '<')
-      return std::nullopt;  // "<<<word" is the shell's
+      return std::nullopt;  // "<<<word" is a shell here-string
     else if (!quote && c == '\\' && i + 1 < word.size()) {
       out.name += word[++i];
       out.expand = false;
@@ -111,7 +110,7 @@ static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool&
   return out;
 }
 
-// As split_dockerfile_words; of "<< EOT" and "<<- EOT" both parts are one word.
+// Like split_dockerfile_words(), but keeps "<< EOT" and "<<- EOT" as one word.
 static std::vector<std::string> split_heredoc_words(std::string_view text, char escape) {
   std::vector<std::string> out;
   for (const auto& word : split_dockerfile_words(text, escape)) {
@@ -130,12 +129,12 @@ static bool accepts_heredocs(const std::vector<std::string>& words) {
   if (!words.empty() && lower(words[0]) == "onbuild") ++i;
   if (i >= words.size()) return false;
   const std::string name = lower(words[i]);
-  // The exec form knows none: its "<<" is an argument.
+  // In exec form, "<<" is inside a quoted argument and is therefore not recognized.
   return name == "run" || name == "copy" || name == "add";
 }
 
-// What stands between the line that begins it and the one with its name, from `i` on. Where that one ends as
-// Windows' lines do, so does the file, and the content is Linux' text all the same.
+// Reads the content of a here-document from line `i` to its delimiter. If the delimiter line ends in CRLF,
+// the content is converted to LF.
 static bool read_heredoc(const std::vector<std::string_view>& raw_lines, size_t& i, bool strip_tabs,
                          Heredoc& heredoc) {
   std::vector<std::string_view> lines;
@@ -156,7 +155,7 @@ static bool read_heredoc(const std::vector<std::string_view>& raw_lines, size_t&
   return false;
 }
 
-// Parser directives stand before everything else. Returns the first line that is none.
+// Reads the parser directives at the start of the file. Returns the index of the first other line.
 static Result<size_t> read_directives(const std::vector<std::string_view>& raw_lines, std::string_view name,
                                       char& escape) {
   std::vector<std::string> seen;
@@ -174,7 +173,7 @@ static Result<size_t> read_directives(const std::vector<std::string_view>& raw_l
   return raw_lines.size();
 }
 
-// One line with what continues it, from `i` on.
+// Reads line `i` and its continuation lines.
 static SourceLine read_line(const std::vector<std::string_view>& raw_lines, size_t& i, char escape) {
   SourceLine line;
   line.line = static_cast<int>(i + 1);
@@ -208,7 +207,7 @@ static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, si
           error_at(name, static_cast<size_t>(line.line), "an instruction can have at most 64 heredocs"));
     size_t end = i;
     if (!read_heredoc(raw_lines, end, strip_tabs, *heredoc)) {
-      if (word.contains(' ')) continue;  // the shell's arithmetic: 1 << 2
+      if (word.contains(' ')) continue;  // shell arithmetic, such as 1 << 2
       return fail(error_at(name, static_cast<size_t>(line.line), "unterminated heredoc"));
     }
     i = end;

@@ -1,6 +1,5 @@
-// A Dockerfile's text as logical lines: parser directives read, comments gone, continuations joined,
-// here-documents taken out. Source: the Dockerfile reference, "Format", "Parser directives",
-// "Here-Documents".
+// Splits the text of a Dockerfile into logical lines. It reads parser directives, removes comments, joins
+// continuation lines and extracts here-documents, following the Dockerfile reference.
 #pragma once
 #include <map>
 #include <string>
@@ -13,20 +12,21 @@ namespace panal {
 
 /// One here-document of a RUN, COPY or ADD line.
 struct Heredoc {
-  std::string name;     // the delimiter; what COPY takes as the file's name
-  std::string token;    // "<<EOT" as written on the line
-  std::string content;  // with each line's end
-  bool expand = true;   // false: the delimiter was quoted
+  std::string name;     // the delimiter; COPY uses it as the file name
+  std::string token;    // as written, such as "<<EOT"
+  std::string content;  // including line endings
+  bool expand = true;   // false if the delimiter was quoted
   int descriptor = 0;
 };
 
 struct SourceLine {
-  int line = 0;  // where it begins, from 1
+  int line = 0;  // the first physical line, counted from 1
   std::string text;
   std::vector<Heredoc> heredocs;
-  int last_line = 0;                  // where its continuations end
-  bool empty_continuation = false;    // one of them has nothing
-  std::vector<std::string> comments;  // above it, without "#"; an empty one parts them from what stood before
+  int last_line = 0;                // the last continuation line
+  bool empty_continuation = false;  // a continuation line is empty
+  // The comments above the line, without "#". An empty comment discards those before it.
+  std::vector<std::string> comments;
 };
 
 struct DockerfileSource {
@@ -35,13 +35,13 @@ struct DockerfileSource {
   std::vector<std::string> warnings;
 };
 
-/// `name` stands in front of errors: "Dockerfile:7: unterminated heredoc".
+// `name` prefixes errors: "Dockerfile:7: unterminated heredoc".
 Result<DockerfileSource> read_dockerfile(std::string_view text, std::string_view name);
 
-/// The last line of each instruction, by its first; empty for a text that cannot be read.
+// Maps the first line of each instruction to its last line. Returns an empty map if the text is invalid.
 std::map<int, int> last_lines(std::string_view text);
 
-/// Words of a line, quotes and escapes kept: what stands between them belongs to one word.
+// Splits a line at unquoted whitespace. Quotes and escapes are kept.
 std::vector<std::string> split_dockerfile_words(std::string_view text, char escape);
 
 }  // namespace panal

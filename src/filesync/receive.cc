@@ -19,10 +19,10 @@ namespace panal {
 namespace {
 
 constexpr size_t kMaxFileListEntries = 4'000'000, kMaxSmallFileBytes = 16 << 20;
-constexpr size_t kWriteChunkBytes = 1 << 20;  // of a large file, written by itself
+constexpr size_t kWriteChunkBytes = 1 << 20;  // large files are written in chunks
 constexpr size_t kBatchBytes = 4 << 20, kBatchFiles = 512;
 
-/// One exchange: the list, then what of it is asked for.
+// The protocol of one transfer: it reads the file list and then requests files by their index in the list.
 class FileReceiver {
  public:
   FileReceiver(RpcStream& stream, ReceiveProgress on_progress)
@@ -45,12 +45,14 @@ class FileReceiver {
     co_return out;
   }
 
-  /// `take` gets a file piece by piece, the last one empty; pieces of several files come mixed.
+  // Receives the chunks of a file in order, and an empty chunk at its end. The chunks of different files are
+  // interleaved.
   using ChunkHandler = std::function<Task<Result<>>(uint32_t id, std::string data)>;
   Task<Result<>> request_files(std::vector<uint32_t> ids, ChunkHandler on_chunk) {
     Scope requests;
-    const auto send_requests =
-        [&]() -> Task<void> {  // beside the reading: the client answers while it is asked
+    // Requests are sent concurrently with reading, because the sender responds before it has read all of
+    // them.
+    const auto send_requests = [&]() -> Task<void> {
       for (const uint32_t id : ids) {
         kit::Packet request;
         request.set_type(kit::Packet::REQUEST);
@@ -102,7 +104,7 @@ class FileReceiver {
   int64_t bytes_ = 0;
 };
 
-// ---- on the disk
+// ---- File system
 
 struct FileChunk {
   const kit::Stat* stat;
@@ -135,7 +137,7 @@ Result<> write_chunk(const std::string& root, const FileChunk& chunk) {
   return ::futimens(file.get(), times) == 0 ? Result<>{} : fail(sys_error(errno, "utimensat", path));
 }
 
-/// Writes on a thread of the pool while more comes, one batch at a time.
+// Writes one batch of chunks on the thread pool while the next batch is received.
 class BatchWriter {
  public:
   BatchWriter(Loop& loop, std::string root) : loop_(loop), root_(std::move(root)) {}
@@ -197,8 +199,8 @@ Result<> create_special_file(const std::string& path, const kit::Stat& info, uin
   return ::chmod(path.c_str(), mode & 07777) == 0 ? set_times() : fail(sys_error(errno, "chmod", path));
 }
 
-/// Makes room for an entry in a folder that others write to: what is in its way and of another kind goes, so
-/// that no link there leads out of the folder.
+// In a shared directory, removes an existing entry of the wrong type, so that no symlink can lead out of the
+// root.
 Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
   struct stat existing{};
   if (::lstat(path.c_str(), &existing) != 0) return {};
@@ -207,8 +209,8 @@ Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
   return {};
 }
 
-/// What needs no content is made, what has gone goes. Returns the places of the files whose content must
-/// come.
+// Removes deleted entries and creates those that have no content. Returns the indexes of the files to
+// request.
 Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
                                                      const std::vector<kit::Stat>& entries,
                                                      const std::vector<kit::Stat>& known, bool shared) {
@@ -240,7 +242,8 @@ Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
   return missing;
 }
 
-/// Hard links, which name files that had to come first, and folders, whose times change with what is in them.
+// Creates hard links, whose targets must exist first. Then sets the modes and times of directories, which
+// creating their entries has changed.
 Result<> apply_links_and_times(const std::string& root, const std::vector<kit::Stat>& entries) {
   for (const auto& entry : entries) {
     if (!S_ISREG(unix_mode(entry.mode())) || entry.link().empty()) continue;
@@ -294,7 +297,7 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
     co_return Result<>{};
   };
   CO_TRYV(co_await receiver.request_files(std::move(ids), on_chunk));
-  for (const auto& entry : entries) {  // a Dockerfile may be a link to another one
+  for (const auto& entry : entries) {  // a Dockerfile may be a symlink
     if (!S_ISLNK(unix_mode(entry.mode()))) continue;
     const size_t slash = entry.path().rfind('/');
     const std::string dir = slash == std::string::npos ? "" : entry.path().substr(0, slash + 1);

@@ -1,5 +1,6 @@
-// Files as BuildKit's clients and builders exchange them: the sender lists what it has, the receiver asks for
-// what it lacks.
+// The receiving side of BuildKit's file transfer protocol. The sender lists its files, and the receiver
+// requests those whose metadata differs from its own copy. The receiver never writes outside its root
+// directory.
 #pragma once
 #include <functional>
 #include <map>
@@ -13,11 +14,12 @@ namespace panal {
 
 using ReceiveProgress = std::function<void(int64_t total)>;
 
-/// Small files, by name.
+// Receives small files into memory and returns them by path.
 Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& stream,
                                                                      ReceiveProgress on_progress);
-/// Makes the folder `root` what the sender's is, and returns its list. `holds`: what is in `root` already;
-/// nullopt: others write there too, what they have stays and is replaced where it is in the way.
+// Synchronizes `root` with the sender's directory and returns its file list. `existing_entries` is the
+// current content of `root`. Pass nullopt for a directory that others also write to: their files are kept
+// unless they conflict.
 Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
                                                        std::optional<std::vector<kit::Stat>> existing_entries,
                                                        ReceiveProgress on_progress);

@@ -1,4 +1,5 @@
-// The other side of filesync/receive.h: a list of files, and of them what is asked for.
+// The sending side of BuildKit's file transfer protocol. It sends a file list and then the content of each
+// file that the receiver requests.
 #pragma once
 #include <functional>
 #include <string>
@@ -12,19 +13,19 @@ struct stat;
 
 namespace panal {
 
-inline constexpr size_t kFileSyncChunkBytes = 32 << 10;  // what the protocol lets a packet hold
+inline constexpr size_t kFileSyncChunkBytes = 32 << 10;  // the protocol's limit for a packet
 
-/// Sorted folder by folder, folders before what is in them.
+// The entries are in depth-first order with sorted names, and each directory precedes its content.
 struct FileList {
   std::vector<kit::Stat> entries;        // as the receiver sees them
-  std::vector<std::string> local_paths;  // where each lies here
+  std::vector<std::string> local_paths;  // one for each entry
 };
 
-/// A file as an entry of a list, without its name and owner. `file`: its path.
+// Describes the file at the path `file`. The caller sets the entry's path and owner.
 Result<kit::Stat> make_stat_entry(const std::string& file, const struct stat& info);
 
 using SendProgress = std::function<void(int64_t total)>;
-/// Until the receiver has what it wants.
+// Returns when the receiver confirms the end of the transfer.
 Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, SendProgress on_progress);
 
 }  // namespace panal

@@ -1,4 +1,5 @@
-// What a client says lies in a folder of its own: a list, sorted, folders before what is in them.
+// Validates the file list that a sender provides. The list is untrusted, and the receiver creates files at
+// its paths.
 #pragma once
 #include <cstdint>
 #include <vector>
@@ -9,8 +10,8 @@
 
 namespace panal {
 
-/// Refuses names that lead out of the folder or past something that is no folder, and two files of one name:
-/// then each can be made where it stands.
+// Rejects a path that escapes the root, is listed twice, or does not follow its parent directory. Each entry
+// of a valid list can be created without following a symlink.
 Result<> validate_file_list(const std::vector<kit::Stat>& entries);
 
 }  // namespace panal

@@ -18,7 +18,7 @@ static std::vector<kit::Stat> make_file_list(std::vector<std::pair<std::string, 
   return out;
 }
 
-TEST_CASE("a client's list of files leads nowhere but below its folder") {
+TEST_CASE("a file list cannot escape its root directory") {
   CHECK(validate_file_list(
       make_file_list({{"a", kGoModeDir | 0755}, {"a/b", 0644}, {"c", kGoModeSymlink | 0777}})));
   for (const char* path : {"", "/etc", "..", "../x", "a/../b", "a//b", "a/", "./a", "."})
@@ -28,7 +28,7 @@ TEST_CASE("a client's list of files leads nowhere but below its folder") {
   CHECK_FALSE(validate_file_list(make_file_list({{"a", 0644}, {"a", kGoModeSymlink}})));
 }
 
-TEST_CASE("kinds and modes of files survive the way there and back") {
+TEST_CASE("file types and modes survive conversion to Go's format and back") {
   for (const uint32_t kind : {S_IFREG, S_IFDIR, S_IFLNK, S_IFCHR, S_IFBLK, S_IFIFO, S_IFSOCK})
     for (const uint32_t mode : {0644u, 04755u, 02755u, 01777u, 0u})
       CHECK(unix_mode(go_mode(kind | mode)) == (kind | mode));

@@ -71,7 +71,7 @@ Result<Image> image_from_config(const std::string& config_json, const std::strin
                 "image operating system \"" + image.os + "\" cannot be used on this platform");
   image.diff_ids = file.rootfs.diff_ids;
   if (image.diff_ids.size() > 127) return fail(Code::kInvalid, "max depth exceeded");
-  // chain id: OCI image-spec config.md, "Layer ChainID"
+  // Chain IDs follow "Layer ChainID" in config.md of the OCI image specification.
   for (const auto& diff : image.diff_ids) {
     if (!diff.starts_with("sha256:")) return fail(Code::kInvalid, "image config: invalid diff id " + diff);
     image.chain_ids.push_back(image.chain_ids.empty() ? diff
@@ -172,7 +172,7 @@ Result<ManifestInfo> parse_manifest(const std::string& json) {
   ManifestInfo info;
   info.config_digest = manifest.config.digest;
   info.config_size = manifest.config.size;
-  // Digests become file names: nothing else may stand there.
+  // Digests become file names, so they must be validated.
   if (!is_valid_digest(manifest.config.digest))
     return fail(Code::kInvalid, "image manifest: invalid config digest");
   if (manifest.config.size < 0) return fail(Code::kInvalid, "image manifest: invalid size");
@@ -206,7 +206,7 @@ class ArchiveIndex {
   explicit ArchiveIndex(const std::vector<ArchiveFile>& files) {
     for (const auto& f : files) by_path_[f.path] = &f;
   }
-  /// Follows links inside the archive (docker save's older layouts link repeated layers).
+  // Follows links inside the archive. Older versions of `docker save` link repeated layers.
   const ArchiveFile* find(std::string path) const {
     while (path.starts_with("./")) path = path.substr(2);
     for (int hops = 0; hops < 8; ++hops) {
@@ -217,7 +217,7 @@ class ArchiveIndex {
     }
     return nullptr;
   }
-  /// kInvalid for one that is not there, and for one whose content is another than its name says.
+  // Fails with kInvalid if the blob is missing or does not match its digest.
   Result<ArchiveFile> blob(const std::string& digest) const {
     const ArchiveFile* file = is_sha256(digest) ? find("blobs/sha256/" + digest.substr(7)) : nullptr;
     if (!file) return fail(Code::kInvalid, "invalid archive: " + digest + " is missing");
@@ -272,7 +272,7 @@ static Result<std::vector<ArchiveImage>> from_oci_layout(const ArchiveIndex& arc
   TRY(const std::string text, read_file(index.file, 4 << 20));
   TRY(const auto parsed, decode_json<Manifest>(text));
   std::vector<ArchiveImage> out;
-  std::map<std::string, size_t> image_indexes;  // one image may stand there under several names
+  std::map<std::string, size_t> image_indexes;  // an image may be listed under several names
   for (const auto& descriptor : parsed.manifests) {
     const auto [it, is_new] = image_indexes.emplace(descriptor.digest, out.size());
     if (is_new) {
@@ -296,7 +296,8 @@ Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFil
   const ArchiveFile *list = archive.find("manifest.json"), *index = archive.find("index.json");
   if (!list && !index) return fail(Code::kInvalid, "invalid archive: does not contain a manifest.json");
   if (!list) return from_oci_layout(archive, *index, platform);
-  std::map<std::string, std::string> manifests;  // of what stands there in both forms, by config
+  // OCI manifests by config file, if the archive has both formats
+  std::map<std::string, std::string> manifests;
   if (index)
     if (const auto oci_images = from_oci_layout(archive, *index, platform))
       for (const auto& image : *oci_images) manifests[image.config.file] = image.manifest;

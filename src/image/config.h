@@ -1,4 +1,5 @@
-// The image configuration (OCI image-spec config.md, Docker's superset) and the manifests that name it.
+// Parses and writes image configs and manifests, in the OCI format and Docker's superset of it. It also finds
+// the images in a `docker save` archive or an OCI layout.
 #pragma once
 #include <optional>
 
@@ -9,26 +10,27 @@
 
 namespace panal {
 
-/// Fills what an Image takes from its config blob: platform, runtime config, history, diff ids and chain ids.
-/// `digest` is the blob's.
+// Creates an Image from its config blob, with platform, runtime config, history, diff IDs and chain IDs.
+// `digest` is the digest of the blob.
 Result<Image> image_from_config(const std::string& config_json, const std::string& digest,
                                 const LayerStore& hasher);
-/// A layer's blob. `packing`: "+gzip", "+zstd" or nothing, as media types end.
+// The blob of a layer. `compression` is the suffix of its media type: "+gzip", "+zstd" or "".
 struct LayerBlob {
   std::string digest;
   int64_t size_bytes = 0;
   std::string compression;
 };
-/// Looks at the file's first bytes.
+// Detects the compression from the first bytes of the file.
 LayerBlob describe_layer_blob(const std::string& file, std::string digest, int64_t size_bytes);
-/// OCI image manifest for a config and its layers.
+// Returns the OCI image manifest for a config and its layers.
 std::string make_manifest(const std::string& config_digest, size_t config_size,
                           const std::vector<LayerBlob>& layers);
 
-/// The same manifest for the same image with its layers packed otherwise. Unchanged where they are not.
+// Replaces the layer descriptors whose blobs were compressed differently. If there are none, the text is
+// returned unchanged.
 Result<std::string> manifest_with_layers(const std::string& manifest, const std::vector<LayerBlob>& layers);
 
-/// With these annotations beside those that it has; unchanged without any.
+// Adds annotations to a manifest or an index. Without any, the text is returned unchanged.
 Result<std::string> manifest_with_annotations(const std::string& manifest,
                                               const std::map<std::string, std::string>& annotations);
 
@@ -40,24 +42,24 @@ struct ManifestInfo {
 };
 Result<ManifestInfo> parse_manifest(const std::string& json);
 
-/// One image inside an archive: which files are its config and its layers.
+// The files that make up one image in an archive.
 struct ArchiveImage {
   ArchiveFile config;
   std::vector<ArchiveFile> layers;
   std::vector<std::string> tags;
-  std::string manifest;  // as it stands in the archive; empty: there is none
+  std::string manifest;  // as stored in the archive; "" if it has none
 };
-/// docker save's manifest.json, or an OCI layout's index.json. `platform`: of an index within; without one
-/// this machine's, or the only one.
+// Reads the manifest.json of `docker save` or the index.json of an OCI layout. `platform` selects from a
+// nested index; the default is the host's platform or the only entry.
 Result<std::vector<ArchiveImage>> images_in_archive(
     const std::vector<ArchiveFile>& files, const std::optional<ImagePlatform>& platform = std::nullopt);
 
-/// A config for `docker import`: one layer.
+// Returns the config for `docker import`, which has one layer.
 std::string make_import_config(const std::string& diff_id, const ContainerConfig& config,
                                const std::string& message, const std::string& created,
                                const ImagePlatform& platform);
 
-/// A config for `docker commit`: what the container had, and one more layer.
+// The input for the config of a commit or a build step. `entry` is appended to `history`.
 struct CommitConfigInput {
   ContainerConfig config;
   std::vector<std::string> diff_ids;

@@ -11,7 +11,7 @@ namespace panal {
 
 static std::string digest(char c) { return "sha256:" + std::string(64, c); }
 
-TEST_CASE("a manifest comes back from its text") {
+TEST_CASE("a manifest round-trips through JSON") {
   const auto manifest =
       parse_manifest(make_manifest(digest('a'), 12, {{digest('b'), 3}, {digest('c'), 4, "+gzip"}}));
   REQUIRE(manifest.has_value());
@@ -21,7 +21,7 @@ TEST_CASE("a manifest comes back from its text") {
   CHECK(manifest->layer_sizes == std::vector<int64_t>{3, 4});
 }
 
-TEST_CASE("a manifest whose digests are none is refused: they become file names") {
+TEST_CASE("a manifest with invalid digests is rejected, because digests become file names") {
   CHECK(!parse_manifest("").has_value());
   CHECK(!parse_manifest("[]").has_value());
   CHECK(!parse_manifest(make_manifest(digest('a'), 1, {{"sha256:../../../../etc/passwd", 1}})).has_value());
@@ -29,7 +29,7 @@ TEST_CASE("a manifest whose digests are none is refused: they become file names"
   CHECK(!parse_manifest(make_manifest(digest('a'), 1, {{digest('b') + "/x", 1}})).has_value());
 }
 
-TEST_CASE("archives: docker save, OCI layouts, links, and what is missing") {
+TEST_CASE("archives: docker save, OCI layouts, links and missing files") {
   char name[] = "/tmp/panal-config-XXXXXX";
   const std::string dir = ::mkdtemp(name);
   const auto file = [&](const std::string& path, const std::string& text) {
@@ -72,7 +72,7 @@ TEST_CASE("archives: docker save, OCI layouts, links, and what is missing") {
   std::filesystem::remove_all(dir);
 }
 
-TEST_CASE("a manifest of layers that were packed on their way says so, and keeps the rest") {
+TEST_CASE("replacing compressed layers keeps the rest of the manifest") {
   const std::string plain =
       R"({"schemaVersion":2,"mediaType":"M","config":{"digest":"c","size":1},"layers":[)"
       R"({"mediaType":"T","digest":"a","size":10,"annotations":{"x":"y"}},)"

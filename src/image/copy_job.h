@@ -1,6 +1,6 @@
-// What the daemon asks of panal-unpack's verbs `digest` and `copy`, on standard input because here-documents
-// may be large, and what `digest` answers. The trees themselves are the binds of the TreeJob:
-// copy_tree_path(n), and kCopyBase, the root file system below.
+// The request and response of the panal-unpack commands `digest` and `copy`. The request is sent on standard
+// input, because here-documents may be large. The TreeJob mounts source tree n at copy_tree_path(n) and the
+// current root file system at kCopyBase.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -35,7 +35,7 @@ void fields(A& a, CopyJobSource& s) {
 }
 
 struct CopyJobHeredoc {
-  std::string name, content;  // content: base64, as it may be no UTF-8
+  std::string name, content;  // `content` is base64, because it may not be UTF-8
 };
 template <class A>
 void fields(A& a, CopyJobHeredoc& t) {
@@ -43,7 +43,7 @@ void fields(A& a, CopyJobHeredoc& t) {
   a("content", t.content);
 }
 
-/// As io/rootfs_files.h has it.
+// The serialized form of the copy options in io/files.h, which documents the fields.
 struct CopyJob {
   std::vector<CopyJobTree> trees;
   std::vector<CopyJobSource> sources;
@@ -54,7 +54,7 @@ struct CopyJob {
   uint32_t uid = 0, gid = 0;
   std::string chmod;
   std::optional<int64_t> epoch;
-  int64_t now = 0;  // seconds
+  int64_t now = 0;  // Unix seconds
 };
 template <class A>
 void fields(A& a, CopyJob& j) {

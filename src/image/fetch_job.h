@@ -1,5 +1,5 @@
-// What the daemon asks of `panal-unpack fetch` and what it hears: JSON lines, on standard input because they
-// hold credentials.
+// The request and the response lines of `panal-unpack fetch`. They are JSON on standard input and output,
+// because the request contains credentials.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -9,14 +9,14 @@ namespace panal {
 
 struct FetchJob {
   std::string method, url, body, send_file, save_file, certs_dir;
-  std::string dir;  // an empty folder: all of the file system that the process can see, but for what name
-                    // resolution reads
+  // An empty directory that becomes the sandbox's root. Only the files for name resolution are added to it.
+  std::string dir;
   std::map<std::string, std::string> headers;
   int64_t limit_bytes = 0;
   bool resume = false, skip_verify = false;
   std::string gzip_of;
   int64_t response_timeout_seconds = 60;
-  std::string ca_certificates, certificate, key;  // PEM; see HttpClientRequest
+  std::string ca_certificates, certificate, key;  // PEM
   std::string host_certs_dir;
   std::string proxy;  // a URL with an explicit port; empty for a direct connection
 };
@@ -43,7 +43,7 @@ void fields(A& a, FetchJob& j) {
 }
 
 struct FetchLine {
-  int64_t progress_bytes = 0;  // progress; every line but the last
+  int64_t progress_bytes = 0;  // set in every line except the last
   bool last = false;
   int status = 0;
   std::map<std::string, std::string> headers;
@@ -51,7 +51,7 @@ struct FetchLine {
   int64_t size = 0;
   std::string sent_digest;
   int64_t sent_size = 0;
-  std::string error, error_kind;  // kind: connect, verify, broken, large, local
+  std::string error, error_kind;  // `error_kind` is connect, verify, broken, large or local
 };
 template <class A>
 void fields(A& a, FetchLine& l) {

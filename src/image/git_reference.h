@@ -1,5 +1,5 @@
-// A repository as a build's context or a source of ADD (the reference's "Git repositories"):
-// "URL#ref:folder", or with a query: "URL?ref=main&subdir=app&commit=1a2b3c".
+// Parses a Git repository that is used as a build context or as a source of ADD. It accepts "URL#ref:subdir"
+// and "URL?ref=main&subdir=app&commit=1a2b3c".
 #pragma once
 #include <optional>
 #include <string>
@@ -10,14 +10,14 @@ namespace panal {
 
 struct GitReference {
   std::string url;
-  std::string ref;     // a branch, a tag or a commit; "": what the repository calls HEAD
-  std::string subdir;  // of what is checked out; "": all of it
-  std::string commit;  // what it must be, or how that begins; "": any
+  std::string ref;     // a branch, tag or commit; "" is HEAD
+  std::string subdir;  // "" is the whole checkout
+  std::string commit;  // the expected commit or a prefix of it; "" accepts any
   std::optional<bool> keep_git_dir;
   bool submodules = true;
 };
 
-/// Whether the text names a repository, and no file or web page.
+// Returns whether the text names a Git repository rather than a file or a download.
 bool is_git_repository(const std::string& text);
 Result<GitReference> parse_git_reference(const std::string& text);
 

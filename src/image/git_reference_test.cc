@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("what names a repository") {
+TEST_CASE("Git URLs are recognized") {
   for (const char* text : {"git://h/a", "git@h:a/b", "ssh://h/a", "github.com/a/b", "https://h/a.git",
                            "https://h/a.git#main:dir", "http://h/a.git?ref=main"})
     CHECK_MESSAGE(is_git_repository(text), text);
@@ -12,7 +12,7 @@ TEST_CASE("what names a repository") {
     CHECK_MESSAGE(!is_git_repository(text), text);
 }
 
-TEST_CASE("a repository's branch, folder and commit, after # and as a query") {
+TEST_CASE("ref, subdirectory and commit are read from the fragment or the query") {
   const auto with_fragment = parse_git_reference("github.com/a/b#main:sub/dir");
   REQUIRE(with_fragment.has_value());
   CHECK((with_fragment->url == "https://github.com/a/b" && with_fragment->ref == "main" &&
@@ -26,7 +26,7 @@ TEST_CASE("a repository's branch, folder and commit, after # and as a query") {
   CHECK(parse_git_reference("https://h/a.git?tag=v2#refs/tags/v2")->ref == "refs/tags/v2");
 }
 
-TEST_CASE("what a repository's address cannot say") {
+TEST_CASE("conflicting and unknown Git URL options are rejected") {
   const auto error = [](const char* query) {
     return parse_git_reference(std::string("https://h/a.git") + query).error().message;
   };

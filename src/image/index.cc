@@ -84,14 +84,15 @@ Result<ImagePlatform> parse_platform(std::string_view text) {
   return invalid();
 }
 
-// Machines of 64 bits run what those of 32 do, which comes after everything that is made for them.
+// A 64-bit machine also runs 32-bit images, but they rank below every native image.
 static int compatibility_score_32bit(const ImagePlatform& actual, const ImagePlatform& wanted) {
   if (wanted.architecture == "amd64" && actual.architecture == "386") return 1;
   if (wanted.architecture != "arm64" || actual.architecture != "arm" || actual.variant.size() < 2) return 0;
   return std::clamp(actual.variant[1] - '4', 1, 5);
 }
 
-// Newer machines run what older ones of their kind do: 2 is better than 1; 0 does not fit.
+// Scores how well an image matches a platform. Higher is better, and 0 is incompatible. A newer variant runs
+// images for older variants of the same architecture.
 static int compatibility_score(const ImagePlatform& image_platform, const ImagePlatform& target_platform) {
   const ImagePlatform actual = normalize_platform(image_platform),
                       wanted = normalize_platform(target_platform);

@@ -1,4 +1,5 @@
-// Image indexes (OCI) and manifest lists (Docker): which of several images is the one for a platform.
+// Parses platforms, OCI image indexes and Docker manifest lists. It selects the image of an index that best
+// matches a platform.
 #pragma once
 #include <optional>
 #include <string>
@@ -12,21 +13,22 @@ namespace panal {
 
 struct ImagePlatform {
   std::string os, architecture, variant;
-  /// "linux/arm64/v8"
+  // Formats the platform as "linux/arm64/v8".
   std::string text() const;
 };
-/// This machine's.
+// Returns the platform of this machine.
 ImagePlatform host_platform();
-/// The same with the newest variant that the CPU can run, such as linux/amd64/v3.
+// Like host_platform(), with the newest variant that the CPU supports, such as linux/amd64/v3.
 ImagePlatform best_host_platform();
-/// --platform: "linux/arm64", "arm64", "linux/arm/v7"; what is not said is the host's. Empty: the host.
+// Parses --platform: "linux/arm64", "arm64" or "linux/arm/v7". Missing parts default to those of the host.
 Result<ImagePlatform> parse_platform(std::string_view text);
-/// Docker's spelling: x86_64 is amd64, aarch64 arm64, arm64's v8 and arm's v7 are what no variant says.
+// Normalizes as Docker does: x86_64 becomes amd64 and aarch64 becomes arm64. The default variant is v8 for
+// arm64 and v7 for arm.
 ImagePlatform normalize_platform(ImagePlatform platform);
-/// Whether an image for `have` runs where `want` is wanted.
+// Returns whether an image for `actual` runs on `wanted`.
 bool is_platform_compatible(const ImagePlatform& actual, const ImagePlatform& wanted);
 inline ImagePlatform platform_of(const Image& image) { return {image.os, image.architecture, image.variant}; }
-/// kNotFound, in Docker's words, when a platform was asked for and the image is for another.
+// Fails with Docker's kNotFound error if `platform` is set and the image does not match it.
 Result<> check_platform(const std::string& name, const Image& image,
                         const std::optional<ImagePlatform>& platform);
 
@@ -37,20 +39,20 @@ struct IndexEntry {
   bool any_platform = false;  // the entry names no platform; `platform` is then the host's
 };
 IndexEntry make_index_entry(const std::string& manifest, std::string digest, ImagePlatform platform);
-/// Entries of an index that are images (no attestations); none when the text is a manifest of one image.
-/// Schema 1 is refused.
+// Returns the image entries of an index, without attestations. Returns nullopt if the text is the manifest of
+// one image, and rejects schema 1.
 Result<std::optional<std::vector<IndexEntry>>> parse_index(std::string_view json);
 inline constexpr const char* kOciIndexMediaType = "application/vnd.oci.image.index.v1+json";
 std::string make_index(const std::vector<IndexEntry>& entries);
-/// The best entry for a platform; null when there is none.
+// Returns the best entry for a platform, or null if none is compatible.
 const IndexEntry* choose_platform(const std::vector<IndexEntry>& entries, const ImagePlatform& wanted);
 
-/// What is accepted where a manifest is asked for.
+// The Accept header of a manifest request.
 inline constexpr const char* kAcceptedManifestTypes =
     "application/vnd.docker.distribution.manifest.v2+json, "
     "application/vnd.docker.distribution.manifest.list.v2+json, "
     "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json";
-/// The media type that a manifest says it has, or its form tells.
+// Returns the declared media type of a manifest, or infers it from the fields.
 std::string manifest_media_type(std::string_view json);
 
 }  // namespace panal

@@ -51,7 +51,7 @@ TEST_CASE("an index entry without a platform is the last resort") {
   CHECK(choose_platform(**entries, {"linux", "s390x", ""})->digest == any);
 }
 
-TEST_CASE("a machine of 64 bits takes an image for 32 when there is no other") {
+TEST_CASE("a 64-bit platform falls back to a 32-bit image") {
   CHECK(chosen_platform({{"linux", "386", ""}, {"linux", "s390x", ""}}, "linux/amd64") == "linux/386");
   CHECK(chosen_platform({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/amd64") == "linux/amd64");
   CHECK(chosen_platform({{"linux", "386", ""}, {"linux", "amd64", ""}}, "linux/386") == "linux/386");

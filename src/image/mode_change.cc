@@ -21,7 +21,7 @@ static Result<mode_t> parse_octal_mode(std::string_view text) {
   return mode;
 }
 
-/// Cuts off what `text` begins with, as far as it is made of `letters`.
+// Removes and returns the longest prefix of `text` that consists of `letters`.
 static std::string_view consume_prefix(std::string_view& text, std::string_view letters) {
   const std::string_view out = text.substr(0, text.find_first_not_of(letters));
   text.remove_prefix(out.size());

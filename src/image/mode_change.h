@@ -1,5 +1,5 @@
-// --chmod of COPY and ADD: an octal mode, or changes as chmod(1) has them ("u=rwX,go=rX", "+x", "g=u-w"). A
-// clause without u, g, o or a leaves out what the usual umask 022 does.
+// Parses and applies --chmod of COPY and ADD. The value is an octal mode or a symbolic mode as in chmod(1),
+// such as "u=rwX,go=rX". A clause without u, g, o or a respects the umask 022.
 #pragma once
 #include <sys/types.h>
 
@@ -13,17 +13,17 @@ namespace panal {
 class ModeChange {
  public:
   static Result<ModeChange> parse(std::string_view text);
-  /// `mode` with its kind; only permissions, set-id bits and the sticky bit change.
+  // Changes the permission, set-ID and sticky bits of `mode`, and keeps its file type.
   mode_t apply(mode_t mode) const;
 
  private:
   struct Clause {
     char operation = '=';
-    mode_t clear_mask = 07777;    // of "="
-    mode_t allowed_mask = 07777;  // all else is not touched
+    mode_t clear_mask = 07777;    // the bits that "=" clears
+    mode_t allowed_mask = 07777;  // the bits that the clause may change
     mode_t bits = 0;
     bool execute_if_any = false;  // X
-    char copy_from = 0;           // u, g or o: their permissions as they are then
+    char copy_from = 0;           // u, g or o, whose current permissions are copied
   };
   std::vector<Clause> clauses_;
 };

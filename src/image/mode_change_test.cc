@@ -27,7 +27,7 @@ TEST_CASE("chmod: an octal mode replaces all") {
     CHECK(mode_error(text) == "invalid chmod parameter: '" + text + rest);
 }
 
-// As chmod(1) under umask 022, which makes these modes of 0640 and 0750.
+// The expected modes are those that chmod(1) produces from 0640 and 0750 with umask 022.
 TEST_CASE("chmod: symbolic changes") {
   struct Case {
     const char* text;
@@ -57,13 +57,13 @@ TEST_CASE("chmod: symbolic changes") {
     CHECK_MESSAGE(apply_mode(text, S_IFREG | 0640) == (S_IFREG | file), text);
     CHECK_MESSAGE(apply_mode(text, S_IFDIR | 0750) == (S_IFDIR | dir), text);
   }
-  CHECK(apply_mode("a-x,a+X", S_IFREG | 0711) == (S_IFREG | 0711));  // X looks at the mode as it was
-  CHECK(apply_mode("o+t", S_IFDIR | 0755) == (S_IFDIR | 0755));      // the sticky bit is not others'
+  CHECK(apply_mode("a-x,a+X", S_IFREG | 0711) == (S_IFREG | 0711));  // X uses the original mode
+  CHECK(apply_mode("o+t", S_IFDIR | 0755) == (S_IFDIR | 0755));      // the sticky bit does not belong to o
   CHECK(apply_mode("g-s", S_IFDIR | 02755) == (S_IFDIR | 0755));
   CHECK(apply_mode("u=rwx", S_IFREG | 04000) == (S_IFREG | 0700));
 }
 
-TEST_CASE("chmod: what is no mode is refused by name") {
+TEST_CASE("chmod: an invalid mode is rejected with its reason") {
   CHECK(mode_error("u+z") ==
         "invalid chmod parameter: 'u+z': unexpected character 'z': expected one of +, -, =, r, w, x, X, s or "
         "t");

@@ -1,4 +1,5 @@
-// What a long operation on images tells its client, line by line, in the form that the docker CLI draws.
+// The progress lines of pulls, pushes and downloads. They are serialized in the JSON format that the docker
+// CLI renders.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -9,19 +10,19 @@ namespace panal {
 
 struct ProgressLine {
   std::string id, status;
-  int64_t current = 0, total = 0;  // bytes; of what is under way
-  std::string tag, digest;         // the end of a push: the CLI takes them from here
+  int64_t current = 0, total = 0;  // bytes of a transfer in progress
+  std::string tag, digest;         // set at the end of a push; the CLI parses them
   int64_t size_bytes = 0;
 };
 using ProgressCallback = std::function<void(ProgressLine)>;
 
-/// "[====>     ]  1.2MB/3.4MB"; empty when nothing is known.
+// Formats "[====>     ]  1.2MB/3.4MB". Returns "" if both values are unknown.
 std::string progress_bar(int64_t current, int64_t total);
-/// One JSON line.
+// Serializes one line, including its line ending.
 std::string progress_json(const ProgressLine& line);
-/// The line that ends a stream that has begun and then failed.
+// Returns the last line of a stream that failed after it started.
 std::string progress_error_json(std::string_view text);
-/// The first twelve digits of a digest.
+// Returns the first twelve hex digits of a digest.
 std::string short_digest(std::string_view digest);
 
 }  // namespace panal

@@ -1,5 +1,5 @@
-// Image references: [domain/]path[:tag][@digest], the grammar and the familiar forms of
-// distribution/reference.
+// Parses image references of the form [domain/]path[:tag][@digest]. The grammar and the familiar forms are
+// those of distribution/reference.
 #pragma once
 #include <optional>
 #include <string_view>
@@ -9,13 +9,12 @@
 
 namespace panal {
 
-/// "alpine" -> docker.io/library/alpine, tag and digest empty where not given. The error is Docker's "invalid
-/// reference format".
+// Expands "alpine" to docker.io/library/alpine. A missing tag or digest stays empty. The errors are Docker's.
 Result<ImageRef> parse_reference(std::string_view text);
-/// As above, with the tag "latest" when neither tag nor digest is given.
+// Like parse_reference(), with the tag "latest" if there is neither a tag nor a digest.
 Result<ImageRef> parse_tagged_reference(std::string_view text);
 bool is_valid_digest(std::string_view digest);
-/// A full or shortened image id: hex digits with or without "sha256:".
+// Returns whether the text is a full or shortened image ID: hex digits with an optional "sha256:".
 bool looks_like_id(std::string_view text);
 
 }  // namespace panal

@@ -10,7 +10,7 @@ static std::string full(std::string_view text) {
 }
 static const std::string kDigest = "sha256:" + std::string(64, 'a');
 
-TEST_CASE("names are spelled out") {
+TEST_CASE("references are fully qualified") {
   CHECK(full("alpine") == "docker.io/library/alpine");
   CHECK(full("alpine:3.20") == "docker.io/library/alpine:3.20");
   CHECK(full("bitnami/redis") == "docker.io/bitnami/redis");
@@ -24,7 +24,7 @@ TEST_CASE("names are spelled out") {
   CHECK(full("HOST/app") == "HOST/app");
 }
 
-TEST_CASE("familiar names drop what everybody knows") {
+TEST_CASE("familiar names omit the default registry and namespace") {
   CHECK(parse_reference("docker.io/library/alpine")->familiar_name() == "alpine");
   CHECK(parse_reference("docker.io/bitnami/redis:7")->familiar() == "bitnami/redis:7");
   CHECK(parse_reference("localhost:5000/app")->familiar() == "localhost:5000/app");
@@ -32,7 +32,7 @@ TEST_CASE("familiar names drop what everybody knows") {
   CHECK(parse_tagged_reference("alpine@" + kDigest)->tag.empty());
 }
 
-TEST_CASE("what is printed reads back as the same") {
+TEST_CASE("a formatted reference parses to the same value") {
   for (const auto* text : {"alpine", "a/b", "a.b/c", "localhost/x", "h:1/a/b:t", "a__b", "a--b.c_d"})
     for (const auto& form : {parse_reference(text)->full(), parse_reference(text)->familiar()})
       CHECK(full(form) == full(text));
@@ -42,7 +42,7 @@ TEST_CASE("only Docker's own images lose their library/") {
   CHECK(parse_reference("docker.io/library/a/b")->familiar_name() == "library/a/b");
 }
 
-TEST_CASE("bad references get Docker's words") {
+TEST_CASE("invalid references get Docker's error messages") {
   for (const auto* text : {"",       ":tag", "a:",          "a@sha256:12", "a@",      "a//b", "/a",
                            "a/",     "-a",   "a-",          "a..b",        "a___b",   "a._b", "a b",
                            "a:t ag", "a:.x", "host:port/a", "host:-5/a",   "a/b:c/d", "@",    "\xff"})

@@ -14,7 +14,7 @@
 
 namespace panal {
 
-// ---- where to ask
+// ---- Endpoints
 
 static constexpr const char* kDockerHubHost = "registry-1.docker.io";
 
@@ -131,11 +131,11 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
   return out;
 }
 
-// ---- who asks
+// ---- Authentication
 
 template <class A>
 void fields(A& a, RegistryAuth& r) {
-  std::string encoded_credentials;  // "auth": base64 of user:password, as the CLI's file has it
+  std::string encoded_credentials;  // base64 of user:password, as in the CLI's config file
   a("username", r.username);
   a("password", r.password);
   a("auth", encoded_credentials);
@@ -181,7 +181,7 @@ std::vector<Challenge> parse_challenges(std::string_view text) {
     }
     const std::string name = token();
     skip(" \t");
-    if (pos >= text.size() || text[pos] != '=') {  // a scheme of its own
+    if (pos >= text.size() || text[pos] != '=') {  // a word without "=" starts a new challenge
       out.push_back({lower(name), {}});
       continue;
     }
@@ -254,14 +254,14 @@ Result<RegistryToken> parse_token(std::string_view json) {
   return RegistryToken{access, body.refresh_token};
 }
 
-// ---- what it says
+// ---- Responses
 
 std::string registry_error_text(std::string_view body) {
   auto parsed = parse_json(body);
   if (!parsed || !parsed->is_object()) return "";
   const auto& object = parsed->get_object();
   const Json* errors = object.if_contains("errors");
-  if (!errors || !errors->is_array()) {  // token servers
+  if (!errors || !errors->is_array()) {  // the format of token services
     const Json* details = object.if_contains("details");
     return details ? printable_message(str(*details)) : "";
   }
@@ -294,7 +294,8 @@ Error registry_error(int status, std::string_view body, const std::string& reque
                     (text.empty() ? "" : ": " + text)};
 }
 
-// Seconds since the epoch. The form of today and the two old ones that a client must still read.
+// Returns Unix seconds. It accepts the current date format and the two obsolete ones that clients must
+// support.
 static std::optional<int64_t> parse_http_date(const std::string& text) {
   for (const char* format :
        {"%a, %d %b %Y %H:%M:%S GMT", "%A, %d-%b-%y %H:%M:%S GMT", "%a %b %d %H:%M:%S %Y"}) {

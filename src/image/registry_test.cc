@@ -15,7 +15,7 @@ static std::vector<std::string> urls(const RegistryOptions& o, const std::string
 }
 using Urls = std::vector<std::string>;
 
-TEST_CASE("a registry is asked over verified TLS, one of this machine also without") {
+TEST_CASE("a registry requires verified TLS unless it is on loopback") {
   CHECK(urls({}, "example.test") == Urls{"https://example.test"});
   for (const std::string local :
        {"localhost:5000", "127.0.0.1:5000", "127.9.9.9:80", "localhost", "[::1]:5000"})
@@ -43,7 +43,7 @@ TEST_CASE("mirrors come first, for Docker Hub only, and not for a push") {
   CHECK(urls(o, "example.test") == Urls{"https://example.test"});
 }
 
-TEST_CASE("settings that cannot be meant are refused") {
+TEST_CASE("invalid mirrors and insecure registries are rejected") {
   for (const std::string bad : {"mirror.test", "ftp://mirror.test", "https://", "https://u:p@mirror.test",
                                 "https://mirror.test/?a=b"})
     CHECK_FALSE(check_registry_options({.registry_mirrors = {bad}}));
@@ -70,7 +70,7 @@ TEST_CASE("challenges") {
   CHECK(parse_challenges("Bearer realm=\"open").at(0).parameters["realm"] == "open");
 }
 
-TEST_CASE("tokens are asked for as the realm wants them") {
+TEST_CASE("token requests follow the challenge") {
   const Challenge bearer{"bearer", {{"realm", "https://auth.test/token?x=1"}, {"service", "r t"}}};
   auto t = make_token_request(bearer, {"repository:a/b:pull"}, {}, false);
   REQUIRE(t);
@@ -104,7 +104,7 @@ TEST_CASE("credentials as clients send them") {
   CHECK_FALSE(parse_registry_auth(header("[]")));
 }
 
-TEST_CASE("errors in Docker's words") {
+TEST_CASE("registry errors have Docker's messages") {
   const std::string body =
       R"({"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown","detail":{}}]})";
   CHECK(registry_error(404, body, "x").message == "manifest unknown: manifest unknown");
@@ -127,7 +127,7 @@ TEST_CASE("an error shows the server's message in any format, without control ch
   CHECK(message(403, R"({"errors":[{"code":"DENIED","message":"a\u001b[2J\u009bb"}]})") == "denied: a [2J b");
 }
 
-TEST_CASE("where an upload goes on") {
+TEST_CASE("upload locations are resolved against the request URL") {
   const std::string url = "http://host:5000/v2/a/blobs/uploads/";
   CHECK(resolve_location(url, "https://other/x?y=z") == "https://other/x?y=z");
   CHECK(resolve_location(url, "/v2/up?s=1") == "http://host:5000/v2/up?s=1");
@@ -140,7 +140,7 @@ TEST_CASE("where an upload goes on") {
   CHECK(origin_of("nothing").empty());
 }
 
-TEST_CASE("when to come back, in every form that a server may use") {
+TEST_CASE("Retry-After is parsed in all of its formats") {
   const WallTime now{784111777s};  // Sun, 06 Nov 1994 08:49:37 GMT
   const auto wait = [&](const char* text) {
     const auto parsed = parse_retry_after(text, now);

@@ -1,4 +1,5 @@
-// docker search: the index of Docker Hub, or that of a registry with the old interface. Pure.
+// Parses the terms and results of `docker search`. The index is Docker Hub or a registry that supports the v1
+// search API.
 #pragma once
 #include <string>
 #include <vector>
@@ -8,10 +9,10 @@
 namespace panal {
 
 struct SearchTerm {
-  std::string index, term;  // "docker.io", "host:5000"
+  std::string index, term;  // `index` is "docker.io" or "host:5000"
 };
 Result<SearchTerm> parse_search_term(const std::string& text);
-/// 0: Docker's default, 25.
+// An empty value or 0 selects Docker's default of 25.
 Result<int> parse_search_limit(const std::string& text);
 
 struct SearchHit {
@@ -19,7 +20,7 @@ struct SearchHit {
   bool official = false;
   int64_t stars = 0;
 };
-/// An index's answer; at most `most` of it.
+// Parses the response of an index and keeps at most `limit` results.
 Result<std::vector<SearchHit>> parse_search_hits(std::string_view json, int limit);
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("what is searched for where") {
+TEST_CASE("a search term selects its index") {
   struct Case {
     const char *text, *index, *term;
   };
@@ -29,7 +29,7 @@ TEST_CASE("what is searched for where") {
   for (const char* text : {"-1", "x", "1.5"}) CHECK(!parse_search_limit(text));
 }
 
-TEST_CASE("an index's answer") {
+TEST_CASE("search results are parsed and limited") {
   const auto hits = parse_search_hits(R"({"num_results": 2, "query": "x", "results": [
       {"name": "x", "description": "the x", "is_official": true, "is_automated": true, "star_count": 5}, {"name": "me/x", "description": null}]})",
                                       100);

@@ -1,5 +1,5 @@
-// What the daemon asks of panal-unpack about a container's files: one JSON argument. The path is another: it
-// may be no UTF-8.
+// Describes the file tree in which panal-unpack works. It is passed as one JSON argument. The path inside the
+// tree is a separate argument, because it may not be UTF-8.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -23,12 +23,12 @@ struct TreeJob {
   std::string root;
   bool read_only = false;
   std::vector<TreeBind> binds;
-  bool no_overwrite_dir_non_dir = false, set_owner = false;  // put
+  bool no_overwrite_dir_non_dir = false, set_owner = false;  // for `put`
   uint32_t uid = 0, gid = 0;
-  std::vector<std::string> layers;      // changes: lowest first
-  std::optional<int64_t> epoch;         // upper: nothing is newer, seconds
-  std::string user_ns;                  // a user namespace to work in
-  uint32_t root_uid = 0, root_gid = 0;  // of its root, on the host
+  std::vector<std::string> layers;      // for `changes`; lowest first
+  std::optional<int64_t> epoch;         // for `upper`; clamps times, in Unix seconds
+  std::string user_ns;                  // the path of a user namespace to enter
+  uint32_t root_uid = 0, root_gid = 0;  // the host IDs of that namespace's root
 };
 template <class A>
 void fields(A& a, TreeJob& j) {

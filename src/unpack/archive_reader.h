@@ -1,4 +1,4 @@
-// libarchive's readers as Panal opens them, and its words for what went wrong.
+// Creates libarchive readers for the formats that Docker accepts, and converts libarchive's errors.
 #pragma once
 #include <archive.h>
 
@@ -11,7 +11,7 @@ namespace panal {
 
 using ArchiveHandle = std::unique_ptr<archive, decltype(&archive_read_free)>;
 
-/// Of what is plain or packed as Docker knows it: gzip, bzip2, xz, zstd. The caller adds the format.
+// Accepts uncompressed data, gzip, bzip2, xz and zstd. The caller adds the archive format.
 inline ArchiveHandle make_decompressing_reader() {
   ArchiveHandle reader(archive_read_new(), archive_read_free);
   archive_read_support_filter_gzip(reader.get());
@@ -21,20 +21,21 @@ inline ArchiveHandle make_decompressing_reader() {
   return reader;
 }
 
-/// Of a tar, packed or not. An empty file is refused: formats that permit it add it.
+// Accepts a compressed or uncompressed tar. An empty file is rejected unless the caller adds the empty
+// format.
 inline ArchiveHandle make_tar_reader() {
   ArchiveHandle reader = make_decompressing_reader();
   archive_read_support_format_tar(reader.get());
   return reader;
 }
 
-/// It does not always have any.
+// libarchive does not always set a message.
 inline const char* archive_error_text(archive* a) {
   const char* text = archive_error_string(a);
   return text ? text : "damaged or unknown format";
 }
 
-/// Of a tar that is no good, in Go's words.
+// Returns the error of Go's archive/tar for a malformed or truncated archive.
 inline Error invalid_tar_error(archive* reader) {
   const std::string text = archive_error_text(reader);
   return {Code::kInvalid, text.find("runcated") != std::string::npos

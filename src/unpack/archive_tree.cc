@@ -1,5 +1,5 @@
-// A container's files as a tar stream on standard output (POSIX pax, as Docker writes it: names sorted, whole
-// seconds).
+// Writes a container's files to standard output as a tar. As in Docker, the format is POSIX pax, with sorted
+// names and times in whole seconds.
 #include <fcntl.h>
 #include <sys/sysmacros.h>
 
@@ -19,14 +19,14 @@ namespace {
 
 class TreeArchiver {
  public:
-  /// kCapabilities: the attributes that Docker copies; kUserAttributes: those that a program may have set,
-  /// too; kLayer: of an overlayfs upper folder, whose marks become whiteouts.
+  // kCapabilities keeps only security.capability, as `docker cp` does. kUserAttributes also keeps user.*.
+  // kLayer additionally converts the whiteouts of an overlayfs upper directory.
   enum class Mode { kCapabilities, kUserAttributes, kLayer };
-  /// `epoch`: nothing is newer, seconds.
+  // Modification times are clamped to `epoch`, in Unix seconds.
   explicit TreeArchiver(Mode mode, std::optional<int64_t> epoch = std::nullopt)
       : mode_(mode), epoch_(epoch) {}
   Result<> open() { return tar_.open(1); }
-  /// `name` in the folder `dir`, with all below, as `path` in the archive.
+  // Adds the entry `name` of `dir`, recursively, under the archive path `path`.
   Result<> add(int dir, const std::string& name, const std::string& path, int depth = 0);
   Result<> add_children(int dir, const std::string& path, int depth = 0);
   Result<> close() { return tar_.close(); }
@@ -38,7 +38,7 @@ class TreeArchiver {
   Mode mode_;
   std::optional<int64_t> epoch_;
   TarWriter tar_;
-  std::map<std::pair<dev_t, ino_t>, std::string> first_links_;  // first name of files that have several
+  std::map<std::pair<dev_t, ino_t>, std::string> first_links_;  // the first path of each hard-linked file
 };
 
 void TreeArchiver::add_attributes(int fd, archive_entry* entry) {
@@ -51,7 +51,7 @@ void TreeArchiver::add_attributes(int fd, archive_entry* entry) {
     archive_entry_xattr_add_entry(entry, name.c_str(), value.data(), value.size());
 }
 
-// The engine's own mount points and marks are no change of the container's.
+// The mount points that the runtime creates are not changes by the container.
 bool is_runtime_mount_point(const std::string& path, const struct stat& info) {
   return S_ISREG(info.st_mode) && info.st_size == 0 &&
          (path == ".dockerenv" || path == "dev/console" || path == "etc/hostname" || path == "etc/hosts" ||
@@ -72,7 +72,7 @@ Result<> TreeArchiver::add(int dir, const std::string& name, const std::string& 
     if (errno == ENOENT) return {};
     return fail(sys_error(errno, "stat", path));
   }
-  if (S_ISSOCK(info.st_mode)) return {};  // a tar has no form for them
+  if (S_ISSOCK(info.st_mode)) return {};  // tar cannot represent sockets
   if (mode_ == Mode::kLayer && S_ISCHR(info.st_mode) && info.st_rdev == makedev(0, 0))
     return add_whiteout(path.substr(0, path.size() - name.size()) + ".wh." + name);
   if (mode_ == Mode::kLayer && is_runtime_mount_point(path, info)) return {};
@@ -146,7 +146,7 @@ Result<> get_path(const TreeJob& job, const std::string& requested_path) {
   TRYV(enter_sandbox(job));
   const std::string path = absolute_path(requested_path), base = base_name(path);
   TRY(const struct stat info, lstat_path(path));
-  // "." in the folder itself: it may be asked for through a link, or be the root.
+  // A directory is archived as "." inside itself, because its path may go through a symlink or be the root.
   const bool is_dir = S_ISDIR(info.st_mode);
   const Fd dir(::open(is_dir ? path.c_str() : path.substr(0, path.rfind('/') + 1).c_str(),
                       O_PATH | O_DIRECTORY | O_CLOEXEC));

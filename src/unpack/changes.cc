@@ -1,9 +1,9 @@
-// What a container has changed: its overlayfs upper folder against the layers below, as `docker diff` lists
-// it (a comparison of the two trees, so what was written and set back is no change). Overlayfs' marks:
-// Documentation/filesystems/overlayfs.rst.
+// Implements `docker diff` by comparing a container's overlayfs upper directory with its lower layers. A file
+// that was modified and then restored is not a change. See Documentation/filesystems/overlayfs.rst in the
+// kernel for whiteouts and opaque directories.
 //
-// Docker keeps the mount points of its own files in a layer under the container's; the runtime makes them in
-// the upper folder here, so they are taken for unchanged.
+// Docker keeps the mount points of its own files in a separate layer. Here the runtime creates them in the
+// upper directory, so they are treated as unchanged.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -30,12 +30,12 @@ constexpr std::array<const char*, 11> kRuntimeMountPoints = {
     "/.dockerenv",   "/dev",       "/dev/console",     "/dev/pts", "/dev/shm", "/etc",
     "/etc/hostname", "/etc/hosts", "/etc/resolv.conf", "/proc",    "/sys"};
 
-enum class ChangeKind { kModified, kAdded, kDeleted };  // the API's numbers
+enum class ChangeKind { kModified, kAdded, kDeleted };  // the values of the Engine API
 
 bool is_whiteout(const struct stat& info) { return S_ISCHR(info.st_mode) && info.st_rdev == makedev(0, 0); }
 bool is_opaque(int fd) { return read_attribute(fd, overlay_attribute("opaque").c_str()) == "y"; }
 
-bool is_same_time(const timespec& a, const timespec& b) {  // an archive may have cut the fraction off
+bool is_same_time(const timespec& a, const timespec& b) {  // an archive may have truncated the fraction
   return a.tv_sec == b.tv_sec && (a.tv_nsec == b.tv_nsec || a.tv_nsec == 0 || b.tv_nsec == 0);
 }
 
@@ -51,10 +51,11 @@ class Differ {
   Result<> print_all();
 
  private:
-  /// What the layers hold at one path. `folders`: the layers whose folders are merged there, highest first.
+  // The entry at one path in the lower layers. `layer_indexes` lists the layers whose directories are merged
+  // there, topmost first.
   struct LowerEntry {
     bool exists = false;
-    size_t layer = 0;  // the highest that has it
+    size_t layer = 0;  // the topmost layer that has the entry
     struct stat info{};
     std::vector<size_t> layer_indexes;
   };
@@ -69,8 +70,8 @@ class Differ {
   Result<> emit_change(ChangeKind kind, const std::string& path);
   Result<> flush();
 
-  std::vector<Fd> layers_;                    // highest first
-  std::vector<std::string> pending_parents_;  // folders on the way here that were not named yet
+  std::vector<Fd> layers_;                    // topmost first
+  std::vector<std::string> pending_parents_;  // ancestors that are reported only if a change follows
   std::string out_;
   bool has_output_ = false;
 };
@@ -88,8 +89,8 @@ Result<> Differ::emit_change(ChangeKind kind, const std::string& path) {
 
 Result<> Differ::flush() { return write_all(1, std::exchange(out_, {})); }
 
-// A layer's folders above `path` are folders in each of `folders`: no link can be on the way, and layers do
-// not change.
+// The parents of `path` are real directories in each of `layer_indexes`, and layers are immutable, so the
+// lookup follows no symlink.
 Differ::LowerEntry Differ::find_lower_entry(const std::vector<size_t>& layer_indexes,
                                             const std::string& path) const {
   LowerEntry found;
@@ -135,7 +136,7 @@ bool Differ::has_different_capability(int fd, const LowerEntry& lower_entry, con
 Result<> Differ::compare_entry(int upper, const std::string& name, const std::string& path,
                                const LowerEntry& lower_entry, int depth) {
   struct stat info;
-  if (::fstatat(upper, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) return {};  // gone meanwhile
+  if (::fstatat(upper, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) return {};  // removed concurrently
   if (is_whiteout(info)) return lower_entry.exists ? emit_change(ChangeKind::kDeleted, path) : Result<>{};
   Fd fd;
   if (S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) {
@@ -161,7 +162,7 @@ Result<> Differ::compare_directory(int upper, const std::string& path, const Low
                                    bool opaque, int depth) {
   if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply");
   TRY(const auto names, list_names(upper));
-  std::map<std::string, bool> all;  // name -> in the upper folder
+  std::map<std::string, bool> all;  // whether each name is in the upper directory
   for (const auto& name : names) all[name] = true;
   if (opaque && !lower_entry.layer_indexes.empty()) {
     TRY(const auto hidden, list_lower_names(lower_entry.layer_indexes, path));

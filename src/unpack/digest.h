@@ -1,4 +1,4 @@
-// SHA-256 over a stream.
+// Computes the SHA-256 digest of a stream.
 #pragma once
 #include <openssl/sha.h>
 
@@ -7,13 +7,13 @@
 
 namespace panal {
 
-/// OpenSSL's SHA-256 itself, not by EVP: it needs no providers, so nothing else of OpenSSL is linked and
-/// loaded.
+// Uses OpenSSL's low-level functions instead of EVP. They need no providers, so no other part of OpenSSL is
+// linked or loaded.
 class Sha256Digest {
  public:
   Sha256Digest() { ::SHA256_Init(&context_); }
   void add(std::string_view data) { ::SHA256_Update(&context_, data.data(), data.size()); }
-  /// "sha256:<hex>", once.
+  // Returns "sha256:<hex>". Call it only once.
   std::string finish();
 
  private:

@@ -12,9 +12,9 @@
 
 namespace panal {
 
-static constexpr int64_t kTypicalMaxExpansion = 100;  // files that people use do not expand more
-static constexpr int64_t kFreeSpaceDivisor = 10;      // a tenth of what was free stays so
-static constexpr int kSingleCompressionFilters = 2;   // libarchive counts the file itself, too
+static constexpr int64_t kTypicalMaxExpansion = 100;  // ordinary files expand less than this
+static constexpr int64_t kFreeSpaceDivisor = 10;      // a tenth of the free space must remain
+static constexpr int kSingleCompressionFilters = 2;   // libarchive also counts the raw input
 
 Result<> check_expansion(archive* reader, int fd, int64_t plain_bytes, int64_t compressed_bytes) {
   if (plain_bytes <= kUncheckedExpansionBytes || plain_bytes / kTypicalMaxExpansion <= compressed_bytes)
@@ -26,7 +26,7 @@ Result<> check_expansion(archive* reader, int fd, int64_t plain_bytes, int64_t c
   struct statvfs disk;
   if (::fstatvfs(fd, &disk) != 0) return fail(sys_error(errno, "statvfs"));
   const auto free_bytes = static_cast<int64_t>(disk.f_bavail * disk.f_frsize);
-  const bool has_size_limit = disk.f_blocks > 0;  // a file system in memory may have none
+  const bool has_size_limit = disk.f_blocks > 0;  // a tmpfs may be unlimited
   if (has_size_limit && plain_bytes / (kFreeSpaceDivisor - 1) > free_bytes)
     return fail(Code::kInvalid,
                 "the archive expands to more than " + std::to_string(kTypicalMaxExpansion) +

@@ -1,4 +1,4 @@
-// An entry's data, from the archive into a file, and how much of it is too much.
+// Writes the data of an archive entry to a file, and protects the disk against decompression bombs.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -10,11 +10,11 @@ struct archive_entry;
 
 namespace panal {
 
-/// After `packed` bytes have become `plain` ones on the disk of `fd`. A file of zeros is no bomb: what is
-/// packed once may expand as it likes, but not fill the disk. Nobody packs twice for good reason: that has a
-/// limit of its own.
+// Checks an archive whose `compressed_bytes` have expanded to `plain_bytes` on the file system of `fd`. A
+// singly compressed archive may have any ratio, because files of zeros are legitimate, but it must not fill
+// the disk. Nested compression has no legitimate use, so its ratio is limited.
 Result<> check_expansion(archive* reader, int fd, int64_t plain_bytes, int64_t compressed_bytes);
-/// Leaves out the holes of sparse files. `bytes` counts what this archive has written, for the limits.
+// Preserves the holes of sparse files. `bytes` accumulates the size written for the whole archive.
 Result<> write_content(archive* reader, archive_entry* entry, int fd, const std::string& path,
                        int64_t& bytes);
 

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-TEST_CASE("what expands without end must not fill the disk, and zeros are welcome") {
+TEST_CASE("a high compression ratio is allowed unless it would fill the disk") {
   const Fd disk(::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
   const auto reader = make_tar_reader();
   const auto expansion_error = [&](int64_t plain_bytes, int64_t compressed_bytes) {

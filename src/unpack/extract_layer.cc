@@ -1,8 +1,8 @@
-// One layer into one folder. The blob is read through a digest, decompressed, read through a second digest
-// (the diff id; of a plain tar the first one is it) and taken apart; entries are created relative to the root
-// made by enter_sandbox, so no name and no link can lead out. A blob that comes as a stream is kept on the
-// way. Whiteouts: OCI image specification, layer.md; overlayfs' form:
-// Documentation/filesystems/overlayfs.rst.
+// Extracts one layer into a directory. The blob is hashed, decompressed, hashed again for the diff ID, and
+// extracted. Entries are created inside the sandbox's root, so no name or link can escape. A blob from
+// standard input is stored at the same time.
+//
+// Whiteouts are converted from the format in layer.md of the OCI image specification to that of overlayfs.
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -36,11 +36,11 @@
 namespace panal {
 namespace {
 
-// Two readers in a row: the first only decompresses ("raw" format), the second sees the plain tar through
-// these callbacks.
+// The state of two chained readers. The first only decompresses (libarchive's "raw" format), and the second
+// parses the resulting tar through the callbacks below.
 struct BlobReader {
   Fd blob, root;
-  Fd blob_copy;  // where the blob is written to, if anywhere
+  Fd blob_copy;  // if open, receives a copy of the blob
   Sha256Digest compressed, plain;
   ArchiveHandle decompress = make_decompressing_reader();
   int64_t compressed_bytes = 0, plain_bytes = 0;
@@ -170,7 +170,7 @@ Result<> LayerExtractor::extract_whiteout(const std::string& dir, const std::str
       return fail(sys_error(errno, "setxattr", dir_path));
     return {};
   }
-  if (name.starts_with(".wh..wh.")) return {};  // AUFS' own notes
+  if (name.starts_with(".wh..wh.")) return {};  // AUFS metadata
   const std::string hidden = name.substr(4);
   if (hidden.empty() || hidden == "." || hidden == "..")
     return fail(Code::kInvalid, "layer: invalid whiteout " + name);
@@ -184,7 +184,7 @@ timespec modification_time(archive_entry* entry) {
   return {archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
 }
 
-/// `set` sets one attribute.
+// Copies the entry's extended attributes by calling `set` for each.
 Result<> set_attributes(archive_entry* entry, const std::string& path,
                         const std::function<int(const char* key, const void* value, size_t size)>& set) {
   archive_entry_xattr_reset(entry);
@@ -209,7 +209,7 @@ Error chown_error(int error, archive_entry* entry, const std::string& path) {
   return result;
 }
 
-// Most of a layer: as few system calls as it can be done with.
+// Most entries are regular files, so this path minimizes system calls.
 Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, const std::string& path) {
   const auto create = [&path] {
     return Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
@@ -254,7 +254,7 @@ Result<> LayerExtractor::extract_special(archive_entry* entry, const std::string
         return fail(sys_error(errno, "mknod", path));
       return {};
     default:
-      return {};  // sockets and the like have no place in a layer
+      return {};  // sockets and unknown types are skipped
   }
 }
 
@@ -340,7 +340,7 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
       TRYV(extractor.extract_entry(reader.get(), entry));
     }
     const void* ignored;
-    while (!source.raw_end)  // padding after the end of the tar belongs to the diff id
+    while (!source.raw_end)  // the diff ID includes the padding after the archive
       if (read_plain(reader.get(), &source, &ignored) < 0)
         return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader.get()));
   }

@@ -1,9 +1,9 @@
-// A tar stream from standard input into a folder of a container, as `docker cp` means it: what is there is
-// replaced, folders are merged.
+// Extracts a tar from standard input into a directory of a container, as `docker cp` does. Existing files are
+// replaced, and directories are merged.
 //
-// Symlinks of the container are followed inside its root, as its own programs would follow them. Once the
-// archive itself has made a symlink, no later entry is taken through one that leads out of the folder: an
-// archive cannot reach beyond where it is unpacked.
+// The container's symlinks are followed inside its root, as its own processes would follow them. Once the
+// archive has created a symlink, later entries may not resolve outside the target directory, so an archive
+// cannot redirect its own writes.
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -45,9 +45,9 @@ class TreeExtractor {
 
  private:
   struct Location {
-    int dir = -1;      // the folder that holds it
-    std::string name;  // in there
-    std::string path;  // for messages
+    int dir = -1;      // the parent directory
+    std::string name;  // relative to `dir`
+    std::string path;  // for error messages
   };
   Result<Location> locate(const std::string& path);
   Result<Fd> open_directory(const std::string& path);
@@ -65,9 +65,9 @@ class TreeExtractor {
   }
 
   Fd target_dir_;
-  std::string target_path_;  // its path in the container
+  std::string target_path_;  // in the container
   const TreeJob& job_;
-  std::string last_dir_path_;  // the folder worked in last
+  std::string last_dir_path_;  // the parent of the previous entry
   Fd last_dir_;
   bool created_symlink_ = false;
   int64_t bytes_ = 0;
@@ -89,7 +89,7 @@ Result<Fd> TreeExtractor::open_directory(const std::string& path) {
   return fd;
 }
 
-/// The folder, made with all above it where the archive did not say so.
+// Opens a directory, and creates it and its parents if the archive did not list them.
 Result<Fd> TreeExtractor::ensure_directory(const std::string& path) {
   auto existing = open_directory(path);
   if (existing || existing.error().code != Code::kNotFound) return existing;
@@ -119,7 +119,7 @@ Result<TreeExtractor::Location> TreeExtractor::locate(const std::string& path) {
                   (target_path_ == "/" ? "/" : target_path_ + "/") + path};
 }
 
-/// Never into another mount: what a volume holds is not the container's to lose.
+// Removes recursively, but never crosses into another mount, which protects the content of volumes.
 Result<> TreeExtractor::remove(int dir, const std::string& name, const std::string& path, int depth) {
   if (::unlinkat(dir, name.c_str(), 0) == 0 || errno == ENOENT) return {};
   if (errno != EISDIR || depth > kMaxDepth) return fail(sys_error(errno, "unlinkat", path));
@@ -157,7 +157,7 @@ Result<> TreeExtractor::create_hard_link(const std::string& target, const Locati
   return {};
 }
 
-/// Owner, attributes and mode of a file or folder, in the order in which one does not undo another.
+// Sets the owner, attributes and mode in that order, because chown() clears capabilities and set-ID bits.
 Result<> TreeExtractor::apply_metadata(int fd, archive_entry* entry, const std::string& path) {
   if (::fchown(fd, uid(entry), gid(entry)) != 0) return fail(sys_error(errno, "chown", path));
   archive_entry_xattr_reset(entry);
@@ -209,10 +209,10 @@ Result<> TreeExtractor::create_entry(archive* reader, archive_entry* entry, cons
 Result<> TreeExtractor::extract_entry(archive* reader, archive_entry* entry) {
   const char* name = archive_entry_pathname(entry);
   if (!name) return fail(Code::kInvalid, "archive/tar: invalid tar header");
-  // Nothing is above the root: "../a" is "a".
+  // At the root, ".." has no effect, so "../a" is "a".
   const auto path = target_path_ == "/" ? std::optional(clean_path(name)) : confined_path(name);
   if (!path) return fail(Code::kInvalid, quoted(name) + " is outside of " + quoted(target_path_));
-  if (path->empty()) return {};  // the folder itself stays as it is
+  if (path->empty()) return {};  // the target directory is left unchanged
   // As in Docker, devices are skipped in a user namespace, which cannot create them.
   const auto kind = archive_entry_filetype(entry);
   if ((kind == AE_IFCHR || kind == AE_IFBLK) && (in_user_namespace() || !job_.user_ns.empty())) return {};
@@ -225,7 +225,7 @@ Result<> TreeExtractor::extract_entry(archive* reader, archive_entry* entry) {
   return create_entry(reader, entry, location);
 }
 
-/// Times of folders come last: each file made in them has changed them.
+// Directory times are set last, because creating entries changes them.
 void TreeExtractor::finish() {
   for (const auto& [path, times] : dirs_)
     if (const auto dir = open_directory(path)) ::utimensat(dir->get(), ".", times.data(), 0);
@@ -276,7 +276,7 @@ Result<> put_path(const TreeJob& job, const std::string& requested_path) {
   extractor.finish();
   std::array<char, 65536> rest;
   while (::read(0, rest.data(), rest.size()) >
-         0) {  // what pads the archive: who sends it must not see a closed pipe
+         0) {  // Drains the padding after the archive, so that the sender does not see a closed pipe.
   }
   return {};
 }

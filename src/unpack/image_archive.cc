@@ -1,4 +1,5 @@
-// Image archives: regular files by number with their digests; layers are left packed.
+// Extracts and writes image archives, and stores blobs. Extracted files are named by their position in the
+// archive and reported with their digests. Layers stay compressed.
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -32,7 +33,8 @@ static void print_file_record(const std::string& path, const std::string& link, 
   std::puts(dump(line).c_str());
 }
 
-/// `holes`: bytes of the whole archive that are in none of its pieces.
+// Writes one entry to `file` and returns its digest and size. `holes` accumulates the sparse bytes of the
+// whole archive.
 static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64_t entry_size,
                                                           const std::string& file, int64_t& holes) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
@@ -47,7 +49,7 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
     if (code == ARCHIVE_EOF) break;
     if (code != ARCHIVE_OK)
       return fail(Code::kInvalid, std::string("archive: ") + archive_error_text(reader));
-    // Before anything is written: a hole costs its archive nothing.
+    // Limits are checked before writing, because a hole takes no space in the archive.
     if (offset > kMaxLayerBytes - static_cast<int64_t>(length))
       return fail(Code::kInvalid, "archive: a file is larger than the limit");
     holes += std::max<int64_t>(0, offset - size);
@@ -55,7 +57,7 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
       return fail(Code::kInvalid, "archive: a file expands to more than " + std::to_string(kMaxExpansion) +
                                       " times its compressed size");
     static constexpr std::array<char, 4096> kZeros{};
-    while (size < offset) {  // a sparse member: its holes count
+    while (size < offset) {  // holes are written and hashed as zeros
       const auto count =
           static_cast<size_t>(std::min<int64_t>(offset - size, static_cast<int64_t>(kZeros.size())));
       TRYV(write_all(out.get(), {kZeros.data(), count}));

@@ -1,37 +1,30 @@
-// panal-unpack: opens archives in a process of its own, so that a hostile one meets a process that can do
-// nothing else.
+// panal-unpack handles untrusted archives and network responses in a separate, sandboxed process. It cannot
+// read or write outside DIR or TREE, whatever an archive, a container or a registry contains.
 //
-// - archive DIR: standard input is an image archive (tar, any compression); its regular files become DIR/<n>,
-//   with one JSON line each
-// - blob FILE: standard input becomes FILE; digest and size as a JSON line
-// - layer BLOB DIGEST DIR: unpacks a layer blob into DIR, whiteouts as overlayfs wants them; prints how far
-//   it is, at last diff id and size
-// - store BLOB DIR: standard input is a layer; it becomes BLOB, and is unpacked into DIR as by `layer`
-// - pack DIR: standard input has JSON lines {path, file, link} of files below DIR; writes a tar of them
-// - populate ROOT PATH DIR: copies the directory PATH of the file system ROOT into the empty volume DIR
+// Images and layers:
+//   archive DIR             Extracts the image archive on stdin to DIR/<n>; prints a JSON line per file.
+//   blob FILE               Stores stdin as FILE; prints its digest and size.
+//   layer BLOB DIGEST DIR   Extracts a layer into DIR; prints progress, then the diff ID and size.
+//   store BLOB DIR          Stores the layer on stdin as BLOB and extracts it into DIR.
+//   pack DIR                Writes a tar of the files below DIR that the JSON lines on stdin list.
+//   populate ROOT PATH DIR  Copies the directory PATH of the file system ROOT into the empty volume DIR.
 //
-// and on a container's files, as TREE (image/tree_job.h, JSON) lays them out:
+// Container files, where TREE is a TreeJob (image/tree_job.h):
+//   stat TREE PATH          Prints the path's stat as a JSON line.
+//   get TREE PATH           Prints the stat, then a tar of the path.
+//   put TREE PATH           Extracts the tar on stdin into the directory PATH.
+//   export TREE             Writes a tar of the whole root.
+//   upper TREE              Writes the overlayfs upper directory `root` as a layer.
+//   changes TREE            Lists the changes of `root` against `layers` in the Engine API's format.
 //
-// - stat TREE PATH: path stat as a JSON line
-// - get TREE PATH: the same, then a tar of what lies there
-// - put TREE PATH: standard input is a tar, which goes into the folder
-// - export TREE: a tar of the whole root
-// - upper TREE: a layer tar of the folder `root`, an overlayfs upper one
-// - changes TREE: what the folder `root` changes in `layers`, as the Engine API lists it
+// COPY, ADD and WORKDIR, with a CopyJob (image/copy_job.h) on stdin:
+//   digest TREE             Prints the content digest of the sources.
+//   copy TREE               Writes the resulting layer.
 //
-// and for COPY, ADD and WORKDIR of a Dockerfile, where standard input says what is taken and where it goes
-// (image/copy_job.h, JSON):
+// HTTP, with a FetchJob (image/fetch_job.h) on stdin:
+//   fetch                   Prints progress lines, then the response.
 //
-// - digest TREE: what it would take, by content, as a JSON line
-// - copy TREE: the layer that it adds, as a tar
-//
-// and for registries:
-//
-// - fetch: standard input is an HTTP exchange (image/fetch_job.h); writes JSON lines, the last one the answer
-//
-// Exit status 2: the input is at fault, 3: the path does not exist, 4: it is read-only.
-// Invariant: nothing outside DIR or TREE is written or seen, whatever the archive, the container or the
-// registry does.
+// The exit status is 2 for invalid input, 3 for a missing path, 4 for a read-only path and 1 otherwise.
 #include <locale.h>
 #include <sys/stat.h>
 

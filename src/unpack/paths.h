@@ -1,4 +1,5 @@
-// Paths as the Engine API's archive verbs understand them. Text only.
+// Path manipulation for archive entries and the Engine API's archive endpoints. These functions do not access
+// the file system.
 #pragma once
 #include <sys/types.h>
 
@@ -12,22 +13,23 @@
 
 namespace panal {
 
-/// From the root, without "." and ".."; a trailing "/" or "/." stays, as it says that a folder is meant.
+// Returns a clean absolute path. A trailing "/" or "/." is kept, because it states that the path is a
+// directory.
 std::string absolute_path(const std::string& path);
-/// The last word: "/" of "/", "." of "/etc/.", "etc" of "/etc/".
+// Returns the last component: "/" for "/", "." for "/etc/." and "etc" for "/etc/".
 std::string base_name(const std::string& path);
-/// The name of an archive's entry below the folder it is unpacked to, "" for the folder itself; nothing when
-/// it leads out.
+// Cleans the name of an archive entry relative to the extraction directory, which is "". Returns nullopt if
+// the name escapes it.
 std::optional<std::string> confined_path(const std::string& name);
-/// Where `path` leads in the end, as a process with this root would see it: without leading slash, dots and
-/// links. `link_at(path)` is the target of a link there; nothing when there is no link. What does not exist
-/// is taken for a folder.
+// Resolves all symlinks in `path` as a chrooted process would, and returns a clean relative path. `read_link`
+// returns the target of a symlink, or nullopt for anything else. Missing components are treated as
+// directories.
 Result<std::string> follow_links(
     const std::string& path,
     const std::function<std::optional<std::string>(const std::string& prefix)>& read_link);
-/// "a/b" of "a/b/c", "" of "a".
+// Returns "a/b" for "a/b/c", and "" for "a".
 std::string parent_dir(const std::string& path);
-/// "a/b" of "a" and "b"; the other one where one is empty.
+// Joins "a" and "b" to "a/b". If one of them is empty, returns the other.
 std::string join_relative(const std::string& dir, const std::string& name);
 
 }  // namespace panal

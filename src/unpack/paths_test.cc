@@ -5,7 +5,7 @@
 
 namespace panal {
 
-TEST_CASE("asked paths are made absolute and keep what says that a folder is meant") {
+TEST_CASE("requested paths become absolute and keep a trailing slash or dot") {
   CHECK(absolute_path("/etc/passwd") == "/etc/passwd");
   CHECK(absolute_path("etc//passwd") == "/etc/passwd");
   CHECK(absolute_path("/etc/") == "/etc/");
@@ -18,7 +18,7 @@ TEST_CASE("asked paths are made absolute and keep what says that a folder is mea
   CHECK(absolute_path(".") == "/.");
 }
 
-TEST_CASE("the last word of a path") {
+TEST_CASE("the last component of a path") {
   CHECK(base_name("/") == "/");
   CHECK(base_name("///") == "/");
   CHECK(base_name("/etc/.") == ".");
@@ -26,7 +26,7 @@ TEST_CASE("the last word of a path") {
   CHECK(base_name("/etc/passwd") == "passwd");
 }
 
-TEST_CASE("entries stay below their folder") {
+TEST_CASE("entries cannot escape the extraction directory") {
   CHECK(confined_path("./a/b") == "a/b");
   CHECK(confined_path("/a//b/") == "a/b");
   CHECK(confined_path("a/../b") == "b");

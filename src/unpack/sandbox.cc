@@ -1,3 +1,5 @@
+// The sandbox of panal-unpack: a mount namespace with a new root, reduced capabilities, resource limits and a
+// seccomp filter.
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/capability.h>
@@ -26,13 +28,14 @@
 namespace panal {
 namespace {
 
-// What went wrong on the way in is nobody's "no such file": the request is not at fault.
+// A failure to enter the sandbox is an internal error, even if it is ENOENT, because the request did not
+// cause it.
 std::unexpected<Error> sandbox_error(std::string_view context, Error error) {
   error.code = Code::kInternal;
   return fail(wrap(context, std::move(error)));
 }
 
-enum class Recursive { kNo, kYes };  // with the mounts below
+enum class Recursive { kNo, kYes };  // whether submounts are included
 
 Result<> restrict_mount(int tree, bool read_only, Recursive recursive) {
   mount_attr attributes{.attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC |
@@ -44,7 +47,7 @@ Result<> restrict_mount(int tree, bool read_only, Recursive recursive) {
   return {};
 }
 
-/// A copy of the mount that `from` stands on, put over `over`.
+// Clones the mount tree at `from` and attaches it at `target`.
 Result<Fd> bind_mount_tree(int from, int target, bool read_only) {
   Fd tree(::open_tree(from, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE));
   if (!tree) return fail(sys_error(errno, "open_tree"));
@@ -91,7 +94,7 @@ Result<> change_root(const TreeJob& tree, NetworkAccess network) {
     return fail(sys_error(errno, "unshare"));
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/"));
-  // A file system of its own lies, in this mount namespace, over a folder that nothing is bound from.
+  // Without a root, a tmpfs is mounted over /proc in this namespace, because no bind source is below /proc.
   const std::string mount_path = tree.root.empty() ? "/proc" : tree.root;
   if (tree.root.empty() && ::mount("panal-unpack", mount_path.c_str(), "tmpfs",
                                    MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=1m,mode=755") != 0)
@@ -106,12 +109,12 @@ Result<> change_root(const TreeJob& tree, NetworkAccess network) {
   if (::fchdir(root.get()) != 0) return fail(sys_error(errno, "chdir", tree.root));
   if (::syscall(SYS_pivot_root, ".", ".") != 0) return fail(sys_error(errno, "pivot_root", tree.root));
   if (::umount2(".", MNT_DETACH) != 0)
-    return fail(sys_error(errno, "umount", "/"));  // the old root lies over the new one
+    return fail(sys_error(errno, "umount", "/"));  // the old root is stacked on the new one
   if (::chdir("/") != 0) return fail(sys_error(errno, "chdir", "/"));
   return {};
 }
 
-/// Its root, with no power outside of it.
+// Becomes root of the namespace, without privileges outside of it.
 Result<> enter_user_namespace(const Fd& ns) {
   if (::setns(ns.get(), CLONE_NEWUSER) != 0) return fail(sys_error(errno, "setns"));
   if (::setgroups(0, nullptr) != 0 || ::setresgid(0, 0, 0) != 0 || ::setresuid(0, 0, 0) != 0)
@@ -151,7 +154,7 @@ Result<> lower_limit(int resource, rlim_t value) {
 
 Result<> set_limits() {
 #if !__has_feature(address_sanitizer)
-  TRYV(lower_limit(RLIMIT_DATA, 2ul << 30));  // an archive may ask for a dictionary of any size
+  TRYV(lower_limit(RLIMIT_DATA, 2ul << 30));  // an archive may request a dictionary of any size
 #endif
   TRYV(lower_limit(RLIMIT_NOFILE, 4 * kMaxDepth));
   return lower_limit(RLIMIT_CORE, 0);

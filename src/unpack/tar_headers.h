@@ -16,7 +16,7 @@ class TarHeaders {
   int next(archive* reader, archive_entry** entry);
 
  private:
-  int64_t data_end_ = 0;  // offset of the end of the previous entry's data
+  int64_t data_end_ = 0;  // the end offset of the previous entry's data
 };
 
 }  // namespace panal

@@ -37,7 +37,7 @@ Result<> TarWriter::open(int fd) {
 Result<> TarWriter::write_header(archive_entry* entry) {
   if (++entry_count_ > kMaxEntries) return fail(Code::kInvalid, "too many files for an archive");
   if (archive_write_header(writer_.get(), entry) < ARCHIVE_WARN)
-    return last_error();  // a warning is about a name that is no UTF-8
+    return last_error();  // a warning only means that a name is not UTF-8
   return {};
 }
 

@@ -1,4 +1,5 @@
-// A tar stream (POSIX pax, as Docker writes it: whole seconds).
+// Writes a tar stream to a file descriptor. As in Docker, the format is POSIX pax with times in whole
+// seconds.
 #pragma once
 #include <archive.h>
 #include <archive_entry.h>
@@ -15,19 +16,19 @@ namespace panal {
 
 using EntryHandle = std::unique_ptr<archive_entry, decltype(&archive_entry_free)>;
 inline EntryHandle new_entry() { return {archive_entry_new(), archive_entry_free}; }
-/// Name, kind, mode, owner, time and device; the size is zero but for a regular file.
+// Sets the name, type, mode, owner, time and device. Only a regular file has a nonzero size.
 void set_entry(archive_entry* entry, const std::string& path, const struct stat& info);
 
 class TarWriter {
  public:
   Result<> open(int fd);
   Result<> write_header(archive_entry* entry);
-  /// `path` is another name of what has been written as `first`.
+  // Writes `entry` as a hard link to the earlier path `first`.
   Result<> write_hard_link(archive_entry* entry, const std::string& first);
   Result<> write_data(std::string_view data);
   Result<> write_zeros(int64_t size);
-  /// A file that grows meanwhile is cut, one that shrinks is filled up: its size stands in the archive
-  /// already.
+  // Writes exactly `size` bytes, because the header is already written. A file that grew is truncated, and
+  // one that shrank is padded with zeros.
   Result<> write_file_content(int fd, int64_t size, const std::string& path);
   Result<> close();
 

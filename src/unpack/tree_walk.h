@@ -1,5 +1,5 @@
-// What the walks over a container's files share. The tree may change under a walk: what is gone or has become
-// something else is left out.
+// Functions for walking a container's files. The tree may change during a walk, so an entry that disappears
+// or changes its type is skipped.
 #pragma once
 #include <sys/stat.h>
 
@@ -12,18 +12,18 @@
 
 namespace panal {
 
-/// Names in an open folder, sorted.
+// Returns the sorted names in an open directory.
 Result<std::vector<std::string>> list_names(int dir);
-/// A regular file or folder, of the kind that `info` says, without following a link; `info` is brought up to
-/// date. Not open: it has changed.
+// Opens a regular file or directory without following a symlink, and refreshes `info`. The descriptor is
+// invalid if the entry no longer has the type in `info`.
 Result<Fd> open_entry(int dir, const std::string& name, struct stat& info);
-/// An extended attribute; empty when there is none.
+// Returns an extended attribute, or "" if it is not set.
 std::string read_attribute(int fd, const char* name);
 
-/// The extended attributes that an image keeps: security.capability and user.*, sorted.
+// Returns the extended attributes that images preserve, security.capability and user.*, sorted by name.
 std::vector<std::pair<std::string, std::string>> read_preserved_attributes(int fd);
 bool is_preserved_attribute(const std::string& name);
-/// Where a link leads; nothing when there is none.
+// Returns the target of a symlink, or nullopt if `name` is not one.
 std::optional<std::string> read_link_target(int dir, const std::string& name);
 
 }  // namespace panal

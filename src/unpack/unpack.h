@@ -1,4 +1,5 @@
-// The verbs of panal-unpack and its limits.
+// Declares the commands of panal-unpack, their limits and the sandbox that they enter. main.cc describes each
+// command.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -9,11 +10,11 @@
 namespace panal {
 
 constexpr int64_t kMaxLayerBytes = 256LL << 30;  // unpacked bytes of one layer
-constexpr int64_t kMaxEntries = 10'000'000;      // entries of one archive
-constexpr int64_t kMaxExpansion = 2000;  // unpacked : packed, above kUncheckedExpansionBytes; see content.h
+constexpr int64_t kMaxEntries = 10'000'000;      // entries in one archive
+constexpr int64_t kMaxExpansion = 2000;          // the compression ratio; see entry_content.h
 constexpr int64_t kUncheckedExpansionBytes = 64 << 20;
-constexpr int64_t kMaxArchiveFiles = 200'000;  // files of an image archive: three for each layer and more
-constexpr int kMaxDepth = 2048;                // folders in folders: a path has no room for more
+constexpr int64_t kMaxArchiveFiles = 200'000;  // files in an image archive
+constexpr int kMaxDepth = 2048;                // a path cannot hold more components
 
 Result<> extract_image_archive(const std::string& dir);
 Result<> save_blob(const std::string& file);
@@ -31,13 +32,14 @@ Result<> copy_sources(const TreeJob& job);
 Result<> populate_volume(const std::string& root, const std::string& path, const std::string& volume);
 Result<> fetch();
 
-/// Drops everything this process does not need any more. From here on `tree.root` (or an empty root in
-/// memory, when there is none), with its binds in place, is all it can see: a mount namespace of its own
-/// without devices and set-user-ids, no network, few capabilities, and no system call that leads out.
-enum class XattrAccess { kUser, kTrusted };  // kTrusted: overlayfs' own extended attributes are wanted
+// Selects which extended attributes the sandboxed process may access.
+enum class XattrAccess { kUser, kTrusted };  // kTrusted includes those of overlayfs
+// Confines the process to `tree.root` with its binds, or to an empty tmpfs if there is no root. Afterwards it
+// has its own mount namespace without devices and set-ID programs, no network, few capabilities and no system
+// call that could escape.
 Result<> enter_sandbox(const TreeJob& tree, XattrAccess xattr_access = XattrAccess::kUser);
-/// The same for a process that speaks to the network through descriptors and sees of files only how names are
-/// resolved. `dir` is empty.
+// Like enter_sandbox(), but keeps the host's network. The root is the empty directory `dir` plus the files
+// for name resolution.
 Result<> enter_network_sandbox(const std::string& dir);
 
 }  // namespace panal

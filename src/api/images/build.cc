@@ -1,4 +1,5 @@
-// POST /build with the classic builder, the build cache, and the prune of it.
+// Handlers for POST /build, /build/cancel and /build/prune. A request with version=2 goes to BuildKitBuilds;
+// every other build runs on the classic builder.
 #include <algorithm>
 #include <array>
 
@@ -40,7 +41,7 @@ Result<std::map<std::string, RegistryAuth>> parse_registry_config(const std::str
   if (header.empty()) return out;
   const auto text = base64_decode(header);
   const auto json = text ? parse_json(*text) : fail(Code::kInvalid, "");
-  if (json && json->is_null()) return out;  // Docker's own Go client, without a login
+  if (json && json->is_null()) return out;  // Docker's Go client without a login
   if (!json || !json->is_object())
     return fail(Code::kInvalid, "invalid X-Registry-Config header: expected a base64-encoded JSON object");
   for (const auto& [registry, auth] : json->get_object()) {
@@ -122,7 +123,7 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
   return build_request;
 }
 
-// Passes the transcript on until the build has ended; a client that is gone ends it.
+// Runs the build and streams its progress to the client. The build is cancelled when the client disconnects.
 Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool quiet, bool squash) {
   ApiDeps& deps = api.deps();
   ClassicProgress progress(deps.loop, build.stage_count(), quiet);
@@ -185,7 +186,7 @@ Task<Result<>> cancel_build(BuildKitBuilds& buildkit, Call& call) {
   co_return Result<>{};
 }
 
-// Images have longer ids than the cache shows of them, and people may use those.
+// The cache shows only a prefix of an image ID, but users may filter by the full ID.
 bool matches_id_prefix(const CacheUsage& usage, const std::string& prefix) {
   const std::string digits = prefix.starts_with("sha256:") ? prefix.substr(7) : prefix;
   return usage.id.starts_with(usage.type == "regular" ? digits.substr(0, usage.id.size()) : digits);

@@ -10,9 +10,10 @@ namespace panal {
 
 namespace {
 
-constexpr Duration kUploadTimeout = 5s;  // between a build and the request that uploads its context
+constexpr Duration kUploadTimeout = 5s;  // How long a build and its context upload wait for each other.
 constexpr std::string_view kUploadPrefix = "upload-request:";
-constexpr size_t kMaxQuietBytes = 16 << 20;  // of the progress that a quiet build shows if it fails
+// How much progress a quiet build buffers. The client receives it only if the build fails.
+constexpr size_t kMaxQuietBytes = 16 << 20;
 
 struct Output {
   std::string type;
@@ -45,7 +46,7 @@ Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>
   return {};
 }
 
-// The options that the Dockerfile checks and the history read. The others stay in the BuildRequest.
+// Adds the options that the linter and the build history read. The others stay in the BuildRequest.
 void add_options(const BuildRequest& request, kit::SolveRequest& out) {
   auto& options = *out.mutable_attributes();
   const bool has_body = request.remote.empty() || request.remote == "upload-request";
@@ -131,7 +132,7 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
   request.keep_failed_containers = false;
   solve->defaults = std::move(request);
 
-  // Many clients read nothing before they have sent the whole body, so the response begins after it.
+  // Many clients do not read until they have sent the whole body, so the response starts after the upload.
   co_await deps_.buildkit.open_solve(solve);
   solve->body = nullptr;
   job->upload_done = true;

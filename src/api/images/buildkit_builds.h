@@ -1,5 +1,6 @@
-// POST /build?version=2: a BuildKit build whose progress and result are JSON lines in the response. SDKs use
-// it, and so does the docker CLI before version 23.
+// Serves POST /build?version=2, a BuildKit build that returns its progress and result as JSON lines. SDKs use
+// this endpoint, and so does the docker CLI before version 23. The class pairs each build with the separate
+// request that may upload its context.
 #pragma once
 #include "api/api.h"
 #include "build/buildkit/server.h"
@@ -10,13 +11,13 @@ class BuildKitBuilds {
  public:
   explicit BuildKitBuilds(ApiDeps& parts) : deps_(parts) {}
 
-  /// `request` has the parameters that both builders share.
+  // Runs one build. `request` holds the parameters that both builders share.
   Task<Result<>> build(Call& call, BuildRequest request);
-  /// POST /build/cancel. An unknown ID is no error, because the build may just have ended.
+  // Handles POST /build/cancel. An unknown ID is not an error, because the build may have just finished.
   void cancel(const std::string& id);
 
  private:
-  /// The requests that have the same `buildid`: a build, and the one that uploads its context.
+  // The state shared by the requests with the same `buildid`: the build and its context upload.
   struct Job {
     BuildKitServer::SolvePtr solve;
     Source upload;

@@ -1,4 +1,5 @@
-// BuildKit's protocol: connections that its clients open and hand over (build/buildkit/server.h).
+// Handlers for POST /grpc and POST /session. Both upgrade the connection to HTTP/2 and pass it to
+// BuildKitServer.
 #include "api/api.h"
 #include "build/buildkit/server.h"
 

@@ -1,5 +1,5 @@
-// Images: list, inspect, history, load, save, tag, remove, prune. How they come and go over the network:
-// image_transfer.cc.
+// Handlers that list, inspect, load, save, tag, remove and prune local images. The handlers that contact a
+// registry are in transfer.cc.
 #include <algorithm>
 
 #include "api/api.h"
@@ -14,9 +14,9 @@ namespace panal {
 
 static Json string_array_json(const std::vector<std::string>& values) { return to_json(values); }
 
-// What registries have it under; a name that none of them knows stands with the digest that the cluster
-// knows.
-// Those of the repositories of `tags`, and of others that `fits`.
+// Returns the RepoDigests field: the digests in the repositories of `tags`, and any other digest that
+// `include` accepts. A repository that was never pushed or pulled gets the local manifest digest, by which
+// the swarm knows the image.
 static Json repo_digests_json(const Image& image, const std::vector<std::string>& tags,
                               const std::function<bool(const std::string&)>& include) {
   std::set<std::string> out;
@@ -35,7 +35,7 @@ static Json repo_digests_json(const Image& image, const std::vector<std::string>
   return digests;
 }
 
-// Stars and question marks stop at slashes.
+// Matches a glob pattern in which `*` and `?` do not match a slash.
 static bool matches_path_glob(const std::string& pattern, const std::string& name) {
   const auto pattern_parts = split(pattern, '/'), name_parts = split(name, '/');
   return pattern_parts.size() == name_parts.size() &&
@@ -43,7 +43,7 @@ static bool matches_path_glob(const std::string& pattern, const std::string& nam
                             [](const auto& w, const auto& h) { return glob_match(w, h); });
 }
 
-// "alpine:3" or "alpine@sha256:..." against the patterns asked for.
+// Returns whether a name such as "alpine:3" or "alpine@sha256:..." passes the `reference` filter.
 static bool matches_reference_filter(const Filters& filters, const std::string& name) {
   const size_t at = name.find('@');
   return filters.matches_any("reference", [&](const std::string& pattern) {
@@ -52,7 +52,8 @@ static bool matches_reference_filter(const Filters& filters, const std::string& 
   });
 }
 
-// Docker's order: "docker/a:1" stands before "b:latest", which is docker.io/library/b.
+// Sorts as Docker does, by the fully qualified name: "docker/a:1" precedes "b:latest", which is
+// docker.io/library/b.
 static std::vector<std::string> sort_by_full_name(std::vector<std::string> tags) {
   const auto full = [](const std::string& tag) {
     const auto ref = parse_tagged_reference(tag);
@@ -73,7 +74,7 @@ static Task<Result<>> list_images(Api& api, Call& call) {
       *bound = boundary_image->created_at;
     }
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
-  std::optional<WallTime> until;  // of several, the earliest
+  std::optional<WallTime> until;  // the earliest, if there are several
   for (const auto& text : filters.get("until")) {
     CO_TRY(const WallTime time, parse_time_parameter(text, deps.loop.wall_now()));
     until = std::min(until.value_or(time), time);
@@ -125,7 +126,7 @@ static Task<Result<>> list_images(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// The directories of the unpacked layers, highest first.
+// Returns the GraphDriver data: the directories of the unpacked layers, topmost first.
 static Json graph_driver_data(ApiDeps& deps, const Image& image) {
   std::vector<std::string> directories;
   for (const int64_t number : deps.images.layer_numbers(image))
@@ -165,8 +166,9 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
   if (image->config.on_build.empty()) out["Config"].get_object()["OnBuild"] = nullptr;
   if (!image->variant.empty()) out["Variant"] = image->variant;
   if (minor < 44) out["VirtualSize"] = image->size_bytes;
-  out["ContainerConfig"] = to_json(image->config);  // gone from the API since 1.45, but docker-compose 1.29
-                                                    // speaks the newest and reads its volumes
+  // API 1.45 removed this field, but docker-compose 1.29 requests the newest version and reads volumes from
+  // it.
+  out["ContainerConfig"] = to_json(image->config);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
@@ -276,8 +278,8 @@ static Task<Result<>> remove_image(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// The tags that `image prune -a` removes from an image in use. The tags by which containers refer to it stay;
-// without such a tag, the last one stays.
+// Returns the tags that `image prune -a` removes from an image in use. Tags that containers refer to are
+// kept. If there is no such tag, the last one is kept.
 static std::vector<std::string> prunable_tags(ApiDeps& deps, const Image& image) {
   std::vector<std::string> prunable = sort_by_full_name(image.tags);
   for (const auto& [id, container] : deps.containers.all()) {
@@ -315,7 +317,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
   for (const auto& [name, size] : candidates) {
     const auto in_use = [&deps](const std::string& image, bool& running) {
       std::string user = deps.containers.container_using_image(image, running);
-      running |= !user.empty();  // also a stopped container keeps its image from a prune
+      running |= !user.empty();  // a stopped container also prevents pruning
       return user;
     };
     const bool by_id = name.starts_with("sha256:");

@@ -1,5 +1,5 @@
-// ?platform= of inspect, history, save, load, push and remove. An image here is for one platform, as in
-// Docker's classic store.
+// Parses the `platform` query parameter of the inspect, history, save, load, push and remove endpoints. As in
+// Docker's classic image store, each local image has exactly one platform.
 #pragma once
 #include <optional>
 #include <string>
@@ -11,7 +11,7 @@ namespace panal {
 
 struct HttpRequest;
 
-/// JSON, as the OCI describes platforms; not looked at in the versions of the API before `since`.
+// Reads an OCI platform object in JSON. The parameter is ignored in API versions before 1.`min_api_minor`.
 Result<std::optional<ImagePlatform>> read_platform_param(const HttpRequest& request, int min_api_minor,
                                                          const std::string& key = "platform");
 

@@ -1,4 +1,4 @@
-// docker search.
+// Handler for GET /images/search.
 #include <algorithm>
 
 #include "api/api.h"
@@ -29,7 +29,7 @@ static Task<Result<>> search_images(Api& api, Call& call) {
   CO_TRY(const int limit, parse_search_limit(request.param("limit")));
   CO_TRY(const SearchTerm term, parse_search_term(request.param("term")));
   JsonArray out;
-  if (!automated.value_or(false)) {  // nothing is any more
+  if (!automated.value_or(false)) {  // Docker Hub no longer has automated builds
     const auto auth = parse_registry_auth(request.header("x-registry-auth"));
     const auto cancel = std::make_shared<CancelToken>();
     call.http.on_close([cancel] { cancel->cancel(); });

@@ -1,4 +1,4 @@
-// Images that come and go: pull, import, commit, push, login, and what a registry has under a name.
+// Handlers that create images or contact a registry: pull, import, commit, push, login and GET /distribution.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -22,9 +22,9 @@ namespace {
 
 constexpr int64_t kMaxImportBytes = 256LL << 30;
 
-// Runs `work` and passes its lines on. What fails before the first line is an answer with a status, what
-// fails later the last line. The work is halted when its client hangs up. Of what moves only the newest word
-// waits for a slow reader.
+// Runs an operation and streams its progress to the client. A failure before the first line becomes an HTTP
+// error status, and a later failure becomes the last line. The operation is cancelled when the client
+// disconnects. For a slow client, only the newest byte count of each layer is queued.
 class ProgressStream {
  public:
   ProgressStream(Loop& loop, Call& call, std::shared_ptr<CancelToken> cancel)
@@ -116,7 +116,7 @@ Result<Images::ImportOptions> parse_import_options(const HttpRequest& request, c
   return options;
 }
 
-// The client gets the class of error that the server reported.
+// Maps the server's status to the same class of error for the client.
 std::unexpected<Error> download_error(const std::string& url, int status) {
   static const std::map<int, Code> kCodes = {
       {400, Code::kInvalid}, {401, Code::kUnauthorized}, {403, Code::kForbidden}, {404, Code::kNotFound}};
@@ -260,7 +260,7 @@ Json descriptor_json_with_platforms(const DistributionInfo& descriptor) {
                     {"Platforms", platforms}};
 }
 
-// What the nodes of the cluster hold. An image that no registry ever had is asked for nowhere else.
+// Describes an image that a node of the swarm holds.
 Result<DistributionInfo> describe_cluster_image(ApiDeps& deps, const ImagePeers::Location& found) {
   TRY(const Image image, image_from_config(found.config, deps.layers.sha256(found.config), deps.layers));
   return DistributionInfo{deps.layers.sha256(found.top_manifest()),
@@ -269,9 +269,9 @@ Result<DistributionInfo> describe_cluster_image(ApiDeps& deps, const ImagePeers:
                           {platform_of(image)}};
 }
 
-// A name is looked up on this node, on the managers, in a registry, and last on the workers, where whoever
-// holds one of them could put anything under it. What was loaded or built here must not be looked up in a
-// registry, where the same name may be somebody else's.
+// Looks a name up on this node, on the managers, in the registry and finally on the workers. Workers come
+// last because anyone who controls one can tag any image with that name. An image that was built or loaded in
+// the swarm is not looked up in a registry, where the same name may belong to another owner.
 Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, RegistryAuth auth,
                                               std::shared_ptr<CancelToken> cancel) {
   ImagePeers& peers = deps.swarm->images();
@@ -285,7 +285,7 @@ Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, Regis
   co_return describe_cluster_image(deps, *on_node);
 }
 
-// The stock CLI asks here for the digest to pin.
+// The docker CLI calls this endpoint to get the digest that it pins in a service spec.
 Task<Result<>> inspect_distribution(Api& api, Call& call) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(call.arg()));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(call.request().header("x-registry-auth")));
@@ -310,8 +310,9 @@ Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_
   co_return "";
 }
 
-// The leader updates services to the digest that this function returns. A node's copy of an image that a
-// registry has may be older than what the service runs, so only the registry can answer for such an image.
+// Returns the digest to which the leader updates a service that follows a tag. If the image came from a
+// registry, only the registry is authoritative, because a node's copy may be older than what the service
+// runs.
 static Task<Result<std::string>> resolve_tracked_digest(ApiDeps& deps, std::string image,
                                                         std::string auth_header,
                                                         std::shared_ptr<CancelToken> cancel) {

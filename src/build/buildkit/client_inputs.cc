@@ -1,4 +1,5 @@
-// What a build's client hands over when it is asked: folders, secrets, its SSH agent, passwords.
+// Requests the inputs of a build from its BuildKit client: directories, secrets, the SSH agent and registry
+// credentials.
 #include "base/path.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
@@ -10,7 +11,8 @@
 namespace panal {
 
 Task<Result<std::shared_ptr<BuildKitSession>>> BuildKitSolve::session_for(std::string dir) {
-  const std::string session_id = option("local-sessionid:" + dir);  // one session for all builds of a folder
+  // set if several builds share the directory
+  const std::string session_id = option("local-sessionid:" + dir);
   if (session_id.empty()) co_return session_;
   co_return co_await sessions_.find(session_id);
 }
@@ -30,7 +32,7 @@ Task<Result<std::map<std::string, std::string>>> BuildKitSolve::receive_files(st
   co_return files;
 }
 
-// Lines as the client matches them: clean paths below the context.
+// Converts .dockerignore to the form that the client matches: clean paths relative to the context.
 static Result<std::vector<std::string>> parse_ignore_lines(const std::string& text) {
   std::vector<std::string> out;
   TRY(const std::string plain, decode_text_file(text));
@@ -76,7 +78,7 @@ Source BuildKitSolve::upload_source(std::string address) {
   };
 }
 
-// Tells whether one copy has changed. It says nothing about the content of any other directory.
+// The digest detects changes to one cached copy. It does not identify content across directories.
 static std::string listing_digest(LayerStore& layers, const std::vector<kit::Stat>& entries) {
   const auto hasher = layers.hasher();
   for (const auto& entry : entries)
@@ -86,8 +88,8 @@ static std::string listing_digest(LayerStore& layers, const std::vector<kit::Sta
   return hasher->finish();
 }
 
-// Takes the copy that the previous build of this directory left. The key has everything that the client
-// reveals about the directory: its name, and its place in a Git repository.
+// Acquires the copy that the previous build of this directory left. The key contains everything that the
+// client reveals about the directory: its name and its location in a Git repository.
 Task<Result<>> BuildKitSolve::acquire_context_copy(std::string name) {
   std::vector<std::string> ignore = ignore_;
   if (name != context_name()) {
@@ -223,7 +225,7 @@ Task<Result<RegistryAuth>> BuildKitSolve::get_credentials(std::string registry) 
   co_return out;
 }
 
-// One connection of a program in the container to the agent of the client.
+// Forwards one connection from a process in the container to the client's SSH agent.
 Task<void> BuildKitSolve::forward_agent_connection(Stream& local, std::string id) {
   auto opened = session_->open("/moby.sshforward.v1.SSH/ForwardAgent", {{"buildkit.ssh.id", id}});
   if (!opened) co_return;
@@ -241,7 +243,7 @@ Task<void> BuildKitSolve::forward_agent_connection(Stream& local, std::string id
 
 Task<Result<std::unique_ptr<LocalListener>>> BuildKitSolve::forward_ssh_agent(std::string id,
                                                                               std::string path) {
-  kit::SecretRequest request;  // of the same form
+  kit::SecretRequest request;  // CheckAgentRequest has the same fields
   request.set_id(id);
   const auto check =
       co_await session_->call("/moby.sshforward.v1.SSH/CheckAgent", request.SerializeAsString());

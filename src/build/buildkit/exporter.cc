@@ -1,4 +1,5 @@
-// What becomes of a build's result: it gets its names, is pushed, or goes to the client as files.
+// Exports the result of a solve: it reports and pushes the image, or sends it to the client as files, an
+// archive or an OCI layout.
 #include "base/json.h"
 #include "base/text.h"
 #include "build/buildkit/session/send_files.h"
@@ -7,7 +8,7 @@
 
 namespace panal {
 
-// "linux/arm64/v8" as the name of a folder
+// Turns "linux/arm64/v8" into "linux_arm64_v8".
 static std::string platform_dir_name(const ImagePlatform& platform) {
   std::string out = platform.text();
   std::ranges::replace(out, '/', '_');
@@ -51,7 +52,7 @@ Task<Result<>> BuildKitSolve::report_image_export(const BuildOutput& output, kit
   co_return Result<>{};
 }
 
-// Of several platforms each image goes by its digest, and the name gets their index.
+// In a multi-platform build, each image is pushed by digest, and the tag refers to their index.
 Task<Result<std::string>> BuildKitSolve::push_as(const BuildOutput& output, const ImageRef& ref,
                                                  const std::string& vertex) {
   const RegistryAuth auth = (co_await get_credentials(ref.domain)).value_or(RegistryAuth{});

@@ -14,7 +14,7 @@ Result<int64_t> parse_int_option(const std::string& name, const std::string& tex
   return *value;
 }
 
-// "nofile=1024:2048,nproc=100"
+// Parses "nofile=1024:2048,nproc=100".
 Result<std::vector<Ulimit>> parse_ulimits(const std::string& text) {
   std::vector<Ulimit> out;
   for (const auto& item : split(text, ',')) {
@@ -35,7 +35,7 @@ Result<std::vector<Ulimit>> parse_ulimits(const std::string& text) {
   return out;
 }
 
-// "name=address,other=address"
+// Parses "name=address,other=address".
 Result<std::vector<std::string>> parse_extra_hosts(const std::string& text) {
   std::vector<std::string> out;
   for (const auto& item : split(text, ',')) {
@@ -47,7 +47,7 @@ Result<std::vector<std::string>> parse_extra_hosts(const std::string& text) {
   return out;
 }
 
-/// Takes a limit of the RUN containers; false: the option is something else.
+// Applies a resource limit for RUN containers. Returns false if the option is not a limit.
 Result<bool> apply_limit_option(HostConfig& host, const std::string& name, const std::string& value) {
   static const std::map<std::string, int64_t HostConfig::*> kNumbers = {
       {"shm-size", &HostConfig::shm_size},    {"memory", &HostConfig::memory},
@@ -77,14 +77,14 @@ bool is_read_elsewhere(const std::string& name) {
          std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
-// An attestation that is switched off, or that is wanted only where it costs nothing, needs no work.
+// Accepts an attestation that is disabled or inline-only, because neither requires any output.
 Result<> check_attestation(const std::string& name, const std::string& value) {
   for (const auto& item : split(value, ','))
     if (item == "disabled=true" || item == "inline-only=true") return {};
   return fail(Code::kUnsupported, "the attestation " + name.substr(0, 64) + " is not supported");
 }
 
-/// Takes one option; false: it is not known.
+// Applies one option. Returns false if the option is unknown.
 Result<bool> apply_frontend_option(BuildRequest& out, const std::string& name, const std::string& value) {
   const auto has_prefix = [&](std::string_view prefix) { return name.starts_with(prefix); };
   if (has_prefix("build-arg:")) {
@@ -121,7 +121,7 @@ Result<bool> apply_frontend_option(BuildRequest& out, const std::string& name, c
 
 }  // namespace
 
-static constexpr size_t kMaxPlatforms = 32;  // there are not as many that anybody builds for
+static constexpr size_t kMaxPlatforms = 32;  // more than any real build uses
 
 Result<FrontendBuilds> parse_frontend_options(const FrontendOptions& options, BuildRequest base) {
   FrontendBuilds out;
@@ -153,7 +153,7 @@ FrontendOptions with_git_inputs_as_addresses(FrontendOptions options) {
 }
 
 // BUILDKIT_SYNTAX names the frontend as an image, like `# syntax=`. The builder implements the language
-// itself, so any release or mirror of that image will do.
+// itself, so it accepts any release or mirror of that image.
 Result<> check_frontend(const std::string& frontend, const FrontendOptions& options) {
   if (frontend.empty() || frontend == "dockerfile.v0") return {};
   const auto source = options.find("source");

@@ -1,4 +1,5 @@
-// The frontend options of a BuildKit build: the flags of `docker build` as its clients send them.
+// Parses the frontend options of a BuildKit build, which carry the flags of `docker build`. Each option takes
+// effect, is reported as ignored, or is rejected by name.
 #pragma once
 #include "build/builder.h"
 
@@ -13,9 +14,9 @@ struct FrontendBuilds {
 
 /// Applies the options to `base`. A known option that this builder cannot honor is rejected by name.
 Result<FrontendBuilds> parse_frontend_options(const FrontendOptions& options, BuildRequest base = {});
-/// Replaces Git sources that buildx sends as LLB inputs with their addresses, which it sends too.
+// Replaces Git sources that buildx sends as LLB inputs with their URLs, which it also sends.
 FrontendOptions with_git_inputs_as_addresses(FrontendOptions options);
-/// Rejects every frontend but the Dockerfile's.
+// Rejects every frontend except the Dockerfile frontend.
 Result<> check_frontend(const std::string& frontend, const FrontendOptions& options);
 
 }  // namespace panal

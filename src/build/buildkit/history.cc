@@ -9,12 +9,12 @@
 
 namespace panal {
 
-static constexpr size_t kMaxHistoryRecords = 50;      // as many as the client lists
-static constexpr int64_t kMaxAgeSeconds = 48 * 3600;  // seconds
-static constexpr size_t kMaxRecordBytes = 16 << 20;   // bytes: build arguments are as long as a command line
+static constexpr size_t kMaxHistoryRecords = 50;  // as many as the client lists
+static constexpr int64_t kMaxAgeSeconds = 48 * 3600;
+static constexpr size_t kMaxRecordBytes = 16 << 20;  // build arguments can be large
 static constexpr size_t kMaxProgressBytes = 64 << 20;
 
-// References are the client's words: no name of a file.
+// The client chooses the reference, so it is hex-encoded to make a safe file name.
 std::string BuildHistory::record_path(const std::string& ref) const {
   return dir_ + "/" + hex(ref.substr(0, 64));
 }
@@ -99,7 +99,7 @@ Task<Result<>> BuildHistory::set_pinned(std::string ref, bool pinned) {
   record.set_generation(record.generation() + 1);
   records_[ref] = record;
   changed_.notify(loop_);
-  if (!record.has_completed()) co_return Result<>{};  // it is written when it ends
+  if (!record.has_completed()) co_return Result<>{};  // stored when the build finishes
   co_return co_await store(std::move(record), {});
 }
 

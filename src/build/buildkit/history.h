@@ -1,5 +1,5 @@
-// Builds of the last days, as `buildx history` lists them, with what their clients were told: <dir>/<key> and
-// <dir>/<key>.told. The oldest go first; pinned ones stay.
+// Owns the records that `buildx history` lists. Each finished build is stored as <dir>/<key>, and its
+// progress as <dir>/<key>.told. Records expire by age and count unless they are pinned.
 #pragma once
 #include <map>
 #include <vector>
@@ -15,15 +15,15 @@ class BuildHistory {
  public:
   BuildHistory(Loop& loop, std::string dir) : loop_(loop), dir_(std::move(dir)) {}
 
-  /// By reference, also those that run.
+  // Returns all records by build reference, including running builds.
   const std::map<std::string, kit::BuildRecord>& records();
   void record_started(kit::BuildRecord record);
   Task<void> record_finished(kit::BuildRecord record, std::vector<std::string> progress);
-  /// What was shown of a build that has ended; kNotFound: there is none.
+  // Returns the recorded progress of a finished build, or kNotFound.
   Task<Result<std::vector<std::string>>> read_progress(std::string ref);
   Task<Result<>> set_pinned(std::string ref, bool pinned);
   Task<Result<>> remove(std::string ref);
-  /// Something has begun, ended or gone.
+  // Notified when a record is added, changed or removed.
   Event& changed() { return changed_; }
 
  private:

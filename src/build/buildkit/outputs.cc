@@ -20,7 +20,8 @@ std::optional<BuildOutput::Kind> output_kind(const std::string& type) {
   return std::nullopt;
 }
 
-/// "annotation.KEY", "annotation-manifest[linux/arm64].KEY", "annotation-index.KEY"; false for any other.
+// Accepts "annotation.KEY", "annotation-manifest[linux/arm64].KEY" and "annotation-index.KEY". Returns false
+// for any other name.
 bool apply_annotation_option(BuildOutput& out, std::string_view name, const std::string& value) {
   if (constexpr std::string_view kIndex = "annotation-index."; name.starts_with(kIndex)) {
     out.index_annotations[std::string(name.substr(kIndex.size()))] = value;
@@ -38,8 +39,8 @@ bool apply_annotation_option(BuildOutput& out, std::string_view name, const std:
   return true;
 }
 
-// Options that concern the client, attestations or an image store that this engine does not have, and
-// options whose value describes what the engine does anyway.
+// Returns whether an option can be ignored silently. It either concerns the client, attestations or an image
+// store that this engine does not have, or its value describes what the engine does anyway.
 bool is_hint(const std::string& name, const std::string& value) {
   static const std::set<std::string> kAnyValue = {"attestation-inline",
                                                   "attestation-prefix",

@@ -4,10 +4,10 @@
 
 namespace panal {
 
-static constexpr size_t kMaxRecordedBytes = 4 << 20;  // for who looks later
-static constexpr Duration kReaderTimeout = 2s;        // a client that asks for no more of it
+static constexpr size_t kMaxRecordedBytes = 4 << 20;  // for the build history
+static constexpr Duration kReaderTimeout = 2s;        // for a client that has stopped reading
 
-// ---- the reader
+// ---- Reader
 
 Task<std::optional<std::string>> BuildKitProgress::next() {
   has_reader_ = true;
@@ -44,7 +44,7 @@ Task<void> BuildKitProgress::close() {
   if (pending_bytes_ > 0) (void)take_pending();
 }
 
-// ---- vertexes
+// ---- Vertexes
 
 kit::Time to_proto_time(WallTime time) {
   const auto nanoseconds = time.time_since_epoch().count();
@@ -54,7 +54,7 @@ kit::Time to_proto_time(WallTime time) {
   return out;
 }
 
-// The change of a vertex is told with all that is known of it.
+// Each update of a vertex carries its complete state.
 kit::Vertex& BuildKitProgress::queue_vertex_update(const std::string& id) {
   pending_bytes_ += 64;
   changed_.notify(loop_);
@@ -145,7 +145,7 @@ void BuildKitProgress::mark_cached(const std::string& vertex) {
 
 Task<void> BuildKitProgress::log(const std::string& vertex, int stream, std::string data) {
   while (has_reader_ && !reader_finished_ && is_full()) (void)co_await changed_.wait(loop_);
-  if (is_full()) co_return;  // nobody looks
+  if (is_full()) co_return;  // there is no reader
   kit::VertexLog& log = *pending_.add_logs();
   log.set_vertex(vertex);
   *log.mutable_time() = now();

@@ -1,4 +1,6 @@
-// What a build does, as BuildKit's clients draw it: vertexes with their logs.
+// Buffers the progress of one build as BuildKit status messages: vertexes with their statuses, logs and
+// warnings. It serves one reader, applies backpressure to logs, and records the messages for the build
+// history.
 #pragma once
 #include <vector>
 
@@ -14,37 +16,38 @@ kit::Time to_proto_time(WallTime time);
 
 class BuildKitProgress {
  public:
-  /// `ref` tells this build's vertexes from others'.
+  // `ref` makes the vertex IDs unique across builds.
   BuildKitProgress(Loop& loop, std::string ref) : loop_(loop), ref_(std::move(ref)) {}
 
-  /// The next piece for whoever draws it; nullopt: all is told.
+  // Returns the next serialized status message, or nullopt at the end.
   Task<std::optional<std::string>> next();
-  /// No more comes. Returns when all has been taken, or nobody takes it.
+  // Ends the stream. Returns when the reader has received everything, or after a timeout.
   Task<void> close();
 
-  /// A vertex that is no step of the Dockerfile.
+  // Starts a vertex and returns its ID.
   std::string start_vertex(const std::string& name);
   void report_status(const std::string& vertex, const std::string& id, int64_t current, int64_t total,
                      bool completed);
-  /// Of a pull or push. A layer's lines follow each other under one name: `what` and its id.
+  // Reports a line of a pull or push. All lines of a layer update one status, named by `prefix` and the layer
+  // ID.
   void report_layer(const std::string& vertex, const std::string& prefix, const ProgressLine& line);
   void finish_vertex(const std::string& vertex, const std::string& error = {});
 
-  /// Checks of the Dockerfile, told at the vertex that read it.
+  // Attaches lint warnings to the first vertex, which loaded the Dockerfile.
   void warn(const std::vector<LintWarning>& warnings, const DockerfileText& source);
   void warn(const std::string& vertex, const std::string& text);
   void mark_cached(const std::string& vertex);
-  /// Waits when nobody takes it. `stream`: 1 or 2.
+  // Suspends while the reader is behind. `stream` is 1 for stdout and 2 for stderr.
   Task<void> log(const std::string& vertex, int stream, std::string data);
-  /// What comes now is dropped, or waits.
+  // Whether the buffer is full, so that new output must wait or be dropped.
   bool is_full() const { return pending_bytes_ > kMaxPendingBytes; }
-  /// Whoever reads has gone: nothing waits.
+  // Called when the reader has disconnected. No writer suspends afterwards.
   void abandon();
 
-  /// An error in the client's words.
+  // Formats an error as the client shows it.
   std::function<std::string(const Error&)> format_error = [](const Error& e) { return e.message; };
 
-  /// All pieces, for who looks later; of a very long build the begin.
+  // The serialized messages, for the build history. Of a very long build, only the start is kept.
   std::vector<std::string> recorded;
   struct Counts {
     int started = 0, completed = 0, cached = 0, warnings = 0;
@@ -59,12 +62,11 @@ class BuildKitProgress {
   Loop& loop_;
   std::string ref_;
   std::map<std::string, kit::Vertex> running_;
-  std::map<std::string, kit::Time> status_start_times_;  // statuses under way
+  std::map<std::string, kit::Time> status_start_times_;  // statuses in progress
   kit::Status pending_;
   size_t pending_bytes_ = 0, recorded_bytes_ = 0;
   int vertex_count_ = 0;
-  bool closed_ = false, has_reader_ = false,
-       reader_finished_ = false;  // read_: somebody reads; taken_: and has all
+  bool closed_ = false, has_reader_ = false, reader_finished_ = false;
   Event changed_;
 };
 

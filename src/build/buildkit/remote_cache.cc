@@ -9,7 +9,7 @@ namespace panal {
 
 namespace {
 
-constexpr size_t kMaxCacheImages = 256;  // in one cache: stages of one Dockerfile
+constexpr size_t kMaxCacheImages = 256;  // one for each stage
 
 // The other options choose an encoding or are the client's own. None of them changes which steps are cached.
 Result<RemoteCacheOptions> parse_cache_options(const kit::Typed& entry) {
@@ -65,7 +65,7 @@ ClientOciLayout RemoteCaches::open_layout(const RemoteCacheOptions& cache) const
   return {deps_.loop, deps_.images, deps_.layers, ClientContentStore(session_, "local:" + cache.location)};
 }
 
-// ---- reading
+// ---- Import
 
 Task<std::vector<CacheImage>> RemoteCaches::import_all(std::vector<RemoteCacheOptions> caches) {
   std::vector<CacheImage> out;
@@ -121,7 +121,7 @@ Task<Result<std::vector<CacheImage>>> RemoteCaches::import_from_directory(const 
   co_return out;
 }
 
-// ---- writing
+// ---- Export
 
 Task<Result<>> RemoteCaches::export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,
                                           std::vector<std::string> stage_ids, kit::SolveResponse& out) {

@@ -1,5 +1,6 @@
-// `--cache-to` and `--cache-from`: the images that a build's stages have become, in a registry or in a folder
-// of the client, under one index. Another machine's build takes from them the steps that it has, too.
+// Implements `--cache-to` and `--cache-from`. An exported cache is an OCI index of the build's stage images,
+// stored in a registry or in a directory of the client. A later build, on any machine, reuses the steps that
+// match.
 #pragma once
 #include <string>
 #include <vector>
@@ -13,16 +14,16 @@
 namespace panal {
 
 struct RemoteCacheOptions {
-  bool local = false;       // a folder of the client; else a registry
-  std::string location;     // the folder or the image's name
-  std::string digest;       // of the index, when it is read from a folder
+  bool local = false;       // a client directory instead of a registry
+  std::string location;     // the directory or the image reference
+  std::string digest;       // of the index, for an import from a directory
   bool all_stages = false;  // mode=max
   bool ignore_error = false;
-  std::string unknown_type;  // of an import that this builder cannot read
+  std::string unknown_type;  // set if this builder cannot read the type
 };
 /// An export of an unknown type is rejected. "inline" needs no entry: every image records its steps.
 Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const kit::SolveRequest& request);
-/// `cache_from`: the frontend option of that name, image names separated by commas.
+// `cache_from` is the frontend option of that name: image names separated by commas.
 Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const kit::SolveRequest& request,
                                                             const std::string& cache_from);
 
@@ -44,9 +45,9 @@ class RemoteCaches {
         session_(std::move(session)),
         credentials_(std::move(credentials)) {}
 
-  /// What cannot be read is told and left out: the first build has no cache yet.
+  // A cache that cannot be read is reported and skipped, because it does not exist before the first build.
   Task<std::vector<CacheImage>> import_all(std::vector<RemoteCacheOptions> caches);
-  /// `result`: the ids of the build's images, one for each platform; `stages`: of all that was built.
+  // `result_ids` has one image for each platform. `stage_ids` are exported too with mode=max.
   Task<Result<>> export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,
                               std::vector<std::string> stage_ids, kit::SolveResponse& out);
 

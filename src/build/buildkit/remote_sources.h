@@ -1,6 +1,6 @@
-// Files that buildx reads from a URL or a Git repository through the builder before it starts a build: the
-// Dockerfile of `-f URL`, and the policy file of a remote context. It describes the source in LLB. These are
-// the only LLB definitions that the builder evaluates.
+// Downloads the files that buildx reads through the builder before it starts a build: the Dockerfile of `-f
+// URL`, and the policy file of a remote context. buildx describes these sources in LLB, and they are the only
+// LLB definitions that the builder evaluates.
 #pragma once
 #include "build/builder.h"
 #include "kit.pb.h"
@@ -29,7 +29,7 @@ class RemoteSources {
   bool cancelled_ = false;
 };
 
-/// The error for any other definition.
+// Returns the error for any other definition.
 Error unsupported_definition();
 
 }  // namespace panal

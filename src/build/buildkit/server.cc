@@ -10,10 +10,11 @@ namespace panal {
 
 namespace {
 
-constexpr Duration kSolveStartTimeout = 3s;  // between a build's calls on different connections
-constexpr Duration kSolveRetention = 30s;    // for calls that come when a build has ended
-constexpr const char* kResultScheme =
-    "panal://";  // in front of a reference, where the client expects a source
+// The calls of one build use different connections and may arrive out of order.
+constexpr Duration kSolveStartTimeout = 3s;
+constexpr Duration kSolveRetention = 30s;  // A finished solve is kept this long for calls that arrive late.
+// Prefixes a build reference where the client expects an LLB source.
+constexpr const char* kResultScheme = "panal://";
 
 template <class M>
 Task<Result<M>> read_message(IncomingCall& call) {
@@ -37,8 +38,8 @@ void set_builder_version(kit::Version& out) {
   out.set_version(std::string("panal-") + kVersion);
 }
 
-// The client hands it to builds that begin with this one's result, byte for byte. It wants two operations, of
-// which the second names the first.
+// Returns a placeholder LLB definition for a build's result. The client passes it unchanged to builds that
+// use the result as an input. It requires two operations, of which the second refers to the first.
 kit::Definition make_result_definition(LayerStore& layers, const std::string& ref) {
   kit::Op source, terminal;
   source.mutable_source()->set_identifier(kResultScheme + ref);
@@ -92,8 +93,8 @@ Task<RpcStatus> BuildKitServer::list_workers(IncomingCall& call) {
   std::string gateways;
   for (const auto& address : deps_.host_gateways()) gateways += (gateways.empty() ? "" : ",") + address;
   (*worker.mutable_labels())["org.mobyproject.buildkit.worker.moby.host-gateway-ip"] = gateways;
-  // With this label clients ask for archives, pushes and caches in registries; without it they refuse by
-  // themselves.
+  // Without this label, clients refuse archive outputs, pushes and registry caches before they contact the
+  // builder.
   (*worker.mutable_labels())["org.mobyproject.buildkit.worker.snapshotter"] = "overlay";
   const ImagePlatform host = host_platform();
   kit::Platform& platform = *worker.add_platforms();
@@ -161,13 +162,13 @@ Task<RpcStatus> BuildKitServer::prune(IncomingCall& call) {
   co_return RpcStatus{};
 }
 
-// Traces: nobody looks at them here.
+// Responds with an empty message. Used for traces, which are discarded, and for Evaluate.
 Task<RpcStatus> BuildKitServer::discard_call(IncomingCall& call) {
   (void)co_await call.stream.write("");
   co_return RpcStatus{};
 }
 
-// ---- the history
+// ---- Build history
 
 kit::BuildRecord BuildKitServer::make_history_record(const kit::SolveRequest& request) const {
   kit::BuildRecord out;
@@ -186,7 +187,8 @@ static kit::HistoryEvent make_history_event(const kit::BuildRecord& record) {
   return out;
 }
 
-// The client filters what it is given, too: it gets everything. Without `early_exit` it goes on listening.
+// Streams the history records. Filters are ignored because the client applies them too. Without `early_exit`,
+// the stream continues with changes.
 Task<RpcStatus> BuildKitServer::list_history(IncomingCall& call) {
   const auto request = co_await read_message<kit::HistoryRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
@@ -229,7 +231,7 @@ Task<RpcStatus> BuildKitServer::update_history(IncomingCall& call) {
   Result<> updated;
   if (request->remove())
     updated = co_await history_.remove(request->ref());
-  else if (!request->finalize())  // it is whole as soon as the build has ended
+  else if (!request->finalize())  // a finished record is already final
     updated = co_await history_.set_pinned(request->ref(), request->pinned());
   if (!updated) co_return to_rpc_error(updated.error());
   (void)co_await call.stream.write("");
@@ -244,7 +246,7 @@ Task<RpcStatus> BuildKitServer::replay_status(IncomingCall& call, std::string re
   co_return RpcStatus{};
 }
 
-// ---- a build
+// ---- Solves
 
 BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string& ref) {
   auto& out = solves_[ref];
@@ -265,8 +267,8 @@ Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(kit::SolveReques
   return solve;
 }
 
-// The daemon takes the part that a client plays with LLBBridge.Solve and Return. An empty definition, which
-// is how LLB writes `scratch`, has an empty result.
+// The daemon performs the steps that a client would request with LLBBridge.Solve and Return. An empty
+// definition, which is how LLB represents `scratch`, has an empty result.
 Task<void> BuildKitServer::open_solve(SolvePtr solve) {
   const kit::SolveRequest& request = *solve->request;
   const FrontendOptions options(request.attributes().begin(), request.attributes().end());
@@ -280,7 +282,7 @@ Task<void> BuildKitServer::open_solve(SolvePtr solve) {
   kit::Return& returned = solve->returned.emplace();
   if (opened) co_return;
   const RpcStatus status = solve->to_rpc_status(opened.error());
-  (void)returned.mutable_failure()->ParseFromString(status.details);  // failure() has serialized them
+  (void)returned.mutable_failure()->ParseFromString(status.details);  // to_rpc_status() has serialized them
   returned.mutable_failure()->set_code(status.status);
   returned.mutable_failure()->set_message(status.message);
 }
@@ -350,11 +352,12 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   while (auto chunk = co_await solve->progress.next())
     if (!co_await call.stream.write(std::move(*chunk))) break;
   call.cancel->remove_callback(this);
-  if (!solve->request) solves_.erase(request->ref());  // nobody has asked for this build
+  if (!solve->request) solves_.erase(request->ref());  // Control.Solve never arrived
   co_return RpcStatus{};
 }
 
-// Several builds of one folder: the client opens a session for all of them inside of a call.
+// When several builds share a directory, the client opens one session for all of them, tunneled through this
+// call.
 Task<RpcStatus> BuildKitServer::serve_shared_session(IncomingCall& call) {
   GrpcTunnel tunnel(call.stream);
   co_await sessions_.run(tunnel, call.header("x-docker-expose-session-uuid"),
@@ -431,7 +434,7 @@ Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
   co_return co_await send_response(call, out);
 }
 
-// ReadFile and StatFile, of a remote source.
+// Handles ReadFile and StatFile on a remote source.
 Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
   const auto request = co_await read_message<kit::FileRequest>(call);
   if (!request) co_return to_rpc_error(request.error());

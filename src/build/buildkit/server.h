@@ -1,8 +1,10 @@
-// BuildKit's service over our builder: what `docker build` of today, buildx and Compose speak. A client opens
-// POST /grpc and calls Control and LLBBridge there; on POST /session we call it.
+// Implements BuildKit's gRPC services on top of Builder, for current versions of `docker build`, buildx and
+// Compose. A client calls Control and LLBBridge over POST /grpc, and the daemon calls the client back over
+// POST /session. The server owns the running solves, the sessions, the context cache and the build history.
 //
-// LLBBridge.Solve reads the Dockerfile and answers with a reference. The client gives it back by Return, then
-// Control.Solve builds, and ends last. Status tells meanwhile what is done.
+// LLBBridge.Solve parses the Dockerfile and returns a reference. When the client passes that reference to
+// LLBBridge.Return, the pending Control.Solve runs the build and returns last. Control.Status streams the
+// progress meanwhile.
 #pragma once
 #include "build/buildkit/history.h"
 #include "build/buildkit/solve.h"
@@ -18,21 +20,22 @@ class BuildKitServer {
         contexts_(deps_.loop, deps_.dir + "/contexts", deps_.boot_id),
         history_(deps_.loop, deps_.dir + "/history"),
         cache_(deps_.containers, deps_.images, deps_.layers, deps_.builder.cache_mounts(), contexts_) {}
-  /// POST /grpc; until the client ends the connection.
+  // Serves POST /grpc until the client closes the connection.
   Task<void> serve(Stream& stream);
-  /// POST /session
+  // Serves POST /session until the client closes the connection.
   Task<void> attach_session(Stream& stream, std::string id, std::string shared_key) {
     return sessions_.run(stream, std::move(id), std::move(shared_key));
   }
 
   BuildCache& cache() { return cache_; }
 
-  // A build whose request names the frontend needs no calls of LLBBridge: begin(), open(), complete().
+  // A request that names its frontend needs no LLBBridge calls. It goes through register_solve(),
+  // open_solve() and complete_solve().
   using SolvePtr = std::shared_ptr<BuildKitSolve>;
   Result<SolvePtr> register_solve(kit::SolveRequest request);
-  /// Reads the Dockerfile. complete() reports a failure.
+  // Parses the Dockerfile. A failure is reported later, by complete_solve().
   Task<void> open_solve(SolvePtr solve);
-  /// Builds, cleans up and writes the history record. It must follow every begin().
+  // Builds, cleans up and writes the history record. It must follow every successful register_solve().
   Task<RpcStatus> complete_solve(SolvePtr solve, kit::SolveResponse& response);
 
  private:
@@ -54,7 +57,7 @@ class BuildKitServer {
   Task<RpcStatus> discard_call(IncomingCall& call);
   SolvePtr find_or_create_solve(const std::string& ref);
   kit::BuildRecord make_history_record(const kit::SolveRequest& request) const;
-  /// Of a call of LLBBridge, which may come before Control.Solve.
+  // Returns the solve that an LLBBridge call belongs to. The call may arrive before Control.Solve.
   Task<Result<SolvePtr>> wait_for_solve(const IncomingCall& call);
   std::map<std::string, std::shared_ptr<SolveOutcome>> resolve_inputs(const kit::FrontendRequest& request);
 
@@ -64,7 +67,7 @@ class BuildKitServer {
   BuildHistory history_;
   BuildCache cache_;
   std::map<std::string, SolvePtr> solves_;
-  std::map<std::string, std::weak_ptr<SolveOutcome>> outcomes_;  // by reference
+  std::map<std::string, std::weak_ptr<SolveOutcome>> outcomes_;  // by build reference
 };
 
 }  // namespace panal

@@ -16,14 +16,13 @@ void BuildKitSolve::cancel() {
   if (std::exchange(cancelled_, true)) return;
   for (const auto& target : targets_) target.build->cancel();
   sources.cancel();
-  if (session_ && request->session().empty())
-    session_->closed()->cancel();  // stops transfers with registries
+  if (session_ && request->session().empty()) session_->closed()->cancel();  // stops registry transfers
   changed.notify(deps_.loop);
 }
 
-// ---- the Dockerfile
+// ---- Dockerfile
 
-// Of base images the checks know those that are here: nothing is pulled for a warning.
+// The linter sees only local base images, because a warning does not justify a pull.
 LintContext BuildKitSolve::lint_context(const Build& build) const {
   LintContext out;
   out.globals = [&build](const std::string& name) { return build.global_arg(name); };
@@ -45,7 +44,8 @@ std::optional<std::string> BuildKitSolve::build_arg(const std::string& name) con
   return it == options_.end() ? std::nullopt : std::optional(it->second);
 }
 
-// What its style has against it. `ends_build`: as the file or the client wants it.
+// Returns the lint warnings. With `fail_on_warning`, they become an error if the Dockerfile or the client has
+// set error=true.
 Result<std::vector<LintWarning>> BuildKitSolve::lint(const Build& build, bool fail_on_warning) const {
   TRY(const LintOptions options,
       resolve_lint_options(dockerfile_, option("build-arg:BUILDKIT_DOCKERFILE_CHECK")));
@@ -61,7 +61,6 @@ DockerfileText BuildKitSolve::dockerfile_source() const {
   return {file_name_, dockerfile_, last_lines(dockerfile_)};
 }
 
-// What the client asks instead of a build.
 Result<SubrequestResult> BuildKitSolve::run_subrequest(const std::string& subrequest,
                                                        const Build& build) const {
   const DockerfileText text = dockerfile_source();
@@ -79,7 +78,7 @@ Result<SubrequestResult> BuildKitSolve::run_subrequest(const std::string& subreq
   return outline_result(outline, text);
 }
 
-/// The Dockerfile that the client has; none: it is in the context.
+// Receives the Dockerfile from the client. Returns nullopt if it is part of a remote context.
 Task<Result<std::optional<std::string>>> BuildKitSolve::receive_dockerfile() {
   const std::string key = option("dockerfilekey"), dir_name = key.empty() ? "dockerfile" : key;
   if (key.empty() && !option("context").empty()) co_return std::nullopt;
@@ -97,7 +96,7 @@ Task<Result<std::optional<std::string>>> BuildKitSolve::receive_dockerfile() {
   co_return text->second;
 }
 
-// ---- the build
+// ---- Build
 
 static std::vector<std::string> image_tags(const std::vector<BuildOutput>& outputs) {
   std::vector<std::string> out;
@@ -145,7 +144,7 @@ Result<std::vector<BuildRequest>> BuildKitSolve::read_request() {
     warnings_.push_back("the build option " + name + " has no effect");
   for (const auto& output : outputs_)
     for (const auto& text : output.ignored) warnings_.push_back("--output with " + text + " has no effect");
-  // For a remote context buildx names a policy session even when it has found no policy.
+  // For a remote context, buildx names a policy session even when it has found no policy.
   if (!request->source_policy_session().empty() && option("context").empty())
     warnings_.emplace_back("build policies are not enforced");
   return std::move(requests.builds);
@@ -271,9 +270,10 @@ Task<void> BuildKitSolve::close() {
     co_await contexts_.release(std::move(received.copy), std::move(received.entries));
 }
 
-// ---- errors
+// ---- Errors
 
-// "Dockerfile:7: COPY failed: ..." -> line 7, "COPY failed: ...": the client shows the lines itself.
+// Splits "Dockerfile:7: COPY failed: ..." into line 7 and "COPY failed: ...", because the client prints the
+// source lines itself.
 Error BuildKitSolve::locate_error(const Error& error, int& line) const {
   Error out = error;
   const Build* build = current_target_ < targets_.size() ? targets_[current_target_].build.get() : nullptr;
@@ -301,7 +301,7 @@ Error BuildKitSolve::locate_error(const Error& error, int& line) const {
 // percent-encoded, and the source is encoded with base64 twice.
 static constexpr size_t kMaxMessageBytes = 8 << 10, kMaxSourceBytes = 24 << 10;
 
-// The message may quote a long script; its end has the exit code.
+// Removes the middle of a long message. The message may quote a long script, and its end has the exit code.
 static std::string truncate_message(const std::string& message) {
   constexpr size_t kKeep = kMaxMessageBytes / 2;
   if (message.size() <= kMaxMessageBytes) return message;
@@ -327,7 +327,8 @@ RpcStatus BuildKitSolve::to_rpc_status(const Error& error) const {
   int line = 0;
   const Error located = locate_error(error, line);
   RpcStatus out{2, to_utf8(truncate_message(located.message)),
-                ""};  // with another status the client puts its name in front
+                // The client would prefix the message with the name of any status other than 2 (unknown).
+                ""};
   if (cancelled_ || error.code == Code::kCancelled) out = {1, "context canceled", ""};
   if (line == 0 || dockerfile_.empty()) return out;
   const int last_line = dockerfile_source().last_line_of(line);

@@ -1,5 +1,5 @@
-// One build that a BuildKit client has asked for, by its reference: what it wants, the files it hands over,
-// how it ended. Calls that belong to it come on several connections.
+// One build that a BuildKit client has requested, identified by its reference. It parses the request, runs a
+// Build for each platform and exports the results. The calls that belong to it arrive on several connections.
 #pragma once
 #include "build/builder.h"
 #include "build/buildkit/frontend_options.h"
@@ -14,10 +14,11 @@
 
 namespace panal {
 
-/// What another build may take as a base before it is there.
+// The result of a solve. Another build of the same bake may hold it as an input and wait until it is
+// finished.
 struct SolveOutcome {
   bool finished = false;
-  std::vector<ImagePusher::PlatformImage> images;  // empty: it failed
+  std::vector<ImagePusher::PlatformImage> images;  // empty if the build failed
   Error error;
   std::vector<std::unique_ptr<Images::Pin>> pins;
   Event changed;
@@ -38,7 +39,7 @@ struct BuildKitDeps {
   ListenLocal listen;
 };
 
-/// A context that the client sends as an archive.
+// Returns whether the URL stands for a context that the client uploads as an archive.
 inline bool is_upload(const std::string& url) { return url.starts_with("http://buildkit-session/"); }
 
 class BuildKitSolve final : public BuildClient {
@@ -52,23 +53,23 @@ class BuildKitSolve final : public BuildClient {
         contexts_(contexts),
         ref_(std::move(ref)) {}
 
-  /// Reads the Dockerfile; `inputs`: other builds that it may name.
+  // Loads and parses the Dockerfile. `inputs` are the other builds that it may refer to.
   Task<Result<>> open(FrontendOptions options, std::map<std::string, std::shared_ptr<SolveOutcome>> inputs);
   /// Downloads a remote source with the client's credentials, for `sources`.
   Task<Result<std::string>> fetch_source(kit::Definition definition);
-  /// Builds, and hands the result over as `request` wants it.
+  // Runs the build and exports the result as `request` specifies.
   Task<Result<kit::SolveResponse>> run();
   Task<void> close();
   void cancel();
   bool is_cancelled() const { return cancelled_; }
-  /// How the client is told of an error: with the place in the Dockerfile.
+  // Converts an error to the status for the client, including its location in the Dockerfile.
   RpcStatus to_rpc_status(const Error& error) const;
 
-  std::optional<kit::SolveRequest> request;  // Control.Solve has come
-  std::optional<kit::Return> returned;       // and the client has nothing more to ask
-  kit::BuildRecord record;                   // for the history
+  std::optional<kit::SolveRequest> request;  // set when Control.Solve arrives
+  std::optional<kit::Return> returned;       // set when LLBBridge.Return arrives
+  kit::BuildRecord record;                   // for the build history
   bool has_build() const { return !targets_.empty(); }
-  /// When the client has asked something instead of a build; else empty.
+  // Empty unless the client sent a subrequest instead of a build.
   const SubrequestResult& subrequest_result() const { return subrequest_result_; }
   BuildKitProgress progress;
   std::shared_ptr<SolveOutcome> outcome;
@@ -90,7 +91,7 @@ class BuildKitSolve final : public BuildClient {
   Task<Result<std::shared_ptr<BuildKitSession>>> session_for(std::string dir);
   Task<Result<std::map<std::string, std::string>>> receive_files(std::string vertex_name, std::string status,
                                                                  DirectoryRequest request);
-  /// `again`: also when it has come before.
+  // Transfers a directory once. With `force`, it is synchronized again.
   Task<Result<BuildContext>> sync_directory(std::string name, std::optional<std::vector<std::string>> paths,
                                             bool force);
   std::string context_name() const;
@@ -105,7 +106,7 @@ class BuildKitSolve final : public BuildClient {
   std::map<std::string, std::string> annotations_for(const std::string& platform) const;
   Task<Result<>> export_output(const BuildOutput& output, size_t exporter_index, kit::SolveResponse& out);
   Task<Result<>> report_image_export(const BuildOutput& output, kit::SolveResponse& out);
-  /// The manifest that the registry has now.
+  // Returns the manifest as the registry stores it.
   Task<Result<std::string>> push_as(const BuildOutput& output, const ImageRef& ref,
                                     const std::string& vertex);
   Task<Result<>> push_names(const BuildOutput& output, kit::SolveResponse& out);
@@ -134,13 +135,14 @@ class BuildKitSolve final : public BuildClient {
     std::string image_id;
   };
   std::vector<Target> targets_;
-  size_t current_target_ = 0;    // the one that is built now: they share the context's folder
-  bool multi_platform_ = false;  // platforms
+  size_t current_target_ =
+      0;  // Targets are built one after the other, because they share the context directory.
+  bool multi_platform_ = false;
   std::vector<BuildOutput> outputs_;
   std::vector<RemoteCacheOptions> cache_exports_, cache_imports_;
   std::unique_ptr<RemoteCaches> caches_;
   std::string file_name_, dockerfile_;
-  std::optional<std::string> ignore_text_;  // of the Dockerfile's own .dockerignore
+  std::optional<std::string> ignore_text_;  // <Dockerfile>.dockerignore, or else .dockerignore
   SubrequestResult subrequest_result_;
   std::vector<std::string> warnings_;  // about options
   std::vector<std::string> ignore_;
@@ -149,8 +151,8 @@ class BuildKitSolve final : public BuildClient {
     std::optional<std::vector<kit::Stat>> entries;
     std::vector<std::string> ignore;
   };
-  std::map<std::string, Received> received_;  // by the client's name
-  AsyncMutex receive_mutex_, open_mutex_;     // working_: close() waits for open()
+  std::map<std::string, Received> received_;  // by the client's name for the directory
+  AsyncMutex receive_mutex_, open_mutex_;     // close() takes `open_mutex_` to wait for open()
   bool cancelled_ = false;
 };
 

@@ -1,4 +1,5 @@
-// The steps of one Dockerfile as vertexes: "[builder 2/5] RUN make".
+// Reports the steps of one Dockerfile as BuildKit vertexes, such as "[builder 2/5] RUN make". As in BuildKit,
+// steps that only change the image config have no vertex.
 #pragma once
 #include "build/buildkit/progress.h"
 #include "build/reporter.h"
@@ -7,7 +8,7 @@ namespace panal {
 
 class BuildKitStepReporter final : public BuildReporter {
  public:
-  /// `platform`: stands in front of the steps of a build for several ones.
+  // In a multi-platform build, `platform` prefixes the name of each vertex.
   explicit BuildKitStepReporter(BuildKitProgress& progress, const std::string& platform = {})
       : progress_(progress), platform_(platform.empty() ? "" : platform + " ") {}
 
@@ -27,17 +28,17 @@ class BuildKitStepReporter final : public BuildReporter {
 
  private:
   struct StageState {
-    std::string label;  // "builder " in front of a step's number
+    std::string label;  // such as "builder ", before the step number
     int step_count = 0, current_step = 0;
-    bool has_from_vertex = true;     // its FROM names an image
-    std::string vertex, log_vertex;  // the one under way; and the one that output goes to after it
+    bool has_from_vertex = true;     // FROM names an image
+    std::string vertex, log_vertex;  // `log_vertex` remains set after the step finishes
   };
   BuildKitProgress& progress_;
   std::string platform_;
   std::vector<StageState> stages_;
 };
 
-/// The text of a step with the variables that are set.
+// Returns the text of a step with the variables that are set replaced by their values.
 std::string expand_for_display(std::string_view text, const Variables& variables);
 
 }  // namespace panal

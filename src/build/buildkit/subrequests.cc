@@ -6,7 +6,7 @@ namespace panal {
 
 namespace {
 
-constexpr const char* kSubrequestVersion = "1.0.0";  // of the answers' form
+constexpr const char* kSubrequestVersion = "1.0.0";  // of the result format
 
 Json location_json(int line, int end) {
   const JsonObject range{{"start", JsonObject{{"line", line}}}, {"end", JsonObject{{"line", end}}}};
@@ -49,7 +49,7 @@ SubrequestResult lint_result(const std::vector<LintWarning>& warnings, const Doc
   const JsonObject file{
       {"filename", source.name}, {"data", base64_encode(source.text)}, {"language", "Dockerfile"}};
   SubrequestResult result = make_subrequest_result({{"warnings", out}, {"sources", JsonArray{file}}});
-  result["result.statuscode"] = warnings.empty() ? "0" : "1";  // how the client ends
+  result["result.statuscode"] = warnings.empty() ? "0" : "1";  // the client's exit code
   return result;
 }
 

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// Of an image's id: as much as BuildKit's ids have.
+// Shortens an image ID to the length of BuildKit's record IDs.
 static std::string cache_record_id(const std::string& image_id) { return image_id.substr(7, 25); }
 
 bool BuildCache::has_container(const std::string& image_id) const {
@@ -45,7 +45,7 @@ Task<std::vector<CacheUsage>> BuildCache::list_usage() {
   co_return out;
 }
 
-// 0: nothing has to stay.
+// Returns the size to which the cache must shrink. Zero means that everything may be removed.
 int64_t BuildCache::bytes_to_keep(const PruneOptions& options, int64_t total) const {
   int64_t keep = options.max_used_bytes;
   std::error_code error;
@@ -57,7 +57,7 @@ int64_t BuildCache::bytes_to_keep(const PruneOptions& options, int64_t total) co
 }
 
 Task<Result<BuildCache::PruneResult>> BuildCache::prune(PruneOptions options) {
-  std::map<std::string, CacheUsage> candidates;  // by id
+  std::map<std::string, CacheUsage> candidates;  // by record ID
   int64_t total = 0, dir_bytes = 0;
   for (const auto& usage : co_await list_usage()) {
     if (!options.filter || options.filter(usage)) candidates.emplace(usage.id, usage);
@@ -85,7 +85,7 @@ Task<Result<BuildCache::PruneResult>> BuildCache::prune(PruneOptions options) {
     out.bytes += usage->second.size_bytes;
   };
   for (const auto& dir : contexts_.list_copies()) co_await remove_dir(dir, contexts_);
-  if (options.all || options.filter)  // what a command has gathered costs more to get again
+  if (options.all || options.filter)  // Cache mounts are expensive to refill, so a plain prune keeps them.
     for (const auto& dir : mounts_.list()) co_await remove_dir(dir, mounts_);
   co_return out;
 }

@@ -1,4 +1,5 @@
-// What builds keep for the next one: images of steps, folders of RUN --mount=type=cache, contexts of clients.
+// Reports and prunes everything that builds keep for reuse: step images, cache mounts and copies of client
+// contexts. Pruning never removes an entry that is in use.
 #pragma once
 #include "build/builder.h"
 #include "build/cache/context_cache.h"
@@ -6,7 +7,7 @@
 namespace panal {
 
 struct CacheUsage {
-  std::string id, type, description, parent;  // type: as BuildKit names it
+  std::string id, type, description, parent;  // `type` is BuildKit's record type
   bool in_use = false, shared = false;
   int64_t size_bytes = 0, usage_count = 1;
   WallTime created;
@@ -21,13 +22,13 @@ class BuildCache {
       : containers_(containers), images_(images), layers_(layers), mounts_(mounts), contexts_(contexts) {}
   Task<std::vector<CacheUsage>> list_usage();
   struct PruneOptions {
-    bool all = false;                                // also what images that stay were made of
-    std::function<bool(const CacheUsage&)> filter;   // empty: everything
-    int64_t reserved_bytes = 0;                      // so much stays in any case
-    int64_t max_used_bytes = 0, min_free_bytes = 0;  // nothing goes when this holds; 0: no matter
+    bool all = false;                                // includes the steps of listed images
+    std::function<bool(const CacheUsage&)> filter;   // empty selects everything
+    int64_t reserved_bytes = 0;                      // the cache never shrinks below this
+    int64_t max_used_bytes = 0, min_free_bytes = 0;  // pruning stops once both are met; 0 is unset
   };
   struct PruneResult {
-    std::vector<std::pair<std::string, CacheUsage>> entries;  // by their whole ids; as they were
+    std::vector<std::pair<std::string, CacheUsage>> entries;  // by full ID, as before the removal
     int64_t bytes = 0;
   };
   Task<Result<PruneResult>> prune(PruneOptions options);

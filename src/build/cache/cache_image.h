@@ -1,5 +1,5 @@
-// An image whose steps another build may have done already: what --cache-from names. Its layers come only
-// when a step of this build needs them.
+// An image named by --cache-from, whose steps a build may reuse. Its layers are fetched only when a step
+// needs them.
 #pragma once
 #include "base/result.h"
 #include "base/task.h"
@@ -8,8 +8,8 @@
 namespace panal {
 
 struct CacheImage {
-  Image image;                                   // as its configuration says
-  std::function<Task<Result<>>()> fetch_layers;  // empty: it is here
+  Image image;                                   // metadata from the image config
+  std::function<Task<Result<>>()> fetch_layers;  // empty if the layers are local
 };
 
 }  // namespace panal

@@ -13,7 +13,7 @@ namespace panal {
 static constexpr size_t kMaxCachedContexts = 32, kMaxListBytes = 1 << 30;
 
 static Result<> remove_cached_context(const std::string& path) {
-  (void)::unlink((path + ".list").c_str());  // first: without it the rest is no copy
+  (void)::unlink((path + ".list").c_str());  // first, because it marks the copy as valid
   return remove_tree(path);
 }
 
@@ -43,7 +43,7 @@ Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reu
     kit::ContextList list;
     const auto text = read_file(file, kMaxListBytes);
     const bool is_valid = text && list.ParseFromString(*text) && list.boot() == boot_id_;
-    (void)::unlink(file.c_str());  // until the next copy is whole
+    (void)::unlink(file.c_str());  // the copy is invalid until release()
     if (is_valid)
       out.entries.assign(std::make_move_iterator(list.mutable_entries()->begin()),
                          std::make_move_iterator(list.mutable_entries()->end()));
@@ -63,7 +63,7 @@ Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reu
 
 std::string ContextCache::identity(const Copy& copy) {
   constexpr size_t kMaxGenerations = 1024;
-  if (generations_.size() > kMaxGenerations) generations_.clear();  // most belong to copies that are gone
+  if (generations_.size() > kMaxGenerations) generations_.clear();  // most belong to evicted copies
   const auto [it, is_new] = generations_.try_emplace(copy.name);
   if (is_new) it->second = ++last_generation_;
   return "context " + std::to_string(it->second);

@@ -1,5 +1,6 @@
-// Contexts as they were sent last, so that the next build of the same folder gets only what has changed:
-// <dir>/<key> and <dir>/<key>.list. They go when others were used more lately.
+// Keeps a copy of each recently sent context, so that the next build of the same directory transfers only the
+// changes. A copy consists of <dir>/<key> and its file list <dir>/<key>.list, and is valid only while that
+// list exists. The least recently used copies are evicted.
 #pragma once
 #include <set>
 
@@ -10,24 +11,25 @@ namespace panal {
 
 class ContextCache {
  public:
-  /// `boot`: names this boot of the machine: what was not written out when its power went is no copy.
+  // Copies are not synced to disk, so those written under another `boot_id` are discarded.
   ContextCache(Loop& loop, std::string dir, std::string boot_id)
       : loop_(loop), dir_(std::move(dir)), boot_id_(std::move(boot_id)) {}
 
-  /// A folder that nobody else uses until it is given back.
+  // A copy that one build holds exclusively until release().
   struct Copy {
     std::string name, path;
-    std::vector<kit::Stat> entries;  // what it holds
-    bool reusable = true;            // false: another build has the one of this key
+    std::vector<kit::Stat> entries;  // its current content
+    bool reusable = true;            // false for a temporary copy
   };
   Task<Result<Copy>> acquire(std::string key, bool reusable);
-  /// `entries` none: the copy broke off.
+  // `entries` is nullopt if the transfer failed, and the copy is then removed.
   Task<void> release(Copy copy, std::optional<std::vector<kit::Stat>> entries);
-  /// Names the present content of this one copy. No other copy, and no earlier content, has the same name.
+  // Identifies the current content of this copy. No other copy, and no earlier content, has the same
+  // identity.
   std::string identity(const Copy& copy);
   void mark_changed(const Copy& copy) { generations_.erase(copy.name); }
   std::vector<CacheDirectory> list_copies() const;
-  /// Refused while a build has it.
+  // Fails with kConflict while a build holds the copy.
   Task<Result<>> remove(std::string name);
 
  private:

@@ -20,7 +20,7 @@ struct Condition {
 
 std::string flag_text(bool value) { return value ? "true" : ""; }
 
-/// None: there is no such field.
+// Returns nullopt if there is no field of that name.
 std::optional<std::string> cache_field(const CacheUsage& usage, const std::string& name) {
   const bool is_mutable = usage.type != "regular";
   if (name == "id") return usage.id;

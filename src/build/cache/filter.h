@@ -1,5 +1,5 @@
-// Filters of `buildx du` and `prune`, as BuildKit's clients send them: "type==regular,inuse". All parts of a
-// text must hold, and one of several texts.
+// Parses the filters of `buildx du` and `buildx prune`, such as "type==regular,inuse". A record passes if it
+// matches all comma-separated conditions of at least one expression.
 #pragma once
 #include <functional>
 #include <string>
@@ -12,9 +12,9 @@ namespace panal {
 
 using CacheFilter = std::function<bool(const CacheUsage&)>;
 
-/// As the filter "NAME==VALUE", whatever signs the value has.
+// Evaluates "NAME==VALUE" for a value that may contain commas or operators.
 bool cache_field_equals(const CacheUsage& usage, const std::string& name, const std::string& value);
-/// Empty texts let everything through; the result is empty when nothing is asked for.
+// Ignores empty expressions. Returns an empty function if no expression remains.
 Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& expressions);
 
 }  // namespace panal

@@ -18,7 +18,7 @@ static std::string matching_ids(const std::vector<std::string>& expressions) {
   return out;
 }
 
-TEST_CASE("the build cache's filters are those of buildx") {
+TEST_CASE("cache filters follow the buildx syntax") {
   CHECK(matching_ids({}) == "all");
   CHECK(matching_ids({""}) == "all");
   CHECK(matching_ids({"type==exec.cachemount"}) == "abd2 ");
@@ -33,7 +33,7 @@ TEST_CASE("the build cache's filters are those of buildx") {
   CHECK(matching_ids({"id~=("}).starts_with("invalid filter 'id~=('"));
 }
 
-TEST_CASE("a value that is compared as it stands is no filter's text") {
+TEST_CASE("cache_field_equals does not parse its value as a filter") {
   const CacheUsage usage{.id = "abc1", .type = "regular", .description = "RUN a,b==c"};
   CHECK(cache_field_equals(usage, "description", "RUN a,b==c"));
   CHECK(!cache_field_equals(usage, "description", "RUN a"));

@@ -1,5 +1,5 @@
-// Folders that RUN --mount=type=cache keeps between builds: <dir>/<digest of id>-<n>; several of one id only
-// for sharing=private.
+// Owns the directories that RUN --mount=type=cache keeps between builds, and enforces their sharing mode.
+// Each is named <dir>/<digest of the cache ID>-<n>, where n exceeds 0 only with sharing=private.
 #pragma once
 #include <map>
 #include <string>
@@ -19,20 +19,20 @@ struct CacheDirectory {
 class CacheMounts {
  public:
   CacheMounts(Loop& loop, std::string dir) : loop_(loop), dir_(std::move(dir)) {}
-  /// A folder for `key` (hex), until give(): a shared one for all, another's own for each, or the only one,
-  /// waited for.
+  // Returns a directory for the hexadecimal `key`, which the caller holds until release(). If the directory
+  // is in conflicting use, a private mount gets another one, and any other mount waits.
   Task<Result<CacheDirectory>> acquire(std::string key, RunMount::Sharing sharing,
                                        std::shared_ptr<CancelToken> cancel);
   void release(const std::string& name);
   std::vector<CacheDirectory> list() const;
-  /// Refused while somebody has it.
+  // Fails with kConflict while a build uses the directory.
   Task<Result<>> remove(std::string name);
 
  private:
   Loop& loop_;
   std::string dir_;
-  std::map<std::string, int> user_counts_;  // by name
-  std::map<std::string, bool> exclusive_;   // taken by locked or private
+  std::map<std::string, int> user_counts_;  // by directory name
+  std::map<std::string, bool> exclusive_;   // held by a locked or private mount
   Event released_;
 };
 

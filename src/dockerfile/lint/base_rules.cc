@@ -1,3 +1,4 @@
+// Lint rules for the base image and platform of each FROM instruction.
 #include <algorithm>
 
 #include "dockerfile/lint/rules.h"
@@ -10,7 +11,7 @@ namespace {
 
 using Values = std::map<std::string, std::string>;
 
-// `values` lives as long as what is returned.
+// `values` must outlive the returned function.
 Variables variables_from(const Values& values) {
   return [&values](const std::string& name) {
     const auto it = values.find(name);
@@ -20,7 +21,7 @@ Variables variables_from(const Values& values) {
 
 struct Expanded {
   std::string text;
-  std::set<std::string> found, missing;  // variables
+  std::set<std::string> found, missing;  // variable names
 };
 
 std::optional<Expanded> expand_with_names(const std::string& text, char escape, const Variables& variables) {
@@ -51,7 +52,7 @@ void check_platform(const Stage& stage, const Expanded& platform, const Variable
                "FROM --platform flag should not use constant value \"" + platform.text + "\"");
 }
 
-// The arguments before the first FROM; nothing: one has no value that can be told.
+// Evaluates the ARGs before the first FROM. Returns nullopt if one of them cannot be expanded.
 std::optional<Values> global_values(const Dockerfile& file, const Variables& platforms,
                                     const Variables& build_args) {
   Values out;
@@ -79,7 +80,7 @@ std::optional<std::string> host_platform_arg(const std::string& name) {
   return name.ends_with("VARIANT") ? host.variant : "";
 }
 
-// A base that is named with an argument should be one without --build-arg, too.
+// A base name that contains an argument should also be valid without --build-arg.
 void check_defaults(const Dockerfile& file, const Variables& globals, LintWarnings& warnings) {
   const auto values = global_values(file, globals, {});
   if (!values) return;

@@ -7,7 +7,7 @@ namespace panal {
 
 static bool is_upper_case(char c) { return c >= 'A' && c <= 'Z'; }
 
-// StageNameCasing -> stage-name-casing; JSONArgsRecommended -> json-args-recommended
+// Converts the rule name to kebab case: JSONArgsRecommended becomes json-args-recommended.
 std::string LintWarning::url() const {
   if (rule == "InvalidBaseImagePlatform") return "";
   std::string out = "https://docs.docker.com/go/dockerfile/rule/";
@@ -46,13 +46,13 @@ std::string_view check_directive_value(std::string_view comment) {
   const size_t equals = comment.find('=');
   if (equals == std::string_view::npos || lower(trim(comment.substr(0, equals))) != "check") return {};
   const std::string_view value = trim(comment.substr(equals + 1));
-  return value.substr(0, value.find(' '));  // what follows is said to people
+  return value.substr(0, value.find(' '));  // the rest is a free-form comment
 }
 
 Result<LintOptions> resolve_lint_options(std::string_view dockerfile, std::string_view argument) {
   if (!argument.empty()) return parse_lint_options(argument);
   size_t line_number = 0;
-  for (const auto& line : split(dockerfile, '\n')) {  // directives stand before everything else
+  for (const auto& line : split(dockerfile, '\n')) {  // directives precede all other lines
     std::string_view text = trim(line);
     if (line_number++ == 0 && text.starts_with("#!")) continue;
     if (!text.starts_with('#') || !text.contains('=')) break;

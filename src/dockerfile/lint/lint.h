@@ -1,5 +1,5 @@
-// Checks of a Dockerfile's style: rules of "Build checks" in the reference, by their names, conditions and
-// words. The rules themselves: checks/.
+// Lints a Dockerfile. The rules have the names, conditions and messages of "Build checks" in Docker's
+// reference, and the *_rules.cc files implement them.
 #pragma once
 #include <map>
 #include <set>
@@ -13,36 +13,36 @@ namespace panal {
 struct LintWarning {
   std::string rule, text, description;
   int line = 0;
-  std::string url() const;  // "": the rule has no page
+  std::string url() const;  // "" if the rule is not documented
 };
 
-/// What "# check=skip=A,B;error=true" and the build argument BUILDKIT_DOCKERFILE_CHECK say.
+// The settings from "# check=skip=A,B;error=true" or the build argument BUILDKIT_DOCKERFILE_CHECK.
 struct LintOptions {
-  std::set<std::string> skip;          // "all": every rule
-  std::set<std::string> experimental;  // rules that are off unless they are named; "all": every one
-  bool error = false;                  // a warning ends the build
+  std::set<std::string> skip;          // "all" skips every rule
+  std::set<std::string> experimental;  // experimental rules to enable, or "all"
+  bool error = false;                  // a warning fails the build
 };
-/// `argument` stands instead of what the file says, unless it is empty.
+// A non-empty `argument` replaces the directive in the Dockerfile.
 Result<LintOptions> resolve_lint_options(std::string_view dockerfile, std::string_view argument);
 
-/// What a base image brings to the stages that begin with it.
+// What a stage inherits from its base image.
 struct LintImage {
   std::vector<std::string> env;  // "NAME=value"
   std::vector<std::string> on_build;
   bool has_shell = false;
-  std::string platform;  // "linux/amd64"; "": not known
+  std::string platform;  // such as "linux/amd64"; "" if unknown
 };
 
-/// What a Dockerfile does not say itself. Where something is not known, no warning needs it.
+// Information from outside the Dockerfile. A rule is skipped if the information that it needs is missing.
 struct LintContext {
-  Variables globals;                // what FROM may name, as plan_build has it; empty: what the file says
-  Variables build_args;             // --build-arg
-  const BuildPlan* plan = nullptr;  // stages that it leaves out are not checked line by line; null: all are
-  std::map<std::string, LintImage> images;  // by the name in FROM, variables expanded
+  Variables globals;                        // the variables for FROM; if empty, derived from the file
+  Variables build_args;                     // --build-arg
+  const BuildPlan* plan = nullptr;          // limits the step rules to needed stages; null checks all
+  std::map<std::string, LintImage> images;  // by the expanded name in FROM
   std::vector<std::string> ignore;          // lines of .dockerignore
 };
 
-/// In the order of the lines. `text` is what `file` was parsed from.
+// Returns the warnings in line order. `text` is the source of `file`.
 std::vector<LintWarning> lint_dockerfile(const Dockerfile& file, std::string_view text,
                                          const LintOptions& options, const LintContext& context = {});
 

@@ -13,14 +13,14 @@ static std::vector<LintWarning> lint_text(const std::string& text, const LintCon
   DOCTEST_REQUIRE(options);
   return lint_dockerfile(*file, text, *options, context);
 }
-// "Rule:line ..."
+// Returns "Rule:line " for each warning.
 static std::string warning_rules(const std::string& text, const LintContext& context = {}) {
   std::string out;
   for (const auto& warning : lint_text(text, context))
     out += warning.rule + ":" + std::to_string(warning.line) + " ";
   return out;
 }
-// "line: words" of each
+// Returns "line: message" for each warning.
 static std::vector<std::string> warning_texts(const std::string& text, const LintContext& context = {}) {
   std::vector<std::string> out;
   for (const auto& warning : lint_text(text, context))
@@ -29,7 +29,7 @@ static std::vector<std::string> warning_texts(const std::string& text, const Lin
 }
 using Strings = std::vector<std::string>;
 
-TEST_CASE("checks find what the reference names") {
+TEST_CASE("lint rules report what the reference documents") {
   CHECK(warning_rules("from busybox as Base\nMAINTAINER me\nENV key value\nCMD echo hi\n") ==
         "ConsistentInstructionCasing:1 StageNameCasing:1 MaintainerDeprecated:2 LegacyKeyValueFormat:3 "
         "SecretsUsedInArgOrEnv:3 JSONArgsRecommended:4 ");
@@ -43,7 +43,7 @@ TEST_CASE("checks find what the reference names") {
         "DuplicateStageName:2 NoEmptyContinuation:5 ");
 }
 
-TEST_CASE("checks say nothing of a clean file") {
+TEST_CASE("a clean file has no warnings") {
   CHECK(warning_rules(
             "FROM busybox AS one\nARG NAME=x\nENV PUBLIC_KEY=a TOKENS=b TOKEN_FILE=c\nWORKDIR /a\nWORKDIR "
             "b\nCMD [\"sh\"]\n")
@@ -54,7 +54,7 @@ TEST_CASE("checks say nothing of a clean file") {
           .empty());
 }
 
-TEST_CASE("the case of most instructions counts, and arguments before the first stage do not") {
+TEST_CASE("instruction casing follows the majority and ignores global arguments") {
   CHECK(warning_texts("arg V\nFROM a\ncopy a b\nCOPY c d\n") ==
         Strings{"3: Command 'copy' should match the case of the command majority (uppercase)"});
   CHECK(warning_texts("frOM a as b\nfrom a\n") ==
@@ -76,7 +76,7 @@ TEST_CASE("bases that are named by arguments") {
         Strings{"1: FROM --platform flag should not use constant value \"linux/amd64\""});
 }
 
-TEST_CASE("variables that nothing sets, where the base is known") {
+TEST_CASE("undefined variables are reported only if the base image is known") {
   LintContext context;
   context.images["known"] = {
       .env = {"HOME_DIR=/h"}, .on_build = {"ARG LATER=1"}, .has_shell = true, .platform = ""};
@@ -115,7 +115,7 @@ TEST_CASE("a base of another platform") {
   CHECK(warning_rules("FROM --platform=linux/arm64 a AS arm64\n", context).empty());
 }
 
-TEST_CASE("sources that .dockerignore leaves out") {
+TEST_CASE("sources that .dockerignore excludes are reported") {
   LintContext context;
   context.ignore = {"Dockerfile", "*.md"};
   CHECK(warning_texts(
@@ -129,7 +129,7 @@ TEST_CASE("sources that .dockerignore leaves out") {
   CHECK(warning_texts("FROM scratch\nCOPY Dockerfile a /x/\n", context).empty());
 }
 
-TEST_CASE("what EXPOSE should not say") {
+TEST_CASE("EXPOSE with an uppercase protocol or a host port is reported") {
   CHECK(warning_texts("FROM scratch\nARG P=80/TcP\nEXPOSE $P 8080/udp 127.0.0.1:80:80 5000:5000\n") ==
         Strings{"3: Defined protocol '80/TcP' in EXPOSE instruction should be lowercase",
                 "3: EXPOSE instruction should not define an IP address or host-port mapping, found "
@@ -138,7 +138,7 @@ TEST_CASE("what EXPOSE should not say") {
                 "'5000:5000'"});
 }
 
-TEST_CASE("descriptions are checked where it is asked for") {
+TEST_CASE("descriptions are checked only if the rule is enabled") {
   const std::string text =
       "# foo is a foo\nARG foo=1\n# other words\nFROM scratch AS base\n# odd\nARG a b\n# odd\n#\nARG c\n";
   CHECK(warning_rules(text).empty());
@@ -147,7 +147,7 @@ TEST_CASE("descriptions are checked where it is asked for") {
                 "7: Comment for ARG should follow the format: `# <arg_key> <description>`"});
 }
 
-TEST_CASE("checks are left out where the file says so") {
+TEST_CASE("a check directive skips rules") {
   CHECK(
       warning_rules("# syntax=docker/dockerfile:1\n# check=skip=JSONArgsRecommended\nFROM a as b\nCMD x\n") ==
       "FromAsCasing:3 ");
@@ -161,7 +161,7 @@ TEST_CASE("checks are left out where the file says so") {
   CHECK_FALSE(resolve_lint_options("", "error=maybe"));
 }
 
-TEST_CASE("a rule's page") {
+TEST_CASE("each rule links to its documentation") {
   CHECK(LintWarning{"StageNameCasing"}.url().ends_with("/stage-name-casing/"));
   CHECK(LintWarning{"JSONArgsRecommended"}.url().ends_with("/json-args-recommended/"));
   CHECK(LintWarning{"SecretsUsedInArgOrEnv"}.url().ends_with("/secrets-used-in-arg-or-env/"));

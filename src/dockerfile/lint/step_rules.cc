@@ -1,3 +1,4 @@
+// Lint rules that need the state of a stage, such as its variables and working directory.
 #include <algorithm>
 
 #include "base/path.h"
@@ -11,7 +12,7 @@ namespace panal {
 
 namespace {
 
-// A name of which one word, between underscores, is a secret's.
+// Returns whether one of the underscore-separated words of the name suggests a secret.
 bool is_secret_name(const std::string& name) {
   static const std::set<std::string> kSecret = {"apikey",   "auth",  "credential", "credentials", "key",
                                                 "password", "pword", "passwd",     "secret",      "token"};
@@ -23,11 +24,11 @@ bool is_secret_name(const std::string& name) {
   return one_of(kSecret) && !one_of(kHarmless);
 }
 
-/// What an instruction sees of those before it.
+// The state that an instruction inherits from earlier ones.
 struct StageScope {
-  bool complete = false;  // `variables` has all that the base brought
+  bool complete = false;  // the base image's variables are known
   std::map<std::string, std::string> variables;
-  std::set<std::string> arguments;  // ARG, also without a value
+  std::set<std::string> arguments;  // all ARGs, including those without a value
   bool has_shell = false, has_workdir = false;
 };
 
@@ -56,7 +57,7 @@ class StepChecks {
   void read_ignore();
   void check_source(const Instruction& instruction, const std::string& source);
   void check_format(const Instruction& instruction);
-  /// "" when it is not to be had; variables that are missing are told.
+  // Expands text and reports undefined variables. Returns "" if the expansion fails.
   std::string expand(const Instruction& instruction, const std::string& text, bool is_heredoc = false);
   void add(std::string_view rule, const Instruction& instruction, std::string text, int reported_line = 0) {
     if (!in_trigger_) warnings_.add(rule, instruction.line, std::move(text), reported_line);
@@ -68,10 +69,10 @@ class StepChecks {
   const Variables globals_;
   std::vector<StageScope> scopes_;
   StageScope scope_;
-  std::map<Keyword, int> last_lines_;  // the line of the last one
-  PathPatterns ignore_;                // empty: nothing is said of it
+  std::map<Keyword, int> last_lines_;  // of CMD, ENTRYPOINT and HEALTHCHECK
+  PathPatterns ignore_;                // empty disables CopyIgnoredFile
   bool ignores_all_ = false;
-  bool in_trigger_ = false;  // an instruction that stands in another file or stage
+  bool in_trigger_ = false;  // suppresses warnings for ONBUILD triggers
 };
 
 std::string StepChecks::expand(const Instruction& instruction, const std::string& text, bool is_heredoc) {
@@ -110,7 +111,7 @@ void StepChecks::check_image(const Stage& stage, const std::string& name, const 
           expected->text() + "\" for current build");
 }
 
-// What a base left for those who begin with it: its variables count, its style is not this stage's.
+// An ONBUILD trigger of the base defines variables, but causes no warnings in this stage.
 void StepChecks::apply_trigger(const SourceLine& line) {
   const auto instruction = parse_instruction(line, file_.escape, "ONBUILD");
   in_trigger_ = true;
@@ -148,7 +149,7 @@ void StepChecks::enter_stage(size_t stage_index) {
 }
 
 void StepChecks::run() {
-  // Variables of all stages: a file made to be large is not checked whole.
+  // Limits the variables that are held across all stages. The rest of a larger file is not checked.
   static constexpr size_t kMaxTrackedVariables = 1'000'000;
   read_ignore();
   size_t variable_count = 0;
@@ -207,7 +208,7 @@ void StepChecks::check_format(const Instruction& instruction) {
 }
 
 void StepChecks::check_key_values(const Instruction& instruction) {
-  std::vector<std::pair<std::string, std::string>> values;  // each sees what was before this instruction
+  std::vector<std::pair<std::string, std::string>> values;  // all pairs see the earlier values
   for (const auto& [name, value] : instruction.pairs) {
     std::string key = expand(instruction, name);
     values.emplace_back(std::move(key), expand(instruction, value));
@@ -293,7 +294,7 @@ void StepChecks::check_copy(const Instruction& instruction) {
   }
 }
 
-// With an exception in .dockerignore nothing is said: a folder may be left out, and something in it not.
+// An exception disables the rule, because it may include a file from an excluded directory.
 void StepChecks::read_ignore() {
   for (const auto& line : context_.ignore) {
     const auto pattern = trim(line);

@@ -1,3 +1,4 @@
+// Lint rules for how a Dockerfile is written: casing, stage names, descriptions and deprecated syntax.
 #include <algorithm>
 
 #include "base/text.h"
@@ -7,7 +8,7 @@ namespace panal {
 
 namespace {
 
-// Those of the file itself: --label adds one to the target, which stands nowhere.
+// Returns the steps that appear in the file. --label adds a step that does not.
 std::vector<const Instruction*> written_steps(const Stage& stage) {
   std::vector<const Instruction*> steps;
   for (const auto& step : stage.steps)
@@ -60,7 +61,7 @@ void check_stage_names(const Dockerfile& file, LintWarnings& warnings) {
   }
 }
 
-// A comment right above a stage or an argument is its description, and begins with its name.
+// A comment directly above a stage or an argument is its description, and must start with its name.
 class DescriptionChecks {
  public:
   DescriptionChecks(const DockerfileSource& source, LintWarnings& warnings) : warnings_(warnings) {

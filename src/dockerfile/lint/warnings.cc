@@ -1,3 +1,4 @@
+// The table of lint rules, and the filtering of their warnings.
 #include <algorithm>
 #include <array>
 
@@ -11,8 +12,8 @@ namespace {
 
 struct LintRule {
   std::string_view name, description;
-  bool file_scoped = false;   // a comment above one instruction does not turn it off
-  bool experimental = false;  // off unless it is asked for
+  bool file_scoped = false;   // a comment above an instruction cannot disable it
+  bool experimental = false;  // disabled by default
 };
 
 constexpr std::array<LintRule, 22> kLintRules{{

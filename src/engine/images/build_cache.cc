@@ -1,4 +1,4 @@
-// Images that docker build makes step by step: the cache, what it holds, and what may go of it.
+// The build cache in the image store: lookup of step images, size accounting and pruning.
 #include <algorithm>
 
 #include "engine/images/images.h"
@@ -18,8 +18,8 @@ Task<std::string> Images::find_cached_step(std::string parent, std::string build
   const std::string id = found->id;
   const WallTime previous_use = std::exchange(found->used_at, loop_.wall_now());
   ++found->cache_hits;
-  if (found->used_at - previous_use > 1min)
-    (void)co_await store(*found);  // to the minute is enough after a restart
+  // After a restart, a precision of one minute is enough, so a failed write is harmless too.
+  if (found->used_at - previous_use > 1min) (void)co_await store(*found);
   co_return id;
 }
 
@@ -46,7 +46,7 @@ int64_t Images::shared_size(const Image& image) const {
 int64_t Images::unique_size(const Image& image) const { return image.size_bytes - shared_size(image); }
 
 Task<Result<Images::BuildPruneResult>> Images::prune_builds(BuildPruneOptions options) {
-  std::set<std::string> needed;  // what images that stay were made of
+  std::set<std::string> needed;  // the ancestors of listed images
   if (!options.all)
     for (const auto& [id, image] : images_)
       if (!image.is_hidden())

@@ -1,4 +1,4 @@
-// Images made here of one new layer: docker import and docker commit.
+// Creates an image with one new layer, for `docker import`, `docker commit` and build steps.
 #include <filesystem>
 
 #include "base/text.h"
@@ -12,7 +12,8 @@ namespace panal {
 
 namespace {
 
-// Hands pieces from one who pushes to one who pulls; at most one waits.
+// Connects a producer that writes to a Sink with a consumer that reads from a Source. It buffers at most one
+// chunk.
 class ChunkPipe {
  public:
   explicit ChunkPipe(Loop& loop) : loop_(loop) {}
@@ -43,7 +44,7 @@ class ChunkPipe {
     if (!result_) co_return std::unexpected(result_.error());
     co_return std::string();
   }
-  /// Whether there is more to take than the end of nothing.
+  // Waits for the first chunk. Returns false if the stream ended successfully without one.
   Task<bool> has_data() {
     while (!full_ && !closed_) (void)co_await changed_.wait(loop_);
     co_return full_ || !result_;
@@ -65,7 +66,7 @@ struct Images::NewLayer {
   std::unique_ptr<Pin> pin;
 };
 
-// What a client sends is stored by a helper that may do nothing else before it is unpacked.
+// A client's stream is untrusted, so a process without other privileges stores it before it is unpacked.
 Task<Result<StoredLayer>> Images::store_layer(Source source, std::string file, int64_t number,
                                               LayerOrigin origin) {
   if (origin == LayerOrigin::kEngine) co_return co_await layers_.save_layer(std::move(source), file, number);
@@ -133,7 +134,8 @@ Task<Result<std::string>> Images::import(Source source, ImportOptions options) {
   co_return id;
 }
 
-// What a new image takes over from the one below it. Appends the blobs of its layers to `layers`.
+// Returns the history, platform and diff IDs that a new image inherits, and appends the inherited blobs to
+// `layers`.
 Result<CommitConfigInput> Images::inherit_from_parent(const CommitOptions& commit,
                                                       std::vector<LayerBlob>& layers) const {
   CommitConfigInput input{.platform = commit.platform.value_or(host_platform())};

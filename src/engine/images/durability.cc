@@ -1,15 +1,16 @@
-// What is left of images after a crash of the machine.
+// Keeps the image store consistent across a host crash without making writes wait for the disk.
 //
-// A row is written as soon as its files are, with the boot that this was in, and nobody waits for the disk. A
-// moment later one syncfs forces out the files of all rows written until then, and the rows forget their
-// boot. The database may lose its last rows but keeps their order. So after a crash
-//  - a row without a boot names whole files;
-//  - one of an earlier boot may name torn ones. Its layer is unpacked again from its blob, whose digest is
-//    checked on the way; an image with a blob that is torn or gone is removed, and the log names it;
-//  - a row of a layer may come back whose files were on their way out: its folder has gone as a whole
-//    (Layers::remove_layer), so that it is made again or its image removed;
-//  - files without a row are garbage (collect()).
-// A kill of the daemon alone tears nothing: the kernel has the files.
+// A record is stored as soon as its files are written, and carries the current boot ID. Shortly afterwards,
+// one syncfs flushes the files of all such records, and their boot IDs are cleared. The database may lose its
+// last writes, but keeps their order. After a crash, there are therefore four cases:
+//  - A record without a boot ID refers to complete files.
+//  - A record of an earlier boot may refer to corrupted files. Its layer is unpacked again from the blob,
+//    whose digest is verified. An image with a corrupted or missing blob is removed and logged.
+//  - A deleted layer record may reappear. Layers::remove_layer() removes a directory atomically, so the
+//    layer is unpacked again or its image is removed.
+//  - Files without a record are garbage, which collect_garbage() removes.
+//
+// Killing only the daemon corrupts nothing, because the kernel still has the data.
 #include <algorithm>
 
 #include "base/log.h"
@@ -19,7 +20,7 @@
 
 namespace panal {
 
-// The steps of a build and the layers of an image come one after the other.
+// Build steps and layers arrive in bursts, and the delay lets one sync cover many of them.
 static constexpr auto kSyncDelay = 2s;
 
 Task<Result<>> Images::store(const Layer& record) {
@@ -35,7 +36,7 @@ Task<void> Images::sync_to_disk() {
   while (!unsynced_layers_.empty() || !unsynced_images_.empty()) {
     co_await loop_.sleep(kSyncDelay);
     const auto layers = std::exchange(unsynced_layers_, {}), images = std::exchange(unsynced_images_, {});
-    if (auto result = co_await layers_.sync(); !result) {  // the rows keep their boot, which is the truth
+    if (auto result = co_await layers_.sync(); !result) {  // the records keep their boot ID
       log::error(
           "msg=\"failed to sync image data to disk; recent images may be lost if the host crashes\" "
           "error=\"{}\"",
@@ -58,7 +59,8 @@ Task<void> Images::sync_to_disk() {
   syncing_ = false;
 }
 
-/// Whether the layer can be used, or may be when it is looked at again.
+// Unpacks a layer again. Returns false if it is lost, and true if it is usable or a later attempt may
+// succeed.
 Task<bool> Images::recover_layer(Layer record) {
   Result<> result = fail(Code::kInvalid, "its blob is missing");
   const int64_t number = next_layer_number_++, old_number = record.number;
@@ -83,7 +85,8 @@ Task<bool> Images::recover_layer(Layer record) {
   (void)co_await layers_.remove_layer(number);
   log::warn("msg=\"failed to recover an image layer after a host crash\" layer={} error=\"{}\"",
             record.chain_id, result.error().message);
-  if (result.error().code != Code::kInvalid) co_return true;  // no room, say: nothing is known of it yet
+  // for example, a full disk; the blob may be intact
+  if (result.error().code != Code::kInvalid) co_return true;
   layer_records_.erase(record.chain_id);
   (void)db_.erase("layer", record.chain_id);
   (void)co_await layers_.remove_layer(old_number);

@@ -1,5 +1,5 @@
-// What is kept of images and what may go: pins, removal of unused layers and blobs, and what a crash has
-// left.
+// Garbage collection of the image store: pins, removal of unreferenced layers and blobs, and cleanup after a
+// crash.
 #include <algorithm>
 
 #include "base/log.h"
@@ -35,7 +35,8 @@ void Images::repoint_layer_blob(Layer& record) {
   }
 }
 
-// Looked at again before each step: an image of the same layers may be loaded meanwhile.
+// References are checked again before each removal, because an image with the same layers may be added
+// meanwhile.
 Task<void> Images::remove_unreferenced(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
   if (has_unreadable_records_) co_return;
   for (auto it = chain_ids.rbegin(); it != chain_ids.rend(); ++it) {
@@ -66,7 +67,8 @@ Task<void> Images::collect_garbage() {
   }
   for (const int64_t number : dirs) next_layer_number_ = std::max(next_layer_number_, number + 1);
   const size_t count_before = layer_records_.size();
-  co_await remove_unreferenced({}, blobs);  // without a wait: nothing new has the same names
+  // Removing blobs does not suspend, so no new image can start to use them.
+  co_await remove_unreferenced({}, blobs);
   co_await remove_unreferenced(std::move(records), {});
   size_t removed = count_before - layer_records_.size();
   for (const int64_t number : dirs)

@@ -12,7 +12,8 @@
 namespace panal {
 
 Result<> Images::load() {
-  // One damaged row must not take the others along; but while it stands, nothing may be called garbage.
+  // An unreadable record does not prevent loading the others. It disables garbage collection, because it may
+  // refer to any file.
   const auto read = [this]<class T>(const std::vector<std::pair<std::string, std::string>>& records,
                                     std::map<std::string, T>& table) {
     for (const auto& [id, json] : records) {
@@ -58,10 +59,10 @@ const Image* Images::find_by_reference(const ImageRef& ref) const {
   return nullptr;
 }
 
-// As many digits as a build shows of its steps' ids; with fewer only images are meant that are listed.
+// Builds print step IDs with this many digits. A shorter prefix matches only listed images.
 static constexpr size_t kShortIdDigits = 12;
 
-/// Null: there is none, or there are several.
+// Returns null if no image matches, or if a prefix without "sha256:" is ambiguous.
 Result<const Image*> Images::find_by_id_prefix(const std::string& name) const {
   if (!looks_like_id(name)) return nullptr;
   const std::string prefix = name.starts_with("sha256:") ? name : "sha256:" + name;
@@ -77,7 +78,7 @@ Result<const Image*> Images::find_by_id_prefix(const std::string& name) const {
   return found;
 }
 
-// "db" and "cafe" are names before they are the beginning of an id.
+// A name such as "db" or "cafe" is tried as a reference before it is tried as an ID prefix.
 Result<const Image*> Images::find(const std::string& name) const {
   const auto exact = images_.find(name.starts_with("sha256:") ? name : "sha256:" + name);
   if (exact != images_.end()) return &exact->second;
@@ -106,7 +107,7 @@ std::vector<int64_t> Images::layer_numbers(const Image& image) const {
   return out;
 }
 
-// Each missing layer is unpacked once, however many images want it at the same time.
+// Each layer is unpacked once, even if several images need it concurrently.
 Task<Result<>> Images::unpack_layer(const Image& image, size_t layer_index,
                                     std::function<void(int64_t)> progress) {
   const std::string chain = image.chain_ids[layer_index], diff_id = image.diff_ids[layer_index],
@@ -143,7 +144,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
   for (size_t i = 0; i < image.chain_ids.size(); ++i) CO_TRYV(co_await unpack_layer(image, i));
   std::set<std::string> names;
-  std::vector<std::string> replaced;  // blobs of the same image packed otherwise
+  std::vector<std::string> replaced;  // the previous blobs of the same image
   for (const auto& tag : tags) {
     CO_TRY(const ImageRef ref, parse_tagged_reference(tag));
     names.insert(ref.familiar());
@@ -173,7 +174,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags
   }
   if (image.created_at == WallTime{})
     image.created_at = parse_rfc3339(image.created).value_or(loop_.wall_now());
-  // A name points at one image only.
+  // A tag or repository digest refers to only one image.
   for (auto& [id, other] : images_) {
     if (id == image.id) continue;
     const size_t before = other.tags.size() + other.repo_digests.size();
@@ -193,8 +194,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags
   co_return id;
 }
 
-// The manifest stays the one in the archive, so that the digest does, unless it speaks of other files than
-// these.
+// The archive's manifest is kept, which preserves its digest, unless it refers to other blobs.
 Task<Result<std::string>> Images::load_archive_image(ArchiveImage archived,
                                                      std::optional<ImagePlatform> platform) {
   CO_TRY(const std::string config, read_file(archived.config.file, 8 << 20));
@@ -217,7 +217,8 @@ Task<Result<std::string>> Images::load_archive_image(ArchiveImage archived,
                                    std::move(archived.tags));
 }
 
-// Blobs into the content store, layers unpacked, the row written; what a failure leaves unused goes.
+// Moves the blobs into the content store, unpacks the layers and stores the record. After a failure, it
+// removes what is unreferenced.
 Task<Result<std::string>> Images::store_and_add(Image image, const std::string& config,
                                                 std::vector<ArchiveFile> layers,
                                                 std::vector<std::string> tags) {
@@ -275,7 +276,8 @@ Task<Result<std::string>> Images::add_incoming(IncomingImage incoming) {
   image.from_peer = incoming.from_peer;
   image.pulled_for_tasks = incoming.for_tasks;
   if (!incoming.pushed.empty()) {
-    // The configuration names the layers by what they hold, however they are packed.
+    // The config identifies layers by their content, so equal configs mean the same image under any
+    // compression.
     CO_TRY(const ManifestInfo pushed, parse_manifest(incoming.pushed));
     if (pushed.config_digest != image.id)
       co_return fail(Code::kInvalid,
@@ -324,7 +326,7 @@ Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents 
   std::vector<std::string> references = by_digest ? std::vector<std::string>{}
                                         : by_tag  ? std::vector<std::string>{ref->familiar()}
                                                   : found->tags;
-  // A repository's digests go with its last tag.
+  // The digests of a repository are removed with its last tag.
   const auto in_use_by_tag = [&](const std::string& repository) {
     return std::ranges::any_of(found->tags, [&](const std::string& t) {
       return t.substr(0, t.rfind(':')) == repository && std::ranges::find(references, t) == references.end();
@@ -342,13 +344,13 @@ Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents 
     std::erase(updated.repo_digests, tag);
   }
   CO_TRYV(co_await store(updated));
-  if (!images_.contains(id)) co_return out;  // removed by another meanwhile
+  if (!images_.contains(id)) co_return out;  // removed concurrently
   auto& image = images_[id] = std::move(updated);
   for (const auto& tag : references) {
     out.untagged.push_back(tag);
     publish_event("untag", id, id);
   }
-  // A stopped container keeps its layers, not the image's name and record.
+  // A stopped container retains its layers, but not the image's name and record.
   if (!image.tags.empty() || (by_tag && !image.repo_digests.empty()) ||
       (!container.empty() && (running || !force)))
     co_return out;

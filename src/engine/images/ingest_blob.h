@@ -1,4 +1,5 @@
-// Blobs that come as a stream, from another node or a build's client.
+// Stores a blob that another node or a build client streams to this node. The blob enters the content store
+// only if it matches its digest.
 #pragma once
 #include <string>
 
@@ -6,7 +7,7 @@
 
 namespace panal {
 
-/// Into the content store, unless it is another one than `digest` says. `from`: who sends it, for the error.
+// `sender` names the origin in the error message.
 Task<Result<>> ingest_blob(LayerStore& layers, Source data, std::string digest, std::string sender);
 
 }  // namespace panal

@@ -22,7 +22,7 @@ struct FindImageResponse {
   std::string manifest, config, index;
   bool from_registry = false;
   std::string pushed;
-  // Of a lookup by tag: when a user gave the image that tag, in Unix seconds; 0 if the node only holds a
+  // For a lookup by tag: when a user gave the image that tag, in Unix seconds, or 0 if the node only holds a
   // copy. Release 0.5.0 does not send it.
   int64_t tagged = 0;
 };
@@ -55,7 +55,6 @@ void ImagePeers::serve() {
                           [this](Peer p, RpcStream& s) { return on_blob(std::move(p), s); });
 }
 
-// Everything that a task may call the image by.
 ImagePeers::ImageNames ImagePeers::image_names(const Image& image, const LayerStore& layers) {
   ImagePeers::ImageNames names{{image.id, image.manifest_digest}, image.tags};
   if (!image.pushed_manifest.empty()) names.digests.push_back(image.pushed_digest);
@@ -88,7 +87,7 @@ Task<Result<>> ImagePeers::authorize_blob(Peer peer, std::string digest) {
   co_return fail(Code::kNotFound, "no such blob: " + digest);
 }
 
-// Who may not have an image hears the same as where there is none.
+// An unauthorized peer gets the same error as for a missing image.
 Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) {
   const Error not_found{Code::kNotFound, "No such image: " + reference};
   const auto found = images_.find_content(reference);
@@ -159,8 +158,9 @@ static bool is_compatible_with_host(const std::string& config) {
   return platform.architecture.empty() || is_platform_compatible(platform, best_host_platform());
 }
 
-// By a digest it is the same image, whoever has it. A tag that no registry has means the image that a user
-// tagged on this node, or else the one that a user tagged last on another node; copies come last.
+// A digest identifies the same image on every node, so the first compatible response wins. A tag that no
+// registry has refers to the image that a user tagged on this node, or else to the one that was tagged last
+// on another node. Copies rank last.
 Task<Result<ImagePeers::Location>> ImagePeers::find(std::string reference, PeerScope scope) {
   std::optional<Location> best;
   if (const auto found = images_.find_content(reference); found && scope != PeerScope::kWorkers) {
@@ -213,8 +213,8 @@ Task<Result<>> ImagePeers::fetch_blob(std::string address, std::string digest,
   co_return result;
 }
 
-// One transfer serves all who want a blob at the same time; when it has ended, however, the others look
-// again.
+// Concurrent requests for a blob share one transfer. When it ends, the waiters check the store and retry if
+// it failed.
 Task<Result<>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresses, std::string digest,
                                                std::shared_ptr<CancelToken> cancel) {
   while (fetching_.contains(digest) && !cancel->is_cancelled()) {
@@ -236,8 +236,8 @@ Task<Result<>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresse
   co_return result;
 }
 
-// A digest is that of the manifest, or of an index that names it, or of what was pushed: Images::adopt() sees
-// to it that this is the same image.
+// The reference's digest must be that of the manifest, of an index that lists the manifest, or of the pushed
+// manifest. Images::add_incoming() verifies that a pushed manifest describes the same image.
 Result<> ImagePeers::verify_digest(const ImageRef& ref, const Location& found) const {
   const std::string manifest_digest = layers_.sha256(found.manifest);
   if (ref.digest.empty() || manifest_digest == ref.digest) return {};
@@ -273,7 +273,8 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector
   co_return Result<>{};
 }
 
-// A task of an earlier build must not take the tag away from what a user has built here since.
+// A task that uses an earlier build must not move the tag away from an image that a user has built here
+// since.
 static bool has_newer_build(const Images& images, const ImageRef& tag, const ImagePeers::Location& found,
                             LayerStore& layers) {
   const auto local = images.find(tag.familiar());
@@ -317,8 +318,8 @@ Task<Result<std::string>> ImagePeers::find_and_fetch(ImageRef ref, std::string r
   co_return co_await fetch(std::move(ref), std::move(found), std::move(cancel));
 }
 
-// A tag that came from a registry may stand for something else there by now. What was built or loaded is
-// nobody's elsewhere, and a digest always means the same.
+// A tag from a registry may have moved since the pull. A built or loaded image has no upstream, and a digest
+// never moves.
 bool ImagePeers::may_be_outdated(const std::string& reference, const Image& local) {
   return is_tag_of(reference, local) && !local.repo_digests.empty();
 }
@@ -363,7 +364,7 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
   }
   const bool by_tag = ref.digest.empty();
   auto found = co_await find(reference, by_tag ? PeerScope::kManagers : PeerScope::kAll);
-  if (found && found->from_registry && !found->is_compatible)  // the registry has the right one
+  if (found && found->from_registry && !found->is_compatible)  // the registry may have this platform
     found = fail(Code::kNotFound, "No such image: " + ref.familiar() + " for " + host_platform().text());
   std::optional<Result<std::string>> pulled;
   if (found && (found->from_registry || !found->is_compatible) && by_tag && from_registry) {

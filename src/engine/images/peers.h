@@ -1,5 +1,5 @@
-// Images between nodes: whoever has one hands it to whoever misses it, over the cluster's mutual TLS,
-// verified by digest. Managers get what they ask for, workers what their own tasks need.
+// Transfers images between swarm nodes over the cluster's mutual TLS. The receiver verifies every manifest
+// and blob by digest. A manager may fetch any image, and a worker only the images of its own tasks.
 #pragma once
 #include "engine/images/images.h"
 #include "io/http_client.h"
@@ -12,48 +12,50 @@ class ImagePeers {
   ImagePeers(Loop& loop, Transport& transport, Images& images, LayerStore& layers)
       : loop_(loop), transport_(transport), images_(images), layers_(layers) {}
   void serve();
-  /// Addresses ("192.0.2.2:7946") of the other nodes, as the manager tells them.
+  // Sets the addresses of the other nodes, such as "192.0.2.2:7946", as the manager reports them.
   void set_peers(std::vector<std::string> peers) { peers_ = std::move(peers); }
-  /// Those of all managers.
+  // Sets the addresses of all managers.
   void set_managers(std::vector<std::string> managers) { managers_ = std::move(managers); }
-  /// What an image may be called in a task.
+  // The names by which a task may refer to an image.
   struct ImageNames {
     std::vector<std::string> digests, tags;
   };
   static ImageNames image_names(const Image& image, const LayerStore& layers);
-  /// Set by the node: whether a worker's tasks need an image.
+  // Set by the node. Succeeds if one of the worker's tasks needs the image.
   std::function<Task<Result<>>(std::string node_id, ImageNames names)> authorize_worker;
 
-  /// Makes `reference` available on this node. With a digest: what it has, what the peers have, what a
-  /// registry has. A mere name: what this node calls so, then the managers, a registry, and last the workers,
-  /// with a warning. "No such image" names who was asked. `registry_auth`: an X-Registry-Auth header.
+  // Makes `reference` available on this node and returns the image ID. A digest is looked up locally, on the
+  // peers and in the registry. A tag is looked up locally, on the managers, in the registry and finally, with
+  // a warning, on the workers. `registry_auth` is an X-Registry-Auth header.
   Task<Result<std::string>> ensure(std::string reference, std::string registry_auth,
                                    std::shared_ptr<CancelToken> cancel);
-  /// The same for a user's build, so the image counts as the user's. `from_registry` may be null.
+  // The second overload of ensure() is for a user's build, so it marks the image as the user's.
+  // `from_registry` may be null.
   using RegistryFetch = std::function<Task<Result<std::string>>()>;
   Task<Result<std::string>> ensure(std::string reference, RegistryFetch from_registry,
                                    std::shared_ptr<CancelToken> cancel);
-  /// Whether there is anybody to ask.
   bool has_peers() const { return !peers_.empty(); }
-  /// Set by the composition root: fetches from the registry.
+  // Set by the daemon. Pulls from the registry.
   std::function<Task<Result<std::string>>(std::string reference, std::string registry_auth,
                                           std::shared_ptr<CancelToken> cancel)>
       pull;
-  /// Manifest digest and platform of a reference, here or at a peer; for /distribution.
+  // The documents of an image, and the node that has it.
   struct Location {
-    std::string manifest, config, index, pushed, address;  // address empty: here
+    std::string manifest, config, index, pushed, address;  // `address` is "" for this node
     bool from_registry = false;
-    bool is_compatible = true;  // it is for a machine of this kind
-    /// What registries have: the index, where it was chosen from one.
+    bool is_compatible = true;  // the image runs on this machine
+    // Returns the document that a registry serves for the reference: the index if there is one, or else the
+    // manifest.
     const std::string& top_manifest() const {
       return !index.empty() ? index : !pushed.empty() ? pushed : manifest;
     }
   };
   enum class PeerScope { kManagers, kWorkers, kAll };
-  /// This node first, but for kWorkers. One for another platform only where nobody has another.
+  // Searches this node first, unless the scope is kWorkers. An image for another platform is returned only if
+  // no node has a compatible one.
   Task<Result<Location>> find(std::string reference, PeerScope scope);
-  /// Of an image that was found by its name on a worker only; empty for any other. Whoever may use that
-  /// worker decides what runs under the name.
+  // Returns a warning if the image was found by tag on a worker only, or else "". Anyone with access to that
+  // worker controls what runs under the tag.
   std::string warning_for(const std::string& reference) const;
 
  private:
@@ -81,9 +83,9 @@ class ImagePeers {
   Images& images_;
   LayerStore& layers_;
   std::vector<std::string> peers_, managers_;
-  std::map<std::pair<std::string, std::string>, MonoTime> authorized_until_;  // node, image id -> until then
-  std::map<std::string, std::string> worker_warnings_;                        // digest -> warning
-  std::map<std::string, std::shared_ptr<Event>> fetching_;                    // digests under way
+  std::map<std::pair<std::string, std::string>, MonoTime> authorized_until_;  // by node ID and image ID
+  std::map<std::string, std::string> worker_warnings_;                        // by digest
+  std::map<std::string, std::shared_ptr<Event>> fetching_;  // transfers in progress, by digest
 };
 
 }  // namespace panal

@@ -16,14 +16,14 @@ struct ImagePuller::Job {
   ImageRef ref;
   PullOptions options;
   ProgressCallback report;
-  FetchedManifest top;  // what the name stands for: an index or a manifest
+  FetchedManifest top;  // the index or manifest that the reference resolves to
   bool from_index = false;
-  std::string manifest;  // of the one image
+  std::string manifest;  // of the selected image
   ManifestInfo manifest_info;
   std::string config;
   Image image;
-  std::vector<bool> ready, existed;     // layers in the content store; unpacked before
-  std::shared_ptr<CancelToken> cancel;  // of the layers: the client's, or that one of them failed
+  std::vector<bool> ready, existed;     // for each layer: downloaded; unpacked before this pull
+  std::shared_ptr<CancelToken> cancel;  // cancelled by the client or by a failed layer
   Event changed;
   Result<> result;
   std::string id;
@@ -57,13 +57,13 @@ static Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth&
     error = {Code::kNotFound,
              "pull access denied for " + ref.familiar_name() +
                  ", repository does not exist or may require 'docker login': " + error.message};
-  // A 401 would make the CLI ask for a password and try again; dockerd answers 500.
+  // A 401 would make the CLI prompt for a password and retry, so dockerd responds with 500.
   if (error.code == Code::kUnauthorized || error.code == Code::kForbidden) error.code = Code::kInternal;
   return error;
 }
 
-// What is known by its digest is not fetched again: what is up to date costs one question that Docker Hub
-// does not count.
+// A manifest that is known by its digest is not fetched again. An up-to-date image then costs one HEAD
+// request, which does not count against Docker Hub's rate limit.
 Task<Result<FetchedManifest>> ImagePuller::fetch_manifest(RegistrySession& session, std::string reference) {
   CO_TRY(const std::string digest, co_await client_.resolve_digest(session, reference));
   if (std::string known = digest.empty() ? "" : images_.find_manifest(digest); !known.empty()) {
@@ -107,7 +107,7 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
       job.manifest = std::move(fetched.text);
     }
   }
-  // What was pushed from here may lie here packed otherwise.
+  // An image that was pushed from here may be stored with a different compression.
   if (const Image* local = images_.find_by_manifest_digest(digest)) job.manifest = local->manifest;
   CO_TRY(job.manifest_info, parse_manifest(job.manifest));
   const std::string& type = job.manifest_info.config_media_type;
@@ -208,7 +208,8 @@ Task<void> ImagePuller::unpack_layers(Job& job) {
   }
 }
 
-// One transfer serves all who want a blob at the same time; the others look again when it has ended.
+// Concurrent pulls share one download of a blob. When it ends, the waiters check the store and retry if it
+// failed.
 Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t layer_index) {
   const std::string digest = job.image.layer_digests[layer_index];
   Result<> result;
@@ -226,7 +227,7 @@ Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t l
   }
   if (!result && job.result) {
     job.result = result;
-    job.cancel->cancel();  // the other layers are for nothing
+    job.cancel->cancel();  // stops the other layers
   }
   if (result && layers_.has_blob(digest)) {
     job.ready[layer_index] = true;
@@ -253,8 +254,8 @@ static int64_t file_size_or_zero(const std::string& file) {
   return error ? 0 : static_cast<int64_t>(size);
 }
 
-// A connection that breaks is taken up where it broke; it is given up after so many attempts that brought
-// nothing.
+// Resumes a broken download where it stopped. Only consecutive attempts without progress count against the
+// limit.
 Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& job, size_t layer_index,
                                                  std::string file) {
   const std::string digest = job.image.layer_digests[layer_index], id = job.layer_id(layer_index);
@@ -271,7 +272,7 @@ Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& 
       if (response->digest == digest) co_return layers_.adopt_blob(file, digest);
       if (size_before == 0)
         co_return fail(Code::kInvalid, "filesystem layer verification failed for digest " + digest);
-      ::unlink(file.c_str());  // what was taken up may have been of another file
+      ::unlink(file.c_str());  // the resumed data may belong to another file
     } else if (response && response->status == 416) {
       ::unlink(file.c_str());
     } else if (response && response->status < 500 && response->status != 429) {
@@ -331,8 +332,8 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
   co_return Result<>{};
 }
 
-// Where an image of this name is here already, a registry must say soon what the name stands for now: a
-// connection to one that is off would hold the task up for much longer.
+// If the tag exists locally, the registry gets only a few seconds to resolve it. Otherwise an unreachable
+// registry would delay the task until the connection times out.
 Task<Result<std::string>> ImagePuller::pull_with_timeout(ImageRef ref, PullOptions options) {
   static constexpr Duration kManifestTimeout = 5s;
   if (!ref.digest.empty() || !images_.find(ref.familiar()))
@@ -366,7 +367,7 @@ Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std:
   options.for_tasks = true;
   CO_TRY(options.auth, parse_registry_auth(auth));
   CO_TRY(const std::string id, co_await pull_with_timeout(ref, std::move(options)));
-  if (!ref.tag.empty() && !ref.digest.empty()) {  // pinned: found again under the name that people read
+  if (!ref.tag.empty() && !ref.digest.empty()) {  // a pinned image also gets its tag
     ref.digest.clear();
     const auto tagged = images_.find(ref.familiar());
     if (!tagged || (*tagged)->id != id)

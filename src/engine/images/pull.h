@@ -1,6 +1,6 @@
-// docker pull: images from registries. Layers come up to three at a time over all pulls, are verified, and
-// are unpacked in order while others still come. An image appears only when it is whole; what a pull that
-// failed has fetched goes, unless something else uses it.
+// Pulls images from registries. Layers are downloaded concurrently up to a daemon-wide limit, verified, and
+// unpacked in order while others are still downloading. An image appears only when it is complete, and a
+// failed pull removes the data that nothing else uses.
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/registry/client.h"
@@ -8,7 +8,8 @@
 
 namespace panal {
 
-/// At most `limit` at once, which may change; those who come later wait in order of coming.
+// Limits the number of concurrent transfers. The limit may change at run time, and waiters are served in
+// arrival order.
 class TransferSlots {
  public:
   explicit TransferSlots(std::function<int()> limit) : limit_(std::move(limit)) {}
@@ -33,11 +34,11 @@ struct PullOptions {
   bool platform_requested = false;
   RegistryAuth auth;
   std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
-  bool for_builds = false;  // it gets no name, is not listed, and goes with the build cache
+  bool for_builds = false;  // stores it untagged, as part of the build cache
   bool for_tasks = false;   // see Image::for_tasks
 };
 
-/// What a registry has under a name: /distribution.
+// The response of GET /distribution: a manifest's descriptor and its platforms.
 struct DistributionInfo {
   std::string digest, media_type;
   size_t size_bytes = 0;
@@ -51,14 +52,14 @@ class ImagePuller {
           return client.options().max_concurrent_downloads;
         }) {}
 
-  /// The image's id.
+  // Returns the image ID.
   Task<Result<std::string>> pull(ImageRef ref, PullOptions options, ProgressCallback report);
-  /// pull -a: every tag of the repository.
+  // Pulls every tag of the repository.
   Task<Result<>> pull_all(ImageRef ref, PullOptions options, ProgressCallback report);
-  /// For a task of the cluster: nobody watches. `auth`: an X-Registry-Auth header.
+  // Pulls for a swarm task, without progress. `auth` is an X-Registry-Auth header.
   Task<Result<std::string>> pull_for_task(std::string reference, std::string auth,
                                           std::shared_ptr<CancelToken> cancel);
-  /// Every image below a name, by its configuration alone: no layer comes.
+  // Returns the metadata of every image that a reference lists, without downloading layers.
   Task<Result<std::vector<Image>>> fetch_configs(ImageRef ref, RegistryAuth auth,
                                                  std::shared_ptr<CancelToken> cancel);
   Task<Result<DistributionInfo>> describe(ImageRef ref, RegistryAuth auth,
@@ -85,7 +86,8 @@ class ImagePuller {
   LayerStore& layers_;
   Events& events_;
   TransferSlots slots_;
-  std::map<std::string, std::shared_ptr<Event>> fetching_;  // digests under way, whoever wants them
+  // downloads in progress across all pulls, by digest
+  std::map<std::string, std::shared_ptr<Event>> fetching_;
 };
 
 }  // namespace panal

@@ -13,8 +13,8 @@ struct ImagePusher::Job {
   PushContent content;
   std::shared_ptr<CancelToken> cancel;
   ProgressCallback report;
-  std::vector<BlobUpload> uploads;  // of the layers
-  std::vector<LayerBlob> sent;      // as the registry has them
+  std::vector<BlobUpload> uploads;  // one for each layer
+  std::vector<LayerBlob> sent;      // as the registry stores them
   Result<> result;
   std::string manifest;
 
@@ -28,7 +28,7 @@ struct ImagePusher::Job {
   }
 };
 
-// Repositories of the same registry that have a blob, as far as this node knows.
+// Maps blob digests to other repositories of the same registry that are known to have them.
 std::map<std::string, std::string> ImagePusher::mount_sources(const ImageRef& ref) const {
   std::map<std::string, std::string> out;
   for (const auto& [id, image] : images_.all())
@@ -64,8 +64,8 @@ Result<> ImagePusher::prepare(Job& job) const {
   return {};
 }
 
-// The first answer decides about the endpoint and brings the token: the layers do not ask for one each. It is
-// for the repositories to mount from, too, unless who gives tokens has something against that.
+// The first request selects the endpoint and obtains one token for all layers. That token also covers the
+// repositories to mount from. If the token service rejects those scopes, the probe is repeated without them.
 Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
   const std::vector<std::string> own_scopes = session.scopes;
   for (const auto& upload : job.uploads)
@@ -108,7 +108,7 @@ Task<void> ImagePusher::send_layer(RegistrySession& session, Job& job, size_t la
       job.sent[layer_index] = *sent;
     } else if (job.result) {
       job.result = std::unexpected(sent.error());
-      session.cancel->cancel();  // the other layers are for nothing
+      session.cancel->cancel();  // stops the other layers
     }
   }
   slots_.release(loop_);
@@ -162,7 +162,7 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   co_return std::move(job.manifest);
 }
 
-// A manifest that came from a registry goes back as it came: people know the image by its digest.
+// A manifest from a registry is pushed unchanged, because users refer to the image by its digest.
 static bool has_registry_manifest(const Image& image) {
   return !image.index.empty() || std::ranges::any_of(image.repo_digests, [&](const std::string& repo_digest) {
     return repo_digest.ends_with("@" + image.manifest_digest);

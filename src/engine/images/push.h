@@ -1,6 +1,6 @@
-// docker push: an image's layers, configuration and manifest to a registry. Layers travel packed: as they lie
-// in the content store, or with gzip where they lie there plain. What they became is remembered, so that the
-// next push sends nothing and the manifest stays the same.
+// Pushes the layers, config and manifest of an image to a registry. Compressed layers are sent as stored, and
+// uncompressed ones are compressed with gzip during the upload. The resulting digests are recorded, so that
+// the next push uploads nothing and produces the same manifest.
 #pragma once
 #include "engine/images/pull.h"
 #include "engine/images/registry/uploader.h"
@@ -8,18 +8,20 @@
 
 namespace panal {
 
-/// What a registry gets under one name: layers, and then what names them.
+// The content that is pushed under one reference: the layers first, and then the documents that refer to
+// them.
 struct PushContent {
   struct Layer {
-    std::string blob, diff_id;  // digests: in the content store; of the plain tar
+    std::string blob, diff_id;  // the digests of the stored blob and of its plain tar
   };
   std::vector<Layer> layers;
-  bool as_stored = false;  // also plain layers go as they are: the manifest is somebody else's
+  bool as_stored = false;  // disables compression, to preserve a pulled manifest
   struct Documents {
-    std::vector<std::string> blobs;  // configurations and the like
+    std::vector<std::string> blobs;  // such as the image config
     std::string manifest;
   };
-  /// Asked for when the layers are there. `sent`: each as the registry has it, in the order of `layers`.
+  // Called after the layers are uploaded. `sent` describes them as the registry stores them, in the order of
+  // `layers`.
   std::function<Result<Documents>(const std::vector<LayerBlob>& sent)> documents;
 };
 
@@ -30,25 +32,25 @@ class ImagePusher {
           return client.options().max_concurrent_uploads;
         }) {}
 
-  /// `ref` with a tag: that one; without: every tag of the repository.
+  // Pushes the tag of `ref`, or every tag of the repository if `ref` has none.
   Task<Result<>> push(ImageRef ref, RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
                       ProgressCallback report);
-  /// An image by its id under any name; it needs none here. Without a tag only its digest finds it there. The
-  /// manifest as the registry has it.
+  // Pushes an image by ID to `ref`, which need not exist locally. Without a tag, it is pushed by digest.
+  // Returns the manifest as the registry stores it.
   Task<Result<std::string>> push_image(std::string id, ImageRef ref, RegistryAuth auth,
                                        std::shared_ptr<CancelToken> cancel, ProgressCallback report);
   struct PlatformImage {
     std::string id;
     ImagePlatform platform;
   };
-  /// Several images by their digests, and under `ref` the index that names them. The index.
+  // Pushes several images by digest, and their index as `ref`. Returns the index.
   Task<Result<std::string>> push_index(std::vector<PlatformImage> images, ImageRef ref, RegistryAuth auth,
                                        std::shared_ptr<CancelToken> cancel, ProgressCallback report,
                                        std::map<std::string, std::string> annotations = {});
 
  private:
   struct Job;
-  /// The manifest.
+  // Returns the pushed manifest.
   Task<Result<std::string>> push_content(ImageRef ref, PushContent content, RegistryAuth auth,
                                          std::shared_ptr<CancelToken> cancel, ProgressCallback report);
   Result<> prepare(Job& job) const;

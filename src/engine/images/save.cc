@@ -1,4 +1,4 @@
-// docker save: an archive that Docker and every OCI tool reads.
+// Implements `docker save`. The archive is valid both in Docker's format and as an OCI layout.
 #include <algorithm>
 
 #include "base/fd.h"
@@ -12,7 +12,7 @@ namespace panal {
 
 namespace {
 
-/// The documents of an archive, and the blobs that they name.
+// Collects the documents of an archive and the blobs that they refer to.
 class ImageArchive {
  public:
   ImageArchive(LayerStore& layers, std::string dir) : layers_(layers), dir_(std::move(dir)) {}
@@ -52,7 +52,8 @@ class ImageArchive {
   }
 
   Result<std::vector<ArchiveFile>> files() {
-    if (!has_index_) TRYV(add_document("manifest.json", dump(docker_manifests_)));  // it knows no platforms
+    // this format cannot represent several platforms
+    if (!has_index_) TRYV(add_document("manifest.json", dump(docker_manifests_)));
     TRYV(add_document("index.json", dump(JsonObject{{"schemaVersion", 2},
                                                     {"mediaType", kOciIndexMediaType},
                                                     {"manifests", oci_manifests_}})));
@@ -62,7 +63,7 @@ class ImageArchive {
   const std::set<std::string>& blobs() const { return blobs_; }
 
  private:
-  // One with annotations is written here: it is another than the one in the content store.
+  // A manifest with annotations differs from the one in the content store, so it is written as a document.
   Result<IndexEntry> add_manifest(const Image& image) {
     TRY(const std::string text, manifest_with_annotations(image.manifest, image.annotations));
     const std::string digest = text == image.manifest ? image.manifest_digest : layers_.sha256(text);
@@ -85,7 +86,7 @@ class ImageArchive {
   }
 
   LayerStore& layers_;
-  std::string dir_;  // for documents
+  std::string dir_;  // holds the generated documents
   JsonArray docker_manifests_, oci_manifests_;
   std::vector<ArchiveFile> files_;
   std::set<std::string> blobs_;

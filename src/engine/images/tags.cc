@@ -1,4 +1,4 @@
-// Names of images.
+// Tags, annotations and repository digests of images.
 #include <algorithm>
 
 #include "engine/images/images.h"

@@ -1,4 +1,4 @@
-// The verbs `digest` and `copy`.
+// The panal-unpack commands `digest` and `copy`.
 #include <fcntl.h>
 
 #include <cerrno>

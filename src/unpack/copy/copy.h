@@ -1,4 +1,5 @@
-// COPY, ADD and WORKDIR of a Dockerfile, on trees that are open.
+// Implements COPY, ADD and WORKDIR on open directory trees. It computes the cache digest of the sources and
+// writes the resulting layer, without modifying any tree.
 #pragma once
 #include <vector>
 
@@ -7,11 +8,11 @@
 
 namespace panal {
 
-/// Over names, kinds, modes, attributes, links and contents of what is taken; not over times, owners (but a
-/// stage's) and the destination.
+// The digest covers the names, types, modes, attributes, links and contents of the sources. It excludes times
+// and the destination, and covers owners only for sources from a stage.
 Result<CopyDigestLine> digest_copy(const CopyJob& job, const std::vector<Fd>& trees);
-/// The layer that the copy adds to the root file system `base`, as a tar; nothing at all when it changes
-/// nothing.
+// Writes the layer that the copy adds to the root file system `base`, as a tar. Writes no bytes if the copy
+// changes nothing.
 Result<> write_copy(const CopyJob& job, const std::vector<Fd>& trees, int base, int output_fd);
 
 }  // namespace panal

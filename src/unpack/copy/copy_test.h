@@ -1,4 +1,4 @@
-// What the tests of a copy share: two trees, what a copy makes of them, and archives.
+// Fixtures for the copy tests.
 #pragma once
 #include <archive.h>
 #include <archive_entry.h>
@@ -23,11 +23,12 @@ struct LayerEntry {
 };
 using LayerEntries = std::map<std::string, LayerEntry>;
 
-// Two trees, /base and a context, and what a copy makes of them.
+// Creates a context ("src") and a root file system ("base") in a temporary directory, and runs copies between
+// them.
 struct CopyFixture {
   std::string dir;
   CopyJob job;
-  std::string stream;  // the last layer, as bytes
+  std::string stream;  // the bytes of the last layer
   std::vector<std::string> order;
 
   CopyFixture() {
@@ -139,7 +140,7 @@ struct TarMember {
   std::string path, content, link, hard_link;
   mode_t mode = S_IFREG | 0640;
 };
-// A tar in the context, packed by `filter` (libarchive's archive_write_add_filter_...).
+// Writes a tar file, compressed with one of libarchive's archive_write_add_filter_* functions.
 inline void write_tar(const std::string& file, const std::vector<TarMember>& members,
                       int (*filter)(archive*) = archive_write_add_filter_none) {
   archive* writer = archive_write_new();

@@ -1,4 +1,4 @@
-// What a copy takes, as a digest.
+// Computes the content digest of a copy's sources, which is part of the step's cache key.
 #include "unpack/digest.h"
 
 #include <fcntl.h>
@@ -15,7 +15,8 @@ namespace {
 
 using From = CopyItem::Origin;
 
-/// One digest over all of it: each thing says how long it is, so that no two trees read the same.
+// Hashes a sequence of entries. Each field is prefixed with its length, so different trees never produce the
+// same input.
 class TreeDigest {
  public:
   TreeDigest(const CopyJob& job, const std::vector<Fd>& trees) : job_(job), trees_(trees) {}

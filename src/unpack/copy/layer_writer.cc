@@ -1,5 +1,5 @@
-// What a copy takes, as the layer that it adds: first all that is in no archive, sorted, then the archives'
-// entries in their order.
+// Writes the layer of a copy. Entries from trees and here-documents come first in sorted order, followed by
+// the entries of each archive in their own order.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -46,15 +46,15 @@ class CopyLayerWriter {
   const CopyPlan& plan_;
   TarWriter tar_;
   EntryHandle entry_ = new_entry();
-  std::map<std::tuple<size_t, dev_t, ino_t>, std::string>
-      first_links_;  // first name of files that have several
+  // the first path of each hard-linked file
+  std::map<std::tuple<size_t, dev_t, ino_t>, std::string> first_links_;
 };
 
 void CopyLayerWriter::set_mode(struct stat& info) const {
   if (chmod_ && !S_ISLNK(info.st_mode)) info.st_mode = chmod_->apply(info.st_mode);
 }
 
-/// Of what is in no tree.
+// Returns the metadata for an entry that exists in no source tree.
 struct stat CopyLayerWriter::synthetic_stat(mode_t mode, int64_t size) const {
   struct stat info{};
   info.st_mode = mode;
@@ -67,7 +67,7 @@ struct stat CopyLayerWriter::synthetic_stat(mode_t mode, int64_t size) const {
 
 Result<> CopyLayerWriter::write_created_dir(const std::string& path, const CopyItem& item) {
   struct stat info = synthetic_stat(S_IFDIR | 0755);
-  // BuildKit gives an octal mode to every folder that it makes, and changes (u+x) to none.
+  // BuildKit applies an octal mode to every directory that it creates, and a symbolic mode to none.
   const bool octal = !job_.chmod.empty() && job_.chmod[0] >= '0' && job_.chmod[0] <= '9';
   if (job_.buildkit_semantics ? octal : item.has_mode) set_mode(info);
   set_entry(entry_.get(), path, info);
@@ -84,7 +84,7 @@ Result<> CopyLayerWriter::write_heredoc(const std::string& path, const CopyItem&
   return tar_.write_data(*content);
 }
 
-/// What has gone meanwhile, or has become something else, is left out.
+// Skips an entry that has disappeared or changed its type since planning.
 Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& item) {
   const bool from_base = item.origin == From::kBase || item.origin == From::kBaseHardLink;
   const int root = from_base ? base_ : trees_[item.source].get();

@@ -9,7 +9,7 @@ namespace panal {
 
 using namespace copy_test;
 
-TEST_CASE("copy: a file goes to a name or into a folder, and belongs to root") {
+TEST_CASE("copy: a file is copied to a name or into a directory, owned by root") {
   CopyFixture fixture;
   fixture.make_file("src/a.txt", "hello", 0640, 1000);
   auto layer = fixture.set_sources({"a.txt"}, "/new/name").layer();
@@ -32,7 +32,7 @@ TEST_CASE("copy: a file goes to a name or into a folder, and belongs to root") {
   CHECK(layer["there"].mtime == 1'300'000'000);
 }
 
-TEST_CASE("copy: a folder's content is copied, not the folder") {
+TEST_CASE("copy: a directory's content is copied, not the directory itself") {
   CopyFixture fixture;
   fixture.make_file("src/app/x/deep", "1");
   fixture.make_file("src/app/y", "2");
@@ -53,14 +53,14 @@ TEST_CASE("copy: a folder's content is copied, not the folder") {
   fixture.make_dir("base/srv/app/x", 0111, 3);
   layer = fixture.set_sources({"app"}, "/srv/app").layer();
   CHECK(layer["srv/app/x"].mode ==
-        (S_IFDIR | 0700));  // a folder that is copied over one that exists brings its mode, as in Docker
+        (S_IFDIR | 0700));  // as in Docker, the source's mode replaces the existing one
   fixture.make_dir("src/none");
   fixture.make_dir("base/some");
   CHECK(fixture.set_sources({"none"}, "/some").layer().empty());
   CHECK(fixture.stream.empty());
 }
 
-TEST_CASE("copy, one by one as BuildKit: a folder that is there needs no slash") {
+TEST_CASE("copy with BuildKit semantics: an existing directory needs no trailing slash") {
   CopyFixture fixture;
   fixture.job.buildkit_semantics = true;
   fixture.make_file("src/a", "1");
@@ -82,7 +82,7 @@ TEST_CASE("copy, one by one as BuildKit: a folder that is there needs no slash")
   CHECK(layer["new"].mode == (S_IFDIR | 0755));
 }
 
-TEST_CASE("copy: several sources need a folder, and the last one wins") {
+TEST_CASE("copy: several sources require a directory, and the last one wins") {
   CopyFixture fixture;
   fixture.make_file("src/a", "1");
   fixture.make_file("src/b", "2");
@@ -102,7 +102,7 @@ TEST_CASE("copy: several sources need a folder, and the last one wins") {
   CHECK(fixture.set_sources({"other", "b"}, "/x/").error() == "cannot replace to directory /x/b with file");
 }
 
-TEST_CASE("copy: what stands in the way") {
+TEST_CASE("copy: conflicts between files and directories are errors") {
   CopyFixture fixture;
   fixture.make_file("src/a", "1");
   fixture.make_file("src/dir/sub/f");
@@ -120,7 +120,7 @@ TEST_CASE("copy: what stands in the way") {
         "/.wh.x: a layer cannot contain a file whose name begins with .wh.");
 }
 
-TEST_CASE("copy: symlinks of the root below") {
+TEST_CASE("copy: symlinks in the destination are resolved in the base") {
   CopyFixture fixture;
   fixture.make_file("src/a", "1");
   fixture.make_file("src/dir/sub/x");
@@ -205,7 +205,7 @@ TEST_CASE("copy: here-documents") {
   CHECK(fixture.set_sources({}, "/x/").error() == "invalid here-document name: ../a");
 }
 
-TEST_CASE("copy: WORKDIR makes a folder") {
+TEST_CASE("copy: WORKDIR creates a directory") {
   CopyFixture fixture;
   fixture.make_dir("base/usr");
   fixture.make_file("base/file");
@@ -237,7 +237,7 @@ TEST_CASE("copy: the same content gives the same bytes") {
   CHECK(fixture.stream.size() > 1024);
 }
 
-TEST_CASE("copy: locked in, nothing but the trees is seen") {
+TEST_CASE("copy: in the sandbox, a source cannot reach outside its tree") {
   if (::geteuid() != 0) return;
   CopyFixture fixture;
   fixture.make_file("src/f", "1");

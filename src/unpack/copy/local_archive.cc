@@ -16,7 +16,8 @@ bool is_tar_archive(int fd) {
                        ? archive_read_next_header(reader.get(), &entry)
                        : ARCHIVE_FATAL;
   ::lseek(fd, 0, SEEK_SET);
-  if (archive_filter_count(reader.get()) > 2) return false;  // packed twice: Docker opens one layer
+  // Docker removes only one level of compression
+  if (archive_filter_count(reader.get()) > 2) return false;
   return code == ARCHIVE_OK || code == ARCHIVE_WARN;
 }
 
@@ -37,7 +38,7 @@ Result<> LocalArchiveReader::open(int fd, const std::string& name) {
   return {};
 }
 
-// The layer holds what is sparse in full, so an entry is as large as it says.
+// The layer stores sparse files in full, so the limits apply to the declared size.
 Result<archive_entry*> LocalArchiveReader::next() {
   archive_entry* entry = nullptr;
   const int code = headers_.next(reader_.get(), &entry);

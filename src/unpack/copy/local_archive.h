@@ -1,4 +1,5 @@
-// A local archive that ADD unpacks: a tar, plain or packed with gzip, bzip2, xz or zstd.
+// Reads a local archive that ADD extracts: a tar that is uncompressed or compressed with gzip, bzip2, xz or
+// zstd. It enforces the size limits of panal-unpack.
 #pragma once
 #include <archive_entry.h>
 
@@ -9,17 +10,17 @@
 
 namespace panal {
 
-/// By content, as Docker does: it opens as a tar and has a first entry. The place in the file is the
-/// beginning, before and after.
+// Detects an archive by content, as Docker does: the file must have a valid first tar entry. The file offset
+// is 0 before and after the call.
 bool is_tar_archive(int fd);
 
-/// Its entries, twice if need be: once for what is in it, once for the contents. The limits of unpack.h hold.
+// Iterates over the entries. A copy reads each archive twice, once for the plan and once for the content.
 class LocalArchiveReader {
  public:
   Result<> open(int fd, const std::string& name);
-  /// The next entry; null at the end. Valid until the next call.
+  // Returns the next entry, which is valid until the next call, or null at the end.
   Result<archive_entry*> next();
-  /// What the entry holds, its holes as zeros.
+  // Copies the data of the current entry, with holes written as zeros.
   Result<> copy_content(TarWriter& writer, int64_t size);
 
  private:
@@ -28,8 +29,7 @@ class LocalArchiveReader {
   ArchiveHandle reader_{nullptr, archive_read_free};
   TarHeaders headers_;
   std::string name_, chunk_ = std::string(1 << 18, '\0');
-  int64_t compressed_bytes_ = 0, entry_count_ = 0,
-          declared_bytes_ = 0;  // bytes_: of all entries so far, as they say
+  int64_t compressed_bytes_ = 0, entry_count_ = 0, declared_bytes_ = 0;
 };
 
 }  // namespace panal

@@ -4,7 +4,7 @@ namespace panal {
 
 using namespace copy_test;
 
-TEST_CASE("copy: an archive is unpacked, in every packing") {
+TEST_CASE("copy: an archive is extracted with every compression format") {
   CopyFixture fixture;
   const std::vector<TarMember> members{{"./", "", "", "", S_IFDIR | 0700},
                                        {"dir/", "", "", "", S_IFDIR | 0711},
@@ -33,7 +33,7 @@ TEST_CASE("copy: an archive is unpacked, in every packing") {
   fixture.job.epoch = 4;
   CHECK(fixture.layer()["to/dir/f"].uid == 3);
   CHECK(fixture.layer()["to/dir/f"].mtime == 4);
-  CHECK(fixture.set_sources({"x.bin"}, "/to").paths() == Paths{"to"});  // COPY copies it
+  CHECK(fixture.set_sources({"x.bin"}, "/to").paths() == Paths{"to"});  // COPY does not extract
   fixture.make_file("src/plain.gz", "no archive");
   fixture.make_file("src/empty.tar");
   fixture.set_sources({"plain.gz", "empty.tar"}, "/to/");
@@ -46,7 +46,7 @@ TEST_CASE("copy: an archive is unpacked, in every packing") {
   CHECK(fixture.error() == "cut.tar: unexpected EOF");
 }
 
-TEST_CASE("copy: archives overwrite, and reach nothing outside") {
+TEST_CASE("copy: archives overwrite entries and cannot escape the destination") {
   CopyFixture fixture;
   fixture.make_dir("base/to/isdir");
   fixture.make_file("base/to/isfile");
@@ -89,7 +89,7 @@ TEST_CASE("copy: archives overwrite, and reach nothing outside") {
   CHECK(layer["etc/passwd"].content == "x");
 }
 
-TEST_CASE("copy: an archive's hard links to files that are there already") {
+TEST_CASE("copy: an archive may hard-link to existing files") {
   CopyFixture fixture;
   fixture.make_file("base/to/old", "as it was", 0640, 5);
   fixture.make_symlink("old", "base/to/link");

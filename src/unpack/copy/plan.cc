@@ -46,7 +46,7 @@ bool CopyPlan::changes_nothing() const {
   return std::ranges::all_of(items_, [](const auto& item) { return item.second.origin == Origin::kBase; });
 }
 
-/// Whether what the root has in a folder is there still; the folder has no links in its path.
+// Returns whether the base's content of a directory is still visible. The path must contain no symlinks.
 bool CopyPlan::is_base_visible_in(const std::string& dir) const {
   if (dir.empty()) return base_ >= 0;
   if (const auto it = items_.find(dir); it != items_.end()) return it->second.base_visible;
@@ -74,8 +74,8 @@ std::optional<std::string> CopyPlan::read_link(const std::string& path, bool& vi
   return is_base_visible_in(parent_dir(path)) ? read_link_target(base_, path) : std::nullopt;
 }
 
-/// Every folder above `path` is in the layer: one of the root as it is there, so that the layer changes
-/// nothing about it.
+// Adds every parent of `path` to the layer. A parent from the base keeps its metadata, so the layer does not
+// change it.
 Result<> CopyPlan::add_parent_dirs(const std::string& path) {
   const std::string dir = parent_dir(path);
   if (dir.empty()) return {};
@@ -119,7 +119,7 @@ Result<> CopyPlan::add_node(const ResolvedSource& source, const CopyNode& node, 
                 .base_visible = existing.base_visible};
   if (S_ISLNK(node.kind)) {
     auto target = read_link_target(trees_[source.index].get(), node.path);
-    if (!target) return {};  // it has gone meanwhile
+    if (!target) return {};  // removed concurrently
     item.link = std::move(*target);
   }
   return add_item(path, std::move(item));
@@ -155,7 +155,7 @@ Result<> CopyPlan::add_archive(const ResolvedSource& source) {
   }
 }
 
-/// Where an entry's name leads: links in it are followed, but for its last part.
+// Resolves the name of an archive entry. Symlinks are followed in all components except the last.
 Result<std::string> CopyPlan::entry_path(const std::string& name) const {
   const auto relative = confined_path(name);
   bool via_planned_link = false;
@@ -176,7 +176,8 @@ Result<> CopyPlan::add_hard_link(const std::string& path, const std::string& tar
     return fail(Code::kInvalid, "link " + target + " /" + path + ": no such file or directory");
   if (first == path) return {};
   auto it = items_.find(first);
-  if (it == items_.end()) {  // a file of the root comes into the layer, so that its names stay one file
+  // A hard link's target must be in the same layer, so the file is copied from the base.
+  if (it == items_.end()) {
     TRYV(add_parent_dirs(first));
     CopyItem file{.origin = Origin::kBaseHardLink, .path = first, .kind = existing.kind};
     if (S_ISLNK(file.kind)) file.link = read_link_target(base_, first).value_or("");
@@ -191,7 +192,7 @@ Result<> CopyPlan::add_entry(archive_entry* entry, int64_t number) {
   const char* name = archive_entry_pathname(entry);
   if (!name) return fail(Code::kInvalid, "archive/tar: invalid tar header");
   TRY(const std::string path, entry_path(name));
-  if (path.empty()) return {};  // the root itself stays as it is
+  if (path.empty()) return {};  // the root directory is left unchanged
   TRYV(add_parent_dirs(path));
   if (const char* hard_link_target = archive_entry_hardlink(entry))
     return add_hard_link(path, hard_link_target);

@@ -1,8 +1,8 @@
-// What a copy makes of the root file system below it: every path that its layer holds, before a byte is read.
-// What comes later wins; a folder does not become a file, nor a file a folder, but by an archive.
+// Computes every path of a copy's layer before any content is read. A later source replaces an earlier one,
+// but only an archive may replace a directory with a file or the reverse.
 //
-// Symlinks of the root are followed in the destination and in the paths of archives' entries, as a process
-// with this root would follow them; links that an archive brings itself, only as far as they stay inside the
+// Symlinks of the base are followed in the destination and in the paths of archive entries, as a chrooted
+// process would follow them. Symlinks that the copy itself adds are followed only if they stay inside the
 // destination.
 #pragma once
 #include <map>
@@ -20,21 +20,21 @@ namespace panal {
 struct CopyItem {
   enum class Origin { kBase, kBaseHardLink, kCreated, kTree, kHeredoc, kArchive };
   Origin origin = Origin::kCreated;
-  size_t source = 0;  // which tree, text or archive
-  std::string path;   // kTree: in there; kBaseHardLink: of the root's file that has this name, too
-  int64_t entry = 0;  // kArchive: which one of its entries; several items of one are hard links
+  size_t source = 0;  // the index of the tree, here-document or archive
+  std::string path;   // in the tree (kTree) or in the base (kBaseHardLink)
+  int64_t entry = 0;  // for kArchive; items of the same entry are hard links
   mode_t kind = S_IFDIR;
-  std::string link;           // where a symlink leads
-  bool base_visible = false;  // a folder: what the root has in it is still there
-  bool has_mode = false;      // a folder that is made: `mode` is meant for it
+  std::string link;           // the target of a symlink
+  bool base_visible = false;  // the base's content of this directory is still visible
+  bool has_mode = false;      // --chmod applies to this created directory
 };
 
 class CopyPlan {
  public:
-  /// `base` < 0: an empty root file system. The trees and archives must stay open.
+  // A negative `base` stands for an empty root file system. `trees` must outlive the plan.
   static Result<CopyPlan> make(const CopyJob& job, const std::vector<Fd>& trees, int base);
   Result<> add(const ResolvedSource& source);
-  /// By path, without leading slash; a folder comes before what is in it.
+  // Returns the items by relative path. Each directory precedes its content.
   const std::map<std::string, CopyItem>& items() const { return items_; }
   struct Archive {
     Fd file;
@@ -45,7 +45,7 @@ class CopyPlan {
 
  private:
   struct Existing {
-    mode_t kind = 0;  // 0: nothing
+    mode_t kind = 0;  // 0 if the path does not exist
     bool base_visible = false;
   };
   CopyPlan(const std::vector<Fd>& trees, int base) : trees_(trees), base_(base) {}
@@ -63,8 +63,8 @@ class CopyPlan {
 
   const std::vector<Fd>& trees_;
   int base_;
-  std::string destination_;  // without links and slashes at its ends
-  bool is_dir_ = false;      // the destination is one, or is said to be
+  std::string destination_;  // resolved, without leading or trailing slashes
+  bool is_dir_ = false;      // the destination is or must be a directory
   std::map<std::string, CopyItem> items_;
   std::vector<Archive> archives_;
 };

@@ -101,7 +101,8 @@ Result<mode_t> file_type_at(int root, const std::string& path) {
   return fail(sys_error(errno, "stat", path));
 }
 
-/// Nothing: it is not there, or left out; of a folder that is left out something may still be taken.
+// Resolves the symlinks in a path. Returns nullopt if it is missing or ignored. An ignored directory is still
+// returned, because an exception may include some of its content.
 Result<std::optional<SourceResolver::Found>> SourceResolver::follow(size_t tree, const std::string& path) {
   bool via_ignored_link = false;
   TRY(const std::string real, follow_links(path, [&](const std::string& at) {
@@ -114,8 +115,8 @@ Result<std::optional<SourceResolver::Found>> SourceResolver::follow(size_t tree,
   return Found{real, kind};
 }
 
-/// Paths below the folder `dir` that match the components of `pattern` from `at` on. `deep`: ** is any number
-/// of folders. Follows no links.
+// Collects the paths below `dir` that match the components of `pattern` from `at` on, without following
+// symlinks. With `deep`, ** matches any number of directories.
 Result<> SourceResolver::expand(size_t tree, const std::string& dir, const Components& pattern, size_t at,
                                 bool deep, std::set<std::string>& out) {
   const bool last = at + 1 == pattern.size(), is_double_star = deep && pattern[at] == "**";
@@ -142,7 +143,7 @@ Result<> SourceResolver::expand(size_t tree, const std::string& dir, const Compo
   return {};
 }
 
-/// What a pattern with wildcards names. Links are followed in what stands before the first one.
+// Returns the paths that match a wildcard pattern. Symlinks are followed only before the first wildcard.
 Result<std::vector<std::string>> SourceResolver::match_wildcards(size_t tree, const std::string& pattern) {
   const Components parts = split(pattern, '/');
   const auto first = std::ranges::find_if(parts, has_wildcard);
@@ -153,7 +154,7 @@ Result<std::vector<std::string>> SourceResolver::match_wildcards(size_t tree, co
   return std::vector<std::string>(out.begin(), out.end());
 }
 
-/// What a folder holds. One that is left out is there all the same when something in it is not.
+// Collects the content of a directory. An ignored subdirectory is kept if any entry in it is included.
 Result<> SourceResolver::walk(const WalkState& state, int dir, const CopyNode& parent,
                               const std::string& relative, int depth) {
   if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply to be copied");
@@ -191,7 +192,7 @@ Result<> SourceResolver::walk_from(size_t tree, const CopyNode& parent, const st
   return walk({ignore_[tree], nodes}, dir.get(), parent, relative, 0);
 }
 
-/// False: it is not there, or left out.
+// Returns false if the path is missing or ignored.
 Result<bool> SourceResolver::resolve_path(const CopyJobSource& source, const std::string& path) {
   const auto tree = static_cast<size_t>(source.tree);
   TRY(const auto found, follow(tree, path));
@@ -237,7 +238,7 @@ Result<> SourceResolver::resolve_source(const CopyJobSource& source) {
   return {};
 }
 
-/// The source's path from `root` on is kept: "a/./b/c" is b/c below a.
+// Implements --parents. The path after "/./" is preserved, so "a/./b/c" copies a/b/c to b/c.
 Result<> SourceResolver::resolve_with_parents(const CopyJobSource& source) {
   const auto tree = static_cast<size_t>(source.tree);
   const size_t pivot = source.pattern.find("/./");
@@ -258,7 +259,7 @@ Result<> SourceResolver::resolve_with_parents(const CopyJobSource& source) {
   else if (!has_wildcard(before) && !has_wildcard(after))
     return not_found(tree, join_relative(before, after));
   else if (job_.buildkit_semantics)
-    resolved_.push_back(std::move(resolved));  // its destination is made all the same
+    resolved_.push_back(std::move(resolved));  // the destination is still created
   return {};
 }
 

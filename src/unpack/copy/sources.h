@@ -1,6 +1,6 @@
-// Which files of its trees a COPY or ADD takes (Dockerfile reference, "COPY"). A symlink that is named as a
-// source, or matches a wildcard, stands for what it leads to; links below a folder, and below what --parents
-// keeps, are links.
+// Resolves the sources of COPY or ADD to lists of files, following "COPY" in the Dockerfile reference. A
+// symlink that is named as a source or matches a wildcard is followed. Symlinks inside a copied directory,
+// and those that --parents selects, are copied as links.
 #pragma once
 #include <sys/stat.h>
 
@@ -13,22 +13,22 @@
 namespace panal {
 
 struct CopyNode {
-  std::string path;         // in its tree, without links; no leading slash
-  std::string destination;  // where below the destination; "" is the destination itself
-  mode_t kind = 0;          // S_IFREG ...
-  bool implied = false;     // a folder that is only there for what lies in it: one that exists stays as it is
+  std::string path;         // relative to its tree, with symlinks resolved
+  std::string destination;  // relative to the destination; "" is the destination
+  mode_t kind = 0;          // the file type, such as S_IFREG
+  bool implied = false;     // only a parent of a match; an existing one is kept
 };
 
 struct ResolvedSource {
   enum class Kind { kFile, kDirectory, kParents, kArchive, kHeredoc };
   Kind kind = Kind::kFile;
-  size_t index = 0;  // which tree, or which text
+  size_t index = 0;  // of the tree or here-document
   std::vector<CopyNode> nodes;
 };
 
-/// What the sources and texts of `job` name in `trees`, in their order.
+// Resolves the sources and here-documents of `job`, in order.
 Result<std::vector<ResolvedSource>> resolve_sources(const CopyJob& job, const std::vector<Fd>& trees);
-/// A file, folder or link of a tree, itself; nothing in `path` is followed.
+// Opens a path below `root` without following any symlink.
 Fd open_no_follow(int root, const std::string& path, uint64_t flags);
 
 }  // namespace panal

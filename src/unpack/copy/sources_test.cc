@@ -4,7 +4,7 @@ namespace panal {
 
 using namespace copy_test;
 
-TEST_CASE("copy: names that are not there") {
+TEST_CASE("copy: missing and ignored sources") {
   CopyFixture fixture;
   fixture.make_file("src/a");
   fixture.make_file("src/left.out");
@@ -46,7 +46,7 @@ TEST_CASE("copy: wildcards") {
   CHECK(fixture.set_sources({"s*"}, "/d/").paths() ==
         Paths{"d", "d/one", "d/one/x.js", "d/top.js", "d/two", "d/two/x.js"});
   CHECK(fixture.set_sources({"**/top.js"}, "/d/").paths() ==
-        Paths{"d", "d/top.js"});  // ** is * but for --parents, as in Docker
+        Paths{"d", "d/top.js"});  // as in Docker, ** is * without --parents
   CHECK(fixture.set_sources({"**/x.js"}, "/d/").error() == "no source files were specified");
   fixture.make_file("src/back\\slash");
   CHECK(fixture.set_sources({"arr\\[0].txt"}, "/d/").paths() == Paths{"d", "d/arr[0].txt"});
@@ -113,7 +113,7 @@ TEST_CASE("copy: symlinks of the sources") {
         "file not found in build context or excluded by .dockerignore: stat flink: file does not exist");
 }
 
-TEST_CASE("copy: the digest is of what is taken, not of when and whose") {
+TEST_CASE("copy: the digest covers content, but not times or owners") {
   CopyFixture fixture;
   fixture.make_file("src/dir/a", "1");
   fixture.make_file("src/dir/b", "2");
@@ -148,7 +148,7 @@ TEST_CASE("copy: the digest is of what is taken, not of when and whose") {
   fixture.job.trees[0].is_stage = true;
   const std::string of_stage = digest_of({"dir"});
   fixture.make_file("src/dir/b", "1", 0644, 1000);
-  CHECK(digest_of({"dir"}) != of_stage);  // whose owners are kept
+  CHECK(digest_of({"dir"}) != of_stage);  // a stage's owners are preserved
   write_tar(fixture.path_of("src/t.tar"), {{"f", "1"}});
   const std::string plain = digest_of({"t.tar"});
   fixture.job.sources[0].unpack = true;

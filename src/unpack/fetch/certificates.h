@@ -1,4 +1,5 @@
-// The CAs and the client certificate of one HTTP exchange. They are read before the sandbox is entered.
+// Loads the CAs and the client certificate for one HTTP exchange. They must be read before the sandbox is
+// entered.
 #pragma once
 #include <string>
 

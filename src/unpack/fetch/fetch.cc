@@ -1,7 +1,6 @@
-// One HTTP exchange for the daemon, with libcurl. libcurl and its forty libraries are loaded here and not
-// linked, so that the other verbs start as fast as before. Files are opened before the process is locked in;
-// from then on it has its descriptors, the network and what name resolution reads. The daemon follows
-// redirects and selects the proxy.
+// Performs one HTTP exchange for the daemon with libcurl. The library is loaded at run time, because linking
+// its forty dependencies would slow the start of every other command. Files are opened before the sandbox is
+// entered. The daemon follows redirects and selects the proxy.
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -65,12 +64,12 @@ struct HttpExchange {
   Fd save, send;
   int64_t resumed_bytes = 0, size = 0, reported_bytes = -1, send_size = 0, header_bytes = 0;
   std::unique_ptr<Sha256Digest> digest = std::make_unique<Sha256Digest>();
-  std::unique_ptr<GzipReader> compressor;  // of send, when that is packed on its way
-  int64_t transferred_bytes = 0;           // bytes that have come and gone, when they were looked at last
+  std::unique_ptr<GzipReader> compressor;  // set if the upload is compressed
+  int64_t transferred_bytes = 0;           // in both directions, at the last check
   Clock::time_point last_activity = Clock::now();
   FetchLine response;
   std::string failure, failure_kind;
-  bool body_started = false;  // the body of the final answer
+  bool body_started = false;
   Clock::time_point last_report;
 
   bool record_failure(std::string kind, std::string reason) {
@@ -91,7 +90,7 @@ struct HttpExchange {
     last_report = now;
     reported_bytes = bytes;
     std::printf("{\"at\":%lld}\n", static_cast<long long>(bytes));
-    return std::fflush(stdout) == 0;  // nobody listens any more
+    return std::fflush(stdout) == 0;  // a failure means that the daemon has stopped reading
   }
   bool begin_body();
   bool on_body_data(std::string_view data);
@@ -99,7 +98,7 @@ struct HttpExchange {
   bool check_stall(int64_t received, int64_t sent);
 };
 
-// What save_file holds already counts only when the server goes on just behind it.
+// The existing content of save_file is kept only if the response continues exactly at its end.
 bool HttpExchange::begin_body() {
   body_started = true;
   if (!save || (status() != 200 && status() != 206)) return true;
@@ -122,8 +121,7 @@ bool HttpExchange::on_body_data(std::string_view data) {
   if (!body_started && !begin_body()) return false;
   const bool is_success = status() == 200 || status() == 206, to_file = save && is_success;
   if (!is_success) {
-    response.body +=
-        data.substr(0, kMaxErrorBodyBytes - response.body.size());  // an error's text is long enough
+    response.body += data.substr(0, kMaxErrorBodyBytes - response.body.size());  // error bodies are truncated
     return true;
   }
   if (size + static_cast<int64_t>(data.size()) > job.limit_bytes)
@@ -188,7 +186,8 @@ bool HttpExchange::all_sent(int64_t sent) const {
   return sent >= (send ? send_size : static_cast<int64_t>(job.body.size()));
 }
 
-// A server that has everything may have work to do before it answers; until then, and later, bytes must flow.
+// Returns false if the transfer has stalled. After the request is complete, the server gets the job's own
+// timeout to start its response.
 bool HttpExchange::check_stall(int64_t received, int64_t sent) {
   const auto now = Clock::now();
   if (const int64_t bytes = received + sent + header_bytes; bytes != transferred_bytes) {
@@ -202,7 +201,7 @@ bool HttpExchange::check_stall(int64_t received, int64_t sent) {
          record_failure("broken", kStalledMessage);
 }
 
-// libcurl calls it once a second, also when nothing moves.
+// libcurl calls this at least once a second, even when no data is transferred.
 int on_progress(void* user, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
   auto* exchange = static_cast<HttpExchange*>(user);
   if (!exchange->check_stall(received, sent)) return 1;
@@ -350,7 +349,7 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
   set(CURLOPT_USERAGENT, (std::string("panal/") + kVersion).c_str());
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-  set(CURLOPT_TCP_KEEPALIVE, 1L);  // ends a wait for a machine that is gone
+  set(CURLOPT_TCP_KEEPALIVE, 1L);  // detects a dead host during a long wait
   set(CURLOPT_WRITEFUNCTION, on_body);
   set(CURLOPT_WRITEDATA, &exchange);
   set(CURLOPT_HEADERFUNCTION, on_header);
@@ -425,7 +424,7 @@ Result<> fetch() {
   if (code != CURLE_OK)
     record_curl_error(exchange, code, detail, *peer);
   else if (!exchange.body_started)
-    (void)exchange.begin_body();  // for an empty body; a failure is recorded in x.failure
+    (void)exchange.begin_body();  // for an empty body; a failure is recorded in `failure`
   if (!exchange.failure.empty()) {
     exchange.response.error = exchange.failure;
     exchange.response.error_kind = exchange.failure_kind;

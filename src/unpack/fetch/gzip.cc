@@ -7,7 +7,7 @@
 
 namespace panal {
 
-static constexpr int kLevel = 4;  // zlib's usual 6 takes twice the time for 4 % less
+static constexpr int kLevel = 4;  // the default of 6 takes twice as long and saves 4%
 static constexpr int kGzipHeader = 16;
 
 Result<> GzipReader::open() {

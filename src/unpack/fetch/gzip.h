@@ -1,5 +1,5 @@
-// A layer as it travels to a registry: unpacked if need be, and packed with gzip while it is read. The same
-// file gives the same bytes each time, so that a registry that has them is sent nothing.
+// Reads a layer blob, decompresses it if necessary, and compresses it with gzip for upload. The output is
+// deterministic, so a registry that already has it needs no second upload.
 #pragma once
 #include <zlib.h>
 
@@ -15,20 +15,20 @@ namespace panal {
 
 class GzipReader {
  public:
-  /// `plain_digest`: of what the file holds unpacked. A file that has been damaged must not go out under a
-  /// new digest.
+  // The uncompressed content is verified against `plain_digest`, so that a corrupted file is not uploaded
+  // under a new digest.
   GzipReader(int fd, std::string plain_digest) : fd_(fd), plain_digest_(std::move(plain_digest)) {}
   GzipReader(const GzipReader&) = delete;
   ~GzipReader() { ::deflateEnd(&deflate_); }
-  /// To the beginning; also once more.
+  // Starts reading from the beginning. It may be called again to rewind.
   Result<> open();
-  /// Up to `room` packed bytes; none at the end.
+  // Reads up to `capacity` compressed bytes. Returns 0 at the end.
   Result<size_t> read(char* buffer, size_t capacity);
   bool at_end() const { return output_finished_; }
-  /// Of the file, so far.
+  // Returns the number of bytes consumed from the file so far.
   int64_t input_bytes() const;
   int64_t compressed_bytes() const { return compressed_bytes_; }
-  /// Of everything that was read, once, at the end.
+  // Returns the digest of the compressed output. Call it once, at the end.
   std::string digest() { return output_digest_->finish(); }
 
  private:

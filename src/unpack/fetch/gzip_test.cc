@@ -29,7 +29,7 @@ static Result<std::string> read_compressed(GzipReader& reader, size_t capacity) 
   }
 }
 
-TEST_CASE("a layer is packed the same way each time, whatever it was packed with before") {
+TEST_CASE("compression is deterministic, regardless of the stored compression") {
   std::string plain;
   for (int i = 0; i < 200'000; ++i) plain += std::to_string(i * 7919 % 1000) + " ";
   const Fd file = memory_file(plain);
@@ -51,7 +51,7 @@ TEST_CASE("a layer is packed the same way each time, whatever it was packed with
   CHECK(read_compressed(again, 1 << 16).value() == *once);
 }
 
-TEST_CASE("a damaged layer does not go out") {
+TEST_CASE("a corrupted layer is not uploaded") {
   const Fd file = memory_file("something else");
   GzipReader reader(file.get(), digest_of("a layer"));
   REQUIRE(reader.open());

@@ -4,8 +4,8 @@
 
 namespace panal {
 
-static constexpr size_t kMaxTextBytes = 8 << 20;  // of a manifest or configuration
-static constexpr size_t kChunkBytes = 1 << 20;    // gRPC's servers take messages of up to 4 MB
+static constexpr size_t kMaxTextBytes = 8 << 20;  // for a manifest or an image config
+static constexpr size_t kChunkBytes = 1 << 20;    // gRPC servers accept messages of up to 4 MB
 
 Result<std::unique_ptr<RpcStream>> ClientContentStore::open_stream(const char* method) const {
   return session_->open(std::string("/containerd.services.content.v1.Content/") + method,
@@ -26,7 +26,7 @@ Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_b
       co_return fail(Code::kInvalid, "the client did not accept blob " + digest);
     co_return written;
   };
-  const auto started = co_await send();  // what was cut off before is written anew
+  const auto started = co_await send();  // an interrupted write restarts at offset 0
   if (!started && started.error().code == Code::kConflict) co_return Result<>{};
   CO_TRYV(started);
   request.set_action(kit::BlobWrite::WRITE);

@@ -1,5 +1,5 @@
-// A folder of blobs at a BuildKit client, by their digests: what `--cache-to type=local` writes and
-// `--cache-from type=local` reads. The calls are those of containerd's content service.
+// Reads and writes blobs in a directory of a BuildKit client, through containerd's content service.
+// `--cache-to type=local`, `--cache-from type=local` and OCI layouts use it.
 #pragma once
 #include "build/buildkit/session/session.h"
 #include "io/stream.h"
@@ -8,12 +8,12 @@ namespace panal {
 
 class ClientContentStore {
  public:
-  /// `id`: by which the client knows the folder.
+  // `id` is the client's name for the store.
   ClientContentStore(std::shared_ptr<BuildKitSession> session, std::string id)
       : session_(std::move(session)), id_(std::move(id)) {}
-  /// Nothing is sent of what is there.
+  // Sends nothing if the store already has the blob.
   Task<Result<>> write_blob(std::string digest, int64_t size_bytes, Source data);
-  /// Its digest is the reader's matter.
+  // The caller must verify the digest.
   Source read_blob(std::string digest) const;
   Task<Result<std::string>> read_text(std::string digest) const;
 

@@ -1,5 +1,6 @@
-// Images in an OCI layout directory of a BuildKit client: a local cache, `--build-context
-// NAME=oci-layout://DIR` and `--output type=oci,tar=false`.
+// Reads and writes images in an OCI layout directory of a BuildKit client. It serves local caches,
+// `--build-context NAME=oci-layout://DIR` and `--output type=oci,tar=false`. Everything that it imports is
+// verified by digest.
 #pragma once
 #include "build/buildkit/session/content_store.h"
 #include "build/cache/cache_image.h"
@@ -12,9 +13,9 @@ class ClientOciLayout {
   ClientOciLayout(Loop& loop, Images& images, LayerStore& layers, ClientContentStore content)
       : loop_(loop), images_(images), layers_(layers), content_(std::move(content)) {}
 
-  /// The entries of an index; nullopt when the digest names the manifest of one image.
+  // Returns the entries of an index, or nullopt if the digest names the manifest of one image.
   Task<Result<std::optional<std::vector<IndexEntry>>>> read_index(std::string digest) const;
-  /// Reads the manifest and the configuration. The layers are transferred on request.
+  // Reads the manifest and the config. The layers are transferred on demand.
   Task<Result<CacheImage>> read_image(std::string digest) const;
   /// Adds the image to the build cache and returns its ID. `digest` names a manifest or an index.
   Task<Result<std::string>> import_image(std::string digest, ImagePlatform platform) const;
@@ -34,7 +35,7 @@ class ClientOciLayout {
   ClientContentStore content_;
 };
 
-/// An OCI descriptor as JSON.
+// Serializes an OCI descriptor.
 std::string descriptor_json(const IndexEntry& entry);
 
 }  // namespace panal

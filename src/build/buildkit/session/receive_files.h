@@ -1,4 +1,5 @@
-// Files come from a BuildKit client: it lists what it has, we ask for what we lack.
+// Requests a directory from a BuildKit client through its FileSync service. The transfer itself is in
+// filesync/receive.h.
 #pragma once
 #include <map>
 
@@ -8,16 +9,17 @@
 namespace panal {
 
 struct DirectoryRequest {
-  std::string name;                               // "context", "dockerfile", or another that the build named
-  std::optional<std::vector<std::string>> paths;  // with what they lead to; nullopt: all
+  std::string name;                               // "context", "dockerfile" or a named context
+  std::optional<std::vector<std::string>> paths;  // symlinks are followed; nullopt selects all
   std::vector<std::string> exclude;               // lines of .dockerignore
 };
 
-/// Small files, by name.
+// Receives small files into memory and returns them by path.
 Task<Result<std::map<std::string, std::string>>> receive_small_files(BuildKitSession& session,
                                                                      DirectoryRequest request,
                                                                      ReceiveProgress on_progress);
-/// Makes the folder `root` what the client's is, and returns its list. `known`: what `root` holds already.
+// Synchronizes `root` with the client's directory and returns its file list. `known_entries` is the current
+// content of `root`.
 Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, BuildKitSession& session,
                                                        DirectoryRequest request, std::string root,
                                                        std::vector<kit::Stat> known_entries,

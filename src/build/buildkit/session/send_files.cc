@@ -38,7 +38,7 @@ Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_index,
   co_return co_await wait_for_stream_end(*stream);
 }
 
-// Sorted folder by folder, which is the order that the client wants.
+// Lists depth first with sorted names, which is the order that the client requires.
 static Result<> list_recursively(const std::string& root, const std::string& dir,
                                  std::vector<kit::Stat>& out) {
   for (const auto& name : list_dir(root + "/" + dir)) {

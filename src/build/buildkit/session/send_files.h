@@ -1,4 +1,5 @@
-// Files go to a BuildKit client: --output type=local and type=tar.
+// Sends a build's result to a BuildKit client through its FileSend service, as an archive or as a directory
+// tree.
 #pragma once
 #include "build/buildkit/session/session.h"
 #include "filesync/send.h"
@@ -7,10 +8,10 @@
 
 namespace panal {
 
-/// `number`: of the client's --output.
+// `exporter_index` is the position of the --output in the request.
 Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_index,
                             std::function<Task<Result<>>(Sink)> write_archive, SendProgress on_progress);
-/// `roots`: by the folder that each gets; "": it is the result itself.
+// Each key of `roots` is the subdirectory for its root. The key "" makes that root the whole output.
 Task<Result<>> send_directories(Loop& loop, BuildKitSession& session, size_t exporter_index,
                                 std::map<std::string, std::string> roots, SendProgress on_progress);
 

@@ -2,7 +2,7 @@
 
 namespace panal {
 
-static constexpr Duration kSessionTimeout = 10s;  // as long as the client waits for our first word there
+static constexpr Duration kSessionTimeout = 10s;  // matches the client's own timeout
 
 Task<Result<std::string>> BuildKitSession::call(std::string method, std::string request) {
   CO_TRY(const auto stream, open(std::move(method), {}));
@@ -10,7 +10,7 @@ Task<Result<std::string>> BuildKitSession::call(std::string method, std::string 
   stream->finish();
   CO_TRY(auto response, co_await stream->read());
   if (!response) co_return fail(Code::kInternal, "the client sent an empty response");
-  CO_TRYV(co_await stream->read());  // its end says whether the answer counts
+  CO_TRYV(co_await stream->read());  // the final status may still report an error
   co_return std::move(*response);
 }
 

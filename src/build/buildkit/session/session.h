@@ -1,5 +1,5 @@
-// A BuildKit client's session: the connection on which the daemon asks it for files, secrets and passwords.
-// It lasts as long as the client's command.
+// A BuildKit session is the connection on which the daemon calls the client for files, secrets and
+// credentials. It lasts as long as the client's command. BuildKitSessions holds the open sessions by ID.
 #pragma once
 #include <map>
 #include <memory>
@@ -15,13 +15,13 @@ class BuildKitSession {
   BuildKitSession() = default;
   BuildKitSession(std::shared_ptr<GrpcClient> caller, std::string shared_key)
       : caller_(std::move(caller)), shared_key_(std::move(shared_key)) {}
-  /// One request, one reply.
+  // Makes a unary call.
   Task<Result<std::string>> call(std::string method, std::string request);
   Result<std::unique_ptr<RpcStream>> open(std::string method, RpcHeaders headers) {
     if (!caller_) return fail(Code::kNotFound, "no active session");
     return caller_->open(std::move(method), std::move(headers));
   }
-  /// The same for the same folder of the same client; "": it has none.
+  // Identifies the client's directory across builds. It is empty if the client sent no key.
   const std::string& shared_key() const { return shared_key_; }
   const std::shared_ptr<CancelToken>& closed() const { return closed_; }
 
@@ -31,7 +31,8 @@ class BuildKitSession {
   std::shared_ptr<CancelToken> closed_ = std::make_shared<CancelToken>();
 };
 
-/// The next piece of data that comes in messages M; empty at the end. `what` it is, for the error.
+// Returns the next data from a stream of messages of type M, or "" at the end. `description` names the data
+// in errors.
 template <class M>
 Task<Result<std::string>> read_data_chunk(RpcStream& stream, std::string description) {
   for (;;) {
@@ -47,9 +48,9 @@ Task<Result<std::string>> read_data_chunk(RpcStream& stream, std::string descrip
 class BuildKitSessions {
  public:
   BuildKitSessions(Loop& loop, Grpc& grpc) : loop_(loop), grpc_(grpc) {}
-  /// Returns when the client has ended it.
+  // Registers a session and returns when the client has closed it.
   Task<void> run(Stream& stream, std::string id, std::string shared_key);
-  /// It may come a little later than the build that names it.
+  // Waits briefly, because a session may connect after the build that refers to it.
   Task<Result<std::shared_ptr<BuildKitSession>>> find(std::string id);
 
  private:

@@ -1,4 +1,5 @@
-// A connection whose bytes travel as the messages of a gRPC call.
+// Adapts a gRPC stream to a byte stream. BuildKit clients use it to run a session inside a Control.Session
+// call.
 #pragma once
 #include <algorithm>
 

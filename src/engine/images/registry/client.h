@@ -1,5 +1,5 @@
-// Conversations with registries: finds the endpoint that answers, proves who asks, repeats what broke, turns
-// statuses into Docker's errors.
+// The client for the Registry API. It selects an endpoint, retries transient failures, verifies documents by
+// digest and converts statuses to Docker's errors. RegistryRequest handles redirects and authentication.
 #pragma once
 #include "image/index.h"
 #include "image/registry.h"
@@ -9,16 +9,16 @@
 
 namespace panal {
 
-/// One repository at one endpoint, for one operation. Several steps may use it at once.
+// The state of one operation on one repository at one endpoint. Concurrent requests may share it.
 struct RegistrySession {
   RegistryEndpoint endpoint;
-  std::string path;  // "library/alpine"
+  std::string path;  // such as "library/alpine"
   std::vector<std::string> scopes;
   RegistryAuth auth;
   std::shared_ptr<CancelToken> cancel;
-  std::string authorization;                          // header, once the registry has asked for one
-  bool responded = false;                             // it speaks HTTP here
-  std::function<void(const std::string&)> on_status;  // what a user who waits should know
+  std::string authorization;                          // the header, once the registry has required one
+  bool responded = false;                             // the endpoint has sent an HTTP response
+  std::function<void(const std::string&)> on_status;  // reports retry delays to the user
   /// Authorization headers of the hosts that the registry redirects to, by origin.
   std::map<std::string, std::string> redirect_authorizations;
   /// The origin that serves the registry's /v2/ after redirects. It is looked up on first use.
@@ -42,36 +42,37 @@ class RegistryClient {
   RegistryClient(Loop& loop, HttpClient& http, RegistryOptions options)
       : loop_(loop), http_(http), options_(std::move(options)) {}
   const RegistryOptions& options() const { return options_; }
-  /// On reload: operations that run keep what they began with.
+  // Applies a configuration reload. Running operations keep their endpoints.
   void set_options(RegistryOptions options) { options_ = std::move(options); }
 
-  /// Runs `work` on a session for each endpoint of the repository until one succeeds; mirrors and endpoints
-  /// without an answer are passed over.
+  // Runs `work` with a session for each endpoint until it succeeds. It moves on after any failure of a
+  // mirror, and after an endpoint that is unreachable.
   Task<Result<>> try_endpoints(ImageRef ref, bool push, RegistryAuth auth,
                                std::shared_ptr<CancelToken> cancel,
                                std::function<Task<Result<>>(RegistrySession&)> work);
-  /// One exchange with authentication; `attempts` when the connection breaks or the registry is overloaded.
+  // Sends an authenticated request. It makes up to `attempts` attempts if the connection breaks or the
+  // registry is overloaded.
   Task<Result<HttpResponse>> call(RegistrySession& session, HttpClientRequest call, int attempts = 4);
-  /// How long to wait before what failed is tried again: as the registry asks for, or `otherwise`. Fails when
-  /// it asks for more than anybody would wait.
+  // Returns the delay before a retry: the larger of Retry-After and `fallback`. Fails if Retry-After exceeds
+  // two minutes.
   Result<Duration> retry_delay(const Result<HttpResponse>& response, Duration fallback) const;
-  /// Fails when the client is gone meanwhile.
+  // Fails if the session is cancelled meanwhile.
   Task<Result<>> sleep_before_retry(const RegistrySession& session, Duration delay);
-  /// By tag or digest. Verified when by digest; `size` -1: unknown.
+  // Fetches a manifest by tag, or by digest with verification. `size` is -1 if it is unknown.
   Task<Result<FetchedManifest>> fetch_manifest(RegistrySession& session, std::string reference,
                                                int64_t size = -1);
-  /// The digest that a name stands for now, empty where the registry does not say it. Docker Hub does not
-  /// count this question.
+  // Returns the current digest of a reference, or "" if the registry does not report it. This HEAD request
+  // does not count against Docker Hub's rate limit.
   Task<Result<std::string>> resolve_digest(RegistrySession& session, std::string reference);
   Task<Result<std::string>> fetch_config(RegistrySession& session, std::string digest, int64_t size);
   Task<Result<RegistryLogin>> login(RegistryAuth auth, std::shared_ptr<CancelToken> cancel);
-  /// In the term's index: GET /v1/search.
+  // Sends GET /v1/search to the term's index.
   Task<Result<std::vector<SearchHit>>> search(SearchTerm term, int limit, RegistryAuth auth,
                                               std::shared_ptr<CancelToken> cancel);
-  /// Every tag of the repository, page by page, at most 10,000.
+  // Lists up to 10,000 tags of the repository, following pagination.
   Task<Result<std::vector<std::string>>> list_tags(RegistrySession& session);
 
-  /// Set by the composition root: "sha256:..." of bytes.
+  // Set by the daemon. Returns "sha256:<hex>".
   std::function<std::string(std::string_view)> sha256;
 
  private:
@@ -83,9 +84,9 @@ class RegistryClient {
   RegistryOptions options_;
 };
 
-/// "Retrying in 5 seconds"
+// Formats "Retrying in 5 seconds".
 std::string retrying_text(Duration delay);
-/// `Get "https://host/v2/..."`, as errors begin.
+// Formats the prefix of an error: `Get "https://host/v2/..."`.
 std::string describe_request(const std::string& method, const std::string& url);
 
 }  // namespace panal

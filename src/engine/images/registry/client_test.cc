@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("a token is fetched when it is asked for, kept, and fetched again when it is old") {
+TEST_CASE("a token is fetched on a challenge, reused, and renewed when it expires") {
   RegistryFixture f;
   int tokens = 0;
   std::string good = "Bearer t1";
@@ -28,7 +28,7 @@ TEST_CASE("a token is fetched when it is asked for, kept, and fetched again when
   CHECK(tokens == 3);
 }
 
-TEST_CASE("credentials are shown to the registry and its token server, and to nobody else") {
+TEST_CASE("credentials are sent only to the registry and its token service") {
   RegistryFixture f;
   f.session.auth = {.username = "me", .password = "secret"};
   const std::string basic = "Basic " + base64_encode("me:secret");
@@ -46,7 +46,7 @@ TEST_CASE("credentials are shown to the registry and its token server, and to no
   CHECK(rejected.error().message == "Get \"https://host.test/v2/a/b/x\": no basic auth credentials");
 }
 
-TEST_CASE("what the token does not allow is denied") {
+TEST_CASE("an insufficient token scope is reported as denied") {
   RegistryFixture f;
   f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
     if (c.url.starts_with("https://auth.test/"))
@@ -60,7 +60,7 @@ TEST_CASE("what the token does not allow is denied") {
         "denied: requested access to the resource is denied");
 }
 
-TEST_CASE("a busy registry is asked again, a few times; a broken connection too") {
+TEST_CASE("an overloaded registry and a broken connection are retried a limited number of times") {
   RegistryFixture f;
   int left = 2;
   f.http.respond = [&](const HttpClientRequest&) -> Result<HttpResponse> {
@@ -79,8 +79,7 @@ TEST_CASE("a busy registry is asked again, a few times; a broken connection too"
   CHECK(f.http.calls.size() == 4);
 }
 
-TEST_CASE(
-    "the next endpoint is asked when one cannot be reached, after a mirror always, after an answer never") {
+TEST_CASE("the next endpoint is tried after a mirror or an unreachable endpoint, but not after a response") {
   RegistryFixture f;
   std::vector<std::string> requests;
   Code error_code = Code::kUnavailable;
@@ -107,7 +106,7 @@ TEST_CASE(
   CHECK(requests.size() == 1);
 }
 
-TEST_CASE("a manifest by digest is what its digest says") {
+TEST_CASE("a manifest or config is verified against its digest") {
   RegistryFixture f;
   const std::string text = R"({"schemaVersion":2,"manifests":[]})";
   f.http.respond = [&](const HttpClientRequest&) -> Result<HttpResponse> {
@@ -125,7 +124,7 @@ TEST_CASE("a manifest by digest is what its digest says") {
   CHECK(f.run(f.client.fetch_config(f.session, "sha256:other", 100 << 20)).error().code == Code::kTooLarge);
 }
 
-TEST_CASE("a registry that wants to be left alone for a while is") {
+TEST_CASE("Retry-After is honored up to a limit") {
   RegistryFixture f;
   std::vector<std::string> statuses;
   f.session.on_status = [&](const std::string& text) { statuses.push_back(text); };
@@ -150,7 +149,7 @@ TEST_CASE("a registry that wants to be left alone for a while is") {
   CHECK(f.http.calls.size() == 1);
 }
 
-TEST_CASE("the digest of a name is asked for without its manifest") {
+TEST_CASE("a digest is resolved with a HEAD request") {
   RegistryFixture f;
   const std::string digest = "sha256:" + std::string(64, 'a');
   HttpResponse response{.status = 200, .headers = {{"docker-content-digest", digest}}};
@@ -165,7 +164,7 @@ TEST_CASE("the digest of a name is asked for without its manifest") {
   CHECK(f.run(f.client.resolve_digest(f.session, "1")).error().code == Code::kUnavailable);
 }
 
-TEST_CASE("tags come page by page, from one registry only") {
+TEST_CASE("tag pagination stays on the same registry") {
   RegistryFixture f;
   f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
     if (c.url.ends_with("/tags/list"))
@@ -203,7 +202,7 @@ TEST_CASE("login") {
           .code == Code::kUnauthorized);
 }
 
-TEST_CASE("search asks the term's index, as whom it is told") {
+TEST_CASE("search queries the term's index with the given credentials") {
   RegistryFixture f;
   f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
     if (c.url.starts_with("https://auth.test/"))

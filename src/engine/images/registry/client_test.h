@@ -1,4 +1,4 @@
-// A registry that answers as a test says, on a loop whose time jumps.
+// Test fixtures: a scripted registry, and an event loop that skips ahead to each timer.
 #pragma once
 #include <deque>
 
@@ -25,7 +25,7 @@ struct FastForwardLoop final : Loop {
   }
 };
 
-/// Answers as the test says, and remembers what it was asked.
+// Responds through a callback and records every request.
 struct ScriptedRegistry final : HttpClient {
   std::function<Result<HttpResponse>(const HttpClientRequest&)> respond;
   std::vector<HttpClientRequest> calls;

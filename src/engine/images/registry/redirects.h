@@ -8,8 +8,9 @@ namespace panal {
 /// Adjusts each request before it is sent, including the first.
 using PrepareRequest = std::function<void(HttpClientRequest& request)>;
 
-/// Like HttpClient::exchange, and sets HttpResponse::url. A redirected request keeps its method and body. Its
-/// Authorization header is not sent to another origin. An error after a redirect names the URL that failed.
+// Sends a request like HttpClient::exchange(), and sets the response's `url`. A redirected request keeps its
+// method and body. Its Authorization header is not sent to another origin. An error after a redirect names
+// the URL that failed.
 Task<Result<HttpResponse>> follow_redirects(HttpClient& http, HttpClientRequest call,
                                             PrepareRequest prepare = {});
 

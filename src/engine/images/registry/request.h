@@ -17,7 +17,7 @@ class RegistryRequest {
   /// that a connection broke.
   Task<Result<HttpResponse>> send(HttpClientRequest call);
 
-  /// For login: also asks the token service for a refresh token.
+  // For login: also requests a refresh token from the token service.
   void request_refresh_token() { offline_ = true; }
   const std::string& refresh_token() const { return refresh_token_; }
 
@@ -40,9 +40,10 @@ class RegistryRequest {
   std::string refresh_token_;
 };
 
-/// The value of an Authorization header for a username and password.
+// Returns the Authorization header for a username and password.
 std::string basic_authorization(const RegistryAuth& auth);
-/// The error for a failed response. It names the host that responded if the registry redirected the request.
+// Returns the error for a failed response. It names the host that responded if the registry redirected the
+// request.
 Error response_error(const HttpResponse& response, const std::string& method, const std::string& url);
 
 }  // namespace panal

@@ -4,9 +4,9 @@
 
 namespace panal {
 
-// A registry may copy gigabytes to its own storage before it answers. One that is gone is noticed earlier.
+// A registry may copy gigabytes to its storage before it responds. TCP keepalive detects a dead host sooner.
 static constexpr auto kCommitTimeout = 30min;
-static constexpr auto kMountTimeout = 2min;  // after that the blob is sent
+static constexpr auto kMountTimeout = 2min;  // then the blob is uploaded instead
 static constexpr int kMaxUploadAttempts = 5;
 
 static bool is_upload_accepted(const Result<HttpResponse>& response) {
@@ -23,8 +23,8 @@ Task<Result<bool>> BlobUploader::has_blob(std::string digest) {
   co_return response.status == 200;
 }
 
-// Whatever a registry has against it, the blob can still be sent. One that does not mount may begin an upload
-// instead, at `location`.
+// Any failure is ignored, because the blob can still be uploaded. A registry that declines the mount may
+// start an upload instead, whose URL is stored in `location`.
 Task<bool> BlobUploader::try_mount(const BlobUpload& upload, std::string& location) {
   const std::string uploads_url = session_.url("/blobs/uploads/");
   HttpClientRequest post{
@@ -46,7 +46,7 @@ Task<Result<std::string>> BlobUploader::start_upload() {
   co_return resolve_location(response.url, response.headers["location"]);
 }
 
-// The whole blob and its digest in one request.
+// Sends the whole blob and its digest in one request.
 Task<Result<HttpResponse>> BlobUploader::upload_monolithic(std::string location, const BlobUpload& upload,
                                                            std::function<void(int64_t)> progress) {
   HttpClientRequest request{.method = "PUT",
@@ -59,7 +59,7 @@ Task<Result<HttpResponse>> BlobUploader::upload_monolithic(std::string location,
   co_return co_await client_.call(session_, std::move(request), 1);
 }
 
-// Size and digest are known when everything has gone out: a second request names them.
+// The size and digest are known only after compression, so a second request commits them.
 Task<Result<HttpResponse>> BlobUploader::upload_compressed(std::string location, const BlobUpload& upload,
                                                            LayerBlob& sent,
                                                            std::function<void(int64_t)> progress) {

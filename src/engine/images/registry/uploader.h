@@ -1,5 +1,6 @@
-// Blobs into one repository of a registry. What it has is not sent; what it has in another repository is
-// mounted from there, where it lets us; the rest goes up, again from the beginning when a connection breaks.
+// Uploads blobs and manifests to one repository. A blob that the repository has is skipped, and one from
+// another repository is mounted if the registry allows it. An upload restarts from the beginning if the
+// connection breaks.
 #pragma once
 #include "engine/images/registry/client.h"
 #include "image/config.h"
@@ -7,23 +8,24 @@
 namespace panal {
 
 struct BlobUpload {
-  LayerBlob blob;    // as it travels; without a digest while nobody knows it: packed for the first time
-  std::string text;  // its content; or
-  std::string file;  // where that lies
+  LayerBlob blob;    // as uploaded; no digest before the first compression
+  std::string text;  // the content, unless `file` is set
+  std::string file;
   int64_t file_bytes = 0;
-  std::string gzip_of;     // digest of the file's unpacked content: it is packed with gzip on its way
-  std::string mount_from;  // a repository of the same registry that has it
+  std::string gzip_of;     // the diff ID; if set, the file is compressed with gzip
+  std::string mount_from;  // a repository of the same registry that has the blob
 };
 
 class BlobUploader {
  public:
-  /// "Pushing", with how much of the file has been taken; "Pushed", "Layer already exists" and the like.
+  // Receives statuses such as "Pushing", "Pushed" and "Layer already exists". `current` counts the bytes read
+  // from the file.
   using StatusCallback = std::function<void(const std::string& status, int64_t current, int64_t total)>;
 
   BlobUploader(RegistryClient& client, RegistrySession& session) : client_(client), session_(session) {}
-  /// As the registry has it from now on.
+  // Returns the blob as the registry stores it.
   Task<Result<LayerBlob>> send(BlobUpload upload, StatusCallback on_status = {});
-  /// `reference`: a tag, or the manifest's own digest.
+  // `reference` is a tag or the manifest's digest.
   Task<Result<>> send_manifest(std::string reference, std::string text);
 
  private:

@@ -36,7 +36,7 @@ HttpResponse upload_started(int status = 202) {
 
 }  // namespace
 
-TEST_CASE("a blob that the registry will not mount is uploaded, whatever it says") {
+TEST_CASE("a blob is uploaded after any failure to mount it") {
   UploadFixture f;
   Result<HttpResponse> mount_response = HttpResponse{};
   f.http.respond = [&](const HttpClientRequest& c) -> Result<HttpResponse> {
@@ -64,7 +64,7 @@ TEST_CASE("a blob that the registry will not mount is uploaded, whatever it says
   CHECK(f.statuses == std::vector<std::string>{"Mounted from other"});
 }
 
-TEST_CASE("what is packed on its way gets its digest at the end, and is known by it from then on") {
+TEST_CASE("a blob that is compressed during the upload is committed and later found by its new digest") {
   UploadFixture f;
   f.upload = {.file = "/blob", .file_bytes = 100, .gzip_of = kDigest};
   int failures_left = 1;
@@ -95,7 +95,7 @@ TEST_CASE("what is packed on its way gets its digest at the end, and is known by
   CHECK(f.statuses == std::vector<std::string>{"Layer already exists"});
 }
 
-TEST_CASE("a registry that commits a blob after the connection has broken has it") {
+TEST_CASE("a blob that was committed despite a broken connection is not uploaded again") {
   UploadFixture f;
   f.upload.mount_from.clear();
   bool present = false;
