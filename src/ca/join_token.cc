@@ -7,7 +7,7 @@
 
 namespace panal {
 
-// Between base 16 and base 36, digit by digit (numbers of 256 bits).
+// Converts a number of any length between two bases by long division, and pads it to `width` digits.
 static std::string convert_base(const std::string& digits, int from, int to, size_t width) {
   static constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
   std::vector<int> number;

@@ -1,5 +1,5 @@
-// Join tokens as Swarm's: "SWMTKN-1-<SHA-256 of the CA's certificate, base 36, 50 digits>-<secret, 25
-// digits>".
+// Encodes and parses join tokens in Docker's format, "SWMTKN-1-<digest>-<secret>". The digest is the SHA-256
+// of the root CA certificate as 50 digits in base 36, and the secret has 25 digits.
 #pragma once
 #include <string>
 
@@ -8,10 +8,10 @@
 namespace panal {
 
 struct JoinToken {
-  std::string fingerprint, secret;  // the fingerprint in hex
+  std::string fingerprint, secret;  // the fingerprint is in hex
 };
 std::string make_join_token(const std::string& fingerprint, const std::string& secret);
-/// kInvalid for anything else.
+// Fails with kInvalid if `text` is not a join token.
 Result<JoinToken> parse_join_token(const std::string& text);
 
 }  // namespace panal

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-TEST_CASE("join tokens hold any fingerprint") {
+TEST_CASE("a join token round-trips any fingerprint") {
   std::mt19937 rng(1);
   for (int i = 0; i < 300; ++i) {
     std::string fingerprint;
@@ -22,7 +22,7 @@ TEST_CASE("join tokens hold any fingerprint") {
   }
 }
 
-TEST_CASE("what is no token is refused") {
+TEST_CASE("malformed join tokens are rejected") {
   const std::string good = make_join_token(std::string(64, 'a'), std::string(25, 'b'));
   for (const auto& text :
        {std::string(), std::string("SWMTKN"), good + "x", good.substr(1), "SWMTKN-2" + good.substr(8),

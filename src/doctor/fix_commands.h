@@ -1,4 +1,4 @@
-// Builds the shell commands that `panal doctor` suggests. Pure.
+// Builds the shell commands that `panal doctor` suggests as fixes.
 #pragma once
 #include <string>
 #include <string_view>

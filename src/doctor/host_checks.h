@@ -55,7 +55,7 @@ struct Validity {
   WallTime issued, expires;
 };
 
-/// What only a running daemon knows.
+// The facts that only a running daemon has.
 struct DaemonFacts {
   bool ip_forward = true;
   std::vector<HostRoute> routes;  // without those of Panal's own interfaces

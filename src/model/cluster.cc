@@ -1,3 +1,4 @@
+// Out-of-line members of the swarm objects, and the stored names of their enums.
 #include "model/cluster.h"
 
 #include <array>
@@ -30,7 +31,8 @@ static constexpr std::array<std::string_view, 14> kTaskStates = {
     "new",     "pending",  "assigned", "accepted", "preparing", "ready",  "starting",
     "running", "complete", "shutdown", "failed",   "rejected",  "remove", "orphaned"};
 
-static constexpr std::array<std::string_view, 3> kVerdicts = {"", "passed", "failed"};  // open: not stored
+// a pending verdict is not stored
+static constexpr std::array<std::string_view, 3> kVerdicts = {"", "passed", "failed"};
 
 std::string_view name_of(NodeRole value) { return kRoles[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, NodeRole& value) { return lookup(kRoles, name, value); }

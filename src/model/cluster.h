@@ -1,5 +1,6 @@
-// The cluster's objects. A spec is the user's and never altered by the system; everything else is the
-// system's. Field names and defaults: Docker Engine API v1.51; the task's life: SwarmKit's task model.
+// The objects of a swarm: nodes, services, tasks, networks, secrets, configs and the cluster settings. A spec
+// belongs to the user, and the system never alters it; the system writes all other fields. Field names and
+// defaults follow the Docker Engine API v1.51, and the task lifecycle follows SwarmKit's task model.
 #pragma once
 #include "model/container.h"
 #include "model/image.h"
@@ -11,14 +12,15 @@ using Labels = std::map<std::string, std::string>;
 
 struct Meta {
   std::string id;
-  uint64_t version = 0;  // index of the write that last changed the object
+  uint64_t version = 0;  // Raft index of the last write to the object
   WallTime created, updated;
-  uint64_t user_version =
-      0;  // index of the last write that a user asked for: what a stale reader is judged by
-  uint64_t create_index = 0;  // index of the write that made it: what is older does not hang on a clock
+  // Raft index of the last write by a user. An update is out of sequence only if the client read the object
+  // before this index, so the system's own writes never cause a conflict.
+  uint64_t user_version = 0;
+  uint64_t create_index = 0;  // Raft index of the creation; orders objects without a clock
 };
 
-// ---- nodes
+// ---- Nodes
 
 enum class NodeRole { kWorker, kManager };
 enum class Availability { kActive, kPause, kDrain };
@@ -42,8 +44,8 @@ struct NodeDescription {
   int64_t nano_cpus = 0, memory_bytes = 0;
   Labels engine_labels;
   std::vector<GenericResource> generic_resources;
-  std::string issuer_fingerprint,
-      trusted_fingerprints;  // fingerprints of authorities: of its certificate's, and of all it trusts
+  // Fingerprints of the CA that issued the node's certificate, and of all CAs that the node trusts.
+  std::string issuer_fingerprint, trusted_fingerprints;
   std::vector<std::string> routes = {};  // IPv4 subnets that the host routes to; default subnets avoid them
   bool operator==(const NodeDescription&) const = default;
 };
@@ -54,24 +56,26 @@ struct Node {
   NodeSpec spec;
   NodeDescription description;
   NodeState state = NodeState::kUnknown;
-  std::string message, address;  // where peers reach it
-  // A manager's place in Raft; 0 when it is none.
+  std::string message, address;  // `address` is where other nodes reach this one
+  // The manager's Raft ID, or 0 if the node is not a Raft member.
   uint64_t raft_id = 0;
   std::string manager_address;  // "192.0.2.1:2377"
-  bool reachable = true;        // a manager, and the leader hears from it
-  uint32_t mesh_index = 0;      // its number in the routing mesh, never reused while it lives
-  std::string mesh_address;     // its address in the ingress network
-  std::string data_address;     // where it takes the packets of networks; empty: at `address`
-  // Its daemon ended in order and its containers run on: until then a single replica is not lost with it.
+  bool reachable = true;        // the leader can reach this manager
+  // The node's number in the routing mesh. It stays the same for as long as the node exists.
+  uint32_t mesh_index = 0;
+  std::string mesh_address;  // its address in the ingress network
+  std::string data_address;  // for overlay traffic; empty: same as `address`
+  // Set when the daemon shuts down cleanly and leaves its containers running. Until this time, the
+  // orchestrator does not replace a singleton task on the node.
   WallTime restart_grace_until;
 };
 inline const std::string& data_address(const Node& node) {
   return node.data_address.empty() ? node.address : node.data_address;
 }
 
-// ---- services
+// ---- Services
 
-struct NamedReference {  // SecretReference, ConfigReference
+struct NamedReference {  // a SecretReference or a ConfigReference
   std::string file_name, uid, gid, id, name;
   uint32_t mode = 0444;
   bool operator==(const NamedReference&) const = default;
@@ -98,8 +102,9 @@ struct ContainerSpec {
 
 struct ResourceLimits {
   int64_t nano_cpus = 0, memory_bytes = 0, pids = 0;
-  std::vector<GenericResource> generic;  // reserved only
-  bool is_set = false;                   // also where all are zero; tasks are the same with and without
+  std::vector<GenericResource> generic;  // only in reservations
+  // The client sent the section, even if all values are zero. This does not affect tasks.
+  bool is_set = false;
   bool operator==(const ResourceLimits& other) const {
     return nano_cpus == other.nano_cpus && memory_bytes == other.memory_bytes && pids == other.pids &&
            generic == other.generic;
@@ -119,9 +124,9 @@ struct Platform {
 };
 
 struct Placement {
-  std::vector<std::string> constraints, spread;  // spread: "node.labels.zone"
+  std::vector<std::string> constraints, spread;  // `spread` has entries like "node.labels.zone"
   uint64_t max_replicas = 0;
-  std::vector<Platform> platforms;  // what the image is made for; empty: unknown
+  std::vector<Platform> platforms;  // the platforms that the image supports; empty: unknown
   bool operator==(const Placement&) const = default;
 };
 
@@ -148,12 +153,13 @@ struct TaskSpec {
   std::optional<LogDriver> log_driver;
   uint64_t force_update = 0;
   std::string runtime;
-  std::optional<int64_t> swap_bytes, memory_swappiness;  // swap: beside the memory's limit; -1: any
+  // `swap_bytes` is in addition to the memory limit; -1 means unlimited.
+  std::optional<int64_t> swap_bytes, memory_swappiness;
   bool operator==(const TaskSpec&) const = default;
 };
 
 struct UpdateConfig {
-  uint64_t parallelism = 1;  // 0: all at once
+  uint64_t parallelism = 1;  // 0: update all tasks at once
   int64_t delay = 0, monitor = 5'000'000'000;
   std::string failure_action = "pause", order = "stop-first";
   double max_failure_ratio = 0;
@@ -166,7 +172,7 @@ struct PortConfig {
 };
 
 enum class ServiceMode { kReplicated, kGlobal, kReplicatedJob, kGlobalJob };
-/// Its tasks run to their end and not again until a user writes it anew.
+// The tasks of a job run to completion, and run again only in the job's next iteration.
 inline bool is_job(ServiceMode mode) { return mode >= ServiceMode::kReplicatedJob; }
 
 struct ServiceSpec {
@@ -176,7 +182,7 @@ struct ServiceSpec {
   TaskSpec task;
   ServiceMode mode = ServiceMode::kReplicated;
   uint64_t replicas = 1;
-  uint64_t max_concurrent = 1, total_completions = 1;  // of a replicated job
+  uint64_t max_concurrent = 1, total_completions = 1;  // only for replicated jobs
   std::optional<UpdateConfig> update, rollback;
   std::string endpoint_mode = "vip";
   std::vector<PortConfig> ports;
@@ -189,20 +195,21 @@ struct UpdateStatus {
   std::string state,
       message;  // updating, paused, completed, rollback_started, rollback_paused, rollback_completed
   WallTime started, completed;
-  uint64_t target_version = 0;  // the spec_version it leads to; 0: an earlier release began it
-  uint64_t slot_count = 0;      // that have their turn in it; 0: not counted yet
-  uint64_t failures = 0;        // of these
+  // The spec_version that is being rolled out. 0 if an older release started the update.
+  uint64_t target_version = 0;
+  uint64_t slot_count = 0;  // slots to update; 0: not counted yet
+  uint64_t failures = 0;    // slots whose new task has failed
 };
 
 struct VirtualIp {
-  std::string network_id, address;  // CIDR
+  std::string network_id, address;  // `address` is in CIDR notation
 };
 
-/// A user's wish that a service's tasks are spread again, and how far that is.
+// The progress of a one-time rebalance that a user has requested.
 struct RebalanceStatus {
   WallTime started, completed;
-  uint64_t moved = 0;   // tasks so far
-  std::string failure;  // why it ended before all was even
+  uint64_t moved = 0;   // tasks moved so far
+  std::string failure;  // why the rebalance stopped early, if it did
 };
 
 struct Service {
@@ -211,25 +218,27 @@ struct Service {
   ServiceSpec spec;
   std::optional<ServiceSpec> previous;
   std::string registry_auth,
-      previous_auth;          // X-Registry-Auth of the one who wrote the spec; only for pulls, never shown
-  uint64_t spec_version = 0;  // counts what tasks must be replaced for
+      // The X-Registry-Auth headers that came with the current and the previous spec. They are used only for
+      // pulls, and the API never returns them.
+      previous_auth;
+  uint64_t spec_version = 0;  // incremented by each change that replaces tasks
   std::vector<VirtualIp> vips;
-  std::vector<PortConfig> ports;  // as published, with chosen numbers
+  std::vector<PortConfig> ports;  // as published, with the allocated numbers
   std::optional<UpdateStatus> update;
-  WallTime last_run;  // of a job: when its iteration began
-  // What its labels ask of the swarm (swarm/policy/).
-  WallTime
-      schedule_cursor;  // of a job with a timetable: up to here its moments have had their run, or passed
-  uint64_t scaled_replicas = 0;  // as many replicas autoscaling wants; 0: as the spec says
-  std::string followed_digest;   // the last digest that its image's tag has led to
+  WallTime last_run;  // when the job's current iteration started
+  // The state of the policies that the service's labels enable (see swarm/policy/).
+  // For a scheduled job: every scheduled time up to this one has been run or skipped.
+  WallTime schedule_cursor;
+  uint64_t scaled_replicas = 0;  // the autoscaler's replica count; 0: use the spec's
+  std::string followed_digest;   // the digest that the image's tag last resolved to
   std::optional<RebalanceStatus> rebalance;
 };
-/// How many tasks a replicated service is to have.
+// Returns the number of tasks that a replicated service should have.
 inline uint64_t desired_replicas(const Service& service) {
   return service.scaled_replicas != 0 ? service.scaled_replicas : service.spec.replicas;
 }
 
-// ---- tasks
+// ---- Tasks
 
 enum class TaskState {
   kNew,
@@ -249,7 +258,7 @@ enum class TaskState {
 };
 std::string_view name_of(TaskState);
 bool from_name(std::string_view, TaskState&);
-/// Past running: nothing of it is alive or will be.
+// A task in a terminal state has no running container and never will again.
 inline bool is_terminal(TaskState state) { return state > TaskState::kRunning; }
 
 struct TaskStatus {
@@ -258,19 +267,19 @@ struct TaskStatus {
   std::string message, error, container_id;
   int pid = 0;
   std::optional<int> exit_code;
-  bool healthy = false;           // no health check, or it passed
-  std::vector<PortConfig> ports;  // of the node, with the numbers it chose
+  bool healthy = false;           // the health check has passed, or there is none
+  std::vector<PortConfig> ports;  // host-mode ports, with the numbers that the node chose
   bool ipv6 = false;              // its published ports are served on IPv6, too
   bool operator==(const TaskStatus&) const = default;
 };
 
-/// What an update has found out about a task; for good, once it is not open.
+// The result of monitoring a new task during an update. It is final once it is no longer pending.
 enum class Verdict { kPending, kPassed, kFailed };
 std::string_view name_of(Verdict);
 bool from_name(std::string_view, Verdict&);
 
 struct TaskNetwork {
-  std::string network_id, address;  // CIDR
+  std::string network_id, address;  // `address` is in CIDR notation
   std::vector<std::string> aliases;
 };
 
@@ -278,41 +287,47 @@ struct ClusterTask {
   PANAL_RECORD(ClusterTask);
   Meta meta;
   std::string service_id, service_name, node_id, registry_auth;
-  uint64_t slot = 0, spec_version = 0;  // slots: 1..n; 0 for global
+  uint64_t slot = 0, spec_version = 0;  // slots start at 1; 0 for global services
   TaskSpec spec;
   TaskStatus status;
   TaskState desired_state = TaskState::kRunning;
   std::vector<TaskNetwork> networks;
   std::vector<PortConfig> ports;
-  WallTime not_before;        // restart delay
-  uint64_t attempt = 0;       // restarts of its slot before it, within the policy's window
-  bool serving = true;        // false: out of the endpoint tables, on its way to stop
-  WallTime started_at;        // when the leader first heard that it runs well, or has ended without
-  WallTime first_started_at;  // the same of the first task before it that the restart policy replaced
-  std::vector<GenericResource> generic_resources;  // what its node has given it
-  Labels service_labels;                           // when it was made: for templates
+  WallTime not_before;   // the end of the restart delay
+  uint64_t attempt = 0;  // earlier restarts of the slot within the policy's window
+  bool serving = true;   // false: withdrawn from the endpoint tables before it stops
+  // When the leader first learned that the task is running and healthy, or that it ended before that.
+  WallTime started_at;
+  // The `started_at` of the first task in this chain of restarts. The update delay counts from it.
+  WallTime first_started_at;
+  std::vector<GenericResource> generic_resources;  // claimed from its node
+  Labels service_labels;                           // at the task's creation; used by templates
   Verdict verdict = Verdict::kPending;
-  std::vector<int64_t> restarts;  // of its slot, as far as the policy's window reaches: Unix nanoseconds
-  bool belongs_to_job = false;    // of a job: its spec_version names the iteration
-  std::string next_node;          // of a single replica that is to stop: where the next one goes
-  std::string replaces;        // a task of its slot that stops once this one runs well: it has a better node
-  bool reports_usage = false;  // its node tells what it uses
-  bool reports_requests = false;  // and how many requests it answers
-  uint64_t failures = 0;  // consecutive early failures in its slot before it; restarts back off by this count
+  // The slot's restarts within the restart policy's window, in Unix nanoseconds.
+  std::vector<int64_t> restarts;
+  bool belongs_to_job = false;  // For the task of a job, `spec_version` identifies the iteration.
+  // For a singleton task that is about to stop: the node that will run its successor.
+  std::string next_node;
+  // During a rebalance: the ID of the task in the same slot that stops once this one is healthy.
+  std::string replaces;
+  bool reports_usage = false;     // the agent reports the task's resource usage
+  bool reports_requests = false;  // the agent also counts the task's requests
+  // The number of consecutive early failures in the slot before this task. It determines the restart backoff.
+  uint64_t failures = 0;
 };
 
-/// The place of a plain container on an attachable network: a task without a service, on the node that asked
-/// for it.
+// An attachment reserves an address for a standalone container on an attachable network. It is a task without
+// a service, assigned to the node that requested it.
 constexpr const char* kAttachmentRuntime = "attachment";
 inline bool is_attachment(const ClusterTask& task) { return task.spec.runtime == kAttachmentRuntime; }
 
-// ---- the rest
+// ---- Networks, secrets and cluster settings
 
-/// What keeps the packets of an encrypted overlay network from others on their way between nodes.
+// The keys that encrypt an overlay network's traffic between nodes.
 struct EncryptionKeys {
-  uint16_t port = 0;              // of this network's packets alone; 0: it is not encrypted
-  uint32_t key_number = 0;        // of the key to send with; rises with each change
-  std::vector<std::string> keys;  // the last one, the one to send with, the next one
+  uint16_t port = 0;              // the network's own UDP port; 0: not encrypted
+  uint32_t key_number = 0;        // of the current key; increases with each rotation
+  std::vector<std::string> keys;  // the previous, the current and the next key
   WallTime rotated_at{};
   bool operator==(const EncryptionKeys&) const = default;
 };
@@ -322,20 +337,21 @@ struct ClusterNetwork {
   Network network;
   uint32_t vni = 0;
   EncryptionKeys encryption = {};
-  std::vector<IpamPool> pools6 = {};  // of IPv6
+  std::vector<IpamPool> pools6 = {};  // IPv6 pools
 };
-/// False: each node makes it for itself (macvlan, ipvlan, bridge) and gives its containers their addresses.
+// Returns false for macvlan, ipvlan and bridge networks. Each node creates those locally and assigns the
+// addresses itself.
 inline bool spans_nodes(const ClusterNetwork& network) { return network.network.driver == "overlay"; }
 
-struct SecretObject {  // also configs
+struct SecretObject {  // a secret or a config
   Meta meta;
-  std::string name, data;  // raw bytes
+  std::string name, data;  // `data` holds raw bytes
   Labels labels;
-  std::string templating = {};  // "golang": each task gets its data with the template filled in
+  std::string templating = {};  // "golang": the agent expands `data` for each task
 };
 
-/// An authority outside of the swarm that signs for its nodes. It is asked for as long as the swarm's
-/// authority has the certificate that stands here; without one: whichever the swarm has.
+// A CA outside the swarm that signs node certificates. It is used while the swarm's root certificate equals
+// `ca_certificate`, or always if that is empty.
 struct ExternalCa {
   std::string protocol, url, ca_certificate;
   std::map<std::string, std::string> options;
@@ -348,25 +364,26 @@ struct ClusterSettings {
   std::string name = "default";
   Labels labels;
   int64_t task_history = 5, heartbeat_ns = 5'000'000'000, cert_expiry_ns = 7'776'000'000'000'000;
-  std::string worker_secret, manager_secret;  // second half of the join tokens
+  std::string worker_secret, manager_secret;  // the secret parts of the join tokens
   std::string ca_certificate, ca_key;         // PEM
-  // While the authority changes: the next one, until every node trusts it; then the last one, until no
-  // certificate is from it.
+  // Set during a root rotation. The next CA is kept until every node trusts it, and then the previous CA is
+  // kept until no node has a certificate from it.
   std::string next_ca_certificate, next_ca_key, previous_ca_certificate;
-  uint64_t force_rotate = 0;  // users' count of changes
-  std::string unlock_key;     // opens the managers' files after a restart; empty: nobody is asked for one
-  // Where there is no key to a certificate above, these have it.
+  uint64_t force_rotate = 0;  // users increment it to request a root rotation
+  std::string unlock_key;     // decrypts a manager's files after a restart; empty: autolock is off
+  // These sign certificates when the swarm does not have the key of its root CA.
   std::vector<ExternalCa> external_cas;
   std::vector<std::string> default_pool = {"10.0.0.0/8"};
   int subnet_size = 24;
-  std::optional<LogDriver> log_driver;  // of tasks without one of their own
-  // Entries of Raft's log: between two snapshots, and how many stay before one. 0: the managers' own number.
+  std::optional<LogDriver> log_driver;  // the default for tasks that set none
+  // The number of Raft log entries between two snapshots, and the number kept before a snapshot. 0 selects
+  // the default.
   uint32_t snapshot_interval = 0, trailing_entries = 0;
   // Settings in Spec.Raft that have no effect on Panal. The API returns them as the client sent them.
   std::map<std::string, int64_t> raft_hints;
 };
 
-/// What nodes trust, PEM; first the authority that signs.
+// Returns the PEM certificates that nodes trust, starting with the CA that signs.
 inline std::string ca_bundle(const ClusterSettings& settings) {
   return settings.ca_certificate + settings.next_ca_certificate + settings.previous_ca_certificate;
 }

@@ -1,3 +1,4 @@
+// Instantiates the JSON codecs of the swarm objects once, which keeps their users quick to compile.
 #include "model/cluster_json.h"
 
 namespace panal {

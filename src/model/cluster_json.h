@@ -1,5 +1,5 @@
-// JSON of model/cluster.h: specs with the specification's names (they are also what is stored), the rest with
-// Panal's. Include in .cc files only.
+// The JSON encoding of model/cluster.h. Specs use the Docker API's keys, both in the API and in the store;
+// all other objects use Panal's keys. Include this header only in .cc files.
 #pragma once
 #include "base/text.h"
 #include "model/cluster.h"
@@ -43,7 +43,7 @@ void fields(A& a, ConfigReference& r) {
   a("ConfigName", r.name);
   a.refuse("Runtime", "it applies only to Windows");
 }
-/// Reads or writes a list of references under the names of one kind.
+// Reads or writes a list of references with the keys of `R`, which is SecretReference or ConfigReference.
 template <class R, class A>
 void references_field(A& a, std::string_view key, std::vector<NamedReference>& list) {
   std::vector<R> typed;
@@ -115,7 +115,7 @@ void fields(A& a, ReservationsSection& p) {
   a.opt("Pids", p.limits.pids);
   a.opt("GenericResources", p.limits.generic);
 }
-/// {} is not the same as nothing to who compares specs.
+// Preserves the difference between an empty section and an absent one, because clients compare specs.
 template <class Part, class A>
 void limits_field(A& a, std::string_view key, ResourceLimits& limits) {
   std::optional<Part> section;
@@ -302,7 +302,7 @@ void fields(A& a, ServiceSpec& s) {
   a.opt("SentSections", s.sent_sections);
   if constexpr (A::kReading) {
     mode.write_to(s);
-    std::vector<NetworkAttachment> legacy_networks;  // before API 1.29
+    std::vector<NetworkAttachment> legacy_networks;  // the location of networks before API 1.29
     a("Networks", legacy_networks);
     if (s.task.networks.empty()) s.task.networks = legacy_networks;
   }
@@ -323,7 +323,7 @@ void fields(A& a, VirtualIp& v) {
   a("Addr", v.address);
 }
 
-// ---- stored objects
+// ---- Stored objects
 
 template <class A>
 void fields(A& a, Meta& m) {

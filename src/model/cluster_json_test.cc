@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("a task's spec comes back as it was given") {
+TEST_CASE("a task spec survives a JSON round trip") {
   const char* kSpecs[] = {
       R"({"ContainerSpec":{"Image":"i","Privileges":{"Seccomp":{"Mode":"custom","Profile":"e30="},"AppArmor":{"Mode":"disabled"},"SELinuxContext":{"Disable":true},"NoNewPrivileges":true},"OomScoreAdj":-7}})",
       R"({"Resources":{"Limits":{},"Reservations":{"GenericResources":[{"DiscreteResourceSpec":{"Kind":"gpu","Value":2}}]},"SwapBytes":0,"MemorySwappiness":0}})",
@@ -24,13 +24,13 @@ TEST_CASE("a task's spec comes back as it was given") {
   }
 }
 
-TEST_CASE("limits of nothing change no task") {
+TEST_CASE("empty limits are preserved but do not change the task spec") {
   const auto spec = decode_json<TaskSpec>(R"({"Resources":{"Limits":{},"Reservations":{}}})").value();
   CHECK(spec == TaskSpec{});
   CHECK(dump(to_json(spec).at("Resources")) == R"({"Limits":{},"Reservations":{}})");
 }
 
-TEST_CASE("what is not there is refused by name, also when it is empty") {
+TEST_CASE("an unsupported field is rejected by name, even if it is empty") {
   const auto error_of = [](const char* text) {
     const auto read = decode_json<ServiceSpec>(text);
     return read ? std::string() : read.error().message;

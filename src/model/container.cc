@@ -1,3 +1,4 @@
+// Out-of-line members of the engine's records, and the stored names of their enums.
 #include "model/image.h"
 
 #include <array>

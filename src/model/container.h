@@ -1,6 +1,6 @@
-// What an engine knows of a container. Field names and defaults: Docker Engine API v1.51, definitions
-// ContainerConfig, HostConfig, ContainerState. `Container` is what the daemon stores; the API's views are
-// derived from it.
+// A container's configuration and state. `Container` is the record that the daemon stores, and API responses
+// are derived from it. Field names and defaults follow ContainerConfig, HostConfig and ContainerState in the
+// Docker Engine API v1.51.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -15,13 +15,13 @@
 
 namespace panal {
 
-/// A string map or list that tells "not given" (inherit from the image) from "given empty".
+// A list that distinguishes "unset", which inherits from the image, from "set to empty".
 using OptStrings = std::optional<std::vector<std::string>>;
 
 struct Empty {};
 
 struct HealthConfig {
-  std::vector<std::string> test;  // {} inherit, {"NONE"}, {"CMD", ...}, {"CMD-SHELL", command}
+  std::vector<std::string> test;  // {} (inherit), {"NONE"}, {"CMD", ...} or {"CMD-SHELL", command}
   int64_t interval = 0, timeout = 0, start_period = 0, start_interval = 0;  // nanoseconds, 0 = default
   int retries = 0;
   bool operator==(const HealthConfig&) const = default;
@@ -34,8 +34,8 @@ struct ContainerConfig {
        stdin_once = false, network_disabled = false;
   std::vector<std::string> env;
   OptStrings cmd, entrypoint;
-  std::vector<std::string> shell;     // of the image: what the shell form of its commands was run with
-  std::vector<std::string> on_build;  // of the image: instructions for a build that begins with it
+  std::vector<std::string> shell;     // from the image: the shell for shell-form commands
+  std::vector<std::string> on_build;  // from the image: its ONBUILD triggers
   std::map<std::string, std::string> labels;
   std::map<std::string, Empty> volumes, exposed_ports;
   std::optional<HealthConfig> healthcheck;
@@ -51,10 +51,10 @@ struct RestartPolicy {
   int maximum_retry_count = 0;
 };
 
-/// One tmpfs option of a mount: a flag ("noexec") or a key and its value.
+// The options of a tmpfs mount. Each is a flag, such as "noexec", or a key and a value.
 using TmpfsOptions = std::vector<std::vector<std::string>>;
 
-struct Mount {  // API "Mount": a wish
+struct Mount {  // a mount as the client requested it
   PANAL_RECORD(Mount);
   std::string type, source, target, consistency;  // bind, volume, tmpfs, image
   bool read_only = false;
@@ -109,16 +109,18 @@ struct HostConfig {
   int64_t cpu_rt_period = 0, cpu_rt_runtime = 0;  // microseconds
 };
 
-/// A mount as resolved at creation (API "MountPoint").
+// A mount as it was resolved when the container was created. The API calls it MountPoint.
 struct MountPoint {
   std::string type, name, source, destination, driver, mode, propagation, subpath;
   bool rw = true;
-  bool copy_up = false;  // a new volume takes the image's content at first start
+  bool copy_up = false;  // populate a new volume from the image at the first start
   int64_t tmpfs_size_bytes = 0;
   int tmpfs_mode = 0;
-  bool recursive = true;      // a bind mount with what is mounted below it
-  bool ro_recursive = false;  // read-only with all that is mounted below it
-  std::string image_id;       // of an image: its root file system, what is written goes with the container
+  bool recursive = true;      // a bind mount includes its submounts
+  bool ro_recursive = false;  // the submounts are read-only, too
+  // For an image mount: the image whose root file system is mounted. Writes to it are discarded with the
+  // container.
+  std::string image_id;
   std::vector<std::string> layers;
 };
 
@@ -131,12 +133,13 @@ struct HealthResult {
 enum class Phase { kCreated, kRunning, kPaused, kRestarting, kRemoving, kExited, kDead };
 std::string_view name_of(Phase);
 bool from_name(std::string_view, Phase&);
-/// Its processes are there.
+// Whether the container has processes.
 inline bool is_up(Phase phase) { return phase == Phase::kRunning || phase == Phase::kPaused; }
-/// Docker's State.Running: also between two lives under a restart policy.
+// Docker's State.Running, which is also true while the container waits to be restarted.
 inline bool is_running(Phase phase) { return is_up(phase) || phase == Phase::kRestarting; }
 
-/// What was asked for last. Commands alone write it: an end, a timer or the machine's shutdown never does.
+// The state that the latest command requested. Only commands set it, never an exit, a timer or a host
+// shutdown.
 enum class DesiredState { kNone, kRunning, kStopped, kRestart, kRemoved };
 std::string_view name_of(DesiredState);
 bool from_name(std::string_view, DesiredState&);
@@ -145,14 +148,16 @@ struct ContainerState {
   Phase phase = Phase::kCreated;
   bool oom_killed = false;
   int pid = 0;
-  uint64_t pid_start = 0;  // start time of `pid` in clock ticks since boot: tells a reused pid
-  std::string boot_id;     // of the machine, in which this life began
+  uint64_t pid_start = 0;  // The start time of `pid` in clock ticks since boot, which detects PID reuse.
+  std::string boot_id;     // the host's boot ID when this run started
   int conmon_pid = 0;
-  std::string cgroup;  // of its last start, or its first to come; "": as an older release found it
-  uint32_t root_uid = 0, root_gid = 0;  // on the host, of its last start; 0: it had no user namespace
+  // The cgroup of the latest or the upcoming run. Empty in records from older releases.
+  std::string cgroup;
+  // The host IDs of the container's root user in the latest run. 0 without a user namespace.
+  uint32_t root_uid = 0, root_gid = 0;
   int exit_code = 0;
-  bool interrupted =
-      false;  // the machine or the daemon ended this life, nobody's command and not its program
+  // The host or the daemon ended this run, rather than a command or the process itself.
+  bool interrupted = false;
   std::string error;
   WallTime started_at, finished_at;
   std::string health;  // "", starting, healthy, unhealthy
@@ -171,27 +176,27 @@ struct Container {
   std::vector<MountPoint> mounts;
   std::map<std::string, Endpoint> networks;  // by network name
   std::vector<PublishedPort> ports;          // while running
-  std::vector<std::string> layers;           // chain ids, lowest first
+  std::vector<std::string> layers;           // chain IDs, lowest layer first
   std::string hostname;
   int restart_count = 0;
   DesiredState desired_state = DesiredState::kNone;
-  bool remove_volumes = false;     // being removed, its anonymous volumes too
-  bool paused_for_commit = false;  // by docker commit, until it has what it copies
-  bool left_none_network = false;  // made for network none, and taken out of it since
+  bool remove_volumes = false;     // the removal in progress includes anonymous volumes
+  bool paused_for_commit = false;  // paused by `docker commit` while it copies
+  bool left_none_network = false;  // created on the "none" network and disconnected from it since
   bool managed_by_swarm = false;
-  bool is_build_step = false;  // a step of docker build: nothing of it outlives the daemon
+  bool is_build_step = false;  // runs a build step, and never outlives the daemon
 };
 
-/// What the record of a release without wishes says of it. There a start left the mark of the stop before it
-/// on record.
+// Infers the desired state of a record from a release that did not store one. In those releases, a start did
+// not clear the stopped-by-user flag.
 DesiredState infer_desired_state(const Container& container, bool stopped_by_user);
 
-/// As in force: NetworkDisabled leaves a container alone, whatever its HostConfig says.
+// Returns the effective network mode. NetworkDisabled overrides the HostConfig.
 inline std::string_view network_mode(const Container& container) {
   return container.config.network_disabled ? "none" : std::string_view(container.host.network_mode);
 }
 
-/// Alone in its network namespace, and to stay so.
+// Whether the container is isolated in its own network namespace and cannot be connected to a network.
 inline bool is_on_none_network(const Container& container) {
   return network_mode(container) == "none" && !container.left_none_network;
 }

@@ -1,3 +1,4 @@
+// Instantiates the JSON codecs of the engine's records once, which keeps their users quick to compile.
 #include "model/image_json.h"
 
 #include "model/container_record_json.h"

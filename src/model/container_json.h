@@ -1,4 +1,4 @@
-// JSON of model/container.h, with the specification's names. Include in .cc files only.
+// The JSON encoding of model/container.h, with the Docker API's keys. Include this header only in .cc files.
 #pragma once
 #include "base/json.h"
 #include "model/container.h"
@@ -265,7 +265,7 @@ void fields(A& a, Endpoint& e) {
   a.opt("DriverOpts", e.driver_opts);
 }
 
-// In records of the daemon.
+// Stored records hold times as Unix nanoseconds.
 template <class A>
 void time_field(A& a, std::string_view key, WallTime& time) {
   int64_t ns = time.time_since_epoch().count();

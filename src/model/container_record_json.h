@@ -1,4 +1,5 @@
-// JSON of a container's record, as the daemon stores it; its names are Panal's. Include in .cc files only.
+// The JSON encoding of a stored container record. The keys are Panal's own, and they are frozen. Include this
+// header only in .cc files.
 #pragma once
 #include "model/container_json.h"
 
@@ -59,7 +60,7 @@ void fields(A& a, ContainerState& s) {
   a("HealthFailures", s.health_failures);
   a.opt("HealthLog", s.health_log);
 }
-// "StoppedByUser" is for releases that know no wishes.
+// "StoppedByUser" is still written, because older releases do not know the desired state.
 template <class A>
 void desired_state_fields(A& a, Container& c) {
   bool stopped_by_user = c.desired_state == DesiredState::kStopped;

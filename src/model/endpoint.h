@@ -1,4 +1,5 @@
-// A container's attachments to networks and its published ports (Docker Engine API v1.51, EndpointSettings).
+// A container's network endpoints and published ports. Field names follow EndpointSettings in the Docker
+// Engine API v1.51.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -14,7 +15,7 @@ struct EndpointIpam {
   std::vector<std::string> link_local_ips;
 };
 
-/// How a container is (or wants to be) attached to one network.
+// The requested and the actual settings of a container on one network.
 struct Endpoint {
   PANAL_RECORD(Endpoint);
   EndpointIpam ipam;
@@ -23,21 +24,22 @@ struct Endpoint {
   int ip_prefix_len = 0;
   std::string gateway6, ip6_address;
   int ip6_prefix_len = 0, gateway_priority = 0;
-  int index = -1;  // of its interface in the container (eth<index>); -1: not plugged in
+  int index = -1;  // the interface is eth<index>; -1: not connected
   std::string requested_mac;
-  std::string previous_address, previous_address6;  // of its last life: it has them again if nobody else does
-  std::string attachment;  // to a network of the cluster: the task that stands for it there
-  std::vector<std::string> dns_names, links;  // links: "container:alias"
+  // The addresses of the previous run. The container gets them again if they are still free.
+  std::string previous_address, previous_address6;
+  std::string attachment;  // On a swarm network: the ID of the attachment task that reserves the address.
+  std::vector<std::string> dns_names, links;  // a link is "container:alias"
   std::map<std::string, std::string> driver_opts;
 };
 
 struct PublishedPort {
   std::string host_ip;
   uint16_t host_port = 0, port = 0;
-  uint16_t last_host_port = 0;  // in a wish: any free one from host_port to here
+  uint16_t last_host_port = 0;  // in a request: the end of a range that starts at host_port
   std::string protocol;         // tcp, udp, sctp
-  std::string container_ip;     // address of the container
-  bool routed = false;          // reached at `to` itself: nothing is published on the host
+  std::string container_ip;
+  bool routed = false;  // reached directly at container_ip; no host port is used
 };
 
 }  // namespace panal

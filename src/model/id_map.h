@@ -1,4 +1,4 @@
-// How a container's users and groups appear on the host: a map of ranges for each. An empty one: as they are.
+// The mapping of a container's user and group IDs to the host's. An empty map leaves all IDs unchanged.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -15,15 +15,15 @@ struct IdRange {
 struct IdMap {
   std::vector<IdRange> uids, gids;
   bool empty() const { return uids.empty(); }
-  /// What root inside is outside.
+  // The host IDs of the container's root user and group.
   uint32_t root_uid() const { return uids.empty() ? 0 : uids.front().host_id; }
   uint32_t root_gid() const { return gids.empty() ? 0 : gids.front().host_id; }
   bool operator==(const IdMap&) const = default;
 };
 
-/// As /proc/N/uid_map takes it.
+// Formats the ranges for /proc/PID/uid_map or gid_map.
 std::string format_id_map(const std::vector<IdRange>& ranges);
-/// The host's id of one inside, if it has any.
+// Returns the host ID for a container ID, or nullopt if it is not mapped.
 std::optional<uint32_t> to_host_id(const std::vector<IdRange>& ranges, uint32_t container_id);
 
 }  // namespace panal

@@ -1,17 +1,17 @@
-// Images as the engine stores them, networks and volumes of one node.
+// The records that one node stores for its images, layers, networks and volumes.
 #pragma once
 #include "model/container.h"
 
 namespace panal {
 
-/// "docker.io/library/alpine", tag, digest; names as the distribution specification's grammar.
+// An image reference, split according to the grammar of the distribution specification.
 struct ImageRef {
-  std::string domain, path, tag, digest;  // digest "sha256:..."
-  /// As Docker shows it: "alpine", "localhost:5000/app", without tag or digest.
+  std::string domain, path, tag, digest;  // the digest is "sha256:..."
+  // The short name without tag or digest, as Docker shows it: "alpine", "localhost:5000/app".
   std::string familiar_name() const;
-  /// "alpine:latest"; with `digest` "alpine:latest@sha256:...".
+  // The short reference: "alpine:latest", or "alpine:latest@sha256:..." with a digest.
   std::string familiar() const;
-  /// Fully spelled: "docker.io/library/alpine:latest".
+  // The fully qualified reference: "docker.io/library/alpine:latest".
   std::string full() const;
 };
 
@@ -22,54 +22,55 @@ struct HistoryEntry {
 
 struct Image {
   PANAL_RECORD(Image);
-  std::string id;                 // "sha256:" + digest of the config blob
-  std::vector<std::string> tags;  // familiar, sorted
+  std::string id;                 // "sha256:" and the digest of the config blob
+  std::vector<std::string> tags;  // short references, sorted
   std::string manifest_digest;    // of the OCI manifest in the content store
-  std::string manifest;           // its bytes
-  std::string index;              // bytes of the image index it was chosen from, when a registry had one
-  std::string pushed_manifest;    // the manifest that registries have where a push has packed layers that lie
-                                  // here plain
+  std::string manifest;           // the manifest's bytes
+  std::string index;              // the bytes of the registry's image index, if there was one
+  // The manifest that was pushed, if the push compressed layers that are stored uncompressed here.
+  std::string pushed_manifest;
   std::string pushed_digest;
-  /// By its own digest, or by that of a manifest for it.
+  // Whether `digest` is the image ID or the digest of one of the image's manifests.
   bool has_digest(const std::string& digest) const {
     return digest == id || digest == manifest_digest || (!pushed_manifest.empty() && digest == pushed_digest);
   }
-  std::map<std::string, std::string> annotations;  // that its manifest gets on its way out
-  std::vector<std::string> repo_digests;  // "alpine@sha256:...": what registries have it under, sorted
-  std::string config_json;                // the config blob, as given
+  std::map<std::string, std::string> annotations;  // added to the manifest on push or save
+  std::vector<std::string> repo_digests;           // "alpine@sha256:...", sorted
+  std::string config_json;                         // the config blob, unmodified
   std::string architecture, os, variant, author, created, comment;
   ContainerConfig config;
   std::vector<std::string> diff_ids, chain_ids;
-  std::vector<std::string> layer_digests;  // blobs, as in the manifest
+  std::vector<std::string> layer_digests;  // the blob digests from the manifest
   std::vector<HistoryEntry> history;
-  int64_t size_bytes = 0;  // unpacked
+  int64_t size_bytes = 0;  // the unpacked size
   WallTime created_at, tagged_at;
-  // Of docker build: what a step began with and the key of what it did; the cache is all images that have a
-  // key.
+  // For the result of a build step: the image that the step started from, and the step's cache key. The build
+  // cache consists of all images that have a key.
   std::string parent, build_key;
-  bool build_step = false;  // made on the way: nobody has asked for it by itself
+  bool build_step = false;  // an intermediate image of a build
   int64_t cache_hits = 0;
   WallTime used_at;
-  std::string boot_id;     // while its blobs may not be on the disk: the boot they were written in
+  // The boot ID at the time of writing, until the image's blobs are known to be synced to disk.
+  std::string boot_id;
   bool from_peer = false;  // copied from another node; no user built, loaded or tagged it here
   bool pulled_for_tasks =
       false;  // the swarm fetched it, and no user has pulled, built, tagged or loaded it here
-  /// Listed only on request; goes with what was made of it.
+  // Intermediate images are listed only on request, and are removed with their children.
   bool is_hidden() const { return build_step && tags.empty(); }
 };
 
 struct Layer {
   std::string chain_id, diff_id, blob_digest;
-  int64_t number = 0;  // its folder in the layer store
+  int64_t number = 0;  // names the layer's directory in the layer store
   int64_t size_bytes = 0;
-  std::string boot_id;        // as Image::boot, of its folder and blob
-  std::string pushed_digest;  // what a plain blob was when a push had packed it
+  std::string boot_id;        // as Image::boot_id, for the directory and the blob
+  std::string pushed_digest;  // the digest of an uncompressed blob after a push compressed it
   int64_t pushed_bytes = 0;
 };
 
 struct IpamPool {
   std::string subnet, gateway, ip_range;
-  std::map<std::string, std::string> auxiliary;  // name -> address that no container gets
+  std::map<std::string, std::string> auxiliary;  // reserved addresses, by name
 };
 
 struct Network {
@@ -79,11 +80,11 @@ struct Network {
   bool internal = false, attachable = false, ingress = false, enable_ipv4 = true, enable_ipv6 = false;
   std::vector<IpamPool> pools;
   std::map<std::string, std::string> options, labels, ipam_options;
-  std::string bridge;                // interface name; macvlan, ipvlan: of the parent
-  bool interface_preexists = false;  // that interface was there before the network and stays after it
-  uint32_t vni = 0;                  // overlay
-  bool config_only = false;          // settings for others, by its name: no containers
-  std::string config_from;           // the network whose settings it has
+  std::string bridge;                // the bridge, or the parent interface of a macvlan or ipvlan network
+  bool interface_preexists = false;  // The interface existed before the network, and is not removed with it.
+  uint32_t vni = 0;                  // the VXLAN ID of an overlay network
+  bool config_only = false;          // only holds settings for other networks
+  std::string config_from;           // the name of the config-only network that it uses
 };
 
 struct Volume {
@@ -91,7 +92,8 @@ struct Volume {
   WallTime created;
   std::map<std::string, std::string> labels, options;
   bool anonymous = false;
-  std::string owner_container;  // an anonymous one: the container that takes it along when both are removed
+  // For an anonymous volume: the ID of the container that it was created for and is removed with.
+  std::string owner_container;
 };
 
 }  // namespace panal

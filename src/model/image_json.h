@@ -1,4 +1,4 @@
-// JSON of model/image.h as the daemon stores it. Include in .cc files only.
+// The stored JSON encoding of model/image.h. Include this header only in .cc files.
 #pragma once
 #include "model/container_json.h"
 #include "model/image.h"

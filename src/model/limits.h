@@ -1,4 +1,5 @@
-// Limits and devices of a container (Docker Engine API v1.51, definition Resources).
+// The resource limits and devices of a container. Field names follow Resources in the Docker Engine API
+// v1.51.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -17,12 +18,13 @@ struct Device {
   std::string path_on_host, path_in_container, cgroup_permissions;
 };
 
-/// Devices that a driver gives (--gpus, CDI).
+// A request for devices from a driver, as made by --gpus or with a CDI name.
 struct DeviceRequest {
   std::string driver;
   int count = 0;  // -1: all
   std::vector<std::string> device_ids;
-  std::vector<std::vector<std::string>> capabilities;  // any of these lists, all words of it
+  // A driver matches if it has all capabilities of any one list.
+  std::vector<std::vector<std::string>> capabilities;
   std::map<std::string, std::string> options;
 };
 
@@ -43,7 +45,7 @@ struct BlkioLimits {
   bool operator==(const BlkioLimits&) const = default;
 };
 
-/// One limit of one device, by the kernel's number of it.
+// Identifies one kind of I/O limit on one device.
 struct DeviceLimit {
   enum class Kind { kWeight, kReadBps, kWriteBps, kReadIops, kWriteIops } kind;
   int64_t major = 0, minor = 0;

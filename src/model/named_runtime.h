@@ -1,4 +1,4 @@
-// A program that runs containers in place of the engine's own: an OCI runtime that the settings name.
+// An additional OCI runtime that the daemon's configuration defines by name.
 #pragma once
 #include <map>
 #include <string>
@@ -7,9 +7,9 @@
 namespace panal {
 
 struct NamedRuntime {
-  std::string name;               // in the settings
-  std::string path;               // or a name that is looked up in PATH
-  std::vector<std::string> args;  // before those of each call
+  std::string name;               // its key in the configuration
+  std::string path;               // a path, or a name to look up in PATH
+  std::vector<std::string> args;  // inserted before the arguments of each call
   bool operator==(const NamedRuntime&) const = default;
 };
 using NamedRuntimes = std::map<std::string, NamedRuntime>;

@@ -1,12 +1,12 @@
-// The ports of a swarm's nodes, where users name no others.
+// The default ports of a swarm's nodes.
 #pragma once
 #include <cstdint>
 
 namespace panal {
 
-/// TCP: managers; nodes among each other. UDP: the packets of overlay networks (VXLAN).
+// The managers' API and the RPCs between nodes use TCP. Overlay networks use VXLAN over UDP.
 constexpr uint16_t kManagementPort = 2377, kPeerPort = 7946, kDataPort = 4789;
-/// Encrypted networks have ports of their own, below those that the kernel gives away.
+// Each encrypted network has its own UDP port. The range lies below the kernel's ephemeral ports.
 constexpr uint16_t kFirstEncryptedPort = 24790, kEncryptedPorts = 8192;
 
 }  // namespace panal

@@ -1,4 +1,5 @@
-// Parts of a service's spec that stand by themselves. Field names and defaults: Docker Engine API v1.51.
+// Self-contained options of a task spec: generic resources and privileges. Field names and defaults follow
+// the Docker Engine API v1.51.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -7,20 +8,21 @@
 
 namespace panal {
 
-/// What a node has and hands out: so many of a kind, or one that has a name of its own (a GPU's).
+// A resource that a node offers and tasks reserve. It is either a count of a kind, or one named item, such as
+// a GPU.
 struct GenericResource {
-  std::string kind, name;  // name: empty where they are counted
+  std::string kind, name;  // `name` is empty for a counted resource
   int64_t count = 0;
   bool operator==(const GenericResource&) const = default;
 };
 
 struct SeccompOptions {
-  std::string mode;     // default, unconfined, custom; empty: not said
-  std::string profile;  // of custom: JSON in Docker's format
+  std::string mode;     // default, unconfined or custom; empty: unset
+  std::string profile;  // for custom: a profile in Docker's JSON format
   bool operator==(const SeccompOptions&) const = default;
 };
 struct AppArmorOptions {
-  std::string mode;  // default, disabled; empty: not said
+  std::string mode;  // default or disabled; empty: unset
   bool operator==(const AppArmorOptions&) const = default;
 };
 struct SelinuxContext {
@@ -35,7 +37,7 @@ struct Privileges {
   bool operator==(const Privileges&) const = default;
 };
 
-/// Networks that every node has, so that services name them as containers do: no object of the cluster.
+// Every node has these networks, and they are not swarm objects. Services refer to them by name.
 inline bool is_predefined_network(std::string_view target) {
   return target == "host" || target == "bridge" || target == "none";
 }

@@ -1,4 +1,4 @@
-// JSON of model/task_options.h. Include in .cc files only.
+// The JSON encoding of model/task_options.h. Include this header only in .cc files.
 #pragma once
 #include <optional>
 

@@ -113,7 +113,7 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
   if (kind == "role" && !json.empty()) {
     TRY(current_.role, decode_json<NodeRole>(json));
   }
-  return {};  // what a newer manager says beyond this is not for us
+  return {};  // rows of unknown kinds come from a newer manager
 }
 
 Result<> AssignmentView::apply(const std::string& bytes) {

@@ -1,20 +1,23 @@
-// What one node must run and know: its tasks with their secrets, the endpoint tables of the networks they are
-// on, the routing mesh. The leader derives it from the store (board.h) and sends differences; AssignmentView
-// puts them together again. Pure.
+// Assignments are everything that one node must run and know: its tasks with their secrets and configs, the
+// endpoint tables of their networks, and the routing mesh. The leader derives them from the store and sends
+// incremental updates. On the agent, an AssignmentView reassembles them.
 #pragma once
 #include "model/cluster.h"
 #include "store/store.h"
 
 namespace panal {
 
-/// A leader that asks for more is not followed further: nodes would hardly notice any more that it hangs.
+// Agents cap the leader's heartbeat factor at this value. With a larger one, they would take too long to
+// notice a hung leader.
 constexpr uint32_t kMaxHeartbeatFactor = 200;
 
 struct EndpointRow {
-  std::string task_id, service_id, service_name, address, node_id, node_address;  // address without prefix
-  std::vector<std::string> names;  // DNS: service name, aliases
+  // `address` has no prefix length
+  std::string task_id, service_id, service_name, address, node_id, node_address;
+  std::vector<std::string> names;  // DNS names: the service name and its aliases
   std::string task_name;
-  bool local = false, serving = false;      // local: on this node; serving: running, healthy, not draining
+  // `local`: on this node. `serving`: running, healthy and not draining.
+  bool local = false, serving = false;
   std::vector<std::string> hostnames = {};  // DNS names of this container alone: its hostname and short ID
   std::string stack = {};
   bool starting = false;  // it has not served yet, and it is not being stopped
@@ -34,7 +37,7 @@ struct StackServiceRow {
 struct NetworkTable {
   ClusterNetwork network;
   std::vector<EndpointRow> rows;
-  std::vector<std::pair<std::string, std::string>> vips;  // service id, address without prefix
+  std::vector<std::pair<std::string, std::string>> vips;  // service ID, address without prefix length
   std::vector<StackServiceRow> stack_services = {};
 };
 
@@ -45,33 +48,34 @@ struct MeshRow {
   bool ipv6 = false;  // its published ports are served on IPv6, too
 };
 
-/// Every list in the order of its ids.
+// Every list is sorted by ID.
 struct Assignments {
   uint64_t index = 0;
   std::vector<ClusterTask> tasks;
   std::vector<SecretObject> secrets, configs;
   std::vector<NetworkTable> networks;
-  // Mesh: empty subnet when there is no ingress network.
+  // The routing mesh. The subnet is empty if there is no ingress network.
   std::string mesh_subnet;
-  std::vector<Node> mesh_nodes;  // with their addresses; specs left out
+  std::vector<Node> mesh_nodes;  // only their IDs, addresses and mesh indices
   std::vector<MeshRow> mesh_rows;
-  std::vector<Service> mesh_services;                         // id, ports and ingress VIP only
-  std::vector<std::pair<std::string, std::string>> managers;  // node id, address
+  std::vector<Service> mesh_services;                         // only their IDs, ports and ingress VIPs
+  std::vector<std::pair<std::string, std::string>> managers;  // node ID, address
   NodeRole role = NodeRole::kWorker;
-  std::string ca_bundle;  // PEM; what the node trusts
+  std::string ca_bundle;  // the PEM certificates that the node trusts
 };
 
 std::string encode(const Assignments& assignments);
 Result<Assignments> decode_assignments(const std::string& bytes);
 
-/// A node's assignments as the messages of one session build them up.
+// Builds a node's assignments from the messages of one dispatcher session.
 class AssignmentView {
  public:
   explicit AssignmentView(std::string node_id) : node_id_(std::move(node_id)) {}
-  /// After an error the view is of no use: only a new session, which begins with everything, helps.
+  // Applies one message. After an error the view is unusable, and the agent must open a new session, which
+  // starts with a full snapshot.
   Result<> apply(const std::string& update);
   const Assignments& current() const { return current_; }
-  /// How many times more seldom than usual both sides give signs of life.
+  // The factor by which both sides lengthen their heartbeat interval.
   uint32_t heartbeat_factor() const { return heartbeat_factor_; }
 
  private:

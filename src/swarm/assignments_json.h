@@ -1,12 +1,12 @@
-// JSON of swarm/assignments.h. Include in .cc files only.
+// The JSON encoding of swarm/assignments.h. Include this header only in .cc files.
 #pragma once
 #include "model/cluster_json.h"
 #include "swarm/assignments.h"
 
 namespace panal {
 
-/// Where a node is in the mesh: what others are told of it, in as many words as there are nodes. It reads as
-/// a Node, which is what earlier releases take it for.
+// The fields of a node that the routing mesh needs. Every node receives one for each other node, so it is
+// kept small. Its keys are a subset of Node's, because older releases decode it as a Node.
 struct MeshNodeInfo {
   struct Identity {
     std::string id;

@@ -38,7 +38,7 @@ static Cluster make_web_cluster(uint64_t replicas = 2) {
   return c;
 }
 
-TEST_CASE("who is demoted counts as a manager until its place among them is given up") {
+TEST_CASE("a demoted node is listed as a manager until it leaves the Raft group") {
   Cluster c = make_web_cluster();
   Node last = c.store.nodes.at("a");
   last.spec.role = NodeRole::kWorker;
@@ -89,14 +89,14 @@ TEST_CASE("a node without tasks still gets the mesh and no secrets") {
   CHECK(a.mesh_rows.size() == 1);
 }
 
-TEST_CASE("who does not serve is in the table and says so") {
+TEST_CASE("a task that is not serving stays in the table, marked as such") {
   Cluster c = make_web_cluster();
   c.set_state("b", NodeState::kDown);
   const Assignments a = assignments_for(c.store, "a");
   for (const auto& r : a.mesh_rows) CHECK(r.serving == (r.node_id == "a"));
 }
 
-TEST_CASE("a status that comes in changes no assignment of a steady cluster") {
+TEST_CASE("a routine status update changes no assignments") {
   Cluster c = make_web_cluster();
   const auto encoded = [&] {
     Assignments a = assignments_for(c.store, "a");
@@ -111,7 +111,7 @@ TEST_CASE("a status that comes in changes no assignment of a steady cluster") {
   CHECK((encoded() == before));
 }
 
-TEST_CASE("assignments come back from their bytes") {
+TEST_CASE("assignments survive an encoding round trip") {
   const Cluster c = make_web_cluster();
   const Assignments a = assignments_for(c.store, "b");
   const auto decoded = decode_assignments(encode(a));
@@ -120,9 +120,9 @@ TEST_CASE("assignments come back from their bytes") {
   CHECK(!decode_assignments("").has_value());
 }
 
-// ---- differences
+// ---- Incremental updates
 
-TEST_CASE("a node is told only what has changed, and nothing when that is nothing") {
+TEST_CASE("a node receives only the rows that have changed") {
   Cluster c = make_web_cluster(4);
   AssignmentCache cache;
   cache.rebuild(c.store);
@@ -149,7 +149,7 @@ TEST_CASE("a node is told only what has changed, and nothing when that is nothin
   for (const auto& r : view.current().mesh_rows) CHECK(r.serving == (r.task_id != t.meta.id));
 }
 
-TEST_CASE("differences that do not follow on what is here are refused") {
+TEST_CASE("updates that arrive out of sequence are rejected") {
   Cluster c = make_web_cluster();
   AssignmentCache cache;
   cache.rebuild(c.store);
@@ -169,7 +169,7 @@ TEST_CASE("differences that do not follow on what is here are refused") {
   CHECK(!view.apply(*second).has_value());
 }
 
-TEST_CASE("a node hears of hundreds of published tasks that go at once") {
+TEST_CASE("a node receives the removal of hundreds of published tasks at once") {
   Cluster c;
   c.add_node("a");
   c.add_network("ingress", "10.0.0.0/16", true);
@@ -201,8 +201,8 @@ TEST_CASE("a node hears of hundreds of published tasks that go at once") {
 
 namespace {
 
-/// A cluster to which anything may happen, and its nodes, which listen now and then: if a write concerns
-/// them.
+// A cluster with random events. Its agents sync at random times, and fetch an update only if a write has
+// affected them.
 struct RandomScenario {
   explicit RandomScenario(uint64_t seed)
       : cluster(seed), rng(seed * 31), max_replicas(seed % 10 == 0 ? 150 : 6) {
@@ -275,7 +275,8 @@ struct RandomScenario {
       cluster.put(Kind::kNode, n);
     }
     if (event == 8) cluster.remove(Kind::kNode, node);
-    if (event == 9 && rng.chance(20)) cache.rebuild(cluster.store);  // another leader, or a snapshot from one
+    // a new leader, or a restored snapshot
+    if (event == 9 && rng.chance(20)) cache.rebuild(cluster.store);
   }
 
   struct Agent {
@@ -294,7 +295,7 @@ struct RandomScenario {
 
 }  // namespace
 
-TEST_CASE("whatever happens, differences lead to what a new session would be told") {
+TEST_CASE("incremental updates always lead to the same assignments as a new session") {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     RandomScenario scenario(seed);
     for (int i = 0; i < 25 && scenario.failure.empty(); ++i) {

@@ -19,9 +19,9 @@ void Planner::watch(Store& store) {
   store.observer.target = this;
 }
 
-// ---- what was written
+// ---- Tracking writes
 
-// As far as decisions read it.
+// Compares only the fields that the orchestrator and the scheduler read.
 static bool is_same_for_scheduling(const Node& a, const Node& b) {
   return a.state == b.state && a.address == b.address && a.description == b.description &&
          a.spec.name == b.spec.name && a.spec.labels == b.spec.labels && a.spec.role == b.spec.role &&
@@ -56,7 +56,7 @@ void Planner::on_service_changed(const Service& service) {
 }
 
 void Planner::on_network_changed(const ClusterNetwork& network) {
-  if (network.network.ingress) needs_rebuild_ = true;  // every node has another place
+  if (network.network.ingress) needs_rebuild_ = true;  // every node's mesh address changes
   for (const auto* target : {&network.meta.id, &network.network.name})
     for (const auto& id : store_.indexes.services_by_network(*target)) queue_.insert(id);
   for (const auto& [id, condition] : wait_conditions_)
@@ -111,7 +111,7 @@ void Planner::rebuild() {
   for (const auto& [id, service] : store_.services) on_service_changed(service);
 }
 
-// ---- what to look at
+// ---- Planning
 
 void Planner::enqueue_all() {
   for (const auto& [id, s] : store_.services) queue_.insert(id);
@@ -183,7 +183,8 @@ Plan Planner::plan_policies(WallTime now, Entropy& entropy, const std::function<
   return plan;
 }
 
-// The plan may come to nothing. So what it changes is looked at again, and what found nothing free in it.
+// The plan may be rejected. The next pass therefore revisits every subject that it changed, and every subject
+// that found nothing free given those changes.
 void Planner::record_pass(const Draft& draft, const std::set<std::string>& reconciled) {
   const bool is_converged = draft.empty();
   queue_ = draft.changed();

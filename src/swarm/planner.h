@@ -1,9 +1,12 @@
-// What the leader has to do next: orchestrate, allocate, schedule, and what gone services left. A pass looks
-// only at services that may need something: those that were written, whose tasks or networks were, whose
-// moment has come, whose nodes changed in what decisions read, and those that lack what has become free. All
-// are looked at after a change of the cluster's settings or when the clock was set back.
+// The Planner computes the leader's next write: it orchestrates services, removes orphaned tasks, allocates
+// addresses and ports, and schedules tasks. It does no I/O.
 //
-// A planner that has followed every write and one made anew give the same plans (properties_test.cc).
+// A pass is incremental. It reconciles a service only if the service, its tasks or its networks were written,
+// its deadline has passed, a relevant field of one of its nodes has changed, or something that it waits for
+// has become free. All services are reconciled after the cluster settings change or the clock is set back.
+//
+// Invariant: a planner that has watched every write produces the same plans as a new one (see
+// planner_test.cc).
 #pragma once
 #include "swarm/plan/draft.h"
 
@@ -11,8 +14,8 @@ namespace panal {
 
 struct Plan {
   Command command;
-  std::optional<WallTime> deadline;  // when time alone changes what there is to do
-  size_t subject_count = 0;          // what the pass costs, whatever the machine: services and attachments
+  std::optional<WallTime> deadline;  // when another pass is needed, even without a write
+  size_t subject_count = 0;          // the cost of the pass, independent of the machine
 };
 
 class Planner final : public StoreObserver {
@@ -22,10 +25,10 @@ class Planner final : public StoreObserver {
   Planner(const Planner&) = delete;
   Planner& operator=(const Planner&) = delete;
 
-  /// The same store, which lives longer: from now on it is heard of every write.
+  // Subscribes to every write. `store` must be the constructor's store, and must outlive the planner.
   void watch(Store& store);
   Plan plan(WallTime now, Entropy& entropy, const AgentProgress& agents);
-  /// What others decide on the tables, right after a plan that was empty.
+  // Runs `decide` on a fresh draft. Call it only directly after plan() has returned an empty command.
   Plan plan_policies(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide);
 
   void before_write(Kind kind, const std::string& id) override;
@@ -43,18 +46,18 @@ class Planner final : public StoreObserver {
 
   const Store& store_;
   Store* watched_store_ = nullptr;
-  Inventory inventory_;  // but for what is in written_
+  Inventory inventory_;  // excludes the objects in written_
   std::set<std::pair<Kind, std::string>> written_;
   std::map<std::string, Node> nodes_before_;
   bool needs_rebuild_ = true, needs_full_pass_ = true;
   WallTime last_pass_time_;
   WaitConditions wait_conditions_;
-  std::set<std::string> queue_;              // to look at
-  std::set<std::string> unallocated_nodes_;  // that may have no place in the mesh yet
-  std::set<std::string> global_services_;    // services with a task on each node
+  std::set<std::string> queue_;              // the subjects of the next pass
+  std::set<std::string> unallocated_nodes_;  // may still lack a mesh index or address
+  std::set<std::string> global_services_;    // includes global jobs
 };
 
-/// One plan, looking at everything.
+// Computes one plan from scratch, for all services.
 Plan reconcile(const Store& store, WallTime now, Entropy& entropy, const AgentProgress& agents);
 
 }  // namespace panal

@@ -1,5 +1,5 @@
-// What a pass may leave out: after each random step a planner that has followed every write is compared with
-// one made anew from the store (Cluster::look()), and each node that it chooses with a search over all nodes.
+// Checks the planner's shortcuts. After each random event, Cluster::make_plan() compares the incremental
+// planner with a new one, and each scheduling decision is compared with an exhaustive search.
 #include "swarm/planner.h"
 
 #include "swarm/scheduler/constraint.h"
@@ -11,7 +11,7 @@ using test::SeededEntropy;
 
 namespace {
 
-/// The node for this task, found the long way.
+// A reference scheduler that ranks every node.
 std::string choose_node_exhaustively(const Store& store, const ClusterTask& task, WallTime now) {
   using Rank = std::tuple<size_t, std::vector<size_t>, size_t, size_t, std::string>;
   std::map<std::string, std::vector<const ClusterTask*>> placed;
@@ -83,7 +83,7 @@ class RandomScenario {
       if (rng_.chance(50)) cluster_.step_agents(static_cast<int>(1 + rng_.below(8)));
       if (rng_.chance(25)) cluster_.now += Duration(rng_.below(12'000'000'000));
       if (rng_.chance(3)) cluster_.now -= Duration(rng_.below(40'000'000'000));
-      if (rng_.chance(20)) (void)cluster_.make_plan();  // a plan that comes to nothing
+      if (rng_.chance(20)) (void)cluster_.make_plan();  // a plan that is never applied
     }
     for (int i = 0; i < 40; ++i) {
       decide();
@@ -101,7 +101,7 @@ class RandomScenario {
     cluster_.apply(std::move(plan.command));
   }
 
-  // Where the plan places one task, it stands there as if it had placed it last.
+  // If the plan assigns exactly one task, checks its node against the state after all other changes.
   void compare_choice(Command command) {
     Change* placed = nullptr;
     for (auto& c : command.changes) {
@@ -152,7 +152,7 @@ class RandomScenario {
     if (rng_.chance(30)) spec.task.reservations.nano_cpus = 1'000'000'000;
     for (const char* network : {"tiny", "front"})
       if (rng_.chance(35)) spec.task.networks.push_back({network, {}});
-    // Numbers that others may have: two users who ask at the same time.
+    // Published ports may conflict, as they do when two users write at the same time.
     if (rng_.chance(40))
       spec.ports.push_back({.target = 80, .published = rng_.chance(30) ? kFirstIngressPort + nodes_ % 3 : 0});
     if (rng_.chance(15)) spec.ports.push_back({.mode = "host", .target = 81, .published = 9000});
@@ -212,7 +212,7 @@ class RandomScenario {
 
 }  // namespace
 
-TEST_CASE("a pass that looks only at what changed plans as one that looks at everything") {
+TEST_CASE("an incremental pass produces the same plan as a full pass") {
   const uint64_t seeds = test::seed_count(60);
   size_t compared = 0;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
@@ -224,7 +224,7 @@ TEST_CASE("a pass that looks only at what changed plans as one that looks at eve
   CHECK(compared > seeds);
 }
 
-TEST_CASE("numbers are found free whatever was taken and given back") {
+TEST_CASE("a number pool finds free numbers after any sequence of acquires and releases") {
   SeededEntropy rng(5);
   NumberPool numbers;
   std::multiset<uint32_t> taken;

@@ -1,7 +1,8 @@
-// Properties over thousands of seeded random clusters: whatever is asked and whatever breaks, once faults
-// stop the plan comes to rest where the specs want it, and on the way nothing is ever given twice or moves
-// back. A failure names its seed: PANAL_SEED=446 PANAL_SEEDS=446 PANAL_TRACE=1 repeats it and shows what
-// stood there at the end.
+// Property tests over seeded random clusters. Once faults stop, every cluster must converge to its specs. On
+// the way, nothing may be allocated twice, and no state may move backwards.
+//
+// A failure reports its seed. PANAL_SEED=446 PANAL_SEEDS=446 PANAL_TRACE=1 repeats that seed and prints the
+// final state.
 #include "network/address.h"
 #include "swarm/spec/policies.h"
 #include "swarm/testing/fake_cluster_test.h"
@@ -20,7 +21,7 @@ class Trial {
     };
   }
 
-  /// Empty, or what went wrong.
+  // Returns the first violation, or an empty string.
   std::string run() {
     cluster_.set_history_limit(static_cast<int64_t>(rng_.below(6)));
     if (rng_.chance(60)) cluster_.add_network("ingress", "10.0.0.0/24", true);
@@ -42,7 +43,7 @@ class Trial {
   }
 
  private:
-  void print_state() const {  // PANAL_TRACE=1 with one seed: what stood there at the end
+  void print_state() const {
     for (const auto& [id, s] : cluster_.store.services)
       MESSAGE(s.spec.name << " v" << s.spec_version << " replicas " << s.spec.replicas
                           << (s.spec.mode == ServiceMode::kGlobal ? " global" : "") << " "
@@ -66,7 +67,7 @@ class Trial {
     return changed;
   }
 
-  // ---- what happens
+  // ---- Random events
 
   void add_node() {
     const std::string id = "node" + std::to_string(++nodes_);
@@ -104,7 +105,7 @@ class Trial {
     std::advance(it, static_cast<long>(rng_.below(table.size())));
     return it->first;
   }
-  // A manager of 0.3.0 keeps only the fields that it knows of what it writes.
+  // A manager of release 0.3.0 drops the fields that it does not know from the objects that it writes.
   void rewrite_as_old_manager() {
     auto& c = cluster_;
     if (!c.store.services.empty()) {
@@ -152,7 +153,7 @@ class Trial {
     for (int i = 0; failure_.empty(); ++i) {
       const bool decided = decide(), acted = c.step_agents(8);
       if (!decided && !acted && c.run_policies_once()) continue;
-      if (i > 1500) return fail_with("never comes to rest");
+      if (i > 1500) return fail_with("the cluster never converges");
       if (decided || acted) continue;
       if (!c.plan().empty()) continue;
       const auto deadline = c.next_deadline();
@@ -166,7 +167,7 @@ class Trial {
   Command plan_from_scratch() {
     return reconcile(cluster_.store, cluster_.now, cluster_.random, cluster_.agent_progress()).command;
   }
-  // Between now and its next deadline the plan stays empty.
+  // The plan must stay empty until the next deadline.
   void check_idle_until(WallTime deadline) {
     const WallTime now = cluster_.now;
     cluster_.now = now + (deadline - now) / 2;
@@ -175,7 +176,7 @@ class Trial {
     cluster_.now = now;
   }
 
-  // ---- what must hold
+  // ---- Invariants
 
   bool is_live(const ClusterTask& t) const {
     const Node* n = cluster_.store.node(t.node_id);
@@ -199,7 +200,7 @@ class Trial {
         for (const auto& a : t.networks) take(a.network_id, a.address);
       if (const ClusterTask* old = before.task(id)) {
         if (t.status.state < old->status.state) fail_with("a state moved back");
-        if (t.desired_state < old->desired_state) fail_with("a wish moved back");
+        if (t.desired_state < old->desired_state) fail_with("a desired state moved back");
         if (!old->node_id.empty() && t.node_id != old->node_id) fail_with("a task changed its node");
         if (t.networks.size() < old->networks.size()) fail_with("a task lost an address");
       }
@@ -219,7 +220,7 @@ class Trial {
       if (!n.mesh_address.empty()) take("network-ingress", n.mesh_address);
     check_reservations(s);
   }
-  // A node that comes back may bring a second one; the plan itself must not make one.
+  // A returning node may bring back a second task, but a plan must never create one.
   void check_one_task_per_slot(const Store& before, const Store& after) {
     const auto count = [this](const Store& s) {
       std::map<std::string, size_t> good;
@@ -278,7 +279,7 @@ class Trial {
       else
         fail_with("a task waits without a reason in state " + std::string(name_of(t.status.state)));
     }
-    // An update waits for a node as a task does.
+    // An update may be blocked by a pending task.
     if (old > 0 && waiting == 0 && !paused) fail_with("an old task is left");
     for (const auto& [slot, n] : running)
       if (n > 1 && waiting == 0) fail_with("a slot has two running tasks at rest");
@@ -307,7 +308,7 @@ class Trial {
 
 }  // namespace
 
-TEST_CASE("random clusters come to rest where the specs want them, and nothing is given twice on the way") {
+TEST_CASE("random clusters converge to their specs, and nothing is allocated twice") {
   std::map<std::string, std::vector<uint64_t>> failures;
   const uint64_t seeds = test::seed_count(300);
   const char* first_seed = std::getenv("PANAL_SEED");

@@ -22,7 +22,7 @@ static Service make_service(const std::string& id, ServiceSpec spec) {
   return s;
 }
 
-TEST_CASE("a port in use is refused with the service that holds it") {
+TEST_CASE("a port in use is rejected with the name of its service") {
   Cluster c;
   const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80, .published = 8080}}));
   c.reconcile_once();
@@ -35,7 +35,7 @@ TEST_CASE("a port in use is refused with the service that holds it") {
             ") as an ingress port");
 }
 
-TEST_CASE("two users who ask at once for a name or a port: the second is refused where it is written") {
+TEST_CASE("the store rejects the second of two concurrent claims to a name or a port") {
   Cluster c;
   CHECK(apply_user_write(c, Kind::kService,
                          make_service("one", spec_with_ports(c, "web", {{.target = 80, .published = 8080}})),
@@ -56,7 +56,7 @@ TEST_CASE("two users who ask at once for a name or a port: the second is refused
             .has_value());
 }
 
-TEST_CASE("two managers that are demoted at once: the second demotion is refused where it is written") {
+TEST_CASE("the store rejects the concurrent demotion of the last manager") {
   Cluster c;
   std::vector<Node> managers;
   for (const char* id : {"one", "two"}) {
@@ -75,7 +75,7 @@ TEST_CASE("two managers that are demoted at once: the second demotion is refused
   CHECK(apply_user_write(c, Kind::kNode, managers[1], managers[1].meta.version).has_value());
 }
 
-TEST_CASE("a user's write is told from the system's: only the first makes what another user read old") {
+TEST_CASE("only a user's write makes another user's version stale") {
   Cluster c;
   REQUIRE(apply_user_write(c, Kind::kService, make_service("one", c.make_spec("web", 1)), 0).has_value());
   const Meta before = c.store.service("one")->meta;
@@ -89,7 +89,7 @@ TEST_CASE("a user's write is told from the system's: only the first makes what a
   CHECK(c.store.service("one")->meta.user_version > before.version);
 }
 
-// An update to an image that breaks, of `replicas` slots.
+// Creates a service with `replicas` slots, and starts an update to an image that fails.
 static std::string start_failing_update(Cluster& c, uint64_t replicas, const UpdateConfig& config,
                                         const TaskRestartPolicy& restart) {
   c.add_node("a");
@@ -104,7 +104,7 @@ static std::string start_failing_update(Cluster& c, uint64_t replicas, const Upd
   return id;
 }
 
-TEST_CASE("failure action continue goes on past slots that fail, again and again or for good") {
+TEST_CASE("failure action continue updates every slot, whether failed tasks restart or not") {
   for (const std::string order : {"stop-first", "start-first"})
     for (const std::string condition : {"any", "none"})
       for (const int64_t history : {1, 5}) {
@@ -126,7 +126,7 @@ TEST_CASE("failure action continue goes on past slots that fail, again and again
       }
 }
 
-TEST_CASE("a failure is seen before its task is forgotten") {
+TEST_CASE("a failure is counted before its task is pruned") {
   for (const std::string order : {"stop-first", "start-first"})
     for (const std::string action : {"pause", "rollback"})
       for (const double ratio : {0.0, 0.4}) {
@@ -146,7 +146,7 @@ TEST_CASE("a failure is seen before its task is forgotten") {
       }
 }
 
-TEST_CASE("a network is held by services and by tasks that are wanted, not by those on their way out") {
+TEST_CASE("a network is in use by services and running tasks, but not by tasks that are stopping") {
   Cluster c;
   c.add_node("n1");
   const std::string id = c.add_network("front", "");
@@ -160,7 +160,7 @@ TEST_CASE("a network is held by services and by tasks that are wanted, not by th
   REQUIRE(find_task_using(c.store, network()));
   c.remove(Kind::kService, service);
   CHECK(!find_service_using(c.store, network()));
-  CHECK(!find_task_using(c.store, network()));  // before the leader has told it to stop
+  CHECK(!find_task_using(c.store, network()));  // even before the leader stops the task
   CHECK(c.count_on("n1") == 1);
 
   ClusterTask container;

@@ -1,4 +1,4 @@
-// /swarm/unlock and /swarm/unlockkey.
+// Handles POST /swarm/unlock and GET /swarm/unlockkey.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"

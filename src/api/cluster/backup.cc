@@ -1,5 +1,6 @@
-// /swarm/backup and /swarm/restore: the swarm's tables as a text, with all its secrets and keys. Who asks for
-// them may do anything on this manager anyway; the command line seals them.
+// Handles /swarm/backup and /swarm/restore. A backup is a header line followed by a snapshot of the store,
+// including all secrets and keys. The caller already has full access to this manager; the CLI encrypts the
+// file.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
@@ -16,7 +17,7 @@ struct BackupHeader {
   int format = 1;
   std::string version, time, cluster_id;
   uint16_t data_port = kDataPort;
-  uint64_t bytes = 0;  // of the tables behind it
+  uint64_t bytes = 0;  // the size of the snapshot that follows
 };
 template <class A>
 void fields(A& a, BackupHeader& header) {
@@ -28,7 +29,7 @@ void fields(A& a, BackupHeader& header) {
   a("Bytes", header.bytes);
 }
 
-// Where the managers have lost their quorum, this one's tables are the best there is.
+// A backup also works without a quorum, because this manager's store is then the best copy available.
 static Task<Result<>> handle_backup(Api& api, Call& call) {
   SwarmNode* node = api.deps().swarm;
   const ManagerPtr manager = node->manager();

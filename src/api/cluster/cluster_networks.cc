@@ -74,9 +74,9 @@ static Result<> configure_encryption(ApiDeps& deps, const Store& store, ClusterN
   return {};
 }
 
-// Two managers may be asked for an ingress network at once, and rules do not know that there is one only, nor
-// that each encrypted one has a port of its own: the write holds if nothing else was written since the store
-// was looked at.
+// The store's rules do not enforce a single ingress network, or a unique port for each encrypted network. Two
+// managers may receive such requests at once, so these writes apply only if the store is unchanged since it
+// was read.
 static Task<Result<std::string>> propose_network(ApiDeps& deps, Manager& manager,
                                                  const ClusterNetwork& requested) {
   for (int attempts = 0;; ++attempts) {
@@ -104,8 +104,8 @@ Result<> check_network_name(ApiDeps& deps, const std::string& name) {
     return fail(Code::kInvalid,
                 "rpc error: code = InvalidArgument desc = name must be valid as a DNS name component");
   const auto local = deps.networks.find(name);
-  const bool is_local =
-      local && (*local)->scope != "swarm" && (*local)->name == name;  // not one just removed
+  // not a swarm network that was just removed
+  const bool is_local = local && (*local)->scope != "swarm" && (*local)->name == name;
   if (is_local || is_cluster_network_name(deps, name))
     return fail(Code::kConflict, "network with name " + name + " already exists");
   return {};
@@ -170,7 +170,7 @@ static Result<Command> removal_command(const Store& store, const std::string& id
 Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout) {
   const ManagerPtr manager = local_manager(deps);
   if (!manager) co_return std::unexpected(deps.swarm->not_manager_error());
-  // A container that has just gone is told of by its node, a moment later.
+  // An agent reports the removal of an attached container with a short delay.
   const auto is_detaching = [&] {
     const ClusterNetwork* network = manager->store().network(id);
     const ClusterTask* task = network && !find_service_using(manager->store(), *network)
@@ -182,7 +182,7 @@ Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration ti
     (void)co_await manager->changed().wait(deps.loop, std::min<Duration>(deadline - deps.loop.now(), 200ms));
   const auto next = [&] { return removal_command(manager->store(), id, deps.loop.wall_now()); };
   CO_TRYV(co_await propose_with_retry(*manager, next));
-  deps.networks.retire_cluster_network(id);  // its name is free at once
+  deps.networks.retire_cluster_network(id);  // frees the name immediately
   co_return Result<>{};
 }
 

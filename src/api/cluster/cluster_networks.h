@@ -1,4 +1,4 @@
-// The cluster's networks as the network resource shows them.
+// Lists, creates and removes swarm-scoped networks on behalf of the /networks routes.
 #pragma once
 #include "api/api.h"
 #include "node/swarm_node.h"
@@ -13,18 +13,19 @@ struct NetworkCreateOptions {
 
 std::vector<Network> cluster_networks(ApiDeps& deps);
 Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options);
-/// Waits so long for containers that are on their way out.
+// Waits up to `timeout` for containers that are still detaching from the network.
 Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout);
-/// Ports that the swarm publishes need an ingress network.
+// Fails if the service publishes ingress ports and the swarm has no ingress network.
 Result<> check_ingress_available(const Store& store, const ServiceSpec& spec);
-/// False also where this node cannot know.
+// Always false on a node that is not a manager, because it has no store.
 bool is_cluster_network_name(ApiDeps& deps, const std::string& name);
-/// Whether the swarm may get a network of this name.
+// Checks that the name is valid, and that no local or swarm network has it.
 Result<> check_network_name(ApiDeps& deps, const std::string& name);
-/// A network that each node makes for itself: macvlan, ipvlan, or by the settings of a configuration network.
+// Creates a swarm network that each node instantiates locally: macvlan, ipvlan, or one that uses a
+// config-only network.
 Task<Result<std::string>> create_node_local_network(ApiDeps& deps, ManagerPtr manager,
                                                     NetworkCreateOptions options);
-/// A predefined network as services name it, on every node the same.
+// Returns the swarm-scoped view of a predefined network, which is the same on every manager.
 std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::string& name);
 /// Warns of the service's ingress ports that a process or a container already uses on this node.
 std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& spec);

@@ -23,7 +23,7 @@ static bool replaces_all_tasks(const Service& service, const ServiceSpec& next) 
   return !produce_same_tasks(before.task, before.ports, task, next.ports);
 }
 
-// When the image got its tag, as far as this node knows.
+// Returns when the image got its tag, as far as this node knows.
 static WallTime tag_time(ApiDeps& deps, const Found& found) {
   const std::string id = deps.layers.sha256(found.config);
   const auto image = image_from_config(found.config, id, deps.layers);

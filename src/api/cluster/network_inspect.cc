@@ -8,7 +8,7 @@ static std::string strip_prefix_length(const std::string& address) {
   return address.substr(0, address.find('/'));
 }
 
-// The task's address there; empty when it is not on the network, or does not run.
+// Returns an empty string if the task is not running or is not on the network.
 static std::string task_address_on(const ClusterTask& task, const std::string& network_id) {
   if (task.status.state != TaskState::kRunning) return "";
   const auto attachment = std::ranges::find(task.networks, network_id, &TaskNetwork::network_id);

@@ -1,14 +1,13 @@
-// Who is on a network of the cluster, as its managers know it.
+// The sections of `docker network inspect` that a manager derives from the tasks on a swarm network.
 #pragma once
 #include "base/json.h"
 #include "store/store.h"
 
 namespace panal {
 
-/// "Peers" of `docker network inspect`: the nodes that have somebody on the network.
+// Returns "Peers": the nodes that run a task on the network.
 JsonArray network_peers(const Store& store, const std::string& network_id);
-/// "Services" of `docker network inspect --verbose`. Plain containers stand below an empty name, as in
-/// Docker.
+// Returns "Services" for --verbose. As in Docker, standalone containers are listed under an empty name.
 JsonObject network_services(const Store& store, const std::string& network_id);
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// Networks of the cluster that end at each node: predefined ones, and those that a node makes for itself when
+// Handles swarm networks that do not span nodes: the predefined ones, and those that each node creates when
 // its first task needs them.
 #include "api/cluster/cluster_networks.h"
 #include "base/text.h"
@@ -13,14 +13,15 @@ std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::s
   const auto local = deps.networks.find(name);
   if (!local || !is_predefined_network((*local)->name)) return std::nullopt;
   Network view = **local;
-  view.id = view.name;  // that of a node says nothing to the others
+  view.id = view.name;  // the real ID differs on each node
   view.scope = "swarm";
   view.pools.clear();
   view.options.clear();
   return view;
 }
 
-// What only a node can tell, as whether it has the parent interface, its tasks say.
+// Checks only what holds for all nodes. A node-specific problem, such as a missing parent interface, shows up
+// in that node's tasks.
 static Result<> check_settings(const Network& network) {
   if (!network.config_from.empty()) return {};
   TRYV(parse_parent_options(network.driver, network.options));

@@ -1,5 +1,5 @@
-// POST /services/{}/rebalance: the tasks of a service are spread over the nodes again, once. How far that is,
-// the service says.
+// Handles POST /services/{id}/rebalance, which starts a one-time rebalance. Clients follow its progress by
+// inspecting the service.
 #include "api/cluster/rebalance.h"
 
 #include "api/cluster/common.h"

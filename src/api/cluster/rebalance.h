@@ -1,4 +1,4 @@
-// What a user sees of a service whose tasks are spread again.
+// The API of one-time rebalances, which are a Panal extension.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
@@ -7,7 +7,7 @@
 namespace panal {
 
 void add_rebalance_route(Api& api);
-/// Beside Docker's fields of a service.
+// Returns the RebalanceStatus field of a service response.
 Json rebalance_status_json(const RebalanceStatus& status);
 
 }  // namespace panal

@@ -1,4 +1,5 @@
-// /secrets and /configs. Both are the same kind of object, but the API never returns a secret's data.
+// Handles /secrets and /configs. Both store the same kind of object, but the API never returns a secret's
+// data.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
@@ -160,7 +161,7 @@ static Task<Result<>> remove_secret(Api& api, Call& call, const SecretKind& kind
   co_return Result<>{};
 }
 
-// ?rollback=previous, as for services: what it was before its last change.
+// A rollback restores the content from before the last change, as it does for services.
 static Result<SecretObject> updated_object(const SecretKind& kind, const Store& store,
                                            const SecretObject& current, const SecretSpec& spec,
                                            bool is_rollback) {

@@ -17,7 +17,7 @@ static std::unexpected<Error> invalid(const std::string& reason) {
   return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + reason);
 }
 
-// ---- networks
+// ---- Networks
 
 ServiceSpec with_network_ids(const Store& store, ServiceSpec spec) {
   for (auto& attachment : spec.task.networks)
@@ -45,7 +45,7 @@ static Result<> check_network(const ApiDeps& deps, const Manager& manager, const
                                     "used, such as those created with the overlay driver.");
 }
 
-// Who has the node's own network, or none, has no place for another one and no port that leads to it.
+// A task on the "host" or "none" network cannot join another network, and no port can be mapped to it.
 static Result<> check_exclusive_network(const ServiceSpec& spec, const std::string& network) {
   if (spec.task.networks.size() > 1)
     return invalid(network == "host" ? "container sharing network namespace with another container or host "
@@ -78,7 +78,7 @@ Result<> check_networks(const ApiDeps& deps, const Manager& manager, const Servi
   return {};
 }
 
-// ---- templated secrets and configs
+// ---- Templated secrets and configs
 
 Result<> check_templating(const Store& store, const std::string& driver, const std::string& data) {
   if (driver.empty()) return {};
@@ -116,7 +116,7 @@ Result<> check_templated_files(const Store& store, const ServiceSpec& spec) {
   return check(container.configs, store.configs);
 }
 
-// ---- the task
+// ---- Task options
 
 static Result<> check_privileges(const Privileges& privileges) {
   const std::string& seccomp = privileges.seccomp.mode;

@@ -1,5 +1,5 @@
-// Logs of services and tasks: every node reads its own containers' logs, the manager that was asked merges
-// them.
+// Handles the logs of services and tasks. Each node reads the logs of its own containers, and the manager
+// that received the request merges them.
 #include <algorithm>
 
 #include "api/api.h"
@@ -32,8 +32,8 @@ void fields(A& a, LogRequest& r) {
 struct LogRecord {
   int64_t time = 0;
   int stream = 1;
-  std::string text;     // base64: a program may write any bytes
-  std::string details;  // as `--details` shows them
+  std::string text;     // base64, because a process may write any bytes
+  std::string details;  // the attributes for `--details`
 };
 template <class A>
 void fields(A& a, LogRecord& r) {
@@ -43,7 +43,7 @@ void fields(A& a, LogRecord& r) {
   a.opt("D", r.details);
 }
 
-// On the node that ran the task.
+// Streams a task's log to a manager. It runs on the task's node.
 static Task<Result<>> serve_task_log(Api& api, RpcStream& stream) {
   ApiDeps& deps = api.deps();
   CO_TRY(auto first, co_await stream.read());
@@ -81,11 +81,11 @@ struct TaskSource {
   std::string address;
 };
 
-/// A program writes a line in pieces, and the log keeps them so. Clients are told whole lines, or as much of
-/// a long one as Docker's have at once.
+// Joins the chunks in which a process wrote a line. Clients receive whole lines, or at most 16 KiB of a
+// longer one, as with Docker.
 class LineAssembler {
  public:
-  /// The line that the piece ends, with the time of its beginning.
+  // Returns the line if this chunk completes it. The line has the time of its first chunk.
   std::optional<LogRecord> add(LogRecord chunk) {
     last_chunk_time_ = chunk.time;
     auto& line = partial_lines_[chunk.stream];
@@ -96,7 +96,8 @@ class LineAssembler {
     if (!line->text.ends_with('\n') && line->text.size() < kMaxLineBytes) return std::nullopt;
     return std::exchange(line, std::nullopt);
   }
-  /// From when on to read again, where the log broke off; 0: all.
+  // Drops the partial lines after a broken stream, and returns the time to resume from. 0 means the
+  // beginning.
   int64_t rewind() {
     int64_t from = last_chunk_time_ ? last_chunk_time_ + 1 : 0;
     for (auto& [stream, line] : partial_lines_)
@@ -104,7 +105,7 @@ class LineAssembler {
     partial_lines_.clear();
     return from;
   }
-  /// What the program has left unfinished; other tasks' lines follow.
+  // Returns an unterminated line with a newline added, because other tasks' lines follow it.
   std::optional<LogRecord> flush() {
     for (auto& [stream, line] : partial_lines_) {
       if (!line) continue;
@@ -117,16 +118,16 @@ class LineAssembler {
  private:
   static constexpr size_t kMaxLineBytes = 16 << 10;
   std::map<int, std::optional<LogRecord>> partial_lines_;
-  int64_t last_chunk_time_ = 0;  // time of the last piece
+  int64_t last_chunk_time_ = 0;
 };
 
-/// The log of one task, read from its node line by line, as fast as the client takes them.
+// Reads the log of one task from its node, line by line, at the pace of the client.
 class TaskLogReader {
  public:
   explicit TaskLogReader(TaskSource source) : source_(std::move(source)) {}
   const ClusterTask& task() const { return source_.task; }
-  const std::optional<LogRecord>& line() const { return line_; }  // none: the end
-  /// Why there was an end before that of the log. A container that was removed has none.
+  const std::optional<LogRecord>& line() const { return line_; }  // nullopt at the end
+  // The error that ended the stream early, if any. A removed container is not an error.
   const std::optional<Error>& failure() const { return failure_; }
 
   Task<void> open(Transport& transport, LogRequest request) {
@@ -141,7 +142,7 @@ class TaskLogReader {
     stream_->finish();
     co_await next();
   }
-  /// Goes on where it broke off.
+  // Reopens the stream where it broke off.
   Task<void> resume(Transport& transport, LogRequest request) {
     if (const int64_t from = lines_.rewind()) request.since = from;
     co_await open(transport, std::move(request));
@@ -180,12 +181,11 @@ class TaskLogReader {
   bool ended_ = false, cancelled_ = false;
 };
 
-// The tasks there are now, and whether there may be more: with follow they are asked for again whenever the
-// store changed.
+// The tasks whose logs can be read now. With `follow`, the list is recomputed after each change to the store.
 struct Sources {
   std::vector<TaskSource> tasks;
   bool may_grow = true;
-  std::set<std::string> missing;  // why some cannot be read
+  std::set<std::string> missing;  // the reasons why other tasks cannot be read
 };
 using FindSources = std::function<Sources(const Manager&)>;
 
@@ -199,7 +199,7 @@ std::string format_line(const LogQuery& query, const LogRecord& record, const Cl
   return out + record.text;
 }
 
-/// One client's wish to see the logs of tasks.
+// Serves one client's request for the logs of a set of tasks.
 class LogStream {
  public:
   LogStream(ApiDeps& deps, Call& call, LogQuery query, bool tty)
@@ -237,7 +237,7 @@ class LogStream {
                    : co_await call_.http.write(stream_frame(log.line()->stream, text));
   }
 
-  // All there is, by time: the oldest of the lines that come next goes first.
+  // Sends all existing lines in timestamp order.
   Task<Result<>> merge(const Sources& sources) {
     Scope openers;
     for (const auto& source : sources.tasks)
@@ -253,7 +253,7 @@ class LogStream {
       co_await oldest->next();
     }
   }
-  // In Docker's words; the stock client ends with them and fails.
+  // The message is Docker's. The docker CLI prints it and exits with an error.
   Task<Result<>> report_missing(std::set<std::string> reasons) {
     constexpr int kSystemError = 3;
     for (const auto& log : logs_)
@@ -266,7 +266,7 @@ class LogStream {
             join(std::vector(reasons.begin(), reasons.end()), ", ") + "\n"));
   }
 
-  // As it comes, also of tasks that begin meanwhile.
+  // Sends lines as they arrive, including those of tasks that start later.
   Task<void> follow(const FindSources& find) {
     Scope readers;
     for (auto tail = query_.tail; !call_.http.is_closed(); tail.reset()) {
@@ -276,9 +276,9 @@ class LogStream {
       for (const auto& source : sources.tasks) {
         const auto reader = std::ranges::find_if(
             logs_, [&](const TaskLogReader& reader) { return reader.task().meta.id == source.task.meta.id; });
-        if (reader == logs_.end())
-          readers.spawn(stream_task(logs_.emplace_back(source), tail));
-        else if (reader->failure() && reader->failure()->code == Code::kUnavailable)  // the node was away
+        if (reader == logs_.end()) readers.spawn(stream_task(logs_.emplace_back(source), tail));
+        // the node was unreachable
+        else if (reader->failure() && reader->failure()->code == Code::kUnavailable)
           readers.spawn(resume_task(*reader));
       }
       if (!sources.may_grow) break;

@@ -1,4 +1,4 @@
-// /services.
+// Handles /services.
 #include <algorithm>
 
 #include "api/api.h"
@@ -28,7 +28,7 @@ namespace panal {
 
 Result<const Service*> find_service(const Manager& manager, const std::string& name) {
   if (const Service* service = manager.store().service(name))
-    return service;  // before another that is called so
+    return service;  // an ID takes precedence over a name
   if (const auto& named = manager.store().indexes.services_by_name(name); !named.empty())
     return manager.store().service(*named.begin());
   const Service* prefix = nullptr;
@@ -166,7 +166,7 @@ static Json service_json(const Manager& manager, const Service& service, bool wi
   Json out = meta_json(service.meta);
   auto& object = out.get_object();
   ServiceSpec spec = with_network_ids(manager.store(), service.spec);
-  spec.replicas = desired_replicas(service);  // clients wait for as many
+  spec.replicas = desired_replicas(service);  // clients wait for this many tasks
   object["Spec"] = spec_view(std::move(spec), defaults);
   if (service.previous)
     object["PreviousSpec"] = spec_view(with_network_ids(manager.store(), *service.previous), Defaults::kOmit);
@@ -228,14 +228,13 @@ static Result<std::string> registry_auth_header(const Call& call) {
   return auth.empty() ? std::string() : header;
 }
 
-// dockerd looks for the digest only where the client is too old to do so.
+// dockerd resolves the digest only for clients before API 1.30. Newer clients do it themselves.
 static bool daemon_resolves_digest(const HttpRequest& request) {
   const auto components = split(request.api_version, '.');
   const auto minor = components.size() == 2 && components[0] == "1" ? parse_int(components[1]) : std::nullopt;
   return minor && *minor < 30;
 }
 
-// What its labels ask of the swarm.
 static Result<> check_policy_labels(const Store& store, const ServiceSpec& spec, const ServiceSpec* before) {
   const auto checked = check_policies(store, spec, before);
   return checked || checked.error().code != Code::kInvalid ? checked : invalid(checked.error().message);
@@ -279,7 +278,8 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
         co_await pin_image(api.deps(), service.spec.task.container.image, service.registry_auth));
   warnings.push_back(api.deps().swarm->images().warning_for(service.spec.task.container.image));
   const auto write = [&]() -> Result<Command> {
-    TRYV(check_spec(api.deps(), *manager, service.spec, ""));  // what it names may have gone meanwhile
+    TRYV(check_spec(api.deps(), *manager, service.spec,
+                    ""));  // a referenced object may have been removed since
     Command command;
     command.time = api.deps().loop.wall_now();
     command.put(Kind::kService, service, 0);
@@ -291,7 +291,8 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// A service of an earlier release may have what is refused now: it can be changed otherwise.
+// An older release may have accepted a spec that is now invalid. Such a service can still be updated in other
+// ways.
 static Result<> check_change(const ServiceSpec& before, const ServiceSpec& next) {
   if (next.name != before.name)
     return fail(Code::kUnsupported,
@@ -362,7 +363,7 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
     CO_TRY(requested, read_spec(api.deps(), json));
     requested = with_network_ids(manager->store(), std::move(requested));
     ContainerSpec& container = requested.task.container;
-    // Earlier releases stored the default by name. Another notation must not replace the tasks.
+    // Older releases stored the default by name. A different notation must not replace the tasks.
     if (container.isolation.empty() && before.spec.task.container.isolation == "default")
       container.isolation = "default";
     warnings = spec_warnings(api.deps(), requested);

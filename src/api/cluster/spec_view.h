@@ -1,6 +1,6 @@
-// Service specs in API responses. The store keeps every spec with its defaults filled in, so two notations of
-// one spec never cause a rolling update. Docker returns only the sections that the client sent, and tools
-// compare the response with their request. `ServiceSpec::sent_sections` records those sections. Pure.
+// Renders service specs for API responses. The store keeps every spec with its defaults filled in, so two
+// notations of one spec never cause a rolling update. Docker returns only the sections that the client sent,
+// and tools compare the response with their request. `ServiceSpec::sent_sections` records those sections.
 #pragma once
 #include "base/json.h"
 #include "model/cluster.h"

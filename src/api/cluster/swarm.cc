@@ -1,4 +1,4 @@
-// /swarm and /nodes.
+// Handles /swarm and /nodes.
 #include <algorithm>
 
 #include "api/api.h"
@@ -20,7 +20,8 @@ Task<Result<ManagerPtr>> synced_manager(Api& api) {
   const ManagerPtr manager = node->manager();
   if (!manager) co_return std::unexpected(node->not_manager_error());
   CO_TRYV(co_await manager->catch_up());
-  if (node->manager() != manager) co_return std::unexpected(node->not_manager_error());  // no more
+  // demoted while it waited
+  if (node->manager() != manager) co_return std::unexpected(node->not_manager_error());
   co_return manager;
 }
 
@@ -225,7 +226,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
 
 // ---- /nodes
 
-/// What every node's page says of the swarm's certificates.
+// Every node reports the swarm's root CA as its TLSInfo.
 static Json swarm_tls_info(const SwarmNode& swarm) {
   return swarm.manager() ? tls_info(swarm) : Json(JsonObject{});
 }
@@ -329,7 +330,7 @@ static Task<Result<>> inspect_node(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// A node's spec replaces the old one as a whole: what is left out is no wish to keep it.
+// An update replaces the whole node spec, so the role and the availability are required.
 static Result<NodeSpec> parse_node_spec(Json json) {
   for (const char* name : {"Role", "Availability"}) {
     const Json* input = json.is_object() ? find_field(json.get_object(), name) : nullptr;

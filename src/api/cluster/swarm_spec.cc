@@ -1,4 +1,4 @@
-// The swarm's settings as users write them: Spec of /swarm/init and /swarm/update.
+// Parses and validates the Spec in requests to /swarm/init and /swarm/update.
 #include "api/api.h"
 #include "api/cluster/common.h"
 #include "container/logs/log_options.h"
@@ -51,7 +51,7 @@ void fields(A& a, RaftSection& section) {
 struct TaskDefaultsSection {
   ClusterSettings& settings;
 };
-// Whoever names the defaults names all of them.
+// A TaskDefaults section replaces all defaults.
 template <class A>
 void fields(A& a, TaskDefaultsSection& section) {
   section.settings.log_driver.reset();
@@ -81,9 +81,9 @@ void fields(A& a, SwarmSpecSection& section) {
 }
 
 static constexpr int64_t kMaxHeartbeatNs = 86'400'000'000'000;
-static constexpr int64_t kMaxRaftLogEntries = 1'000'000;  // entries, which stand in each manager's memory
+static constexpr int64_t kMaxRaftLogEntries = 1'000'000;  // every manager keeps them in memory
 
-// What no container could be made with is refused here.
+// Rejects a default log driver that no container could be created with.
 static Result<> check_log_driver(ClusterSettings& settings) {
   if (settings.log_driver == LogDriver{}) settings.log_driver.reset();
   if (settings.log_driver) TRYV(make_log_plan({settings.log_driver->name, settings.log_driver->options}));

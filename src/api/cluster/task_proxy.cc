@@ -19,13 +19,13 @@ std::string qualified_exec_id(const Call& call, const std::string& id) {
 
 static bool is_exec(const std::vector<std::string>& pattern) { return pattern.front() == "exec"; }
 
-// ---- where it is
+// ---- Locating the container
 
 namespace {
 
-/// A container of a task, or an exec in one.
+// The location of a task's container, or of an exec in one.
 struct TaskLocation {
-  std::string name, id;  // as the client has said it; as its node knows it
+  std::string name, id;  // as the client wrote it, and as the node knows it
   std::string node_id, hostname, address, release;
   bool is_up = false;
 };
@@ -45,7 +45,7 @@ Result<TaskLocation> location_on(const Store& store, const std::string& node_id,
 
 }  // namespace
 
-/// "web.1", "web.1.ID"; of global services "agent.NODE", by the node's id or name.
+// Matches "web.1" and "web.1.ID", and for global services "agent.NODE" with the node's ID or hostname.
 static bool has_name(const Store& store, const ClusterTask& task, std::string_view name) {
   if (!name.starts_with(task.service_name) || is_attachment(task)) return false;
   name.remove_prefix(task.service_name.size());
@@ -57,7 +57,7 @@ static bool has_name(const Store& store, const ClusterTask& task, std::string_vi
   return node && name == node->description.hostname;
 }
 
-/// Of a slot's tasks the one that runs, else the newest that has a container, else the newest.
+// Prefers a running task, then one that has a container, then the newest.
 static bool is_better(const ClusterTask& task, const ClusterTask* best) {
   if (!best) return true;
   const auto rank = [](const ClusterTask& task) {
@@ -102,10 +102,10 @@ static bool is_local(Api& api, const Call& call, const std::vector<std::string>&
   return found || found.error().code != Code::kNotFound;
 }
 
-// ---- the way there
+// ---- Forwarding
 
-/// The request's head as it goes on. The connection ends with the answer, since what the client asks next may
-/// be for somebody else.
+// Builds the request line and headers to forward. The connection closes after the response, because the
+// client's next request may be for another node.
 static std::string serialize_request_head(const HttpRequest& request, const std::string& path) {
   std::string query;
   for (const auto& [name, value] : request.query)
@@ -125,12 +125,13 @@ static std::string expand_path(const std::vector<std::string>& pattern, const st
 
 namespace {
 
-/// The client's connection and the call to the node, joined until both have ended.
+// Copies bytes in both directions between the client's connection and the RPC to the node, until both have
+// ended.
 class Tunnel {
  public:
   Tunnel(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
 
-  /// Fails where the node has not answered at all.
+  // Calls `on_failure` if the node sends no response at all.
   Task<Result<>> run(std::string head) {
     Scope pumps;
     pumps.spawn(pump_request(std::move(head)));
@@ -212,7 +213,8 @@ Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::
   if (!manager || is_local(api, call, pattern)) co_return false;
   const auto location = is_exec(pattern) ? locate_exec(manager->store(), call.arg())
                                          : locate_container(manager->store(), call.arg());
-  if (!location && location.error().message.empty()) co_return false;  // as if there were no swarm
+  if (!location && location.error().message.empty())
+    co_return false;  // not a task, so the usual error applies
   if (!location) co_return std::unexpected(location.error());
   if (location->node_id == swarm.node_id()) {
     call.args.front() = location->id;
@@ -226,7 +228,7 @@ Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::
   co_return true;
 }
 
-// ---- on the container's node
+// ---- Serving forwarded requests
 
 static Result<> check_task_container(const Containers& containers, const std::string& id) {
   TRY(const LivePtr live, containers.find(id));

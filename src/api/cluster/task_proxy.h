@@ -1,20 +1,20 @@
-// Requests about the container of a task, whichever node it is on. A manager forwards the request unchanged,
-// and the API of that node responds.
+// Lets a manager serve container and exec requests for a task on any node. The manager forwards the request
+// unchanged, and the API of the task's node responds.
 #pragma once
 #include "api/api.h"
 
 namespace panal {
 
-/// True: another node has answered. False: the request is for a container of this node, and its first
-/// argument says so where the client named a task. `pattern` is the route's.
+// Returns true if another node has responded. Returns false if this node should handle the request; if the
+// client named a local task, the first argument is then the container's ID. `pattern` is the route's.
 Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::string>& pattern);
 
-/// On the node that a manager has passed a request to: only what is about a task's container is answered.
+// Checks a request that a manager has forwarded to this node. It must be about a task's container.
 Result<> check_forwarded_request(Api& api, const Call& call, const std::vector<std::string>& pattern);
 Result<> reject_forwarded_request(const Call& call);
 
-/// An exec as clients call it. Through a manager its name begins with the node's id, so that every manager
-/// knows where to ask for it.
+// Returns the exec ID for the client. A forwarded request gets the node's ID as a prefix, so that any manager
+// can route later requests.
 std::string qualified_exec_id(const Call& call, const std::string& id);
 
 }  // namespace panal

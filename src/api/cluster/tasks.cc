@@ -1,4 +1,4 @@
-// /tasks.
+// Handles /tasks.
 #include <algorithm>
 
 #include "api/api.h"
@@ -39,8 +39,8 @@ static std::string backoff_note(const ClusterTask& task) {
          rfc3339(next);
 }
 
-// While a slot waits for its next try, what the last one came to: the stock client shows it to whoever has
-// just created the service.
+// A task that waits for its restart shows the error of its predecessor. The docker CLI displays that while it
+// waits for a new service.
 static std::string displayed_error(const Manager& manager, const ClusterTask& task) {
   if (is_stranded(manager.store(), task)) return "node is down";
   if (!task.status.error.empty() || task.attempt == 0 || task.status.state > TaskState::kPending)
@@ -99,7 +99,7 @@ static Json task_json(const Manager& manager, const ClusterTask& task) {
   object["Labels"] = JsonObject{};
   object["Spec"] = task_spec_view(task.spec, manager.store().service(task.service_id));
   object["ServiceID"] = task.service_id;
-  // Docker counts a job's slots from 0, and its client by them.
+  // Docker numbers a job's slots from 0, and its CLI relies on that.
   if (const uint64_t slot = task.belongs_to_job && task.slot ? task.slot - 1 : task.slot)
     object["Slot"] = slot;
   if (task.belongs_to_job) object["JobIteration"] = JsonObject{{"Index", job_iteration(task.spec_version)}};
@@ -127,7 +127,7 @@ static Json task_json(const Manager& manager, const ClusterTask& task) {
   }
   if (!attachments.empty()) object["NetworksAttachments"] = attachments;
   if (!task.generic_resources.empty()) object["GenericResources"] = to_json(task.generic_resources);
-  object["Volumes"] = nullptr;  // of CSI plugins
+  object["Volumes"] = nullptr;  // CSI volumes are not supported
   return out;
 }
 
@@ -166,14 +166,15 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
              (!v.empty() && task.node_id.starts_with(v));
     });
   };
-  const auto labels_of = [&](const ClusterTask& task) {  // of what is left of a stack: its containers'
+  // the tasks of a removed stack match by their container labels
+  const auto labels_of = [&](const ClusterTask& task) {
     const Service* service = manager->store().service(task.service_id);
     return service ? service->spec.labels : task.spec.container.labels;
   };
   for (const auto& name : filters.get("node"))
     if (const auto node = find_node(api, *manager, name); !node && node.error().code == Code::kNotFound)
       if (manager->store().indexes.tasks_by_node(name).empty()) co_return std::unexpected(node.error());
-  Index::Ids service_tasks;  // whoever names a service does not wait for a look at all tasks
+  Index::Ids service_tasks;  // a service filter avoids a scan of all tasks
   for (const auto& name : filters.get("service")) {
     CO_TRY(const Service* service, find_service(*manager, name));
     const auto& tasks = manager->store().indexes.tasks_by_service(service->meta.id);
@@ -182,7 +183,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
   CO_TRY(const auto states, desired_states(filters));
   JsonArray out;
   const auto add_if_matching = [&](const std::string& id, const ClusterTask& task) {
-    if (is_attachment(task)) return;  // places of plain containers, which are nobody's tasks
+    if (is_attachment(task)) return;  // attachments are not shown as tasks
     const Service* service = manager->store().service(task.service_id);
     const std::string name =
         task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + id;

@@ -1,4 +1,4 @@
-// GET /panal/doctor: the problems of this host and, on a manager, of the whole swarm.
+// Handles GET /panal/doctor, which reports the problems of this host and, on a manager, of the whole swarm.
 #pragma once
 #include "api/doctor/node_inspector.h"
 

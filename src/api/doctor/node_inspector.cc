@@ -62,7 +62,7 @@ NodeInspector::NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probe
   deps_.swarm->transport().serve(kDiagnoseMethod, {"manager"}, respond);
 }
 
-// ---- this host
+// ---- This host
 
 void NodeInspector::add_network_facts(DaemonFacts& facts) const {
   for (const auto& [id, network] : deps_.networks.all()) {
@@ -109,7 +109,7 @@ Task<std::vector<Problem>> NodeInspector::check_this_host() {
   co_return check_host(facts);
 }
 
-// ---- probes
+// ---- Probes
 
 static Task<void> record_if_closed(NetworkProbes& probes, std::string target,
                                    std::vector<std::string>& closed) {

@@ -1,8 +1,9 @@
-// Carries out this node's part of `panal doctor`, for the local API and for managers.
+// The NodeInspector carries out this node's part of `panal doctor`, for the local API and for managers. It
+// lives as long as the daemon.
 //
 // A manager takes all nodes through three steps, so that no result depends on timing: every node listens for
 // probes, every node checks its host and probes its peers, and every node reports which probes have arrived.
-// The JSON keys of the messages are frozen. Lives as long as the daemon.
+// The JSON keys of the messages are frozen.
 #pragma once
 #include "api/api.h"
 #include "doctor/fix_commands.h"

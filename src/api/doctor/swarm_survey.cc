@@ -18,7 +18,7 @@ struct Member {
   bool is_self = false;
   bool is_down = false;
   bool is_listening = false;
-  std::vector<std::string> senders;  // of probes to it
+  std::vector<std::string> senders;  // the nodes that have sent it probes
   NodeSurvey result;
 };
 

@@ -18,7 +18,7 @@ std::optional<FailureReason> failure_in(const Store& store, const ClusterTask& a
   const bool failed = after.status.state == TaskState::kFailed || after.status.state == TaskState::kRejected;
   if (!failed && after.desired_state <= TaskState::kRunning) return std::nullopt;
 
-  // A task fails at most once, and not after the leader has told it to stop.
+  // A task fails at most once, and not after the leader has set it to shut down.
   const ClusterTask* before = store.task(after.meta.id);
   if (before && (is_terminal(before->status.state) || before->desired_state > TaskState::kRunning))
     return std::nullopt;

@@ -1,5 +1,5 @@
-// The cluster's metrics that cannot be read from the store at scrape time, because the store forgets old
-// tasks. Every manager keeps them in memory, from the commands that it applies. Pure.
+// ClusterCounters holds the metrics that cannot be read from the store at scrape time, because the store
+// prunes old tasks. Every manager derives them from the commands that it applies, and keeps them in memory.
 #pragma once
 #include "api/metrics/node_sample.h"
 #include "store/store.h"
@@ -20,7 +20,7 @@ class ClusterCounters {
   void prepare(const Store& before, const Command* command);
   void applied();
   void record_commit(Duration latency);
-  /// Remembers the successful runs in the task history, and forgets services that no longer exist.
+  // Records the successful runs in the task history, and drops services that no longer exist.
   void refresh(const Store& store);
 
   FailureCounts failures(const std::string& service_id) const;

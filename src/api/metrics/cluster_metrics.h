@@ -1,5 +1,5 @@
-// The metrics of a swarm, as a function of a manager's store and the nodes' samples. Pure.
-// docs/reference/metrics.md describes each one. Names and labels are frozen once released.
+// Renders the metrics of a swarm from a manager's store and the nodes' samples. docs/reference/metrics.md
+// describes each one. Names and labels are frozen once released.
 #pragma once
 #include "api/metrics/cluster_counters.h"
 #include "api/metrics/exposition.h"

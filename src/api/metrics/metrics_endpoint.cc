@@ -69,7 +69,7 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
               {{"node_id", swarm.node_id()}, {"swarm_id", swarm.cluster_id()}});
 }
 
-// It reads the local store without asking the leader, so that it also works after a loss of quorum.
+// Reads the local store without contacting the leader, so that it also works after a loss of quorum.
 void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples) {
   const Store& store = manager.store();
   RaftView view{.has_leader = manager.replica().leader_id() != 0, .is_leader = manager.is_leader()};

@@ -1,6 +1,6 @@
-// Serves GET /metrics on the address of `metrics-addr`. Lives as long as the daemon.
+// The MetricsEndpoint serves GET /metrics on the address in `metrics-addr`. It lives as long as the daemon.
 //
-// Every daemon has one, also without that setting: other managers request its sample, and any manager may
+// Every daemon has one, even without that setting: other managers request its sample, and any manager may
 // become the leader, whose commit latency they report.
 #pragma once
 #include "api/metrics/exposition.h"
@@ -12,7 +12,7 @@ class Manager;
 
 class MetricsEndpoint {
  public:
-  /// Must be created after the Api, whose observers of the store it keeps, and before the swarm resumes.
+  // Must be created after the Api, whose store observers it chains to, and before the swarm resumes.
   MetricsEndpoint(ApiDeps& deps, Crypto& crypto);
 
   Task<void> handle(HttpExchange& http);

@@ -1,8 +1,8 @@
-// Collects the nodes' samples for a scrape, and responds to other managers' requests for this node's.
+// The NodeSampler collects the nodes' samples for a scrape, and responds to managers that request this node's
+// sample. It lives as long as the daemon, and does nothing between scrapes.
 //
-// It does nothing between scrapes. Each node has at most one request in flight. A scrape waits only briefly,
-// so a slow or dead node cannot stall it: a late response is kept and served with the next scrape.
-// Lives as long as the daemon.
+// Each node has at most one request in flight. A scrape waits only briefly, so a slow or dead node cannot
+// stall it: a late response is kept and served with the next scrape.
 #pragma once
 #include "api/api.h"
 #include "api/metrics/cluster_counters.h"

@@ -1,3 +1,4 @@
+// Serves the web UI's static files.
 #include "api/ui/routes.h"
 #include "io/ui_files.h"
 

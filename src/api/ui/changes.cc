@@ -1,5 +1,5 @@
-// GET /panal/changes: the cluster as it is, then what changes, one JSON object a line
-// (docs/reference/api.md).
+// Handles GET /panal/changes, which streams a snapshot of the cluster and then its changes, as one JSON
+// object per line. docs/reference/api.md describes the format.
 #include "api/ui/cluster_feed.h"
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
@@ -7,7 +7,7 @@
 
 namespace panal {
 
-/// Until it is gone, or this node manages no more.
+// Streams until the client disconnects or this node is no longer a manager.
 static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPtr manager,
                                      LineStream& stream) {
   ClusterFeed::Subscription subscription(feed, *manager);
@@ -29,7 +29,8 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   co_return Result<>{};
 }
 
-/// Of a worker, or of an engine in no swarm: until that changes.
+// Streams the state of a worker or a standalone engine, until the client disconnects or the node's role
+// changes.
 static Task<Result<>> stream_engine(ApiDeps& deps, LineStream& stream) {
   const bool in_swarm = deps.swarm->is_active();
   EngineFeed feed(deps);

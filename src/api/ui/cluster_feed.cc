@@ -6,7 +6,7 @@ namespace panal {
 
 static uint64_t leader_of(Manager& manager) { return manager.replica().leader_id(); }
 
-// ---- who listens
+// ---- Subscribers
 
 uint64_t ClusterFeed::subscribe(Manager& manager) {
   if (subscribers_++ == 0) leader_ = leader_of(manager);
@@ -45,7 +45,7 @@ void ClusterFeed::append_line(std::string line) {
   }
 }
 
-// ---- what has changed
+// ---- Tracking changes
 
 void ClusterFeed::on_command(const Store& store, const Command* command) {
   if (subscribers_ == 0) return;
@@ -54,7 +54,7 @@ void ClusterFeed::on_command(const Store& store, const Command* command) {
     for (const Change& change : command->changes) record_change(store, change);
 }
 
-// A service's row counts its tasks that run, on nodes that answer.
+// A service's row counts its running tasks on reachable nodes, so changes to tasks and nodes affect it, too.
 void ClusterFeed::record_change(const Store& store, const Change& change) {
   changed_[change.kind].insert(change.id);
   if (change.kind == Kind::kTask) {
@@ -73,7 +73,7 @@ void ClusterFeed::record_change(const Store& store, const Change& change) {
   }
 }
 
-// Who leads stands in no table.
+// The leader is not in the store, so a leader change causes no write.
 void ClusterFeed::track_leader(Manager& manager) {
   const uint64_t leader = leader_of(manager);
   if (leader == leader_) return;
@@ -96,11 +96,11 @@ std::optional<Duration> ClusterFeed::flush_changes(Manager& manager) {
   return Duration{};
 }
 
-// ---- lines
+// ---- Rendering
 
 namespace {
 
-/// Rows of one table under its name, and the ids of those that are gone.
+// Writes the rows of each table under the table's name, and the IDs of removed objects under "gone".
 class TableWriter {
  public:
   TableWriter(const Store& store, uint64_t leader, WallTime now)
@@ -161,7 +161,7 @@ class TableWriter {
   JsonObject out_;
 };
 
-/// Both without their outer brackets.
+// Merges the fields of `head` with those of the serialized object `body` into one line.
 std::string merge_into_line(const JsonObject& head, std::string_view body) {
   std::string out = dump(head);
   out.pop_back();

@@ -1,5 +1,6 @@
-// What changes in the cluster's tables, as lines of JSON that all listeners share: work is done for what has
-// changed, while somebody listens. Who falls too far behind is cut.
+// The ClusterFeed turns writes to the store into lines of JSON that all subscribers share. It renders only
+// the objects that changed, and only while it has a subscriber. A subscriber that falls too far behind is
+// disconnected.
 #pragma once
 #include <deque>
 #include <set>
@@ -10,22 +11,22 @@ namespace panal {
 
 class ClusterFeed {
  public:
-  static constexpr Duration kBatchDelay = 100ms;       // so that a hundred tasks that start make one line
-  static constexpr size_t kMaxBufferBytes = 16 << 20;  // of lines that a listener may still have to read
+  static constexpr Duration kBatchDelay = 100ms;       // a burst of writes becomes one line
+  static constexpr size_t kMaxBufferBytes = 16 << 20;  // for lines that a subscriber may not have read
   using Line = std::shared_ptr<const std::string>;
 
   ClusterFeed(Loop& loop, const SwarmNode& swarm) : loop_(loop), swarm_(swarm) {}
-  /// See Manager::on_command.
+  // Must be called before each command is applied. `command` is null when a snapshot replaces the store.
   void on_command(const Store& store, const Command* command);
 
-  /// Where one listener is; stands while it listens.
+  // One client's position in the feed. The client is subscribed for the lifetime of this object.
   class Subscription {
    public:
     Subscription(ClusterFeed& feed, Manager& manager) : feed_(feed), next_(feed.subscribe(manager)) {}
     ~Subscription() { feed_.unsubscribe(); }
     Subscription(const Subscription&) = delete;
     Subscription& operator=(const Subscription&) = delete;
-    /// The next line, or null when there is none yet. Fails when some were forgotten that it had not read.
+    // Returns the next line, or null if there is none yet. Fails if unread lines were dropped.
     Result<Line> next();
 
    private:
@@ -33,10 +34,10 @@ class ClusterFeed {
     uint64_t next_;
   };
 
-  /// All there is: a listener's first line.
+  // Returns the complete state, which is a subscriber's first line.
   std::string snapshot(Manager& manager);
-  /// Makes a line of what has changed, once it was gathered for long enough; until then how long that takes.
-  /// None: nothing has changed.
+  // Appends the pending changes as a line once kBatchDelay has passed. Returns the time that is left until
+  // then, zero if it appended a line, or nullopt if nothing has changed.
   std::optional<Duration> flush_changes(Manager& manager);
 
  private:
@@ -51,13 +52,13 @@ class ClusterFeed {
   const SwarmNode& swarm_;
   size_t subscribers_ = 0;
   std::map<Kind, std::set<std::string>> changed_;
-  bool store_replaced_ = false;              // all the tables
-  std::optional<MonoTime> first_change_at_;  // when the first of these changes was seen
-  std::deque<Line> lines_;                   // the latest
-  uint64_t dropped_lines_ = 0;               // lines before these
+  bool store_replaced_ = false;              // the next line is a snapshot
+  std::optional<MonoTime> first_change_at_;  // of the pending changes
+  std::deque<Line> lines_;                   // the most recent lines
+  uint64_t dropped_lines_ = 0;               // the number of lines before lines_
   size_t buffered_bytes_ = 0;
-  uint64_t leader_ = 0;         // as the listeners know it
-  std::string snapshot_cache_;  // of whole(), for the next listener who comes before anything changes
+  uint64_t leader_ = 0;         // the Raft ID that subscribers last saw
+  std::string snapshot_cache_;  // reused until the store changes
   uint64_t snapshot_index_ = 0;
 };
 

@@ -30,7 +30,7 @@ static Json local_node_row(const ApiDeps& deps) {
       .build();
 }
 
-// ---- containers as tasks
+// ---- Containers as tasks
 
 static std::string label_of(const Container& container, const std::string& name) {
   const auto found = container.config.labels.find(name);
@@ -43,7 +43,7 @@ static constexpr const char *kProject = "com.docker.compose.project",
                             *kSwarmService = "com.docker.swarm.service.id",
                             *kSwarmName = "com.docker.swarm.service.name";
 
-/// What a container belongs to.
+// The service that a container is shown under.
 struct Group {
   std::string id, name, stack;
 };
@@ -69,7 +69,7 @@ static TaskState state_of(const Container& container) {
   }
 }
 
-/// One that somebody has stopped has not failed, whatever its program said then.
+// A container that a user has stopped has not failed, whatever its exit code.
 static bool is_desired_running(const Container& container) {
   return container.desired_state != DesiredState::kStopped && container.state.phase != Phase::kRemoving;
 }
@@ -112,7 +112,7 @@ static Json ports_of(const Container& container) {
   return out;
 }
 
-/// `containers`: all of one group, the newest last.
+// `containers` holds all containers of one group, oldest first.
 static Json group_row(const std::vector<const Container*>& containers) {
   const Container& newest = *containers.back();
   const Group group = group_of(newest);
@@ -134,7 +134,7 @@ static Json group_row(const std::vector<const Container*>& containers) {
       .build();
 }
 
-// ---- tables
+// ---- Tables
 
 std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
   std::map<std::string, Rows> out;

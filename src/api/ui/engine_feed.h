@@ -1,5 +1,5 @@
-// An engine that manages no swarm, in the form in which a manager tells of the cluster: itself as the only
-// node, containers as tasks; the services of Compose projects, and single containers, as services.
+// The EngineFeed presents a worker or a standalone engine in the format of the ClusterFeed. The engine is the
+// only node, and its containers are the tasks. Compose services and standalone containers are the services.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
@@ -10,13 +10,13 @@ class EngineFeed {
  public:
   explicit EngineFeed(ApiDeps& deps) : deps_(deps) {}
 
-  /// All there is.
+  // Returns the complete state as one line.
   std::string snapshot();
-  /// What has changed since the last line; none: nothing.
+  // Returns the changes since the last line, or nullopt if there are none.
   std::optional<std::string> changes();
 
  private:
-  using Rows = std::map<std::string, Json>;         // by id
+  using Rows = std::map<std::string, Json>;         // by ID
   std::map<std::string, Rows> read_tables() const;  // by table
 
   ApiDeps& deps_;

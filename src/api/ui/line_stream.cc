@@ -5,7 +5,7 @@
 namespace panal {
 
 static constexpr Duration kStreamHeartbeatInterval = 30s;
-static constexpr Duration kChunkWriteTimeout = 30s;  // for a piece, also over a slow line
+static constexpr Duration kChunkWriteTimeout = 30s;  // per chunk, which allows for slow links
 static constexpr size_t kStreamChunkBytes = 64 << 10;
 
 LineStream::LineStream(Loop& loop, Stream& client, std::function<void()> on_disconnect)

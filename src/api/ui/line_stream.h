@@ -1,5 +1,5 @@
-// Somebody who follows what changes, on a connection that lasts: gets lines of JSON, and is cut when it does
-// not read them.
+// A LineStream sends lines of JSON to a client over a long-lived connection. It closes the connection if the
+// client stops reading. The owner must await close() before destroying it.
 #pragma once
 #include "api/api.h"
 
@@ -7,14 +7,14 @@ namespace panal {
 
 class LineStream {
  public:
-  /// `wake`: called when it has gone, so that nobody waits for the next change to notice.
+  // `on_disconnect` is called when the client hangs up, so that the owner can stop waiting for the next
+  // change.
   LineStream(Loop& loop, Stream& client, std::function<void()> on_disconnect);
   bool is_disconnected() const { return disconnected_; }
   Task<Result<>> send(std::string_view line);
-  /// How long it may hear nothing: then an empty line of JSON, {}, shows that the connection lives.
+  // The time until an idle stream must send "{}" to show that the connection is alive.
   Duration time_until_heartbeat() const;
   Task<Result<>> send_heartbeat() { return send("{}\n"); }
-  /// Closes the connection; must be waited for.
   Task<void> close();
 
  private:

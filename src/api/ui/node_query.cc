@@ -11,9 +11,9 @@ namespace panal {
 
 static constexpr const char* kQueryMethod = "/panal.Node/Look";
 static constexpr Duration kQueryTimeout = 3s;
-static constexpr size_t kMaxConcurrentQueries = 32;  // nodes
+static constexpr size_t kMaxConcurrentQueries = 32;
 
-// ---- on their way
+// ---- Wire format
 
 template <class A>
 void fields(A& a, NodeQuery& query) {
@@ -51,9 +51,9 @@ void fields(A& a, NodeQueryResponse& response) {
   a.opt("volumes", response.volumes);
 }
 
-// ---- on the node
+// ---- Responding to a query
 
-/// Of tasks alone: other containers are none of the managers' business.
+// Reports only task containers. Managers have no access to a node's other containers.
 static std::vector<TaskStats> collect_task_stats(ApiDeps& deps, const NodeQuery& query) {
   std::vector<TaskStats> out;
   for (const auto& id : query.usage) {
@@ -96,7 +96,7 @@ void serve_node_queries(ApiDeps& deps) {
   deps.swarm->transport().serve(kQueryMethod, {"manager"}, handler);
 }
 
-// ---- on the manager
+// ---- Sending queries
 
 namespace {
 

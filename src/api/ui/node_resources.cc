@@ -1,5 +1,5 @@
-// GET /panal/images, /panal/volumes: what the nodes have, and which of them. A node that does not answer in
-// time has no part in it.
+// Handles GET /panal/images and /panal/volumes, which list the images and volumes of all nodes. A node that
+// does not respond in time is left out.
 #include <set>
 
 #include "api/ui/node_query.h"
@@ -15,7 +15,7 @@ static JsonArray string_array(const std::set<std::string>& strings) {
   return out;
 }
 
-/// Services by the image that their tasks run: as its name, and as the digest that the name is pinned to.
+// Indexes the service IDs by image name, and by the digest that the name is pinned to.
 static std::multimap<std::string, std::string> services_by_image(ApiDeps& deps) {
   std::multimap<std::string, std::string> out;
   const ManagerPtr manager = deps.swarm->manager();
@@ -29,7 +29,7 @@ static std::multimap<std::string, std::string> services_by_image(ApiDeps& deps) 
   return out;
 }
 
-/// An image has one id everywhere, but each node may call it otherwise.
+// An image has the same ID on every node, but its tags may differ.
 static Task<Result<>> handle_images(Api& api, Call& call) {
   const auto responses = co_await query_nodes(api.deps(), query_for_all_nodes(api.deps(), {.images = true}));
   struct ImageRow {

@@ -1,4 +1,5 @@
-// What the page asks of the engine beyond Docker's API, all below /panal/ (docs/reference/api.md).
+// The routes below /panal/ that the web UI needs in addition to the Docker API. docs/reference/api.md
+// describes them.
 #pragma once
 #include "api/api.h"
 

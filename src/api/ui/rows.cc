@@ -30,7 +30,7 @@ static Json labels_json(const Labels& labels) {
   return out;
 }
 
-// ---- nodes
+// ---- Nodes
 
 Json node_row(const Node& node, uint64_t leader) {
   const bool is_manager = node.raft_id != 0, is_leader = is_manager && node.raft_id == leader;
@@ -55,7 +55,7 @@ Json node_row(const Node& node, uint64_t leader) {
       .build();
 }
 
-// ---- services
+// ---- Services
 
 static JobProgress count_tasks(const Store& store, const Service& service) {
   if (is_job(service.spec.mode)) return job_progress(store, service);
@@ -66,7 +66,7 @@ static JobProgress count_tasks(const Store& store, const Service& service) {
   return out;
 }
 
-/// How many tasks of a job must end well; 0: it runs for good.
+// Returns the number of tasks that a job must complete, or 0 for other services.
 static uint64_t completions_of(const Service& service, const JobProgress& count) {
   if (service.spec.mode == ServiceMode::kReplicatedJob) return service.spec.total_completions;
   return service.spec.mode == ServiceMode::kGlobalJob ? count.completed + count.desired : 0;
@@ -84,7 +84,7 @@ static Json ports_json(const std::vector<PortConfig>& ports) {
   return out;
 }
 
-/// How many slots have had their turn in an update.
+// Counts the slots that have finished their step of the current update.
 static uint64_t count_updated_slots(const Store& store, const Service& service) {
   uint64_t out = 0;
   for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
@@ -119,7 +119,7 @@ static Json networks_json(const Store& store, const Service& service) {
   return out;
 }
 
-/// What its labels ask of the swarm: {"autoscale": "2..10 cpu=70%"}.
+// Returns the service's policy labels without their prefix, such as {"autoscale": "2..10 cpu=70%"}.
 static Json policies_json(const Labels& labels) {
   constexpr std::string_view kPolicyPrefix = "panal.";
   JsonObject out;
@@ -153,7 +153,7 @@ Json service_row(const Store& store, const Service& service) {
       .build();
 }
 
-// ---- tasks
+// ---- Tasks
 
 static Json rejected_node_json(const PendingReason::RejectedNode& rejected) {
   return Row()
@@ -202,7 +202,7 @@ Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pendi
       .build();
 }
 
-// ---- the rest
+// ---- Networks, secrets and configs
 
 Json network_row(const ClusterNetwork& network) {
   return Row()

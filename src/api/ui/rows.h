@@ -1,5 +1,5 @@
-// The cluster's objects as the page shows them: one flat row each, without what is empty
-// (docs/reference/api.md). Pure.
+// Renders swarm objects as the flat rows that the web UI displays. docs/reference/api.md describes the
+// fields.
 #pragma once
 #include "base/json.h"
 #include "store/store.h"
@@ -7,10 +7,10 @@
 
 namespace panal {
 
-/// An object that leaves out what is empty, false or 0.
+// Builds a JSON object, and omits values that are empty, false or zero.
 class Row {
  public:
-  /// A time is written as seconds since 1970.
+  // A time is written in Unix seconds.
   template <class T>
   Row& with(std::string_view name, const T& value) {
     if constexpr (std::is_same_v<T, WallTime>) {
@@ -24,7 +24,7 @@ class Row {
   Json build() { return std::move(out_); }
 
  private:
-  /// Labels without values are there all the same.
+  // An object is kept if it has any key, so labels with empty values are preserved.
   void add(std::string_view name, Json value) {
     const bool is_empty = value.is_object() ? value.get_object().empty() : is_blank(value);
     if (!is_empty) out_[name] = std::move(value);
@@ -33,15 +33,15 @@ class Row {
   JsonObject out_;
 };
 
-/// `leader`: its place in Raft.
+// `leader` is the leader's Raft ID.
 Json node_row(const Node& node, uint64_t leader);
 Json service_row(const Store& store, const Service& service);
 Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pending);
 Json network_row(const ClusterNetwork& network);
-/// Also of configs. What is in it stays where it is.
+// Renders a secret or a config, without its data.
 Json secret_row(const SecretObject& secret);
 
-/// "nginx:1.27" of "nginx:1.27@sha256:...": a digest alone stays.
+// Shortens "nginx:1.27@sha256:..." to "nginx:1.27". A reference without a tag keeps its digest.
 std::string display_image(const std::string& image);
 
 }  // namespace panal

@@ -1,5 +1,5 @@
-// GET /panal/figures?service=ID, or ?node=ID: what these tasks use, a line every two seconds. Nodes are asked
-// while somebody listens.
+// Handles GET /panal/figures?service=ID and ?node=ID, which stream the resource usage of the selected tasks
+// every two seconds. Nodes are queried only while a client is connected.
 #include "api/cluster/common.h"
 #include "api/ui/line_stream.h"
 #include "api/ui/node_query.h"
@@ -12,10 +12,9 @@ static constexpr Duration kSampleInterval = 2s;
 
 namespace {
 
-/// By what changes between two looks.
+// Computes rates from the difference between consecutive samples.
 class TaskStatsSampler {
  public:
-  /// `of`: the tasks to look at.
   TaskStatsSampler(ApiDeps& deps, std::function<Index::Ids(const Store&)> select_tasks)
       : deps_(deps), select_tasks_(std::move(select_tasks)) {}
 
@@ -77,13 +76,13 @@ class TaskStatsSampler {
 
   ApiDeps& deps_;
   const std::function<Index::Ids(const Store&)> select_tasks_;
-  std::map<std::string, std::string> tasks_;  // by container
-  std::map<std::string, Sample> last_;        // by container
+  std::map<std::string, std::string> tasks_;  // task IDs by container ID
+  std::map<std::string, Sample> last_;        // by container ID
 };
 
 }  // namespace
 
-/// Whose tasks: of a service, or of a node.
+// Returns a function that selects the tasks of the requested node or service.
 static Result<std::function<Index::Ids(const Store&)>> task_selector(const Manager& manager,
                                                                      const HttpRequest& request) {
   const std::string node = request.param("node");

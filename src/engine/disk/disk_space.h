@@ -20,7 +20,7 @@ struct DiskSpace {
   int percent() const;
 };
 
-/// Of the file system that holds `path`.
+// Measures the file system that holds `path`.
 Result<DiskSpace> disk_space(const std::string& path);
 
 }  // namespace panal

@@ -1,7 +1,6 @@
-// Measures what fills the data root's disk, for the warning in `docker info`. It measures only on request,
-// and only while the disk is almost full.
-//
-// Owned by the composition root and lives on the loop's thread.
+// DiskUsage measures what fills the data root's disk, for the warning in `docker info`. It measures only on
+// request, and only while the disk is almost full. The daemon owns it, and it runs on the event loop's
+// thread.
 #pragma once
 #include <optional>
 
@@ -27,7 +26,7 @@ class DiskUsage {
   };
   explicit DiskUsage(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
-  /// Nothing while the disk has room. Waits at most two seconds for a measurement.
+  // Returns nullopt while the disk has room. Waits at most two seconds for a measurement.
   Task<std::optional<std::string>> warning();
 
  private:

@@ -1,4 +1,4 @@
-// The warning that a disk is almost full, and what fills it. Pure.
+// Decides whether a disk is almost full, and formats the warning that names what fills it.
 #pragma once
 #include <string>
 #include <vector>
@@ -18,7 +18,7 @@ struct DiskConsumer {
   void add(const std::string& object, int64_t bytes);
 };
 
-/// From 85% on, unless the disk is so large that plenty is left.
+// True from 85% of the bytes or inodes, unless the disk is so large that plenty of bytes are left.
 bool is_almost_full(const DiskSpace& space);
 
 /// Names the largest consumers. `consumers` is empty while they are still being measured.

@@ -80,7 +80,7 @@ static std::map<std::string, std::string> registry_auth_on(const Store& store, c
 }
 
 // Managers come first, because users build and load most images there. Workers follow in the order of their
-// IDs, which decides who keeps the last copy.
+// IDs, which decides which node keeps the last copy.
 static std::vector<Node> nodes_to_query(const Store& store, const std::string& caller) {
   std::vector<Node> nodes;
   for (const NodeRole role : {NodeRole::kManager, NodeRole::kWorker})

@@ -1,7 +1,7 @@
-// What the rest of the swarm knows about a node's images: whether a service uses them, and whether another
-// node keeps a copy. A node asks a manager, which reads its store and asks the other nodes.
+// The ImageCensus finds out whether a service uses a node's images, and whether another node keeps a copy.
+// The node sends a request to a manager, which reads its store and queries the other nodes.
 //
-// Owned by ImageCollector. It serves its two methods for as long as the daemon runs.
+// The ImageCollector owns it. It serves its two RPC methods for as long as the daemon runs.
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/peers.h"
@@ -34,7 +34,7 @@ class ImageCensus {
 
   ImageCensus(SwarmNode& swarm, Images& images);
 
-  /// Fails unless a manager that knows the method has caught up with a leader.
+  // Fails unless a manager that supports the method has caught up with a leader.
   Task<Result<CensusResponse>> query(CensusRequest request);
 
  private:

@@ -26,8 +26,8 @@ bool ImageCollector::disk_reaches(int percent) const {
   return deps_.watermark_percent < 100 && space && space->percent() >= percent;
 }
 
-// A disk can stay above the watermark for months. The managers and registries are then asked less and less
-// often, until this node has a new candidate.
+// A disk can stay above the watermark for months. The collector then queries the managers and registries less
+// and less often, until this node has a new candidate.
 Task<void> ImageCollector::run() {
   std::set<std::string> examined;
   Duration retry_interval = kCheckInterval;

@@ -32,7 +32,7 @@ static std::optional<Cidr> default_subnet(const Store& store, const std::vector<
     if (auto c = parse_cidr(text)) default_pools.push_back(*c);
   std::vector<Cidr> avoided = taken;
   for (const Cidr& range : routed_ranges(store, local_routes)) {
-    // A route that covers a whole pool, such as a VPN's, says nothing about which part of it is in use.
+    // A route that covers a whole pool, such as a VPN's, does not show which part of the pool is in use.
     const auto is_covered = [&](const Cidr& pool) {
       return range.prefix <= pool.prefix && range.overlaps(pool);
     };
@@ -72,7 +72,8 @@ Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
     for (const auto& pool : other.network.pools)
       if (auto c = parse_cidr(pool.subnet)) taken.push_back(*c);
   }
-  // Not that of a network just removed: containers may still be on their way out of it.
+  // Deriving the VNI from the index avoids that of a network that was just removed, which containers may
+  // still be leaving.
   network.vni = kFirstVni + static_cast<uint32_t>(store.index % kVniCount);
   while (vnis.contains(network.vni))
     network.vni = network.vni + 1 < kFirstVni + kVniCount ? network.vni + 1 : kFirstVni;
@@ -88,7 +89,8 @@ namespace {
 
 constexpr uint32_t kMaxMeshNodes = 65000;
 
-/// Takes addresses until their new holders stand in the draft, which then holds them itself.
+// Leases addresses from the inventory until their new holders are in the draft, which then holds the
+// addresses itself.
 class AddressLeases {
  public:
   explicit AddressLeases(Draft& draft) : draft_(draft) {}
@@ -104,7 +106,7 @@ class AddressLeases {
     for (size_t i = 0; space && i < space->pools.size(); ++i) {
       const auto& pool = space->pools[i];
       const auto [cursor, inserted] = cursors_.try_emplace({network_id, i}, 0);
-      // Reuse late: caches elsewhere may still hold an old address.
+      // Start after the highest address in use, because other nodes may still have an old address cached.
       if (inserted)
         cursor->second = space->held.highest_taken(pool.range.first(), pool.range.last()).value_or(0);
       const auto ip = space->next_free(pool, cursor->second);
@@ -129,19 +131,19 @@ class AddressLeases {
     return std::nullopt;
   }
 
-  /// Its holder gives it up. Nobody gets it in this pass.
+  // Keeps a released virtual IP from being reused in this pass.
   void quarantine(const VirtualIp& released) {
     const auto ip = parse_ip4(released.address.substr(0, released.address.find('/')));
     if (!ip) return;
     draft_.inventory.acquire_address(released.network_id, *ip);
     quarantined_.emplace_back(released.network_id, *ip);
   }
-  /// They have their holders.
+  // Ends the leases after their holders were put into the draft.
   void commit() {
     for (const auto& lease : leases_) draft_.inventory.release_address(lease.network_id, lease.address);
     leases_.clear();
   }
-  /// Nobody needs them after all: as if they had not been taken.
+  // Ends the leases and rewinds the cursors, as if the addresses had never been acquired.
   void roll_back() {
     for (auto lease = leases_.rbegin(); lease != leases_.rend(); ++lease)
       if (lease->cursor) *lease->cursor = lease->previous_cursor;
@@ -156,12 +158,13 @@ class AddressLeases {
     Ip4 previous_cursor = 0;
   };
   Draft& draft_;
-  std::map<std::pair<std::string, size_t>, Ip4> cursors_;  // given in this room of the network
+  std::map<std::pair<std::string, size_t>, Ip4> cursors_;  // the last address leased, by network and pool
   std::vector<Lease> leases_;
   std::vector<std::pair<std::string, Ip4>> quarantined_;
 };
 
-// The user's numbers, or those of the range that stay with the service.
+// Returns the service's ports with their published numbers. A requested number wins. Otherwise an ingress
+// port keeps its previous number, or gets the lowest free one in the dynamic range.
 std::vector<PortConfig> assign_ports(Inventory& inventory, const Service& service) {
   std::vector<Inventory::Port> taken;
   const auto acquire = [&](const PortConfig& port) {
@@ -260,7 +263,7 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
     const auto* network = find_network(draft.base, attachment.target);
     if (!network) return keep_waiting("network " + attachment.target + " not found");
     if (!spans_nodes(*network))
-      networks.push_back({network->meta.id, "", attachment.aliases});  // the node gives the address
+      networks.push_back({network->meta.id, "", attachment.aliases});  // the node assigns the address
     else if (!attach(network->meta.id, attachment.aliases))
       return keep_waiting("no free address on network " + network->network.name);
   }
@@ -274,7 +277,7 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
   leases.commit();
 }
 
-// Its node asks and its container is there: no scheduling, only an address.
+// An attachment already has its node and its container, so it needs an address but no scheduling.
 void allocate_attachment(Draft& draft, AddressLeases& leases, ClusterTask task) {
   TaskNetwork& attachment = task.networks.at(0);
   if (const auto* network = draft.base.network(attachment.network_id); network && !spans_nodes(*network)) {
@@ -300,8 +303,8 @@ void allocate_attachment(Draft& draft, AddressLeases& leases, ClusterTask task) 
   leases.commit();
 }
 
-// Each node has a number, which encrypted networks need, too, and an address in the mesh where there is one;
-// not one of an earlier ingress network.
+// Every node needs a mesh index, which encrypted networks also use. If there is an ingress network, the node
+// also needs an address in that network, rather than in an earlier one.
 bool is_node_allocated(const Node& node, const ClusterNetwork* ingress) {
   if (node.mesh_index == 0 || !ingress) return node.mesh_index != 0;
   const auto ip = parse_ip4(node.mesh_address);
@@ -325,7 +328,8 @@ void allocate_node(Draft& draft, AddressLeases& leases, const ClusterNetwork* in
 
 }  // namespace
 
-// Who has been given a port that another service asks for by number gets another one.
+// If a service requests a port by number that was dynamically allocated to another service, the other service
+// must move to a new port.
 static void add_port_conflicts(Draft& draft) {
   std::set<std::string> conflicting;
   for (const auto& id : draft.subjects())

@@ -1,6 +1,6 @@
-// Addresses and ports of the cluster: networks' subnets, services' VIPs and published ports, tasks'
-// addresses, nodes' places in the mesh. Nothing is given twice while its holder lives; what is free again is
-// found by looking, never by counting. Pure.
+// The allocator assigns subnets to networks, virtual IPs and published ports to services, addresses to tasks,
+// and mesh indices to nodes. It never assigns a value twice while its holder exists. Free values are derived
+// from the store's objects rather than from counters, so a new leader needs no other state.
 #pragma once
 #include "swarm/plan/draft.h"
 
@@ -10,12 +10,13 @@ constexpr const char* kIngressName = "ingress";
 constexpr uint32_t kFirstVni = 4097, kVniCount = 0xfff000 - kFirstVni, kFirstIngressPort = 30000,
                    kLastIngressPort = 32767;
 
-/// Allocates what is missing to what the draft looks at. A task or service that cannot get what it needs
-/// keeps waiting and says why. `nodes` may have no place in the mesh yet; those that have one are taken out.
+// Allocates whatever the draft's subjects still lack. A task that cannot be allocated stays new, with the
+// reason in its status. `nodes` lists the nodes that may lack a mesh index or address; those that have both
+// are removed from it.
 void allocate(Draft& draft, std::set<std::string>& nodes);
 
-/// A subnet for a new overlay network, or the reason against the wished one. A default subnet avoids the
-/// nodes' addresses and routes and `local_routes`, as long as the address pool has room elsewhere.
+// Chooses a VNI and subnets for a new overlay network, or validates the requested subnets. A default subnet
+// avoids the nodes' addresses and routes and `local_routes`, as long as the address pool has room elsewhere.
 Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
                                const std::vector<std::string>& local_routes = {});
 bool uses_ingress(const ServiceSpec& spec);

@@ -18,7 +18,7 @@ static ServiceSpec spec_with_networks(Cluster& c, const std::string& name, uint6
   return s;
 }
 
-TEST_CASE("overlay subnets come from the pool, one after the other, and never overlap") {
+TEST_CASE("overlay subnets come from the default pool and never overlap") {
   Cluster c;
   std::vector<Cidr> seen;
   std::set<uint32_t> numbers;
@@ -34,7 +34,7 @@ TEST_CASE("overlay subnets come from the pool, one after the other, and never ov
   }
 }
 
-TEST_CASE("a network does not take the number of one just removed, which containers may still be leaving") {
+TEST_CASE("a new network does not reuse the VNI of one that was just removed") {
   Cluster c;
   const std::string id = c.add_network("a", "");
   const uint32_t number = c.store.networks.at(id).vni;
@@ -42,7 +42,7 @@ TEST_CASE("a network does not take the number of one just removed, which contain
   CHECK(c.store.networks.at(c.add_network("a", "")).vni != number);
 }
 
-TEST_CASE("a wished subnet must be a subnet and overlap no other") {
+TEST_CASE("a requested subnet must be valid and must not overlap another") {
   Cluster c;
   c.add_network("a", "10.9.0.0/16");
   ClusterNetwork n;
@@ -58,7 +58,7 @@ TEST_CASE("a wished subnet must be a subnet and overlap no other") {
   CHECK(choose_overlay_subnet(c.store, n).has_value());
 }
 
-TEST_CASE("networks that end at each node need no address of the cluster") {
+TEST_CASE("node-local networks get no addresses from the allocator") {
   Cluster c;
   c.add_node("a");
   ClusterNetwork n;
@@ -76,7 +76,7 @@ TEST_CASE("networks that end at each node need no address of the cluster") {
   CHECK(c.store.services.at(printer).vips.empty());
 }
 
-TEST_CASE("a used up pool is an error") {
+TEST_CASE("an exhausted address pool is an error") {
   Cluster c;
   c.store.cluster.default_pool = {"10.0.0.0/23"};
   c.add_network("a", "");
@@ -120,7 +120,7 @@ TEST_CASE("a service has a virtual IP on the ingress network while it publishes 
   CHECK(c.store.services.at(id).vips[0].network_id != ingress);
 }
 
-TEST_CASE("a service keeps its virtual address over scaling, updates and restarts of tasks") {
+TEST_CASE("a service keeps its virtual IP when it is scaled or updated") {
   Cluster c;
   c.add_node("a");
   const auto net = c.add_network("front", "");
@@ -139,7 +139,7 @@ TEST_CASE("a service keeps its virtual address over scaling, updates and restart
   CHECK(c.store.services.at(id).vips[0].address == vip);
 }
 
-TEST_CASE("dnsrr has no virtual address, and switching to it gives the address back") {
+TEST_CASE("switching to dnsrr releases the virtual IP") {
   Cluster c;
   c.add_node("a");
   c.add_network("front", "");
@@ -153,7 +153,7 @@ TEST_CASE("dnsrr has no virtual address, and switching to it gives the address b
   CHECK(c.store.services.at(id).vips.empty());
 }
 
-TEST_CASE("published ports without a number get one that stays") {
+TEST_CASE("a dynamically allocated port is stable across updates") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80}}));
@@ -172,7 +172,7 @@ TEST_CASE("published ports without a number get one that stays") {
     if (port.target == 80) CHECK(port.published == kFirstIngressPort + 1);
 }
 
-TEST_CASE("a chosen port is none the service publishes itself") {
+TEST_CASE("a dynamic port avoids the ports that the same service requests") {
   Cluster c;
   const auto id = c.add_service(
       spec_with_ports(c, "web", {{.target = 80}, {.target = 81, .published = kFirstIngressPort}}));
@@ -181,7 +181,7 @@ TEST_CASE("a chosen port is none the service publishes itself") {
   for (const auto& port : c.store.services.at(id).ports) CHECK(numbers.insert(port.published).second);
 }
 
-TEST_CASE("two chosen ports for one target stay as they are") {
+TEST_CASE("two dynamic ports for one target are stable") {
   Cluster c;
   const auto id = c.add_service(spec_with_ports(c, "web", {{.target = 80}, {.target = 80}}));
   c.settle_now(20);
@@ -189,7 +189,7 @@ TEST_CASE("two chosen ports for one target stay as they are") {
   for (const auto& port : c.store.services.at(id).ports) CHECK(numbers.insert(port.published).second);
 }
 
-TEST_CASE("the whole port range can be given out, and no port twice") {
+TEST_CASE("the whole dynamic port range can be allocated without duplicates") {
   Cluster c;
   ServiceSpec s = c.make_spec("web", 0);
   for (uint32_t i = 0; i <= kLastIngressPort - kFirstIngressPort; ++i) s.ports.push_back({.target = i + 1});
@@ -202,11 +202,11 @@ TEST_CASE("the whole port range can be given out, and no port twice") {
   CHECK(c.store.services.at(late).ports.at(0).published == 0);
 }
 
-TEST_CASE("a number that another service asks for is not chosen, and a freed one is chosen again") {
+TEST_CASE("a dynamic port avoids requested ports and reuses released ones") {
   Cluster c;
   const auto space = c.add_service(spec_with_ports(c, "a", {{.target = 80}}));
   const auto b = c.add_service(spec_with_ports(c, "b", {{.target = 80, .published = kFirstIngressPort}}));
-  c.settle_now();  // one pass for both
+  c.settle_now();  // a single pass allocates both
   CHECK(c.store.services.at(space).ports.at(0).published == kFirstIngressPort + 1);
   c.remove(Kind::kService, b);
   const auto late = c.add_service(spec_with_ports(c, "late", {{.target = 80}}));
@@ -214,7 +214,7 @@ TEST_CASE("a number that another service asks for is not chosen, and a freed one
   CHECK(c.store.services.at(late).ports.at(0).published == kFirstIngressPort);
 }
 
-// Services that the passes after one change look at, among so many.
+// Returns how many subjects the planner reconciles after one change, in a swarm with this many services.
 static size_t subjects_per_change(size_t services) {
   Cluster c;
   c.add_node("a");
@@ -233,16 +233,16 @@ static size_t subjects_per_change(size_t services) {
   return cost;
 }
 
-TEST_CASE("one change costs the leader the same among few services and among many") {
+TEST_CASE("the cost of a change does not depend on the number of services") {
   const size_t baseline = subjects_per_change(5);
   CHECK(baseline > 0);
   CHECK(subjects_per_change(100) == baseline);
 }
 
-TEST_CASE("a task without an address is not started, and says why") {
+TEST_CASE("a task without an address does not start, and reports the reason") {
   Cluster c;
   c.add_node("a");
-  c.add_network("small", "10.7.0.0/29");  // five hosts besides the gateway, one for the service
+  c.add_network("small", "10.7.0.0/29");  // five addresses besides the gateway, one of them the VIP
   const auto id = c.add_service(spec_with_networks(c, "web", 8, {"small"}));
   c.settle();
   const auto up = c.running(id);
@@ -255,7 +255,7 @@ TEST_CASE("a task without an address is not started, and says why") {
     }
 }
 
-TEST_CASE("a task of a network that is not there waits") {
+TEST_CASE("a task waits for a missing network") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(spec_with_networks(c, "web", 1, {"missing"}));
@@ -267,7 +267,7 @@ TEST_CASE("a task of a network that is not there waits") {
   CHECK(c.running(id).size() == 1);
 }
 
-TEST_CASE("tasks that have ended hold no addresses: a /24 is enough for updates of many replicas") {
+TEST_CASE("terminal tasks hold no addresses, so a /24 suffices for repeated updates") {
   Cluster c;
   for (int i = 0; i < 4; ++i) c.add_node("n" + std::to_string(i));
   c.add_network("front", "10.7.0.0/24");
@@ -284,7 +284,7 @@ TEST_CASE("tasks that have ended hold no addresses: a /24 is enough for updates 
   }
 }
 
-TEST_CASE("nodes get a place in the mesh that no two share") {
+TEST_CASE("nodes get unique mesh indices and addresses") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -307,7 +307,7 @@ TEST_CASE("nodes get a place in the mesh that no two share") {
   CHECK(addresses.insert(t.networks[0].address.substr(0, t.networks[0].address.find('/'))).second);
 }
 
-TEST_CASE("nodes move to a new ingress network and keep their numbers") {
+TEST_CASE("nodes move to a new ingress network and keep their mesh indices") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -322,7 +322,7 @@ TEST_CASE("nodes move to a new ingress network and keep their numbers") {
   CHECK(c.store.nodes.at("a").mesh_address != c.store.nodes.at("b").mesh_address);
 }
 
-TEST_CASE("a node that joins has its number without an ingress network, and when that is full") {
+TEST_CASE("a node gets a mesh index even if the ingress network is missing or full") {
   Cluster c;
   const auto mesh = c.add_network("ingress", "10.0.0.0/29", true);
   for (const char* id : {"a", "b", "c", "d", "e", "f"}) c.add_node(id);
@@ -336,7 +336,7 @@ TEST_CASE("a node that joins has its number without an ingress network, and when
   CHECK(!numbers.contains(0));
 }
 
-TEST_CASE("in a mesh larger than a /24 no task gets the address at which it sees its node") {
+TEST_CASE("in an ingress network larger than a /24, no task gets a reserved address") {
   Cluster c;
   c.add_node("a");
   c.add_network("ingress", "10.0.0.0/16", true);
@@ -367,15 +367,15 @@ static ClusterTask make_attachment(const std::string& id, const std::string& nod
   return t;
 }
 
-TEST_CASE("an attachment gets an address of the network, the wished one if it is free") {
+TEST_CASE("an attachment gets its requested address if that is free") {
   Cluster c;
   c.add_node("a");
   const std::string n = c.add_network("front", "10.9.0.0/24");
   c.put(Kind::kTask, make_attachment("free", "a", n));
-  c.put(Kind::kTask, make_attachment("wished", "a", n, "10.9.0.77"));
+  c.put(Kind::kTask, make_attachment("requested", "a", n, "10.9.0.77"));
   c.settle_now();
   CHECK(c.store.tasks.at("free").networks[0].address == "10.9.0.2/24");
-  CHECK(c.store.tasks.at("wished").networks[0].address == "10.9.0.77/24");
+  CHECK(c.store.tasks.at("requested").networks[0].address == "10.9.0.77/24");
   for (const char* invalid : {"10.9.0.77", "10.9.0.1", "10.9.0.0", "10.9.0.255", "10.10.0.1", "nonsense"}) {
     CAPTURE(invalid);
     c.put(Kind::kTask, make_attachment("late", "a", n, invalid));
@@ -390,7 +390,7 @@ TEST_CASE("an attachment gets an address of the network, the wished one if it is
   for (const auto& t : c.tasks("")) CHECK(seen.insert(t.networks[0].address).second);
 }
 
-TEST_CASE("an attachment lasts until its node says it is gone, or is gone") {
+TEST_CASE("an attachment lasts until its node reports its end or is removed") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -410,7 +410,7 @@ TEST_CASE("an attachment lasts until its node says it is gone, or is gone") {
   CHECK(c.store.tasks.empty());
 }
 
-TEST_CASE("addresses are of the network's range, then of its next subnet") {
+TEST_CASE("addresses come from the network's IP range, then from its next subnet") {
   Cluster c;
   c.add_node("a");
   ClusterNetwork n;
@@ -424,7 +424,7 @@ TEST_CASE("addresses are of the network's range, then of its next subnet") {
   CHECK(n.network.pools[1].gateway == "10.10.0.1");
   c.put(Kind::kNetwork, n);
   for (const char* id : {"a1", "a2", "a3"}) c.put(Kind::kTask, make_attachment(id, "a", n.meta.id));
-  c.put(Kind::kTask, make_attachment("wished", "a", n.meta.id, "10.10.0.77"));
+  c.put(Kind::kTask, make_attachment("requested", "a", n.meta.id, "10.10.0.77"));
   c.settle_now();
   std::set<std::string> addresses;
   for (const auto& [id, t] : c.store.tasks) addresses.insert(t.networks[0].address);

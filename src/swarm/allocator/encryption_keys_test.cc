@@ -17,7 +17,7 @@ static void add_encrypted_network(test::Cluster& c, const std::string& name) {
   c.apply(std::move(command));
 }
 
-TEST_CASE("encrypted networks have ports and keys of their own, which change hourly and one at a time") {
+TEST_CASE("each encrypted network has its own port and keys, and rotates one key per hour") {
   test::Cluster c;
   add_encrypted_network(c, "a");
   add_encrypted_network(c, "b");
@@ -38,7 +38,7 @@ TEST_CASE("encrypted networks have ports and keys of their own, which change hou
   CHECK(rotate_encryption_keys(c.store, c.now, c.random).empty());
 }
 
-TEST_CASE("an encrypted network does not take the port of the swarm's other packets") {
+TEST_CASE("an encrypted network does not use the swarm's data path port") {
   test::Cluster c;
   CHECK(create_encryption_keys(c.store, kDataPort, c.now, c.random)->port == kFirstEncryptedPort);
   CHECK(create_encryption_keys(c.store, kFirstEncryptedPort, c.now, c.random)->port ==

@@ -26,7 +26,7 @@ static const std::map<std::string, SecretObject>& table_of(const Store& store, K
   return kind == Kind::kSecret ? store.secrets : store.configs;
 }
 
-// By their numbers.
+// Returns the previous versions of `name`, by version number.
 static std::map<int64_t, const SecretObject*> earlier_versions(const Store& store, Kind kind,
                                                                const std::string& name) {
   std::map<int64_t, const SecretObject*> out;
@@ -49,7 +49,7 @@ static std::vector<NamedReference>& references(ServiceSpec& spec, Kind kind) {
   return kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs;
 }
 
-// Who named it gets it. Who named one of its versions meant that one.
+// Points the references to `name` at the new object. A reference to a specific version keeps that version.
 static bool retarget_references(ServiceSpec& spec, Kind kind, const std::set<std::string>& version_ids,
                                 const std::string& name, const std::string& id) {
   bool changed = false;
@@ -67,7 +67,7 @@ static bool is_used(const Store& store, Kind kind, const std::string& id) {
   return !users(id).empty() || is_needed_for_rollback(store, id);
 }
 
-// One deployment may change several files of a service, each in its own request. A rollback must return to
+// One deployment may change several secrets of a service, each in its own request. A rollback must return to
 // the spec that ran before the first of them.
 static void start_rollout(Service& service, ServiceSpec spec, WallTime time) {
   const Service before = service;
@@ -109,7 +109,7 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
     ServiceSpec spec = s.spec;
     if (!retarget_references(spec, kind, version_ids, current.name, next.meta.id)) continue;
     if (is_job(spec.mode))
-      s.spec = std::move(spec);  // for its next run
+      s.spec = std::move(spec);  // takes effect in its next run
     else
       start_rollout(s, std::move(spec), time);
     command.put(Kind::kService, std::move(s), service.meta.version);
@@ -119,7 +119,7 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
     if (!is_used(store, kind, id)) command.remove(kind, id);
     earlier.erase(earlier.begin());
   }
-  // Without a version: its name is free with this very command.
+  // No base version is given, because the name becomes free only with this command.
   command.put(kind, std::move(next));
   return command;
 }

@@ -1,8 +1,7 @@
-// Secrets and configs whose content changes under one name. The label panal.versions=N asks for it: an update
-// with other content then makes a new object of that name, and what had the name stays as NAME.v1, NAME.v2,
-// ... for those who go back, the last N of them. Services that use it by its name get the new one as an
-// update of their own. For every client these are ordinary objects whose content never changes. Pure but for
-// ids.
+// Versioned secrets and configs. With the label panal.versions=N, an update that changes the content creates
+// a new object under the same name. The old object is renamed to NAME.v1, NAME.v2 and so on, and the last N
+// are kept for rollbacks. Services that refer to the name get a rolling update. To clients, these are
+// ordinary objects whose content never changes.
 #pragma once
 #include "io/entropy.h"
 #include "store/store.h"
@@ -12,12 +11,13 @@ namespace panal {
 constexpr const char* kVersionsLabel = "panal.versions";
 constexpr const char* kVersionOfLabel = "panal.version-of";
 
-/// How many earlier ones are kept; none: its content does not change.
+// Returns the number of previous versions to keep, or nullopt if the object is not versioned.
 Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels);
-/// All that follows from another content for `now`. `next`: the new object, but for its id.
+// Builds the command that replaces `current` with `next` and updates the services that use it. `next` gets a
+// new ID.
 Result<Command> change_content(const Store& store, Kind kind, const SecretObject& current, SecretObject next,
                                Entropy& entropy, WallTime time);
-/// What the object was before its last change; null when nobody knows.
+// Returns the version before the last change, or null if there is none.
 const SecretObject* previous_version(const Store& store, Kind kind, const SecretObject& current);
 
 /// Extends the removal of `name` to its earlier versions, and returns those that it removes. A version that a

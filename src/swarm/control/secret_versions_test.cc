@@ -44,7 +44,7 @@ struct VersionedSecretCluster : Cluster {
 
 }  // namespace
 
-TEST_CASE("other content under a secret's name is rolled out, and the last ones stay") {
+TEST_CASE("versions: new content is rolled out, and the latest versions are kept") {
   VersionedSecretCluster c;
   c.write("2");
   CHECK(c.in_use() == "2");
@@ -59,7 +59,7 @@ TEST_CASE("other content under a secret's name is rolled out, and the last ones 
   CHECK(previous_version(c.store, Kind::kSecret, c.named("key"))->data == "4");
 }
 
-TEST_CASE("a service that is rolled back has the content of then, and the next one again") {
+TEST_CASE("versions: a rolled-back service uses the old content until the next change") {
   VersionedSecretCluster c;
   c.write("2");
   Service s = c.store.services.at(c.web);
@@ -71,7 +71,7 @@ TEST_CASE("a service that is rolled back has the content of then, and the next o
   CHECK(c.in_use() == "3");
 }
 
-TEST_CASE("without the label a secret's content never changes") {
+TEST_CASE("versions: the content cannot change without the label") {
   VersionedSecretCluster c;
   SecretObject next = c.named("key");
   next.labels.clear();
@@ -81,7 +81,7 @@ TEST_CASE("without the label a secret's content never changes") {
   CHECK(!parse_version_limit({{kVersionsLabel, "many"}}));
 }
 
-TEST_CASE("versions: a removal takes the earlier versions along, except those in use") {
+TEST_CASE("versions: a removal includes the earlier versions, except those in use") {
   VersionedSecretCluster c;
   c.write("2");
   c.write("3");

@@ -1,4 +1,4 @@
-// A node whose daemon has ended in order, while its machine goes on.
+// Tests a node whose daemon shuts down cleanly while its containers keep running.
 #include "manager/assignment_cache.h"
 #include "swarm/assignments.h"
 #include "swarm/testing/fake_cluster_test.h"
@@ -18,7 +18,7 @@ static void stop_daemon(Cluster& c, const std::string& node, WallTime grace_unti
   c.put(Kind::kNode, n);
 }
 
-TEST_CASE("a daemon that is upgraded costs no second copy of a single replica") {
+TEST_CASE("a daemon upgrade does not start a second copy of a single replica") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -28,7 +28,7 @@ TEST_CASE("a daemon that is upgraded costs no second copy of a single replica") 
   stop_daemon(c, home, c.now + kDaemonRestartGrace);
   c.settle(4min);
   CHECK(node_of(c, db) == home);
-  CHECK(c.count_on(other, web) == 2);  // of others one more is no harm
+  CHECK(c.count_on(other, web) == 2);  // an extra copy is harmless for other services
   c.settle(6min);
   CHECK(c.count_on(other, db) == 1);
 }
@@ -44,7 +44,7 @@ static std::map<std::string, bool> serving_by_node(const Cluster& c, const std::
   return serving;
 }
 
-TEST_CASE("what a node serves whose daemon rests gets connections, until the node counts as lost") {
+TEST_CASE("a node's tasks receive traffic while its daemon restarts, until the node counts as lost") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -61,7 +61,7 @@ TEST_CASE("what a node serves whose daemon rests gets connections, until the nod
   CHECK(serving_by_node(c, other) == std::map<std::string, bool>{{home, false}});
 }
 
-TEST_CASE("a node that went without a word loses its single replica, and so does one of a wrong clock") {
+TEST_CASE("a single replica is replaced after an unclean shutdown or an implausible grace period") {
   for (const Duration grace : {Duration(0s), Duration(48h)}) {
     Cluster c;
     c.add_node("a");

@@ -5,11 +5,11 @@
 
 namespace panal {
 
-// In one pass: the next one goes on. Who mistyped a number can still correct it.
+// The next pass continues. The limit gives a user who mistyped a replica count time to correct it.
 static constexpr uint64_t kMaxNewSlotsPerPass = 1000;
 
-// Something stands in it, has ended by itself, or made room for its next task: in the middle of a slot's turn
-// no other one takes its place.
+// Whether the slot counts as a replica: it has a task that should run, or its latest task ended without
+// freeing the slot. A slot in the middle of an update step therefore keeps its number.
 static bool is_occupied(const ServiceSlots& slots, const Slot& slot) {
   const auto occupies = [&](const ClusterTask* task) {
     return should_run(*task) || (!slots.is_finished(*task) && task->desired_state != TaskState::kRemove);
@@ -19,12 +19,13 @@ static bool is_occupied(const ServiceSlots& slots, const Slot& slot) {
   return last && last->desired_state != TaskState::kRemove;
 }
 
-// Those without a running task go first, then those on crowded nodes.
+// Removes slots until the replica count is met: first those without a running task, then those on the most
+// loaded nodes.
 static void remove_surplus_slots(ServiceSlots& slots, std::vector<Slot*>& occupied) {
   struct Candidate {
     Slot* slot = nullptr;
     bool is_running = false;
-    size_t* node_load = nullptr;  // tasks on its node
+    size_t* node_load = nullptr;  // the number of the service's tasks on its node
   };
   std::map<std::string, size_t> per_node;
   std::vector<Candidate> candidates;
@@ -59,7 +60,7 @@ void select_replicated_slots(ServiceSlots& slots) {
     if (is_occupied(slots, slot))
       occupied.push_back(&slot);
     else if (!slots.has_live_task(slot))
-      continue;  // free again
+      continue;  // the number is free again
     used.insert(slot.number);
   }
   if (occupied.size() > desired_replicas(slots.service)) remove_surplus_slots(slots, occupied);
@@ -71,7 +72,8 @@ void select_replicated_slots(ServiceSlots& slots) {
   slots.desired = std::move(occupied);
 }
 
-// A paused node gets no task and loses none. What an update had begun there ends with the task that runs.
+// A paused node neither gains nor loses a task. If an update had started there, the slot keeps the one task
+// that runs.
 static void freeze_slot(ServiceSlots& slots, Slot& slot) {
   TaskList alive;
   const ClusterTask* survivor = nullptr;
@@ -87,7 +89,7 @@ static void freeze_slot(ServiceSlots& slots, Slot& slot) {
 
 void select_global_slots(ServiceSlots& slots) {
   for (const auto& [id, node] : slots.draft.base.nodes) {
-    // A node that is only down keeps its task on record: it may come back with it running.
+    // A node that is down keeps its task, because it may return with the container still running.
     if (node.state == NodeState::kDown) continue;
     const bool is_eligible = node.spec.availability != Availability::kDrain &&
                              satisfies_constraints(slots.service.spec.task, node);

@@ -1,11 +1,12 @@
-// Which slots a service should have, in the order of their turns. Those that it should not have are given up.
+// Selects the slots that a service should have, in update order, and removes all others.
 #pragma once
 #include "swarm/orchestrator/service_slots.h"
 
 namespace panal {
 
+// Selects one numbered slot for each replica.
 void select_replicated_slots(ServiceSlots& slots);
-/// One on each node that may run it.
+// Selects one slot for each eligible node.
 void select_global_slots(ServiceSlots& slots);
 
 }  // namespace panal

@@ -13,7 +13,7 @@ static void clear_removed_slot(ServiceSlots& slots, Slot& slot) {
   if (!slot.tasks.empty()) slots.remove_slot(slot);  // the last task marks the slot as free
 }
 
-// The last word about a slot stays: what its restart policy and a rollout decide by.
+// A slot always keeps its latest task, because the restart policy and the rollout depend on it.
 void prune_history(ServiceSlots& slots) {
   if (slots.service.spec.mode == ServiceMode::kReplicated)
     for (auto& [key, slot] : slots.all) clear_removed_slot(slots, slot);
@@ -37,7 +37,7 @@ static bool can_delete_orphan(Draft& draft, const ClusterTask& task, const Node*
   if (!is_attachment(task))
     return is_terminal(task.status.state) || task.status.state < TaskState::kAssigned ||
            task.node_id.empty() || !node;
-  // An attachment lasts as long as its container, of which its node tells, or as its node.
+  // An attachment lasts until its node reports that the container is gone, or until the node is removed.
   if (!node) return true;
   if (!is_terminal(task.status.state)) return false;
   const Duration retention = task.status.state == TaskState::kRejected ? 30s : 0s;

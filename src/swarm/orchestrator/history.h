@@ -1,12 +1,14 @@
-// What may be forgotten: tasks that are over, beyond what the swarm keeps of each slot; tasks of services
-// that are gone.
+// Deletes tasks that are no longer needed: finished tasks beyond the history limit, and the tasks of removed
+// services.
 #pragma once
 #include "swarm/orchestrator/service_slots.h"
 
 namespace panal {
 
+// Trims each slot's finished tasks to the swarm's task history limit.
 void prune_history(ServiceSlots& slots);
-/// Tasks of services that are gone leave like others: out of the tables, stopped, then forgotten.
+// Shuts down the tasks of removed services like any other: they are withdrawn from the endpoint tables,
+// stopped, and then deleted. It also deletes attachments that have ended.
 void remove_orphans(Draft& draft, const AgentProgress& agents);
 
 }  // namespace panal

@@ -22,7 +22,8 @@ static void stop_previous_iterations(ServiceSlots& slots, Slot& slot) {
   }
 }
 
-// Whether something of the slot is still alive, also on its way out.
+// Stops the tasks that have failed or cannot stay on their node. Returns whether the slot still has a live
+// task, including one that is stopping.
 static bool stop_unusable_tasks(ServiceSlots& slots, Slot& slot) {
   for (const auto* task : TaskList(slot.tasks))
     if (should_run(*task) && !has_completed(task) && (slots.is_finished(*task) || !slots.can_stay(*task)))

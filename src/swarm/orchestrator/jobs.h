@@ -1,7 +1,7 @@
-// Jobs: services whose tasks run to their end. Each write by a user begins an iteration, in which a
-// replicated job brings `total_completions` tasks to a good end, `max_concurrent` of them at a time, and a
-// global one a task on each node that may run it. What fails is tried again by the restart policy, what ended
-// well never.
+// Reconciles jobs, which are services whose tasks run to completion. Each update by a user starts a new
+// iteration. In it, a replicated job completes `total_completions` tasks, `max_concurrent` at a time, and a
+// global job completes one task on each eligible node. Failed tasks are retried according to the restart
+// policy, and completed tasks never run again.
 #pragma once
 #include "swarm/orchestrator/service_slots.h"
 
@@ -12,6 +12,7 @@ void reconcile_job(ServiceSlots& slots);
 struct JobProgress {
   uint64_t running = 0, desired = 0, completed = 0;
 };
+// Counts the tasks of the job's current iteration.
 JobProgress job_progress(const Store& store, const Service& job);
 
 }  // namespace panal

@@ -16,7 +16,7 @@ static std::string add_job(Cluster& c, uint64_t total, uint64_t max_concurrent) 
 static bool is_complete(const ClusterTask& task) { return task.status.state == TaskState::kComplete; }
 static bool is_alive(const ClusterTask& task) { return !is_terminal(task.status.state); }
 
-TEST_CASE("a replicated job ends so many tasks well, so many at a time, and rests") {
+TEST_CASE("a replicated job completes its tasks within its concurrency limit, and then stops") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -37,7 +37,7 @@ TEST_CASE("a replicated job ends so many tasks well, so many at a time, and rest
   CHECK(c.tasks(id).size() == 7);
 }
 
-TEST_CASE("a job's task that fails is tried again, also by policy any, and one that ended well is not") {
+TEST_CASE("a job retries failed tasks but never completed ones, even with the condition any") {
   for (const std::string condition : {"any", "on-failure", "none"}) {
     CAPTURE(condition);
     Cluster c;
@@ -55,7 +55,7 @@ TEST_CASE("a job's task that fails is tried again, also by policy any, and one t
   }
 }
 
-TEST_CASE("each write begins a job's next iteration, and earlier runs stay as history") {
+TEST_CASE("each update starts a job's next iteration, and earlier runs stay as history") {
   Cluster c;
   c.add_node("a");
   c.should_complete = [](const ClusterTask&) { return true; };
@@ -78,7 +78,7 @@ TEST_CASE("each write begins a job's next iteration, and earlier runs stay as hi
   for (const auto& task : c.tasks(id)) CHECK(task.spec_version + 3 > c.store.services.at(id).spec_version);
 }
 
-TEST_CASE("a global job runs once on each node, also on one that comes later") {
+TEST_CASE("a global job runs once on each node, including one that becomes available later") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -98,7 +98,7 @@ TEST_CASE("a global job runs once on each node, also on one that comes later") {
   CHECK(c.tasks(id, is_complete).size() == 3);
 }
 
-TEST_CASE("a job's task leaves a drained node and begins anew elsewhere") {
+TEST_CASE("a job's task on a drained node restarts on another node") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -112,7 +112,7 @@ TEST_CASE("a job's task leaves a drained node and begins anew elsewhere") {
   CHECK(c.running(id)[0].node_id != node);
 }
 
-TEST_CASE("jobs are refused while a manager runs a release that does not know them") {
+TEST_CASE("jobs are rejected while a manager's release does not support them") {
   Cluster c;
   Node n = c.add_node("a");
   n.spec.role = NodeRole::kManager;

@@ -1,16 +1,18 @@
-// Services -> tasks: replicas, global placement, jobs, restarts, rolling updates and rollback, draining
-// nodes, history. Pure and level-triggered: it may run at any time and, once its changes hold, finds nothing
-// more to do.
+// The orchestrator turns services into tasks. It handles replicas, global placement, jobs, restarts, rolling
+// updates, rollbacks, node drains and task history. It is pure and level-triggered: it may run at any time,
+// and has nothing more to do once its changes are applied.
 //
-// Each decision has its file: which slots there should be (wanted.h, jobs.h), what a slot does next (tend.h),
-// whether it gets another task (restart.h), whose turn it is in an update (rollout.h), what is forgotten
-// (history.h).
+// Each decision has its own file:
+// - desired_slots.h and jobs.h: which slots a service should have
+// - slot_reconciler.h: the next step of one slot
+// - rollout.h: how many slots may update at once, and whether an update has failed
+// - history.h: which finished tasks are deleted
 #pragma once
 #include "swarm/plan/draft.h"
 
 namespace panal {
 
-/// For the services that the draft looks at.
+// Reconciles the services among the draft's subjects.
 void orchestrate(Draft& draft, const AgentProgress& agents);
 
 }  // namespace panal

@@ -27,7 +27,7 @@ TEST_CASE("a service gets its replicas, one per slot, serving") {
   CHECK(c.plan().empty());
 }
 
-TEST_CASE("scaling down keeps what runs and takes the crowded node first") {
+TEST_CASE("scaling down removes tasks from the most loaded node first") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -53,13 +53,13 @@ TEST_CASE("scaling to zero and removing leave nothing behind") {
   CHECK(c.store.tasks.empty());
 }
 
-TEST_CASE("scaling up again while a task is leaving brings it back into the tables") {
+TEST_CASE("scaling up again restores the endpoints of a task that was draining") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(c.make_spec("web", 3));
   c.settle();
   c.scale(id, 2);
-  REQUIRE(c.reconcile_once());  // out of the tables, not yet stopped
+  REQUIRE(c.reconcile_once());  // withdrawn from the endpoint tables, but not yet stopped
   c.scale(id, 3);
   c.settle();
   CHECK(c.running(id).size() == 3);
@@ -75,14 +75,14 @@ TEST_CASE("a node drained and made active again at once loses no endpoint") {
   c.set_availability("a", Availability::kDrain);
   c.reconcile_once();
   c.step_agents(8);
-  c.reconcile_once();  // the new tasks run, the old ones leave the tables
+  c.reconcile_once();  // the new tasks run, and the old ones are being withdrawn
   c.set_availability("a", Availability::kActive);
   c.settle();
   CHECK(c.running(id).size() == 2);
   for (const auto& t : c.running(id)) CHECK_MESSAGE(t.serving, "slot " << t.slot << " on " << t.node_id);
 }
 
-TEST_CASE("a drained node ends with none and its slots run elsewhere") {
+TEST_CASE("the tasks of a drained node move to other nodes") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -121,7 +121,7 @@ TEST_CASE("tasks of a node that is down are replaced, and the node starts clean"
   CHECK(c.count_on("a") == 0);
 }
 
-TEST_CASE("tasks of a node that is removed are over, also those that were told to stop") {
+TEST_CASE("the tasks of a removed node are orphaned, including those that were stopping") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -129,7 +129,7 @@ TEST_CASE("tasks of a node that is removed are over, also those that were told t
   c.settle();
   c.set_state("b", NodeState::kDown);
   c.settle();
-  CHECK(c.count_on("b") == 2);  // told to stop, and cannot say that they did
+  CHECK(c.count_on("b") == 2);  // they should stop, but their node cannot report it
   c.remove(Kind::kNode, "b");
   c.settle();
   CHECK(c.running(id).size() == 4);
@@ -162,7 +162,7 @@ TEST_CASE("a global service has one task on each node that may run it") {
   CHECK(c.running(id)[0].node_id == "d");
 }
 
-TEST_CASE("a paused node keeps what it runs and takes nothing new") {
+TEST_CASE("a paused node keeps its tasks and gets no new ones") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -175,7 +175,7 @@ TEST_CASE("a paused node keeps what it runs and takes nothing new") {
   CHECK(c.count_on("b") == 5);
 }
 
-// ---- restarts
+// ---- Restarts
 
 static size_t count_failing_starts(Cluster& c, TaskRestartPolicy policy, Duration duration) {
   c.add_node("a");
@@ -204,7 +204,7 @@ TEST_CASE("max attempts counts restarts: one start and as many restarts as allow
   }
 }
 
-TEST_CASE("max attempts holds whatever the history keeps") {
+TEST_CASE("max attempts does not depend on the task history limit") {
   Cluster c;
   c.set_history_limit(1);
   TaskRestartPolicy p;
@@ -213,7 +213,7 @@ TEST_CASE("max attempts holds whatever the history keeps") {
   CHECK(count_failing_starts(c, p, 5min) == 4);
 }
 
-TEST_CASE("restarts wait for the delay and never happen when the condition says none") {
+TEST_CASE("restarts wait for the delay, and never happen with the condition none") {
   {
     Cluster c;
     TaskRestartPolicy p;
@@ -241,7 +241,7 @@ TEST_CASE("a leader's clock that is set back by a day delays neither restarts no
   should_fail = true;
   c.step_agents();
   should_fail = false;
-  c.reconcile_once();  // the replacements wait for a moment of this clock
+  c.reconcile_once();  // the replacements wait for a time on the old clock
   c.now -= 24h;
   WallTime start = c.now;
   c.settle(1min);
@@ -257,7 +257,7 @@ TEST_CASE("a leader's clock that is set back by a day delays neither restarts no
   CHECK(c.now - start < 1min);
 }
 
-TEST_CASE("history keeps no more than it is asked to") {
+TEST_CASE("the task history stays within its limit") {
   Cluster c;
   TaskRestartPolicy p;
   p.delay = 1'000'000'000;
@@ -265,9 +265,9 @@ TEST_CASE("history keeps no more than it is asked to") {
   CHECK(c.store.tasks.size() <= 6);
 }
 
-// ---- updates
+// ---- Updates
 
-struct UpdateStats {  // what an update does to the slots, as it goes
+struct UpdateStats {  // extremes observed during an update
   size_t max_down = 0, max_starting = 0, min_up = 1000, max_alive_in_slot = 0;
 };
 static UpdateStats observe_update(Cluster& c, const std::string& id, ServiceSpec next) {
@@ -314,7 +314,7 @@ TEST_CASE("a stop-first update stops at most its parallelism at once and complet
     const UpdateStats stats = observe_update(c, id, next_image(s));
     CHECK(c.update_state(id) == "completed");
     CHECK(stats.max_down == parallelism);
-    CHECK(stats.max_alive_in_slot == 1);  // the old one stops first
+    CHECK(stats.max_alive_in_slot == 1);  // the old task stops first
     CHECK(c.running(id).size() == 7);
     for (const auto& t : c.running(id)) CHECK(t.spec.container.image == "image:1+");
   }
@@ -336,10 +336,10 @@ TEST_CASE("a start-first update never has a slot without a serving task") {
 }
 
 TEST_CASE(
-    "an update that overtakes a start-first one finds two tasks in a slot, and leaves one until it is the "
-    "slot's turn") {
+    "an update that supersedes a start-first update keeps one of each slot's two tasks until that "
+    "slot is updated") {
   for (const auto mode : {ServiceMode::kReplicated, ServiceMode::kGlobal})
-    for (const int steps : {2, 8})  // the overtaken task is coming up, or runs already
+    for (const int steps : {2, 8})  // the superseded task is starting, or is already running
       for (const bool should_fail : {false, true}) {
         Cluster c;
         c.add_node("a");
@@ -369,7 +369,7 @@ TEST_CASE(
       }
 }
 
-TEST_CASE("parallelism 0 takes all at once") {
+TEST_CASE("parallelism 0 updates all slots at once") {
   Cluster c;
   c.add_node("a");
   ServiceSpec s = c.make_spec("web", 4);
@@ -445,11 +445,11 @@ TEST_CASE("failure action continue finishes what can be finished") {
   CHECK(slots_of(new_tasks) == std::set<uint64_t>{1, 3});
 }
 
-TEST_CASE("what changed between plan and apply is not overwritten") {
+TEST_CASE("a stale plan does not overwrite a concurrent write") {
   Cluster c;
   c.add_node("a");
   ServiceSpec s = c.make_spec("web", 1);
-  s.ports = {PortConfig{.target = 80}};  // the plan writes the service: its published port
+  s.ports = {PortConfig{.target = 80}};  // makes the plan write the service, to allocate the port
   const auto id = c.add_service(s);
   Command stale = c.plan();
   c.scale(id, 7);

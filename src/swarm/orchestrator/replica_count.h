@@ -1,4 +1,4 @@
-// How many tasks of a service run and how many should, as users see it. Pure.
+// Counts a service's running and desired tasks, as the API shows them to users.
 #pragma once
 #include "store/store.h"
 

@@ -14,7 +14,7 @@ bool is_rollout_paused(const Service& service) {
   return service.update && (service.update->state == "paused" || service.update->state == "rollback_paused");
 }
 
-// The slot is in the middle of its turn, or its delay has not passed.
+// Whether the slot is in the middle of an update step, or in the delay after one.
 static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
   const ClusterTask* task = slots.current_task(slot);
   if (!task) {
@@ -28,7 +28,7 @@ static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
   }
   WallTime since = task->first_started_at;
   if (since == WallTime{}) {
-    if (task->verdict != Verdict::kPending) return false;  // it had no turn
+    if (task->verdict != Verdict::kPending) return false;  // the task was not created by an update step
     if (!is_running_healthy(*task)) return true;
     since = task->status.time;
   }
@@ -54,13 +54,13 @@ static Verdict evaluate_task(ServiceSlots& slots, const ClusterTask& task) {
     return slots.draft.has_elapsed(slots.service.meta.id, since, monitor) ? Verdict::kPassed
                                                                           : Verdict::kPending;
   }
-  if (!has_self_terminated(task)) return Verdict::kPending;  // its successor is judged instead
+  if (!has_self_terminated(task)) return Verdict::kPending;  // its successor is evaluated instead
   const bool completed_normally =
       task.status.state == TaskState::kComplete && slots.service.spec.task.restart.condition != "any";
   return completed_normally || ran_longer_than(task, monitor.count()) ? Verdict::kPassed : Verdict::kFailed;
 }
 
-// How many slots have a turn in this rollout.
+// Counts the slots that this rollout has to update. It is the denominator of the failure ratio.
 static uint64_t count_slots_to_update(const ServiceSlots& slots) {
   return static_cast<uint64_t>(std::ranges::count_if(slots.desired, [&](const Slot* slot) {
     const ClusterTask* task = slots.current_task(*slot);
@@ -83,7 +83,7 @@ bool evaluate_rollout(ServiceSlots& slots) {
   if (!is_rollout_active(slots.service)) return true;
   UpdateStatus next = *slots.service.update;
   if (next.target_version == 0)
-    next.target_version = slots.service.spec_version;  // an earlier release began it
+    next.target_version = slots.service.spec_version;  // an older release started the update
   if (next.slot_count == 0) next.slot_count = count_slots_to_update(slots);
   std::string failed_task_id;
   for (Slot* slot : slots.desired) {
@@ -132,7 +132,8 @@ void complete_rollout(ServiceSlots& slots) {
     const auto is_outdated = [&](const ClusterTask* old) {
       return !slots.is_current(*old) && should_run(*old) && !slots.is_finished(*old);
     };
-    // Where the new one failed, the old one of start-first serves until a new one runs.
+    // Wait for the old task of a start-first step to stop. If the new task has failed, the old one keeps
+    // serving until a new one runs, and does not hold up the rollout.
     if (task->verdict == Verdict::kPassed && is_running_healthy(*task) &&
         std::ranges::any_of(slot->tasks, is_outdated))
       return;

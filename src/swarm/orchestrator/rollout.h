@@ -1,23 +1,25 @@
-// A service's rollout: the record of what an update or rollback does (Service::update), the turns it gives to
-// slots, and what it finds out about their new tasks.
+// Drives a rolling update or rollback, and keeps its status in Service::update.
 //
-// A slot's turn is the replacement of its task. It takes one place of `parallelism`, until `delay` has passed
-// since the new task ran well or failed. Each new task is judged once (ClusterTask::verdict): it passes when
-// it has run well for `monitor`, or has ended as it should; the slot's later tasks inherit the verdict. A
-// task made for another reason begins as passed. Nothing is counted outside of updating and rolling back.
+// An update step replaces the task of one slot. It occupies one unit of `parallelism` until `delay` has
+// passed since the new task became healthy or failed.
+//
+// Each new task is evaluated once, and the result is stored in ClusterTask::verdict. The task passes if it
+// stays healthy for `monitor`, or exits successfully and is not meant to restart. The slot's later tasks
+// inherit the verdict, and a task that was created for any other reason starts as passed. Failures count only
+// while an update or rollback is in progress.
 #pragma once
 #include "swarm/orchestrator/service_slots.h"
 
 namespace panal {
 
-bool is_rollout_active(const Service& service);  // updating or rolling back
+bool is_rollout_active(const Service& service);  // an update or a rollback is in progress
 bool is_rollout_paused(const Service& service);
 
-/// Gives the verdicts that are due, and pauses or rolls back when too many slots have failed. False when the
-/// service has its previous spec again: what is wanted is then to be looked at anew.
+// Evaluates the new tasks that are due, and pauses or rolls back if too many slots have failed. Returns false
+// after a rollback: the spec has changed, so the caller must stop and leave the service to the next pass.
 bool evaluate_rollout(ServiceSlots& slots);
 
-/// How many more slots may have their turn now.
+// Limits the number of concurrent update steps to `parallelism`.
 class UpdateBudget {
  public:
   explicit UpdateBudget(ServiceSlots& slots);
@@ -27,7 +29,7 @@ class UpdateBudget {
   size_t in_use_ = 0, limit_ = 0;
 };
 
-/// The rollout is over when each wanted slot has had its turn and every verdict is given.
+// Marks the rollout as completed once every desired slot has a current task with a verdict.
 void complete_rollout(ServiceSlots& slots);
 
 }  // namespace panal

@@ -23,7 +23,7 @@ static void update_image(Cluster& c, const std::string& id) {
   c.update(id, next_image(c.store.services.at(id).spec));
 }
 
-// POST /services/ID/update?rollback=previous.
+// Does what POST /services/{id}/update?rollback=previous does.
 static void roll_back(Cluster& c, const std::string& id) {
   Service s = c.store.services.at(id);
   REQUIRE(s.previous.has_value());
@@ -32,7 +32,7 @@ static void roll_back(Cluster& c, const std::string& id) {
   c.put(Kind::kService, s);
 }
 
-// What a manager of 0.3.0 leaves of what it writes.
+// Drops the fields that a manager of release 0.3.0 does not preserve.
 static void rewrite_as_old_manager(Cluster& c, const std::string& id) {
   Service s = c.store.services.at(id);
   s.update->target_version = 0;
@@ -46,8 +46,7 @@ static void rewrite_as_old_manager(Cluster& c, const std::string& id) {
   }
 }
 
-TEST_CASE(
-    "an update that goes on past failures ends, and the old tasks of start-first serve until new ones run") {
+TEST_CASE("an update that continues past failures completes, and old start-first tasks keep serving") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 3, {.failure_action = "continue", .order = "start-first"});
@@ -64,7 +63,7 @@ TEST_CASE(
   for (const auto& task : c.running(id)) CHECK(is_new(task));
 }
 
-TEST_CASE("a slot keeps its number in the middle of its turn, though a lower one is free") {
+TEST_CASE("a slot keeps its number during an update step, even if a lower one is free") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 3, {});
@@ -83,7 +82,7 @@ TEST_CASE("a slot keeps its number in the middle of its turn, though a lower one
   for (const auto& task : c.running(id)) CHECK((is_new(task) && task.slot > 1));
 }
 
-TEST_CASE("a turn goes on when its task is moved before it ran") {
+TEST_CASE("an update step continues when its task is moved before it runs") {
   Cluster c;
   for (const char* node : {"a", "b", "c", "free"}) c.add_node(node);
   const auto id = start_service(c, 3, {.order = "start-first"});
@@ -106,7 +105,7 @@ TEST_CASE("a turn goes on when its task is moved before it ran") {
   CHECK(c.update_state(id) == "completed");
 }
 
-TEST_CASE("an update goes on while an old task serves, though the version before found no node") {
+TEST_CASE("an update continues while an old task serves, even if the previous version was unschedulable") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 2, {.parallelism = 2, .order = "start-first"});
@@ -126,7 +125,7 @@ TEST_CASE("an update goes on while an old task serves, though the version before
   CHECK(c.update_state(id) == "completed");
 }
 
-TEST_CASE("a paused update that is taken up again does not pause for what failed before") {
+TEST_CASE("a resumed update does not count earlier failures") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 4, {.failure_action = "pause"});
@@ -142,7 +141,7 @@ TEST_CASE("a paused update that is taken up again does not pause for what failed
   CHECK(std::ranges::count_if(c.running(id), is_new) == 3);
 }
 
-TEST_CASE("a task that ran for long fails late, also if an older manager wrote that it runs") {
+TEST_CASE("a late failure does not count, even if an older manager recorded the start") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 2, {.delay = 3'600'000'000'000, .failure_action = "pause"});
@@ -155,7 +154,7 @@ TEST_CASE("a task that ran for long fails late, also if an older manager wrote t
   }
   c.now += 10min;
   c.should_fail = is_new;
-  c.step_agents();  // its first news for this manager: it ended
+  c.step_agents();  // the first status that this manager receives is the failure
   c.should_fail = [](const ClusterTask&) { return false; };
   c.settle(1min);
   CHECK(c.update_state(id) == "completed");
@@ -186,7 +185,7 @@ TEST_CASE("a task that a rollback kept restarts by its policy") {
   CHECK(c.running(id).size() == 1);
 }
 
-TEST_CASE("what has ended as it should does not run again when its node goes down") {
+TEST_CASE("a completed task does not run again when its node goes down") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -257,7 +256,7 @@ TEST_CASE("a change from start-first to stop-first stops no old task whose new o
   CHECK(min_count == 4);
 }
 
-TEST_CASE("what failed while there was no update counts in none") {
+TEST_CASE("failures outside an update do not count against the next one") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 3, {});
@@ -265,12 +264,12 @@ TEST_CASE("what failed while there was no update counts in none") {
   c.settle(20s);
   c.scale(id, 4);
   c.settle(20s);
-  roll_back(c, id);  // the tasks have all that it asks for
+  roll_back(c, id);  // the tasks already match the previous spec
   c.settle(20s);
   CHECK(c.update_state(id) == "rollback_completed");
 }
 
-TEST_CASE("an update of a global service leaves paused nodes alone and ends") {
+TEST_CASE("an update of a global service skips paused nodes and completes") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -311,7 +310,7 @@ TEST_CASE("a new placement replaces only tasks whose node does not fit it") {
   CHECK(on_a.empty());
 }
 
-TEST_CASE("replicas that wait for a node hold up no update") {
+TEST_CASE("pending replicas do not block an update") {
   for (const std::string order : {"stop-first", "start-first"}) {
     CAPTURE(order);
     Cluster c;
@@ -333,7 +332,7 @@ TEST_CASE("replicas that wait for a node hold up no update") {
   }
 }
 
-TEST_CASE("an update that no node can take stops one task, not all") {
+TEST_CASE("an unschedulable update stops only one task") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 4, {});
@@ -345,7 +344,7 @@ TEST_CASE("an update that no node can take stops one task, not all") {
   CHECK(c.update_state(id) == "updating");
 }
 
-TEST_CASE("a failed update pauses, and says why, where a rollback would need a secret that was removed") {
+TEST_CASE("a failed update pauses with a reason if its rollback needs a removed secret") {
   Cluster c;
   c.add_node("a");
   SecretObject key;
@@ -366,7 +365,7 @@ TEST_CASE("a failed update pauses, and says why, where a rollback would need a s
   CHECK(c.running(id).size() == 2);
 }
 
-TEST_CASE("an update that an earlier release began goes on, and one that it paused stays paused") {
+TEST_CASE("an update from an older release continues, or stays paused") {
   for (const bool breaks : {false, true}) {
     Cluster c;
     c.add_node("a");
@@ -385,7 +384,7 @@ TEST_CASE("an update that an earlier release began goes on, and one that it paus
   }
 }
 
-TEST_CASE("a change beside the tasks, made while an update runs, leaves the way back to before it") {
+TEST_CASE("scaling during an update keeps the spec from before the update for a rollback") {
   Cluster c;
   c.add_node("a");
   const auto id = start_service(c, 3, {.delay = 10'000'000'000});

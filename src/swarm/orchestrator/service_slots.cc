@@ -33,8 +33,8 @@ ServiceSlots::ServiceSlots(Draft& target_draft, const AgentProgress& agents, con
     (task->slot ? slot_by_number(task->slot) : slot_by_node(task->node_id)).tasks.push_back(task);
 }
 
-// What no decision changes: the task of a node that was removed is over, and one that has all that the new
-// spec asks for takes over its version.
+// Applies the changes that involve no decision. The task of a removed node becomes orphaned, and a task that
+// already satisfies the new spec adopts its version.
 void ServiceSlots::normalize_task(const ClusterTask& original) {
   const bool is_alive = !is_terminal(original.status.state);
   if (is_alive && !original.node_id.empty() && !draft.node(original.node_id)) {
@@ -62,7 +62,7 @@ void ServiceSlots::normalize_task(const ClusterTask& original) {
   draft.put(std::move(task));
 }
 
-// What autoscaling goes by.
+// Sets the flags that make the agent report the usage that the autoscaler needs.
 void ServiceSlots::sync_usage_reporting(const ClusterTask& original) {
   const bool reports_usage = service.scaled_replicas != 0,
              reports_requests = reports_usage && counts_requests(service.spec);
@@ -112,7 +112,7 @@ bool ServiceSlots::has_any_live_task() const {
 }
 
 const ClusterTask* ServiceSlots::current_task(const Slot& slot) const {
-  const auto rank = [](const ClusterTask* task) {  // without a version: of this plan
+  const auto rank = [](const ClusterTask* task) {  // version 0: created in this pass
     return std::pair(should_run(*task), task->meta.version ? task->meta.version : UINT64_MAX);
   };
   const ClusterTask* found = nullptr;

@@ -1,10 +1,10 @@
-// The slots of one service as a pass finds and changes them. Only here are its tasks made, told to stop and
-// kept.
+// ServiceSlots groups the tasks of one service by slot for the duration of a pass. It is the only place where
+// the orchestrator creates, stops and deletes a service's tasks.
 //
-// A slot is a number, or a node for global services. It wants one good task: of the current version, alive,
-// on a node that may run it. A task leaves the endpoint tables (`serving`) before it is told to stop. One
-// whose desired state is `remove` gave its slot up with it; told to `shutdown`, it makes room for the next
-// one.
+// A slot is identified by a number, or by a node for global services. Each slot should have exactly one task
+// that has the current spec version, is alive, and is on a node where it may stay. A task is withdrawn from
+// the endpoint tables (`serving`) before its desired state changes. The desired state `remove` frees the slot
+// along with the task, whereas `shutdown` makes room for the slot's next task.
 #pragma once
 #include "swarm/plan/draft.h"
 
@@ -13,7 +13,7 @@ namespace panal {
 using TaskList = std::vector<const ClusterTask*>;
 
 struct Slot {
-  uint64_t number = 0;  // 0: its node names it
+  uint64_t number = 0;  // 0: identified by `node_id`
   std::string node_id;
   TaskList tasks;  // oldest first
 };
@@ -23,39 +23,42 @@ class ServiceSlots {
   ServiceSlots(Draft& draft, const AgentProgress& agents, const Service& service);
 
   Draft& draft;
-  Service service;  // changed by the rollout only
+  Service service;  // only the rollout changes it
   const UpdateConfig config;
   std::map<std::string, Slot> all;
-  std::vector<Slot*> desired;  // in the order of their turns
+  std::vector<Slot*> desired;  // the slots that should have a task, in update order
 
   Slot& slot_by_number(uint64_t number);
   Slot& slot_by_node(const std::string& node_id);
 
   bool is_current(const ClusterTask& task) const { return task.spec_version == service.spec_version; }
-  /// Its node is down or gone.
+  // Whether the task's node is down or was removed. A singleton is not lost during its node's restart grace
+  // period.
   bool is_lost(const ClusterTask& task) const;
   bool is_finished(const ClusterTask& task) const { return is_terminal(task.status.state) || is_lost(task); }
-  /// Its node may go on running it.
+  // Whether the task may stay on its node: the node is not drained, and still satisfies the constraints.
   bool can_stay(const ClusterTask& task) const;
-  bool is_singleton_service() const;  // is_singleton() of update.h
-  /// Something in the slot is alive, also what is on its way out.
+  bool is_singleton_service() const;
+  // Whether the slot has a task that is not finished, including one that is stopping.
   bool has_live_task(const Slot& slot) const;
-  /// Another task of the service is alive, also one on its way out.
+  // Like has_live_task(), for all slots of the service.
   bool has_any_live_task() const;
-  /// What a slot of the current version is judged by: its newest wanted task, or else the last that ended.
+  // Returns the task that represents the slot at the current spec version: the newest one that should run, or
+  // else the one that was written last. Returns null if the slot has no task of that version.
   const ClusterTask* current_task(const Slot& slot) const;
 
   const ClusterTask* create_task(Slot& slot, ClusterTask task);
   void update_task(Slot& slot, ClusterTask task);
   void delete_task(Slot& slot, const ClusterTask& task);
-  /// Out of the tables first, told to stop once every node knows.
+  // Takes the next step in stopping a task. It first withdraws the task from the endpoint tables, and sets
+  // the desired state once every node has acknowledged that.
   void stop_task(Slot& slot, const ClusterTask& task, TaskState desired_state = TaskState::kShutdown);
-  /// It was on its way out, and is wanted again.
+  // Returns a task that was being withdrawn to the endpoint tables.
   const ClusterTask* keep_serving(Slot& slot, const ClusterTask* task);
-  /// A single replica that is to stop serves on until the next one's node has its image: so the gap between
-  /// them is short.
+  // Whether a singleton task should keep serving, because its successor's node does not have the image yet.
+  // Prefetching keeps the downtime short.
   bool waits_for_prefetch(const ClusterTask& task);
-  /// The slot is not wanted any more.
+  // Stops the slot's tasks and frees its number.
   void remove_slot(Slot& slot);
 
  private:
@@ -65,11 +68,11 @@ class ServiceSlots {
   const AgentProgress& agents_;
 };
 
-/// Wanted to run, as far as its leader is concerned.
+// Whether the leader wants the task to run.
 inline bool should_run(const ClusterTask& task) { return task.desired_state <= TaskState::kRunning; }
-/// Nobody stopped it.
+// Whether the task completed, failed or was rejected, as opposed to being stopped.
 bool has_self_terminated(const ClusterTask& task);
-/// A node has worked on it.
+// Whether an agent has received the task.
 bool was_dispatched(const ClusterTask& task);
 
 }  // namespace panal

@@ -30,7 +30,7 @@ bool is_singleton(const Service& service) {
          service.spec.replicas == 1 && effective_update_config(service).order != "start-first";
 }
 
-// By a clock that was set back it would be for ever.
+// The upper bound keeps the period finite after the clock is set back.
 bool is_in_restart_grace(const Node& node, WallTime now) {
   return node.restart_grace_until > now && node.restart_grace_until <= now + kDaemonRestartGrace;
 }
@@ -67,13 +67,13 @@ bool task_matches_spec(const ClusterTask& task, const ServiceSpec& spec, const N
 }
 
 void apply_task_status(ClusterTask& task, TaskStatus status, WallTime now) {
-  if (task.started_at == WallTime{} && is_running_healthy(task))
-    task.started_at = task.status.time;  // as an older manager left it
+  // an older manager did not set it
+  if (task.started_at == WallTime{} && is_running_healthy(task)) task.started_at = task.status.time;
   task.status = std::move(status);
   task.status.time = now;
   if (task.started_at != WallTime{} || !(is_running_healthy(task) || is_terminal(task.status.state))) return;
   task.started_at = now;
-  // Who was told to stop before it ran leaves its turn to its successor.
+  // A task that was stopped before it ran leaves the update step to its successor.
   if (task.first_started_at == WallTime{} && task.verdict == Verdict::kPending &&
       (is_running_healthy(task) || has_self_terminated(task)))
     task.first_started_at = now;
@@ -87,7 +87,7 @@ void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
   if (is_job(service.spec.mode) && !has_schedule(service.spec)) service.last_run = now;
 }
 
-// The previous spec is the one that was left.
+// The job already has its new spec, and `previous` is the one that it replaced.
 static void apply_job_update(Service& job, bool is_rollback, WallTime now) {
   init_schedule(job, &*job.previous, now);
   const bool forced = !is_rollback && job.spec.task.force_update != job.previous->task.force_update;
@@ -108,7 +108,8 @@ void change_spec(Service& service, ServiceSpec next, bool is_rollback, WallTime 
   if (is_rollback) {
     std::swap(service.registry_auth, service.previous_auth);
     service.previous = std::move(before);
-  } else if (replaces_tasks || !is_unfinished) {  // else a rollback still leaves what is being rolled out
+  } else if (replaces_tasks ||
+             !is_unfinished) {  // otherwise a rollback must still undo the update in progress
     service.previous_auth = service.registry_auth;
     service.previous = std::move(before);
   }
@@ -121,7 +122,7 @@ void change_spec(Service& service, ServiceSpec next, bool is_rollback, WallTime 
     service.update = UpdateStatus{"updating", "update in progress", now, {}, service.spec_version};
   } else if (!is_unfinished) {
     service.update = std::nullopt;
-  } else {  // what is under way goes on, what was paused is taken up again; both begin to count anew
+  } else {  // an active update continues and a paused one resumes, with new counters
     const bool was_rolling_back = is_rolling_back(service);
     service.update = UpdateStatus{was_rolling_back ? "rollback_started" : "updating",
                                   was_rolling_back ? service.update->message : "update in progress",

@@ -1,10 +1,10 @@
-// What never runs twice, and what starts at once.
+// Tests that a singleton never runs twice, and that other services replace their tasks without a gap.
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
 using test::Cluster;
 
-// The most containers of the service that could run at one moment.
+// Records the highest number of the service's containers that could run at the same time.
 struct ConcurrencyWatch {
   ConcurrencyWatch(Cluster& c, std::string id) : cluster(c) {
     c.on_write = [this, id](const Store&) {
@@ -50,7 +50,7 @@ TEST_CASE("a single replica never runs twice: drained, updated, moved by a label
   c.scale(id, 0);
   for (int i = 0; i < 3; ++i) c.reconcile_once();
   c.acknowledged_index = c.store.index;
-  c.reconcile_once();  // told to stop, and still running
+  c.reconcile_once();  // the task should stop, but is still running
   c.scale(id, 1);
   c.settle();
   CHECK(current_node() == first);
@@ -60,7 +60,7 @@ TEST_CASE("a single replica never runs twice: drained, updated, moved by a label
   CHECK(watch.max_count == 1);
 }
 
-TEST_CASE("a single replica runs on until its next node has the image, and the next one goes there") {
+TEST_CASE("a single replica keeps running until its successor's node has the image") {
   Cluster c;
   for (const char* id : {"a", "b", "c"}) c.add_node(id);
   const auto id = c.add_service(c.make_spec("db", 1));
@@ -79,7 +79,7 @@ TEST_CASE("a single replica runs on until its next node has the image, and the n
     CHECK(c.running(id)[0].meta.id == before);
     CHECK(c.running(id)[0].serving);
     c.add_service(
-        c.make_spec("other-" + std::to_string(c.store.index), 2));  // other nodes have less to do now
+        c.make_spec("other-" + std::to_string(c.store.index), 2));  // other nodes are now less loaded
     c.settle_now();
     fetched = true;
     c.now += 1s;
@@ -99,7 +99,7 @@ TEST_CASE("a single replica runs on until its next node has the image, and the n
   check_moves();
 }
 
-TEST_CASE("a single replica that no node would take stops at once when its own is drained") {
+TEST_CASE("a single replica on a drained node stops immediately if no other node fits") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(c.make_spec("db", 1));
@@ -110,7 +110,7 @@ TEST_CASE("a single replica that no node would take stops at once when its own i
   CHECK(c.running(id).empty());
 }
 
-TEST_CASE("a single replica that is start-first, and several, serve without a gap when a node is drained") {
+TEST_CASE("services that are not singletons keep serving while a node is drained") {
   for (const uint64_t replicas : {1, 3}) {
     Cluster c;
     c.add_node("a");
@@ -132,7 +132,7 @@ TEST_CASE("a single replica that is start-first, and several, serve without a ga
   }
 }
 
-TEST_CASE("scaled down and soon up again: new tasks start at once, beside those that are still stopping") {
+TEST_CASE("after scaling down and up, new tasks start while the old ones are still stopping") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(c.make_spec("web", 4));
@@ -156,7 +156,7 @@ TEST_CASE("scaled down and soon up again: new tasks start at once, beside those 
   CHECK(c.running(id).size() == 4);
 }
 
-TEST_CASE("attempts are counted within the restart window, not by the length of a life") {
+TEST_CASE("attempts are counted within the restart window, regardless of each run's length") {
   TaskRestartPolicy policy;
   policy.max_attempts = 3;
   policy.delay = 0;
@@ -176,12 +176,12 @@ TEST_CASE("attempts are counted within the restart window, not by the length of 
       c.should_fail = [](const ClusterTask&) { return false; };
       c.settle_now();
     }
-    CHECK(runs ==
-          (run_time == 10s ? 5 : 11));  // three restarts within a minute, the fourth failure is the last
+    // after three restarts within a minute, the fourth failure is final
+    CHECK(runs == (run_time == 10s ? 5 : 11));
   }
 }
 
-TEST_CASE("a history of -1 forgets nothing") {
+TEST_CASE("a history limit of -1 keeps all tasks") {
   Cluster c;
   c.add_node("a");
   c.set_history_limit(-1);
@@ -196,14 +196,14 @@ TEST_CASE("a history of -1 forgets nothing") {
   CHECK(c.tasks(id).size() == 10);
 }
 
-TEST_CASE("a task that outlived one which was to take its place is updated in a turn of its own") {
+TEST_CASE("a task that outlived its unscheduled replacement is updated in its own step") {
   Cluster c;
   c.add_node("a");
   ServiceSpec s = c.make_spec("web", 3);
   const auto id = c.add_service(s);
   c.settle();
   ClusterTask unplaced = c.tasks(id, [](const ClusterTask& task) { return task.slot == 1; }).front();
-  unplaced.meta.id = "unplaced";  // as a drain that was called off leaves it
+  unplaced.meta.id = "unplaced";  // as left behind by a canceled drain
   unplaced.node_id.clear();
   unplaced.started_at = {};
   unplaced.serving = false;

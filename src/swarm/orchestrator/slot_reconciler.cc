@@ -10,16 +10,19 @@ namespace panal {
 
 namespace {
 
-// No node took it.
+// Whether the scheduler or the allocator has tried to place the task, and failed.
 bool is_unschedulable(const ClusterTask& task) { return !was_dispatched(task) && !task.status.error.empty(); }
 
-/// The wanted tasks of a slot that are alive.
+// The tasks of a slot that are alive and should run.
 struct LiveTasks {
-  const ClusterTask* current = nullptr;  // of the current version, on a node that may run it
-  TaskList outdated, misplaced;          // misplaced: their node is drained or no longer fits, whatever else
+  const ClusterTask* current = nullptr;  // has the current version, and may stay on its node
+  // A task is outdated if it has an older version. It is misplaced, whatever its version, if its node is
+  // drained or no longer satisfies the constraints.
+  TaskList outdated, misplaced;
 };
 
-// Who has taken another one's place for good, of whatever version: others wait until no task moves.
+// Clears `replaces` once the replaced task has ended. This applies to tasks of any version, because no other
+// rebalance starts while any task has the field set.
 void finish_moves(ServiceSlots& slots, Slot& slot) {
   for (const auto* task : TaskList(slot.tasks)) {
     if (task->replaces.empty() || !should_run(*task)) continue;
@@ -30,6 +33,9 @@ void finish_moves(ServiceSlots& slots, Slot& slot) {
   }
 }
 
+// Classifies the slot's tasks, and stops those that are finished or redundant. At most one task ends up as
+// `current`. During a rebalance, the old task stays current until its replacement is healthy. Otherwise, a
+// healthy task wins over one that is not, and an older one over a newer one.
 LiveTasks classify_tasks(ServiceSlots& slots, Slot& slot) {
   finish_moves(slots, slot);
   LiveTasks live;
@@ -41,7 +47,7 @@ LiveTasks classify_tasks(ServiceSlots& slots, Slot& slot) {
       live.misplaced.push_back(task);
     } else if (!slots.is_current(*task)) {
       if (task->status.state < TaskState::kAssigned)
-        slots.stop_task(slot, *task);  // overtaken before it began
+        slots.stop_task(slot, *task);  // superseded before it was assigned
       else
         live.outdated.push_back(task);
     } else if (live.current && task->replaces == live.current->meta.id) {
@@ -67,7 +73,8 @@ void stop_all_tasks(ServiceSlots& slots, Slot& slot, const TaskList& tasks,
     if (task != except) slots.stop_task(slot, *task);
 }
 
-// An update that was overtaken may have left two: the newest that runs.
+// Returns the newest healthy task, or else the newest task. A superseded start-first update may have left
+// more than one.
 const ClusterTask* pick_survivor(const TaskList& tasks) {
   const ClusterTask* best = nullptr;
   for (const auto* task : tasks)
@@ -75,19 +82,21 @@ const ClusterTask* pick_survivor(const TaskList& tasks) {
   return best;
 }
 
-// By the order of their last writes, which no clock changes. What ends in this very plan ends last.
+// Whether `task` was written after `other` ended. This compares Raft indices, which are independent of any
+// clock. A task that ends in this very pass has not been outlived.
 bool outlived(const ServiceSlots& slots, const ClusterTask& task, const ClusterTask& other) {
   const ClusterTask* stored = slots.draft.base.task(other.meta.id);
   return stored && is_terminal(stored->status.state) && task.meta.version > stored->meta.version;
 }
 
-// The slot's first task of the current version. In a turn it is to be judged; where nothing ran before, or
-// while the rollout is paused, it is a task like any other.
+// Prepares the slot's first task of the current version. If it replaces a task that ran, it is an update step
+// and awaits a verdict. In a new slot, in a job, or while the rollout is paused, it starts as passed.
 std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, const Slot& slot) {
   const ClusterTask* predecessor = nullptr;
-  bool has_healthy_task = false;  // though a version between found no node
+  bool has_healthy_task = false;  // even if a version in between was unschedulable
   for (const auto* task : slot.tasks) {
-    // The other one served on.
+    // An unschedulable task does not count as the predecessor if the task that it was to replace kept
+    // running.
     const bool is_abandoned =
         is_unschedulable(*task) &&
         (!task->replaces.empty() || (predecessor && outlived(slots, *predecessor, *task)));
@@ -109,6 +118,8 @@ std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, cons
   return next;
 }
 
+// Prepares the successor of `last`, which has the current version. It inherits the verdict and the update
+// step. Returns nullopt if the restart policy gives up.
 std::optional<ClusterTask> next_task_of_version(const ServiceSlots& slots, const Slot& slot,
                                                 const ClusterTask& last) {
   ClusterTask next;
@@ -116,11 +127,11 @@ std::optional<ClusterTask> next_task_of_version(const ServiceSlots& slots, const
   next.first_started_at = last.first_started_at;
   next.not_before = slots.draft.now;
   next.restarts = last.restarts;
-  if (!has_self_terminated(last)) return next;  // stopped, or lost with its node
+  if (!has_self_terminated(last)) return next;  // it was stopped, or lost with its node
   auto restart = next_restart(slots.service.spec.task.restart, last);
   if (!restart) return std::nullopt;
   next.not_before = restart->not_before;
-  for (const auto* task : slot.tasks)  // an older version's task may have served on, and ended since
+  for (const auto* task : slot.tasks)  // an older task may have kept serving, and ended since
     if (has_self_terminated(*task))
       next.not_before = std::max(next.not_before,
                                  task->status.time + clamped_duration(slots.service.spec.task.restart.delay));
@@ -141,7 +152,8 @@ bool create_next_task(ServiceSlots& slots, Slot& slot) {
 
 namespace {
 
-// Nothing that is wanted hinders it; what is on its way out comes to its end first.
+// The slot has no live task that should run. Creates one as soon as the tasks that are stopping have ended; a
+// singleton waits for those of all slots.
 void fill_empty_slot(ServiceSlots& slots, Slot& slot) {
   const auto is_stopping = [&](const ClusterTask* task) {
     return !slots.is_finished(*task) && !should_run(*task);
@@ -152,19 +164,21 @@ void fill_empty_slot(ServiceSlots& slots, Slot& slot) {
   create_next_task(slots, slot);
 }
 
-// The good task is there. What stood before it serves until it runs.
+// The slot has a current task, so all others must go. One healthy outdated task keeps serving until the
+// current task is healthy, unless it holds resources that the current task needs.
 void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live) {
   const ClusterTask& current = *slots.keep_serving(slot, live.current);
   const ClusterTask* survivor = nullptr;
   const bool has_no_node = current.status.state <= TaskState::kPending && !current.status.error.empty();
   if (!is_running_healthy(current) && !slots.is_singleton_service()) {
-    // It may wait for the place of the old one.
+    // With stop-first, an unschedulable task may be waiting for the old task's resources. With start-first,
+    // the old task yields only its host ports.
     if (!has_no_node || slots.config.order == "start-first") survivor = pick_survivor(live.outdated);
     if (survivor && !is_running_healthy(*survivor)) survivor = nullptr;
     if (survivor && has_no_node && is_blocked_by_ports_of(slots.draft, current, *survivor))
       survivor = nullptr;
     if (survivor) slots.keep_serving(slot, survivor);
-    if (!has_no_node) {  // a drained node ends with none, come what may
+    if (!has_no_node) {  // misplaced tasks stop only once the new task is healthy or has no node
       stop_all_tasks(slots, slot, live.outdated, survivor);
       return;
     }
@@ -173,6 +187,8 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live)
   stop_all_tasks(slots, slot, live.misplaced);
 }
 
+// The slot has only outdated tasks. Keeps the best one serving, and starts an update step if the rollout
+// allows it.
 void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const LiveTasks& live) {
   TaskList serving;
   std::ranges::copy_if(live.outdated, std::back_inserter(serving), &ClusterTask::serving);
@@ -180,7 +196,7 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
   stop_all_tasks(slots, slot, live.outdated, survivor);
   stop_all_tasks(slots, slot, live.misplaced);
   if (!survivor || is_rollout_paused(slots.service)) return;
-  if (slots.current_task(slot))  // it had its turn, and the new task failed
+  if (slots.current_task(slot))  // the step was taken, but its new task failed
     fill_empty_slot(slots, slot);
   else if (!budget.try_acquire())
     return;
@@ -190,7 +206,8 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
     slots.stop_task(slot, *survivor);
 }
 
-// Off a node that is drained or no longer fits: the new task first, so that the slot keeps serving.
+// Moves the slot off a node that is drained or no longer qualifies. The new task starts first, so that the
+// slot keeps serving, except for a singleton.
 void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
   const auto has_started = [](const ClusterTask* task) { return task->status.state >= TaskState::kStarting; };
   if (std::ranges::any_of(misplaced,

@@ -1,11 +1,13 @@
-// One slot's next step: what stands in it, what replaces it, and when.
+// Reconciles one slot of a replicated or global service. Each call takes one step towards a slot with a
+// single task that is current, healthy and on an eligible node. It keeps a serving task for as long as the
+// update order allows.
 #pragma once
 #include "swarm/orchestrator/rollout.h"
 
 namespace panal {
 
 void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot);
-/// A task after those that are over. False when the restart policy is done with the slot.
+// Creates the slot's next task. Returns false if the restart policy does not allow another one.
 bool create_next_task(ServiceSlots& slots, Slot& slot);
 
 }  // namespace panal

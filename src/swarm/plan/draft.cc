@@ -93,7 +93,7 @@ void Draft::wake_at(const std::string& subject, WallTime time) {
   if (!deadline || time < *deadline) deadline = time;
 }
 bool Draft::has_elapsed(const std::string& subject, WallTime since, Duration duration) {
-  if (since - now > duration) {  // a clock was set back since: see elapsed()
+  if (since - now > duration) {  // the clock was set back; see elapsed()
     wake_at(subject, since - duration);
     return true;
   }
@@ -120,7 +120,7 @@ bool Draft::has_room_for(const std::string& subject) {
 Command Draft::command() const {
   Command command;
   command.time = now;
-  command.base_index = base.index;  // what is written meanwhile is not overwritten: then the whole plan falls
+  command.base_index = base.index;  // any concurrent write voids the whole plan
   for (const auto& [id, n] : nodes_) command.put(Kind::kNode, n);
   for (const auto& [id, s] : services_) command.put(Kind::kService, s);
   for (const auto& [id, t] : tasks_) {

@@ -1,9 +1,9 @@
-// A draft: the store as it would be after the changes gathered so far, which services this pass looks at, and
-// when to look at them again. Reconcilers read and write drafts; the result is one Command. Pure. Ids come
-// from the Entropy handed in, so that a simulation repeats.
+// A Draft is the store as it would be after the changes of the current planning pass. The orchestrator, the
+// allocator and the scheduler read and write it, and the result is a single Command. It does no I/O, and
+// takes IDs from the given Entropy, so that simulations are reproducible.
 //
-// What is looked at has the id of a service, also of one that is gone and has left tasks, or of an
-// attachment, which is a task without a service.
+// A pass reconciles a set of subjects. A subject is the ID of a service, of a removed service that still has
+// tasks, or of an attachment. The draft also records what each subject is waiting for.
 #pragma once
 #include <functional>
 #include <unordered_map>
@@ -13,53 +13,54 @@
 
 namespace panal {
 
+// What the leader knows about its agents that is not in the store.
 struct AgentProgress {
-  /// Has every node that could still send to this task acknowledged tables without it (or is past waiting
-  /// for)?
+  // Whether every node that could send traffic to the task has acknowledged endpoint tables without it, or
+  // has timed out.
   std::function<bool(const ClusterTask&)> is_endpoint_withdrawn;
-  /// Has the task's `next_node` fetched the next one's image, or is it past waiting for? Without this nobody
-  /// fetches ahead.
+  // Whether the task's `next_node` has pulled the successor's image, or has timed out. If this is unset,
+  // images are not prefetched.
   std::function<bool(const ClusterTask&)> is_image_prefetched = nullptr;
 };
 
-/// Nobody waits longer for an image that is fetched ahead.
+// The longest time that a singleton task waits for its successor's image.
 inline constexpr Duration kPrefetchTimeout = std::chrono::minutes(2);
 
-/// Why to look at a service again though nothing of it was written.
+// The conditions under which a subject must be reconciled again, even though none of its objects was written.
 struct WaitCondition {
   std::optional<WallTime> deadline;
-  std::set<std::string> draining;     // tasks that some node still has in its tables
-  std::set<std::string> prefetching;  // tasks that run on until the next one's node has the image
-  bool needs_allocation = false;      // an address or a port
+  std::set<std::string> draining;     // tasks that are still in some node's endpoint tables
+  std::set<std::string> prefetching;  // tasks that wait for their successor's image
+  bool needs_allocation = false;      // waits for a free address or port
   bool needs_node = false;
-  bool needs_resources = false;  // and a task that ends on some node may make place
+  bool needs_resources = false;  // waits for any task to release resources
 };
 using WaitConditions = std::map<std::string, WaitCondition>;
 
-/// What its changes are to be looked at by.
+// Returns the subject that a task is reconciled with.
 inline const std::string& subject_of(const ClusterTask& t) {
   return t.service_id.empty() ? t.meta.id : t.service_id;
 }
 
 class Draft {
  public:
-  /// `before`: what the passes before it found, of services that this one may not look at.
+  // `previous_conditions` holds what earlier passes found, including for subjects that are not in this pass.
   Draft(const Store& base, Inventory& inventory, const WaitConditions& before, WallTime now,
         Entropy& entropy);
-  /// The inventory is that of the base again.
+  // Restores the inventory to the state of the base.
   ~Draft();
   Draft(const Draft&) = delete;
   Draft& operator=(const Draft&) = delete;
 
   const Store& base;
-  Inventory& inventory;  // of the draft as it is
+  Inventory& inventory;  // includes the draft's changes
   const WallTime now;
   Entropy& entropy;
 
   const ClusterTask* task(const std::string& id) const;
   const Service* service(const std::string& id) const;
   const Node* node(const std::string& id) const { return base.node(id); }
-  /// Tasks of a service (all states), in id order.
+  // Returns the IDs of a service's tasks in all states.
   const std::set<std::string>& tasks_of(const std::string& service_id) const;
 
   void put(ClusterTask task);
@@ -68,39 +69,41 @@ class Draft {
   void erase_task(const std::string& id);
   std::string new_id() { return entropy.swarm_id(); }
 
-  /// In order. While someone walks through it, it may grow.
+  // The subjects of this pass, in order. The set may grow while a caller iterates over it.
   const std::set<std::string>& subjects() const { return subjects_; }
   void add_subject(const std::string& subject) { subjects_.insert(subject); }
-  /// Also those that waited for this.
+  // Adds the subjects that earlier passes left waiting for `reason`.
   void add_waiting_subjects(bool WaitCondition::* reason);
-  /// Tasks of what is looked at, by service.
+  // Visits the tasks of all subjects, grouped by subject.
   void for_each_task(const std::function<void(const ClusterTask&)>& visit) const;
 
-  /// Whoever finds "not yet" says until when.
+  // Schedules another pass over the subject at the given time.
   void wake_at(const std::string& subject, WallTime time);
-  /// Has so much time passed since then? If not, the subject is due when it has.
+  // Whether `duration` has passed since `since`. If not, schedules another pass for the time when it has.
   bool has_elapsed(const std::string& subject, WallTime since, Duration duration);
-  /// It is to stop, and some node still has it in its tables.
+  // Records that the task cannot stop until all nodes have withdrawn its endpoints.
   void wait_for_drain(const ClusterTask& task);
-  /// It is to stop, and the next one's node still fetches the image.
+  // Records that the task cannot stop until its successor's node has pulled the image.
   void wait_for_prefetch(const ClusterTask& task);
-  /// It is to stop once the node of the next one has the image: which one that is remains to be chosen.
+  // Requests that the scheduler choose the node for the task's successor, so that the image can be
+  // prefetched.
   void request_next_node(const ClusterTask& task) { next_node_requests_.insert(task.meta.id); }
   const std::set<std::string>& next_node_requests() const { return next_node_requests_; }
   WaitCondition& wait_condition(const std::string& subject) { return wait_conditions_[subject]; }
   const WaitConditions& wait_conditions() const { return wait_conditions_; }
-  /// What this draft changes something of.
+  // The subjects that this draft has changed.
   const std::set<std::string>& changed() const { return changed_; }
 
   bool empty() const { return tasks_.empty() && services_.empty() && nodes_.empty(); }
-  /// A plan is one entry of the log, which others wait for. What is beyond its size is left for the next one.
+  // A plan is a single Raft entry, and other writes wait for it. Changes beyond the limit are left to the
+  // next pass.
   bool is_full() const { return tasks_.size() + services_.size() + nodes_.size() >= kMaxChanges; }
-  /// Asked before anything of the subject is changed.
+  // Whether the draft can take more changes. If not, the subject is deferred to the next pass.
   bool has_room_for(const std::string& subject);
-  /// The same for what this draft finishes once it has begun.
+  // Like has_room_for(), but a subject that was already changed may always be finished.
   bool can_change(const std::string& subject) { return changed_.contains(subject) || has_room_for(subject); }
   const std::set<std::string>& deferred() const { return deferred_; }
-  /// Everything that differs from the base.
+  // Returns all differences from the base as one command.
   Command command() const;
 
  private:
@@ -109,13 +112,14 @@ class Draft {
   std::set<std::string>& mutable_tasks_of(const std::string& service_id);
 
   const WaitConditions& previous_conditions_;
-  std::map<std::string, std::optional<ClusterTask>> tasks_;  // nullopt: erased
+  std::map<std::string, std::optional<ClusterTask>> tasks_;  // nullopt: deleted
   std::map<std::string, Service> services_;
   std::map<std::string, Node> nodes_;
-  std::map<std::string, std::set<std::string>> tasks_by_service_;  // where it differs from the base
+  // Holds only the services whose set of tasks differs from the base.
+  std::map<std::string, std::set<std::string>> tasks_by_service_;
   std::set<std::string> subjects_, changed_, deferred_, next_node_requests_;
   WaitConditions wait_conditions_;
-  /// Of the base, as far as they were asked for: each step of a pass asks for the same ones.
+  // Each stage of a pass looks up the same tasks, and a hash table is faster than the store's map.
   mutable std::unordered_map<std::string, const ClusterTask*> base_task_cache_;
 };
 

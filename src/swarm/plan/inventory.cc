@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// ---- addresses
+// ---- Addresses
 
 uint64_t NetworkAddresses::next_free(uint64_t from, uint64_t end) const {
   while (from < end) {
@@ -67,12 +67,12 @@ void Inventory::track(const ClusterNetwork& n, Direction direction) {
     for (const auto& [name, address] : pool.auxiliary)
       if (const auto ip = parse_ip4(address)) space.reserved.acquire(*ip);
     if (!n.network.ingress) continue;
-    space.reserved.acquire(subnet->last() - 1);  // the mesh's dummy hop
+    space.reserved.acquire(subnet->last() - 1);  // the routing mesh's dummy next hop
     space.reserved.acquire(subnet->first() | 254);
   }
 }
 
-// ---- ports
+// ---- Ports
 
 std::set<Inventory::Port> Inventory::ports_of(const Service& service) {
   std::set<Port> out;
@@ -106,7 +106,7 @@ void Inventory::track(const Service& service, Direction direction) {
       release_port(port);
 }
 
-// ---- nodes
+// ---- Nodes and tasks
 
 bool reserves_resources(const ClusterTask& task) {
   const auto is_host_port = [](const PortConfig& port) { return port.mode == "host" && port.published; };
@@ -172,13 +172,12 @@ void Inventory::track_reservations(const ClusterTask& task, Direction direction)
 }
 
 void Inventory::track(const ClusterTask& task, Direction direction) {
-  // What has ended, or only wishes, holds nothing.
+  // A terminal task has released its addresses, and a new one has at most requested them.
   if (!is_terminal(task.status.state) && task.status.state != TaskState::kNew)
     for (const auto& n : task.networks) track_address(n.network_id, n.address, direction);
   if (!is_placed(task) || task.node_id.empty()) return;
   if (reserves_resources(task)) track_reservations(task, direction);
-  if (task.desired_state <=
-      TaskState::kRunning) {  // on its way out its place does not count, only what it holds
+  if (task.desired_state <= TaskState::kRunning) {  // a stopping task holds resources, but adds no load
     Load& load = loads_[task.node_id];
     const size_t tasks = direction == Direction::kHold ? load.tasks + 1 : load.tasks - 1;
     if (load.is_schedulable) {
@@ -198,7 +197,7 @@ void Inventory::erase_if_unused(const std::string& node_id) {
     loads_.erase(it);
 }
 
-// ---- all of it
+// ---- Rebuilds and checkpoints
 
 Inventory::Inventory(const Store& store) {
   for (const auto& id : store.indexes.ingress_networks("")) ingress_network_ids_.push_back(id);

@@ -1,6 +1,6 @@
-// What is taken: addresses of networks, published ports, places in the mesh, and what each node's tasks need
-// of it. Holds and releases objects one by one; the same objects give the same inventory, in whatever order
-// they came. Pure.
+// The Inventory tracks what is in use: network addresses, published ports, mesh indices and the reservations
+// on each node. It is updated one object at a time, and the same objects always give the same inventory, in
+// any order. It does no I/O.
 #pragma once
 #include <set>
 #include <vector>
@@ -11,33 +11,35 @@
 
 namespace panal {
 
-/// The addresses of one network.
+// The address space of one network.
 struct NetworkAddresses {
   struct Pool {
     Cidr subnet, range;
   };
-  std::vector<Pool> pools;    // one for each of its subnets; none while the network is not there
-  NumberPool held, reserved;  // reserved: by the network itself
-  bool is_ingress = false;    // in the ingress network each task sees its node at x.y.z.1 of its address
+  std::vector<Pool> pools;    // one per subnet; empty while the network does not exist
+  NumberPool held, reserved;  // `reserved` holds the gateway and auxiliary addresses
+  // On the ingress network, a task reaches its node at x.y.z.1 of its own address, so those addresses are
+  // never allocated.
+  bool is_ingress = false;
 
   bool is_taken(Ip4 address) const { return held.is_taken(address) || reserved.is_taken(address); }
-  /// The next free one after this, round the room.
+  // Returns the first free address after `after`, wrapping around at the end of the pool.
   std::optional<Ip4> next_free(const Pool& pool, Ip4 after) const;
 
  private:
   uint64_t next_free(uint64_t from, uint64_t end) const;
 };
 
-/// What a node's tasks take of it.
+// The sum of what the tasks on a node have reserved.
 struct Reservations {
   int64_t nano_cpus = 0, memory_bytes = 0;
   std::multiset<std::pair<std::string, uint32_t>> host_ports;  // protocol, number
-  std::vector<GenericResource> generic;                        // in order
+  std::vector<GenericResource> generic;                        // sorted
   bool operator==(const Reservations&) const = default;
 };
-/// May a node be too full for the task?
+// Whether the task reserves CPU, memory, generic resources or host ports.
 bool reserves_resources(const ClusterTask& task);
-/// It stands on its node, or is on its way to it.
+// Whether the task is assigned to a node and has not ended.
 inline bool is_placed(const ClusterTask& task) {
   return task.status.state >= TaskState::kAssigned && !is_terminal(task.status.state);
 }
@@ -45,7 +47,7 @@ inline bool is_placed(const ClusterTask& task) {
 class Inventory {
  public:
   Inventory() = default;
-  /// Everything that is in the store.
+  // Builds the inventory of all objects in the store.
   explicit Inventory(const Store& store);
 
   template <class T>
@@ -65,20 +67,21 @@ class Inventory {
   bool is_port_taken(const Port& port) const;
   void acquire_port(const Port& port) { ports_[port.first].acquire(port.second); }
   void release_port(const Port& port);
-  /// The lowest free one of [first, last]; 0 where there is none.
+  // Returns the lowest free port in [first, last], or 0 if there is none.
   uint32_t lowest_free_port(const std::string& protocol, uint32_t first, uint32_t last) const;
-  /// What the service has been given, and what it asks for by number.
+  // Returns the ports that were allocated to the service, and those that its spec requests by number.
   static std::set<Port> ports_of(const Service& service);
 
   const NumberPool& mesh_indices() const { return mesh_indices_; }
   const Reservations& reservations_on(const std::string& node_id) const;
   size_t task_count_on(const std::string& node_id) const;
-  /// Without those of jobs, which come and go.
+  // Like task_count_on(), but without the short-lived tasks of jobs.
   size_t service_task_count_on(const std::string& node_id) const;
-  /// The nodes that take tasks, those with the fewest first.
+  // The schedulable nodes with their task counts, least loaded first.
   const std::set<std::pair<size_t, std::string>>& nodes_by_load() const { return nodes_by_load_; }
 
-  /// Since rest(): is an address or port free that was taken? Have the needs on some node changed?
+  // These report whether an address or port was freed, or a node's reservations changed, since the last
+  // checkpoint().
   bool has_freed_allocation();
   bool have_reservations_changed() const;
   void checkpoint();
@@ -88,7 +91,7 @@ class Inventory {
   struct Load {
     Reservations reservations;
     size_t tasks = 0, job_tasks = 0;
-    bool is_schedulable = false;  // the node takes tasks
+    bool is_schedulable = false;
   };
   void track(const Node& node, Direction direction);
   void track(const Service& service, Direction direction);
@@ -99,16 +102,16 @@ class Inventory {
   void erase_if_unused(const std::string& node_id);
 
   std::map<std::string, NetworkAddresses> addresses_;
-  std::map<std::string, NumberPool> ports_;  // by protocol; a port of nodes may have several holders
+  std::map<std::string, NumberPool> ports_;  // by protocol; a host port may have several holders
   NumberPool mesh_indices_;
-  std::vector<std::string> ingress_network_ids_;  // the networks that nodes' mesh addresses are of
+  std::vector<std::string> ingress_network_ids_;  // the networks that the nodes' mesh addresses belong to
   std::map<std::string, Load> loads_;
   std::set<std::pair<size_t, std::string>> nodes_by_load_;
 
-  std::vector<std::pair<std::string, Ip4>> released_addresses_;  // since rest()
+  std::vector<std::pair<std::string, Ip4>> released_addresses_;  // since checkpoint()
   std::vector<Port> released_ports_;
-  std::map<std::string, Reservations>
-      reservations_at_checkpoint_;  // of nodes where they were touched since rest()
+  // Holds only the nodes whose reservations were touched since checkpoint().
+  std::map<std::string, Reservations> reservations_at_checkpoint_;
 };
 
 }  // namespace panal

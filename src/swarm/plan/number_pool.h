@@ -1,5 +1,5 @@
-// Numbers of which each may have holders: addresses, ports, places. Finds the next free one without looking
-// at those that are taken one by one. Pure.
+// A NumberPool tracks which numbers are in use, such as addresses, ports or mesh indices. A number may have
+// several holders. Taken numbers are kept as runs, so finding the next free one takes logarithmic time.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -13,14 +13,14 @@ class NumberPool {
   void release(uint32_t number);
   bool is_taken(uint32_t number) const { return ref_counts_.contains(number); }
   bool empty() const { return ref_counts_.empty(); }
-  /// The first free one of [from, end); `end` where there is none.
+  // Returns the first free number in [from, end), or `end` if there is none.
   uint64_t next_free(uint64_t from, uint64_t end) const;
-  /// The highest taken one of [first, last].
+  // Returns the highest taken number in [first, last].
   std::optional<uint32_t> highest_taken(uint32_t first, uint32_t last) const;
 
  private:
-  std::map<uint32_t, uint32_t> ref_counts_;  // number -> how many have it
-  std::map<uint32_t, uint32_t> runs_;        // first -> last of those that are taken one after the other
+  std::map<uint32_t, uint32_t> ref_counts_;  // by number
+  std::map<uint32_t, uint32_t> runs_;        // first -> last of each run of taken numbers
 };
 
 }  // namespace panal

@@ -9,10 +9,10 @@
 
 namespace panal {
 
-static constexpr Duration kWindow = 15s;  // that a task's load is a mean of, or the shorter calm-down time
-static constexpr Duration kMinSampleSpan = 2s;  // two readings closer than this say little
-static constexpr double kTolerance = 0.1;       // a load that is so near to the wanted one is right
-static constexpr double kNanosPerCpu = 1e9;     // nanoseconds of it in a second
+static constexpr Duration kWindow = 15s;        // the longest period that a task's load is averaged over
+static constexpr Duration kMinSampleSpan = 2s;  // closer samples give no reliable rate
+static constexpr double kTolerance = 0.1;       // a load this close to the target is on target
+static constexpr double kNanosPerCpu = 1e9;
 
 static std::optional<AutoscalePolicy> autoscale_policy(const ServiceSpec& spec) {
   if (spec.mode != ServiceMode::kReplicated || !spec.labels.contains(kAutoscaleLabel)) return std::nullopt;
@@ -64,7 +64,8 @@ std::optional<Autoscaler::Load> Autoscaler::load_of(const std::string& task_id, 
   return load;
 }
 
-// Nothing while an update is under way, or while too little is known.
+// Returns the replica count that would meet the targets. Returns nullopt during an update, or if fewer than
+// half of the running tasks have usable samples.
 std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service& service,
                                               MonoTime now) const {
   const auto policy = autoscale_policy(service.spec);

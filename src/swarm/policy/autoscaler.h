@@ -1,9 +1,9 @@
-// How many tasks the services need that ask for autoscaling (panal.autoscale), by what their tasks use. The
-// readings are the leader's memory only: a new one gathers them anew. The number stands beside the user's
-// (Service::scaled).
+// The Autoscaler sets the replica count of services with the label panal.autoscale from the usage that their
+// tasks report. It writes Service::scaled_replicas and leaves the user's spec unchanged. Samples live only in
+// the leader's memory, so a new leader collects them again.
 //
-// More tasks are wanted as soon as the mean over the tasks asks for them, fewer once nothing has asked for as
-// many as there are during the whole calm-down time: so load that comes in waves moves nothing. Pure.
+// It scales up as soon as the mean usage requires it. It scales down only to the highest recommendation
+// within the scale-down delay, so that periodic load causes no changes.
 #pragma once
 #include <deque>
 
@@ -11,18 +11,18 @@
 
 namespace panal {
 
-/// What a task has used since it began, and what it holds now.
+// A task's cumulative counters since it started, and its current memory usage.
 struct TaskUsage {
   uint64_t cpu_ns = 0, memory_bytes = 0;
-  uint64_t connections = 0;          // that it has accepted
-  std::optional<uint64_t> requests;  // that it has answered; nobody counts them unless the service asks
+  uint64_t connections = 0;          // accepted connections
+  std::optional<uint64_t> requests;  // counted only if the service scales by requests
 };
 
-/// Does its autoscaling go by requests?
+// Whether the service scales by its request rate.
 bool counts_requests(const ServiceSpec& spec);
 
-/// A spec is written: whether its service is scaled, and where that begins. What a client read and sends
-/// back, or what a stack file says again, is no new number.
+// Turns autoscaling on or off for a new spec, and sets the initial replica count. A count that equals the
+// current or the previous one is not a request to scale, because clients and stack files resend it.
 void init_autoscaling(Service& service, ServiceSpec& next);
 
 class Autoscaler {
@@ -40,13 +40,13 @@ class Autoscaler {
     uint64_t tasks = 0;
   };
   struct History {
-    MonoTime observed_since;  // when this leader began to look
-    MonoTime scaled_at;       // by this leader
+    MonoTime observed_since;  // when this leader first evaluated the service
+    MonoTime scaled_at;       // when this leader last scaled it
     std::deque<Recommendation> recommendations;
   };
   struct Load {
-    double cpu_ns = 0, connections = 0;  // a second
-    std::optional<double> requests;      // the same
+    double cpu_ns = 0, connections = 0;  // per second
+    std::optional<double> requests;      // per second
     double memory_bytes = 0;
   };
   std::optional<Load> load_of(const std::string& task_id, MonoTime now, Duration window) const;

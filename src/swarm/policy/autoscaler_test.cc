@@ -8,7 +8,7 @@ using test::Cluster;
 
 namespace {
 
-/// A service that has `load` processors' work to do, which its tasks share, each with one processor at most.
+// A cluster with an autoscaled service. Its tasks share `load` CPUs of work, and each uses at most one CPU.
 struct LoadedCluster : Cluster {
   std::string id;
   double load = 0;
@@ -45,10 +45,10 @@ struct LoadedCluster : Cluster {
 
 }  // namespace
 
-TEST_CASE("a service grows with its load at once, and shrinks after a calm time") {
+TEST_CASE("a service scales up immediately, and scales down after the delay") {
   LoadedCluster c("2..10 cpu=50% down=2m");
   CHECK(c.running_count() == 2);
-  CHECK(c.store.services.at(c.id).spec.replicas == 1);  // the user's own word
+  CHECK(c.store.services.at(c.id).spec.replicas == 1);  // the user's spec is unchanged
   c.load = 4;
   c.run_load(3min);
   CHECK(c.running_count() == 8);
@@ -62,7 +62,7 @@ TEST_CASE("a service grows with its load at once, and shrinks after a calm time"
   CHECK(c.running_count() == 2);
 }
 
-TEST_CASE("a service grows though its tasks came up by a clock that was set back since") {
+TEST_CASE("a service scales up after the clock was set back") {
   LoadedCluster c("2..10 cpu=50%");
   c.now -= 3h;
   c.load = 4;
@@ -70,7 +70,7 @@ TEST_CASE("a service grows though its tasks came up by a clock that was set back
   CHECK(c.running_count() == 8);
 }
 
-TEST_CASE("load that comes in waves, or is nearly right, moves nothing") {
+TEST_CASE("periodic load and load near the target cause no scaling") {
   LoadedCluster c("1..10 cpu=50% down=2m", 4);
   c.load = 2.1;
   c.run_load(3min);
@@ -85,7 +85,7 @@ TEST_CASE("load that comes in waves, or is nearly right, moves nothing") {
   CHECK(c.store.services.at(c.id).meta.version == version);
 }
 
-TEST_CASE("what a client read or a stack file says again leaves the number; another one counts") {
+TEST_CASE("a resent replica count keeps the autoscaled one, and a new count replaces it") {
   LoadedCluster c("2..10 cpu=50%", 3);
   c.load = 3;
   c.run_load(2min);
@@ -109,7 +109,7 @@ TEST_CASE("what a client read or a stack file says again leaves the number; anot
   CHECK(desired_replicas(c.store.services.at(c.id)) == 5);
 }
 
-TEST_CASE("requests count over connections that stay open, as soon as a node has counted them") {
+TEST_CASE("a service scales by requests once its nodes report them") {
   Cluster c;
   c.add_node("a");
   ServiceSpec s = c.make_spec("shop", 1);

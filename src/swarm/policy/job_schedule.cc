@@ -5,8 +5,8 @@
 
 namespace panal {
 
-// Managers' clocks differ by less. What was followed further ahead was by a clock that has been set back
-// since.
+// Managers' clocks differ by less than this. A cursor that is further ahead means that the clock was set
+// back.
 static constexpr Duration kMaxClockSkew = 1h;
 
 static std::string schedule_label(const ServiceSpec& spec) {
@@ -25,7 +25,7 @@ void init_schedule(Service& service, const ServiceSpec* before, WallTime now) {
 }
 
 void start_job_run(Service& job, WallTime now) {
-  if (job.last_run != WallTime{}) ++job.spec_version;  // the first one has its number already
+  if (job.last_run != WallTime{}) ++job.spec_version;  // the first run uses the initial version
   job.last_run = now;
 }
 

@@ -1,20 +1,20 @@
-// Jobs that run by a timetable (panal.schedule). A service remembers up to which moment its timetable has
-// been followed: written together with the run, so that each moment has one, whoever leads. Moments that
-// passed while nobody led have one run together. Pure.
+// Starts the runs of jobs with the label panal.schedule. Service::schedule_cursor is written together with
+// each run, so every scheduled time has one run, even across leader changes. Times that were missed while
+// there was no leader are merged into a single run.
 #pragma once
 #include "swarm/plan/draft.h"
 
 namespace panal {
 
-/// It runs when its timetable says so and when its user forces it, not with each change.
+// A scheduled job runs on its schedule and on `--force`, but not on other updates.
 bool has_schedule(const ServiceSpec& spec);
-/// A spec was written: the timetable counts from now on, unless it is the same as before.
+// Starts the schedule at `now` after a spec was written, unless the schedule is the same as in `before`.
 void init_schedule(Service& service, const ServiceSpec* before, WallTime now);
-/// The next iteration of a job.
+// Starts the job's next iteration.
 void start_job_run(Service& job, WallTime now);
-/// When its timetable lets it run next.
+// Returns the time of the job's next scheduled run.
 std::optional<WallTime> next_job_run(const Service& job);
-/// Every run that is due.
+// Starts every run that is due.
 void run_scheduled_jobs(Draft& draft);
 
 }  // namespace panal

@@ -8,7 +8,7 @@ using test::Cluster;
 
 namespace {
 
-// Ten minutes past each hour; the clock shows eight.
+// A cluster with a job that runs at ten past each hour. The test clock starts at 08:00.
 struct ScheduledJobCluster : Cluster {
   std::string id;
   explicit ScheduledJobCluster(const std::string& options = "") {
@@ -26,7 +26,7 @@ struct ScheduledJobCluster : Cluster {
 
 }  // namespace
 
-TEST_CASE("a job with a timetable runs at its minute, and only then") {
+TEST_CASE("a scheduled job runs only at its scheduled times") {
   ScheduledJobCluster c;
   c.complete_immediately();
   c.advance(9min);
@@ -41,8 +41,7 @@ TEST_CASE("a job with a timetable runs at its minute, and only then") {
   CHECK(c.runs() == 2);
 }
 
-TEST_CASE(
-    "a job's moment has one run, also by a leader whose clock is behind, and after an hour without one") {
+TEST_CASE("a scheduled time has one run, even after a clock step or hours without a leader") {
   ScheduledJobCluster c;
   c.complete_immediately();
   c.advance(11min);
@@ -55,7 +54,7 @@ TEST_CASE(
   CHECK(c.runs() == 2);
 }
 
-TEST_CASE("a clock that was far ahead stops no timetable") {
+TEST_CASE("a schedule continues after the clock was far ahead") {
   ScheduledJobCluster c;
   c.complete_immediately();
   c.now += 30 * 24h;
@@ -66,7 +65,7 @@ TEST_CASE("a clock that was far ahead stops no timetable") {
   CHECK(c.runs() == 2);
 }
 
-TEST_CASE("a job with a timetable runs at once when it is forced, and not with other changes") {
+TEST_CASE("a scheduled job runs immediately when it is forced, but not on other updates") {
   ScheduledJobCluster c;
   c.complete_immediately();
   ServiceSpec s = c.store.services.at(c.id).spec;
@@ -86,7 +85,7 @@ TEST_CASE("a job with a timetable runs at once when it is forced, and not with o
   CHECK(c.runs() == 2);
 }
 
-TEST_CASE("a job's moment comes while the last run goes on") {
+TEST_CASE("the concurrency policy applies when a job is due during its previous run") {
   ScheduledJobCluster skip, wait("running=wait"), replace("running=replace");
   for (ScheduledJobCluster* c : {&skip, &wait, &replace}) {
     c->advance(11min);

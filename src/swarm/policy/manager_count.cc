@@ -38,7 +38,7 @@ static bool can_promote(const Store& store, const Node& node) {
          check_manager_release(store, node.description.hostname, node.description.engine_version);
 }
 
-// The one with the fewest tasks.
+// Returns the candidate that runs the smallest number of tasks.
 static const Node* choose_candidate(const Draft& draft) {
   const Node* best = nullptr;
   for (const auto& [id, node] : draft.base.nodes) {
@@ -56,8 +56,8 @@ void reconcile_manager_count(Draft& draft) {
   const Node* lost = nullptr;
   for (const auto& [id, node] : draft.base.nodes) {
     const bool is_manager = node.spec.role == NodeRole::kManager;
-    if (is_manager != (node.raft_id != 0) && node.state == NodeState::kReady)
-      return;  // a change is under way
+    // a role change is in progress
+    if (is_manager != (node.raft_id != 0) && node.state == NodeState::kReady) return;
     managers += is_manager;
     if (is_manager && node.state == NodeState::kDown &&
         draft.has_elapsed(id, node.meta.updated, kReplaceAfter))

@@ -1,6 +1,6 @@
-// A swarm that looks after its managers: the swarm's label panal.managers says how many there should be, and
-// nodes with the label panal.manager=yes may become one. Who is gone for a minute is replaced, and is a
-// worker when it comes back. Pure.
+// Keeps the number of managers at the value of the swarm's label panal.managers. Nodes with the label
+// panal.manager=yes are candidates for promotion. A manager that has been down for a minute is replaced, and
+// returns as a worker.
 #pragma once
 #include "swarm/plan/draft.h"
 
@@ -8,10 +8,11 @@ namespace panal {
 
 constexpr const char *kManagersLabel = "panal.managers", *kManagerCandidateLabel = "panal.manager";
 
-/// 0: users promote and demote by themselves.
+// Returns 0 if the label is not set, in which case only users promote and demote nodes.
 Result<uint64_t> desired_manager_count(const Labels& swarm_labels);
-/// May the swarm make it a manager?
+// Whether a node with these labels may be promoted automatically.
 Result<bool> is_manager_candidate(const Labels& node_labels);
+// Promotes or demotes at most one node.
 void reconcile_manager_count(Draft& draft);
 
 }  // namespace panal

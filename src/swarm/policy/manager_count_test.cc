@@ -23,7 +23,7 @@ struct ManagedCluster : Cluster {
       put(Kind::kNode, node);
     }
   }
-  /// Who is promoted joins the group, who is demoted leaves it.
+  // Adds promoted nodes to the Raft group, and removes demoted ones.
   void sync_raft_members() {
     for (const auto& id : {"m1", "m2", "m3", "w1", "w2"}) {
       Node node = store.nodes.at(id);
@@ -41,7 +41,7 @@ struct ManagedCluster : Cluster {
 
 }  // namespace
 
-TEST_CASE("a manager that is gone is replaced by a node that may manage, and is a worker then") {
+TEST_CASE("a lost manager is replaced by a candidate, and returns as a worker") {
   ManagedCluster c("3");
   c.advance(30s);
   c.set_state("m2", NodeState::kDown);
@@ -59,7 +59,7 @@ TEST_CASE("a manager that is gone is replaced by a node that may manage, and is 
   CHECK(c.managers() == "m1 m3 w2 ");
 }
 
-TEST_CASE("managers: what was not asked for stays as it is") {
+TEST_CASE("managers are not replaced without the label") {
   ManagedCluster c("");
   c.set_state("m2", NodeState::kDown);
   c.settle();

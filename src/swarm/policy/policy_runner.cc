@@ -11,7 +11,7 @@ void run_policies(Draft& draft, const AgentProgress& agents, PolicyState& state,
   state.autoscaler.scale(draft, now);
   state.tag_follower.update_services(draft);
   reconcile_manager_count(draft);
-  if (draft.empty()) rebalance_services(draft, agents);  // no step of another one is under way
+  if (draft.empty()) rebalance_services(draft, agents);  // only if no other controller has taken a step
 }
 
 }  // namespace panal

@@ -1,12 +1,13 @@
-// What the leader does by itself because services' labels ask for it (policies.h), once the planner has found
-// nothing to do. Each decider takes one step, and the planner carries it out like any other change. Pure.
+// Runs the controllers that labels enable (see swarm/spec/policies.h). The leader calls it when the planner
+// has nothing to do. Each controller takes one step, and the planner then carries that out like any other
+// change.
 #pragma once
 #include "swarm/policy/autoscaler.h"
 #include "swarm/policy/tag_follower.h"
 
 namespace panal {
 
-/// What one leader has found out, beside the tables.
+// The state that the controllers keep in the leader's memory.
 struct PolicyState {
   Autoscaler autoscaler;
   TagFollower tag_follower;

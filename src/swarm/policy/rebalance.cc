@@ -25,7 +25,7 @@ Result<> check_rebalanceable(const Service& service) {
   return {};
 }
 
-// Each slot has its one task, and it runs well.
+// Whether each slot has exactly one live task, which is current, healthy and on a ready node.
 static bool is_converged(const Draft& draft, const Service& service) {
   if (has_unfinished_update(service)) return false;
   uint64_t healthy = 0;
@@ -42,7 +42,7 @@ static bool is_converged(const Draft& draft, const Service& service) {
   return healthy == desired_replicas(service);
 }
 
-// The node has been there for a while, and no task of the service has failed on it of late.
+// Whether the node has been unchanged for `stable_for`, and no task of the service has failed on it recently.
 static bool is_stable_target(Draft& draft, const Service& service, const std::string& node_id,
                              Duration stable_for) {
   if (!draft.has_elapsed(service.meta.id, draft.node(node_id)->meta.updated, stable_for)) return false;
@@ -69,7 +69,7 @@ static void start_move(Draft& draft, const AgentProgress& agents, const Service&
   slots.update_task(slot, std::move(created));
 }
 
-// ---- by hand
+// ---- One-time rebalance
 
 static void finish_rebalance(Draft& draft, Service service, std::string failure) {
   service.rebalance->completed = draft.now;
@@ -77,7 +77,8 @@ static void finish_rebalance(Draft& draft, Service service, std::string failure)
   draft.put(std::move(service));
 }
 
-// Since the user asked: another one would fail there, too.
+// Returns a task that has failed on the node since the rebalance started. Another task would probably fail
+// there, too.
 static const ClusterTask* find_failed_task(const Draft& draft, const Service& service,
                                            const std::string& node_id) {
   for (const auto& id : draft.tasks_of(service.meta.id)) {
@@ -88,7 +89,8 @@ static const ClusterTask* find_failed_task(const Draft& draft, const Service& se
   return nullptr;
 }
 
-// Nothing is changed while an update or a task that does not run well is waited for.
+// Starts the next move or ends the rebalance. It waits while an update is in progress or a task is not
+// healthy.
 static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, const Service& service) {
   if (const auto allowed = check_rebalanceable(service); !allowed)
     return finish_rebalance(draft, service, allowed.error().message);

@@ -1,13 +1,15 @@
-// Services that allow it (panal.rebalance) are spread again after a node has joined or come back: one task in
-// the whole swarm at a time, the new one first. A single task moves only where nothing can be lost by it: its
-// successor may run beside it, and it has no files of its own. A user may also ask for it once
-// (Service::spreading): then it begins at once, and comes to an end. Pure.
+// Moves tasks to less loaded nodes, for example after a node joins or returns. Only one task in the whole
+// swarm moves at a time, and its replacement starts first. A service's only task moves only if that is safe:
+// two copies may overlap, and it has no local data.
+//
+// Services with the label panal.rebalance are rebalanced continuously. A user may also request a one-time
+// rebalance (Service::rebalance), which starts immediately and ends when no move is left.
 #pragma once
 #include "swarm/plan/draft.h"
 
 namespace panal {
 
-/// kInvalid for a service whose tasks stay where they are, with the reason.
+// Fails with kInvalid and the reason if the service's tasks must not be moved.
 Result<> check_rebalanceable(const Service& service);
 
 void rebalance_services(Draft& draft, const AgentProgress& agents);

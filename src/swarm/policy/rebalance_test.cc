@@ -13,7 +13,7 @@ static ServiceSpec rebalanced_spec(Cluster& c, const std::string& name, uint64_t
   return s;
 }
 
-TEST_CASE("a new node gets its share: one task at a time, and never fewer than wanted run") {
+TEST_CASE("a new node gets its share one task at a time, without a loss of replicas") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -29,7 +29,7 @@ TEST_CASE("a new node gets its share: one task at a time, and never fewer than w
                  c.tasks(id, [](const ClusterTask& task) { return !is_terminal(task.status.state); }).size());
   };
   c.settle(20s);
-  CHECK(c.count_on("c", id) == 0);  // it may vanish again
+  CHECK(c.count_on("c", id) == 0);  // the new node is not yet considered stable
   c.settle();
   CHECK((c.count_on("a", id) == 2 && c.count_on("b", id) == 2 && c.count_on("c", id) == 2));
   CHECK(min_count == 6);
@@ -37,7 +37,7 @@ TEST_CASE("a new node gets its share: one task at a time, and never fewer than w
   for (const auto& task : c.running(id)) CHECK(task.replaces.empty());
 }
 
-TEST_CASE("services that do not ask stay, and so does a difference of one") {
+TEST_CASE("services without the label and singletons are not rebalanced") {
   Cluster c;
   c.add_node("a");
   const auto fixed = c.add_service(c.make_spec("still", 4)),
@@ -46,10 +46,10 @@ TEST_CASE("services that do not ask stay, and so does a difference of one") {
   c.add_node("b");
   c.settle();
   CHECK(c.count_on("a", fixed) == 4);
-  CHECK(c.count_on("a", odd) == 1);  // one copy, stop-first: it may be a database
+  CHECK(c.count_on("a", odd) == 1);  // a singleton, which may be a database
 }
 
-TEST_CASE("single tasks that may have a successor beside them move to an empty node, until it is as full") {
+TEST_CASE("start-first single tasks move to an empty node until the load is even") {
   Cluster c;
   c.add_node("a");
   for (const char* name : {"p", "q", "r", "s", "t", "u"}) {
@@ -100,7 +100,7 @@ TEST_CASE("a move that fails leaves the old task where it was") {
   CHECK(c.count_on("b", id) == 2);
 }
 
-/// Node b has joined, and a task of the service has its place there.
+// Adds node b, and starts moving one of the service's tasks to it.
 static std::string begin_move(Cluster& c, uint64_t replicas) {
   c.add_node("a");
   const auto id = c.add_service(rebalanced_spec(c, "web", replicas));
@@ -158,7 +158,7 @@ static void request_rebalance(Cluster& c, const std::string& id) {
   c.put(Kind::kService, std::move(s));
 }
 
-TEST_CASE("by hand: a service without the label is spread once, at once, and it comes to an end") {
+TEST_CASE("manual rebalance: it needs no label, starts immediately and completes") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(c.make_spec("web", 4)), other = c.add_service(c.make_spec("other", 4));
@@ -178,7 +178,7 @@ TEST_CASE("by hand: a service without the label is spread once, at once, and it 
   CHECK(c.store.indexes.services_by_label(kRebalanceLabel).empty());
 }
 
-TEST_CASE("by hand: a task that fails on the new node ends it, and the service stays whole") {
+TEST_CASE("manual rebalance: a failure on the new node ends it, and the service keeps its replicas") {
   Cluster c;
   c.add_node("a");
   const auto id = c.add_service(c.make_spec("web", 4));
@@ -191,7 +191,7 @@ TEST_CASE("by hand: a task that fails on the new node ends it, and the service s
   CHECK(c.store.services.at(id).rebalance->failure.starts_with("a task failed on b: "));
 }
 
-TEST_CASE("by hand: the only task of a service that may be a database stays, and the user hears why") {
+TEST_CASE("manual rebalance: a task that may be a database is not moved, and the error explains why") {
   Cluster c;
   Service db;
   db.spec = c.make_spec("db", 1);

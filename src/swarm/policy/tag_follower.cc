@@ -19,8 +19,8 @@ static bool is_window_open(const FollowTagPolicy& policy, WallTime now) {
 
 struct TaggedImage {
   ImageRef ref;
-  std::string digest;  // as the service has it; empty: none
-  std::string name;    // without it
+  std::string digest;  // empty if the service does not pin one
+  std::string name;    // the reference without the digest
 };
 static std::optional<TaggedImage> tagged_image_of(const Service& service) {
   auto ref = parse_tagged_reference(service.spec.task.container.image);
@@ -31,7 +31,7 @@ static std::optional<TaggedImage> tagged_image_of(const Service& service) {
   return out;
 }
 
-// Without a digest of its own, a service runs what the tag led to when it was created.
+// A service without a pinned digest is assumed to run the first digest that its tag resolved to.
 static bool would_update(const Service& service, const TaggedImage& image, const std::string& digest) {
   if (digest == service.followed_digest) return false;
   return image.digest.empty() ? !service.followed_digest.empty() : image.digest != digest;
@@ -54,7 +54,7 @@ std::optional<TagFollower::LookupRequest> TagFollower::next_lookup(const Store& 
     if (!policy || !image || !is_window_open(*policy, wall)) continue;
     const auto last = lookups_.find(image->name);
     if (last != lookups_.end() && now - last->second.started < policy->interval) {
-      // A result that is too old for a newer spec is confirmed at once.
+      // If the result predates the service's spec, repeat the lookup without waiting for the interval.
       const auto result = results_.find(image->name);
       const bool outdated = !last->second.covers(service, image->digest) && result != results_.end();
       if (!outdated || !would_update(service, *image, result->second.digest)) continue;

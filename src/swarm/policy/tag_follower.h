@@ -1,10 +1,10 @@
-// Services that follow their image's tag (panal.follow-tag): when the tag leads to another digest, that is
-// rolled out like a user's update, in the window that the service allows. Each digest once: who rolls it back
-// keeps what was.
+// The TagFollower updates services with the label panal.follow-tag when their image's tag resolves to a new
+// digest. It rolls the digest out like a user's update, within the service's update window. Each digest is
+// rolled out once, so a rollback stays in effect.
 //
-// A result applies only to services whose digest is older than the lookup. Another digest may be newer.
-//
-// One question at a time and per image, for the whole swarm; the answers are the leader's memory only. Pure.
+// A result applies only to services whose digest is older than the lookup, because any other digest may be
+// newer than the result. The caller performs the lookups, one per image for the whole swarm. Results live
+// only in the leader's memory.
 #pragma once
 #include "swarm/plan/draft.h"
 
@@ -13,12 +13,12 @@ namespace panal {
 class TagFollower {
  public:
   struct LookupRequest {
-    std::string image;          // "nginx:1", without a digest
-    std::string registry_auth;  // of a service that runs it
+    std::string image;          // such as "nginx:1", without a digest
+    std::string registry_auth;  // from a service that uses the image
   };
-  /// What is to be looked up now; it counts as asked.
+  // Returns the next image that is due for a lookup, and marks that lookup as started.
   std::optional<LookupRequest> next_lookup(const Store& store, WallTime wall, MonoTime now);
-  /// `digest`: where the tag leads.
+  // Records the digest that the image's tag resolves to.
   void record_result(const std::string& image, const std::string& digest);
   /// After a failure no service follows the previous result, which may be outdated. A lookup that began in an
   /// earlier term as leader is ignored.
@@ -28,8 +28,8 @@ class TagFollower {
  private:
   struct Lookup {
     MonoTime started;
-    uint64_t index = 0;            // of the store at that time
-    std::set<std::string> pinned;  // the digests that services had for the image at that time
+    uint64_t index = 0;            // the store's index when the lookup started
+    std::set<std::string> pinned;  // the digests that services had for the image then
     bool covers(const Service& service, const std::string& digest) const {
       return service.meta.user_version <= index || pinned.contains(digest);
     }
@@ -38,7 +38,7 @@ class TagFollower {
     std::string digest;
     Lookup lookup;
   };
-  std::map<std::string, Lookup> lookups_;  // the latest, by image
+  std::map<std::string, Lookup> lookups_;  // the latest lookup, by image
   std::map<std::string, Resolved> results_;
 };
 

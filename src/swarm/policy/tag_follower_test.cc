@@ -35,7 +35,7 @@ struct FollowingCluster : Cluster {
 
 }  // namespace
 
-TEST_CASE("a tag that leads elsewhere is rolled out once") {
+TEST_CASE("tags: a new digest is rolled out once") {
   FollowingCluster c("yes");
   c.resolve_to(kOld);
   CHECK(c.update_state(c.id).empty());
@@ -48,10 +48,10 @@ TEST_CASE("a tag that leads elsewhere is rolled out once") {
   c.put(Kind::kService, rolled_back);
   c.settle();
   c.resolve_to(kNew);
-  CHECK(c.image() == "web:1@" + kOld);  // its user's last word
+  CHECK(c.image() == "web:1@" + kOld);  // the user's rollback stays in effect
 }
 
-TEST_CASE("an image without a digest begins with what its tag leads to") {
+TEST_CASE("tags: an unpinned image starts from the first digest that its tag resolves to") {
   FollowingCluster c("yes", "web:1");
   c.resolve_to(kOld);
   CHECK(c.image() == "web:1");
@@ -59,8 +59,8 @@ TEST_CASE("an image without a digest begins with what its tag leads to") {
   CHECK(c.image() == "web:1@" + kNew);
 }
 
-TEST_CASE("tags: outside of its window nothing is asked and nothing rolled out") {
-  FollowingCluster c("window=10:00-11:30");  // the clock shows eight
+TEST_CASE("tags: there are no lookups and no updates outside the window") {
+  FollowingCluster c("window=10:00-11:30");  // the test clock starts at 08:00
   CHECK(!c.follower.next_lookup(c.store, c.now, MonoTime(1h)));
   c.resolve_to(kNew);
   CHECK(c.image() == "web:1@" + kOld);
@@ -70,7 +70,7 @@ TEST_CASE("tags: outside of its window nothing is asked and nothing rolled out")
   CHECK(c.image() == "web:1@" + kNew);
 }
 
-TEST_CASE("tags: one question for all services with the image, and again when it is time") {
+TEST_CASE("tags: services with the same image share one lookup per interval") {
   FollowingCluster c("every=10m");
   ServiceSpec s = c.web().spec;
   s.name = "other";
@@ -94,7 +94,7 @@ TEST_CASE("tags: a lookup does not apply to a spec that was written after it sta
   c.resolve_to(kOld);
   CHECK(c.image() == "web:1@" + kNew);
 
-  REQUIRE(c.follower.next_lookup(c.store, c.now, MonoTime(1h + 1s)));  // without waiting for the period
+  REQUIRE(c.follower.next_lookup(c.store, c.now, MonoTime(1h + 1s)));  // without waiting for the interval
   CHECK(!c.follower.next_lookup(c.store, c.now, MonoTime(1h + 2s)));
   c.resolve_to(kOld);  // the tag has really moved back
   CHECK(c.image() == "web:1@" + kOld);
@@ -109,7 +109,7 @@ TEST_CASE("tags: no service follows a result that may be outdated") {
   }
   SUBCASE("the lookup began in an earlier term") { c.follower.finish_lookup("web:1", kNew); }
   Planner planner(c.store);
-  (void)planner.plan(c.now, c.random, c.agent_progress());  // further() needs a plan before it
+  (void)planner.plan(c.now, c.random, c.agent_progress());  // plan_policies() requires a plan first
   CHECK(planner.plan_policies(c.now, c.random, [&](Draft& d) { c.follower.update_services(d); })
             .command.empty());
 }

@@ -59,7 +59,7 @@ std::string node_attribute(const std::string& attribute, const Node& node) {
   return {};
 }
 
-// An address, or a subnet that it is in.
+// `expected` is an address, a subnet or a glob pattern.
 static bool matches_address(const std::string& address, const std::string& expected) {
   const auto ip = parse_ip(address);
   const auto subnet = parse_subnet(expected);

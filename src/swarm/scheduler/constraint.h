@@ -1,4 +1,5 @@
-// Placement constraints: "node.role==worker", "node.labels.zone!=a" (Swarm's language). Pure.
+// Parses and evaluates placement constraints, such as "node.role==worker" or "node.labels.zone!=a". The
+// syntax and the error messages are Docker's.
 #pragma once
 #include <string>
 #include <vector>
@@ -12,10 +13,9 @@ struct Constraint {
   std::string key, value;
   bool equal = true;
 };
-/// Docker's errors for what does not parse.
 Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>& expressions);
 bool matches(const Constraint& constraint, const Node& node);
-/// Value of "node.labels.zone" and the like on a node; empty when it has none.
+// Returns the node's value for a key such as "node.labels.zone", or an empty string if it has none.
 std::string node_attribute(const std::string& key, const Node& node);
 
 }  // namespace panal

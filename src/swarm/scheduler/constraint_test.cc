@@ -20,7 +20,7 @@ static bool is_satisfied(const char* text) {
   return constraint && matches(constraint->at(0), sample_node());
 }
 
-TEST_CASE("constraints on all that can be asked") {
+TEST_CASE("constraints match on every supported key") {
   for (const auto* text :
        {"node.id==id1", "node.hostname == host-1", "node.role==manager", "node.role!=worker",
         "node.platform.arch==amd64", "node.platform.arch==x86_64", "node.platform.os==linux",
@@ -34,7 +34,7 @@ TEST_CASE("constraints on all that can be asked") {
     CHECK_MESSAGE(!is_satisfied(text), std::string(text));
 }
 
-TEST_CASE("bad constraints get Swarm's words") {
+TEST_CASE("invalid constraints get Docker's error messages") {
   CHECK(parse_constraints({"node.role=manager"}).error().message ==
         "rpc error: code = InvalidArgument desc = constraint expected one operator from ==, !=");
   CHECK(parse_constraints({"node.color==red"}).error().message ==
@@ -46,7 +46,7 @@ TEST_CASE("bad constraints get Swarm's words") {
   CHECK(parse_constraints({})->empty());
 }
 
-TEST_CASE("the first operator counts") {
+TEST_CASE("the first operator splits the key from the value") {
   const auto constraint = parse_constraints({"node.labels.a!=b==c"});
   REQUIRE(constraint.has_value());
   CHECK(!constraint->at(0).equal);

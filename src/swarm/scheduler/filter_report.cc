@@ -15,7 +15,7 @@ static constexpr std::array<const char*, kFilterCount> kDockerMessages = {
     "insufficient resources",       "max replicas per node limit exceed",
     "host-mode port already in use"};
 
-// Of one node: "lack a disk" becomes "lacks a disk".
+// Conjugates a detail for a single node: "lack a disk" becomes "lacks a disk".
 static std::string singular(const std::string& detail) {
   const size_t space = detail.find(' ');
   const std::string verb = detail.substr(0, space);

@@ -1,9 +1,8 @@
-// Why no node takes a task, in words that say what would help; behind them, in brackets, Docker's own:
+// Builds the error message of a task that no node accepts. It starts with Panal's specific explanation, and
+// ends with Docker's wording in parentheses, which tools match on:
 //
-//   no suitable node: 2 nodes lack label zone=a, 1 node is drained (scheduling constraints not satisfied
-//   on 2 nodes; ...)
-//
-// Pure.
+//   no suitable node: 2 nodes lack label zone=a, 1 node is drained (scheduling constraints not
+//   satisfied on 2 nodes; ...)
 #pragma once
 #include <array>
 #include <map>
@@ -14,6 +13,7 @@
 
 namespace panal {
 
+// The scheduler's filters, in the order in which it applies them.
 enum SchedulingFilter {
   kAvailability,
   kRelease,
@@ -27,9 +27,10 @@ enum SchedulingFilter {
 
 class FilterReport {
  public:
-  /// `detail`: of one node, as it is said of several: "lack label zone=a", "are drained".
+  // Records one rejected node. `detail` is a predicate in the plural, such as "lack label zone=a" or "are
+  // drained".
   void add(SchedulingFilter filter, const std::string& detail);
-  /// What refuses most comes first.
+  // Lists the most frequent reasons first.
   std::string message() const;
 
  private:
@@ -38,12 +39,12 @@ class FilterReport {
 };
 
 std::string explain_availability(const Node& node);
-/// Of the first constraint that does not hold there.
+// Describes the first constraint that the node does not satisfy.
 std::string explain_constraints(const std::vector<Constraint>& constraints, const Node& node);
-/// What the node has too little of: processors, memory or a generic resource.
+// Describes what the node lacks: CPUs, memory or a generic resource.
 std::string explain_resources(const ResourceLimits& requested, const Node& node,
                               const Reservations& reserved);
-/// The first of these that is taken there.
+// Describes the first of `ports` that is in use on the node.
 std::string explain_ports(const std::vector<PortConfig>& ports, const Reservations& reserved);
 
 }  // namespace panal

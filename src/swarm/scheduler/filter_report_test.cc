@@ -12,7 +12,7 @@ static std::string explain(const char* constraint) {
   return explain_constraints(*parse_constraints({constraint}), node);
 }
 
-TEST_CASE("no node: what most lack comes first, and Docker's words follow") {
+TEST_CASE("filter report: the most frequent reason comes first, and Docker's wording follows") {
   FilterReport empty_report;
   CHECK(empty_report.message() == "no suitable node");
   FilterReport report;
@@ -25,7 +25,7 @@ TEST_CASE("no node: what most lack comes first, and Docker's words follow") {
         "nodes; 1 node not available for new tasks)");
 }
 
-TEST_CASE("no node: a constraint is told as what the node has or lacks") {
+TEST_CASE("filter report: a constraint is described by what the node has or lacks") {
   CHECK(explain("node.labels.zone==a") == "lack label zone=a");
   CHECK(explain("node.labels.zone != b") == "have label zone=b");
   CHECK(explain("engine.labels.disk==ssd") == "lack engine label disk=ssd");
@@ -34,7 +34,7 @@ TEST_CASE("no node: a constraint is told as what the node has or lacks") {
   CHECK(explain("node.platform.arch==arm64") == "do not have platform.arch arm64");
 }
 
-TEST_CASE("no node: what is too little there") {
+TEST_CASE("filter report: it names the missing resource") {
   Node node;
   node.description.nano_cpus = 4'000'000'000;
   node.description.memory_bytes = 8ll << 30;

@@ -35,7 +35,7 @@ std::vector<GenericResource> subtract_resources(std::vector<GenericResource> all
   for (const auto& claimed : held) {
     const auto it = std::ranges::find_if(
         all, [&](const GenericResource& r) { return r.kind == claimed.kind && r.name == claimed.name; });
-    if (it == all.end()) continue;  // the node has less than it had
+    if (it == all.end()) continue;  // the node no longer advertises it
     it->count -= claimed.count;
     if (!claimed.name.empty()) all.erase(it);
   }

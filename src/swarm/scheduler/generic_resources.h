@@ -1,4 +1,5 @@
-// Generic resources: what nodes have of a kind (GPUs, disks, licences) and tasks reserve by number. Pure.
+// Accounting for generic resources, such as GPUs or licenses, which nodes advertise and tasks reserve by
+// count or by name.
 #pragma once
 #include <optional>
 #include <string>
@@ -9,14 +10,14 @@
 
 namespace panal {
 
-/// "gpu=UUID1", "gpu=UUID2", "disk=4", as daemon.json names them.
+// Parses the daemon's node-generic-resources setting: "gpu=UUID1", "gpu=UUID2", "disk=4".
 Result<std::vector<GenericResource>> parse_generic_resources(const std::vector<std::string>& texts);
 
-/// Takes what is `wanted` out of what is free: a count, that number of named resources, or the one with the
-/// wanted name. Returns nullopt if there is not enough.
+// Selects resources from `free` to satisfy each request: part of a count, a number of named resources, or the
+// resource with a given name. Returns nullopt if there are not enough.
 std::optional<std::vector<GenericResource>> claim_resources(const std::vector<GenericResource>& free,
                                                             const std::vector<GenericResource>& requested);
-/// What is left of `all` when these are held.
+// Returns what remains of `all` while `held` is reserved.
 std::vector<GenericResource> subtract_resources(std::vector<GenericResource> all,
                                                 const std::vector<GenericResource>& held);
 

@@ -9,7 +9,7 @@ namespace panal {
 
 using Resources = std::vector<GenericResource>;
 
-TEST_CASE("generic resources are counted, or have names") {
+TEST_CASE("generic resources are either counted or named") {
   CHECK(parse_generic_resources({"disk=4", "gpu=A", " gpu = B "}).value() ==
         Resources{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}});
   for (const std::vector<std::string>& invalid : std::vector<std::vector<std::string>>{
@@ -17,7 +17,7 @@ TEST_CASE("generic resources are counted, or have names") {
     CHECK(parse_generic_resources(invalid).error().message.starts_with("could not parse GenericResource: "));
 }
 
-TEST_CASE("resources are given once and free again") {
+TEST_CASE("a claimed resource is not available to other tasks") {
   const Resources all{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}};
   const auto claimed = claim_resources(all, {{"gpu", "", 1}, {"disk", "", 3}});
   REQUIRE(claimed.has_value());
@@ -30,7 +30,7 @@ TEST_CASE("resources are given once and free again") {
   CHECK(claim_resources(remaining, {}).value().empty());
 }
 
-TEST_CASE("tasks go where their resources are, and wait for them") {
+TEST_CASE("tasks are scheduled on nodes with their resources, or stay pending") {
   test::Cluster c;
   c.add_node("n1");
   c.add_node("n2");
@@ -57,7 +57,7 @@ TEST_CASE("tasks go where their resources are, and wait for them") {
   CHECK(names == std::set<std::string>{"A", "B"});
 }
 
-TEST_CASE("a node of an earlier release gets nothing that it does not know") {
+TEST_CASE("a node with an older release gets no task that it does not support") {
   test::Cluster c;
   c.add_node("old");
   Node old = c.store.nodes["old"];

@@ -20,7 +20,7 @@ std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
   if (task.status.error.empty()) return std::nullopt;
   if (const ClusterTask* other = find_blocking_task(task))
     return PendingReason{.code = "task-before", .node_id = other->node_id};
-  // A global service's task waits for a node of its own.
+  // A global task is bound to one node, so the node is part of the key.
   const std::pair key(task.service_id + task.node_id, task.spec_version);
   const auto cached = cache_.find(key);
   PendingReason out = cached != cache_.end() ? cached->second : cache_[key] = explain_no_node(task);
@@ -28,7 +28,7 @@ std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
   return out;
 }
 
-// What must not run beside this one and still does: the tasks of a single replica take turns.
+// Returns another task of a singleton service that may still be running, if there is one.
 const ClusterTask* PendingReasons::find_blocking_task(const ClusterTask& task) const {
   const Service* service = store_.service(task.service_id);
   if (!service || !is_singleton(*service)) return nullptr;
@@ -42,7 +42,7 @@ const ClusterTask* PendingReasons::find_blocking_task(const ClusterTask& task) c
   return nullptr;
 }
 
-// ---- nodes
+// ---- Obstacles
 
 static std::optional<Obstacle> availability_obstacle(const Node& node) {
   if (node.state == NodeState::kDown) return Obstacle{"down"};
@@ -106,7 +106,7 @@ void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const Cl
       out.push_back({"port", std::to_string(port.published) + "/" + port.protocol});
 }
 
-// ---- what would help
+// ---- Suggested commands
 
 static std::string quote_argument(const std::string& text) {
   const auto is_plain = [](char c) {
@@ -147,8 +147,8 @@ std::string PendingReasons::suggest_command(const Obstacle& obstacle, const Clus
   return constraint ? label_command(constraint->front(), node) : "";
 }
 
-// A node with one obstacle is the nearest: a command against it is enough. Once there are enough of them the
-// rest is only counted, so that many services that wait in a large cluster cost little.
+// Nodes with a single obstacle are the most useful, because one command fixes them. Once enough of them are
+// found, the rest are only counted, which keeps many pending services cheap in a large cluster.
 PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   struct Candidate {
     const Node* node;
@@ -162,7 +162,8 @@ PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   for (const auto& [id, node] : store_.nodes) {
     if (!task.node_id.empty() && task.node_id != id) continue;
     candidates.push_back({&node, obstacles(requirements, node)});
-    if (candidates.back().obstacles.empty()) return {.code = "text"};  // it is something else
+    // a node fits, so the cause lies elsewhere
+    if (candidates.back().obstacles.empty()) return {.code = "text"};
     single_obstacle_count += candidates.back().obstacles.size() == 1;
     if (single_obstacle_count == kMaxNodes) break;
   }

@@ -1,5 +1,6 @@
-// Why a task waits, as codes with parameters, so that whoever shows it can say it in any language; and which
-// commands would help. The words that managers store beside it are in explain_no_node.h. Pure.
+// Explains why a task is pending, as codes with parameters that a client can render in any language, and
+// suggests commands that would unblock it. The message that the scheduler stores in the task comes from
+// filter_report.h.
 #pragma once
 #include <map>
 #include <optional>
@@ -11,19 +12,20 @@
 
 namespace panal {
 
-/// What stands against a task on one node.
+// One reason why a node cannot run a task.
 struct Obstacle {
-  /// down, not-ready, drained, paused; release, platform, constraint; processors, memory, resource; replicas,
-  /// port
+  // One of: down, not-ready, drained, paused, release, platform, constraint, `processors`, memory, resource,
+  // replicas, port.
   std::string code;
-  std::string
-      detail;  // of a constraint "node.labels.disk==ssd", of a port "80/tcp", of a resource its kind, ...
-  double free = 0, needed = 0;  // processors, bytes, pieces
+  // The constraint ("node.labels.disk==ssd"), port ("80/tcp"), resource kind, platform or release.
+  std::string detail;
+  double free = 0, needed = 0;  // in CPUs, bytes or items
   bool operator==(const Obstacle&) const = default;
 };
 
 struct PendingReason {
-  /// no-node; task-before (it is still on node_id); pause (until then); text (what a manager has written)
+  // One of: no-node; task-before (the previous task still runs on `node_id`); pause (the restart delay lasts
+  // `until`); text (only the task's error in `text` is known).
   std::string code;
   std::string text, node_id;
   WallTime until;
@@ -31,27 +33,28 @@ struct PendingReason {
     std::string node_id;
     Obstacle obstacle;
   };
-  std::vector<RejectedNode> nodes;    // those with one obstacle come first
-  size_t omitted_nodes = 0;           // nodes that are not named
-  std::vector<std::string> commands;  // commands of the stock client
+  std::vector<RejectedNode> nodes;    // those with a single obstacle come first
+  size_t omitted_nodes = 0;           // rejected nodes that `nodes` does not list
+  std::vector<std::string> commands;  // docker commands that would unblock the task
 };
 
-/// Answers for many tasks of the same tables; what is alike is looked at once.
+// Explains many tasks of one store, which must not change meanwhile. Tasks with the same requirements share
+// one result.
 class PendingReasons {
  public:
-  static constexpr size_t kMaxNodes = 8, kMaxCommands = 3;  // at most, of each task
+  static constexpr size_t kMaxNodes = 8, kMaxCommands = 3;  // per task
 
   PendingReasons(const Store& store, WallTime now) : store_(store), now_(now) {}
-  /// None: it does not wait, or nobody has tried yet to find a place for it.
+  // Returns nullopt if the task is not pending, or if the scheduler has not tried to place it yet.
   std::optional<PendingReason> explain(const ClusterTask& task);
 
  private:
   const ClusterTask* find_blocking_task(const ClusterTask& task) const;
-  /// What a task asks of a node, made ready for many of them.
+  // A task's requirements, parsed once for all nodes.
   struct Requirements {
     const ClusterTask& task;
     std::vector<Constraint> constraints;
-    TaskSpec platforms;  // and nothing else
+    TaskSpec platforms;  // a spec with only the platforms set
   };
   PendingReason explain_no_node(const ClusterTask& task);
   std::vector<Obstacle> obstacles(const Requirements& requirements, const Node& node);
@@ -62,7 +65,7 @@ class PendingReasons {
   const Store& store_;
   const WallTime now_;
   std::map<std::string, Inventory> inventories_;                     // by node
-  std::map<std::pair<std::string, uint64_t>, PendingReason> cache_;  // by service and version of its spec
+  std::map<std::pair<std::string, uint64_t>, PendingReason> cache_;  // by service and spec version
 };
 
 }  // namespace panal

@@ -7,7 +7,7 @@
 namespace panal::test {
 namespace {
 
-/// The first task of a service that waits, and why.
+// Returns the reason of the service's first pending task.
 std::optional<PendingReason> first_reason(Cluster& c, const std::string& service) {
   PendingReasons reasons(c.store, c.now);
   for (const auto& id : c.store.indexes.tasks_by_service(service))
@@ -26,7 +26,7 @@ std::string summarize(const std::optional<PendingReason>& reason) {
 
 }  // namespace
 
-TEST_CASE("why a task waits: a constraint, and the command for the nearest node") {
+TEST_CASE("pending reason: a constraint, with a command for the closest node") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -45,7 +45,7 @@ TEST_CASE("why a task waits: a constraint, and the command for the nearest node"
   CHECK(!first_reason(c, id));
 }
 
-TEST_CASE("why a task waits: memory, with what is free and what it needs") {
+TEST_CASE("pending reason: memory, with the free and the needed amount") {
   Cluster c;
   c.add_node("a");
   ServiceSpec spec = c.make_spec("db", 2);
@@ -58,7 +58,7 @@ TEST_CASE("why a task waits: memory, with what is free and what it needs") {
   CHECK(waiting->commands == std::vector<std::string>{"docker service update --reserve-memory 3072m db"});
 }
 
-TEST_CASE("why a task waits: replicas on a node, host ports") {
+TEST_CASE("pending reason: the replica limit and host ports") {
   Cluster c;
   c.add_node("a");
   ServiceSpec spread = c.make_spec("one", 2);
@@ -73,7 +73,7 @@ TEST_CASE("why a task waits: replicas on a node, host ports") {
   CHECK(summarize(first_reason(c, port)) == "no-node a:port(80/tcp)");
 }
 
-TEST_CASE("why a task waits: a large cluster names some nodes and counts the rest") {
+TEST_CASE("pending reason: in a large cluster, some nodes are listed and the rest counted") {
   Cluster c;
   for (int i = 0; i < 40; ++i) c.add_node("n" + std::to_string(i));
   ServiceSpec spec = c.make_spec("web", 1);
@@ -86,7 +86,7 @@ TEST_CASE("why a task waits: a large cluster names some nodes and counts the res
   CHECK(waiting->omitted_nodes == 40 - PendingReasons::kMaxNodes);
 }
 
-TEST_CASE("why a task waits: for its pause after a failure") {
+TEST_CASE("pending reason: the restart delay") {
   Cluster c;
   c.add_node("a");
   c.should_fail = [](const ClusterTask&) { return true; };

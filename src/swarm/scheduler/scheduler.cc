@@ -48,19 +48,19 @@ bool is_schedulable(const Node& node) {
 
 namespace {
 
-/// What of a service's tasks bears on where another one goes, gathered once for each service.
+// How a service's tasks are distributed over the nodes. It is computed once per service and pass.
 struct ServiceDistribution {
-  std::map<std::string, size_t> failures;  // by node, of the last minutes
-  std::map<std::string, size_t> tasks;     // by node, those that are wanted there
-  // By node: slots that have a task there, also one that only makes room for the next. That one may come
-  // beside it.
+  std::map<std::string, size_t> failures;  // by node, in the last five minutes
+  std::map<std::string, size_t> tasks;     // by node; only tasks that should run
+  // The slots that have a task on each node, including tasks that are stopping. The next task of such a slot
+  // does not count against the node's replica limit.
   std::map<std::string, std::set<uint64_t>> slots;
 
   static size_t count(const std::map<std::string, size_t>& counts, const std::string& node_id) {
     const auto it = counts.find(node_id);
     return it == counts.end() ? 0 : it->second;
   }
-  // Recent failures on a node count against it, so that a broken node does not win by being empty.
+  // Repeated failures count against a node, so that a broken node does not win by being empty.
   size_t failures_on(const std::string& node_id) const {
     const size_t failure_count = count(failures, node_id);
     return failure_count < 5 ? 0 : failure_count;
@@ -70,13 +70,13 @@ struct ServiceDistribution {
   }
 };
 
-/// With preferences, first comes the branch of the label tree with the fewest tasks of the service, the outer
-/// levels before the inner.
+// Counts a service's tasks in each branch of the tree that its spread preferences define. The scheduler
+// prefers the emptiest branch, comparing outer levels before inner ones.
 class SpreadTree {
  public:
   struct Leaf {
     const Node* node = nullptr;
-    std::vector<size_t*> branches;  // how many tasks each has, the outer first
+    std::vector<size_t*> branches;  // the task count of each enclosing branch, outermost first
   };
 
   SpreadTree(const Store& store, const std::vector<std::string>& labels,
@@ -143,7 +143,7 @@ class Scheduler {
     draft_.put(std::move(task));
   }
 
-  /// Where the next task of its slot would go if this one had gone.
+  // Chooses the node that the slot's next task would get if this task had already stopped.
   void choose_next_node(ClusterTask task) {
     const Service& service = *draft_.service(task.service_id);
     ClusterTask next;
@@ -207,8 +207,8 @@ class Scheduler {
           Requirements{task.spec, task.ports, parse_constraints(task.spec.placement.constraints), {}, {}};
   }
 
-  // How many tasks there are around a node, in the order in which a place is chosen: of the service in each
-  // branch of the label tree and on the node itself, then of all but jobs: no task moves for those.
+  // Returns the task counts around a node in the order in which the scheduler compares them: the service's
+  // tasks in each enclosing branch, its tasks on the node, and all tasks on the node except those of jobs.
   std::vector<size_t> load_vector(const Service& service, const std::string& node_id) {
     std::vector<size_t> load;
     if (const auto* branches = branches_of(service, node_id))
@@ -218,9 +218,10 @@ class Scheduler {
     return load;
   }
 
-  // The first difference of two or more decides; among all tasks of the nodes also a quarter, since those
-  // come and go. Where there is one task more the two only change places, and what comes after it decides.
-  // Each such move makes the sums of squares smaller, so that none is ever undone.
+  // Compares the load vectors level by level. A difference of at least two justifies the move. On the last
+  // level it must also be a quarter of the node's tasks, because that count fluctuates. With a difference of
+  // one, the move would only swap the counts, so the next level decides. Every accepted move reduces the sum
+  // of squares at its level, so no move is ever undone.
   bool improves_balance(const Service& service, const std::string& from, const std::string& to) {
     const auto source_load = load_vector(service, from), target_load = load_vector(service, to);
     const auto* source_branches = branches_of(service, from);
@@ -260,7 +261,7 @@ class Scheduler {
     draft_.put(std::move(task));
   }
 
-  // What must not run beside this one and may still do so.
+  // Returns another task of a singleton service that may still be running, if there is one.
   const ClusterTask* find_blocking_task(const ClusterTask& task) const {
     const Service* service = draft_.service(task.service_id);
     if (!service || !is_singleton(*service)) return nullptr;
@@ -315,22 +316,22 @@ class Scheduler {
     return it->second;
   }
 
-  // The service's slots on a node, besides the task's own.
+  // Counts the service's slots on the node, excluding the task's own slot.
   size_t count_other_slots(const ClusterTask& task, const Node& node) {
     const auto& slots = distribution_of(task.service_id).slots;
     const auto on_node = slots.find(node.meta.id);
     return on_node == slots.end() ? 0 : on_node->second.size() - on_node->second.count(task.slot);
   }
 
-  // The node with the fewest failures, then with the fewest tasks of the service, then with the fewest tasks,
-  // then by its id. Null when none fits.
+  // Returns the best node that passes all filters, or null. Nodes are ranked by recent failures, then by
+  // tasks of this service, then by all tasks, then by ID.
   const Node* choose_node(const ClusterTask& task) {
-    if (!task.node_id.empty()) {  // a global task knows its node
+    if (!task.node_id.empty()) {  // a global or rebalanced task already has its node
       const Node* node = draft_.node(task.node_id);
       return node && !failed_filter(task, *node) ? node : nullptr;
     }
-    if (const Node* node = draft_.node(task.next_node); node && !failed_filter(task, *node))
-      return node;  // it has the image
+    // it has prefetched the image
+    if (const Node* node = draft_.node(task.next_node); node && !failed_filter(task, *node)) return node;
     if (!task.spec.placement.spread.empty()) return choose_by_preferences(task);
     const ServiceDistribution& distribution = distribution_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
@@ -384,7 +385,7 @@ class Scheduler {
     return best ? best->node : nullptr;
   }
 
-  // One like it was refused by all nodes, and nothing since then has changed what they say.
+  // Whether all nodes have rejected an identical task, and nothing has changed their answer since.
   bool is_known_unschedulable(const ClusterTask& task) const {
     return !requirements_->no_node_message.empty() && task.node_id.empty() &&
            task.spec.placement.max_replicas == 0;
@@ -428,13 +429,13 @@ class Scheduler {
     return reason;
   }
 
-  /// What the last task asked for. Those after it are often alike.
+  // Caches results for the most recent task, because consecutive tasks usually have the same requirements.
   struct Requirements {
     TaskSpec spec;
     std::vector<PortConfig> ports;
     Result<std::vector<Constraint>> constraints;
-    std::unordered_set<std::string> ineligible;  // nodes that refuse it, however much room they have
-    std::string no_node_message;                 // why it fits on no node; empty: it may
+    std::unordered_set<std::string> ineligible;  // nodes that fail a filter regardless of their load
+    std::string no_node_message;                 // why no node fits; empty if one may
   };
 
   Draft& draft_;
@@ -453,8 +454,8 @@ std::optional<TaskMove> find_better_node(Draft& draft, const Service& service) {
   return Scheduler(draft).find_better_node(service);
 }
 
-// The first and the second are those to place now: an update's slot had a node a moment ago, so it comes
-// before those that have waited in vain.
+// Returns the pending tasks whose restart delay has passed, in two groups. Tasks of an update step come
+// first, because their slot had a node a moment ago and must not lose it to a task that has been waiting.
 static std::array<std::vector<std::string>, 2> pending_tasks(Draft& draft) {
   std::array<std::vector<std::string>, 2> out;
   draft.for_each_task([&](const ClusterTask& task) {

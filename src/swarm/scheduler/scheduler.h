@@ -1,19 +1,20 @@
-// Which node runs a task: filters that can explain their refusal, then spread. Pure.
+// The scheduler assigns pending tasks to nodes. It filters the nodes, and then spreads each service's tasks
+// over those that remain. If no node passes the filters, the task's status explains why. It does no I/O.
 #pragma once
 #include "swarm/plan/draft.h"
 
 namespace panal {
 
-/// May `node` run tasks of this spec, as far as its constraints say? Used for global services and to move
-/// tasks that no longer fit.
+// Whether the node satisfies the spec's constraints. The orchestrator uses this to place global tasks and to
+// move tasks off nodes that no longer qualify.
 bool satisfies_constraints(const TaskSpec& spec, const Node& node);
-/// The same with the platforms of its image.
+// Like satisfies_constraints(), but also checks the image's platforms.
 bool satisfies_placement(const TaskSpec& spec, const Node& node);
 bool is_schedulable(const Node& node);
-/// As a task's `next_node`: no node would take the next one.
+// The value of ClusterTask::next_node if no node would accept the successor.
 inline constexpr const char* kNoNextNode = "none";
 
-/// Gives every pending task of what the draft looks at a node, or the reason why there is none.
+// Assigns each pending task of the draft's subjects to a node, or records why it stays pending.
 void schedule(Draft& draft);
 
 /// True if the node of `old` would accept `next` as soon as `old` releases its host ports. A start-first
@@ -23,8 +24,8 @@ bool is_blocked_by_ports_of(Draft& draft, const ClusterTask& next, const Cluster
 struct TaskMove {
   std::string task_id, node_id;
 };
-/// The task of a service that stands in the greatest crowd, and the node where the service would be spread
-/// more evenly with it; none where that would only be as uneven the other way round.
+// Proposes moving one task from the service's most loaded node to a less loaded one. Returns nullopt if no
+// move improves the balance.
 std::optional<TaskMove> find_better_node(Draft& draft, const Service& service);
 
 }  // namespace panal

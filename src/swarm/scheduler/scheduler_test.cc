@@ -33,7 +33,7 @@ TEST_CASE("tasks spread evenly over nodes") {
   CHECK(tasks_per_node(c, other) == std::map<std::string, size_t>{{"a", 1}, {"b", 1}, {"c", 1}});
 }
 
-TEST_CASE("the service's own tasks count before all tasks") {
+TEST_CASE("a service's own tasks outrank the node's total load") {
   Cluster c;
   c.add_node("a");
   c.add_service(c.make_spec("old", 4));
@@ -44,7 +44,7 @@ TEST_CASE("the service's own tasks count before all tasks") {
   CHECK(tasks_per_node(c, id) == std::map<std::string, size_t>{{"a", 2}, {"b", 2}});
 }
 
-TEST_CASE("spread over a label comes before spread over nodes") {
+TEST_CASE("a spread preference outranks the spread over nodes") {
   Cluster c;
   for (const auto* node : {"a1", "a2", "a3", "b1"}) {
     c.add_node(node);
@@ -72,10 +72,10 @@ TEST_CASE("an outer preference is balanced before an inner one") {
   CHECK(tasks_per_node(c, id) == std::map<std::string, size_t>{{"a1", 2}, {"a2", 2}, {"b1", 4}});
 }
 
-TEST_CASE("reservations are never overdrawn, and what does not fit says so") {
+TEST_CASE("reservations never exceed a node's resources, and pending tasks report why") {
   Cluster c;
   c.add_node("a");
-  c.add_node("b");  // four processors each
+  c.add_node("b");  // each has four CPUs
   ServiceSpec s = c.make_spec("web", 6);
   s.task.reservations.nano_cpus = 1'500'000'000;
   const auto id = c.add_service(s);
@@ -107,7 +107,7 @@ TEST_CASE("max replicas per node") {
         "on 2 nodes)");
 }
 
-TEST_CASE("a host port is free once its task has ended, and one task has it at a time") {
+TEST_CASE("a host port has one task at a time, and is released when that task ends") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -128,7 +128,7 @@ TEST_CASE("a host port is free once its task has ended, and one task has it at a
   for (const auto& task : c.running(id)) CHECK(task.spec.container.image == "image:2");
 }
 
-TEST_CASE("a task of a global service does not stand in its own way") {
+TEST_CASE("a global task is not blocked by its own reservations") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -150,7 +150,7 @@ TEST_CASE("a task of a global service does not stand in its own way") {
   CHECK(tasks_per_node(c, one) == std::map<std::string, size_t>{{"a", 1}, {"b", 1}});
 }
 
-TEST_CASE("a refusal counts the nodes of each reason") {
+TEST_CASE("the error of a pending task counts the nodes for each reason") {
   Cluster c;
   c.add_node("a");
   c.add_node("b");
@@ -173,7 +173,7 @@ TEST_CASE("a refusal counts the nodes of each reason") {
   CHECK(pending_error(empty, unschedulable) == "no suitable node");
 }
 
-TEST_CASE("a waiting task is placed when a node comes, and refused tasks write nothing anew") {
+TEST_CASE("a pending task causes no further writes, and is scheduled when a node joins") {
   Cluster c;
   const auto id = c.add_service(c.make_spec("web", 2));
   c.settle();

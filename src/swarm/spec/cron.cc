@@ -13,7 +13,7 @@ namespace {
 struct Field {
   const char* name = "";
   int min = 0, max = 0;
-  std::string_view names = {};  // three letters each, from the least number on
+  std::string_view names = {};  // three letters for each value, starting at `min`
 };
 constexpr std::array<Field, 5> kFields = {{{"minute", 0, 59},
                                            {"hour", 0, 23},
@@ -40,7 +40,7 @@ std::optional<int> parse_number(const Field& field, std::string_view text) {
   return n && *n >= field.min && *n <= field.max ? std::optional(static_cast<int>(*n)) : std::nullopt;
 }
 
-// "*", "5", "1-5", each with "/2" behind it.
+// Parses "*", "5" or "1-5", each with an optional step such as "/2", into a bit set.
 std::optional<uint64_t> parse_range(const Field& field, std::string_view text) {
   int step = 1;
   const size_t slash = text.find('/');
@@ -76,7 +76,7 @@ Result<uint64_t> parse_field(const Field& field, const std::string& text) {
   return bits;
 }
 
-// Where the system has no list of time zones, UTC is known all the same.
+// Returns null for UTC, which therefore works without a time zone database, and for an unknown name.
 const date::time_zone* find_zone(const std::string& name) {
   if (name.empty()) return nullptr;
   try {
@@ -86,10 +86,10 @@ const date::time_zone* find_zone(const std::string& name) {
   }
 }
 
-constexpr int kMaxSearchDays = 9 * 366;  // days: 1900 and its like are no leap years
+constexpr int kMaxSearchDays = 9 * 366;  // leap days can be eight years apart
 
-/// When clocks there show `shown`. What they skip is due once they have; what they show twice the first time,
-/// or each time.
+// Converts a local time to its instants. A skipped time maps to the end of the gap. A repeated time maps to
+// its first occurrence, or to both with `repeat_if_ambiguous`.
 std::array<std::optional<WallTime>, 2> to_instants(const date::time_zone* zone,
                                                    std::chrono::seconds local_time,
                                                    bool repeat_if_ambiguous) {
@@ -119,7 +119,7 @@ Result<Cron> Cron::parse(const std::string& input, const std::string& zone) {
   for (size_t i = 0; i < kFields.size(); ++i) {
     TRY(out.fields_[i], parse_field(kFields[i], fields[i]));
   }
-  if (out.fields_[kWeekday] >> 7 & 1) out.fields_[kWeekday] |= 1;  // Sunday is 0 and 7
+  if (out.fields_[kWeekday] >> 7 & 1) out.fields_[kWeekday] |= 1;  // Sunday is both 0 and 7
   out.any_day_ = fields[kDay].starts_with('*');
   out.any_weekday_ = fields[kWeekday].starts_with('*');
   out.every_hour_ = fields[kHour].starts_with('*');

@@ -1,6 +1,6 @@
-// When something is due, in cron's words and the time of a place: "0 3 * * 1-5" in Europe/Madrid. Names of
-// months and weekdays, lists, ranges, steps and "@daily" are cron's, too; when both days are restricted, one
-// of them is enough.
+// Parses cron expressions, such as "0 3 * * 1-5", and finds their next occurrence in a time zone. It supports
+// month and weekday names, lists, ranges, steps and macros such as "@daily". If both day fields are
+// restricted, a day matches if either one does.
 #pragma once
 #include <array>
 #include <string>
@@ -12,16 +12,16 @@ namespace panal {
 
 class Cron {
  public:
-  /// `zone`: a name of the system's time zones; empty: UTC.
+  // `zone` is a name from the system's time zone database. Empty means UTC.
   static Result<Cron> parse(const std::string& fields, const std::string& zone);
-  /// The first minute after `moment`. A time that the clocks skip in spring is due when they have; one that
-  /// they show twice in autumn is due once, unless it is due every hour.
+  // Returns the first occurrence after `after`. A time that daylight saving skips is due at the end of the
+  // gap. A time that it repeats is due once, unless the schedule runs every hour.
   std::optional<WallTime> next(WallTime after) const;
 
  private:
   bool matches_day(std::chrono::sys_days day) const;
 
-  std::array<uint64_t, 5> fields_{};  // a bit for each number that fits: minute, hour, day, month, weekday
+  std::array<uint64_t, 5> fields_{};  // a bit set each for minute, hour, day, month and weekday
   bool any_day_ = false, any_weekday_ = false, every_hour_ = false;
   std::string zone_;
 };

@@ -11,7 +11,7 @@ static std::string next_after(const char* after, const char* expression, const c
   return next ? rfc3339(*next) : "never";
 }
 
-TEST_CASE("a schedule's next moment") {
+TEST_CASE("cron: the next occurrence of a schedule") {
   const char* now = "2026-12-20T05:44:34Z";  // a Sunday
   CHECK(next_after(now, "* * * * *") == "2026-12-20T05:45:00Z");
   CHECK(next_after(now, "0 3 * * *") == "2026-12-21T03:00:00Z");
@@ -22,15 +22,15 @@ TEST_CASE("a schedule's next moment") {
   CHECK(next_after(now, "5/20 5 * * *") == "2026-12-20T05:45:00Z");
   CHECK(next_after(now, "@monthly") == "2027-01-01T00:00:00Z");
   CHECK(next_after("2026-12-20T05:45:00Z", "45 5 * * *") == "2026-12-21T05:45:00Z");
-  CHECK_MESSAGE(next_after(now, "0 0 25 * mon") == "2026-12-21T00:00:00Z", "one of both days is enough");
-  CHECK_MESSAGE(next_after(now, "0 0 25 * *") == "2026-12-25T00:00:00Z", "a star does not count as one");
+  CHECK_MESSAGE(next_after(now, "0 0 25 * mon") == "2026-12-21T00:00:00Z", "either day field may match");
+  CHECK_MESSAGE(next_after(now, "0 0 25 * *") == "2026-12-25T00:00:00Z", "a star does not restrict the day");
 }
 
-TEST_CASE("a schedule keeps to the clocks of its place") {
+TEST_CASE("cron: a schedule follows its time zone") {
   const char* madrid = "Europe/Madrid";
   CHECK(next_after("2026-12-20T05:44:34Z", "0 3 * * *", madrid) == "2026-12-21T02:00:00Z");
   CHECK(next_after("2026-07-20T05:44:34Z", "0 3 * * *", madrid) == "2026-07-21T01:00:00Z");
-  // 29 March 2026: 02:00 to 03:00 is skipped. 25 October: it is shown twice.
+  // On 29 March 2026, the hour from 02:00 to 03:00 is skipped. On 25 October, it is repeated.
   CHECK(next_after("2026-03-28T12:00:00Z", "30 2 * * *", madrid) == "2026-03-29T01:00:00Z");
   CHECK(next_after("2026-03-29T01:00:00Z", "30 2 * * *", madrid) == "2026-03-30T00:30:00Z");
   CHECK(next_after("2026-10-24T12:00:00Z", "30 2 * * *", madrid) == "2026-10-25T00:30:00Z");
@@ -38,7 +38,7 @@ TEST_CASE("a schedule keeps to the clocks of its place") {
   CHECK(next_after("2026-10-25T00:30:00Z", "30 * * * *", madrid) == "2026-10-25T01:30:00Z");
 }
 
-TEST_CASE("what is no schedule says why") {
+TEST_CASE("cron: an invalid expression is rejected with the reason") {
   const auto parse_error = [](const char* expression, const char* zone = "") {
     return Cron::parse(expression, zone).error().message;
   };

@@ -18,7 +18,7 @@ static Release parse_release(const std::string& version) {
 
 bool is_newer_release(const std::string& version) { return parse_release(version) > parse_release(kVersion); }
 
-// A build under way has the number of the release before, and knows what it knows itself.
+// A development build carries the previous release's number, but supports everything that this daemon does.
 static bool is_older(const Node& node, const Release& since) {
   const std::string& version = node.description.engine_version;
   return !version.empty() && version != kVersion && parse_release(version) < since;
@@ -75,7 +75,7 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
   return check_managers_support(store, release6_feature(spec.task), kRelease6);
 }
 
-// What the swarm has of it, by the release that it came with.
+// Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
   if (release == kRelease6) {
     for (const auto& [id, service] : store.services)

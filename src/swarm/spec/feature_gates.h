@@ -1,5 +1,6 @@
-// What nodes of an earlier release do not know. A swarm is upgraded one node after the other; until then no
-// older node may get what it would refuse for ever or run otherwise than it was asked. Pure.
+// Feature gates for swarms that are being upgraded node by node. A node with an older release must never
+// receive an object that it would reject forever or misinterpret, so the features that it lacks are rejected
+// by name until it is upgraded.
 #pragma once
 #include <array>
 
@@ -10,20 +11,20 @@ namespace panal {
 using Release = std::array<int64_t, 3>;
 constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0};
 
-/// Whether `version` is that of a later release than this one.
+// Whether `version` is later than this daemon's release.
 bool is_newer_release(const std::string& version);
-/// Whether the node can run the task as its spec says.
+// Whether the node's release supports everything in the task.
 bool supports_task(const Node& node, const ClusterTask& task);
 
-/// Managers replicate specs: one that does not know a field would lose it, or stop. Refused by name until all
-/// are new. `since`: the first release that knows it.
+// Fails if a manager's release predates a feature. Managers replicate specs, and one that does not know a
+// field would drop it or stop. `since` is the first release with the feature.
 Result<> check_managers_support(const Store& store, const ServiceSpec& spec);
 Result<> check_managers_support(const Store& store, const std::string& feature,
                                 const Release& since = kRelease4);
-/// The same of what every node has to do.
+// Like check_managers_support(), for a feature that workers need, too.
 Result<> check_nodes_support(const Store& store, const std::string& feature, const Release& since);
 
-/// Whether a node of this release may manage the swarm: it must know all that the swarm has.
+// Fails if a node with this release cannot become a manager, because the swarm uses a feature that it lacks.
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version);
 
 }  // namespace panal

@@ -14,7 +14,7 @@ static void add_node_with_release(test::Cluster& c, const std::string& id, NodeR
   c.put(Kind::kNode, n);
 }
 
-TEST_CASE("what is new waits until those that need it know it") {
+TEST_CASE("a feature is rejected until the nodes that need it are upgraded") {
   test::Cluster c;
   add_node_with_release(c, "new", NodeRole::kManager, "0.5.0");
   add_node_with_release(c, "later", NodeRole::kManager, "0.10.1");
@@ -29,7 +29,7 @@ TEST_CASE("what is new waits until those that need it know it") {
   CHECK(check_managers_support(c.store, "jobs"));
 }
 
-TEST_CASE("who manages a swarm knows all that it has") {
+TEST_CASE("a manager must support every feature that the swarm uses") {
   test::Cluster c;
   CHECK(check_manager_release(c.store, "old", "0.3.0"));
   c.store.cluster.unlock_key = "SWMKEY-1-x";

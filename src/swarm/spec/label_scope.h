@@ -1,5 +1,5 @@
-// Where the labels stand by which something is asked of the swarm. One that stands elsewhere, or is misspelt,
-// would do nothing: so it is refused when it is written. Other labels are the users' own.
+// Defines which "panal.*" labels apply to which kind of object. A misplaced or misspelled label would
+// silently do nothing, so it is rejected when it is written. All other labels belong to the user.
 #pragma once
 #include "base/result.h"
 #include "model/cluster.h"
@@ -8,9 +8,10 @@ namespace panal {
 
 enum class LabelScope { kService, kNode, kSecret, kSwarm };
 
-/// Why this label does nothing there; empty: it may stand there.
+// Explains why the label would have no effect in this scope. Returns an empty string if the label is
+// acceptable.
 std::string explain_ineffective_label(const std::string& label, LabelScope scope);
-/// kInvalid for such a label, unless it was there before.
+// Fails with kInvalid for an ineffective label, unless it is already in `before`.
 Result<> check_label_scope(const Labels& labels, const Labels& before, LabelScope scope);
 
 }  // namespace panal

@@ -12,7 +12,8 @@ static constexpr std::string_view kPrefix = "panal.";
 
 namespace {
 
-/// "2..10 cpu=70%": words, and options by name. Each is taken once; what is left over is refused.
+// Splits a label value such as "2..10 cpu=70%" into positional arguments and named options. Each option can
+// be taken once, and check_all_taken() rejects the rest.
 class LabelParser {
  public:
   static Result<LabelParser> create(std::string label, const std::string& value) {
@@ -80,10 +81,9 @@ static Result<std::optional<RebalancePolicy>> parse_rebalance(const ServiceSpec&
   return out;
 }
 
-// ---- autoscale
+// ---- Autoscaling
 
-static constexpr int64_t kMaxAutoscaleReplicas =
-    100'000;  // the biggest swarm that is meant to work has as many
+static constexpr int64_t kMaxAutoscaleReplicas = 100'000;  // the size of the largest supported swarm
 
 static Result<std::optional<double>> take_percentage(LabelParser& label, const std::string& name) {
   const auto text = label.take(name);
@@ -94,7 +94,7 @@ static Result<std::optional<double>> take_percentage(LabelParser& label, const s
   return std::optional(static_cast<double>(*n) / 100);
 }
 
-// "50": of `what` a second, for each task.
+// Takes a rate per second and task, such as "50". `unit` appears in the error message.
 static Result<std::optional<double>> take_rate(LabelParser& label, const std::string& name,
                                                const std::string& unit) {
   const auto text = label.take(name);
@@ -140,7 +140,7 @@ static Result<AutoscalePolicy> parse_autoscale(const ServiceSpec& spec, const st
   return out;
 }
 
-// ---- times
+// ---- Schedules and update windows
 
 static Result<JobSchedule> parse_schedule(const ServiceSpec& spec, const std::string& value) {
   TRY(LabelParser label, LabelParser::create(kScheduleLabel, value));
@@ -161,7 +161,7 @@ static Result<JobSchedule> parse_schedule(const ServiceSpec& spec, const std::st
   return out;
 }
 
-// "02:30", in minutes.
+// Converts a time such as "02:30" to minutes since midnight.
 static std::optional<int> minute_of_day(std::string_view text) {
   const size_t colon = text.find(':');
   const auto hour = parse_int(text.substr(0, colon));

@@ -1,4 +1,5 @@
-// What a service may ask of the swarm beyond Docker's fields. Its labels say it, so that every client can:
+// Parses and validates the service labels that enable Panal's extensions. They are labels, so that every
+// Docker client can set them. The controllers that act on them are in swarm/policy/.
 //
 //   panal.rebalance=yes after=1m
 //   panal.autoscale=2..10 cpu=70% memory=80% requests=50 connections=50 up=30s down=5m
@@ -15,22 +16,23 @@ constexpr const char *kRebalanceLabel = "panal.rebalance", *kAutoscaleLabel = "p
 
 const std::vector<std::string>& policy_labels();
 
-/// Its tasks are spread again, one at a time.
+// Moves tasks to less loaded nodes, one at a time.
 struct RebalancePolicy {
   Duration stable_for =
-      30s;  // that a node has been there and as it is: one that comes and goes is none to move to
+      30s;  // How long a node must be unchanged before it receives a task, which excludes flapping nodes.
 };
 
-/// Each measure is a mean over the tasks; the one that asks for most decides.
+// Each target is a mean over the tasks. The target that needs the most replicas decides.
 struct AutoscalePolicy {
   uint64_t min_replicas = 1, max_replicas = 1;
-  std::optional<double> cpu, memory;                       // of what a task may have: 0.7
-  std::optional<double> requests;                          // answered a second, by each task
-  std::optional<double> connections;                       // new ones a second, to each task
-  Duration scale_up_delay = 30s, scale_down_delay = 5min;  // after a change, before the next one
+  std::optional<double> cpu, memory;  // a fraction of the task's limit, such as 0.7
+  std::optional<double> requests;     // per second and task
+  std::optional<double> connections;  // new connections per second and task
+  // The minimum time between two scale-ups, and how long the load must stay low before a scale-down.
+  Duration scale_up_delay = 30s, scale_down_delay = 5min;
 };
 
-/// What happens when a job's moment comes and its last run has not ended.
+// What to do when a job is due while its previous run is still in progress.
 enum class ConcurrencyPolicy { kSkip, kWait, kReplace };
 
 struct JobSchedule {
@@ -38,10 +40,10 @@ struct JobSchedule {
   ConcurrencyPolicy concurrency = ConcurrencyPolicy::kSkip;
 };
 
-/// Its tag's image is looked up again and again, and a new one is rolled out.
+// Resolves the image's tag periodically, and rolls out each new digest.
 struct FollowTagPolicy {
   Duration interval = 10min;
-  std::optional<Cron> window_start;  // a window in which updates may begin; none: always
+  std::optional<Cron> window_start;  // updates start only in this window; unset: at any time
   Duration window_length{};
 };
 
@@ -52,11 +54,11 @@ struct Policies {
   std::optional<FollowTagPolicy> follow_tag;
 };
 
-/// kInvalid for settings that make no sense, also for this kind of service.
+// Fails with kInvalid if a label's value is malformed or does not apply to this kind of service.
 Result<Policies> parse_policies(const ServiceSpec& spec);
-/// The same when a service is written: also for what is nearly such a label, stands at the containers
-/// instead, or is unknown to a manager. `before`: what the service had; an earlier release let everything
-/// pass.
+// Validates the labels of a service that is being written. It also rejects misspelled labels, labels that
+// were set on the containers, and labels that a manager does not support. `before` is the current spec, if
+// any. Older releases accepted any label, so an error that `before` already has is tolerated.
 Result<> check_policies(const Store& store, const ServiceSpec& spec, const ServiceSpec* before);
 
 }  // namespace panal

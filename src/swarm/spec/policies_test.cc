@@ -22,7 +22,7 @@ static std::string parse_error(const char* label, const char* value) {
   return parse_error(labelled_spec(label, value));
 }
 
-TEST_CASE("a service without such labels asks for nothing") {
+TEST_CASE("a service without policy labels has no policies") {
   const auto none = parse_policies(labelled_spec("panalize", "yes"));
   REQUIRE(none.has_value());
   CHECK(!none->rebalance);
@@ -103,7 +103,7 @@ static std::string validation_error(const Labels& labels, const Labels& containe
   return result ? "" : result.error().message;
 }
 
-TEST_CASE("labels that are nearly ours, or stand in the wrong place") {
+TEST_CASE("misspelled and misplaced policy labels are rejected") {
   CHECK(validation_error({{"panal.autoscal", ""}}) ==
         "unknown label panal.autoscal: did you mean panal.autoscale?");
   CHECK(validation_error({{"Panal.Schedule", ""}}).ends_with("did you mean panal.schedule?"));
@@ -119,12 +119,12 @@ TEST_CASE("labels that are nearly ours, or stand in the wrong place") {
       check_label_scope({{"panal.version", "3"}}, {{"panal.version", "2"}}, LabelScope::kSecret).has_value());
 }
 
-TEST_CASE("what a service of an earlier release has stands in no other change's way") {
+TEST_CASE("an invalid label from an older release does not block other updates") {
   CHECK(!validation_error({{"panal.schedule", "nightly"}}).empty());
   CHECK(validation_error({{"panal.schedule", "nightly"}}, {}, true).empty());
 }
 
-TEST_CASE("a label of ours waits until every manager knows it") {
+TEST_CASE("a policy label is rejected until every manager supports it") {
   Store store;
   store.nodes["a"].spec.role = NodeRole::kManager;
   store.nodes["a"].description.hostname = "node1";

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// Of more restarts within a window the oldest are forgotten, so that such a service goes on.
+// Beyond this many restarts within a window, the oldest are dropped, and the service keeps restarting.
 static constexpr size_t kMaxRecordedRestarts = 1000;
 
 static constexpr uint64_t kFailuresWithoutBackoff = 5;
@@ -46,7 +46,7 @@ std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const Clust
     next.attempt = last.attempt + 1;
     return next;
   }
-  // Restarts within the window that ends with this failure.
+  // Count only the restarts within the window that ends with this failure.
   const int64_t ended = last.status.time.time_since_epoch().count();
   for (const int64_t restart : last.restarts)
     if (restart <= ended && restart > ended - policy.window) next.restarts.push_back(restart);

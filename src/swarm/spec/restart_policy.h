@@ -1,9 +1,11 @@
-// The restart policy: whether and when a slot whose task has ended by itself gets another. Pure.
+// Evaluates a service's restart policy: whether and when a slot gets a new task after its task has ended on
+// its own.
 #pragma once
 #include "model/cluster.h"
 
 namespace panal {
 
+// The restart bookkeeping for the slot's next task. See the fields of the same names in ClusterTask.
 struct Restart {
   WallTime not_before;
   uint64_t attempt = 0;
@@ -20,10 +22,10 @@ constexpr Duration kMaxBackoff = 15min;
 /// stays there for an hour, in which most outages end, and rises to kMaxBackoff.
 Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures);
 
-/// Nothing when the policy is done with the slot.
+// Returns nullopt if the policy does not restart the slot after `last`.
 std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const ClusterTask& last);
 
-/// A time span that users give: so long at most that no sum of it and a moment leaves the calendar.
+// Converts a user-supplied duration. It is capped, so that adding it to a timestamp cannot overflow.
 inline Duration clamped_duration(int64_t nanoseconds) {
   constexpr int64_t kMaxNanoseconds = 3'000'000'000'000'000'000;  // 95 years
   return Duration(std::min(nanoseconds, kMaxNanoseconds));

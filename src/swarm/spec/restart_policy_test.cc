@@ -7,7 +7,7 @@ using test::Cluster;
 
 namespace {
 
-/// A one-node cluster whose service fails at every start, and the times of these starts.
+// A one-node cluster with a service that fails at every start. It records the time of each start.
 struct CrashLoop {
   explicit CrashLoop(const TaskRestartPolicy& policy = {}) {
     cluster.add_node("a");

@@ -7,7 +7,7 @@ namespace panal {
 
 using Arguments = std::vector<Json>;
 
-static constexpr const char* kTemplateName = "expansion";  // as Docker's errors call it
+static constexpr const char* kTemplateName = "expansion";  // appears in errors, as in Docker
 
 static Json template_data(const TemplateScope& scope) {
   const ClusterTask& task = scope.task;

@@ -1,5 +1,5 @@
-// Templates in services: {{.Service.Name}}, {{index .Service.Labels "a.b"}}, with Docker's fields and
-// functions. Pure.
+// Expands the Go templates in service specs, secrets and configs, such as {{.Service.Name}} or {{index
+// .Service.Labels "a.b"}}. The fields and functions are Docker's.
 #pragma once
 #include <functional>
 
@@ -8,7 +8,7 @@
 
 namespace panal {
 
-/// Whose templates they are.
+// The task and the node that a template is expanded for.
 struct TemplateScope {
   const ClusterTask& task;
   std::string node_id;
@@ -16,15 +16,15 @@ struct TemplateScope {
 };
 Result<std::string> expand_template(const std::string& text, const TemplateScope& scope);
 
-/// What templated secrets and configs may name besides: the task's variables, and its other secrets and
-/// configs by the file they are in.
+// The additional inputs of a templated secret or config: the task's environment, and its other secrets and
+// configs by target file name.
 struct TemplateFiles {
   std::vector<std::string> env;
   std::function<Result<std::string>(const std::string& file)> secret, config;
 };
 Result<std::string> expand_file_template(const std::string& text, const TemplateScope& scope,
                                          const TemplateFiles& files);
-/// Whether it can be one at all: its words and functions are known.
+// Checks a template's syntax and function names without expanding it.
 Result<> check_file_template(const std::string& text);
 
 }  // namespace panal

@@ -1,10 +1,10 @@
-// A worker's part in tests without one.
+// Simulates an agent's status reports for unit tests.
 #pragma once
 #include "model/cluster.h"
 
 namespace panal::test {
 
-/// One step of a task's life, as its worker would report it; false when it stays as it is.
+// Moves the task to its next state, as its agent would. Returns false if the state does not change.
 inline bool advance_task(ClusterTask& task, bool should_fail, bool should_complete) {
   TaskState& state = task.status.state;
   if (is_terminal(state) || (state == TaskState::kRunning && task.desired_state <= TaskState::kRunning &&

@@ -1,6 +1,6 @@
-// A cluster on a table for tests: a store, a clock, an entropy from a seed, and agents that move tasks on as
-// a real worker would. Nothing runs by itself: decide() is one pass of the leader, act() one report of every
-// agent, settle() both until nothing moves.
+// An in-memory cluster for unit tests, with a store, a clock, seeded entropy and fake agents. Nothing runs by
+// itself: reconcile_once() is one pass of the leader, step_agents() is one report from every agent, and
+// settle() repeats both until the cluster converges.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -21,16 +21,16 @@ class Cluster {
   Store store;
   SeededEntropy random;
   WallTime now{1'800'000'000s};
-  /// Which tasks break when they should come up.
+  // Selects the tasks that fail when they start or run.
   std::function<bool(const ClusterTask&)> should_fail = [](const ClusterTask&) { return false; };
-  /// Which tasks end well once they run.
+  // Selects the tasks that exit successfully once they run.
   std::function<bool(const ClusterTask&)> should_complete = [](const ClusterTask&) { return false; };
-  /// Called after every change of the store.
+  // Called after every write to the store.
   std::function<void(const Store& before)> on_write = [](const Store&) {};
   PolicyState policy_state;
-  /// Nodes have the tables of this index.
+  // The agents have acknowledged the endpoint tables up to this index.
   uint64_t acknowledged_index = 0;
-  /// Whether a single replica's next node has its image; without it nobody fetches ahead.
+  // Whether the next node of a singleton task has the image. If this is unset, images are not prefetched.
   std::function<bool(const ClusterTask&)> is_image_prefetched;
 
   AgentProgress agent_progress() {
@@ -39,7 +39,7 @@ class Cluster {
             },
             is_image_prefetched};
   }
-  /// By a planner that has followed every write. One made anew from the store has the same plan.
+  // Plans incrementally, and fails the test if a new planner would produce a different plan.
   Plan make_plan() {
     SeededEntropy same_entropy = random;
     if (!planner_.planner) {
@@ -49,15 +49,16 @@ class Cluster {
     Plan plan = planner_.planner->plan(now, random, agent_progress());
     const Plan from_scratch = reconcile(store, now, same_entropy, agent_progress());
     if (encode(plan.command) != encode(from_scratch.command))
-      FAIL("the planner's plan is " << encode(plan.command) << "\nmade anew it is "
-                                    << encode(from_scratch.command));
-    if (plan.deadline != from_scratch.deadline) FAIL("the planner's next moment is another than made anew");
+      FAIL("the incremental plan is " << encode(plan.command) << "\nbut the full plan is "
+                                      << encode(from_scratch.command));
+    if (plan.deadline != from_scratch.deadline)
+      FAIL("the incremental and the full plan have different deadlines");
     return plan;
   }
   Command plan() { return make_plan().command; }
   void apply(Command command) {
     const Store before = store;
-    command.time = now += 1ms;  // no two writes at one time
+    command.time = now += 1ms;  // every write has its own timestamp
     REQUIRE(store.apply(store.index + 1, command).has_value());
     on_write(before);
   }
@@ -100,7 +101,7 @@ class Cluster {
     put(Kind::kService, service);
     return service.meta.id;
   }
-  /// What the API does on POST /services/ID/update.
+  // Does what POST /services/{id}/update does.
   void update(const std::string& id, ServiceSpec spec) {
     Service service = store.services.at(id);
     change_spec(service, std::move(spec), false, now);
@@ -139,14 +140,14 @@ class Cluster {
     return network.meta.id;
   }
 
-  /// One pass of the leader; false when there was nothing to do.
+  // Applies one plan. Returns false if it was empty.
   bool reconcile_once() {
     Command command = plan();
     if (command.empty()) return false;
     apply(std::move(command));
     return true;
   }
-  /// What services ask for by labels, once there is nothing else to do.
+  // Plans one step of the policies, unless the planner still has work to do.
   Plan plan_policies() {
     if (!make_plan().command.empty()) return {};
     return planner_.planner->plan_policies(now, random, [this](Draft& draft) {
@@ -159,14 +160,14 @@ class Cluster {
     apply(std::move(command));
     return true;
   }
-  /// When time alone gives the leader something to do.
+  // Returns the time at which the leader has work to do, even without a write.
   std::optional<WallTime> next_deadline() {
     const auto deadline = make_plan().deadline, policy_deadline = plan_policies().deadline;
     return deadline && policy_deadline ? std::min(deadline, policy_deadline)
            : deadline                  ? deadline
                                        : policy_deadline;
   }
-  /// Every agent takes its tasks one step further (all the way with `stride`) and acknowledges its tables.
+  // Every agent advances its tasks by up to `steps` states, and acknowledges its endpoint tables.
   bool step_agents(int steps = 1) {
     Command command;
     for (const auto& [id, task] : store.tasks) {
@@ -187,7 +188,7 @@ class Cluster {
     apply(std::move(command));
     return true;
   }
-  /// Until nothing moves at this moment. Fails when that takes more than `limit` rounds.
+  // Runs to a fixpoint without advancing the clock. Fails the test if that takes more than `limit` rounds.
   void settle_now(int limit = 200) {
     for (int i = 0; i < limit; ++i) {
       const bool decided = reconcile_once();
@@ -195,7 +196,7 @@ class Cluster {
     }
     FAIL("no fixpoint: the plan is never empty");
   }
-  /// As above, and time runs to each deadline until `limit` passed or no deadline is left.
+  // Runs to a fixpoint, advancing the clock from deadline to deadline for at most `limit`.
   void settle(Duration limit = 10min) {
     const WallTime end = now + limit;
     for (int i = 0; i < 3000; ++i) {
@@ -207,7 +208,7 @@ class Cluster {
     FAIL("no fixpoint: deadlines never end");
   }
 
-  /// As above, until so much time has passed.
+  // Like settle(), but always advances the clock by `time`.
   void advance(Duration time) {
     const WallTime end = now + time;
     settle(time);
@@ -239,7 +240,7 @@ class Cluster {
   }
 
  private:
-  struct PlannerSlot {  // a copy of the cluster makes its own
+  struct PlannerSlot {  // a copy of the cluster creates its own planner
     std::unique_ptr<Planner> planner;
     PlannerSlot() = default;
     PlannerSlot(const PlannerSlot&) {}

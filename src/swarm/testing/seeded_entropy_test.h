@@ -1,4 +1,4 @@
-// Chance that repeats, for tests.
+// Reproducible randomness for unit tests.
 #pragma once
 #include <cstdlib>
 #include <random>
@@ -7,7 +7,7 @@
 
 namespace panal::test {
 
-/// PANAL_SEEDS=2000 for the long run.
+// The number of seeds to run. Set PANAL_SEEDS, for example to 2000, for a longer run.
 inline uint64_t seed_count(uint64_t default_count) {
   const char* value = std::getenv("PANAL_SEEDS");
   return value && *value ? std::strtoull(value, nullptr, 10) : default_count;

@@ -26,7 +26,7 @@ double Demand::cpu_per_task(const std::string& service_id) const {
   return tasks == 0 ? 0 : cpu_demand(service_id) / static_cast<double>(tasks);
 }
 
-// A load within a tenth of the wanted one moves nothing.
+// The autoscaler tolerates a load within 10% of the target.
 std::string Demand::explain_unconverged(const Service& service) const {
   const auto policies = parse_policies(service.spec);
   if (!policies || !policies->autoscale || !policies->autoscale->cpu || has_unfinished_update(service))

@@ -1,4 +1,5 @@
-// How much there is to do for each service (panal.autoscale). Its running tasks share it.
+// Simulates the CPU load of each service for the autoscaler. A service's running tasks share its load
+// equally.
 #pragma once
 #include <string>
 
@@ -12,13 +13,12 @@ class SimWorld;
 class Demand {
  public:
   explicit Demand(const SimWorld& world) : world_(world) {}
-  /// Every service has another one from now on.
+  // Gives every service a new random load.
   void shift(Random& random) { epoch_ = random.next(); }
-  /// Tasks of the service.
+  // Counts the service's running containers.
   size_t running(const std::string& service_id) const;
-  /// How much of a processor each task of the service uses.
   double cpu_per_task(const std::string& service_id) const;
-  /// Why the service has another number of tasks than it asks for; empty when it has the right one.
+  // Describes how the service's replica count misses its target, or returns an empty string.
   std::string explain_unconverged(const Service& service) const;
 
  private:

@@ -11,7 +11,8 @@ static Node with_candidate_label(Node node, bool is_candidate) {
 
 std::optional<Command> random_manager_policy_write(SimNode& manager_node, Random& random) {
   const Store& store = manager_node.manager()->store();
-  if (store.cluster.meta.version == 0 || store.nodes.empty()) return std::nullopt;  // it has not caught up
+  // the manager has not caught up
+  if (store.cluster.meta.version == 0 || store.nodes.empty()) return std::nullopt;
   Command command;
   if (random.chance(0.3)) {
     ClusterSettings next = store.cluster;
@@ -56,7 +57,7 @@ std::string explain_missing_managers(const Store& store) {
 }
 
 void ManagerCountChecker::before(const Store& store, const Command& command) const {
-  if (!command.base_index) return;  // a user's wish
+  if (!command.base_index) return;  // a user's request
   for (const auto& change : command.changes) {
     const auto* next = change.object ? std::get_if<Node>(&*change.object) : nullptr;
     const Node* old = next ? store.node(change.id) : nullptr;

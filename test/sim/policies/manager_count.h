@@ -1,18 +1,19 @@
-// A wished number of managers (panal.managers), and nodes that may become one (panal.manager=yes).
+// Simulates users of the automatic manager count (panal.managers and panal.manager), and checks the resulting
+// role changes.
 #pragma once
 #include "sim/random.h"
 #include "sim/world.h"
 
 namespace panal::sim {
 
-/// panal swarm managers, and docker node update --label-add.
+// Changes the desired number of managers, or a node's candidate label.
 std::optional<Command> random_manager_policy_write(SimNode& manager_node, Random& random);
-/// Three managers at least, and every node may be one.
+// Requests three managers, and makes every node a candidate.
 std::optional<Command> make_all_nodes_candidates(const Store& store);
-/// Why there are fewer managers than wished though a node may be one; empty when there are not.
+// Describes a shortage of managers while a candidate is available, or returns an empty string.
 std::string explain_missing_managers(const Store& store);
 
-/// The swarm promotes only who may be promoted, and demotes only who is gone.
+// Checks that the swarm promotes only candidates, and demotes only nodes that are down.
 class ManagerCountChecker {
  public:
   explicit ManagerCountChecker(SimWorld& world) : world_(world) {}

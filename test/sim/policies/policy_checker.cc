@@ -19,7 +19,7 @@ void add_random_policies(ServiceSpec& spec, Random& random) {
   if (random.chance(0.2)) spec.labels[kAutoscaleLabel] = "1..5 cpu=50% up=2s down=5s";
 }
 
-// ---- jobs
+// ---- Scheduled jobs
 
 void ScheduleChecker::before(const Store& store, const Command& command) {
   due_.clear();
@@ -41,7 +41,7 @@ void ScheduleChecker::after() {
   }
 }
 
-// ---- all of it
+// ---- All policies
 
 void PolicyChecker::before(const Store& store, const Command& command) {
   schedules_.before(store, command);
@@ -59,7 +59,7 @@ void PolicyChecker::after(const Store& store) {
 
 static std::string explain_unmet_service_policies(const SimWorld& world, const Service& service) {
   if (world.demand.running(service.meta.id) < desired_replicas(service))
-    return {};  // no node may run it any more
+    return {};  // no node is eligible to run it
   if (service.rebalance && service.rebalance->completed == WallTime{})
     return "service " + service.spec.name + " still spreads its tasks";
   if (auto reason = world.registry.explain_unconverged(service); !reason.empty()) return reason;

@@ -1,4 +1,5 @@
-// What services ask of the swarm by labels (swarm/policy/), and what must hold of it.
+// Generates random policy labels for simulated services, and checks the invariants of the controllers in
+// swarm/policy/.
 #pragma once
 #include "sim/policies/manager_count.h"
 #include "sim/policies/quiescence.h"
@@ -9,7 +10,8 @@ namespace panal::sim {
 
 void add_random_policies(ServiceSpec& spec, Random& random);
 
-/// Each minute of a job's timetable has one run, whoever leads. Runs that a user forces come on top.
+// Checks that each scheduled minute of a job has at most one run, even across leader changes. Forced runs do
+// not count.
 class ScheduleChecker {
  public:
   explicit ScheduleChecker(SimWorld& world) : world_(world) {}
@@ -18,11 +20,12 @@ class ScheduleChecker {
 
  private:
   SimWorld& world_;
-  std::vector<Service> due_;                        // jobs that this write runs by their timetable
+  std::vector<Service> due_;                        // the scheduled jobs that the current write starts
   std::set<std::pair<std::string, int64_t>> runs_;  // service, minute
 };
 
-/// All that must hold of a write. It is told of what the log has; after() only if that counted.
+// Runs all policy checks. before() sees every command in the log, and after() is called only if the command
+// was applied.
 class PolicyChecker {
  public:
   explicit PolicyChecker(SimWorld& world)
@@ -39,7 +42,7 @@ class PolicyChecker {
   QuiescenceChecker quiescence_;
 };
 
-/// What is asked for and not there; to be asked when the cluster has come to rest.
+// Describes a policy that is not yet satisfied, or returns an empty string. Call it once the cluster is idle.
 std::string explain_unmet_policies(const SimWorld& world, const Store& store);
 
 }  // namespace panal::sim

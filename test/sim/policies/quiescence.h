@@ -1,5 +1,5 @@
-// A cluster that nobody asks for anything comes to rest: its deciders come to an end, and none undoes what
-// another one did. From then on nothing is written but for what the clock asks, the runs of a timetable.
+// Checks that a cluster without user requests becomes idle: every controller finishes, and none undoes
+// another's work. After that, only scheduled jobs may cause writes.
 #pragma once
 #include "sim/world.h"
 
@@ -9,9 +9,9 @@ class QuiescenceChecker {
  public:
   explicit QuiescenceChecker(const SimWorld& world) : world_(world) {}
   void before(const Store& store, const Command& command);
-  /// How long nothing has been written.
+  // The time since the last write.
   Duration idle_time() const { return world_.timeline.now - since_; }
-  /// The last writes, for the one who looks for who does not rest.
+  // Formats the most recent writes, which show the controller that is still active.
   std::string last_writes() const;
 
  private:

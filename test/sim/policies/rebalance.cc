@@ -33,7 +33,7 @@ static bool is_pinned(const Store& store, const ClusterTask& task) {
 void RebalanceChecker::before(const Store& store, const Command& command) {
   pinned_.clear();
   starts_move_ = false;
-  if (!command.base_index) return;  // a user's wish
+  if (!command.base_index) return;  // a user's request
   for (const auto& change : command.changes) {
     if (change.kind != Kind::kTask) continue;
     const ClusterTask* old = store.task(change.id);
@@ -53,7 +53,7 @@ void RebalanceChecker::after(const Store& store) const {
   for (const auto& id : pinned_) {
     const ClusterTask* task = store.task(id);
     if (task && task->serving && task->desired_state <= TaskState::kRunning) continue;
-    if (task && !is_running_healthy(*task)) continue;  // it has ended by itself
+    if (task && !is_running_healthy(*task)) continue;  // it ended on its own
     world_.violate("task " + id + ", the only one of its service, has to leave its files");
   }
 }

@@ -1,15 +1,16 @@
-// Tasks that move to a better node: by a service's label (panal.rebalance), or once, by hand.
+// Simulates requests to rebalance a service, and checks the moves of both one-time and continuous
+// rebalancing.
 #pragma once
 #include "sim/random.h"
 #include "sim/world.h"
 
 namespace panal::sim {
 
-/// panal service update --rebalance.
+// Does what `panal service update --rebalance` does.
 std::optional<Command> random_rebalance_request(SimNode& node, Random& random);
 
-/// One task moves at a time. The only task of a service that keeps files stays where it runs well, whatever
-/// the swarm decides.
+// Checks that only one task moves at a time, and that the swarm never moves the healthy only task of a
+// service with local data.
 class RebalanceChecker {
  public:
   explicit RebalanceChecker(SimWorld& world) : world_(world) {}
@@ -19,7 +20,7 @@ class RebalanceChecker {
  private:
   SimWorld& world_;
   bool starts_move_ = false;
-  std::set<std::string> pinned_;  // tasks that the write changes
+  std::set<std::string> pinned_;  // such tasks that the current write changes
 };
 
 }  // namespace panal::sim

@@ -7,7 +7,7 @@
 
 namespace panal::sim {
 
-static constexpr const char* kBroken = "bad";  // so begin digests of what does not start: see machine.h
+static constexpr const char* kBroken = "bad";  // the digest prefix of images that fail; see machine.h
 
 void Registry::push(const std::string& image) {
   std::string digits = hex(SimEntropy(random_.fork(1)).bytes(32));
@@ -45,7 +45,7 @@ void Registry::check_no_downgrade(const Store& store, const Command& command) co
   }
 }
 
-// A new leader knows nothing of the last one's answers.
+// A new leader does not have the previous leader's results, so it may repeat a lookup.
 void Registry::record_lookup(const SimNode& caller, const std::string& image) {
   const MonoTime now = world_.timeline.now;
   const Store& store = caller.manager()->store();

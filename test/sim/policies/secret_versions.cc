@@ -5,7 +5,7 @@
 
 namespace panal::sim {
 
-static constexpr const char* kSeenIndexLabel = "made-of";  // label: the tables' index that the writer saw
+static constexpr const char* kSeenIndexLabel = "made-of";  // the store index that the writer saw
 
 static const std::map<std::string, SecretObject>& secrets_of(const Store& store, Kind kind) {
   return kind == Kind::kSecret ? store.secrets : store.configs;
@@ -71,7 +71,7 @@ void add_random_secrets(ServiceSpec& spec, Random& random, const Store& store) {
     }
 }
 
-// ---- what must hold
+// ---- Invariants
 
 void SecretVersionChecker::before(const Store& store, const Command& command) {
   written_.clear();
@@ -100,7 +100,7 @@ void SecretVersionChecker::after(const Store& store) {
   }
 }
 
-// Who writes a service at the same moment may name what was there before.
+// A service that was written concurrently may still refer to the previous version.
 void SecretVersionChecker::check_propagation(const Store& store, Kind kind,
                                              const SecretObject& written) const {
   const auto seen = std::strtoull(written.labels.at(kSeenIndexLabel).c_str(), nullptr, 10);

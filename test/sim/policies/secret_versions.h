@@ -1,19 +1,20 @@
-// Secrets and configs whose content changes under one name (panal.versions): users write another content or
-// take the one before, and the services that name it follow.
+// Simulates users of versioned secrets and configs (panal.versions), and checks that services follow each new
+// version.
 #pragma once
 #include "sim/random.h"
 #include "sim/world.h"
 
 namespace panal::sim {
 
-/// docker config create, panal config update, panal config rollback; the same for secrets.
+// Creates, updates or rolls back a secret or a config.
 std::optional<Command> random_secret_write(SimNode& node, Random& random);
-/// docker secret rm, config rm and network rm of one that is not in use, as far as this manager knows.
+// Removes a secret, config or network that is unused according to this manager.
 std::optional<Command> random_removal(SimNode& node, Random& random);
-/// Some of those that there are, by their names.
+// Adds references to some of the existing secrets and configs.
 void add_random_secrets(ServiceSpec& spec, Random& random, const Store& store);
 
-/// A new content goes to every service that its writer could know, and no service loses what it names.
+// Checks that new content reaches every service that its writer could see, and that no service loses an
+// object that it refers to.
 class SecretVersionChecker {
  public:
   explicit SecretVersionChecker(SimWorld& world) : world_(world) {}
@@ -24,8 +25,8 @@ class SecretVersionChecker {
   void check_propagation(const Store& store, Kind kind, const SecretObject& written) const;
 
   SimWorld& world_;
-  std::vector<std::pair<Kind, SecretObject>> written_;  // that took another one's name
-  std::set<std::string> removed_by_users_;              // no rollback can count on these
+  std::vector<std::pair<Kind, SecretObject>> written_;  // the new versions in the current write
+  std::set<std::string> removed_by_users_;              // a rollback cannot rely on these
 };
 
 }  // namespace panal::sim

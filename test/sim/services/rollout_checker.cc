@@ -36,7 +36,7 @@ bool accepts_tasks(const Node* node, const TaskSpec& spec) {
          satisfies_constraints(spec, *node);
 }
 
-// ---- before a write
+// ---- Before a write
 
 RolloutChecker::View RolloutChecker::make_view(const Store& store, const Service& service) {
   View view{service,
@@ -70,8 +70,7 @@ RolloutChecker::View RolloutChecker::make_view(const Store& store, const Service
   return view;
 }
 
-// By a user, or by the swarm where its image's tag leads elsewhere. Who asks for a better spread changes no
-// spec.
+// Whether a user or the tag follower changes the spec. A rebalance request does not.
 static bool gets_new_spec(const Store& store, const Command& command, const std::string& service_id) {
   const Service* old = store.service(service_id);
   return std::ranges::any_of(command.changes, [&](const Change& change) {
@@ -104,10 +103,10 @@ void RolloutChecker::before(const Store& store, const Command& command) {
   }
 }
 
-// ---- after it
+// ---- After a write
 
 void RolloutChecker::after(const Store& store, const Command& command) {
-  for (const auto& id : respecified_) rollouts_.erase(id);  // it begins to count anew
+  for (const auto& id : respecified_) rollouts_.erase(id);  // its counters start again
   for (const auto& [id, view] : views_) {
     const Service* current = store.service(id);
     if (!current) {
@@ -125,7 +124,7 @@ void RolloutChecker::after(const Store& store, const Command& command) {
   views_.clear();
 }
 
-// A task passes when it has run well for as long as `monitor` says, or has ended as it should.
+// A task passes if it stays healthy for `monitor`, or exits successfully and is not meant to restart.
 void RolloutChecker::check_verdicts(const Store& store, const View& view, Rollout& rollout,
                                     WallTime written) {
   const Duration monitor(view.config.monitor);
@@ -148,7 +147,7 @@ void RolloutChecker::check_verdicts(const Store& store, const View& view, Rollou
   }
 }
 
-// It stops, or goes back, when more tasks have failed than `max_failure_ratio` allows, and only then.
+// A rollout must pause or roll back if and only if more tasks have failed than `max_failure_ratio` allows.
 void RolloutChecker::check_failure_action(const Service& current, const View& view, const Rollout& rollout) {
   if (!is_in_progress(view.service) || !current.update) return;
   const bool rolled_back = current.spec_version != view.service.spec_version;
@@ -183,11 +182,11 @@ void RolloutChecker::check_order(const Store& store, const View& view, const std
   const bool start_first = view.config.order == "start-first";
   const std::string prefix = "slot " + name + " of " + view.service.spec.name + ": ";
   if (!start_first && slot.has_current_task)
-    world_.violate(prefix + "the new task is there before the old one is told to stop");
+    world_.violate(prefix + "the new task exists before the old one is stopped");
   if (!start_first || !slot.serving.empty()) return;
   for (const auto& id : store.indexes.tasks_by_service(view.service.meta.id)) {
     const ClusterTask& task = *store.task(id);
-    const bool keeps_serving = is_desired(task) && task.serving;  // also on a node that takes no new ones
+    const bool keeps_serving = is_desired(task) && task.serving;  // even on a node that accepts no new tasks
     if (slot_of(task) == name && is_healthy(task) &&
         (keeps_serving || task.spec_version == view.service.spec_version))
       return;
@@ -202,12 +201,12 @@ void RolloutChecker::check_steps(const Store& store, const View& view, Rollout& 
   for (const auto& [name, slot] : view.slots) {
     const auto found = next.slots.find(name);
     const SlotView after_write = found == next.slots.end() ? SlotView{} : found->second;
-    const auto was_kept = [&](const std::string& id) {  // it has all that the new version asks for
+    const auto was_kept = [&](const std::string& id) {  // it already satisfies the new version
       const ClusterTask* task = store.task(id);
       return task && task->spec_version == current.spec_version;
     };
     if (view.is_scaling_down || slot.serving.empty() || std::ranges::any_of(slot.older, was_kept)) continue;
-    const auto was_stopped = [&](const std::string& id) {  // it did not end by itself, or with its node
+    const auto was_stopped = [&](const std::string& id) {  // it did not exit or go down with its node
       const ClusterTask* task = store.task(id);
       return !task || (is_healthy(*task) && !(task->serving && is_desired(*task)));
     };
@@ -232,8 +231,8 @@ void RolloutChecker::check_steps(const Store& store, const View& view, Rollout& 
   std::erase_if(rollout.steps, [&](const auto& step) {
     const auto slot = next.slots.find(step.first);
     if (slot == next.slots.end()) return true;
-    return !slot->second.has_current_task &&
-           !slot->second.serving.empty();  // called off: the old task serves again
+    // canceled: the old task is serving again
+    return !slot->second.has_current_task && !slot->second.serving.empty();
   });
   const auto open = std::ranges::count_if(rollout.steps, [&](const auto& step) {
     return is_step_open(store, view, step.first, step.second, written);

@@ -1,39 +1,40 @@
-// Updates and rollbacks go as their settings ask for, judged by what each of the leader's writes does to
-// tasks. A slot's turn begins where a good task of an older version has to go, or gets a new one beside it;
-// it ends when `delay` has passed since the new one ran well or ended by itself.
+// Checks that updates and rollbacks obey their settings, by observing what each write does to tasks. A slot's
+// update step starts when a serving task of an older version is stopped, or gets a new task next to it. The
+// step ends when `delay` has passed since the new task became healthy or exited.
 #pragma once
 #include "sim/world.h"
 #include "store/store.h"
 
 namespace panal::sim {
 
-/// May a task of this spec run there, new ones included?
+// Whether the node can run new tasks of this spec.
 bool accepts_tasks(const Node* node, const TaskSpec& spec);
 
 class RolloutChecker {
  public:
   explicit RolloutChecker(SimWorld& world) : world_(world) {}
 
-  /// Around each write; `after` only if it counted.
+  // Called around each write. after() is called only if the write was applied.
   void before(const Store& store, const Command& command);
   void after(const Store& store, const Command& command);
 
  private:
   struct SlotView {
     std::set<std::string> older;    // tasks of older versions
-    std::set<std::string> serving;  // the good ones of them
-    bool has_current_task = false;  // it has one of the service's version
+    std::set<std::string> serving;  // those of them that are serving
+    bool has_current_task = false;  // it has a task of the service's version
   };
-  /// A service with an open rollout, before a write.
+  // The state of a service with an unfinished rollout, before a write.
   struct View {
     Service service;
     UpdateConfig config;
-    bool is_scaling_down = false;  // some of its slots are to go
+    bool is_scaling_down = false;  // it has more slots than replicas
     std::map<std::string, SlotView> slots;
-    std::set<std::string> unevaluated;  // tasks
+    std::set<std::string> unevaluated;  // tasks without a verdict
   };
   struct Rollout {
-    std::map<std::string, std::optional<WallTime>> steps;  // slot -> when its new task ran well or ended
+    // by slot: when its new task became healthy or exited
+    std::map<std::string, std::optional<WallTime>> steps;
     uint64_t failures = 0;
   };
 
@@ -47,7 +48,7 @@ class RolloutChecker {
 
   SimWorld& world_;
   std::map<std::string, View> views_;  // by service
-  std::set<std::string> respecified_;  // services that get a new spec
+  std::set<std::string> respecified_;  // services that the current write gives a new spec
   std::map<std::string, Rollout> rollouts_;
 };
 

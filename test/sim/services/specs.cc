@@ -62,8 +62,8 @@ ServiceSpec random_spec(Random& random, const Store& store) {
   if (random.chance(0.7)) spec.update = random_rollout(random);
   if (random.chance(0.4)) {
     spec.rollback = random_rollout(random);
-    if (spec.rollback->failure_action == "rollback")
-      spec.rollback->failure_action = "pause";  // as the API asks
+    // as the API requires
+    if (spec.rollback->failure_action == "rollback") spec.rollback->failure_action = "pause";
   }
   if (random.chance(0.1)) make_job(random, spec);
   add_random_policies(spec, random);

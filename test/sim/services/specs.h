@@ -1,13 +1,14 @@
-// What users ask of services: any mode and image, any restart policy, any setting of updates and rollbacks.
+// Generates random service specs, with any mode, image, restart policy, and update and rollback settings.
 #pragma once
 #include "sim/random.h"
 #include "store/store.h"
 
 namespace panal::sim {
 
-/// Without a name. `store`: the networks, secrets and configs that it may use.
+// Returns a spec without a name. It may refer to the networks, secrets and configs in `store`.
 ServiceSpec random_spec(Random& random, const Store& store);
-/// Do its tasks run until somebody stops them? Others need not run in every slot.
+// Whether the service's tasks run until they are stopped. Other services need not have a running task in
+// every slot.
 bool runs_indefinitely(const ServiceSpec& spec);
 
 }  // namespace panal::sim
