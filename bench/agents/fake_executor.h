@@ -1,4 +1,4 @@
-// What a simulated node has instead of an engine: containers that are names in a list, and run at once until
+// An Executor for simulated workers. Its containers are entries in a map, which start at once and run until
 // they are stopped.
 #pragma once
 #include "agent/executor.h"

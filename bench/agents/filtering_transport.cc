@@ -16,10 +16,10 @@ uint64_t read_varint(std::string_view& in) {
   return out;
 }
 
-/// The next field of a message on protobuf's wire.
+// One field in protobuf's wire format.
 struct Field {
   uint64_t number;
-  std::string_view bytes, encoded;  // bytes: of a text or message
+  std::string_view bytes, encoded;  // `bytes` is the payload of a string or message.
 };
 Field read_field(std::string_view& in) {
   const std::string_view begin = in;
@@ -39,7 +39,8 @@ bool is_mesh_row(std::string_view row) {
   return false;
 }
 
-// Each node hears of each other one: to make objects of all that would take longer than to send it.
+// Filters the wire format directly, because parsing the rows of all nodes would take longer than sending
+// them.
 std::string drop_mesh_rows(const std::string& update) {
   std::string out;
   for (std::string_view remaining = update; !remaining.empty();) {

@@ -1,5 +1,5 @@
-// A node's transport that forgets what only a real node needs: where all other nodes are. Thousands of
-// simulated nodes share one machine, and each would keep a list of all.
+// A Transport that drops the routing mesh rows from assignments. Thousands of simulated workers share one
+// machine, and each would otherwise keep a list of all the others.
 #pragma once
 #include "io/rpc/transport.h"
 

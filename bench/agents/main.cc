@@ -1,9 +1,9 @@
-// swarm-agents: many simulated workers in one process, for bench/swarm. Each has a certificate, a connection
-// and a session of its own, and runs the product's worker; its containers are pretended.
+// swarm-agents runs many simulated workers in one process for bench/swarm. Each has its own certificate,
+// connection and session, and runs the real agent with fake containers.
 //
 //     swarm-agents MANAGER:2377 JOIN-TOKEN COUNT [FIRST]
 //
-// Writes a line when all have joined, and goes on until it is killed.
+// It prints a line when all workers have joined, and runs until it is killed.
 #include <signal.h>
 #include <sys/resource.h>
 
@@ -24,7 +24,7 @@
 namespace panal::agents {
 namespace {
 
-constexpr size_t kMaxConcurrentJoins = 16;  // a manager lets 32 in from one address
+constexpr size_t kMaxConcurrentJoins = 16;  // A manager accepts 32 from one address.
 
 struct Swarm {
   std::string manager;
@@ -33,7 +33,7 @@ struct Swarm {
 
 class SimulatedNode {
  public:
-  /// `stranger`: a transport without an identity, for whoever is about to join.
+  // `join_transport` has no identity and is used only for the join request.
   SimulatedNode(AsioLoop& loop, Crypto& crypto, Transport& join_transport, const Swarm& swarm, int number)
       : loop_(loop),
         crypto_(crypto),

@@ -9,11 +9,12 @@ namespace panal {
 
 static constexpr Duration kUnresponsiveManagerPeriod = 10s;
 static constexpr Duration kUnrouteTimeout = 5s;
-static constexpr Duration kFinalMessageTimeout = 200ms;  // the daemon ends soon after
+static constexpr Duration kFinalMessageTimeout = 200ms;  // The daemon exits soon afterwards.
 
 void Agent::start() {
   pending_tables_ = std::exchange(deps_.saved_assignments, std::nullopt);
-  if (pending_tables_) pending_tables_->index = 0;  // nothing to acknowledge: another leader may count anew
+  // Never acknowledge saved tables: their index may be from another leader.
+  if (pending_tables_) pending_tables_->index = 0;
   deps_.executor.on_attachments_changed = [this] {
     if (!stopping_) report_attachments();
   };
@@ -38,7 +39,7 @@ void Agent::shutdown(bool containers_keep_running) {
 
 Task<void> Agent::run() {
   Duration backoff = 100ms;
-  std::map<std::string, MonoTime> failed_at;  // asking a machine that is off takes seconds
+  std::map<std::string, MonoTime> failed_at;  // A call to a machine that is off takes seconds.
   const auto failed_recently = [&](const std::string& address) {
     const auto it = failed_at.find(address);
     return it != failed_at.end() && deps_.loop.now() - it->second < kUnresponsiveManagerPeriod;
@@ -50,7 +51,8 @@ Task<void> Agent::run() {
     if (!leader_hint_.empty()) addresses.insert(addresses.begin(), std::exchange(leader_hint_, {}));
     for (const auto& address : addresses) {
       if (stopping_) co_return;
-      if (any_responded && failed_recently(address)) continue;  // the others know who leads
+      if (any_responded && failed_recently(address))
+        continue;  // The managers that responded know the leader.
       const MonoTime start_time = deps_.loop.now();
       const uint64_t version = description_version_;
       auto result = co_await run_session(address);
@@ -58,7 +60,7 @@ Task<void> Agent::run() {
       failed_at[address] = deps_.loop.now();
       if (!result) {
         const std::string& message = result.error().message;
-        // Whether a session that served can be had again, only the next attempt shows.
+        // Only the next attempt shows whether losing an established session is an error.
         if (!was_connected && version == description_version_) last_error_ = message;
         if (message.starts_with("not the leader: ")) {
           leader_hint_ = message.substr(16);
@@ -66,7 +68,7 @@ Task<void> Agent::run() {
           failed_at.erase(address);
         }
       }
-      // A session that this node ended to send a new description has not failed.
+      // A session that this node closed to send a new description has not failed.
       const bool restarted = was_connected && version != description_version_;
       if (restarted || deps_.loop.now() - start_time > 5s) backoff = 100ms;
       if (!leader_hint_.empty()) break;
@@ -83,21 +85,21 @@ AgentMessage Agent::make_hello() const {
   hello.address = deps_.address;
   hello.data_address = deps_.data_address;
   std::tie(hello.manager_address, hello.raft_id) = deps_.manager_identity();
-  // Everything known goes along once: the manager may be new.
+  // Resend every status, because the leader may be new.
   for (const auto& [id, local] : tasks_) hello.statuses.emplace_back(id, local->status);
   for (const auto& [id, status] : attachments_)
     if (status.state != TaskState::kAssigned) hello.statuses.emplace_back(id, status);
   return hello;
 }
 
-// All hear at the same moment how seldom they may speak. So that they do not speak at the same one, each has
-// moments of its own.
+// All agents learn a new heartbeat interval at the same time. Each uses an offset derived from its node ID,
+// so that their heartbeats are spread out.
 Duration Agent::time_to_next_heartbeat(Duration period) const {
   const Duration offset = period / 100 * (std::hash<std::string>{}(deps_.node_id) % 100);
   return period - (deps_.loop.now().time_since_epoch() + offset) % period;
 }
 
-// Cancelled at once, it would take the last word along.
+// Waits briefly before it cancels the stream, because cancelling would discard the final message.
 Task<void> Agent::end_session(RpcStream& stream, const bool& ended) {
   AgentMessage last;
   last.containers_keep_running = containers_keep_running_;
@@ -119,9 +121,9 @@ Task<Result<>> Agent::run_session(std::string address) {
   CO_TRYV(co_await stream->write(encode(first_message)));
   for (const auto& [id, status] : hello.statuses) pending_statuses_[id] = status;
   bool ended = false;
-  applied_index_ = acked_index_ = 0;  // another leader may count anew
+  applied_index_ = acked_index_ = 0;  // Indexes are valid only within a session.
   stream_ = stream.get();
-  if (version != description_version_) stream->cancel();  // the greeting was on its way, and is outdated
+  if (version != description_version_) stream->cancel();  // The description changed during the write.
   Scope scope;
   std::optional<Error> error;
   MonoTime last_received = deps_.loop.now();
@@ -159,7 +161,7 @@ Task<Result<>> Agent::run_session(std::string address) {
   while (!ended && !stopping_ &&
          deps_.loop.now() - last_received < kLeaderTimeout * view.heartbeat_factor()) {
     AgentMessage message = next_message();
-    auto sent = co_await stream->write(encode(message));  // without news it is a sign of life
+    auto sent = co_await stream->write(encode(message));  // An empty message is a heartbeat.
     if (!sent) {
       for (auto& [id, status] : message.statuses) pending_statuses_.try_emplace(id, status);
       break;
@@ -188,7 +190,7 @@ AgentMessage Agent::next_message() {
   return message;
 }
 
-// With signs of life, which do not become more seldom meanwhile.
+// Usage is sent with heartbeats. An agent that reports usage does not stretch its heartbeat interval.
 void Agent::add_usage(AgentMessage& message) {
   if (deps_.loop.now() - last_usage_report_ < kHeartbeatInterval) return;
   last_usage_report_ = deps_.loop.now();
@@ -211,8 +213,8 @@ static std::set<std::string> routed_tasks(const Assignments& assignments, const 
   return tasks;
 }
 
-// Tables are programmed one set after the other, always the newest; what was skipped needs no acknowledgement
-// of its own.
+// Applies one set of tables at a time, always the newest. Acknowledging it also covers the sets that were
+// skipped.
 Task<void> Agent::apply_tables_loop() {
   while (!stopping_) {
     if (!pending_tables_) {
@@ -289,7 +291,7 @@ void Agent::apply_assignments(const Assignments& assignments) {
     it = tasks_.erase(it);
     if (!local->is_managed) scope_.spawn(remove_task(local));
   }
-  // Containers of tasks nobody assigns any more, left by an earlier life of this node.
+  // Remove the containers of tasks that were unassigned while the daemon was down.
   if (!orphans_removed_) {
     orphans_removed_ = true;
     for (const auto& [id, container] : existing)
@@ -303,8 +305,9 @@ void Agent::apply_assignments(const Assignments& assignments) {
   }
 }
 
-// The leader stops waiting for a node that does not acknowledge its tables. When that node is back, the
-// request to stop a task arrives together with the tables that no longer name it.
+// The leader stops waiting for a node that does not acknowledge its tables. When that node reconnects, it
+// receives the request to stop a task together with the tables that drop the task, so it must apply the
+// tables first.
 Task<void> Agent::wait_until_unrouted(TaskPtr local) {
   const MonoTime deadline = deps_.loop.now() + kUnrouteTimeout;
   while (!stopping_ && (!routed_tasks_ || routed_tasks_->contains(local->task.meta.id)) &&
@@ -312,8 +315,8 @@ Task<void> Agent::wait_until_unrouted(TaskPtr local) {
     (void)co_await wake_session_.wait(deps_.loop, deadline - deps_.loop.now());
 }
 
-// Said to have ended, and it runs: the machine lost its power and the container with it, and a leader that
-// did not know of the end yet had the task begin anew.
+// Stops the task's container. This is also needed for a task that the leader considers finished: after a
+// power loss, a leader that had not seen the exit yet may have started the task again.
 Task<void> Agent::stop_task(TaskPtr local) {
   co_await wait_until_unrouted(local);
   if (stopping_) co_return;
@@ -327,7 +330,7 @@ Task<void> Agent::remove_task(TaskPtr local) {
   if (local->container_id.empty()) co_return;
   if (deps_.executor.stage(local->container_id) == Executor::Stage::kRunning) {
     co_await stop_task(local);
-    if (stopping_) co_return;  // the next start of the daemon, or leaving the swarm, removes the container
+    if (stopping_) co_return;  // The next daemon start, or leaving the swarm, removes the container.
   }
   auto removed = co_await deps_.executor.remove(local->container_id);
   if (!removed && removed.error().code != Code::kNotFound)
@@ -335,8 +338,8 @@ Task<void> Agent::remove_task(TaskPtr local) {
               removed.error().message);
 }
 
-// One task from accepted to its end. Each wait looks again whether it is still wanted. Its container runs
-// once: what ended while nobody was there is reported, not started again.
+// Runs one task from acceptance to a terminal state, and checks after each step whether the task should still
+// run. A task's container runs only once: if it exited while the daemon was down, the agent reports the exit.
 Task<void> Agent::run_task(TaskPtr local) {
   const auto is_cancelled = [&] { return !local->should_run || stopping_; };
   const auto has_started = [&] {
@@ -372,7 +375,7 @@ Task<void> Agent::run_task(TaskPtr local) {
       local->status.pid = pid;
       local->status.ports = deps_.executor.host_ports(local->container_id);
       local->status.ipv6 = deps_.executor.serves_ipv6(local->container_id);
-      // With a health check a task counts as running from its first pass, as in Swarm.
+      // As in SwarmKit, a task with a health check is running from its first successful check.
       if (healthy || local->status.state == TaskState::kRunning)
         set_status(*local, TaskState::kRunning, "started");
     };

@@ -1,5 +1,6 @@
-// A worker's agent: a session with the leading manager, assignments in, statuses and acknowledgements out.
-// While no manager answers, tasks keep running and the last tables keep serving. Decides nothing of its own.
+// The agent runs on every node. It keeps a session with the leader, runs the assigned tasks, applies the
+// network tables, and reports statuses and acknowledgements. It makes no scheduling decisions: while no
+// manager responds, tasks keep running and the last tables stay in effect.
 #pragma once
 #include <memory>
 
@@ -16,22 +17,23 @@ class Agent {
     Transport& transport;
     Executor& executor;
     std::string node_id, address;
-    std::function<std::vector<std::string>()> managers;      // addresses to try, the likely leader first
-    std::function<void(const Assignments&)> on_assignments;  // role, managers
+    std::function<std::vector<std::string>()> managers;      // The addresses to try, the likely leader first.
+    std::function<void(const Assignments&)> on_assignments;  // Called for each update.
     std::function<std::pair<std::string, uint64_t>()>
-        manager_identity;  // {manager address, raft id}, empty when this node is none
-    std::function<void(const Assignments&)> on_tables_applied = [](const Assignments&) {};  // what now serves
+        manager_identity;  // Returns the manager address and Raft ID, or empty values on a worker.
+    // Called after the kernel has the tables.
+    std::function<void(const Assignments&)> on_tables_applied = [](const Assignments&) {};
     std::optional<Assignments> saved_assignments =
-        std::nullopt;  // what served before: until a manager answers, the tables are programmed from it
+        std::nullopt;  // The saved tables, which apply until a manager responds.
     std::string data_address = {};
-    std::function<NodeDescription()> describe = nullptr;  // instead of the executor's
+    std::function<NodeDescription()> describe = nullptr;  // Overrides Executor::describe().
   };
   explicit Agent(Deps parts) : deps_(std::move(parts)) {}
 
   void start();
-  /// `runs_on`: the daemon ends and its containers go on, which the leader is told.
+  // If `containers_keep_running` is set, the agent reports to the leader that only the daemon is stopping.
   void shutdown(bool containers_keep_running = false);
-  /// Describes the node anew, in another session.
+  // Starts a new session in order to send a new node description.
   void restart_session() {
     ++description_version_;
     if (stream_) stream_->cancel();
@@ -45,9 +47,9 @@ class Agent {
     ClusterTask task;
     TaskStatus status;
     std::string container_id;
-    bool should_run = true;  // false: to be stopped
+    bool should_run = true;
     bool is_managed = false;
-    bool is_unassigned = false;  // no longer assigned: remove what is left
+    bool is_unassigned = false;  // The agent removes the container.
     Event changed;
   };
   using TaskPtr = std::shared_ptr<LocalTask>;
@@ -73,17 +75,17 @@ class Agent {
   Deps deps_;
   std::map<std::string, TaskPtr> tasks_;
   std::map<std::string, TaskStatus> pending_statuses_;
-  std::map<std::string, TaskStatus> attachments_;  // as last told
-  std::optional<Assignments> pending_tables_;      // to be programmed
-  // The local tasks that this node's kernel sends connections to. Unset until a leader's tables are
-  // programmed.
+  std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.
+  std::optional<Assignments> pending_tables_;      // Not applied yet.
+  // The local tasks to which this node's kernel routes connections. Unset until tables from a leader are
+  // applied.
   std::optional<std::set<std::string>> routed_tasks_;
   uint64_t applied_index_ = 0, acked_index_ = 0;
   Event wake_session_, tables_changed_;
   bool stopping_ = false, containers_keep_running_ = false, connected_ = false, orphans_removed_ = false;
-  bool reports_usage_ = false;  // some tasks here are measured
+  bool reports_usage_ = false;  // A local task is autoscaled.
   RpcStream* stream_ = nullptr;
-  uint64_t description_version_ = 0;  // of what a greeting says
+  uint64_t description_version_ = 0;
   MonoTime last_usage_report_;
   std::string last_error_, leader_hint_;
   Scope scope_;

@@ -1,5 +1,5 @@
-// The cluster's networks on this node: overlays and the mesh as the last assignments have them, as long as
-// somebody here is on them.
+// Configures this node's overlay networks and routing mesh from the latest assignments. A network exists here
+// only while a local container needs it.
 #include <algorithm>
 
 #include "agent/task_executor.h"
@@ -30,10 +30,11 @@ static OverlayPlan overlay_plan(const std::string& sandbox, const ClusterNetwork
   return plan;
 }
 
-// Its settings are the cluster's, or those of a configuration network that the node has by that name.
+// Creates a node-local network with swarm scope. Its settings come from the swarm or from a local config-only
+// network.
 Task<Result<>> TaskExecutor::ensure_local_network(const ClusterNetwork& n) {
   if (deps_.networks.all().contains(n.meta.id)) co_return Result<>{};
-  co_await remove_idle_local_networks(assignments_);  // one that is gone may have had the name
+  co_await remove_idle_local_networks(assignments_);  // A removed network may have had the same name.
   Network local = n.network;
   local.id = n.meta.id;
   CO_TRYV(co_await deps_.networks.create(std::move(local)));
@@ -48,7 +49,7 @@ Task<Result<>> TaskExecutor::ensure_overlay(const ClusterNetwork& n) {
   local.vni = wire_vni(n.vni);
   local.pools = all_pools(n);
   CO_TRYV(co_await deps_.networks.adopt_cluster_network(local));
-  CO_TRYV(co_await ensure_encryption(n.meta.id));  // before anything can be sent
+  CO_TRYV(co_await ensure_encryption(n.meta.id));  // Before any packet can be sent.
   if (overlays_.contains(n.meta.id)) co_return Result<>{};
   CO_TRY(const bool preexisted, co_await deps_.networks.kernel().ensure_overlay(overlay_plan(
                                     deps_.networks.sandbox_path(n.meta.id), n, address_, port_)));
@@ -58,7 +59,7 @@ Task<Result<>> TaskExecutor::ensure_overlay(const ClusterNetwork& n) {
 }
 
 Task<Result<>> TaskExecutor::ensure_networks(const ClusterTask& task) {
-  // The task may be here before the tables, secrets and configs that came with it.
+  // The task can arrive here before its tables, secrets and configs are applied.
   const auto has_all = [](const std::vector<NamedReference>& refs, const std::vector<SecretObject>& objects) {
     return std::ranges::all_of(refs, [&](const NamedReference& r) {
       return std::ranges::any_of(objects, [&](const SecretObject& o) { return o.meta.id == r.id; });
@@ -118,7 +119,7 @@ Task<void> TaskExecutor::remove_mesh() {
     log_failure("remove the routing mesh", co_await deps_.networks.kernel().remove_mesh());
 }
 
-// Its subnet, and this node's address there. An address of an earlier ingress network is none.
+// Returns the mesh subnet and this node's address. An address from an earlier ingress network is ignored.
 static std::pair<std::string, std::string> mesh_place(const Assignments& a, const std::string& node_id) {
   const auto subnet = parse_cidr(a.mesh_subnet);
   for (const auto& n : a.mesh_nodes)
@@ -128,7 +129,7 @@ static std::pair<std::string, std::string> mesh_place(const Assignments& a, cons
   return {};
 }
 
-// A port that a host process or a container already uses on this node is left out.
+// Skips a port that a host process or a container already uses on this node.
 void TaskExecutor::add_mesh_ports(const Assignments& a, MeshTable& table) {
   const auto is_published = [](const PortConfig& p) { return p.mode == "ingress" && p.published != 0; };
   const auto key_of = [](const PortConfig& p) { return MeshPorts::Key(p.protocol, p.published); };
@@ -167,8 +168,7 @@ Task<void> TaskExecutor::retry_mesh_ports() {
 Task<Result<>> TaskExecutor::apply_mesh(const Assignments& a) {
   const auto place = mesh_place(a, node_id_);
   const bool has_moved = !place.first.empty() && place != mesh_place_;
-  if (mesh_ready_ &&
-      (a.mesh_subnet.empty() || has_moved)) {  // the ingress network has been removed, or made anew
+  if (mesh_ready_ && (a.mesh_subnet.empty() || has_moved)) {  // The ingress network was removed or recreated.
     co_await remove_mesh();
     for (const auto& [id, n] : std::map(deps_.networks.all()))
       if (n.ingress) deps_.networks.retire_cluster_network(id);
@@ -209,7 +209,7 @@ void TaskExecutor::record_local_endpoints(const NetworkTable& table) {
     if (row.local) tasks.insert(row.task_id);
 }
 
-// Whoever is still on a network that the cluster has removed goes on with the last that was told of it.
+// Keeps the last table of a removed network while local containers are still attached to it.
 void TaskExecutor::set_assignments(Assignments next) {
   const auto is_assigned = [&](const std::string& id) {
     return std::ranges::any_of(next.networks, [&](const auto& t) { return t.network.meta.id == id; });
@@ -223,7 +223,7 @@ void TaskExecutor::set_assignments(Assignments next) {
   ++assignments_version_;
 }
 
-// Those that this node made for the cluster and nobody here is on.
+// Removes the node-local swarm networks that no container uses.
 Task<void> TaskExecutor::remove_idle_local_networks(const Assignments& a) {
   std::set<std::string> idle;
   for (const auto& [id, n] : deps_.networks.all())
@@ -234,12 +234,13 @@ Task<void> TaskExecutor::remove_idle_local_networks(const Assignments& a) {
       (void)co_await deps_.networks.remove(id);
 }
 
-// Networks that nobody here is on, also those of an earlier life of the daemon.
+// Removes the networks that no local container uses, including those that an earlier daemon created.
 Task<void> TaskExecutor::remove_idle_networks(const Assignments& a) {
   co_await remove_idle_local_networks(a);
   std::set<std::string> idle = overlays_;
+  // An ingress network only if it was removed.
   for (const auto& [id, n] : deps_.networks.all())
-    if (n.driver == "overlay" && (!n.ingress || n.name == id)) idle.insert(id);  // or has been removed
+    if (n.driver == "overlay" && (!n.ingress || n.name == id)) idle.insert(id);
   for (const auto& t : a.networks) idle.erase(t.network.meta.id);
   for (const auto& id : idle) {
     if (!deps_.networks.members(id).empty() || has_attachment_on(id)) continue;
@@ -263,8 +264,8 @@ static VxlanPeers vxlan_peers(const Assignments& a, uint16_t port) {
   return out;
 }
 
-// Tables remembered from an earlier life of the daemon may be older than what the kernel has, and no manager
-// may be there to say so: they are for a machine that was restarted, and for what is lost.
+// Saved tables may be older than the kernel's state, and no manager may be available to correct them. They
+// are applied only to what the kernel does not have, for example after a reboot.
 Task<Result<>> TaskExecutor::apply_tables(const Assignments& a) {
   auto lock = co_await mutex_.lock(deps_.loop);
   set_assignments(a);
@@ -274,7 +275,7 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& a) {
     if (n.meta.id != node_id_ && !n.address.empty()) peers.push_back(HostPort{n.address, kPeerPort}.text());
   deps_.images.set_peers(std::move(peers));
   CO_TRYV(co_await deps_.networks.kernel().set_vxlan_peers(vxlan_peers(a, port_)));
-  // One network that the kernel refuses does not keep the others from being right.
+  // A failure on one network must not keep the others from being updated.
   Result<> outcome;
   const auto record = [&outcome](Result<> step) {
     if (!step && outcome) outcome = std::move(step);
@@ -286,12 +287,13 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& a) {
   }
   tables_applied_.notify(deps_.loop);
   record(co_await apply_mesh(a));
-  if (!has_only_saved_tables()) record(co_await apply_vips());  // who runs has them, who starts gets them
+  // Running containers keep theirs, and starting ones get them on start.
+  if (!has_only_saved_tables()) record(co_await apply_vips());
   co_await remove_idle_networks(a);
   co_return outcome;
 }
 
-// Plain containers that run on the cluster's networks go on without them, and start again without them.
+// Standalone containers keep running without their swarm networks, and restart without them.
 Task<void> TaskExecutor::disconnect_standalone() {
   std::vector<std::pair<LivePtr, std::string>> attached;
   for (const auto& [id, live] : deps_.containers.all())
@@ -307,8 +309,8 @@ Task<void> TaskExecutor::disconnect_standalone() {
 
 Task<void> TaskExecutor::leave() {
   co_await stops_.join();
-  co_await disconnect_standalone();  // before the mutex: a container that starts holds its own and waits for
-                                     // ours
+  // Before locking: a starting container holds its own lock and waits for this one.
+  co_await disconnect_standalone();
   auto lock = co_await mutex_.lock(deps_.loop);
   co_await remove_idle_local_networks({});
   for (const auto& id : std::exchange(overlays_, {})) {

@@ -1,6 +1,6 @@
-// Nodes that have fallen silent get no new connections from here, long before the managers give their tasks
-// to others: published ports and services' names lead to those who answer. Only nodes that something is sent
-// to are asked, so that a large cluster costs no more than a small one.
+// Stops sending new connections to unreachable nodes, long before the leader reschedules their tasks. Only
+// nodes that receive traffic from this one are probed, so the cost does not grow with the size of the
+// cluster.
 #include <algorithm>
 
 #include "agent/task_executor.h"
@@ -8,16 +8,16 @@
 
 namespace panal {
 
-static constexpr Duration kTrafficPollInterval = 1s;  // at where packets went
-static constexpr Duration kIdlePollInterval = 10s;    // while no other node serves this one
-static constexpr Duration kWithdrawDelay = 1s;        // that a neighbour is silent, and tables without it
+static constexpr Duration kTrafficPollInterval = 1s;
+static constexpr Duration kIdlePollInterval = 10s;  // While no node has a serving endpoint.
+static constexpr Duration kWithdrawDelay = 1s;  // The time that other nodes need to route around this one.
 
 void TaskExecutor::start_neighbor_monitor() {
   if (std::exchange(monitoring_, true)) return;
   scope_.spawn(watch_neighbors());
 }
 
-/// All other nodes, by their addresses in the mesh.
+// Returns all other nodes by mesh address.
 std::map<std::string, TaskExecutor::Neighbor> TaskExecutor::neighbors() const {
   std::map<std::string, Neighbor> out;
   for (const auto& n : assignments_.mesh_nodes)
@@ -25,7 +25,7 @@ std::map<std::string, TaskExecutor::Neighbor> TaskExecutor::neighbors() const {
   return out;
 }
 
-/// Those with tasks that somebody here may reach.
+// Returns the nodes that have a serving endpoint.
 static std::set<std::string> serving_nodes(const Assignments& a) {
   std::set<std::string> out;
   for (const auto& row : a.mesh_rows)
@@ -36,13 +36,13 @@ static std::set<std::string> serving_nodes(const Assignments& a) {
   return out;
 }
 
-// The tables may be long: they are looked through where they have changed, and not more than once a second.
+// The tables can be large, so the loop scans them only after a change, and at most once a second.
 Task<void> TaskExecutor::watch_neighbors() {
   NeighborMonitor detector;
   Topology topology;
   std::set<std::string> active, responded;
   MonoTime last_poll{};
-  std::optional<uint64_t> known_version;  // taken_, as of `around`
+  std::optional<uint64_t> known_version;  // The version that `topology` reflects.
   for (;;) {
     if (deps_.loop.now() - last_poll >= kTrafficPollInterval) {
       last_poll = deps_.loop.now();
@@ -76,11 +76,10 @@ Task<void> TaskExecutor::watch_neighbors() {
     if (responses)
       responded = std::move(*responses);
     else
-      co_await deps_.loop.sleep(kTrafficPollInterval);  // there is no mesh, or it is being made anew
+      co_await deps_.loop.sleep(kTrafficPollInterval);  // The mesh is missing or being recreated.
   }
 }
 
-/// `silent`: ids of nodes.
 Task<void> TaskExecutor::set_unreachable_nodes(std::set<std::string> unreachable) {
   for (const auto& id : unreachable)
     if (!unreachable_nodes_.contains(id))
@@ -98,8 +97,8 @@ Task<void> TaskExecutor::set_unreachable_nodes(std::set<std::string> unreachable
               (mesh ? vips : mesh).error().message);
 }
 
-// A node that leaves is silent first. Its tasks serve on until the others have noticed, so that none of their
-// connections finds a task that has just ended.
+// A leaving node first stops responding to probes. Its tasks keep serving until the other nodes have noticed,
+// so that no connection reaches a stopped task.
 Task<void> TaskExecutor::withdraw() {
   const auto is_local = [this](const MeshRow& row) { return row.node_id == node_id_; };
   const auto has_local = [](const NetworkTable& table) {

@@ -1,11 +1,11 @@
-// Encrypted overlay networks: this node's part in what keeps their packets from others.
+// Configures IPsec for the encrypted overlay networks on this node.
 #include <algorithm>
 
 #include "agent/task_executor.h"
 
 namespace panal {
 
-/// Towards all nodes that have somebody on the network.
+// The peers are all nodes that have an endpoint on the network.
 OverlayEncryption TaskExecutor::make_overlay_security(const NetworkTable& table) const {
   const EncryptionKeys& keys = table.network.encryption;
   OverlayEncryption out{.port = keys.port, .keys = keys.keys, .key_number = keys.key_number};

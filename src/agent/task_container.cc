@@ -8,7 +8,7 @@ namespace panal {
 
 namespace {
 
-/// Every text of a container in which placeholders stand for something.
+// Visits every field that supports Go templates.
 void for_each_template(TaskContainer& c, const std::function<void(std::string&)>& fn) {
   fn(c.config.hostname);
   for (auto& variable : c.config.env) fn(variable);
@@ -20,7 +20,7 @@ void for_each_template(TaskContainer& c, const std::function<void(std::string&)>
   }
 }
 
-// "IP name alias...", as in /etc/hosts.
+// Converts lines of the form "IP name alias...", as in /etc/hosts.
 std::vector<std::string> extra_hosts(const std::vector<std::string>& lines) {
   std::vector<std::string> out;
   for (const auto& line : lines) {
@@ -41,7 +41,7 @@ std::vector<std::string> security_options(const Privileges& p) {
   return out;
 }
 
-// As Docker gives it: DOCKER_RESOURCE_GPU=UUID1,UUID2, or how many there are of it.
+// Uses Docker's format: DOCKER_RESOURCE_GPU=UUID1,UUID2 for named resources, and the count for discrete ones.
 std::vector<std::string> resource_variables(const std::vector<GenericResource>& resources) {
   std::map<std::string, std::vector<std::string>> by_kind;
   for (const auto& r : resources)
@@ -66,7 +66,7 @@ TaskContainer make_unexpanded_container(const ClusterTask& task, const std::stri
   out.name =
       task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + task.meta.id;
   ContainerConfig& config = out.config;
-  config.image = spec.image;  // found again by its name, which is what people read
+  config.image = spec.image;  // The name, not the ID, because users read it.
   config.hostname = spec.hostname;
   config.user = spec.user;
   config.working_dir = spec.dir;
@@ -117,7 +117,7 @@ TaskContainer make_task_container(const ClusterTask& task, const std::string& no
                                   const NodeDescription& node) {
   TaskContainer out = make_unexpanded_container(task, node_id);
   for_each_template(out, [&](std::string& text) {
-    // What earlier releases took for text stays text.
+    // An invalid template stays literal text, as in earlier releases.
     if (auto expanded = expand_template(text, {task, node_id, node})) text = std::move(*expanded);
   });
   return out;

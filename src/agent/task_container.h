@@ -1,26 +1,27 @@
-// The container that a task's spec asks for. The worker makes it; the API asks the same code beforehand what
-// no worker could make. Pure.
+// Converts a task's spec to a container configuration. The agent creates containers from it, and the API uses
+// the same code to reject a spec that no node could run. It does no I/O.
 #pragma once
 #include "base/result.h"
 #include "model/cluster.h"
 
 namespace panal {
 
-inline constexpr const char* kServiceLabel = "com.docker.swarm.service.id";  // of each task's container
+// Set on every task's container.
+inline constexpr const char* kServiceLabel = "com.docker.swarm.service.id";
 inline constexpr const char* kTaskLabel = "com.docker.swarm.task.id";
 
 struct TaskContainer {
   std::string name;
   ContainerConfig config;
-  HostConfig host;  // of networks only the predefined one; without ports, secrets and configs
+  HostConfig host;  // Without ports, secrets, configs and user-defined networks.
 };
 TaskContainer make_task_container(const ClusterTask& task, const std::string& node_id,
                                   const NodeDescription& node);
 
-/// A task of this service to try its spec with.
+// Returns a placeholder task for validating the spec.
 ClusterTask make_sample_task(const ServiceSpec& spec);
 
-/// Whatever a worker would refuse in each task of the service, wherever it ran, in the same words.
+// Fails if every node would reject the service's tasks, with the error that the node would report.
 Result<> check_runnable(const ServiceSpec& spec);
 
 }  // namespace panal

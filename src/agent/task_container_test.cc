@@ -31,7 +31,7 @@ static Mount mount(const std::string& type, const std::string& source, const std
   return m;
 }
 
-TEST_CASE("templates know what Docker's know") {
+TEST_CASE("templates support the same fields as Docker's") {
   const ClusterTask t = task();
   const NodeDescription n = node();
   const auto fill = [&](const std::string& text) {
@@ -48,7 +48,7 @@ TEST_CASE("templates know what Docker's know") {
   CHECK(fill("{{.Nothing}}").ends_with("at <.Nothing>: can't evaluate field Nothing"));
 }
 
-TEST_CASE("files are filled in with variables and other files") {
+TEST_CASE("file templates expand variables, secrets and configs") {
   const ClusterTask t = task();
   const NodeDescription n = node();
   const auto secret = [](const std::string& file) -> Result<std::string> {
@@ -65,7 +65,7 @@ TEST_CASE("files are filled in with variables and other files") {
   CHECK(!check_file_template("{{fly}}").has_value());
 }
 
-TEST_CASE("a container has what its task's spec says") {
+TEST_CASE("the container configuration follows the task's spec") {
   ClusterTask t = task();
   t.spec.container.hosts = {"192.0.2.1 one", "2001:db8::1  two  three"};
   t.spec.container.mounts = {mount("volume", "v{{.Task.Slot}}", "/{{.Service.Name}}")};
@@ -92,7 +92,7 @@ TEST_CASE("a container has what its task's spec says") {
   CHECK(c.config.labels.at(kTaskLabel) == "tid");
 }
 
-TEST_CASE("what no worker could run is refused with the reason") {
+TEST_CASE("a spec that no node could run is rejected with the reason") {
   const auto error_of = [](auto change) {
     ServiceSpec spec;
     spec.name = "web";

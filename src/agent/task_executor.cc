@@ -36,7 +36,7 @@ TaskExecutor::TaskExecutor(Deps parts) : deps_(std::move(parts)) {
     if ((was_attached || now_attached) && on_attachments_changed) on_attachments_changed();
   };
   for (const auto& [id, live] : deps_.containers.all()) release_secret_files(deps_.secrets_dir, live->record);
-  const auto containers = task_containers();  // secrets of tasks that a daemon's death has cut short go
+  const auto containers = task_containers();  // Remove the secrets that a daemon crash left behind.
   for (const auto& id : list_dir(deps_.secrets_dir))
     if (!containers.contains(id)) (void)remove_tree(deps_.secrets_dir + "/" + id);
 }
@@ -50,14 +50,15 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   scope_.spawn(create_egress_bridge());
 }
 
-// Scripts read the bridge's gateway address before any container uses it. Those containers retry a failure.
+// Scripts read the bridge's gateway address before any container uses it. If this fails, the first container
+// retries.
 Task<void> TaskExecutor::create_egress_bridge() {
   if (auto created = co_await deps_.networks.ensure_egress_bridge(); !created)
     log::warn("msg=\"failed to create the egress bridge\" error=\"{}\"", created.error().message);
 }
 
 NodeDescription TaskExecutor::describe() {
-  constexpr size_t kMaxRoutes = 64;  // the description is replicated
+  constexpr size_t kMaxRoutes = 64;  // The description is replicated.
   NodeDescription out = deps_.description;
   out.routes = deps_.networks.external_routes();
   if (out.routes.size() > kMaxRoutes) out.routes.resize(kMaxRoutes);
@@ -85,12 +86,12 @@ static Endpoint make_endpoint(const ClusterTask& t, const std::string& id, const
   return e;
 }
 
-// The mesh, or the egress bridge where there is none, gives the default route. Ports of the node itself lead
-// to the container over that bridge.
+// The default route goes through the ingress network, or else through the egress bridge. Ports in host mode
+// also need that bridge.
 Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& t,
                                                                            HostConfig& host) {
   if (host.network_mode == "host" || host.network_mode == "none") co_return std::map<std::string, Endpoint>{};
-  bool has_route = host.network_mode == "bridge";  // over a network of the node
+  bool has_route = host.network_mode == "bridge";  // Through a node-local network.
   std::map<std::string, Endpoint> endpoints;
   std::string mesh;
   bool needs_egress = false;
@@ -101,7 +102,7 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
     has_route |= network->driver != "overlay" && !is_isolated(*network);
     Endpoint e = make_endpoint(t, network->id, network->name);
     e.ipam.ipv4_address = n.address.substr(0, n.address.find('/'));
-    if (network->driver != "overlay") {  // the leader's table has a service's names on overlay networks
+    if (network->driver != "overlay") {  // On overlay networks, the names come from the leader's table.
       e.aliases = n.aliases;
       e.aliases.push_back(t.service_name);
     }
@@ -152,7 +153,8 @@ Task<void> TaskExecutor::stop_container(LivePtr live, std::shared_ptr<std::optio
   live->changed.notify(deps_.loop);
 }
 
-// A worker that ends does not wait for grace periods, which may be minutes: they go on without it.
+// A grace period can last minutes, so an agent that is stopping does not wait for it. The stop continues in
+// the background.
 Task<Result<>> TaskExecutor::stop(std::string id) {
   CO_TRY(const LivePtr live, deps_.containers.find(id));
   const auto done = std::make_shared<std::optional<Result<>>>();

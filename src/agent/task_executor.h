@@ -1,4 +1,4 @@
-// Tasks on the real engine: containers, overlay networks, endpoint tables, secrets.
+// Runs tasks on the real engine. It manages their containers, secrets, overlay networks and endpoint tables.
 #pragma once
 #include "agent/executor.h"
 #include "agent/task_container.h"
@@ -16,8 +16,8 @@ class TaskExecutor final : public Executor {
     Networks& networks;
     ImagePeers& images;
     NodeDescription description;
-    std::string secrets_dir;  // on a memory-backed file system
-    IdMap ids;                // userns-remap
+    std::string secrets_dir;  // On a memory-backed file system.
+    IdMap ids;                // The mapping of userns-remap.
   };
   explicit TaskExecutor(Deps parts);
 
@@ -39,11 +39,11 @@ class TaskExecutor final : public Executor {
   bool serves_ipv6(const std::string& container_id) override;
   std::optional<TaskUsage> usage(const std::string& container_id) override;
   std::optional<uint64_t> request_count(const std::string& container_id) override;
-  /// A place on an attachable network for a plain container, from the leader.
+  // Requests an address on an attachable network for a standalone container from the leader.
   Task<Result<Networks::ClusterAttachment>> attach(const Container& c, std::string network,
                                                    const Endpoint& endpoint);
   void detach(const std::string& id);
-  /// All that a container on networks of the cluster may look for is in its namespace.
+  // Waits for the tables of the container's swarm networks, and installs their virtual IPs in its namespace.
   Task<Result<>> prepare_connectivity(const Container& c);
   AttachmentState attachment_state(const std::string& id) override;
   NodeDescription describe() override;
@@ -82,10 +82,10 @@ class TaskExecutor final : public Executor {
   };
   std::map<std::string, Neighbor> neighbors() const;
   struct Topology {
-    std::map<std::string, Neighbor> nodes;  // by address
-    std::set<std::string> serving;          // of these: ids
+    std::map<std::string, Neighbor> nodes;  // By mesh address.
+    std::set<std::string> serving;          // The IDs of the nodes with serving endpoints.
   };
-  /// Of endpoints that serve: those on nodes that answer, or all where none does.
+  // Returns the serving endpoints on reachable nodes, or all serving endpoints if none is reachable.
   template <class Row, class Serves>
   std::vector<const Row*> reachable_endpoints(const std::vector<Row>& rows, Serves is_serving) const {
     std::vector<const Row*> reachable, unreachable;
@@ -96,7 +96,7 @@ class TaskExecutor final : public Executor {
   }
   std::set<uint16_t> published_ports(const Container& c) const;
   bool is_accepting_connections(const Container& c, Duration waited) const;
-  bool has_only_saved_tables() const { return assignments_.index == 0; }  // no manager has said anything yet
+  bool has_only_saved_tables() const { return assignments_.index == 0; }  // No manager has responded yet.
   bool has_attachment_on(const std::string& network_id) const;
   Task<Result<>> ensure_overlay(const ClusterNetwork& network);
   const NetworkTable* find_table(const std::string& network_id) const;
@@ -109,28 +109,27 @@ class TaskExecutor final : public Executor {
   uint16_t port_ = kDataPort;
   Assignments assignments_;
   std::set<std::string> overlays_,
-      preexisting_overlays_;                             // found: as an earlier life of the daemon left them
-  std::map<std::string, OverlayEncryption> encryption_;  // encrypted networks, as the kernel has them
+      preexisting_overlays_;  // The second set holds those that an earlier daemon created.
+  std::map<std::string, OverlayEncryption> encryption_;  // The IPsec state in the kernel, by network.
   std::map<std::string, std::set<std::string>>
-      local_endpoints_;  // network id -> tasks of this node in its table, as the kernel has it
-  std::map<std::string, std::string>
-      attachments_;                 // of this process: task id -> network id, empty until the leader answers
-  std::set<std::string> attached_;  // containers with attachments, as of their last change
-  std::map<std::string, std::shared_ptr<CancelToken>> pulls_;  // images, by task
+      local_endpoints_;                             // The local tasks in the applied table, by network.
+  std::map<std::string, std::string> attachments_;  // The network by task; empty until the leader responds.
+  std::set<std::string> attached_;                  // Containers that had an attachment at their last change.
+  std::map<std::string, std::shared_ptr<CancelToken>> pulls_;  // By task.
   bool mesh_ready_ = false, mesh_preexisted_ = false, interrupted_ = false;
-  std::pair<std::string, std::string> mesh_place_;  // subnet and own address, while it is ready
-  std::set<std::string> unreachable_nodes_;         // nodes that do not answer: their ids
+  std::pair<std::string, std::string> mesh_place_;  // The subnet and this node's address.
+  std::set<std::string> unreachable_nodes_;         // By node ID.
   bool monitoring_ = false;
   struct RequestCounter {
     std::optional<uint64_t> count;
-    bool is_refreshing = false;  // the kernel, just now
+    bool is_refreshing = false;
   };
-  std::map<std::string, RequestCounter> request_counters_;  // by container, of those that are counted
-  uint64_t assignments_version_ = 0;                        // how often now_ was exchanged
+  std::map<std::string, RequestCounter> request_counters_;  // By container.
+  uint64_t assignments_version_ = 0;
   AsyncMutex mutex_, vips_mutex_;
   Event tables_applied_;
   Scope scope_;
-  Scope stops_;  // containers in their grace period
+  Scope stops_;  // Containers in their stop grace period.
 };
 
 }  // namespace panal

@@ -1,5 +1,5 @@
-// Does a task take what comes to its published ports over IPv6? Then clients there reach it as those of IPv4
-// do, with their own addresses. Else their connections are relayed.
+// Detects whether a task listens on its published ports over IPv6. If it does, IPv6 clients reach it directly
+// and keep their source addresses; otherwise their connections are proxied.
 #include <algorithm>
 
 #include "agent/task_executor.h"
@@ -9,7 +9,7 @@
 
 namespace panal {
 
-// An earlier release gave its tasks no such address.
+// Tasks that an earlier release started have no IPv6 mesh address.
 static bool has_mesh_address(const std::string& dir) {
   const std::string addresses = read_file(dir + "/if_inet6").value_or("");
   const auto lines = split(addresses, '\n');

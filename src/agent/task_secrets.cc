@@ -1,4 +1,4 @@
-// Secrets and configs of a task, as files in memory that are bound into its container.
+// Writes a task's secrets and configs to memory-backed files, which are bind-mounted into its container.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -31,7 +31,7 @@ static Result<> set_owner_and_mode(const std::string& file, const NamedReference
   return {};
 }
 
-// What a template names of other secrets and configs is as they were stored: none is filled in for another.
+// A template sees other secrets and configs as they are stored; their own templates are not expanded.
 Result<std::string> TaskExecutor::render_content(const SecretObject& object, const ClusterTask& t,
                                                  const std::vector<std::string>& env) const {
   if (object.templating.empty()) return object.data;
@@ -65,7 +65,7 @@ Task<Result<>> TaskExecutor::write_secrets(const ClusterTask& t, TaskContainer& 
       TRYV(make_dirs(dir, 0700));
       const std::string file =
           dir + "/" +
-          std::to_string(host.mounts.size());  // one object may be asked for twice, with different owners
+          std::to_string(host.mounts.size());  // One object can be mounted twice with different owners.
       TRYV(write_file(file, content, static_cast<int>(r.mode & 0777)));
       if (const auto owned = set_owner_and_mode(file, r, deps_.ids); !owned)
         return fail(wrap(kind + " " + r.name, owned.error()));

@@ -1,4 +1,4 @@
-// What autoscaling goes by, from the kernel's own counters.
+// Reads the metrics for autoscaling from the kernel's counters.
 #include "agent/task_executor.h"
 #include "base/fd.h"
 #include "base/log.h"
@@ -6,8 +6,8 @@
 
 namespace panal {
 
-// Connections that were opened from elsewhere, in the container's network namespace: "Tcp:", once with names
-// and once with numbers.
+// Returns the number of incoming TCP connections in the process's network namespace. The file has two "Tcp:"
+// lines, one with names and one with values.
 static uint64_t accepted_connections(int pid) {
   const auto counters = read_file("/proc/" + std::to_string(pid) + "/net/snmp");
   if (pid <= 0 || !counters) return 0;
@@ -42,7 +42,7 @@ std::optional<uint64_t> TaskExecutor::request_count(const std::string& container
   return counter.count;
 }
 
-// The kernel is asked aside, for the next time.
+// Refreshes the count in the background for the next report.
 Task<void> TaskExecutor::count_requests(std::string container_id) {
   const auto count =
       co_await deps_.networks.kernel().count_requests(deps_.networks.namespace_path(container_id));

@@ -1,4 +1,4 @@
-// What a container finds on the cluster's networks: the services' virtual IPs in its namespace.
+// Installs the virtual IPs of services in the network namespaces of containers.
 #include <algorithm>
 
 #include "agent/task_executor.h"
@@ -31,7 +31,7 @@ VipTable TaskExecutor::make_vip_table(const std::string& container_id) const {
   return vips;
 }
 
-// Started or about to be: a container's record tells of its networks when it runs.
+// Includes starting containers, whose records list their networks only once they run.
 std::set<std::string> TaskExecutor::overlay_containers() const {
   std::set<std::string> out;
   for (const auto& id : overlays_)
@@ -39,7 +39,7 @@ std::set<std::string> TaskExecutor::overlay_containers() const {
   return out;
 }
 
-// One after the other, each from the newest tables, so that an older one never comes last.
+// Updates are serialized and each reads the newest tables, so a stale update is never applied last.
 Task<Result<>> TaskExecutor::apply_container_vips(std::string container_id) {
   auto lock = co_await vips_mutex_.lock(deps_.loop);
   co_return co_await deps_.networks.kernel().set_vips(
@@ -53,8 +53,8 @@ Task<Result<>> TaskExecutor::apply_vips() {
   co_return co_await deps_.networks.kernel().set_vips(std::move(tables));
 }
 
-// Tables that name the container are as new as its place there: whatever served when it was asked for is in
-// them. A task that is not assigned any more will never be named.
+// Tables that list the container are at least as new as its address, so they contain every endpoint that was
+// serving when it was scheduled. A task that is no longer assigned never appears in them.
 bool TaskExecutor::is_in_tables(const Container& c) const {
   const auto label = c.config.labels.find(kTaskLabel);
   const std::string task = c.managed_by_swarm && label != c.config.labels.end() ? label->second : "";
@@ -70,8 +70,8 @@ bool TaskExecutor::is_in_tables(const Container& c) const {
   });
 }
 
-// A program may look for a service with its first step. The managers send the tables when they give the
-// place; they come while the container is made.
+// A process may connect to a service as soon as it starts. The leader sends the tables with the assignment,
+// so they normally arrive while the container is being created.
 Task<Result<>> TaskExecutor::prepare_connectivity(const Container& c) {
   if (!overlay_containers().contains(c.id)) co_return Result<>{};
   const MonoTime deadline = deps_.loop.now() + kEndpointTableTimeout;

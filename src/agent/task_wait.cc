@@ -1,4 +1,4 @@
-// From a task's start to its end: when it counts as running, and how it ended.
+// Decides when a started task counts as running, and reports how it exited.
 #include <algorithm>
 
 #include "agent/task_executor.h"
@@ -7,11 +7,10 @@
 
 namespace panal {
 
-// Swarm sends clients to a task without a health check as soon as its program runs, which may not listen yet:
-// requests are refused in each update. Here it counts as running when it listens on the TCP ports that lead
-// to it. Who is reached by other services only publishes none: then it is one of those that the image
-// exposes, or else any. A program that never listens is not waited for longer than this; neither is one that
-// takes longer: that is what a health check is for.
+// SwarmKit routes clients to a task without a health check as soon as its process starts, so every update
+// refuses some connections. Panal waits until the task listens on its published TCP ports. A task without
+// published ports must listen on a port that its image exposes, or on any port if there is none. The wait has
+// a timeout; a task that starts more slowly needs a health check.
 static constexpr Duration kListenTimeout = 5s, kAnyPortTimeout = 500ms, kMinListenPoll = 2ms,
                           kMaxListenPoll = 200ms;
 
@@ -48,11 +47,11 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string id, std::function<vo
   CO_TRY(const LivePtr live, deps_.containers.find(id));
   const uint64_t exit_count = live->exit_count;
   const MonoTime start_time = deps_.loop.now();
-  std::optional<Duration> poll_interval = kMinListenPoll;  // until it listens
+  std::optional<Duration> poll_interval = kMinListenPoll;  // Unset once the task listens.
   while (live->exit_count == exit_count && live->record.state.phase != Phase::kExited && !live->removed) {
     if (interrupted_) co_return fail(Code::kCancelled, "the swarm agent is shutting down");
     const std::string& health = live->record.state.health;
-    if (health == "unhealthy") {  // Swarm replaces a task that fails its check
+    if (health == "unhealthy") {  // The leader replaces an unhealthy task.
       if (const auto stopped = co_await stop(id); !stopped && interrupted_)
         co_return std::unexpected(stopped.error());
       const int code = live->record.state.exit_code;
@@ -67,7 +66,7 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string id, std::function<vo
     (void)co_await live->changed.wait(deps_.loop, poll_interval);
     if (poll_interval) poll_interval = std::min<Duration>(*poll_interval * 2, kMaxListenPoll);
   }
-  // "docker restart": the swarm starts another in its place.
+  // After `docker restart`, the leader starts a new task instead.
   if (live->record.desired_state == DesiredState::kRestart)
     co_return Exit{live->record.state.exit_code, "task: the container was restarted manually"};
   std::string error =

@@ -41,7 +41,7 @@ void fields(A& a, CfsslResponse& r) {
 
 }  // namespace
 
-// A stranger's words go into logs and to terminals.
+// The text comes from another server and ends up in logs and terminals.
 static std::string sanitize_message(std::string text) {
   std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return text.substr(0, 500);

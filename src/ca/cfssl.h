@@ -1,13 +1,14 @@
-// A request to sign, and its answer, as cfssl's /api/v1/cfssl/sign takes and gives them. Pure.
+// Encodes requests for cfssl's /api/v1/cfssl/sign endpoint and parses its responses. This is the protocol of
+// Docker's external CAs.
 #pragma once
 #include "io/crypto.h"
 #include "io/http_client.h"
 
 namespace panal {
 
-/// `request`: PEM. Whom the certificate is for stands beside it, as Docker asks.
+// `csr` is in PEM format. As in Docker, the subject is sent next to it.
 std::string make_cfssl_request(const std::string& csr, const Crypto::Subject& subject);
-/// The certificate, or what the server has against it.
+// Returns the certificate, or the server's error.
 Result<std::string> parse_cfssl_response(const HttpResponse& response);
 
 }  // namespace panal

@@ -10,14 +10,14 @@ static std::string parse(int status, const std::string& body) {
   return result ? "certificate " + *result : result.error().message;
 }
 
-TEST_CASE("an external CA is asked to sign for a node's names") {
+TEST_CASE("a cfssl request contains the node's names") {
   CHECK(
       make_cfssl_request("CSR", {"n1", "manager", "c1", {}, {}}) ==
       R"({"hosts":["swarm-manager","n1","swarm-ca"],"certificate_request":"CSR",)"
       R"("subject":{"CN":"n1","names":[{"O":"c1","OU":"swarm-manager"}]},"profile":"","crl_override":"","label":""})");
 }
 
-TEST_CASE("what an external CA answers is its certificate, or its own reason") {
+TEST_CASE("a cfssl response yields the certificate or the server's error") {
   CHECK(parse(200, R"({"success":true,"result":{"certificate":"PEM"},"errors":[],"messages":[]})") ==
         "certificate PEM");
   CHECK(

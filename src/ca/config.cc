@@ -7,7 +7,7 @@
 namespace panal {
 
 static constexpr std::string_view kCertificateEnd = "-----END CERTIFICATE-----\n";
-static constexpr Duration kMinRootValidity = 365 * 24h;  // Docker's
+static constexpr Duration kMinRootValidity = 365 * 24h;  // As in Docker.
 
 static std::unexpected<Error> invalid_argument(const std::string& reason) {
   return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + reason);
@@ -29,7 +29,7 @@ static Result<> normalize_external_ca(Crypto& crypto, ExternalCa& external) {
   if (!lower(external.url).starts_with("https://") || external.url.size() <= 8)
     return invalid_argument("the URL of the external CA \"" + external.url + "\" must begin with https://");
   if (external.ca_certificate.empty()) return {};
-  // Docker stores any text. An entry whose certificate is not one of the swarm's is never used.
+  // Docker stores any text here. An entry whose certificate does not match a root of the swarm is never used.
   if (auto parsed = crypto.parse_ca(external.ca_certificate, ""))
     external.ca_certificate = parsed->certificate;
   return {};
@@ -73,7 +73,7 @@ std::vector<std::string> external_ca_urls(const std::vector<ExternalCa>& externa
   return out;
 }
 
-// A chain in which two certificates have the same key is valid for some and not for others.
+// If two roots share a key, some verifiers accept a chain and others reject it.
 static Result<> check_key_is_new(Crypto& crypto, const std::string& certificate,
                                  const ClusterSettings& settings) {
   TRY(const auto next, crypto.issuer_info(certificate));
@@ -92,7 +92,7 @@ Result<> update_ca_settings(Crypto& crypto, const CaConfig& config, const std::s
   if (requested_root.empty() && !config.generate_root) return {};
   if (requested_root == settings.ca_certificate) {
     settings.ca_key = config.root.key;
-    settings.next_ca_certificate.clear();  // nobody has a certificate of it yet
+    settings.next_ca_certificate.clear();  // The next root has not issued a certificate yet.
     settings.next_ca_key.clear();
     return {};
   }
@@ -100,15 +100,15 @@ Result<> update_ca_settings(Crypto& crypto, const CaConfig& config, const std::s
     settings.next_ca_key = config.root.key;
     return {};
   }
-  // A rotation may start during another one. No certificate comes from a next CA yet, so it can be replaced,
-  // and every CA that has signed stays trusted until all nodes have a certificate from the newest.
+  // A rotation may start during another one. The next root has not issued a certificate yet, so it can be
+  // replaced. Every root that has signed stays trusted until all nodes have a certificate from the newest.
   KeyPair next = config.root;
   if (requested_root.empty()) {
     TRY(next, crypto.create_ca(serial));
   } else {
     TRYV(check_key_is_new(crypto, requested_root, settings));
   }
-  // Who stands there without a certificate signs for the authority that goes, not for the next one.
+  // An external CA without a certificate signs with the current root, not with the next one.
   for (ExternalCa& external : settings.external_cas)
     if (external.ca_certificate.empty()) external.ca_certificate = settings.ca_certificate;
   settings.next_ca_certificate = next.certificate;

@@ -1,5 +1,5 @@
-// What users want of the swarm's certificate authority, and what that makes of its settings: by Docker's
-// rules, in its words. The steps that follow are in node/root_rotation.cc. Pure.
+// Validates the CA configuration of `docker swarm init`, `update` and `ca`, and applies it to the cluster
+// settings. The rules and error messages are Docker's. These functions do no I/O.
 #pragma once
 #include <vector>
 
@@ -9,33 +9,33 @@
 namespace panal {
 
 struct CaConfig {
-  KeyPair root;                      // the user's; the key may be with one of `external`
-  std::vector<ExternalCa> external;  // all there are to be
-  bool generate_root = false;        // another one of the swarm's own making
+  KeyPair root;                      // The user's root. An external CA may hold the key.
+  std::vector<ExternalCa> external;  // Replaces the current list.
+  bool generate_root = false;        // Rotate to a generated root.
 };
 
-/// The certificates of a PEM text, one by one.
+// Splits a PEM bundle into its certificates.
 std::vector<std::string> split_certificates(const std::string& text);
 
-/// The wish with its certificates in the swarm's own form, or why it cannot be.
+// Validates the configuration and returns it with its certificates in canonical PEM form.
 Result<CaConfig> normalize_ca_config(Crypto& crypto, CaConfig config, WallTime now);
 
-/// A certificate whose key is not in the swarm: one of the external authorities must answer for it.
+// A root whose private key the swarm does not have. An external CA must be reachable for it.
 struct ExternalRoot {
-  std::string certificate, name;  // "current", "next", "desired"
+  std::string certificate, name;  // The name is "current", "next" or "desired".
 };
 std::vector<ExternalRoot> required_external_roots(const ClusterSettings& settings, const CaConfig& config);
 
-/// Where those are reached that sign for this certificate of the swarm.
+// Returns the URLs of the external CAs that sign with this root.
 std::vector<std::string> external_ca_urls(const std::vector<ExternalCa>& external,
                                           const std::string& certificate, const ClusterSettings& settings);
 
-/// Writes a checked wish into the settings: from there on the swarm changes its authority, if it has to.
-/// `number` sets an authority of the swarm's own making apart from earlier ones.
+// Writes a validated configuration to the settings, which starts a root rotation if necessary. `serial`
+// distinguishes a generated root from earlier ones.
 Result<> update_ca_settings(Crypto& crypto, const CaConfig& config, const std::string& serial,
                             ClusterSettings& settings);
 
-/// Every node trusts the next authority: it signs from now on.
+// Makes the next root the signer. Every node must already trust it.
 void promote_next_root(ClusterSettings& settings);
 
 }  // namespace panal

@@ -4,17 +4,17 @@
 
 namespace panal {
 
-// Programs that read certificates pass over what has another name.
+// Tools that read certificates skip PEM blocks with an unknown label.
 static constexpr std::string_view kSealedKeyBegin = "-----BEGIN SEALED PRIVATE KEY-----\n",
                                   kSealedKeyEnd = "\n-----END SEALED PRIVATE KEY-----\n",
                                   kPlainKeyBegin = "-----BEGIN PRIVATE KEY-----";
 
-// The certificate, the name of the seal, and the sealed key.
 struct SealedKey {
   std::string certificate, name, key;
 };
 
-// The key stands last in the file: what looks like one before it belongs to the certificate.
+// The key is the last block in the file. Anything before it belongs to the certificate, even if it looks like
+// a key.
 static std::optional<SealedKey> find_sealed(const std::string& text) {
   const size_t begin = text.rfind(kSealedKeyBegin), end = text.rfind(kSealedKeyEnd);
   if (begin == std::string::npos || end == std::string::npos || end < begin) return std::nullopt;

@@ -1,5 +1,5 @@
-// Which nodes still have older tables than the leader's board, by what they have confirmed. A node that a
-// write does not concern has its tables already. Only in the leader's memory. Pure.
+// Tracks which writes each node has not yet applied to its network tables. The leader uses it to stop a task
+// only after no node routes to it. A write that does not affect a node needs no acknowledgement from it.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -10,27 +10,27 @@ namespace panal {
 
 class AckTracker {
  public:
-  /// The write at `index` changed what the node is to know.
+  // Records that the write at `index` affects the node.
   void expect(const std::string& node_id, uint64_t index);
-  /// The node has programmed the tables as they were at `index`.
+  // Records that the node has applied the tables as of `index`.
   void acknowledge(const std::string& node_id, uint64_t index);
-  /// The node goes on with whatever it has: it may lack every write up to `index`.
+  // Records that the node's tables are unknown, so it may lack every write up to `index`.
   void mark_stale(const std::string& node_id, uint64_t index);
-  /// The node serves nobody any more.
+  // Stops waiting for the node, because it no longer routes connections.
   void remove(const std::string& node_id);
-  /// Whether every node has what the write at `index` and all before it said.
+  // Returns true if every node has applied all writes up to `index` that affect it.
   bool all_acknowledged(uint64_t index) const {
     return by_first_index_.empty() || by_first_index_.begin()->first > index;
   }
 
  private:
   struct Range {
-    uint64_t first = 0, last = 0;  // writes
+    uint64_t first = 0, last = 0;  // Inclusive log indexes.
   };
   void set(const std::string& node_id, Range range);
 
   std::map<std::string, Range> unacknowledged_;
-  std::set<std::pair<uint64_t, std::string>> by_first_index_;  // the same, by the first write
+  std::set<std::pair<uint64_t, std::string>> by_first_index_;
 };
 
 }  // namespace panal

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-TEST_CASE("a task is out of the tables when each node that they concern has said so") {
+TEST_CASE("a write is acknowledged when every affected node has acknowledged it") {
   AckTracker acks;
   CHECK(acks.all_acknowledged(5));
   acks.expect("a", 5);
@@ -18,7 +18,7 @@ TEST_CASE("a task is out of the tables when each node that they concern has said
   CHECK(acks.all_acknowledged(100));
 }
 
-TEST_CASE("a node that confirms older tables is still behind with the newer ones") {
+TEST_CASE("acknowledging an older index does not cover newer writes") {
   AckTracker acks;
   acks.expect("a", 5);
   acks.expect("a", 9);
@@ -29,20 +29,20 @@ TEST_CASE("a node that confirms older tables is still behind with the newer ones
   CHECK_FALSE(acks.all_acknowledged(9));
 }
 
-TEST_CASE("a node that is away keeps tasks from stopping until it is back or given up") {
+TEST_CASE("a stale node blocks every index until it acknowledges or is removed") {
   AckTracker acks;
   acks.mark_stale("a", 7);
   CHECK_FALSE(acks.all_acknowledged(1));
-  SUBCASE("back") {
+  SUBCASE("acknowledges") {
     acks.expect("a", 8);
     CHECK_FALSE(acks.all_acknowledged(1));
     acks.acknowledge("a", 8);
   }
-  SUBCASE("given up") { acks.remove("a"); }
+  SUBCASE("is removed") { acks.remove("a"); }
   CHECK(acks.all_acknowledged(100));
 }
 
-TEST_CASE("a node that is back first confirms the tables it had before, and still lacks the newer ones") {
+TEST_CASE("a stale node that acknowledges an old index still blocks newer writes") {
   AckTracker acks;
   acks.mark_stale("a", 7);
   acks.acknowledge("a", 4);
@@ -53,7 +53,7 @@ TEST_CASE("a node that is back first confirms the tables it had before, and stil
   CHECK(acks.all_acknowledged(7));
 }
 
-TEST_CASE("an older write that a node is told of later keeps tasks from stopping, too") {
+TEST_CASE("an older write that is expected later also needs an acknowledgement") {
   AckTracker acks;
   acks.expect("a", 9);
   acks.expect("a", 5);

@@ -1,4 +1,5 @@
-// What a node says to the leader in its session, and how often both say something.
+// The messages that an agent sends in its session with the leader, and the heartbeat timing of both sides. In
+// a large swarm, the leader announces a heartbeat scale that multiplies these intervals.
 #pragma once
 #include <algorithm>
 #include <string>
@@ -11,27 +12,25 @@
 
 namespace panal {
 
-constexpr Duration kHeartbeatInterval = 3s;  // between two messages of a node that has no news
-/// So long a connected node may say nothing, whatever the swarm's setting.
+constexpr Duration kHeartbeatInterval = 3s;
+// The minimum time for which a connected agent may be silent, whatever the swarm's heartbeat period.
 constexpr Duration kMinHeartbeatTimeout = 3 * kHeartbeatInterval;
-/// A node that says something is answered, if it has heard nothing from the leader for so long.
+// The leader responds to a message if it has sent the agent nothing for this long.
 constexpr Duration kLeaderHeartbeatInterval = 1s;
 
-/// So long a leader may say nothing before its nodes look for another. It answers each sign of life, which
-/// come as seldom as it has announced.
+// An agent looks for another leader after this much silence.
 constexpr Duration kLeaderTimeout = 2 * kHeartbeatInterval;
-/// So long a new leader gives no node up: they have to find it first. In large swarms they notice later that
-/// the last one is gone.
+// A new leader marks no node down for this long, because the agents have to find it first. Large swarms
+// extend it.
 constexpr Duration kLeaderGrace = 15s;
-/// After such a silence of the other side its kernel is asked whether it is still there. `calm`: how many
-/// times more seldom than usual it speaks. With thousands of nodes the questions would be most of what a
-/// leader at rest hears.
+// The idle time before TCP keepalive probes start. It grows with the heartbeat scale; otherwise probes would
+// be most of the traffic of an idle leader with thousands of nodes.
 constexpr Duration kKeepaliveIdle = 5s;
 constexpr Duration keepalive_idle(uint32_t heartbeat_scale) {
   return std::clamp<Duration>(heartbeat_scale * 500ms, kKeepaliveIdle, 15s);
 }
 
-/// What an agent says: statuses of its tasks, the tables it has programmed, signs of life.
+// Carries task statuses and the index of the applied tables. An empty message is a heartbeat.
 struct AgentMessage {
   NodeDescription description;
   std::string address, manager_address;
@@ -40,9 +39,9 @@ struct AgentMessage {
   std::vector<std::pair<std::string, TaskStatus>> statuses;
   uint64_t ack = 0;
   std::string data_address;
-  bool containers_keep_running = false;  // its last word: the daemon ends, and the containers go on
-  bool supports_scaling = false;         // in a greeting: follows what the leader says of signs of life
-  std::vector<std::pair<std::string, TaskUsage>> usage = {};  // of its measured tasks
+  bool containers_keep_running = false;  // In the final message: only the daemon is stopping.
+  bool supports_scaling = false;         // In the hello: the agent follows the heartbeat scale.
+  std::vector<std::pair<std::string, TaskUsage>> usage = {};  // For autoscaled tasks.
 };
 std::string encode(const AgentMessage& message);
 Result<AgentMessage> decode_agent_message(const std::string& bytes);

@@ -12,7 +12,8 @@
 namespace panal {
 
 static constexpr size_t kMaxTombstones = 256,
-                        kKeptTombstones = 64;  // per scope; who is further behind reads the scope anew
+                        // Per scope. A node that is further behind receives the whole scope.
+    kKeptTombstones = 64;
 static constexpr size_t kLargeUpdateBytes = 64 << 10;
 static constexpr const char* kGlobalScope = "all";
 
@@ -44,14 +45,14 @@ static std::vector<std::string> hostnames_of(const ClusterTask& t, const Node* n
   return out;
 }
 
-// ---- rows from objects
+// ---- Deriving rows from objects
 
-using Rows = std::map<std::pair<std::string, std::string>, std::string>;  // scope, key -> JSON
+using Rows = std::map<std::pair<std::string, std::string>, std::string>;  // The JSON by scope and key.
 
 static void add_rows(const Node& n, Rows& rows) {
   rows[{kGlobalScope, "mesh-node/" + n.meta.id}] = encode_json(MeshNodeInfo(n));
   rows[{"node/" + n.meta.id, "role"}] = encode_json(n.spec.role);
-  // Who is demoted manages until its place among the managers is given up: it may be the last that leads.
+  // A demoted node is listed until it leaves the Raft group, because it may still be the leader.
   if (!n.manager_address.empty() && (n.spec.role == NodeRole::kManager || n.raft_id != 0))
     rows[{kGlobalScope, "manager/" + n.meta.id}] = encode_json(n.manager_address);
 }
@@ -60,8 +61,7 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
   if (t.node_id.empty()) return;
   if (t.status.state >= TaskState::kAssigned) {
     ClusterTask trimmed;
-    // What has ended is named only so that its container, and with it its log, stays as long as the task's
-    // record.
+    // A finished task stays assigned only so that its container and logs exist as long as its record.
     if (is_terminal(t.status.state)) {
       trimmed.service_id = t.service_id;
       trimmed.node_id = t.node_id;
@@ -69,10 +69,10 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
       trimmed.status = t.status;
     } else {
       trimmed = t;
-      trimmed.status = {};  // a status of the node's own must not come back as news
+      trimmed.status = {};  // The node's own status reports must not cause an update.
       if (!trimmed.spec.log_driver) trimmed.spec.log_driver = store.cluster.log_driver;
     }
-    // Nor what its leader alone needs to know.
+    // Neither must fields that only the leader uses.
     trimmed.started_at = trimmed.first_started_at = {};
     trimmed.verdict = {};
     trimmed.next_node.clear();
@@ -83,7 +83,7 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
   if (!has_endpoint(t)) return;
   const Node* node = store.node(t.node_id);
   for (const auto& n : t.networks) {
-    if (n.address.empty()) continue;  // of a network that each node has for itself
+    if (n.address.empty()) continue;  // A node-local network.
     EndpointRow row{t.meta.id,
                     t.service_id,
                     t.service_name,
@@ -98,7 +98,7 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
     row.names.insert(row.names.end(), n.aliases.begin(), n.aliases.end());
     const auto* network = store.network(n.network_id);
     const bool is_ingress = network && network->network.ingress;
-    if (!is_ingress) {  // the ingress network has no DNS names
+    if (!is_ingress) {  // The ingress network has no DNS names.
       row.hostnames = hostnames_of(t, node);
       row.stack = stack_of(t.spec.container);
       row.starting = t.status.state < TaskState::kRunning && t.desired_state <= TaskState::kRunning;
@@ -188,7 +188,7 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
   if (source.row_keys.empty() && source.subscriptions.empty()) sources_.erase({kind, id});
 }
 
-// ---- who reads what
+// ---- Subscriptions
 
 static std::string node_of(const std::string& node_scope) { return node_scope.substr(5); }
 
@@ -220,7 +220,7 @@ void AssignmentCache::mark_affected(const std::string& scope, const std::string&
     affected_.nodes.insert(subscribers->second.begin(), subscribers->second.end());
 }
 
-// ---- scopes
+// ---- Scopes
 
 static std::string encode_row(const std::string& scope, const std::string& key, const std::string& json) {
   AssignmentNews out;
@@ -311,7 +311,7 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
     else
       for (const auto& id : ids) update_rows(store, kind, id);
   }
-  // A task's rows tell of its node too.
+  // A task's rows include data of its node.
   if (auto nodes = touched.find(Kind::kNode); nodes != touched.end())
     for (const auto& node : nodes->second) {
       const auto& on_node = store.indexes.tasks_by_node(node);
@@ -321,7 +321,7 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
   compact();
 }
 
-// ---- readers
+// ---- Building updates
 
 const AssignmentCache::Scope* AssignmentCache::find_readable(const std::string& name) const {
   auto it = scopes_.find(name);
@@ -332,7 +332,7 @@ const AssignmentCache::Scope* AssignmentCache::find_readable(const std::string& 
   return row == it->second.rows.end() || row->second.json_bytes == 0 ? nullptr : &it->second;
 }
 
-// Messages one behind the other are all of them together.
+// Concatenated protobuf messages are merged when they are parsed.
 template <class Rows>
 static void append_live_rows(const Rows& rows, std::string& out) {
   for (const auto& [key, row] : rows)
@@ -344,14 +344,14 @@ static void append_changes(const Changes& changes, uint64_t sent_index, std::str
     out += it->second->bytes;
 }
 
-// The longest part of what a node is told first, and the same for every one. A new leader has all of them
-// come at once.
+// This is the largest part of a first update and is the same for all nodes, which all reconnect after an
+// election.
 const std::string& AssignmentCache::global_rows() {
   if (global_rows_.empty()) append_live_rows(scopes_.at(kGlobalScope).rows, global_rows_);
   return global_rows_;
 }
 
-// Most nodes have been told the same, and last at the same time.
+// Most nodes received their last update at the same index, so one cached entry is enough.
 const std::string& AssignmentCache::global_changes(uint64_t sent_index) {
   if (!global_changes_ || global_changes_->first != sent_index) {
     global_changes_.emplace(sent_index, "");
@@ -368,7 +368,7 @@ bool AssignmentCache::is_next_update_large(const Cursor& cursor) {
 }
 
 std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t index) {
-  // Rows of "all" cannot be dropped: who has missed some that went begins anew.
+  // The "all" scope cannot be dropped and resent, so a node that missed its tombstones starts over.
   const auto global = scopes_.find(kGlobalScope);
   const bool has_missed = global != scopes_.end() && cursor.sent_index < global->second.compacted_index;
   if (cursor.generation != generation_ || has_missed) cursor = {cursor.node_id, 0, generation_, {}};

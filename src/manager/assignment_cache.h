@@ -1,10 +1,10 @@
-// What the leader tells its nodes, kept as rows next to the store: each write touches few rows, each node is
-// sent those that changed since it was last told. Nothing here is replicated; a new leader builds its own
-// board.
+// The leader's cache of the assignments for all nodes, kept as serialized rows. A write changes few rows, and
+// each node receives only the rows that changed since its last update. The cache is not replicated; a new
+// leader rebuilds it from the store.
 //
-// A row stands in a scope, and a node reads the scopes that concern it: "all" (managers, routing mesh),
-// "node/ID" (its role and tasks), "network/ID", "secret/ID" and "config/ID" (of its tasks). A scope whose
-// head is missing (the role, the network itself) is not read.
+// Each row belongs to a scope. A node reads "all" (managers and routing mesh), "node/ID" (its role and
+// tasks), and the "network/ID", "secret/ID" and "config/ID" scopes that its tasks need. A scope is not sent
+// while its head row, such as the role or the network itself, is missing.
 #pragma once
 #include "store/store.h"
 
@@ -14,10 +14,10 @@ class AssignmentCache {
  public:
   using Touched = decltype(Store::touched);
   AssignmentCache() = default;
-  AssignmentCache(const AssignmentCache&) = delete;  // it points into itself
+  AssignmentCache(const AssignmentCache&) = delete;  // Holds pointers to its own rows.
   AssignmentCache& operator=(const AssignmentCache&) = delete;
 
-  /// One session of a node: what it has been told.
+  // What one session has received so far.
   struct Cursor {
     std::string node_id;
     uint64_t sent_index = 0, generation = 0;
@@ -25,32 +25,33 @@ class AssignmentCache {
   };
 
   void rebuild(const Store& store);
-  /// After each write, with what it touched.
+  // Call this after each write, with the objects that it touched.
   void update(const Store& store, const Touched& touched);
-  /// What the reader does not know yet, for AssignmentView; nullopt when that is nothing. `index`: of the
-  /// store the board follows.
+  // Returns the serialized update that brings the cursor to `index`, the store's current index, or nullopt if
+  // nothing has changed for the node. AssignmentView decodes it.
   std::optional<std::string> next_update(Cursor& cursor, uint64_t index);
-  /// Whether that may be long: the reader hears of all nodes, or of hundreds.
+  // Returns true if the next update may list all nodes, or hundreds of them.
   bool is_next_update_large(const Cursor& cursor);
 
-  /// Whom the writes since the last call concern: only they have news.
+  // The nodes that the writes since the last take_affected() affect. No other node has an update.
   struct Affected {
     bool all_nodes = false;
-    bool all_nodes_deferred = false;  // of nodes that came, went or have another address
+    bool all_nodes_deferred = false;  // Only the list of nodes changed, which is not urgent.
     std::set<std::string> nodes;
   };
   Affected take_affected() { return std::exchange(affected_, {}); }
 
  private:
   struct Row {
-    std::string bytes;      // as it is sent: a message that holds this row alone
-    size_t json_bytes = 0;  // its text, at the end of them; 0: it is gone
+    std::string bytes;      // A serialized message with only this row.
+    size_t json_bytes = 0;  // The size of the JSON at the end of `bytes`; 0 for a tombstone.
     uint64_t changed_index = 0;
   };
   struct Scope {
     std::map<std::string, Row> rows;
-    std::map<std::pair<uint64_t, std::string>, const Row*> changes;  // each row once, by its last change
-    uint64_t compacted_index = 0;  // rows that went before this index are forgotten
+    // Each row, by the index of its last change.
+    std::map<std::pair<uint64_t, std::string>, const Row*> changes;
+    uint64_t compacted_index = 0;  // Tombstones up to this index have been dropped.
     size_t tombstones = 0;
   };
   struct Source {
@@ -73,15 +74,16 @@ class AssignmentCache {
   std::map<std::string, Scope> scopes_;
   std::map<std::pair<Kind, std::string>, Source> sources_;
   std::map<std::string, std::map<std::string, size_t>>
-      subscriptions_;  // node scope -> scopes its tasks need, and how many do
-  std::map<std::string, std::set<std::string>> subscribers_;  // scope -> nodes whose tasks need it
+      subscriptions_;  // By node scope: how many of its tasks need each scope.
+  std::map<std::string, std::set<std::string>> subscribers_;  // The node IDs by scope.
   Affected affected_;
-  // Of "all", for everybody who is to be told the same: all its rows, and what has changed since an index.
-  std::string global_rows_;  // empty: to be made anew
+  // Caches for the "all" scope, which is the same for every node: all its rows, and the changes since one
+  // index.
+  std::string global_rows_;  // Empty if outdated.
   std::optional<std::pair<uint64_t, std::string>> global_changes_;
   std::set<std::string> dirty_;
   uint64_t generation_ = 0;
-  std::optional<LogDriver> log_driver_;  // of tasks without one of their own
+  std::optional<LogDriver> log_driver_;  // The default for tasks.
 };
 
 }  // namespace panal

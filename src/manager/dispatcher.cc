@@ -1,4 +1,5 @@
-// The leader's dispatcher: one session per node, assignments out, statuses and acknowledgements in.
+// The leader's dispatcher keeps one session per node. It sends assignments and receives task statuses and
+// acknowledgements.
 #include <algorithm>
 
 #include "base/text.h"
@@ -13,7 +14,8 @@ static constexpr size_t kMaxLargeSends = 32;
 static constexpr Duration kLargeSendTimeout = 5s;
 static constexpr size_t kMaxHelloBytes = 256 << 10, kMaxStatusTextBytes = 8 << 10, kMaxStatusPorts = 1024;
 
-// A node speaks for its own tasks only, and in few words: what it says is replicated.
+// Returns false if the node may not report this status. A node reports only its own tasks, and texts are
+// truncated because statuses are replicated.
 static bool sanitize_status(const Store& store, const std::string& node_id, const std::string& task_id,
                             TaskStatus& status) {
   const ClusterTask* task = store.task(task_id);
@@ -25,12 +27,12 @@ static bool sanitize_status(const Store& store, const std::string& node_id, cons
   return status.container_id.size() <= kMaxStatusTextBytes;
 }
 
-// As in Swarm: three missed heartbeats.
+// As in SwarmKit, a node is down after three missed heartbeats.
 Duration Manager::heartbeat_timeout() const { return 3 * Duration(store_.cluster.heartbeat_ns); }
 
-// A sign of life costs the leader some 100 us: those of 60 nodes take a five-hundredth of its processor. In
-// larger swarms they come more seldom, so that it stays there. Machines that vanish are noticed by the kernel
-// all the same, within twenty seconds: a sign only tells that a daemon does not hang.
+// A heartbeat costs the leader about 100 us, so 60 nodes use 0.2% of a CPU. Larger swarms stretch the
+// interval to keep that share. TCP keepalive still detects a lost machine within 20 seconds; heartbeats only
+// detect a hung daemon.
 static uint32_t heartbeat_scale_for(size_t nodes, size_t nodes_per_step) {
   return static_cast<uint32_t>(std::clamp<size_t>(nodes / nodes_per_step, 1, kMaxHeartbeatFactor));
 }
@@ -38,8 +40,9 @@ uint32_t Manager::heartbeat_scale() const {
   return heartbeat_scale_for(sessions_.size(), deps_.heartbeat_scale_nodes);
 }
 
-// A machine that vanished has lost its nodes within seconds. A leader that hangs keeps them for as long as it
-// may say nothing: where more than a tenth of all are missing, that is why.
+// Returns how long a new leader waits before it marks nodes down. If the old leader's machine was lost, its
+// nodes reconnect within seconds. If its daemon hangs, they stay until their leader timeout expires; the new
+// leader assumes this when more than a tenth of the nodes are missing.
 Duration Manager::election_grace() const {
   const uint32_t scale = heartbeat_scale_for(store_.nodes.size(), deps_.heartbeat_scale_nodes);
   const auto is_missing = [this](const auto& entry) {
@@ -71,7 +74,7 @@ Task<Result<>> Manager::on_session(Peer peer, RpcStream& stream) {
   CO_TRY(auto hello, decode_agent_message(*first));
   if (!replica_->is_ready() || stopping_)
     co_return fail(Code::kUnavailable,
-                   "not the leader: " + leader_address());  // lost while the greeting was on its way
+                   "not the leader: " + leader_address());  // Leadership was lost during the read.
   auto session = std::make_shared<Session>();
   session->node_id = session->cursor.node_id = peer.node_id;
   session->stream = &stream;
@@ -128,16 +131,17 @@ void Manager::close_session(const std::shared_ptr<Session>& session) {
   wake_next_queued();
   const std::string& id = session->node_id;
   const auto it = sessions_.find(id);
-  if (it == sessions_.end() || it->second != session) return;  // it is back already
+  if (it == sessions_.end() || it->second != session) return;  // The node has already reconnected.
   sessions_.erase(it);
   track_disconnected(id);
   dirty_nodes_.insert(id);
   work_.notify(deps_.loop);
 }
 
-// ---- who hears of a write
+// ---- Sending assignments
 
-// Tables that were looked at since are the same as those that the node was sent last.
+// If the node has acknowledged the last update, it is also current up to the last index that produced no
+// update.
 void Manager::record_ack(const Session& session) {
   acks_.acknowledge(session.node_id,
                     session.acked_index >= session.sent_index ? session.checked_index : session.acked_index);
@@ -156,8 +160,9 @@ void Manager::notify_affected() {
   std::ranges::for_each(affected.nodes, [this](const std::string& id) { notify_node(id); });
   if (!affected.all_nodes && !affected.all_nodes_deferred) return;
   if (affected.all_nodes && !broadcast_.first_index) broadcast_.first_index = store_.index;
-  // To tell everyone takes the leader some 50 us for each node. When thousands join, each of them is news for
-  // all the others: that takes it a fortieth of its time. Published ports do not wait for long.
+  // A broadcast costs the leader about 50 us per node. When thousands of nodes join, each join affects all
+  // others, so those broadcasts are limited to a fortieth of the leader's time. Other changes, such as
+  // published ports, have a much shorter delay.
   const MonoTime due = broadcast_.last + sessions_.size() * (affected.all_nodes ? 100us : 2ms);
   if (broadcast_.due && *broadcast_.due <= due) return;
   const bool is_first = !broadcast_.due;
@@ -188,8 +193,9 @@ Task<Result<>> Manager::write_message(Session& session, std::string message) {
   return session.stream->write(std::move(message));
 }
 
-// A newcomer is told of all nodes, and all nodes of the many that came lately. Thousands come at once when
-// another manager leads, and each message stands in memory until it is sent: so they take turns.
+// An update is large if it lists all nodes or many new ones. After an election, thousands of nodes reconnect
+// at once and each message stays in memory until it is sent, so only a few large updates are in flight at a
+// time.
 Task<Result<>> Manager::send_assignments(Session& session) {
   const bool is_large = assignments_.is_next_update_large(session.cursor);
   if (is_large && large_sends_ >= kMaxLargeSends) {
@@ -206,12 +212,11 @@ Task<Result<>> Manager::send_assignments(Session& session) {
     co_return Result<>{};
   }
   session.sent_index = index;
-  if (session.supports_scaling &&
-      heartbeat_scale() >
-          session.heartbeat_scale) {  // never back within a session: the node may have just begun to wait
+  // Never lower the scale in a session: the node may already be waiting longer.
+  if (session.supports_scaling && heartbeat_scale() > session.heartbeat_scale) {
     session.heartbeat_scale = heartbeat_scale();
     session.stream->set_keepalive(keepalive_idle(session.heartbeat_scale));
-    AssignmentNews scale_update;  // two messages one behind the other are both together
+    AssignmentNews scale_update;  // Concatenated protobuf messages are merged.
     scale_update.set_calm(session.heartbeat_scale);
     update->append(scale_update.SerializeAsString());
   }
@@ -226,15 +231,15 @@ Task<Result<>> Manager::send_assignments(Session& session) {
     --large_sends_;
     wake_next_queued();
   };
-  const TimerId timer = deps_.loop.call_after(kLargeSendTimeout, release_slot);  // it may never read
+  const TimerId timer = deps_.loop.call_after(kLargeSendTimeout, release_slot);  // The node may never read.
   auto sent = co_await write_message(session, std::move(*update));
-  if (sent) sent = co_await write_message(session, "");  // waits until most of the first one is on its way
+  if (sent) sent = co_await write_message(session, "");  // Blocks until most of the update has been sent.
   deps_.loop.cancel(timer);
   release_slot();
   co_return sent;
 }
 
-// Also called by who did not take the turn that it was given.
+// A session that was woken but does not use its slot also calls this.
 void Manager::wake_next_queued() {
   while (!large_send_queue_.empty() && large_sends_ < kMaxLargeSends) {
     const auto session = sessions_.find(*large_send_queue_.begin());
@@ -244,8 +249,8 @@ void Manager::wake_next_queued() {
   }
 }
 
-// A worker whose leader vanished without a word looks for another. So whoever speaks is answered, also where
-// there is no news: what goes with a message that has come costs less than one of its own.
+// An agent reconnects when the leader is silent, so the leader responds to heartbeats even without an update.
+// Responding to a received message costs less than sending on a timer.
 Task<void> Manager::session_writer(std::shared_ptr<Session> session) {
   while (!session->ended && !stopping_) {
     if (!replica_->is_ready()) co_return session->stream->cancel();

@@ -1,4 +1,4 @@
-// The image of a single replica's next task, fetched by the node that is to get it before the old one stops.
+// Makes the node for the next task of a single-replica service pull the image before the old task stops.
 #include "base/host_port.h"
 #include "base/log.h"
 #include "manager/manager.h"
@@ -23,8 +23,8 @@ bool Manager::is_next_image_ready(const ClusterTask& t) {
   return prefetch.finished || deps_.loop.now() - prefetch.since >= kPrefetchTimeout;
 }
 
-// Each call is short, so that a manager that ends does not wait for it. A node that cannot answer, or knows
-// no such call, holds up nothing.
+// Each call is short, so that it does not delay a manager's shutdown. A node that fails or does not implement
+// the RPC does not block the update.
 Task<void> Manager::prefetch_image(std::string task_id, MonoTime since, std::string address,
                                    std::string request) {
   const auto is_current = [&](const Prefetch& prefetch) {

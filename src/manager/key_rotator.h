@@ -1,10 +1,10 @@
-// The leader changes the keys of encrypted networks in time.
+// Rotates the keys of encrypted overlay networks while this node is the leader.
 #pragma once
 #include "node/swarm_node.h"
 
 namespace panal {
 
-/// Runs as long as the daemon.
+// Runs until the daemon exits.
 Task<void> rotate_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm);
 
 }  // namespace panal

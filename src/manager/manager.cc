@@ -10,9 +10,9 @@
 namespace panal {
 
 static constexpr Duration kDrainTimeout = 5s, kPlanningTimeout = 500ms;
-static constexpr Duration kReferenceCheckTimeout =
-    5s;                                          // half of what a follower waits for the leader's answer
-static constexpr Duration kPolicyInterval = 1s;  // between two looks at what services ask for by labels
+static constexpr Duration kReferenceCheckTimeout = 5s;  // Half of a follower's timeout for a forwarded write.
+// Between two runs of the policies that service labels enable.
+static constexpr Duration kPolicyInterval = 1s;
 static constexpr const char *kProposeMethod = "/panal.Manager/Propose",
                             *kIndexMethod = "/panal.Manager/Index",
                             *kSessionMethod = "/panal.Dispatcher/Session";
@@ -29,7 +29,7 @@ Manager::Manager(Deps parts) : deps_(std::move(parts)) {
                        replica_->has_failed(),
                        std::ranges::any_of(replica_->configuration(),
                                            [this](const raft::Server& s) { return is_caught_up(s); })};
-    if (std::exchange(progress_, now) == now) return;  // a heartbeat
+    if (std::exchange(progress_, now) == now) return;  // Only a heartbeat.
     changed_.notify(deps_.loop);
     if (replica_->is_ready() && !leading_ && !stopping_) {
       leading_ = true;
@@ -112,7 +112,7 @@ Result<> Manager::apply(raft::Index index, const std::string& bytes) {
   return applied;
 }
 
-// ---- what other managers say
+// ---- Raft messages
 
 Task<Result<std::string>> Manager::on_raft(Peer peer, std::string bytes) {
   CO_TRY(const auto messages, raft::decode_batch(bytes));
@@ -120,16 +120,16 @@ Task<Result<std::string>> Manager::on_raft(Peer peer, std::string bytes) {
     raft::Message m = received;
     if (m.to != deps_.raft_id) continue;
     peer_last_seen_[m.from] = deps_.loop.now();
-    m.address = deps_.address_of(peer);  // until the configuration tells it
+    m.address = deps_.address_of(peer);  // Used until the sender is in the configuration.
     for (const auto& s : replica_->configuration())
       if (s.id == m.from) m.address = s.address;
     replica_->receive(to_millis(deps_.loop.now()), m);
     schedule_tick();
   }
-  co_return replica_->write_error();  // see log_error(); older releases send and expect an empty response
+  co_return replica_->write_error();  // See log_error(). Older releases send and expect an empty response.
 }
 
-// ---- writes
+// ---- Writes
 
 std::string Manager::leader_address() const {
   const raft::Id id = replica_->leader_id();
@@ -164,15 +164,16 @@ Task<Result<>> Manager::append_command(Command command) {
   co_return std::unexpected(std::move(error));
 }
 
-// The tables say what the command will meet once the writes that concern it are applied, those of the last
-// leader among them.
+// Checks the command's references against the store. The check is valid only after all conflicting writes are
+// applied, including those of the previous leader.
 Task<Result<>> Manager::propose_checked(Command command) {
   const References references = references_of(store_, command);
   if (references.empty()) co_return co_await append_command(std::move(command));
   const auto conflicts = [&references](const References& other) { return references.conflicts_with(other); };
   const MonoTime deadline = deps_.loop.now() + kReferenceCheckTimeout;
   while (!replica_->is_ready() || std::ranges::any_of(in_flight_, conflicts)) {
-    if (!replica_->is_leader()) co_return out_of_sequence();  // nothing is written: it may be made anew
+    // Nothing was written, so the caller may retry.
+    if (!replica_->is_leader()) co_return out_of_sequence();
     if (stopping_ || deps_.loop.now() >= deadline) co_return fail(Code::kUnavailable, no_quorum_reason());
     (void)co_await changed_.wait(deps_.loop, deadline - deps_.loop.now());
   }
@@ -210,7 +211,7 @@ Task<Result<>> Manager::propose(Command command) {
         co_return fail(Code::kTimeout, "The leader did not confirm the change in time (" +
                                            response.error().message + "). It may still take effect." +
                                            describe_log_errors());
-      // Only a refusal before anything was written may be tried again; the rest is the caller's to know.
+      // Retry only if the leader certainly wrote nothing. Any other error goes to the caller.
       if (response.error().code != Code::kUnavailable ||
           response.error().message.find("not the leader") == std::string::npos) {
         if (response.error().message.find("dial tcp") == std::string::npos)
@@ -227,7 +228,7 @@ Task<Result<std::string>> Manager::on_propose(Peer, std::string bytes) {
   CO_TRY(Command command, decode_command(bytes));
   co_await wait_for_planning();
   if (!replica_->is_leader()) co_return fail(Code::kUnavailable, "not the leader");
-  command.time = deps_.loop.wall_now();  // one clock for all: times rise with the index
+  command.time = deps_.loop.wall_now();  // The leader's clock keeps times in log order.
   CO_TRYV(co_await propose_checked(std::move(command)));
   co_return std::to_string(store_.index);
 }
@@ -237,8 +238,8 @@ Task<Result<std::string>> Manager::on_index() {
   co_return std::to_string(store_.index);
 }
 
-// A leader answers from its own store: for the length of an election timeout a deposed one may do so too, as
-// SwarmKit's.
+// The leader serves reads from its own store. As in SwarmKit, a deposed leader may do so for up to one
+// election timeout.
 Task<Result<>> Manager::catch_up() {
   const MonoTime deadline = deps_.loop.now() + 5s;
   while (!stopping_) {
@@ -257,10 +258,9 @@ Task<Result<>> Manager::catch_up() {
   co_return fail(Code::kUnavailable, no_quorum_reason());
 }
 
-// ---- the leader's loop
+// ---- The leader loop
 
-// In this leader's memory, by its monotonic clock: no step of a wall clock makes a task stop early, or keeps
-// it.
+// Drain times use the leader's monotonic clock, so a wall clock step neither shortens nor extends a drain.
 void Manager::track_draining() {
   const auto previous = std::exchange(draining_, {});
   for (const auto& [service, ids] : store_.indexes.draining_tasks.all())
@@ -274,13 +274,13 @@ bool Manager::is_drained(const ClusterTask& task) const {
   if (auto since = draining_.find(task.meta.id);
       since != draining_.end() && deps_.loop.now() - since->second >= kDrainTimeout)
     return true;
-  // Tables without the task are those made from an index at or past the write that took it out.
+  // A node has dropped the task from its tables once it has acknowledged the write that started the drain.
   return acks_.all_acknowledged(task.meta.version) &&
          (!broadcast_.first_index || *broadcast_.first_index > task.meta.version);
 }
 
-// The time of a status is when the leader heard of it: restarts and updates wait by it, and a worker's clock
-// may be hours off.
+// The leader stamps each status with its own time. Restart and update delays depend on it, and a worker's
+// clock may be hours off.
 void Manager::add_status_changes(Command& command, WallTime now) {
   for (auto& [node_id, pending_statuses] : std::exchange(statuses_, {}))
     for (auto& [task_id, status] : pending_statuses) {
@@ -289,7 +289,7 @@ void Manager::add_status_changes(Command& command, WallTime now) {
       status.time = t->status.time;
       if (t->node_id != node_id || is_terminal(t->status.state) || status.state < t->status.state ||
           status == t->status)
-        continue;  // a state never moves back
+        continue;  // A task's state never moves backwards.
       ClusterTask next = *t;
       apply_task_status(next, std::move(status), now);
       command.put(Kind::kTask, next);
@@ -331,10 +331,11 @@ void Manager::add_node_changes(Command& command, WallTime wall) {
       next.restart_grace_until = wall + kDaemonRestartGrace;
     if (n.spec.role == NodeRole::kWorker && n.raft_id != 0 && !is_member(n.raft_id)) {
       next.raft_id = 0;
-      next.manager_address.clear();  // demoted, and could not say so itself
+      next.manager_address.clear();  // The node was demoted and could not report it.
     }
-    if (n.raft_id != 0) {  // a follower answers every heartbeat; who was silent when this manager was elected
-                           // is gone until it speaks
+    // A follower responds to every heartbeat. One that was silent at the election counts as unreachable until
+    // it responds.
+    if (n.raft_id != 0) {
       const Duration silence = now - peer_last_seen_[n.raft_id];
       const bool responds = silence < 1s || (silence < 3s && peer_last_seen_[n.raft_id] >= leader_since_);
       next.reachable = n.raft_id == deps_.raft_id || (responds && log_error(n.raft_id).empty());
@@ -352,7 +353,8 @@ Command Manager::plan_next(WallTime now) {
   command.time = now;
   add_status_changes(command, now);
   add_node_changes(command, now);
-  if (!command.empty()) return command;  // news first: what follows from them is decided on the next turn
+  // Commit observations first, and plan from them in the next iteration.
+  if (!command.empty()) return command;
   track_draining();
   const AgentProgress situation{[this](const ClusterTask& t) { return is_drained(t); },
                                 [this](const ClusterTask& t) { return is_next_image_ready(t); }};
@@ -386,9 +388,9 @@ Task<void> Manager::resolve_followed_tag() {
               digest.error().message);
 }
 
-// A plan is void once anything else is written. So it is made when no write is on its way, and those that
-// come meanwhile wait: for a few milliseconds, until the plan is in the log. Where the disk or the other
-// managers take their time, nobody waits for that.
+// Any other write invalidates a plan. The leader therefore plans when no write is in flight, and new writes
+// wait for the few milliseconds until the plan is in the log. Both waits have a timeout, in case the disk or
+// the followers are slow.
 Task<void> Manager::drain_proposals() {
   planning_ = true;
   const MonoTime deadline = deps_.loop.now() + kPlanningTimeout;
@@ -419,11 +421,12 @@ Task<void> Manager::run_leader_loop() {
     const auto dirty = dirty_nodes_;
     Command command = plan_next(now);
     planning_ = false;
-    planned_.notify(deps_.loop);  // they go on after this one is in the log
+    planned_.notify(deps_.loop);  // Waiting writes resume after the plan is appended.
     if (!command.empty()) {
       command.base_index = store_.index;
-      auto done = co_await propose_checked(std::move(command));  // a rollback names secrets again
-      if (!done) {                                               // what was heard is not lost with the plan
+      // A rollback can reference secrets again.
+      auto done = co_await propose_checked(std::move(command));
+      if (!done) {  // Keep the observations for the next attempt.
         for (const auto& [node, statuses] : pending_statuses)
           for (const auto& [task, status] : statuses) statuses_[node].try_emplace(task, status);
         for (const auto& [node, hello] : hellos) hellos_.try_emplace(node, hello);
@@ -443,10 +446,10 @@ Task<void> Manager::run_leader_loop() {
       if (const Duration due = std::max(since + heartbeat_timeout(), grace_end) - deps_.loop.now(); due > 0s)
         timeout = std::min(*timeout, due);
     (void)co_await work_.wait(deps_.loop, timeout);
-    co_await deps_.loop.sleep(10ms);  // news come in flocks
+    co_await deps_.loop.sleep(10ms);  // Batch updates that arrive together.
   }
   planner_.reset();
-  restarting_nodes_.clear();  // another leader hears from now on who rests
+  restarting_nodes_.clear();  // The next leader tracks these itself.
   departed_nodes_.clear();
   prefetches_.clear();
   policy_state_ = {};

@@ -1,10 +1,10 @@
-// A manager: the replicated state, and while it leads, the loops that move it. Pure floors decide (swarm/),
-// this class feeds them with events and carries their commands through Raft.
+// A swarm manager owns the replicated store and, while it is the leader, runs the loops that change it. The
+// pure code in swarm/ makes the decisions; this class feeds it events and commits its commands through Raft.
 //
-// Life: start() once, shutdown(), then join(): after it no coroutine of its own and no handler runs. Whoever
-// keeps a ManagerPtr beyond that finds its last state, and every write refused. Lives on the loop's thread.
-// The dispatcher's sessions and the acknowledgements of endpoint tables are the leader's memory only: a new
-// leader learns them anew, steady state writes nothing to the log.
+// Call start() once, then shutdown() and join(). After join(), no coroutine or RPC handler of the manager
+// runs; a remaining ManagerPtr sees the last state, and every write fails. The manager runs on the event loop
+// thread. Sessions and acknowledgements exist only in the leader's memory, so a steady state writes nothing
+// to the log.
 #pragma once
 #include <functional>
 #include <list>
@@ -27,10 +27,10 @@
 namespace panal {
 
 constexpr const char* kRaftMethod = "/panal.Raft/Send";
-/// "INDEX PIECE": a piece of the snapshot at that index; empty after the last one.
+// The request is "INDEX CHUNK". The response is that chunk of the snapshot, or empty after the last chunk.
 constexpr const char* kSnapshotMethod = "/panal.Raft/State";
 
-/// Where an image's tag leads, as "sha256:...".
+// Resolves an image tag to a digest of the form "sha256:...".
 using DigestResolver = std::function<Task<Result<std::string>>(std::string image, std::string registry_auth,
                                                                std::shared_ptr<CancelToken> cancel)>;
 
@@ -43,12 +43,12 @@ class Manager final : public raft::StateMachine {
     std::shared_ptr<raft::Disk> disk;
     std::function<std::unique_ptr<raft::Core>()> make_core;
     raft::Id raft_id = 0;
-    std::string node_id, address;  // "192.0.2.1:2377"
+    std::string node_id, address;  // For example "192.0.2.1:2377".
     raft::Retention retention{};
-    size_t heartbeat_scale_nodes = 60;  // up to so many, signs of life come at their usual pace
-    /// Where a manager is reached that the configuration does not name yet.
+    size_t heartbeat_scale_nodes = 60;  // The heartbeat interval grows by one step for each this many nodes.
+    // Returns the address of a manager that is not in the Raft configuration yet.
     std::function<std::string(const Peer&)> address_of = [](const Peer& p) { return p.address + ":2377"; };
-    /// Where an image's tag leads; null: nobody can tell.
+    // Null if this node cannot resolve tags.
     DigestResolver resolve_digest = nullptr;
   };
   explicit Manager(Deps parts);
@@ -65,38 +65,38 @@ class Manager final : public raft::StateMachine {
   std::string leader_address() const;
   raft::Id raft_id() const { return deps_.raft_id; }
 
-  /// Carries a command through Raft, here or at the leader; returns when it is applied here.
+  // Commits a command through Raft, forwarding it to the leader if necessary. Returns once this manager has
+  // applied it.
   Task<Result<>> propose(Command command);
-  /// Returns when every write that was acknowledged before is applied here; fails when there is no leader to
-  /// ask.
+  // Waits until this manager has applied every write that was acknowledged before the call. Fails if there is
+  // no leader.
   Task<Result<>> catch_up();
-  /// Waits for the store to change, or for the time to pass.
+  // Notified when the store or the Raft state changes.
   Event& changed() { return changed_; }
-  /// Leader only: adds, promotes or removes a manager of the Raft group, retrying while another change runs.
+  // Adds, promotes or removes a Raft member, retrying while another change is in progress. Leader only.
   Task<Result<>> change_member(raft::Server server, bool remove);
-  /// Leader only: a node takes its place among the managers, or gives it up; first in the tables, then in the
-  /// group.
+  // Adds a node to the managers or removes it, first in the store and then in the Raft group. Leader only.
   Task<Result<>> update_member(std::string node_id, raft::Server server, bool remove);
-  /// Leader only: makes the voter that is furthest lead instead; false when that does not come about soon.
+  // Transfers leadership to the voter with the longest log. Returns false if that takes too long. Leader
+  // only.
   Task<bool> transfer_leadership();
-  /// Leader only: the node has left, and runs nothing of the swarm's any more.
+  // Records that the node has left the swarm and runs no more tasks. Leader only.
   void mark_node_left(const std::string& node_id);
-  /// Whether those who go on managing without this one keep their quorum.
+  // Fails if the remaining managers would lose their quorum without this node.
   Result<> check_can_demote(const Node& node) const;
-  bool is_member(raft::Id id) const;  // of the Raft group
-  /// Whether this manager's vote counts: the others can lose one of theirs from then on.
+  bool is_member(raft::Id id) const;
+  // Returns true if this manager is a voter in the committed Raft configuration.
   bool is_voter() const;
-  /// The other managers, as the Raft group names them.
+  // Returns the addresses of the other Raft members.
   std::vector<std::string> other_addresses() const;
-  /// Called after each applied command, and after a snapshot that came instead: see Store::replaced.
+  // Called after each applied command and after an installed snapshot. See Store::replaced.
   std::function<void(const Store&)> on_applied;
-  /// Called before each command is applied, with the tables as they still are. Null: all of them were
-  /// exchanged.
+  // Called before each command is applied. The command is null when a snapshot has replaced the whole store.
   std::function<void(const Store&, const Command*)> on_command;
-  /// Why nothing can be written, where nothing can.
+  // Explains to the user why writes are failing.
   std::string no_quorum_reason() const;
-  /// Why a manager cannot write its Raft log, usually a full disk. Empty if it can, or if this manager has no
-  /// recent response from it.
+  // Returns why a manager cannot write its Raft log, usually a full disk. Empty if it can, or if it has not
+  // responded recently.
   std::string log_error(raft::Id id) const;
 
   // raft::StateMachine
@@ -116,12 +116,13 @@ class Manager final : public raft::StateMachine {
     RpcStream* stream = nullptr;
     AssignmentCache::Cursor cursor;
     uint64_t sent_index = 0, acked_index = 0, checked_index = 0;
-    MonoTime last_received, last_sent;        // told: when it was last sent something
-    bool ended = false, needs_update = true;  // concerned: a write since `checked` may be news for it
-    bool is_queued = false;                   // for its turn to hear much
-    bool owes_heartbeat = false;              // an answer, so that it knows that there is a leader
+    MonoTime last_received, last_sent;
+    // needs_update: a write after checked_index may affect the node.
+    bool ended = false, needs_update = true;
+    bool is_queued = false;       // Waits in large_send_queue_.
+    bool owes_heartbeat = false;  // The node is owed a heartbeat response.
     bool supports_scaling = false;
-    uint32_t heartbeat_scale = 1;  // as it was told last
+    uint32_t heartbeat_scale = 1;  // The value last sent to the node.
     Event wake;
   };
 
@@ -144,7 +145,7 @@ class Manager final : public raft::StateMachine {
   void handle_message(Session& session, AgentMessage message);
   Task<Result<>> write_message(Session& session, std::string message);
   void record_ack(const Session& session);
-  /// How many times more seldom than usual nodes and leader give signs of life.
+  // Returns the factor by which the heartbeat interval is stretched in a large swarm.
   uint32_t heartbeat_scale() const;
   bool is_timed_out(const Session& session) const;
   void close_session(const std::shared_ptr<Session>& session);
@@ -166,7 +167,7 @@ class Manager final : public raft::StateMachine {
   void on_nodes_changed(const std::set<std::string>& touched);
   void track_disconnected(const std::string& node_id);
   std::vector<std::reference_wrapper<const Node>> take_nodes_to_check();
-  /// How long a node may be gone, or say nothing, before it is down.
+  // Returns how long a node may be disconnected or silent before the leader marks it down.
   Duration heartbeat_timeout() const;
   Duration election_grace() const;
   void track_draining();
@@ -184,42 +185,43 @@ class Manager final : public raft::StateMachine {
   std::string recovery_hint() const;
   bool can_remove(raft::Id id) const;
   bool is_caught_up(const raft::Server& server) const;
-  bool has_manager_node(raft::Id id) const;  // as a place of a manager, in the tables
+  bool has_manager_node(raft::Id id) const;
   std::optional<MemberChange> next_member_change() const;
   Task<void> reconcile_members();
 
   Deps deps_;
   Store store_;
-  AssignmentCache assignments_;       // kept while leading_
-  std::unique_ptr<Planner> planner_;  // while leading_
+  AssignmentCache assignments_;       // Maintained only on the leader.
+  std::unique_ptr<Planner> planner_;  // Null on followers.
   std::unique_ptr<raft::Replica> replica_;
   Event changed_, work_;
   std::map<raft::Id, Outbox> outbox_;
   std::map<std::string, std::shared_ptr<Session>> sessions_;
-  std::map<std::string, std::map<std::string, TaskStatus>> statuses_;  // node -> task -> latest news
+  // The latest status by node and task.
+  std::map<std::string, std::map<std::string, TaskStatus>> statuses_;
   std::map<std::string, AgentMessage> hellos_;
-  std::set<std::string> dirty_nodes_;       // nodes of which something may have changed since the last turn
-  MonoTime last_timeout_scan_;              // when silent sessions were last looked for
-  size_t large_sends_ = 0;                  // nodes, at this moment
-  std::set<std::string> large_send_queue_;  // nodes that are to hear much, too
+  std::set<std::string> dirty_nodes_;  // Nodes that may have changed since the last iteration.
+  MonoTime last_timeout_scan_;
+  size_t large_sends_ = 0;                  // Large updates in flight.
+  std::set<std::string> large_send_queue_;  // Nodes that wait to receive one.
   AckTracker acks_;
-  struct Broadcast {  // in which all nodes are told
+  struct Broadcast {  // A pending update for all nodes.
     std::optional<MonoTime> due;
-    std::optional<uint64_t> first_index;  // the first write of which they have to hear before tasks stop
+    std::optional<uint64_t> first_index;  // The first write that all nodes must apply before tasks stop.
     MonoTime last;
     Event rescheduled;
   } broadcast_;
   std::map<std::string, MonoTime> disconnected_since_,
-      draining_;  // node -> since when it is silent; task -> since when it is out of the tables
-  std::set<std::string> restarting_nodes_;       // nodes whose daemon has ended in order
-  std::set<std::string> departed_nodes_;         // nodes that have left the swarm by themselves
-  std::map<raft::Id, MonoTime> peer_last_seen_;  // of the other managers
+      draining_;  // Since when a node is disconnected, and since when a task is draining.
+  std::set<std::string> restarting_nodes_;  // Nodes whose daemon shut down gracefully.
+  std::set<std::string> departed_nodes_;    // Nodes that have left the swarm.
+  std::map<raft::Id, MonoTime> peer_last_seen_;
   struct Prefetch {
     std::string node_id, image;
     MonoTime since;
     bool finished = false;
   };
-  std::map<std::string, Prefetch> prefetches_;  // by the task that is to stop: images of the next one
+  std::map<std::string, Prefetch> prefetches_;  // By the task that is about to be replaced.
   struct Progress {
     raft::Index applied = 0;
     raft::Id leader = 0;
@@ -228,11 +230,11 @@ class Manager final : public raft::StateMachine {
   } progress_;
   std::optional<TimerId> tick_timer_;
   bool leading_ = false, changing_members_ = false, stopping_ = false;
-  bool planning_ = false;  // other writes wait, or the plan would be void
+  bool planning_ = false;  // Other writes wait, because they would invalidate the plan.
   Event planned_;
-  std::list<References> in_flight_;  // of writes that are in the log and not applied yet
+  std::list<References> in_flight_;  // Of writes that are proposed but not applied yet.
   MonoTime leader_since_;
-  std::optional<WallTime> next_plan_at_;  // when time alone gives the leader something to do
+  std::optional<WallTime> next_plan_at_;  // When the planner must run even without a change.
   MonoTime next_policy_run_;
   PolicyState policy_state_;
   std::shared_ptr<CancelToken> tag_lookup_;

@@ -1,6 +1,6 @@
-// Who manages: the Raft group follows the tables. A node with the role of a manager that names its place in
-// the group (raft_id) belongs into it, as a standby until its log has caught up, then with a vote. A place
-// that no such node names goes, also when its node is dead.
+// Reconciles the Raft group with the store. A node with the manager role and a raft_id belongs to the group,
+// first as a standby and, once its log has caught up, as a voter. The leader removes every member without
+// such a node, even if the member is down.
 #include <algorithm>
 
 #include "manager/manager.h"
@@ -59,8 +59,8 @@ Task<Result<>> Manager::update_member(std::string node_id, raft::Server server, 
   if (remove && !can_remove(server.id))
     co_return fail(Code::kUnavailable,
                    "raft: member cannot be removed, because removing it may result in loss of quorum");
-  // A leader that is to go lets another one do it. Of two voters the other one would be alone, and who is
-  // alone leads without a new term: two leaders could share one.
+  // A leader never removes itself; it transfers leadership first. With two voters, the remaining one would
+  // become leader without a new term, and one term could have two leaders.
   if (remove && server.id == deps_.raft_id) {
     (void)co_await transfer_leadership();
     co_return fail(Code::kUnavailable, "not the leader: " + leader_address());
@@ -89,7 +89,7 @@ Task<Result<>> Manager::update_member(std::string node_id, raft::Server server, 
   co_return co_await change_member(std::move(server), remove);
 }
 
-// Who left is a manager by its role until its user says otherwise, but names no place in the group any more.
+// A manager that has left keeps its role until a user demotes it, but it has no raft_id.
 Result<> Manager::check_can_demote(const Node& node) const {
   size_t managers = 0, members = 0, reachable = 0;
   for (const auto& [id, n] : store_.nodes) {
@@ -133,7 +133,7 @@ bool Manager::is_unresponsive(raft::Id id) const {
          (last_seen == peer_last_seen_.end() || deps_.loop.now() - last_seen->second >= 3s);
 }
 
-// Whether a majority of the remaining voters can vote.
+// Returns true if a majority of the remaining voters can vote.
 bool Manager::can_remove(raft::Id id) const {
   size_t remaining = 0, available = 0;
   bool is_voting = false;
@@ -177,7 +177,7 @@ std::optional<Manager::MemberChange> Manager::next_member_change() const {
 Task<void> Manager::reconcile_members() {
   if (changing_members_) co_return;
   const auto change = next_member_change();
-  // Whose node was demoted or removed does not take itself out: the next leader does.
+  // A leader whose node was demoted or removed steps down, and the next leader removes it.
   const bool must_step_down = !change && !has_manager_node(deps_.raft_id);
   if (!change && !must_step_down) co_return;
   changing_members_ = true;

@@ -1,5 +1,5 @@
-// What the leader makes of its nodes: who is there, who is gone, what they say about themselves. Only nodes
-// of which something may have changed are looked at, and the managers, whose silence counts in seconds.
+// Tracks on the leader which nodes are connected. Each iteration checks only the nodes that may have changed,
+// and the managers, whose reachability must be updated within seconds.
 #include "manager/manager.h"
 #include "swarm/orchestrator/service_update.h"
 
@@ -14,7 +14,7 @@ void Manager::on_nodes_changed(const std::set<std::string>& touched) {
   }
 }
 
-// The kernel of a node that nobody hears goes on with the tables it had, until it counts as down.
+// A disconnected node keeps routing with its old tables, so the leader waits for it until it is marked down.
 void Manager::track_disconnected(const std::string& node_id) {
   const Node* n = store_.node(node_id);
   if (n && n->state == NodeState::kReady)
@@ -23,7 +23,7 @@ void Manager::track_disconnected(const std::string& node_id) {
     acks_.remove(node_id);
 }
 
-// At the begin of a term nobody has been heard of.
+// At the start of a term, the tables of every node are unknown.
 void Manager::reset_node_tracking() {
   acks_ = {};
   broadcast_.due.reset();
@@ -34,7 +34,8 @@ void Manager::reset_node_tracking() {
   }
 }
 
-// Who rests for too long is down like any other. Who has left is at once: nobody need wait for a sign of it.
+// A node that has left is down at once. A restarting node that stays away too long loses its single-replica
+// tasks like any other node.
 void Manager::update_absent_node(Node& n, WallTime wall) {
   if (departed_nodes_.contains(n.meta.id) && n.state != NodeState::kDown) {
     n.state = NodeState::kDown;

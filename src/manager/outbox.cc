@@ -1,7 +1,7 @@
-// Messages to other managers. What one event brings goes together, and need not wait for the answer to a
-// heartbeat before it. What is long would be overtaken, and what follows on it be refused: so it goes alone,
-// and only signs of life pass it, or a slow line would cost the leader its followers. What gathers meanwhile
-// goes together, too; a peer that does not answer loses it.
+// Sends Raft messages to the other managers. The messages of one event form a batch, and several batches can
+// be in flight. A large batch is sent alone, because later batches would overtake it and be rejected. Only
+// heartbeats bypass it, so that a slow link does not cause an election. If a call fails, the queued messages
+// are dropped.
 #include "manager/manager.h"
 #include "raft/codec.h"
 
@@ -14,7 +14,7 @@ bool Manager::can_send(const Outbox& box) {
   return box.calls_in_flight < kMaxCallsInFlight && !box.large_batch_in_flight;
 }
 
-// It says nothing that follows on what the other manager does not have yet.
+// Returns true for a heartbeat that refers only to entries that the peer already has.
 bool Manager::can_bypass_queue(const raft::Message& m) const {
   return m.type == raft::MessageType::kAppend && m.entries.empty() &&
          replica_->match_index(m.to).value_or(0) >= m.prev_index;

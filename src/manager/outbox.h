@@ -1,4 +1,4 @@
-// Raft's messages that wait for their way to one other manager.
+// The queue of Raft messages for one other manager.
 #pragma once
 #include <string>
 #include <vector>
@@ -10,9 +10,9 @@ namespace panal {
 struct Outbox {
   std::vector<raft::Message> messages;
   std::string address;
-  size_t calls_in_flight = 0;  // under way
+  size_t calls_in_flight = 0;
   bool large_batch_in_flight = false, flush_scheduled = false;
-  std::string log_error;  // from its last response: why that manager cannot write its Raft log
+  std::string log_error;  // From the last response: why that manager cannot write its Raft log.
 };
 
 }  // namespace panal

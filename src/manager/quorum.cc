@@ -1,4 +1,5 @@
-// Which managers can vote, and the error that tells users who is missing and how to recover.
+// Determines which managers can vote, and builds the error that names the missing ones and explains how to
+// recover.
 #include "base/text.h"
 #include "manager/manager.h"
 
@@ -36,7 +37,7 @@ std::string Manager::recovery_hint() const {
     voting += can_vote(server.id);
     if (is_unresponsive(server.id)) missing.push_back(manager_name(server));
   }
-  if (voting > voters / 2) return {};  // an election will succeed
+  if (voting > voters / 2) return {};  // An election will succeed.
   if (missing.empty()) return describe_log_errors();
   return describe_log_errors() + " " + std::to_string(voting) + " of " + std::to_string(voters) +
          " managers are available: start " + panal::join(missing, " or ") +

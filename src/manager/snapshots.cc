@@ -1,5 +1,5 @@
-// The swarm's state on its way to a manager that lags too far: it asks for one piece after the other, so that
-// a broken connection costs one of them, and no write waits behind more than one.
+// Transfers a Raft snapshot to a manager that has fallen too far behind. The follower requests one chunk at a
+// time, so a broken connection loses at most one chunk and no write waits behind more than one.
 #include "base/log.h"
 #include "base/text.h"
 #include "manager/manager.h"

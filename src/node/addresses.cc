@@ -14,7 +14,7 @@ static constexpr const char* kInvalidAdvertiseAddress =
 
 static bool is_ipv6_text(const std::string& address) { return address.find(':') != std::string::npos; }
 
-// The address of an interface; empty when there is none of that name.
+// Returns an empty string if there is no such interface.
 static Result<std::string> interface_address(const HostAddresses& host, const std::string& interface) {
   for (const bool ipv6 : {false, true}) {
     std::vector<std::string> found;
@@ -45,7 +45,7 @@ Result<std::string> data_path_address(const HostAddresses& host, const std::stri
   return fail(Code::kInvalid, "data path address must be a non-zero IP address or network interface");
 }
 
-// Docker's words: its client knows them and adds which flag helps.
+// The docker CLI recognizes these messages and appends the flag that solves the problem.
 static std::string ambiguous_address_message(const HostAddresses& addresses) {
   if (addresses.empty()) return "could not find the system's IP address";
   const std::string& first = addresses[0].first;
@@ -76,7 +76,7 @@ Result<HostPort> advertised_address(const HostAddresses& host, const std::string
       return fail(Code::kInvalid, kInvalidAdvertiseAddress);
     return *parsed;
   }
-  // One of IPv6 counts only on a machine that has no other: it often has several for the same network.
+  // IPv6 is considered only on a host without IPv4, because an interface often has several IPv6 addresses.
   HostAddresses ipv4, ipv6;
   for (const auto& entry : host)
     if (!is_engine_bridge(entry.first, bridges)) (is_ipv6_text(entry.second) ? ipv6 : ipv4).push_back(entry);

@@ -1,5 +1,5 @@
-// Which of the machine's addresses a node listens on, and which one it tells the others: by Docker's rules,
-// in Docker's words. Pure.
+// Resolves the listen, advertise and data path addresses of a node from the host's interfaces. The rules and
+// error messages are Docker's. These functions do no I/O.
 #pragma once
 #include <set>
 #include <vector>
@@ -9,17 +9,18 @@
 
 namespace panal {
 
-/// Interface and address, of IPv4 and IPv6, without loopback and link-local ones.
+// Pairs of interface name and IPv4 or IPv6 address, without loopback and link-local addresses.
 using HostAddresses = std::vector<std::pair<std::string, std::string>>;
 
-/// "eth0:2377", "0.0.0.0:2377", "[::]:2377".
+// Accepts values such as "eth0:2377", "0.0.0.0:2377" and "[::]:2377".
 Result<HostPort> listen_address(const HostAddresses& host, const std::string& requested);
-/// "eth0", "192.0.2.1:2377"; without a port `port`. `wanted` empty: the machine's only address. Interfaces of
-/// container engines never count for that: `bridges` are those of this one that have names of their own.
+// Accepts values such as "eth0" and "192.0.2.1:2377"; `port` is the default port. If `requested` is empty,
+// returns the host's only address, ignoring the bridges of container engines. `bridges` lists this engine's
+// bridges that have custom names.
 Result<HostPort> advertised_address(const HostAddresses& host, const std::string& requested, uint16_t port,
                                     const std::set<std::string>& bridges);
 
-/// An interface or an address; empty when none is wanted.
+// Accepts an interface or an address. Returns an empty string if `requested` is empty.
 Result<std::string> data_path_address(const HostAddresses& host, const std::string& requested);
 
 }  // namespace panal

@@ -15,7 +15,7 @@ static std::string text_of(const Result<HostPort>& result) {
   return result ? result->text() : result.error().message;
 }
 
-TEST_CASE("the bridges of container engines are no addresses of the machine") {
+TEST_CASE("the default advertise address ignores the bridges of container engines") {
   CHECK(text_of(advertised_address(kHost, "", 2377, {"own"})) == "192.0.2.1:2377");
   CHECK(text_of(advertised_address(kHost, "", 2377, {})) ==
         "could not choose an IP address to advertise since this system has multiple addresses on different "
@@ -24,7 +24,7 @@ TEST_CASE("the bridges of container engines are no addresses of the machine") {
   CHECK(text_of(advertised_address({}, "", 2377, {})) == "could not find the system's IP address");
 }
 
-TEST_CASE("an advertised address is one, or an interface, with the port it listens on or another") {
+TEST_CASE("the advertise address is an address or an interface, with an optional port") {
   CHECK(text_of(advertised_address(kHost, "eth0", 5000, {})) == "192.0.2.1:5000");
   CHECK(text_of(advertised_address(kHost, "203.0.113.9:6000", 5000, {})) == "203.0.113.9:6000");
   CHECK(text_of(advertised_address(kHost, "2001:db8::7", 5000, {})) == "[2001:db8::7]:5000");
@@ -34,7 +34,7 @@ TEST_CASE("an advertised address is one, or an interface, with the port it liste
         "interface a has more than one IPv4 address (192.0.2.1 and 192.0.2.2)");
 }
 
-TEST_CASE("packets of networks may take another address than the rest") {
+TEST_CASE("the data path address is an address or an interface") {
   CHECK(data_path_address(kHost, "").value() == "");
   CHECK(data_path_address(kHost, "eth0").value() == "192.0.2.1");
   CHECK(data_path_address(kHost, "198.51.100.7").value() == "198.51.100.7");
@@ -43,7 +43,7 @@ TEST_CASE("packets of networks may take another address than the rest") {
           "data path address must be a non-zero IP address or network interface");
 }
 
-TEST_CASE("a node listens on an interface, an address or all of them") {
+TEST_CASE("the listen address is an interface, an address or a wildcard") {
   CHECK(text_of(listen_address(kHost, "eth0:2400")) == "192.0.2.1:2400");
   CHECK(text_of(listen_address(kHost, "0.0.0.0")) == "0.0.0.0:2377");
   CHECK(text_of(listen_address(kHost, "[::]:2377")) == "[::]:2377");

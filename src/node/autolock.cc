@@ -1,5 +1,6 @@
-// Autolock: a manager's keys open with the swarm's unlock key only, which the managers know while they run.
-// After a restart somebody has to bring it. Until then containers run on, and this node takes no part.
+// Implements autolock. A manager's files are encrypted with the swarm's unlock key, which only running
+// managers know. After a restart, a user must supply the key; until then, containers keep running but the
+// node does not connect to the swarm.
 #include "base/log.h"
 #include "node/swarm_node.h"
 #include "node/unlock_key.h"
@@ -19,7 +20,7 @@ std::optional<Error> SwarmNode::lock_error() const {
   return swarm_locked_error();
 }
 
-// ---- what the managers have agreed on
+// ---- Applying the swarm's setting
 
 Result<> SwarmNode::apply_unlock_key(const ClusterSettings& settings) {
   if (!deps_.vault->is_newer_unlock_key(settings.unlock_key, settings.meta.version)) return {};
@@ -30,7 +31,7 @@ Result<> SwarmNode::apply_unlock_key(const ClusterSettings& settings) {
                               : "autolock disabled: this manager will start without an unlock key");
   if (auto saved = save_identity(); !saved)
     log::warn("msg=\"failed to re-encrypt the node's private key\" error=\"{}\"", saved.error().message);
-  if (enabled && !was_enabled) {  // whoever could read the disk may have the certificate's key
+  if (enabled && !was_enabled) {  // The old private key was readable on disk.
     renew_at_ = deps_.loop.wall_now();
     schedule_renewal_check(kRenewAfterLockDelay);
   }
@@ -38,7 +39,7 @@ Result<> SwarmNode::apply_unlock_key(const ClusterSettings& settings) {
 }
 
 void SwarmNode::reconcile_autolock(const ClusterSettings& settings) {
-  if (!manager_) return;  // not for long any more
+  if (!manager_) return;  // The manager is stopping.
   const auto applied = apply_unlock_key(settings);
   if (applied || stopping_ || std::exchange(retrying_autolock_, true)) return;
   log::error("msg=\"failed to apply the new unlock key; retrying\" error=\"{}\"", applied.error().message);
@@ -51,7 +52,7 @@ Task<void> SwarmNode::retry_autolock() {
   retrying_autolock_ = false;
 }
 
-// ---- after a restart
+// ---- Unlocking after a restart
 
 Task<Result<>> SwarmNode::unlock(std::string input) {
   if (!lock_error()) {
@@ -72,7 +73,7 @@ Task<Result<>> SwarmNode::unlock(std::string input) {
   busy_ = false;
   if (stopping_) co_return fail(Code::kUnavailable, "the daemon is shutting down");
   auto resumed = resume_membership();
-  if (!resumed) {  // to be tried again
+  if (!resumed) {  // Lock again, so that the user can retry.
     deps_.vault->reset();
     (void)deps_.vault->open();
     start_agent();

@@ -1,4 +1,4 @@
-// A node's certificate: how it gets one, and a new one in time.
+// Issues node certificates and renews them before they expire.
 #include <algorithm>
 #include <set>
 
@@ -7,17 +7,17 @@
 
 namespace panal {
 
-static constexpr Duration kFirstRenewalCheck = 5s,
-                          kMaxRenewalCheckInterval = 1h;  // wall clocks step: the time is looked at again
+// The wall clock can step, so the renewal time is checked at least hourly.
+static constexpr Duration kFirstRenewalCheck = 5s, kMaxRenewalCheckInterval = 1h;
 static constexpr Duration kMinRenewalRetry = 10s, kMaxRenewalRetry = 1min;
-static constexpr Duration kRenewalTimeout = 15s;  // an external authority may have a part in it
+static constexpr Duration kRenewalTimeout = 15s;  // Includes a call to an external CA.
 
 WallTime renewal_time(WallTime issued, WallTime expires, uint64_t random) {
   const Duration tenth = (expires - issued) / 10;
   return issued + tenth * 5 + tenth * 3 / 1000 * static_cast<int64_t>(random % 1000);
 }
 
-// The sooner the certificate ends, the sooner the next try: without one the node is cut off.
+// Retries get more frequent as the expiry approaches, because an expired certificate disconnects the node.
 static Duration renewal_retry_delay(Crypto& crypto, const std::string& certificate, WallTime now) {
   const auto subject = crypto.subject(certificate);
   return subject ? std::clamp<Duration>((subject->expires - now) / 10, kMinRenewalRetry, kMaxRenewalRetry)
@@ -37,8 +37,8 @@ Result<> SwarmNode::use_certificate(const std::string& certificate, const std::s
   return {};
 }
 
-// The managers count on what a node says of its certificate: it is only said of one that a restart still
-// knows.
+// The leader relies on the certificate that a node reports, so the node keeps a new certificate only if it
+// could save it.
 Result<> SwarmNode::store_certificate(std::string certificate, std::string key, std::string ca) {
   const std::string old_certificate = certificate_, old_key = key_, old_ca = ca_;
   TRY(const auto old, deps_.crypto.subject(old_certificate));
@@ -98,7 +98,7 @@ JoinResponse make_join_response(const Store& store, const std::string& node_id, 
   response.certificate = std::move(certificate);
   response.ca = ca_bundle(store.cluster);
   response.role = role;
-  std::set<std::string> managers;  // in the order of their ids
+  std::set<std::string> managers;  // Sorted by node ID.
   for (const auto& [raft_id, nodes] : store.indexes.nodes_by_raft_id.all())
     managers.insert(nodes.begin(), nodes.end());
   for (const auto& id : managers)
@@ -122,7 +122,7 @@ Task<Result<std::string>> SwarmNode::issue_certificate(ClusterSettings cluster, 
                               cluster.meta.id, deps_.loop.wall_now(), Duration(cluster.cert_expiry_ns));
 }
 
-// A node whose certificate ends soon, or whose role has changed, asks for a new one.
+// Handles the request of a node whose certificate expires soon or whose role has changed.
 Task<Result<std::string>> SwarmNode::on_renew(Peer peer, std::string bytes) {
   const ManagerPtr manager = manager_;
   if (!manager) co_return std::unexpected(not_manager_error());
@@ -132,10 +132,10 @@ Task<Result<std::string>> SwarmNode::on_renew(Peer peer, std::string bytes) {
 
 Task<Result<std::string>> SwarmNode::reissue_certificate(ManagerPtr manager, std::string node_id,
                                                          std::string csr) {
-  CO_TRYV(co_await manager->catch_up());  // the authority may have changed
+  CO_TRYV(co_await manager->catch_up());  // The root CA may have changed.
   const Node* n = manager->store().node(node_id);
   if (!n) co_return fail(Code::kForbidden, "node " + node_id + " is not part of this swarm");
-  // Who was demoted manages until its place is given up: the others may need its vote for that.
+  // A demoted node keeps its manager certificate until it has left the Raft group, which may need its vote.
   const NodeRole role = manager->is_member(n->raft_id) ? NodeRole::kManager : n->spec.role;
   CO_TRY(std::string certificate, co_await issue_certificate(manager->store().cluster, csr, node_id, role));
   co_return encode_json(make_join_response(manager->store(), node_id, role, std::move(certificate)));
@@ -144,9 +144,9 @@ Task<Result<std::string>> SwarmNode::reissue_certificate(ManagerPtr manager, std
 Task<Result<JoinResponse>> SwarmNode::request_renewal(std::string csr, NodeRole role) {
   const ManagerPtr manager = manager_;
   const Node* self = manager ? manager->store().node(identity_.node_id) : nullptr;
-  // A manager needs nobody else, even when its certificate has ended; who was demoted manages until its place
-  // is given up, which takes a leader, and so its vote. But its tables may be from before another authority
-  // signed, and whom to trust is the leader's word.
+  // A manager signs its own certificate, even after the old one has expired. So does a demoted manager that
+  // is still a Raft member, because its removal may need its vote. The store may predate a root rotation, so
+  // it must match the trust bundle from the leader.
   const bool is_raft_member =
       role == NodeRole::kManager && manager &&
       std::ranges::any_of(manager->replica().configuration(),
@@ -179,7 +179,7 @@ Task<Result<>> SwarmNode::renew_certificate(NodeRole role) {
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   std::string key = csr.key;
   Result<JoinResponse> renewed = co_await request_renewal(csr.certificate, role);
-  if (!renewed)  // also when the managers that still hear it know it in another role
+  if (!renewed)  // This also covers managers that know the node in another role.
     if (auto recovered = co_await renew_expired_certificate()) {
       renewed = std::move(recovered);
       key = key_;
@@ -195,8 +195,8 @@ Task<Result<>> SwarmNode::renew_certificate(NodeRole role) {
   co_return stored;
 }
 
-// ---- Away for longer than a certificate lasts: no manager lets it in any more, but its key still says who
-// the node is. It proves that it has the key by a request for it.
+// Renews a certificate that expired while the node was down. Managers reject it for TLS, so the node connects
+// without a certificate and proves its identity with a CSR for the same key.
 
 Task<Result<JoinResponse>> SwarmNode::renew_expired_certificate() {
   CO_TRY(const Crypto::Subject subject, deps_.crypto.subject(certificate_));

@@ -44,13 +44,14 @@ template <class T>
 bool should_emit(const T&, const T&, const Attributes&) {
   return true;
 }
-// Its place in the routing mesh is nobody's concern.
+// A change of only the node's routing mesh index or address emits no event.
 bool should_emit(const Node& before, const Node& after, const Attributes& attributes) {
   return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||
          before.description != after.description || before.address != after.address ||
          before.manager_address != after.manager_address || before.message != after.message;
 }
-// What the leader keeps of a rollout with the service, nobody has asked for.
+// The leader stores rollout progress in the service. Those writes emit no event unless a visible field
+// changes.
 bool should_emit(const Service& before, const Service& after, const Attributes& attributes) {
   return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||
          before.ports != after.ports || before.vips.size() != after.vips.size();

@@ -1,4 +1,5 @@
-// What happened to the objects of the swarm, as Docker's events tell it: the same on every manager.
+// Translates changes of the replicated store into Docker's swarm-scoped events. The events depend only on the
+// store, so every manager emits the same ones.
 #pragma once
 #include <vector>
 
@@ -7,7 +8,8 @@
 
 namespace panal {
 
-/// Events for what `store` has replaced last. One without a time is of now.
+// Returns the events for the objects in `store.replaced`. If an event has no time, the caller uses the
+// current time.
 std::vector<EngineEvent> cluster_events(const Store& store);
 
 }  // namespace panal

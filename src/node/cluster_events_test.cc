@@ -30,7 +30,7 @@ Service make_web_service(uint64_t replicas) {
 
 }  // namespace
 
-TEST_CASE("an event says what has changed, and when the cluster wrote it") {
+TEST_CASE("an event reports the changed fields and the time of the write") {
   EventFixture t;
   auto events = t.write(Kind::kService, make_web_service(1), 0);
   REQUIRE(events.size() == 1);
@@ -46,7 +46,7 @@ TEST_CASE("an event says what has changed, and when the cluster wrote it") {
   CHECK(events[0].attributes ==
         std::map<std::string, std::string>{{"name", "web"}, {"replicas.old", "1"}, {"replicas.new", "3"}});
 
-  CHECK(t.write(Kind::kService, make_web_service(3)).empty());  // the leader's own matter
+  CHECK(t.write(Kind::kService, make_web_service(3)).empty());  // A write by the leader, not by a user.
   Service updated = make_web_service(3);
   updated.update = UpdateStatus{.state = "updating"};
   events = t.write(Kind::kService, updated);
@@ -59,7 +59,7 @@ TEST_CASE("an event says what has changed, and when the cluster wrote it") {
   CHECK(t.write(Kind::kTask, task).empty());
 }
 
-TEST_CASE("a snapshot that came instead of writes tells what they did") {
+TEST_CASE("installing a snapshot emits events for the writes that it covers") {
   EventFixture leader, follower;
   for (EventFixture* t : {&leader, &follower}) t->write(Kind::kService, make_web_service(1), 0);
   SecretObject key;
@@ -76,7 +76,7 @@ TEST_CASE("a snapshot that came instead of writes tells what they did") {
 
   Store restarted;
   REQUIRE(restarted.restore(leader.store.snapshot()).has_value());
-  CHECK(cluster_events(restarted).empty());  // at a daemon's start that is no news
+  CHECK(cluster_events(restarted).empty());  // The first restore after a start emits no events.
 }
 
 }  // namespace panal

@@ -1,11 +1,11 @@
-// External certificate authorities: managers ask them to sign, and show who they are themselves.
+// Requests certificates from external CAs. The manager authenticates with its own node certificate.
 #include "base/log.h"
 #include "ca/cfssl.h"
 #include "node/swarm_node.h"
 
 namespace panal {
 
-static constexpr Duration kExternalCaTimeout = 5s;  // Docker's; a node that joins waits for several
+static constexpr Duration kExternalCaTimeout = 5s;  // As in Docker. A joining node may wait for several CAs.
 
 Task<Result<HttpResponse>> SwarmNode::call_external_ca(HttpClientRequest call) {
   call.certificate = certificate_;

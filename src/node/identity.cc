@@ -1,5 +1,5 @@
-// What a node remembers of its part in the swarm: identity.json, its certificate with the key, whom it
-// trusts.
+// Stores a node's swarm membership on disk: identity.json, the certificate with its private key, and the
+// trusted CAs.
 #include "base/log.h"
 #include "ca/sealed_key.h"
 #include "model/cluster_json.h"
@@ -24,12 +24,13 @@ void fields(A& a, SwarmNode::Identity& i) {
   a.opt("DataPort", i.data_port);
 }
 
-// identity.json comes last: without it there is no part in a swarm.
+// Writes identity.json last, because the node counts as a member as soon as that file exists.
 Result<> SwarmNode::save_identity() {
   DurableFiles& files = *deps_.files;
   TRYV(files.make_dirs(deps_.dir));
   TRY(const std::string pair, encode_certificate_file(*deps_.vault, {certificate_, key_}));
-  TRYV(replace_file(files, deps_.dir + "/certificate.pem", pair));  // in one: they change together
+  // One file, so both change atomically.
+  TRYV(replace_file(files, deps_.dir + "/certificate.pem", pair));
   TRYV(replace_file(files, deps_.dir + "/ca.pem", ca_));
   TRYV(replace_file(files, deps_.dir + "/identity.json", encode_json(identity_)));
   on_membership_changed();
@@ -43,14 +44,15 @@ Result<> SwarmNode::load_identity() {
   return deps_.vault->open();
 }
 
-// Once the vault is open.
+// The vault must be unlocked.
 Result<> SwarmNode::load_certificate() {
   DurableFiles& files = *deps_.files;
   TRY(const std::string stored, files.read(deps_.dir + "/certificate.pem", kMaxIdentityFileBytes));
   TRY(const std::string ca, files.read(deps_.dir + "/ca.pem", kMaxIdentityFileBytes));
   TRY(const KeyPair pair, decode_certificate_file(*deps_.vault, stored));
   TRYV(use_certificate(pair.certificate, pair.key, ca));
-  // The certificate decides what this node may be; a change of role that a crash cut short is made again.
+  // The certificate decides the role. If a crash interrupted a role change, the node repeats the change
+  // later.
   TRY(const auto subject, deps_.crypto.subject(pair.certificate));
   const bool is_manager = subject.role == name_of(NodeRole::kManager) && identity_.raft_id != 0;
   identity_.role = is_manager ? NodeRole::kManager : NodeRole::kWorker;
@@ -61,7 +63,7 @@ Result<> SwarmNode::load_certificate() {
   return {};
 }
 
-// identity.json goes first: a crash in the middle leaves no part in a swarm that cannot be taken up.
+// Removes identity.json first, so that a crash cannot leave a membership with missing files.
 Result<> SwarmNode::remove_state_files() {
   DurableFiles& files = *deps_.files;
   TRYV(files.remove(deps_.dir + "/identity.json"));

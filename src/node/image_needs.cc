@@ -1,5 +1,5 @@
-// Which images a worker gets from other nodes: those of its own tasks. Who has one asks a manager before it
-// hands it over.
+// Authorizes image transfers between nodes. A worker may download only the images of its own tasks, so the
+// node that has the image checks with a manager first.
 #include <algorithm>
 
 #include "node/image_references.h"
@@ -26,7 +26,7 @@ static bool has_reference(const ImagePeers::ImageNames& image, const std::string
   return references.matches(image);
 }
 
-// A service's only task is to go there next.
+// Returns true if the next task of a single-replica service is planned for the node.
 static bool is_next_task_on_node(const Store& store, const Service& service, const ImageNeed& need) {
   const auto moves_to_node = [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);
@@ -52,7 +52,7 @@ static bool is_needed(const Store& store, const ImageNeed& need) {
   return has_task_with_image(store, need) || std::ranges::any_of(store.services, will_be_needed);
 }
 
-// This manager may hear of a new task later than the node that is to run it.
+// This manager may apply a new task later than the node that runs it, so it catches up before it rejects.
 Task<Result<std::string>> SwarmNode::on_needs_image(std::string request) {
   const ManagerPtr manager = manager_;
   if (!manager) co_return std::unexpected(not_manager_error());
@@ -75,7 +75,7 @@ Task<Result<>> SwarmNode::check_node_needs_image(std::string node_id, ImagePeers
       if (reply || reply.error().code == Code::kNotFound) break;
     }
   }
-  // A manager of 0.3.0 does not know the question.
+  // A manager of release 0.3.0 does not implement this RPC.
   if (!reply && reply.error().code != Code::kUnsupported) co_return std::unexpected(reply.error());
   co_return Result<>{};
 }

@@ -1,4 +1,5 @@
-// The image references in service and task specs, and whether they refer to a given image. Pure.
+// Collects the image references of service and task specs, and matches them against a local image. It does no
+// I/O.
 #pragma once
 #include <set>
 #include <string>
@@ -10,9 +11,9 @@ namespace panal {
 
 class ImageReferences {
  public:
-  /// A name, a name with a digest, or an image ID. A digest overrides the tag next to it.
+  // Adds a name, a name with a digest, or an image ID. A digest overrides the tag next to it.
   void add(const std::string& reference);
-  /// The task's own image and the images that it mounts.
+  // Adds the task's image and the images that it mounts.
   void add(const TaskSpec& spec);
   bool matches(const ImagePeers::ImageNames& image) const;
 
@@ -23,7 +24,8 @@ class ImageReferences {
   std::set<std::string> id_prefixes_;
 };
 
-/// The references in every service's spec and previous spec, and in every task that has not ended.
+// Returns the references in the current and previous spec of every service, and in every task that is not in
+// a terminal state.
 ImageReferences references_in_use(const Store& store);
 
 }  // namespace panal

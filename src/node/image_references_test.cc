@@ -37,7 +37,7 @@ TEST_CASE("image references: specs, previous specs, image mounts and live tasks 
     c.update(id, spec);
   }
   const auto in_use = [&](const char* tag) { return references_in_use(c.store).matches({{}, {tag}}); };
-  CHECK(in_use("image:1"));  // its task still runs
+  CHECK(in_use("image:1"));  // Its task is still running.
 
   c.settle();
   CHECK_FALSE(in_use("image:1"));

@@ -1,4 +1,4 @@
-// A node asks to join: until a manager answers, or somebody gives it up.
+// Implements `docker swarm join`. The node retries until a manager responds or the user cancels the attempt.
 #include "base/log.h"
 #include "base/version.h"
 #include "ca/join_token.h"
@@ -7,26 +7,27 @@
 
 namespace panal {
 
-static constexpr Duration kJoinTimeout = 20s, kJoinRetryInterval = 2s;  // Docker's
+static constexpr Duration kJoinTimeout = 20s, kJoinRetryInterval = 2s;  // As in Docker.
 
 struct SwarmNode::JoinAttempt {
   JoinOptions options;
   JoinToken token;
-  std::string key;  // of the last request
+  std::string key;  // The private key of the last CSR.
   std::optional<Result<>> result;
-  bool detached = false;  // nobody waits for the result any more
+  bool detached = false;  // The attempt continues in the background.
   Event ended;
 };
 
-// As Docker: who says that nobody listens there is believed, unless it has been tried for long.
+// As in Docker, a refused connection fails the join at once, unless the attempt already runs in the
+// background.
 static bool is_retryable_join_error(const Error& error, bool in_background) {
   if (error.code == Code::kTimeout || error.message.find("no route to host") != std::string::npos)
     return true;
   return in_background && error.code == Code::kUnavailable;
 }
 
-// The address that leads to the manager, if it is one of the machine's. Behind a translation of addresses it
-// is not, and the machine's only one is the better guess.
+// Prefers the address that the manager observed, if it belongs to this host. Behind NAT it does not, and the
+// host's only address is the better guess.
 Result<HostPort> SwarmNode::choose_advertise_address(const JoinOptions& options,
                                                      const std::string& observed) const {
   TRY(const HostAddresses host, deps_.host_addresses());
@@ -36,7 +37,7 @@ Result<HostPort> SwarmNode::choose_advertise_address(const JoinOptions& options,
   auto advertised = advertised_address(host, options.advertise, listen.port, options.bridges);
   if (advertised || !options.advertise.empty()) return advertised;
   if (!observed.empty()) return HostPort{observed, listen.port};
-  // The stock client adds this to a failed init, not to a failed join.
+  // The docker CLI appends this hint to a failed init, but not to a failed join.
   return fail(advertised.error().code, advertised.error().message + " - specify one with --advertise-addr");
 }
 

@@ -1,5 +1,5 @@
-// What a node and a manager say to each other when it joins, renews its certificate or changes its role.
-// Include in .cc files only.
+// The RPC messages with which a node joins a swarm, renews its certificate or changes its role. Include this
+// header only in .cc files, because it pulls in the JSON codec.
 #pragma once
 #include "model/cluster_json.h"
 #include "node/swarm_node.h"
@@ -24,8 +24,8 @@ void manager_list(A& a, std::string_view key, std::vector<std::pair<std::string,
 }
 struct JoinRequest {
   std::string secret, csr, availability;
-  std::string certificate;  // instead of a secret: of a node that was away for longer than it lasts
-  std::string version;      // of Panal; 0.4.0 and earlier do not say
+  std::string certificate;  // Replaces the secret when a node renews an expired certificate.
+  std::string version;      // Panal's version; empty up to 0.4.0.
 };
 template <class A>
 void fields(A& a, JoinRequest& j) {
@@ -37,7 +37,7 @@ void fields(A& a, JoinRequest& j) {
 }
 struct JoinResponse {
   std::string node_id, cluster_id, certificate, ca;
-  std::string address;  // of the node, as the manager sees it; older ones do not say
+  std::string address;  // The node's address as the manager sees it. Older managers omit it.
   uint16_t data_port = kDataPort;
   NodeRole role = NodeRole::kWorker;
   std::vector<std::pair<std::string, std::string>> managers;
@@ -65,10 +65,10 @@ void fields(A& a, MemberRequest& m) {
   a("Remove", m.remove);
 }
 
-/// Whether a node's tasks need an image: asked by another node that has it and is to hand it over.
+// Asks whether a node's tasks need an image. The caller is the node that is about to serve the image.
 constexpr const char* kNeedsImageMethod = "/panal.Manager/NeedsImage";
 
-/// A node has left and runs nothing more.
+// Reports that a node has left the swarm and no longer runs any task.
 constexpr const char* kLeaveMethod = "/panal.Join/Leave";
 
 JoinResponse make_join_response(const Store& store, const std::string& node_id, NodeRole role,

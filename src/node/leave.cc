@@ -1,13 +1,13 @@
-// How a node leaves its swarm.
+// Implements `docker swarm leave`.
 #include "base/log.h"
 #include "node/join_messages.h"
 #include "node/swarm_node.h"
 
 namespace panal {
 
-static constexpr Duration kAbortRoleChangeTimeout = 25s;  // longer than one question to another manager takes
+static constexpr Duration kAbortRoleChangeTimeout = 25s;  // Longer than one call to a manager.
 
-// A change of role goes on for ever where no leader grants it, as to a node that was removed.
+// A role change retries forever if no leader accepts it, for example after the node was removed.
 Task<void> SwarmNode::abort_role_change() {
   aborting_ = true;
   const MonoTime deadline = deps_.loop.now() + kAbortRoleChangeTimeout;
@@ -16,7 +16,7 @@ Task<void> SwarmNode::abort_role_change() {
 }
 
 Task<Result<>> SwarmNode::leave(bool force) {
-  if (join_attempt_ || !joining_error_.empty()) {  // nothing has come of it yet
+  if (join_attempt_ || !joining_error_.empty()) {  // The join has not taken effect yet.
     join_attempt_.reset();
     joining_error_.clear();
     co_return Result<>{};
@@ -49,7 +49,8 @@ Task<Result<>> SwarmNode::leave(bool force) {
   }
   busy_ = true;
   if (manager_ && manager_->replica().configuration().size() > 1) {
-    // A manager that goes by its own will takes its vote along, so that those who stay keep their quorum.
+    // A manager that leaves voluntarily removes itself from the Raft group, so that the others keep their
+    // quorum.
     const MemberRequest removal{identity_.raft_id, "", true};
     bool notified = false;
     Scope scope;
@@ -65,7 +66,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
   }
   co_await deps_.executor.withdraw();
   co_await stop_components();
-  // As in Docker they are killed: nobody waits for their grace periods.
+  // As in Docker, the containers are killed without a grace period.
   Scope removals;
   const auto remove = [this](std::string container) -> Task<void> {
     (void)co_await deps_.executor.remove(std::move(container));

@@ -1,4 +1,4 @@
-// How a node becomes a member of a swarm, and how managers take others in.
+// Creates a swarm, completes a join, and serves the join RPCs on managers.
 #include "base/log.h"
 #include "ca/join_token.h"
 #include "node/join_messages.h"
@@ -63,7 +63,7 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
       CO_TRYV(start_manager(Manager::StartMode::kForceNew));
     } else {
       CO_TRYV(choose_addresses(options));
-      (void)remove_state_files();  // what a crash has left of an earlier part
+      (void)remove_state_files();  // Remove what a crash left of an earlier membership.
       identity_.role = NodeRole::kManager;
       identity_.node_id = deps_.entropy.swarm_id();
       identity_.cluster_id = deps_.entropy.swarm_id();
@@ -89,7 +89,7 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
     command.time = deps_.loop.wall_now();
     if (options.force_new_cluster) {
       for (const auto& [id, n] :
-           manager_->store().nodes) {  // the other managers are gone: they may join again as new nodes
+           manager_->store().nodes) {  // The other managers are lost. They can rejoin as new nodes.
         if (id == identity_.node_id || n.raft_id == 0) continue;
         Node other = n;
         other.raft_id = 0;
@@ -140,7 +140,7 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
 void SwarmNode::register_rpc_handlers() {
   deps_.transport.serve("/panal.Join/Certificate", {"", "worker", "manager"},
                         [this](Peer p, std::string r) { return on_join(std::move(p), std::move(r)); });
-  // Also of workers: who was demoted gives up its place.
+  // Workers may call this too, because a demoted node removes itself from the Raft group.
   deps_.transport.serve("/panal.Join/Manager", {"worker", "manager"}, [this](Peer p, std::string r) {
     return on_join_manager(std::move(p), std::move(r));
   });
@@ -210,8 +210,8 @@ Task<Result<std::string>> SwarmNode::on_leave(Peer peer) {
   co_return std::string("{}");
 }
 
-// Only once nothing of the swarm's runs here: the leader starts it elsewhere. Without an answer it misses
-// this node later.
+// Call this only after all tasks have stopped, because the leader reschedules them at once. If no manager
+// responds, the leader detects the departure by the heartbeat timeout.
 Task<void> SwarmNode::notify_leave() {
   const MonoTime deadline = deps_.loop.now() + 2s;
   for (const auto& address : manager_addresses()) {
@@ -234,14 +234,14 @@ Task<Result<std::string>> SwarmNode::call_leader(std::string method, std::string
       refusals += last_error.code == Code::kForbidden;
       if (method == kAttachMethod && last_error.code != Code::kUnavailable &&
           last_error.code != Code::kTimeout)
-        co_return std::unexpected(last_error);  // the leader's word
+        co_return std::unexpected(last_error);  // The leader has rejected the request.
       if (last_error.message.starts_with("not the leader: ")) {
         hint = last_error.message.substr(16);
         if (!hint.empty()) break;
       }
     }
-    if (refusals && refusals == addresses.size()) break;  // nobody knows this node any more
-    // A new leader names itself for a moment before it can act: only the first hint is followed at once.
+    if (refusals && refusals == addresses.size()) break;  // No manager knows this node any more.
+    // A new leader redirects to itself until it is ready, so only the first hint is followed without a delay.
     if (hint.empty() || attempt > 0) co_await deps_.loop.sleep(300ms);
   }
   co_return std::unexpected(last_error);
@@ -250,7 +250,7 @@ Task<Result<std::string>> SwarmNode::call_leader(std::string method, std::string
 Task<Result<>> SwarmNode::complete_join(JoinOptions options, HostPort address, std::string key,
                                         JoinResponse joined) {
   busy_ = true;
-  (void)remove_state_files();  // what a crash has left of an earlier part
+  (void)remove_state_files();  // Remove what a crash left of an earlier membership.
   auto run_steps = [&]() -> Task<Result<>> {
     identity_ = {joined.node_id,
                  joined.cluster_id,
@@ -269,8 +269,8 @@ Task<Result<>> SwarmNode::complete_join(JoinOptions options, HostPort address, s
       CO_TRYV(start_listening());
       MemberRequest addition{identity_.raft_id, manager_address(), false};
       CO_TRYV(co_await call_leader("/panal.Join/Manager", encode_json(addition)));
-      // "Joined" means that this manager has the swarm's state and votes: the next command may stop the
-      // manager that it replaces. What takes longer goes on by itself.
+      // Wait until this manager has the swarm's state and votes, because the user's next command may stop the
+      // manager that it replaces. After the timeout, it continues to catch up in the background.
       const MonoTime deadline = deps_.loop.now() + 20s;
       while (!manager_->is_voter() && deps_.loop.now() < deadline)
         (void)co_await manager_->changed().wait(deps_.loop, 100ms);

@@ -1,4 +1,4 @@
-// This node is to get a single replica's next task: it fetches the image while the old one still runs.
+// Pulls the image for the next task of a single-replica service while the old task still runs.
 #include "node/prefetch_image.h"
 
 #include "node/swarm_node.h"

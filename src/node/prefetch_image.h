@@ -1,4 +1,5 @@
-// What a leader says to the node that is to get a single replica's next task. Include in .cc files only.
+// The RPC with which the leader makes a node pull the image for the next task of a single-replica service.
+// Include this header only in .cc files, because it pulls in the JSON codec.
 #pragma once
 #include "model/cluster_json.h"
 
@@ -13,7 +14,7 @@ void fields(A& a, PrefetchRequest& n) {
   a.opt("RegistryAuth", n.registry_auth);
 }
 
-/// Answered when the image is there, or after a while with kStillFetching.
+// Responds when the node has the image, or with kStillFetching after a short wait.
 constexpr const char* kPrefetchMethod = "/panal.Node/NextImage";
 constexpr const char* kStillFetching = "still fetching";
 

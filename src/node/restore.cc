@@ -1,5 +1,5 @@
-// A swarm from its backup: this node becomes its only manager, at whatever address it has. Certificates of
-// the old nodes are still good: those that find it take up their part again.
+// Restores a swarm from a backup. This node becomes the only manager, at its current address. The
+// certificates of the old nodes remain valid, so those that can reach it rejoin.
 #include "model/cluster_json.h"
 #include "node/swarm_node.h"
 
@@ -26,7 +26,7 @@ Task<Result<std::string>> SwarmNode::restore(InitOptions options, std::string ta
   co_return std::unexpected(done.error());
 }
 
-// As what a manager finds after a restart: a snapshot, and no log behind it.
+// Writes the state that a restarted manager expects: a snapshot with an empty log after it.
 Result<> SwarmNode::write_raft_snapshot(uint64_t index, std::string tables) {
   const auto disk = deps_.open_disk(deps_.dir + "/raft", *deps_.vault);
   TRYV(disk->load());
@@ -41,7 +41,7 @@ Result<> SwarmNode::write_raft_snapshot(uint64_t index, std::string tables) {
 
 Task<Result<>> SwarmNode::restore_from(InitOptions options, Store saved, std::string tables) {
   CO_TRYV(choose_addresses(options));
-  (void)remove_state_files();  // what a crash has left of an earlier part
+  (void)remove_state_files();  // Remove what a crash left of an earlier membership.
   identity_.role = NodeRole::kManager;
   identity_.node_id = deps_.entropy.swarm_id();
   identity_.cluster_id = saved.cluster.meta.id;
@@ -63,11 +63,11 @@ Task<Result<>> SwarmNode::restore_from(InitOptions options, Store saved, std::st
   command.time = deps_.loop.wall_now();
   for (const auto& [id, node] : manager_->store().nodes) {
     if (node.raft_id == 0 && node.spec.role == NodeRole::kWorker) continue;
-    Node other = node;  // managers may join again
+    Node other = node;  // Former managers can be promoted again.
     other.raft_id = 0;
     other.manager_address.clear();
     other.spec.role = NodeRole::kWorker;
-    other.state = NodeState::kDown;  // or it would lead
+    other.state = NodeState::kDown;  // Otherwise it would be listed as the leader.
     other.message = "restored from a backup";
     command.put(Kind::kNode, std::move(other));
   }

@@ -1,4 +1,5 @@
-// A node follows what the managers say: who they are, what it may be, the last network tables.
+// Applies the parts of the assignments that concern the node itself: the list of managers, its own role, and
+// the saved network tables.
 #include <algorithm>
 
 #include "base/log.h"
@@ -20,8 +21,8 @@ void SwarmNode::update_roster(const Assignments& a) {
   if (roster_->update(a)) schedule_reauthorization(kReauthorizeCount);
 }
 
-// Once for changes that come in flocks, and some more times: who was demoted gives up its place among the
-// managers a moment later.
+// Rechecks open connections against the roster. The first check batches changes that arrive together. It is
+// repeated because a demoted manager leaves the Raft group slightly later.
 void SwarmNode::schedule_reauthorization(int count) {
   if (stopping_) return;
   if (reauthorize_timer_) deps_.loop.cancel(*reauthorize_timer_);
@@ -45,7 +46,7 @@ void SwarmNode::on_assignments(const Assignments& a) {
 
 void SwarmNode::reconcile_role() {
   if (stopping_ || !desired_role_ || busy_ || changing_role_ || !manager_error_.empty()) return;
-  // By what the managers say, too: who was removed from the group is not told by its own log.
+  // Check the leader's list as well, because a removed member never sees the removal in its own log.
   const auto is_raft_member = [&] {
     return std::ranges::any_of(identity_.managers,
                                [&](const auto& m) { return m.first == identity_.node_id; }) &&
@@ -60,20 +61,22 @@ void SwarmNode::reconcile_role() {
   scope_.spawn(change_role(*desired_role_));
 }
 
-// Tasks and secrets stay out: a task is only run on a manager's word, and a secret never touches a disk.
+// Tasks and secrets are not saved: a node starts a task only when a manager assigns it, and secrets never
+// reach a worker's disk.
 void SwarmNode::save_network_tables(const Assignments& a) {
   unsaved_tables_ = a;
-  unsaved_tables_->index = 0;  // the next start ignores it, and it changes even if the tables do not
+  unsaved_tables_->index = 0;  // The index changes even if the tables do not, and the next start ignores it.
   unsaved_tables_->tasks.clear();
   unsaved_tables_->secrets.clear();
   unsaved_tables_->configs.clear();
-  for (auto& table : unsaved_tables_->networks) table.network.encryption.keys.clear();  // the kernel has them
+  for (auto& table : unsaved_tables_->networks)
+    table.network.encryption.keys.clear();  // The kernel keeps them.
   if (std::exchange(writing_tables_, true)) return;
   scope_.spawn(flush_network_tables());
 }
 
 Task<void> SwarmNode::flush_network_tables() {
-  co_await deps_.loop.sleep(200ms);  // changes come in flocks
+  co_await deps_.loop.sleep(200ms);  // Batch changes that arrive together.
   while (unsaved_tables_) {
     const auto tables = std::make_shared<const Assignments>(*std::exchange(unsaved_tables_, std::nullopt));
     auto written = co_await blocking(deps_.loop, [files = deps_.files, path = tables_file(), tables] {
@@ -87,7 +90,7 @@ Task<void> SwarmNode::flush_network_tables() {
   writing_tables_ = false;
 }
 
-// Promotion and demotion. Tasks are not touched: only this node's part in the management changes.
+// Promotes or demotes this node. Its tasks keep running.
 Task<void> SwarmNode::change_role(NodeRole role) {
   const bool role_changes = identity_.role != role;
   auto run_steps = [&]() -> Task<Result<>> {
@@ -95,7 +98,7 @@ Task<void> SwarmNode::change_role(NodeRole role) {
       const MemberRequest removal{identity_.raft_id, "", true};
       CO_TRYV(co_await call_leader("/panal.Join/Manager", encode_json(removal)));
       co_await stop_manager();
-      identity_.raft_id = 0;  // first: whoever starts in the middle of the rest is no manager
+      identity_.raft_id = 0;  // Save this first, so that a crash in the next steps restarts a worker.
       CO_TRYV(save_identity());
       if (const auto removed = deps_.files->remove_tree(deps_.dir + "/raft"); !removed)
         log::error(
@@ -106,7 +109,8 @@ Task<void> SwarmNode::change_role(NodeRole role) {
     if (identity_.role != role || certified_role_ != name_of(role)) CO_TRYV(co_await renew_certificate(role));
     if (role == NodeRole::kManager) {
       if (!manager_) {
-        CO_TRYV(deps_.files->remove_tree(deps_.dir + "/raft"));  // a new member starts with an empty log
+        // A new member starts with an empty log.
+        CO_TRYV(deps_.files->remove_tree(deps_.dir + "/raft"));
         identity_.raft_id = deps_.entropy.number() >> 1 | 1;
         CO_TRYV(save_identity());
         CO_TRYV(start_manager(Manager::StartMode::kJoin));
@@ -115,8 +119,8 @@ Task<void> SwarmNode::change_role(NodeRole role) {
       const MemberRequest addition{identity_.raft_id, manager_address(), false};
       CO_TRYV(co_await call_leader("/panal.Join/Manager", encode_json(addition)));
     } else {
-      if (deps_.vault->requires_unlock_key())
-        CO_TRYV(deps_.vault->set_unlock_key("", 0));  // only managers are locked
+      // Autolock applies only to managers.
+      if (deps_.vault->requires_unlock_key()) CO_TRYV(deps_.vault->set_unlock_key("", 0));
       CO_TRYV(start_listening());
     }
     co_return Result<>{};

@@ -1,7 +1,6 @@
-// How the swarm gets another certificate authority while everything goes on: first every node learns to trust
-// the new one, then every node gets a certificate from it, then nobody trusts the old one any more. The
-// leader takes the next step when all nodes say that they are there. A node that is away holds it up, as in
-// Swarm.
+// Rotates the root CA without downtime, in three phases: every node trusts the new root, every node gets a
+// certificate from it, and every node drops the old root. The leader starts the next phase when all nodes
+// have reported that they finished the current one. As in SwarmKit, a node that is down blocks the rotation.
 #include <algorithm>
 
 #include "base/log.h"
@@ -47,7 +46,8 @@ Result<> SwarmNode::apply_ca_config(ClusterSettings& settings, const CaConfig& c
   if (!config.external.empty()) TRYV(check_managers_support(store, "external CAs", kRelease5));
   const bool has_custom_root = !config.root.certificate.empty();
   if (has_custom_root) TRYV(check_nodes_support(store, "custom root CAs", kRelease5));
-  // Also of a newer node while an older one leads, which does not write down what it says.
+  // This also rejects an upgraded node while the leader runs an older release, because that leader does not
+  // store the reported trust bundle.
   if (has_custom_root || config.generate_root)
     for (const auto& [id, node] : store.nodes)
       if (const auto& d = node.description; d.trusted_fingerprints.empty() && !d.engine_version.empty())
@@ -57,7 +57,7 @@ Result<> SwarmNode::apply_ca_config(ClusterSettings& settings, const CaConfig& c
   return update_ca_settings(deps_.crypto, config, deps_.entropy.swarm_id(), settings);
 }
 
-// ---- every node
+// ---- On every node
 
 void SwarmNode::set_desired_trust_bundle(const std::string& bundle) {
   desired_trust_bundle_ = bundle;
@@ -74,13 +74,15 @@ void SwarmNode::schedule_ca_reconcile() {
 }
 
 Result<> SwarmNode::update_trust_bundle(const std::string& bundle) {
-  TRYV(deps_.crypto.find_issuer(certificate_, bundle));  // else it waits for a new certificate
+  TRYV(deps_.crypto.find_issuer(certificate_,
+                                bundle));  // The bundle must still cover the current certificate.
   TRYV(store_certificate(certificate_, key_, bundle));
   if (agent_) agent_->restart_session();
   return {};
 }
 
-// A full disk, or an external authority that does not answer, is not asked twice a second by every node.
+// Backs off after a failure, so that the nodes do not retry twice a second against a full disk or an
+// unreachable external CA.
 void SwarmNode::update_ca_backoff(bool succeeded) {
   ca_backoff_ =
       succeeded ? 0s : std::min<Duration>(ca_backoff_ * 2 + kRotationBackoffStep, kMaxRotationBackoff);
@@ -107,7 +109,7 @@ Task<void> SwarmNode::reconcile_cas() {
   schedule_ca_reconcile();
 }
 
-// ---- the leader
+// ---- On the leader
 
 Task<Result<>> SwarmNode::advance_root_rotation(ManagerPtr manager) {
   ClusterSettings next = manager->store().cluster;
@@ -115,8 +117,9 @@ Task<Result<>> SwarmNode::advance_root_rotation(ManagerPtr manager) {
   if (!is_distributing && next.previous_ca_certificate.empty()) co_return Result<>{};
   CO_TRY(const std::string target,
          deps_.crypto.fingerprint(is_distributing ? next.next_ca_certificate : next.ca_certificate));
-  // A node names first whom it takes for the one that signs. What it said while another one signed does not
-  // count: on the way back to that one it would pass for news, though the node may have renewed since.
+  // A node lists the root that it believes to be the signer first. A report from the time of another signer
+  // does not count: if the swarm rotates back to that signer, the old report would look current although the
+  // node may have renewed since.
   CO_TRY(const std::string signer, deps_.crypto.fingerprint(next.ca_certificate));
   const bool all_nodes_ready = std::ranges::all_of(manager->store().nodes, [&](const auto& entry) {
     const NodeDescription& d = entry.second.description;

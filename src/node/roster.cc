@@ -21,14 +21,14 @@ void SwarmRoster::clear() {
   managers_.clear();
 }
 
-// Whether this manager has a leader that its tables know. One that lags behind may be led by a manager of
-// whom it will only hear by the log.
+// Returns true if the current leader is in this manager's store. A lagging manager may have a leader that it
+// learns about only from the log.
 static bool has_known_leader(const Manager& manager, raft::Id leader) {
   return !manager.store().indexes.nodes_by_raft_id(std::to_string(leader)).empty();
 }
 
-// The Raft group is ahead of the tables: who was promoted again has its vote before this manager can apply
-// the row that says so, and may be needed for that.
+// The Raft configuration can be ahead of the store. A node that was promoted again votes before this manager
+// applies the promotion, and its vote may be needed to commit it.
 static bool is_raft_peer(Manager& manager, const Peer& peer) {
   return std::ranges::any_of(manager.replica().newest_configuration(), [&](const raft::Server& server) {
     const auto endpoint = parse_host_port(server.address, 0);
@@ -36,11 +36,11 @@ static bool is_raft_peer(Manager& manager, const Peer& peer) {
   });
 }
 
-// Who is demoted manages until its place among the managers is given up, which the leader sees to.
+// A demoted node counts as a manager until the leader has removed it from the Raft group.
 std::string SwarmRoster::role_of(const Peer& peer, const std::string& method) const {
   const bool has_manager_certificate = peer.role == "manager";
   const ManagerPtr manager = manager_();
-  // Also before this manager has read any tables: it may have to elect a leader for that.
+  // This also applies while the store is empty, because filling it may require an election.
   const bool is_raft_call = manager && has_manager_certificate && method.starts_with("/panal.Raft/");
   if (is_raft_call &&
       (is_raft_peer(*manager, peer) || !has_known_leader(*manager, manager->replica().leader_id())))

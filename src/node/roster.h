@@ -1,6 +1,6 @@
-// Who belongs to the swarm now, by what this node knows. A manager goes by its tables. A worker, and a
-// manager whose tables are still empty, goes by what the leader told it last; who was told nothing yet
-// believes certificates.
+// Authorizes RPC peers by their current role in the swarm, which can differ from the role in their
+// certificate. A manager uses its store. A worker, or a manager with an empty store, uses the last
+// assignments; before the first assignments, it trusts the certificate.
 #pragma once
 #include <functional>
 #include <set>
@@ -12,19 +12,19 @@ namespace panal {
 
 class SwarmRoster final : public Roster {
  public:
-  /// `manager`: this node's, null while it is none.
+  // `manager` returns this node's manager, or null on a worker.
   explicit SwarmRoster(std::function<ManagerPtr()> manager) : manager_(std::move(manager)) {}
-  /// Whether anybody came, went or changed the role.
+  // Returns true if a node was added or removed, or changed its role.
   bool update(const Assignments& assignments);
   void clear();
   std::string role_of(const Peer& peer, const std::string& method) const override;
-  /// By a manager without a leader: nobody else's certificate can be renewed before there is one, and it may
-  /// take this very node's vote.
+  // A manager without a leader accepts expired certificates. Renewal needs a leader, and the election may
+  // need the peer's vote.
   bool accepts_expired_certificates() const override;
 
  private:
   std::function<ManagerPtr()> manager_;
-  std::set<std::string> nodes_, managers_;  // ids, as told
+  std::set<std::string> nodes_, managers_;  // Node IDs from the last assignments.
 };
 
 }  // namespace panal

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// A tick is the time between two heartbeats. Docker's lasts a second.
+// A tick is the Raft heartbeat interval. In Docker it is one second.
 const std::map<std::string, RaftSetting>& raft_settings() {
   static const std::map<std::string, RaftSetting> kSettings = {
       {"SnapshotInterval", {raft::Retention{}.snapshot_every, &ClusterSettings::snapshot_interval}},

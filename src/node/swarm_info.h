@@ -1,4 +1,5 @@
-// What the engine's own pages say of the swarm. Null: this node is in none.
+// Describes the swarm for the /_ping and /info endpoints and for `docker swarm inspect`. A null SwarmNode
+// stands for a daemon without swarm support.
 #pragma once
 #include <string>
 
@@ -8,24 +9,25 @@ namespace panal {
 
 class SwarmNode;
 
-/// The Swarm header of /_ping: "inactive", "active/manager", "active/worker", "locked", "pending".
+// Returns the Swarm header of /_ping: "inactive", "active/manager", "active/worker", "locked" or "pending".
 std::string swarm_state(const SwarmNode* swarm);
-/// TLSInfo of the cluster and of its nodes. The node is a manager.
+// Returns the TLSInfo of the cluster and its nodes. The node must be a manager.
 Json tls_info(const SwarmNode& swarm);
-/// Warnings about the managers, for /info. Only a manager has any.
+// Returns the warnings about managers for /info. A worker has none.
 std::vector<std::string> swarm_warnings(const SwarmNode* swarm);
-/// The Swarm block of /info.
+// Returns the Swarm object of /info.
 Json swarm_info(const SwarmNode* swarm);
 
-/// How soon managers notice that their leader is gone.
+// The Raft election timeout and heartbeat interval.
 constexpr uint32_t kElectionMs = 700, kHeartbeatMs = 40;
 
 struct ClusterSettings;
 
-/// Raft's settings in Swarm's terms, as inspect shows them.
+// One Raft setting, as the Docker API reports it.
 struct RaftSetting {
-  int64_t value = 0;  // the default
-  // Where a user's value is stored; 0 there means the default. Null: the setting has no effect on Panal.
+  int64_t value = 0;  // The default.
+  // The field that stores a user's value, where 0 means the default. Null if the setting has no effect in
+  // Panal.
   uint32_t ClusterSettings::* field = nullptr;
 };
 const std::map<std::string, RaftSetting>& raft_settings();

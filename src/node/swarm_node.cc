@@ -40,7 +40,7 @@ Result<> SwarmNode::start_listening() {
   const auto configured = parse_host_port(identity_.listen, kManagementPort);
   HostPort listen = configured.value_or(HostPort{"0.0.0.0", kManagementPort});
   const bool is_ipv6 = identity_.address.find(':') != std::string::npos;
-  if (is_ipv6 && is_unspecified_ip(listen.host)) listen.host = "::";  // both families
+  if (is_ipv6 && is_unspecified_ip(listen.host)) listen.host = "::";  // Listen on both address families.
   TRYV(deps_.transport.listen(listen.host, kPeerPort));
   if (identity_.role == NodeRole::kManager) TRYV(deps_.transport.listen(listen.host, listen.port));
   listening_as_ = identity_.role;
@@ -138,7 +138,7 @@ Task<Result<>> SwarmNode::resume() {
   if (!is_active()) co_return Result<>{};
   if (!lock_error()) co_return resume_membership();
   log::warn("msg=\"the swarm is locked; run docker swarm unlock to start this manager\"");
-  start_agent();  // the last tables serve what runs
+  start_agent();  // The saved tables keep running containers reachable.
   co_return Result<>{};
 }
 
@@ -146,7 +146,7 @@ Result<> SwarmNode::resume_membership() {
   TRYV(load_certificate());
   if (identity_.role == NodeRole::kWorker && deps_.vault->requires_unlock_key())
     TRYV(deps_.vault->set_unlock_key("", 0));
-  // A full disk, mostly: the engine comes up, so that room can be made.
+  // The usual cause is a full disk. The daemon starts anyway, so that the user can free space.
   if (identity_.role == NodeRole::kManager)
     if (auto started = start_manager(Manager::StartMode::kRestart); !started) {
       manager_error_ = started.error().message;
@@ -192,12 +192,13 @@ Task<void> SwarmNode::stop_components() {
     co_await agent_->join();
     agent_.reset();
     unsaved_tables_.reset();
-    while (writing_tables_) co_await deps_.loop.sleep(10ms);  // its folder may go next
+    // The caller may remove the directory next.
+    while (writing_tables_) co_await deps_.loop.sleep(10ms);
   }
   co_await stop_manager();
 }
 
-// From its shutdown on nobody new finds it.
+// Clears manager_ first, so that no new request reaches a manager that is stopping.
 Task<void> SwarmNode::stop_manager() {
   manager_error_.clear();
   const ManagerPtr manager = std::exchange(manager_, nullptr);
@@ -212,13 +213,14 @@ void SwarmNode::shutdown() {
   join_attempt_.reset();
   for (auto* timer : {&renewal_timer_, &ca_timer_, &reauthorize_timer_})
     if (*timer) deps_.loop.cancel(*std::exchange(*timer, std::nullopt));
-  // The manager ends with the process: if it leads, it still writes down what its node says last.
+  // The manager runs until the process exits, so that a leader can still commit its own agent's final
+  // message.
   if (agent_) agent_->shutdown(true);
 }
 
 Task<void> SwarmNode::wait_stopped() {
   co_await scope_.join();
-  // What was under way may have started another one.
+  // A coroutine that just finished may have started a new agent.
   if (agent_) agent_->shutdown(true);
   if (agent_) co_await agent_->join();
   if (manager_) manager_->shutdown();

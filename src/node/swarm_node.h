@@ -1,6 +1,8 @@
-// This node's part in a swarm: identity, membership, and the manager and worker that follow from it.
-// State on disk (below the data root): swarm/identity.json, certificate.pem (with its key, sealed), ca.pem,
-// tables.json (what serves without managers), raft/, and the vault's keys. Lives on the loop's thread.
+// This node's membership in a swarm: its identity, and the manager and agent that its role requires. It runs
+// on the event loop thread.
+//
+// Its directory, swarm/ in the data root, holds identity.json, certificate.pem (with the sealed private key),
+// ca.pem, tables.json (the last network tables), raft/ and the vault's keys.
 #pragma once
 #include <functional>
 
@@ -26,40 +28,41 @@ class SwarmNode {
     Entropy& entropy;
     Transport& transport;
     Crypto& crypto;
-    HttpClient& http;  // to external certificate authorities
+    HttpClient& http;  // For external CAs.
     Executor& executor;
-    ImagePeers* images;  // null: this node has none to hand over
+    ImagePeers* images;  // Null if this node cannot share images.
     std::shared_ptr<DurableFiles> files;
     std::function<Result<HostAddresses>()> host_addresses;
     std::function<std::shared_ptr<raft::Disk>(const std::string& dir, Vault& vault)> open_disk;
     std::function<std::unique_ptr<raft::Core>(const raft::Settings&)> make_core;
     std::string dir;
-    std::unique_ptr<Vault> vault;  // of `dir`
+    std::unique_ptr<Vault> vault;  // Encrypts the files in `dir`.
     raft::Retention retention{};
-    size_t heartbeat_scale_nodes = 60;  // up to so many, signs of life come at their usual pace
+    size_t heartbeat_scale_nodes = 60;  // The heartbeat interval grows by one step for each this many nodes.
   };
   explicit SwarmNode(Deps parts) : deps_(std::move(parts)) {}
 
-  /// At daemon start: takes up the part this node had.
+  // Resumes the saved membership when the daemon starts.
   Task<Result<>> resume();
   Task<Result<std::string>> init(InitOptions options);
-  /// `tables`: Store::snapshot() of the swarm that was. The id of this node.
+  // Creates a swarm from a backup and returns this node's ID. `tables` is the result of Store::snapshot().
   Task<Result<std::string>> restore(InitOptions options, std::string tables);
-  /// Where no manager answers in time it fails, and goes on trying.
+  // If no manager responds in time, this fails and the attempt continues in the background.
   Task<Result<>> join(JoinOptions options);
-  /// While there is no part yet: "inactive", "pending" while it tries to join, "error" when that has failed
-  /// since.
+  // The state of a node that is not a member: "inactive", "pending" during a join, or "error" after a
+  // background join has failed.
   std::string joining_state() const {
     return join_attempt_ ? "pending" : joining_error_.empty() ? "inactive" : "error";
   }
   const std::string& joining_error() const { return joining_error_; }
   Task<Result<>> leave(bool force);
   void shutdown();
-  /// With the key that `docker swarm unlock-key` shows.
+  // Unlocks the node with the key that `docker swarm unlock-key` prints.
   Task<Result<>> unlock(std::string key);
-  /// What everybody is told while this node's files are locked.
+  // Returns the error for every swarm request while the node is locked.
   std::optional<Error> lock_error() const;
-  /// After shutdown(): returns when nothing runs any more. Who ends with the process need not wait.
+  // Waits after shutdown() until all coroutines have finished. A process that exits does not need to call
+  // this.
   Task<void> wait_stopped();
 
   bool is_active() const { return !identity_.node_id.empty(); }
@@ -70,7 +73,7 @@ class SwarmNode {
   /// Null on a worker and outside a swarm.
   const ManagerPtr& manager() const { return manager_; }
   std::string agent_error() const { return agent_ ? agent_->last_error() : ""; }
-  /// A manager tells it what to do.
+  // Returns true if the agent has a session with the leader.
   bool is_connected() const { return agent_ && agent_->is_connected(); }
   std::vector<std::pair<std::string, std::string>> remote_managers() const { return identity_.managers; }
   std::string cluster_id() const { return identity_.cluster_id; }
@@ -80,29 +83,29 @@ class SwarmNode {
     return deps_.crypto.issuer_info(manager_->store().cluster.ca_certificate);
   }
   const std::string& ca() const { return ca_; }
-  /// Checks what users want of the certificate authority, and asks external ones that it needs whether they
-  /// are there. `settings`: as they are.
+  // Validates a requested CA configuration against the current `settings`, and checks that the external CAs
+  // it depends on are reachable.
   Task<Result<CaConfig>> validate_ca_config(CaConfig options, ClusterSettings settings);
-  /// Lets the swarm have it, once `settings` are written. The wish was checked.
+  // Applies a validated CA configuration to `settings`. The caller commits them.
   Result<> apply_ca_config(ClusterSettings& settings, const CaConfig& config) const;
   Error not_manager_error() const;
   ImagePeers& images() { return *deps_.images; }
   Executor& executor() { return deps_.executor; }
   Transport& transport() { return deps_.transport; }
-  /// Where an image's tag leads, for services that follow it.
+  // Resolves image tags for services that follow a tag.
   DigestResolver resolve_digest;
-  /// Called for every change of the replicated state, on managers.
+  // Called on managers after every change of the store.
   std::function<void(const Store&)> on_applied;
-  std::function<void(const Store&, const Command*)> on_command;  // see Manager
-  std::function<void()> on_membership_changed = [] {};           // this node has joined a swarm, or left it
+  std::function<void(const Store&, const Command*)> on_command;  // See Manager::on_command.
+  std::function<void()> on_membership_changed = [] {};           // Called after a join or a leave.
 
   struct Identity {
     std::string node_id, cluster_id, address, listen = "0.0.0.0:2377";
     uint64_t raft_id = 0;
     NodeRole role = NodeRole::kWorker;
     std::vector<std::pair<std::string, std::string>> managers;
-    uint16_t port = kManagementPort;  // where others reach its management
-    std::string data_address;         // empty: `address`
+    uint16_t port = kManagementPort;  // The advertised management port.
+    std::string data_address;         // Defaults to `address`.
     uint16_t data_port = kDataPort;
   };
 
@@ -183,30 +186,30 @@ class SwarmNode {
   Deps deps_;
   Identity identity_;
   std::string certificate_, key_, ca_, desired_trust_bundle_;
-  std::string certified_role_;  // another than identity_'s where a change of role was cut short
+  std::string certified_role_;  // Differs from identity_.role after an interrupted role change.
   WallTime renew_at_;
   std::optional<TimerId> renewal_timer_, ca_timer_;
   Duration ca_backoff_{};
-  size_t external_ca_index_ = 0;  // of the external authorities: who answered last is asked first
-  std::optional<NodeRole> listening_as_, desired_role_;  // what the managers say
+  size_t external_ca_index_ = 0;  // The external CA that responded last is tried first.
+  std::optional<NodeRole> listening_as_, desired_role_;
   ManagerPtr manager_;
-  std::string manager_error_;  // why a manager does not start; tried again
+  std::string manager_error_;  // Why the manager failed to start.
   std::unique_ptr<Agent> agent_;
-  std::optional<Assignments> unsaved_tables_;  // to be written
+  std::optional<Assignments> unsaved_tables_;
   bool busy_ = false, changing_role_ = false, handlers_registered_ = false, writing_tables_ = false,
        stopping_ = false;
-  bool aborting_ = false;  // on what the leader does not grant: the user wants this node out
+  bool aborting_ = false;  // A forced leave has cancelled the calls to the leader.
   bool retrying_autolock_ = false;
   const std::shared_ptr<SwarmRoster> roster_ = std::make_shared<SwarmRoster>([this] { return manager_; });
   std::optional<TimerId> reauthorize_timer_;
-  std::map<std::string, std::shared_ptr<Prefetch>> prefetches_;  // images that are fetched for a task to come
-  std::shared_ptr<JoinAttempt> join_attempt_;                    // until there is a certificate
+  std::map<std::string, std::shared_ptr<Prefetch>> prefetches_;  // By image.
+  std::shared_ptr<JoinAttempt> join_attempt_;                    // Set until a manager issues a certificate.
   std::string joining_error_;
   Scope scope_;
 };
 
-/// When to renew: between half and four fifths of a certificate's life, as in Swarm, so that nodes do not
-/// come all at once.
+// Returns a random time between 50% and 80% of the certificate's validity, as SwarmKit does, so that nodes do
+// not all renew at once.
 WallTime renewal_time(WallTime issued, WallTime expires, uint64_t random);
 
 }  // namespace panal

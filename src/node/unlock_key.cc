@@ -11,7 +11,7 @@ static constexpr size_t kUnlockKeyBytes = 32, kUnlockKeyDigits = 43;
 
 static std::string format_unlock_key(std::string_view bytes) {
   return std::string(kUnlockKeyPrefix) +
-         base64_encode(bytes).substr(0, kUnlockKeyDigits);  // without the "=" at its end
+         base64_encode(bytes).substr(0, kUnlockKeyDigits);  // Without padding.
 }
 
 std::string make_unlock_key(Entropy& entropy) { return format_unlock_key(entropy.bytes(kUnlockKeyBytes)); }

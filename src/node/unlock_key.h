@@ -1,4 +1,5 @@
-// The key that opens the managers' files after a restart, as Swarm's: "SWMKEY-1-<32 bytes, base64>".
+// Generates and parses the key that unlocks a manager after a restart. The format is SwarmKit's: "SWMKEY-1-"
+// and 32 bytes in base64.
 #pragma once
 #include <string>
 
@@ -8,8 +9,8 @@
 namespace panal {
 
 std::string make_unlock_key(Entropy& entropy);
-/// As make_unlock_key() has written it, from what users paste or read from a file: with blanks, line ends, a
-/// byte order mark. kInvalid for what can be no key.
+// Returns the canonical form of a key, ignoring whitespace, line breaks and a byte order mark. Fails with
+// kInvalid for malformed input.
 Result<std::string> parse_unlock_key(const std::string& input);
 
 }  // namespace panal

@@ -7,7 +7,7 @@
 
 namespace panal {
 
-TEST_CASE("an unlock key is read as it comes out of files, mails and terminals") {
+TEST_CASE("parsing an unlock key tolerates whitespace, case and a byte order mark") {
   test::SeededEntropy entropy(1);
   const std::string key = make_unlock_key(entropy);
   CHECK(key.starts_with("SWMKEY-1-"));
@@ -21,7 +21,7 @@ TEST_CASE("an unlock key is read as it comes out of files, mails and terminals")
   }
 }
 
-TEST_CASE("what can be no unlock key is refused") {
+TEST_CASE("a malformed unlock key is rejected") {
   test::SeededEntropy entropy(1);
   const std::string key = make_unlock_key(entropy);
   for (const std::string& input : {std::string(), std::string("SWMKEY-1-"), key.substr(9), key.substr(0, 51),

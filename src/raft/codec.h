@@ -1,4 +1,5 @@
-// Raft messages, entries and snapshots as bytes (model/wire.proto).
+// Serializes Raft messages, log records and snapshots with the protobuf schema in model/wire.proto. The
+// decoders reject malformed input and unknown types.
 #pragma once
 #include "raft/core.h"
 
@@ -6,17 +7,17 @@ namespace panal::raft {
 
 std::string encode_batch(const std::vector<Message>& messages);
 Result<std::vector<Message>> decode_batch(const std::string& bytes);
-/// What goes to the log's file in one write; the bytes of two writes, one behind the other, are those of both
-/// together.
-using Append = std::pair<Index, std::vector<Entry>>;  // the log ends before the index, then grows
+// One write to the log file. Two concatenated writes decode as the sequence of both.
+using Append = std::pair<Index, std::vector<Entry>>;  // Truncate the log before the index, then append.
 std::string encode_write(Index from, const std::vector<Entry>& entries);
 Result<std::vector<Append>> decode_write(const std::string& bytes);
-/// In a log file's first write: how much counts of the file before, where its end could not be written.
+// The first write of a segment records the valid size of the previous segment, if that one could not be
+// closed.
 std::string encode_previous_size(uint64_t bytes);
 std::optional<uint64_t> decode_previous_size(const std::string& write);
 std::string encode_snapshot(const Snapshot& snapshot);
 Result<Snapshot> decode_snapshot(const std::string& bytes);
-/// A record of a snapshot's file; `number` counts from 1. Without data: the last one.
+// One record of a snapshot file. `number` starts at 1, and a record without data marks the end.
 std::string encode_chunk(uint64_t number, const std::optional<std::string>& data);
 Result<std::optional<std::string>> decode_chunk(uint64_t number, const std::string& bytes);
 

@@ -12,7 +12,7 @@ static bool is_same_snapshot(const Snapshot& a, const Snapshot& b) {
          a.configuration_index == b.configuration_index && a.data == b.data;
 }
 
-TEST_CASE("messages of every type come back") {
+TEST_CASE("messages of every type survive a round trip") {
   std::vector<Message> messages;
   for (int type = 1; type <= 6; ++type) {
     Message m;
@@ -50,7 +50,7 @@ TEST_CASE("messages of every type come back") {
   CHECK(decode_batch(encode_batch({}))->empty());
 }
 
-TEST_CASE("writes and snapshots come back") {
+TEST_CASE("log writes and snapshots survive a round trip") {
   const Entry e{5, EntryType::kChange, std::string("\0\xff", 2)};
   const auto r = decode_write(encode_write(42, {e, e}) + encode_write(43, {}));
   REQUIRE(r.has_value());
@@ -60,7 +60,7 @@ TEST_CASE("writes and snapshots come back") {
   CHECK(is_same_snapshot(*s, make_snapshot()));
 }
 
-TEST_CASE("broken bytes and unknown types are errors") {
+TEST_CASE("malformed input and unknown types are errors") {
   CHECK(!decode_batch("\xff\xff\xff").has_value());
   CHECK(!decode_write("\xff").has_value());
   CHECK(!decode_write(encode_write(1, {{1, static_cast<EntryType>(4), ""}})).has_value());

@@ -1,6 +1,6 @@
-// The consensus core behind a seam: pure, no I/O, no clock. One call is one event; what must happen comes
-// back as Effects, in this order: make term and vote durable, truncate and append, then send. Implemented by
-// sys/raft on libraft's raft_step(); nothing above this header knows that library.
+// The interface of the consensus algorithm, which has no I/O and no clock. Each call handles one event and
+// returns Effects, which the caller carries out in order: persist the term and vote, truncate and append,
+// then send. sys/raft implements it with libraft, and no other code depends on that library.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -35,14 +35,14 @@ struct Server {
 };
 using Configuration = std::vector<Server>;
 
-/// A snapshot's state as it lies on this server's disk, in pieces. Whoever holds it can read it, also when a
-/// newer one has taken its place.
+// The chunks of a snapshot on the local disk. They remain readable after a newer snapshot has replaced this
+// one.
 class SnapshotFile {
  public:
   virtual ~SnapshotFile() = default;
   virtual size_t chunk_count() const = 0;
   virtual uint64_t bytes() const = 0;
-  /// Blocks.
+  // Blocks on disk I/O.
   virtual Result<std::string> read(size_t chunk) const = 0;
 };
 
@@ -51,37 +51,37 @@ struct Snapshot {
   Term term = 0;
   Configuration configuration;
   Index configuration_index = 0;
-  std::string data;                          // the whole state, where it is small or comes from a message
-  std::shared_ptr<const SnapshotFile> file;  // else
-  bool is_chunked = false;                   // in a message: the state is to be fetched
+  std::string data;                          // The whole state, if it is small or came in a message.
+  std::shared_ptr<const SnapshotFile> file;  // Otherwise, the state on disk.
+  bool is_chunked = false;                   // In a message: the receiver must download the state.
 };
 
 enum class MessageType : uint8_t { kAppend = 1, kAppendResult, kVote, kVoteResult, kInstall, kTimeoutNow };
 
-/// One message between two cores; which fields count depends on the type (Raft paper, figure 2 and section
-/// 4).
+// A message between two servers. The type determines which fields are used; see figure 2 of the Raft paper.
 struct Message {
   MessageType type = MessageType::kAppend;
   Id from = 0, to = 0;
-  std::string address;  // outgoing: of `to`
+  std::string address;  // The receiver's address in an outgoing message.
   Term term = 0;
-  Index prev_index = 0;  // kAppend; kVote and kTimeoutNow: last log index
+  Index prev_index = 0;  // For kVote and kTimeoutNow, the last log index.
   Term prev_term = 0;
   Index commit = 0;
   std::vector<Entry> entries;
-  Index rejected = 0, last_index = 0;  // kAppendResult
+  Index rejected = 0, last_index = 0;  // For kAppendResult.
   bool granted = false, pre_vote = false, disrupt = false;
-  Snapshot snapshot;            // kInstall
-  bool supports_chunks = true;  // the sender can fetch a snapshot's state; up to 0.3.0 none said so
+  Snapshot snapshot;            // For kInstall.
+  bool supports_chunks = true;  // False if the sender runs 0.3.0 or older.
 };
 
 struct Effects {
   bool term_or_vote = false;
-  std::optional<Index> truncate_from;  // with `append`: the log ends before this index, then grows
+  std::optional<Index> truncate_from;  // Truncate the log before this index, then append.
   std::vector<Entry> append;
-  std::vector<Message> messages;  // kAppend entries and kInstall data are filled in by the replica
-  std::vector<std::pair<size_t, uint32_t>> append_counts;  // message number -> how many entries it carries
-  std::optional<Snapshot> install;                         // accepted snapshot, data as received
+  std::vector<Message> messages;  // The replica fills in entries and snapshot data.
+  // The number of entries by position in `messages`.
+  std::vector<std::pair<size_t, uint32_t>> append_counts;
+  std::optional<Snapshot> install;  // An accepted snapshot.
 };
 
 struct Settings {
@@ -93,12 +93,12 @@ struct Settings {
 class Core {
  public:
   virtual ~Core() = default;
-  /// First event. `log_start` is the index of entries[0].
+  // Must be the first event. `log_start` is the index of entries[0].
   virtual Result<> start(uint64_t now_ms, Term term, Id vote, const Snapshot* snapshot, Index log_start,
                          const std::vector<Entry>& entries, Effects& out) = 0;
   virtual Result<> receive(uint64_t now_ms, const Message& message, Effects& out) = 0;
   virtual Result<> timeout(uint64_t now_ms, Effects& out) = 0;
-  /// Error kUnavailable: not the leader. kConflict: another change of membership is under way.
+  // Fails with kUnavailable on a follower, and with kConflict during another membership change.
   virtual Result<> submit(uint64_t now_ms, const Entry& entry, Effects& out) = 0;
   virtual Result<> persisted(uint64_t now_ms, Index index, Effects& out) = 0;
   virtual Result<> configuration_committed(uint64_t now_ms, Index index, const Configuration& configuration,

@@ -1,4 +1,5 @@
-// Stable storage of one replica. Implemented by sys/disk/raft_files; in tests in memory.
+// The stable storage of one Raft replica: term, vote, log and snapshot. sys/disk implements it with files,
+// and the tests in memory.
 #pragma once
 #include <functional>
 
@@ -14,36 +15,39 @@ struct PersistentState {
   std::vector<Entry> entries;
 };
 
-/// A snapshot's state on its way to the disk. Its calls block and are made aside, one at a time. What is
-/// given up leaves nothing.
+// Writes a snapshot to disk. The calls block, so they run in the background, one at a time. An abandoned
+// writer leaves no file.
 class SnapshotWriter {
  public:
   virtual ~SnapshotWriter() = default;
   virtual Result<> add_chunk(const std::string& chunk) = 0;
-  /// Once, after at least one piece: all of it is durable.
+  // Makes the snapshot durable. Call it once, after at least one chunk.
   virtual Result<std::shared_ptr<const SnapshotFile>> finish() = 0;
 };
 
-/// append() and aside() are asynchronous, appends in order; everything else is durable on return.
+// append() and run_in_background() are asynchronous, and appends complete in order. Every other write is
+// durable on return.
 class Disk {
  public:
   virtual ~Disk() = default;
   virtual Result<PersistentState> load() = 0;
   virtual Result<> save_vote(Term term, Id vote) = 0;
-  /// Cuts the log before `from`, then appends. `done` once durable, in order, however long the disk is full;
-  /// kNow: before this returns. A failure ends the replica.
+  // append() truncates the log before `from` and appends the entries. It calls `done` once they are durable,
+  // and keeps retrying while the disk is full. With kSync, that happens before it returns. A failure stops
+  // the replica.
   enum class WriteMode { kAsync, kSync };
   virtual void append(Index from, std::vector<Entry> entries, WriteMode mode,
                       std::function<void(Result<>)> done) = 0;
-  /// Why nothing is written at present, if nothing is.
+  // Returns why writes currently fail, or an empty string.
   virtual std::string write_error() const { return {}; }
-  /// Runs `work` on another thread, then `done`, unless the disk is gone by then.
+  // Runs `work` on another thread and then `done` on this one, unless the Disk has been destroyed.
   virtual void run_in_background(std::function<void()> work, std::function<void()> done) = 0;
   virtual std::shared_ptr<SnapshotWriter> write_state(const Snapshot& metadata) = 0;
-  /// Replaces the snapshot: by what write_state() has given, or else `data`. With `reset` the whole log goes
-  /// too, to start after it. Without it a crash may leave the one before, and the log that follows on that.
+  // Replaces the snapshot with `snapshot.file`, or with `snapshot.data` if there is no file. With `reset`,
+  // the log is discarded and restarts after the snapshot. Without it, a crash may leave the previous snapshot
+  // and its log.
   virtual Result<std::shared_ptr<const SnapshotFile>> save_snapshot(const Snapshot& snapshot, bool reset) = 0;
-  /// Entries up to `index` are no longer needed once the snapshot is durable. They go aside.
+  // Deletes the entries up to `index` in the background, once the snapshot is durable.
   virtual void drop_prefix(Index index) = 0;
 };
 

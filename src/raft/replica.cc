@@ -46,7 +46,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
       if (!done) fail_stop(done.error().message);
     });
   }
-  // A log that does not reach back to the snapshot is what a crash in the middle of an install leaves.
+  // A crash during a snapshot install can leave a log that does not connect to the snapshot.
   if (stored.snapshot) {
     const Index end = stored.log_start + stored.entries.size();
     const bool overlaps =
@@ -73,7 +73,8 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
   log_start_ = stored.log_start;
   log_.assign(stored.entries.begin(), stored.entries.end());
   durable_ = log_start_ + log_.size() - 1;
-  // A lone voter elects itself without a new term, so two leaders could share one: give it a term of its own.
+  // A single voter elects itself without starting a new term. Start one here, so that two leaders never share
+  // a term.
   Configuration last = configuration_;
   for (const auto& e : log_)
     if (e.type == EntryType::kChange) {
@@ -185,7 +186,8 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
     disk_.append(from, std::move(effects.append), Disk::WriteMode::kAsync,
                  [this, last, last_term, epoch](Result<> done) {
                    if (!done) return fail_stop(done.error().message);
-                   // Only what is still in the log counts, and nothing while an install replaced it.
+                   // Ignore the completion if the entries have since been truncated or replaced by a
+                   // snapshot.
                    const Entry* e = entry(last);
                    if (epoch != epoch_ || !e || e->term != last_term || last <= durable_) return;
                    run(now_ms_, [this, last](Effects& out) -> Result<> {
@@ -215,10 +217,10 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   }
 }
 
-// Messages are bounded in bytes: a large batch goes out as several, each carrying on where the last one
-// ended. libraft counts entries, not bytes, and repeats them with each heartbeat to who does not answer. So
-// who is silent gets heartbeats only, and nobody gets more than some messages at once: what is missing it
-// will refuse to go on from, and get.
+// libraft limits a batch by its number of entries, and repeats it with every heartbeat until the follower
+// responds. This function limits bytes instead: it splits a large batch into consecutive messages, caps the
+// total, and sends only heartbeats to an unresponsive follower. A follower that misses entries rejects the
+// next append and then receives them.
 void Replica::send_append(Message message, uint32_t count) {
   const auto last_seen = last_seen_ms_.find(message.to);
   if (last_seen == last_seen_ms_.end() || now_ms_ > last_seen->second + kUnresponsiveMs) count = 0;
@@ -226,7 +228,7 @@ void Replica::send_append(Message message, uint32_t count) {
   size_t bytes = 0, sent = 0;
   for (Index index = message.prev_index + 1; index <= message.prev_index + count; ++index) {
     const Entry* e = entry(index);
-    if (!e) return;  // snapshotted meanwhile: the core will ask for an install
+    if (!e) return;  // The log was compacted, so the core will send a snapshot.
     if (bytes > 0 && bytes + e->data.size() > kMaxMessageBytes) {
       Message next = message;
       next.prev_index = index - 1;
@@ -242,10 +244,10 @@ void Replica::send_append(Message message, uint32_t count) {
   send_(std::move(part));
 }
 
-// Who writes through a follower waits until it has applied the write. libraft tells commits with what it
-// sends anyway, which may be the next tick; so each follower is told at once, of as much as it has.
-// libraft's signs of life follow on the last entry that it has sent. Who still reads a long one hears by this
-// that there is a leader: kAll tells it again.
+// A write through a follower returns only when that follower has applied it. libraft may delay the commit
+// index until its next tick, so the leader sends it at once, up to the follower's match index. libraft's
+// heartbeats queue behind the entries already sent, so kAlsoLagging repeats this message as a heartbeat for a
+// follower that is still receiving a large entry.
 void Replica::notify_commit(NotifyMode mode) {
   if (!is_leader()) return;
   if (std::exchange(notified_term_, core_->term()) != core_->term()) notified_commit_.clear();
@@ -290,8 +292,8 @@ void Replica::receive(uint64_t now_ms, const Message& message) {
     run(now_ms, [this, message](Effects& out) { return core_->receive(now_ms_, message, out); });
     return;
   }
-  // libraft 0.22.1 records a membership change under the first index of its batch: cut batches before each
-  // change.
+  // libraft 0.22.1 records a membership change under the first index of its batch, so each change must start
+  // a batch.
   Message part = message;
   part.entries.clear();
   bool is_continuation = false;
@@ -300,8 +302,7 @@ void Replica::receive(uint64_t now_ms, const Message& message) {
                      (message.entries[i].type == EntryType::kChange && !part.entries.empty());
     if (cut) {
       run(now_ms, [this, part, is_continuation](Effects& out) -> Result<> {
-        // Later parts only follow on what the earlier ones achieved; the first must be answered, also when it
-        // is refused.
+        // Skip a part whose predecessor was rejected. The first part always gets a response.
         if (is_continuation && part.prev_index > core_->last_index()) return {};
         return core_->receive(now_ms_, part, out);
       });
@@ -322,8 +323,8 @@ void Replica::tick(uint64_t now_ms) {
   notify_commit(NotifyMode::kAlsoLagging);
 }
 
-// As leader every tick demotes followers not heard from since the last one: tick at a fixed, slow pace. A
-// leader without any has hardly a reason to.
+// On the leader, each tick counts the followers that have not responded since the previous tick as lost, so
+// ticks come at a fixed, slow rate. A leader without followers ticks even less often.
 uint64_t Replica::next_tick_ms(uint64_t now_ms) const {
   const bool is_only_member = configuration_.size() == 1 && newest_configuration().size() == 1;
   const uint64_t interval = is_only_member ? kSingleLeaderTickMs : kLeaderTickMs;
@@ -369,7 +370,7 @@ void Replica::barrier(uint64_t now_ms, Done done) {
 
 void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
   if (!is_ready()) return done(fail(Code::kUnavailable, "raft: not the leader"));
-  // Exactly one server differs, order is kept, new ones go last: the core relies on it.
+  // The core requires that exactly one server changes, that the order is kept, and that a new server is last.
   Configuration next = configuration_;
   auto it = std::ranges::find(next, server.id, &Server::id);
   if (remove) {
@@ -378,7 +379,7 @@ void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
   } else if (it == next.end()) {
     next.push_back(server);
   } else {
-    if (it->role == Role::kVoter) server.role = Role::kVoter;  // who votes goes on voting
+    if (it->role == Role::kVoter) server.role = Role::kVoter;  // Never demote a voter.
     if (*it == server) return done(Index{0});
     *it = server;
   }
@@ -425,7 +426,7 @@ void Replica::apply_committed(uint64_t now_ms) {
   while (!failed_ && applied_ < core_->commit_index()) {
     const Index index = applied_ + 1;
     const Entry* e = entry(index);
-    if (!e) return;  // an install is on its way
+    if (!e) return;  // A snapshot install is pending.
     const Entry current = *e;
     applied_ = index;
     Result<> result;

@@ -1,6 +1,6 @@
-// A replica's snapshots. They are written aside, piece by piece, while the log goes on. Who lags too far is
-// offered the last one and fetches it, again piece by piece; until it has it the log stays from there on.
-// libraft knows nothing of pieces: it learns of a snapshot when all of it is there.
+// Takes, sends and installs Raft snapshots. A snapshot is written in chunks in the background while the log
+// continues. A follower that is too far behind downloads the chunks, and the leader retains the log after
+// that snapshot until it has finished. libraft sees only complete snapshots.
 #include <algorithm>
 
 #include "base/log.h"
@@ -8,15 +8,15 @@
 
 namespace panal::raft {
 
-// How much of the log waits for who is fetching, and what a message can carry to managers that cannot fetch.
+// The limits for the log that is retained during a download, and for a snapshot in a single message.
 static constexpr size_t kMaxRetainedLogBytes = 256 << 20, kMaxLegacySnapshotBytes = 60 << 20;
 static constexpr uint64_t kOfferTimeoutMs = 60'000;
-static constexpr uint64_t kLargeStateBytes = 16 << 20;  // takes a disk tenths of a second
+static constexpr uint64_t kLargeStateBytes = 16 << 20;  // Takes tenths of a second to write.
 
-// ---- taking one
+// ---- Taking a snapshot
 
-// With a big state managers take turns, each a quarter of the distance behind the one before. While one is
-// busy with it, a majority has its disks for the log alone, and writes do not wait.
+// With a large state, each manager delays its snapshot by a quarter of the interval more than the previous
+// one. While one manager writes a snapshot, the disks of a majority are free for the log.
 uint64_t Replica::snapshot_stagger() const {
   const uint64_t state_bytes = std::max(bytes_since_snapshot_, snapshot_ ? snapshot_->file->bytes() : 0);
   if (state_bytes < kLargeStateBytes) return 0;
@@ -73,13 +73,13 @@ void Replica::abort_snapshot(const Error& reason) {
 void Replica::commit_snapshot(Snapshot saved_snapshot) {
   if (auto saved = disk_.save_snapshot(saved_snapshot, false); !saved) return abort_snapshot(saved.error());
   run(now_ms_, [this, saved_snapshot = std::move(saved_snapshot)](Effects& out) -> Result<> {
-    if (snapshot_ && snapshot_->index >= saved_snapshot.index) return {};  // one was installed meanwhile
+    if (snapshot_ && snapshot_->index >= saved_snapshot.index) return {};  // A newer one was installed.
     const uint32_t trailing = trailing_entries(saved_snapshot.index);
     TRYV(core_->snapshot_taken(now_ms_, saved_snapshot, trailing, out));
     bytes_since_snapshot_ = 0;
     for (Index i = saved_snapshot.index + 1; i <= applied_; ++i)
       bytes_since_snapshot_ += entry(i)->data.size();
-    // To forget hundreds of megabytes takes long, too.
+    // Freeing hundreds of megabytes would block the event loop.
     struct Garbage {
       std::optional<Snapshot> snapshot;
       std::vector<Entry> entries;
@@ -99,8 +99,8 @@ void Replica::commit_snapshot(Snapshot saved_snapshot) {
   });
 }
 
-// How many entries before the snapshot stay: some for who lags a little, and those that follow on a snapshot
-// that somebody is fetching.
+// Returns how many entries before the snapshot to keep: the configured number, plus those after any snapshot
+// that a follower is downloading.
 uint32_t Replica::trailing_entries(Index snapshot) {
   Index first = snapshot - std::min<Index>(snapshot, retention().trailing);
   std::erase_if(offers_, [&](const auto& offered) {
@@ -116,7 +116,7 @@ uint32_t Replica::trailing_entries(Index snapshot) {
   return static_cast<uint32_t>(snapshot - first);
 }
 
-// ---- handing one over
+// ---- Sending a snapshot
 
 std::shared_ptr<const SnapshotFile> Replica::snapshot_file_at(Index index) const {
   if (snapshot_ && snapshot_->index == index) return snapshot_->file;
@@ -125,19 +125,20 @@ std::shared_ptr<const SnapshotFile> Replica::snapshot_file_at(Index index) const
   return nullptr;
 }
 
-// libraft repeats this with each heartbeat until the other one has the snapshot.
+// libraft requests this with every heartbeat until the follower has the snapshot.
 void Replica::offer_snapshot(Message message) {
   if (!snapshot_) return;
   if (!chunk_capable_.contains(message.to)) return send_legacy_snapshot(std::move(message));
   Snapshot& offer = offers_.try_emplace(message.to, *snapshot_).first->second;
-  // What it has, or could not go on from, is no longer offered.
+  // Offer the latest snapshot if the follower already has the old one, or if the log after it is gone.
   if (core_->match_index(message.to).value_or(0) >= offer.index || !entry(offer.index)) offer = *snapshot_;
   message.snapshot = offer;
   message.snapshot.is_chunked = true;
   send_(std::move(message));
 }
 
-// To a manager up to 0.3.0. It is on its way for a while, and each time costs both of them all of it.
+// Sends the snapshot in one message to a manager of release 0.3.0 or older. This is expensive for both sides,
+// so it is rate-limited by size.
 void Replica::send_legacy_snapshot(Message message) {
   const auto file = snapshot_->file;
   if (now_ms_ < next_legacy_snapshot_ms_[message.to]) return;
@@ -170,7 +171,7 @@ void Replica::send_legacy_snapshot(Message message) {
       });
 }
 
-// ---- getting one
+// ---- Receiving a snapshot
 
 Result<> SnapshotDownload::add_chunk(const std::string& chunk) {
   TRYV(builder->add_chunk(chunk));
@@ -189,7 +190,7 @@ void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
   const Entry* e = entry(offered.index);
   Message forwarded = message;
   if ((snapshot_ && snapshot_->index >= offered.index) || (e && e->term == offered.term)) {
-    forwarded.snapshot.is_chunked = false;  // nothing is missing, which the core will say
+    forwarded.snapshot.is_chunked = false;  // No download is needed; the core responds.
   } else if (applied_ >= offered.index) {
     return;
   } else if (!download_ || download_->from != message.from || download_->snapshot.index != offered.index) {
@@ -212,7 +213,7 @@ void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
   });
 }
 
-// An error: the disk does not take it now. Nothing has changed then.
+// If the disk rejects the snapshot, this fails without changing the replica's state.
 Result<> Replica::install(uint64_t now_ms, Snapshot snapshot) {
   const bool was_downloaded = download_ && snapshot.file && download_->snapshot.file == snapshot.file;
   auto builder = was_downloaded ? download_->builder : machine_.make_snapshot_builder();
@@ -228,7 +229,7 @@ Result<> Replica::install(uint64_t now_ms, Snapshot snapshot) {
   if (download_) download_->builder.reset();
   download_.reset();
   machine_.install_snapshot(*builder);
-  // Forgotten aside, as above.
+  // Free the old state in the background.
   const auto old = std::make_shared<std::shared_ptr<StateMachine::SnapshotBuilder>>(std::move(builder));
   disk_.run_in_background([old] { old->reset(); }, [] {});
   log_.clear();

@@ -1,4 +1,5 @@
-// What a replica applies committed commands to.
+// The interface of the state to which a replica applies committed commands. Snapshots are taken and restored
+// in chunks, so that a large state does not block the event loop.
 #pragma once
 #include <functional>
 #include <memory>
@@ -7,9 +8,9 @@
 
 namespace panal::raft {
 
-/// A snapshot after so many applied entries, and once they are a quarter of the last one's size; with a big
-/// state managers that joined later wait longer. The last `trailing` before it stay in the log, for managers
-/// that lag a little.
+// A replica takes a snapshot after `snapshot_every` entries, once they add up to a quarter of the last
+// snapshot's size. With a large state, the managers stagger their snapshots. The last `trailing` entries stay
+// in the log for slow followers.
 struct Retention {
   uint32_t snapshot_every = 4096, trailing = 1024;
 };
@@ -17,32 +18,32 @@ struct Retention {
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
-  /// Deterministic. Returns what the proposer is told.
+  // Must be deterministic. The proposer receives the result.
   virtual Result<> apply(Index index, const std::string& command) = 0;
 
-  /// The state as it was at one moment, read piece by piece while it goes on changing.
+  // A point-in-time view of the state, which is read in chunks while the state keeps changing.
   class SnapshotSource {
    public:
     virtual ~SnapshotSource() = default;
-    /// What makes the next piece, on another thread; null after the last one.
+    // Returns a function that serializes the next chunk on another thread, or null after the last chunk.
     virtual std::function<std::string()> next_chunk() = 0;
   };
-  /// One at a time.
+  // Only one source may exist at a time.
   virtual std::unique_ptr<SnapshotSource> begin_snapshot() = 0;
 
-  /// A state that is put together from pieces, on another thread.
+  // Assembles a state from chunks on another thread.
   class SnapshotBuilder {
    public:
     virtual ~SnapshotBuilder() = default;
     virtual Result<> add_chunk(const std::string& chunk) = 0;
-    /// All in one piece, as it went to managers up to 0.3.0.
+    // Returns the state as a single chunk, for managers up to 0.3.0.
     virtual std::string serialize() const = 0;
   };
   virtual std::shared_ptr<SnapshotBuilder> make_snapshot_builder() = 0;
-  /// The machine's state from now on; what it was is in `built` then.
+  // Swaps the machine's state with the builder's.
   virtual void install_snapshot(SnapshotBuilder& builder) = 0;
 
-  /// What the state itself asks for instead of the usual numbers.
+  // Returns `defaults` with the overrides that the state itself configures.
   virtual Retention effective_retention(Retention defaults) const { return defaults; }
 };
 

@@ -42,7 +42,7 @@ void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
        label != s.spec.labels.end() && label->first.starts_with(kExtensionPrefix); ++label)
     visit(services_by_label, label->first);
   const bool is_rebalancing = s.rebalance && s.rebalance->completed == WallTime{};
-  if (is_rebalancing) visit(services_by_label, "panal.rebalance");  // a user asks for it once, label or not
+  if (is_rebalancing) visit(services_by_label, "panal.rebalance");  // A manual rebalance needs no label.
 }
 
 void Indexes::for_each_key(Kind, const ClusterTask& t, const Visit& visit) {

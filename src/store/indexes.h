@@ -1,5 +1,5 @@
-// What names what in a store, so that nobody walks a whole table to find it. Follows from the tables alone:
-// apply() keeps it, and it is never stored.
+// The secondary indexes of the store, which let lookups avoid scanning a table. They are derived from the
+// tables: Store::apply() maintains them, and they are never persisted.
 #pragma once
 #include <map>
 #include <set>
@@ -11,7 +11,7 @@ namespace panal {
 
 enum class Kind { kNode, kService, kTask, kNetwork, kSecret, kConfig, kCluster };
 
-/// Ids of objects, by something that they name.
+// Maps a key to the IDs of the objects that have it.
 class Index {
  public:
   using Ids = std::set<std::string>;
@@ -27,16 +27,16 @@ class Index {
 
 struct Indexes {
   PANAL_RECORD(Indexes);
-  Index tasks_by_service, tasks_by_node;  // by service ("": attachments), by node
-  Index draining_tasks;                   // tasks that are wanted, but out of the endpoint tables; by service
+  Index tasks_by_service, tasks_by_node;  // Attachments have the service "".
+  Index draining_tasks;                   // Tasks that should run but no longer serve, by service.
   Index services_by_name, networks_by_name, secrets_by_name, configs_by_name;
-  Index services_by_port;     // services by published_key(): given to them, or asked for by number
-  Index services_by_network;  // services by network, as their specs name it: by id or name
-  Index services_by_secret, services_by_config;  // services by id
-  Index nodes_by_raft_id;                        // by raft_id in decimal
-  Index ingress_networks;                        // networks, under ""
-  Index services_by_label;  // services by their labels that ask something of the swarm: "panal.*"
-  Index replacement_tasks;  // tasks that are to take the place of another one, under ""
+  Index services_by_port;     // By published_key(), whether allocated or requested.
+  Index services_by_network;  // By the ID or name in the spec.
+  Index services_by_secret, services_by_config;
+  Index nodes_by_raft_id;   // The key is decimal.
+  Index ingress_networks;   // Under the key "".
+  Index services_by_label;  // Only labels that start with "panal.".
+  Index replacement_tasks;  // Tasks that are about to replace another task, under the key "".
 
   static std::string published_key(const PortConfig& port);
 

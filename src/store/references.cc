@@ -71,7 +71,8 @@ Result<> check_references(const Store& store, const Command& command) {
     if (references.removed.contains(id) || (!is_stored(store, id) && !is_in_command))
       return out_of_sequence();
   }
-  // A user may remove what only a rollback would need. Old versions that go beside another change may not.
+  // A user may remove an object that only a rollback needs. The automatic cleanup of old versions, which is
+  // part of a larger command, may not.
   const bool is_cleanup = command.changes.size() > 1;
   for (const auto& id : references.removed)
     if (is_in_use(store, id) || (is_cleanup && is_needed_for_rollback(store, id))) return out_of_sequence();

@@ -1,29 +1,30 @@
-// No service names a secret, config or network that is gone. The API checks this by the tables of the manager
-// that was asked, and another user's write may come between. So the leader checks it again before a command
-// goes into the log. apply() cannot: managers of an earlier release would come to other tables. Pure.
+// Ensures that no service references a removed secret, config or network. The API checks this against its
+// local store, but a concurrent write can intervene, so the leader checks again before it appends a command.
+// Store::apply() cannot do the check, because managers of an earlier release would then diverge.
 #pragma once
 #include "store/store.h"
 
 namespace panal {
 
-/// What a command does to secrets, configs and networks, by their ids.
+// The IDs of the secrets, configs and networks that a command starts to reference or removes.
 struct References {
-  std::set<std::string> added;  // by services that did not name them before
+  std::set<std::string> added;  // Newly referenced by a service.
   std::set<std::string> removed;
 
   bool empty() const { return added.empty() && removed.empty(); }
-  /// Whether one removes what the other names: then the second is checked once the first is applied.
+  // Returns true if one command removes what the other references. The second must be checked after the first
+  // is applied.
   bool conflicts_with(const References& other) const;
 };
 References references_of(const Store& store, const Command& command);
 
-/// Whether a service needs it to go back to its previous spec.
+// Returns true if the previous spec of any service references the object.
 bool is_needed_for_rollback(const Store& store, const std::string& id);
-/// Whether something that only its previous spec names has been removed.
+// Returns true if an object that only the previous spec references has been removed.
 bool is_rollback_broken(const Store& store, const Service& service);
 
-/// Fails with out_of_sequence() where the command would leave a service without what it names. Who makes it
-/// anew finds the reason.
+// Fails with out_of_sequence() if the command would leave a dangling reference. A retry then fails with the
+// specific reason.
 Result<> check_references(const Store& store, const Command& command);
 
 }  // namespace panal

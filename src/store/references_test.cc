@@ -5,7 +5,7 @@
 namespace panal {
 namespace {
 
-/// The secret "key", the config "motd" and the network "net", which no service names yet.
+// A store with the secret "key", the config "motd" and the network "net", which no service references yet.
 struct ReferenceFixture {
   ReferenceFixture() {
     SecretObject file;
@@ -42,7 +42,7 @@ struct ReferenceFixture {
 
 }  // namespace
 
-TEST_CASE("a service is made while what it names is removed: whichever comes second is refused") {
+TEST_CASE("of a service creation and a concurrent removal of its dependency, the second is rejected") {
   for (const Command& removal :
        {ReferenceFixture::removal(Kind::kSecret, "key"), ReferenceFixture::removal(Kind::kConfig, "motd"),
         ReferenceFixture::removal(Kind::kNetwork, "net")}) {
@@ -70,7 +70,7 @@ TEST_CASE("a service that has lost its secret under an earlier release can still
   CHECK(n.is_admitted(n.service()));
 }
 
-TEST_CASE("what only a rollback would need may be removed by a user, but not as an old version") {
+TEST_CASE("a user may remove an object that only a rollback needs, but the cleanup may not") {
   ReferenceFixture n;
   n.web.previous = std::exchange(n.web.spec, {});
   n.write(n.service());

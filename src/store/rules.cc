@@ -26,7 +26,7 @@ Result<> check_ports(const Store& store, const std::string& service_id,
     if (id == service_id) continue;
     const Service& other = store.services.at(id);
     const PortConfig* conflict = find_conflict(other.ports);
-    if (!conflict) conflict = find_conflict(other.spec.ports);  // asked for, not yet given
+    if (!conflict) conflict = find_conflict(other.spec.ports);  // Requested but not allocated yet.
     if (conflict)
       return fail(Code::kInvalid,
                   "rpc error: code = InvalidArgument desc = port '" + std::to_string(conflict->published) +

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-// Copying so much takes about a millisecond.
+// Copying one chunk takes about a millisecond.
 static constexpr size_t kChunkBytes = 1 << 20;
 
 template <class T>
@@ -46,14 +46,14 @@ std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::str
 }
 
 void StoreSnapshotSource::before_write(Kind kind, const std::string& object_id) {
-  const std::string id = kind == Kind::kCluster ? "" : object_id;  // there is one
+  const std::string id = kind == Kind::kCluster ? "" : object_id;  // The settings are a singleton.
   const bool is_copied =
       done_ || kind < current_kind_ || (kind == current_kind_ && last_id_ && id <= *last_id_);
   if (is_copied || preserved_[kind].contains(id)) return;
   preserved_[kind][id] = find_object(kind, id);
 }
 
-// Goes on in one table; false at its end.
+// Continues to copy one table. Returns false at the end of the table, and true when the chunk is full.
 template <class T>
 bool StoreSnapshotSource::copy_table(const std::map<std::string, T>& current, std::map<std::string, T>& out) {
   const auto& preserved = preserved_[current_kind_];

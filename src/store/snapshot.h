@@ -1,20 +1,20 @@
-// A store's tables in pieces, for Raft's snapshots. A piece is the text of a store that holds some of the
-// objects; all pieces together hold all of them. The text of a whole store is a piece, too.
+// Splits the store into chunks for Raft snapshots and reassembles it. Each chunk is a serialized store with a
+// subset of the objects, so a complete serialized store is also a valid chunk.
 #pragma once
 #include "raft/state_machine.h"
 #include "store/store.h"
 
 namespace panal {
 
-/// The tables as they were when this was made, while the store goes on changing: what a write replaces before
-/// it was read is kept here. Lives on the store's thread, and no longer than the store; one at a time. Only
-/// the functions that next() returns run elsewhere.
+// A copy-on-write view of the store at the time of construction: it preserves an object that is overwritten
+// before it has been read. Only one may exist per store, and it must not outlive the store. Only the
+// functions that next_chunk() returns may run on another thread.
 class StoreSnapshotSource final : public raft::StateMachine::SnapshotSource {
  public:
   explicit StoreSnapshotSource(Store& store);
   ~StoreSnapshotSource() override;
   std::function<std::string()> next_chunk() override;
-  /// The store is about to write or remove this object.
+  // The store calls this before it writes or removes an object.
   void before_write(Kind kind, const std::string& id);
 
  private:
@@ -25,14 +25,14 @@ class StoreSnapshotSource final : public raft::StateMachine::SnapshotSource {
 
   Store& store_;
   const uint64_t index_;
-  Kind current_kind_ = Kind::kNode;     // the table that is being read
-  std::optional<std::string> last_id_;  // the last id that was read in it
+  Kind current_kind_ = Kind::kNode;     // The table being read.
+  std::optional<std::string> last_id_;  // The last ID read from it.
   bool done_ = false;
-  size_t bytes_ = 0;  // of this piece, about
+  size_t bytes_ = 0;  // The estimated size of the current chunk.
   std::map<Kind, std::map<std::string, std::optional<Object>>> preserved_;
 };
 
-/// Tables that are put together from pieces.
+// Assembles a store from snapshot chunks.
 class StoreSnapshotBuilder final : public raft::StateMachine::SnapshotBuilder {
  public:
   Result<> add_chunk(const std::string& chunk) override;

@@ -8,7 +8,7 @@
 namespace panal {
 namespace {
 
-// Writes and removals of anything, among few ids, so that they hit what was read and what was not.
+// Writes and removes random objects. It uses few IDs, so that it hits both copied and uncopied objects.
 class RandomWriter {
  public:
   explicit RandomWriter(uint64_t seed) : rng_(seed) {}
@@ -66,7 +66,7 @@ std::vector<std::map<std::string, Index::Ids>> index_contents(const Indexes& ind
 
 }  // namespace
 
-TEST_CASE("what names what is the same after writes, from a snapshot and from pieces") {
+TEST_CASE("indexes are equal after writes, after a restore and after reassembly from chunks") {
   Store store;
   for (int i = 0; i < 300; ++i) {
     Command c;
@@ -103,7 +103,7 @@ TEST_CASE("what names what is the same after writes, from a snapshot and from pi
   CHECK((index_contents(other.indexes) == index_contents(store.indexes)));
 }
 
-TEST_CASE("pieces hold the tables as they were when the first was asked for, whatever is written meanwhile") {
+TEST_CASE("chunks hold the state at the start of the snapshot despite concurrent writes") {
   size_t max_chunks = 0;
   for (const uint64_t seed : {1, 14, 39}) {
     CAPTURE(seed);
@@ -133,7 +133,7 @@ TEST_CASE("pieces hold the tables as they were when the first was asked for, wha
   CHECK(max_chunks > 3);
 }
 
-TEST_CASE("a snapshot of earlier releases, in one text, is a piece") {
+TEST_CASE("a single-chunk snapshot of an earlier release is accepted") {
   Store store;
   RandomWriter(1).write(store, 100);
   StoreSnapshotBuilder builder;

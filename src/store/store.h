@@ -1,6 +1,6 @@
-// The replicated state: tables of the cluster's objects, and the one way they change. Pure and deterministic:
-// apply() gives the same tables at the same index on every manager, whatever their clock or seed; ids, times
-// and random choices stand in the command.
+// The replicated state of the swarm: one table per kind of object, changed only by commands. apply() is
+// deterministic, so every manager has the same tables at the same index. IDs, times and random choices are
+// part of the command.
 #pragma once
 #include <map>
 #include <set>
@@ -17,21 +17,21 @@ using Object = std::variant<Node, Service, ClusterTask, ClusterNetwork, SecretOb
 std::string_view name_of(Kind);
 bool from_name(std::string_view, Kind&);
 
-/// One object written whole, or removed. With `base_version` (what users ask for; 0: a new object) the write
-/// only holds if the object is still at this version and breaks no rule of rules.h.
+// Writes or removes one whole object. A user's change has a `base_version` (0 for a new object) and succeeds
+// only if the object still has that version and the rules in rules.h hold.
 struct Change {
   Kind kind = Kind::kNode;
   std::string id;
-  std::optional<Object> object;  // nullopt: remove
+  std::optional<Object> object;  // nullopt removes the object.
   std::optional<uint64_t> base_version;
 };
 
-/// What a proposer asks: all changes hold, or none.
+// A set of changes that is applied atomically.
 struct Command {
   PANAL_RECORD(Command);
   WallTime time;
   std::vector<Change> changes;
-  /// A plan made from the store at this index: void if anything has been written since.
+  // Set for a plan of the leader. The command fails if the store has moved past this index.
   std::optional<uint64_t> base_index;
   void put(Kind kind, Object object, std::optional<uint64_t> base_version = std::nullopt);
   void remove(Kind kind, std::string id);
@@ -40,23 +40,23 @@ struct Command {
 std::string encode(const Command& command);
 Result<Command> decode_command(const std::string& bytes);
 
-/// An object before it was written or removed.
+// The previous value of an object that was written or removed.
 struct Replaced {
   Kind kind = Kind::kNode;
   std::string id;
-  std::optional<Object> before;  // nullopt: there was none
-  WallTime time;                 // of the write; 0: nobody knows it any more
+  std::optional<Object> before;  // nullopt for a new object.
+  WallTime time;                 // Of the write; zero if unknown.
 };
 
 class StoreSnapshotSource;
-/// Hears of each write before it is made, and that all the tables were exchanged.
+// Is notified before each write, and after all tables have been replaced.
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
   virtual void before_write(Kind kind, const std::string& id) = 0;
   virtual void on_replaced() = 0;
 };
-/// Who reads a store's tables as they were (state.h), or follows them. A copy of the store has nobody.
+// A pointer that copies and assignments leave unchanged, so that a copy of the store has no observers.
 template <class T>
 struct NonCopiedPointer {
   T* target = nullptr;
@@ -77,25 +77,25 @@ class Store {
   ClusterSettings cluster;
   uint64_t index = 0;
 
-  /// Applies at `index`. An error changes nothing.
+  // Applies the command at `index`. On an error, only the index changes.
   Result<> apply(uint64_t index, const Command& command);
   std::string snapshot() const;
   Result<> restore(const std::string& data);
-  /// All the tables were exchanged.
+  // Marks all tables as replaced.
   void touch_all();
-  /// Equal on every manager at an equal index.
+  // Returns a hash that is equal on all managers at the same index.
   uint64_t hash() const;
 
-  /// What names what in the tables. Only apply() and restore() keep it.
+  // Maintained by apply() and restore().
   Indexes indexes;
 
   NonCopiedPointer<StoreSnapshotSource> snapshot_source;
   NonCopiedPointer<StoreObserver> observer;
 
-  /// Ids of what the last apply touched, by kind; cleared by the reader.
+  // The IDs that apply() has touched, by kind. The consumer clears them.
   std::map<Kind, std::set<std::string>> touched;
-  /// What the last apply() or restore() replaced, but for tasks and the cluster's settings. Empty after the
-  /// first restore(): that is no news.
+  // The objects that the last apply() or restore() replaced, except tasks and cluster settings. Empty after
+  // the first restore().
   std::vector<Replaced> replaced;
 
   const Node* node(const std::string& id) const { return find(nodes, id); }
@@ -114,7 +114,7 @@ class Store {
   void record_replaced(const std::map<std::string, T>& table, const Change& change, WallTime time);
 };
 
-/// What of `before` is another in `now`, and what is new there.
+// Returns the objects that were added, changed or removed between the two stores.
 std::vector<Replaced> differences(const Store& before, const Store& after);
 
 }  // namespace panal

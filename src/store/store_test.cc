@@ -170,7 +170,7 @@ Command put_all() {
   for (const auto& [kind, object] : all_objects()) c.put(kind, object);
   return c;
 }
-/// Empty when both are the same, else where they part.
+// Returns the text around the first difference, or an empty string.
 std::string difference(const std::string& a, const std::string& b) {
   const auto at = static_cast<size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
   if (a == b) return "";
@@ -185,14 +185,14 @@ std::string round_trip_diff(const T& value) {
 
 }  // namespace
 
-TEST_CASE("every kind of object comes back from its JSON as it was") {
+TEST_CASE("every kind of object survives a JSON round trip") {
   CHECK(round_trip_diff(full_node()) == "");
   CHECK(round_trip_diff(full_service()) == "");
   CHECK(round_trip_diff(full_task()) == "");
   CHECK(round_trip_diff(full_network()) == "");
   CHECK(round_trip_diff(full_secret()) == "");
   CHECK(round_trip_diff(full_cluster()) == "");
-  // Empty objects, and what an empty text would hide.
+  // Also check empty objects, and fields that comparing the JSON would miss.
   CHECK(round_trip_diff(Service{}) == "");
   CHECK(round_trip_diff(ClusterTask{}) == "");
   const auto t = decode_json<ClusterTask>(encode_json(full_task()));
@@ -205,7 +205,7 @@ TEST_CASE("every kind of object comes back from its JSON as it was") {
   CHECK(decode_json<SecretObject>(encode_json(full_secret()))->data == full_secret().data);
 }
 
-TEST_CASE("zero where the default is another number survives") {
+TEST_CASE("an explicit zero survives when the default is not zero") {
   ServiceSpec s;
   s.replicas = 0;
   s.update = UpdateConfig{.parallelism = 0, .monitor = 0};
@@ -259,7 +259,7 @@ TEST_CASE("jobs, also with an empty object, keep their mode and numbers") {
     CHECK(!decode_json<ServiceSpec>(std::string(R"({"Name":"job","Mode":)") + two + "}").has_value());
 }
 
-TEST_CASE("an all-default update config is still one") {
+TEST_CASE("an update config with only zero values is preserved") {
   ServiceSpec s;
   s.update = UpdateConfig{
       .parallelism = 0, .delay = 0, .monitor = 0, .failure_action = "", .order = "", .max_failure_ratio = 0};
@@ -279,7 +279,7 @@ TEST_CASE("the largest numbers of a spec survive") {
   CHECK(decoded->task.force_update == ~0ull);
 }
 
-TEST_CASE("commands come back from their bytes") {
+TEST_CASE("commands survive a round trip") {
   Command c = put_all();
   c.changes[1].base_version = 0;
   c.remove(Kind::kTask, "gone");
@@ -340,7 +340,7 @@ TEST_CASE("a version conflict changes nothing at all") {
   CHECK(s.hash() == before);
 }
 
-TEST_CASE("a base version of 0 asks that the object is new, and another that it is there") {
+TEST_CASE("base version 0 requires a new object, and any other version an existing one") {
   Store s;
   Command c;
   c.put(Kind::kSecret, full_secret(), 0);
@@ -357,7 +357,7 @@ TEST_CASE("a base version of 0 asks that the object is new, and another that it 
   CHECK(s.secrets.empty());
 }
 
-TEST_CASE("touched names what changed") {
+TEST_CASE("touched lists the changed objects") {
   Store s;
   REQUIRE(s.apply(1, put_all()).has_value());
   CHECK(s.touched.size() == 7);
@@ -368,7 +368,7 @@ TEST_CASE("touched names what changed") {
   CHECK(s.touched == std::map<Kind, std::set<std::string>>{{Kind::kNetwork, {"net"}}});
 }
 
-TEST_CASE("a restored snapshot is the same store, by hash and by all that follows") {
+TEST_CASE("a restored snapshot has the same hash, also after further commands") {
   Store a, b;
   REQUIRE(a.apply(1, put_all()).has_value());
   REQUIRE(b.restore(a.snapshot()).has_value());
@@ -398,7 +398,7 @@ TEST_CASE("applying from bytes or from memory gives the same hash") {
   CHECK(a.hash() != b.hash());
 }
 
-TEST_CASE("a damaged snapshot is refused and leaves the store alone") {
+TEST_CASE("a damaged snapshot is rejected and leaves the store unchanged") {
   Store s;
   REQUIRE(s.apply(1, put_all()).has_value());
   const std::string good = s.snapshot();
@@ -409,7 +409,7 @@ TEST_CASE("a damaged snapshot is refused and leaves the store alone") {
   CHECK(difference(s.snapshot(), good) == "");
 }
 
-TEST_CASE("kinds have names both ways") {
+TEST_CASE("kinds convert to and from their names") {
   for (int i = 0; i < 7; ++i) {
     Kind k = Kind::kNode;
     CHECK(from_name(name_of(static_cast<Kind>(i)), k));

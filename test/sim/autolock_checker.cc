@@ -27,7 +27,7 @@ void AutolockChecker::check_manager(SimNode& n, const ClusterSettings& settings,
       world_.violate(name(n) + " knows another unlock key, and its files open with the one before");
   } else if (is_locked_with(vault, settings.unlock_key)) {
     valid = {{settings.unlock_key}, version};
-  }  // else it takes up what was written before that
+  }  // Otherwise, the manager is replaying older entries.
 }
 
 void AutolockChecker::check_start(SimNode& n) {

@@ -1,5 +1,5 @@
-// Autolock: after a restart a manager opens with the unlock key of the swarm's last decision that it has
-// followed, and with no other. It follows each one as soon as it hears of it, as long as its disk writes.
+// Checks autolock. After a restart, a manager must accept only the last unlock key that it applied. It must
+// apply each new key at once, unless its disk fails.
 #pragma once
 #include "sim/checkers.h"
 
@@ -9,22 +9,22 @@ class AutolockChecker {
  public:
   AutolockChecker(SimWorld& world, const StoreChecker& tables) : world_(world), tables_(tables) {}
 
-  /// After each event of a node, once the history has what it applied.
+  // Call this after each event of a node, after RaftChecker.
   void check_node(SimNode& node);
-  /// Its process has begun: it waits for its key, or has taken up its part.
+  // Call this when a process has resumed its membership or is locked.
   void check_start(SimNode& node);
-  /// One of them opens the node; empty: none is asked for. More than one only when its disk failed, or a
-  /// crash came in the middle.
+  // Returns the keys of which one must unlock the node; an empty key means no lock. There are several only
+  // after a disk error or a crash during a change.
   const std::set<std::string>& keys_of(const SimNode& node) { return valid_keys_[node.index].keys; }
-  /// Every one that the swarm had, by the write that decided it.
+  // Returns every unlock key of the swarm by the index that set it.
   const std::map<uint64_t, std::string>& known_keys() const { return tables_.unlock_keys(); }
-  /// What is missing once faults have stopped.
+  // Returns what has not converged after the faults have stopped, or an empty string.
   std::string find_problem() const;
 
  private:
   struct ValidKeys {
     std::set<std::string> keys = {""};
-    uint64_t version = 0;  // of the decision that it has followed
+    uint64_t version = 0;  // Of the settings that the node has applied.
   };
   void check_manager(SimNode& node, const ClusterSettings& settings, ValidKeys& valid);
 

@@ -1,5 +1,5 @@
-// Certificates without mathematics: who signed what is written in them, and nobody in this world lies. They
-// end and are refused by the same rules as real ones.
+// Certificates without cryptography: each states its issuer in plain text. They expire and are verified by
+// the same rules as real certificates.
 #pragma once
 #include "io/crypto.h"
 #include "io/entropy.h"
@@ -7,7 +7,7 @@
 namespace panal::sim {
 
 struct SimCertificate {
-  std::string key, issuer;  // of whom it is, and of who signed it
+  std::string key, issuer;  // The key IDs of the subject and the issuer.
   std::string node_id, role, cluster;
   WallTime issued, expires;
 
@@ -36,8 +36,8 @@ class SimCrypto final : public Crypto {
   Entropy& entropy_;
 };
 
-/// As a TLS handshake decides: the other side's certificate is of an authority that is trusted, and of now;
-/// whose own one has ended, or who forgives it, does not look at that.
+// Verifies a peer's certificate like the TLS handshake. The issuer must be trusted. The expiry is ignored if
+// the verifier's own certificate has expired or `accept_expired` is set.
 Result<> check_certificate(const SimCertificate& presented, const SimCertificate& own,
                            const std::vector<SimCertificate>& trusted_cas, WallTime now, bool accept_expired);
 

@@ -1,6 +1,7 @@
-// What must hold, apart from what is done to the cluster. RaftChecker watches every manager's log after each
-// of its events and keeps the one history they all must follow; StoreChecker applies that history to a store
-// of its own and judges each step; ConvergenceChecker says what is still missing once faults have stopped.
+// The simulator's invariants, separate from the workload and the faults. RaftChecker inspects each manager's
+// log after every event and maintains the single history that all logs must match. StoreChecker applies that
+// history to its own store and validates each write. ConvergenceChecker reports what has not converged after
+// the faults have stopped.
 #pragma once
 #include <unordered_map>
 
@@ -10,15 +11,15 @@
 
 namespace panal::sim {
 
-/// Judges every write of the history on its own copy of the tables.
+// Validates every committed write against its own copy of the store.
 class StoreChecker {
  public:
   explicit StoreChecker(SimWorld& world) : world_(world), policies_(world), rollouts_(world) {}
-  /// False when the write was refused, as it must then be on every manager.
+  // Returns false if the store rejects the write, as it then must on every manager.
   bool apply(raft::Index index, const Command& command);
   const Store& store() const { return store_; }
   const QuiescenceChecker& quiescence() const { return policies_.quiescence(); }
-  /// Each unlock key that the swarm had, by the write that decided it; empty: none is asked for.
+  // Returns every unlock key of the swarm by the index that set it. An empty key means that autolock is off.
   const std::map<uint64_t, std::string>& unlock_keys() const { return unlock_keys_; }
 
  private:
@@ -36,20 +37,20 @@ class StoreChecker {
   RolloutChecker rollouts_;
   std::map<uint64_t, std::string> unlock_keys_;
   std::map<std::string, uint64_t>
-      available_since_;                      // node -> index of the write that made it active or ready again
-  std::set<std::string> created_, removed_;  // ids of tasks that were ever made, and removed
-  std::map<std::string, MonoTime> unrouted_at_;  // task -> when it left the endpoint tables
+      available_since_;  // By node: the index that last changed its state or availability.
+  std::set<std::string> created_, removed_;      // Task IDs.
+  std::map<std::string, MonoTime> unrouted_at_;  // When each task left the endpoint tables.
 };
 
 class RaftChecker {
  public:
   explicit RaftChecker(SimWorld& world) : world_(world), store_checker_(world) {}
 
-  /// After each event of a node.
+  // Call this after each event of a node.
   void check_node(SimNode& node);
-  /// A write was acknowledged by this node, which had applied so much then.
+  // Records that the node acknowledged a write when it had applied the log up to `applied`.
   void record_ack(SimNode& node, const Command& command, raft::Index applied);
-  /// All pairs (index, term) in memory, and equal tables at an equal index.
+  // Check that entries with the same index and term are equal, and that stores at the same index are equal.
   void compare_logs();
   void compare_stores();
 
@@ -68,17 +69,16 @@ class RaftChecker {
 
   SimWorld& world_;
   StoreChecker store_checker_;
-  std::vector<Committed> history_;            // [i]: index i + 1
-  std::map<uint64_t, raft::Index> accepted_;  // hash of a command that changed the tables -> where
+  std::vector<Committed> history_;            // history_[i] has the index i + 1.
+  std::map<uint64_t, raft::Index> accepted_;  // The index of each accepted command, by hash.
   std::map<raft::Term, raft::Id> leaders_;
   std::map<std::pair<raft::Index, raft::Term>, uint64_t> entries_;
   struct Seen {
     int boot = 0;
     raft::Id id = 0;
-    raft::Index checked_index = 0,
-                base = 0;  // how far its log was compared, and where it began when last looked at
+    raft::Index checked_index = 0, base = 0;  // `base` is where the log began at the last check.
   };
-  std::map<int, Seen> seen_;  // by node
+  std::map<int, Seen> seen_;  // By node.
   struct Ack {
     int node;
     uint64_t hash, index;
@@ -90,8 +90,8 @@ class RaftChecker {
 class ConvergenceChecker {
  public:
   ConvergenceChecker(SimWorld& world, const RaftChecker& raft) : world_(world), raft_(raft) {}
-  /// Why the cluster has not settled; empty when it has. To be asked again and again: what was true a second
-  /// ago must be known to all.
+  // Returns why the cluster has not converged, or an empty string. Call it repeatedly: every manager must
+  // have applied what was committed a second ago.
   std::string find_problem();
 
  private:
@@ -101,10 +101,9 @@ class ConvergenceChecker {
 
   SimWorld& world_;
   const RaftChecker& raft_;
-  std::deque<std::pair<MonoTime, uint64_t>> recent_indexes_;  // the history's index over the last second
+  std::deque<std::pair<MonoTime, uint64_t>> recent_indexes_;  // The committed index during the last second.
 };
-/// Nodes, services and tasks as the history has them, and the containers: for the end of a failed run's
-/// trace.
+// Describes the nodes, services, tasks and containers for the report of a failed run.
 std::string describe(SimWorld& world, const Store& store);
 
 }  // namespace panal::sim

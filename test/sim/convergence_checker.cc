@@ -1,3 +1,4 @@
+// Implements ConvergenceChecker, and the description of the cluster after a failed run.
 #include "sim/checkers.h"
 #include "sim/services/specs.h"
 #include "swarm/orchestrator/jobs.h"
@@ -29,7 +30,7 @@ std::string ConvergenceChecker::check_managers() {
   return {};
 }
 
-// Who manages is what the tables say, on every node and in the Raft group, and everyone votes.
+// Checks that the store, the nodes and the Raft group agree on the managers, and that all managers vote.
 std::string ConvergenceChecker::check_members() {
   const Store& store = raft_.store_checker().store();
   std::set<raft::Id> managers;
@@ -53,7 +54,8 @@ std::string ConvergenceChecker::check_members() {
   return voters.size() == managers.size() ? "" : "a manager is not in the Raft group";
 }
 
-// All nodes have a certificate that lasts, of the one authority that is left.
+// Checks that the root rotation has finished and that every node has a valid certificate from the current
+// root.
 std::string ConvergenceChecker::check_certificates() {
   const ClusterSettings& cluster = raft_.store_checker().store().cluster;
   if (!cluster.next_ca_certificate.empty() || !cluster.previous_ca_certificate.empty()) {
@@ -76,13 +78,13 @@ std::string ConvergenceChecker::check_certificates() {
   return {};
 }
 
-// A job whose program ends well comes to its end, wherever its tasks were in the meantime.
+// Checks that a job whose process succeeds has completed.
 static std::string check_job(const Store& store, const Service& job) {
   const ServiceSpec& spec = job.spec;
   if (!spec.task.container.image.starts_with("batch") || spec.task.restart.condition == "none" ||
       spec.task.restart.max_attempts > 0)
     return {};
-  if (has_schedule(spec)) return {};  // the next run may have begun
+  if (has_schedule(spec)) return {};  // The next run may have started.
   uint64_t expected = spec.total_completions;
   const auto is_eligible = [&](const auto& n) {
     return n.second.spec.availability == Availability::kActive && satisfies_constraints(spec.task, n.second);
@@ -106,7 +108,7 @@ static std::string check_service(const Store& store, const Service& s) {
       s.spec.mode == ServiceMode::kReplicated && std::ranges::none_of(store.nodes, is_eligible);
   if (updating && !unschedulable) return "service " + s.spec.name + " is still " + s.update->state;
   if (!runs_indefinitely(s.spec)) return {};
-  if (unschedulable) {  // all nodes of the role it asks for have another one now
+  if (unschedulable) {  // No node satisfies the constraints any more.
     for (const auto& [id, t] : store.tasks)
       if (t.service_id == s.meta.id && t.desired_state <= TaskState::kRunning &&
           t.spec_version == s.spec_version &&
@@ -143,7 +145,7 @@ static std::string check_service(const Store& store, const Service& s) {
   return {};
 }
 
-// What runs is what the tables say, on every machine.
+// Checks that the containers on every machine match the store.
 static std::string check_containers(SimWorld& world, const Store& store) {
   std::map<std::pair<std::string, std::string>, std::string> holder;
   for (const auto& n : world.nodes)

@@ -4,7 +4,7 @@
 
 namespace panal::sim {
 
-// Each call that changes something may be the last one.
+// The disk can stop at any call that changes something.
 Result<> SimFiles::begin_call(const char* name, const std::string& path) {
   if (calls_left_ && (*calls_left_)-- == 0) {
     frozen_ = true;
@@ -38,7 +38,7 @@ class SimFiles::Handle final : public DurableFiles::File {
   Result<> sync() override {
     TRYV(files_.begin_call("fdatasync", path_));
     Inode& f = *inode_;
-    if (files_.failing_syncs > 0) {  // the kernel says so once and takes the pages for clean
+    if (files_.failing_syncs > 0) {  // Like Linux, report the error once and mark the pages clean.
       --files_.failing_syncs;
       ++files_.errors;
       f.clean_bytes = f.cache.size();

@@ -1,8 +1,7 @@
-// A machine's disk: io/durable_files.h with the page cache that a kernel keeps. A process that dies
-// leaves the cache; a machine that loses power keeps what was synced, of the rest any prefix of what was done
-// to folders, and torn files: cut at any byte, holes of zeros in what was not synced. Writes are short now
-// and then; space runs out; a sync may fail, and what it should have written is then lost for good. The disk
-// can be told to die after so many more calls, which is in the middle of whatever goes on then.
+// A simulated disk with a page cache. A process crash keeps the cache. A power loss keeps the synced data and
+// a random prefix of the unsynced directory changes, and it truncates unsynced file data or fills it with
+// zeros. Writes can be short, space can run out, and a failed sync loses its data permanently. The disk can
+// also stop after a given number of calls, in the middle of an operation.
 #pragma once
 #include <functional>
 #include <map>
@@ -28,40 +27,40 @@ class SimFiles final : public DurableFiles {
   Result<> sync_dir(const std::string& dir) override;
   Result<> remove_tree(const std::string& dir) override;
 
-  /// How the work of the machine's pool goes: how long a write and its sync take.
+  // The latency of background work, such as a write and its sync.
   Duration max_latency = 3ms;
   Duration draw_latency() {
     return random_.chance(0.01) ? random_.between(Duration(20ms), Duration(200ms))
                                 : random_.between(Duration(50us), max_latency);
   }
   bool short_writes = false;
-  std::optional<size_t> free_bytes;  // bytes left
-  int failing_syncs = 0;             // of the next ones
-  int errors = 0;                    // that this disk has answered with
+  std::optional<size_t> free_bytes;  // Unlimited if unset.
+  int failing_syncs = 0;             // This many of the next syncs fail.
+  int errors = 0;                    // The number of errors returned so far.
 
-  /// All works again from here on.
+  // Removes all injected faults.
   void heal() {
     max_latency = 3ms;
     free_bytes.reset();
     failing_syncs = 0;
     calls_left_.reset();
   }
-  /// The process ends here: from now on nothing it asks for happens.
+  // Makes every further change fail, because the process has crashed.
   void freeze() { frozen_ = true; }
   void freeze_after(uint64_t calls) { calls_left_ = calls; }
   bool is_frozen() const { return frozen_; }
-  /// For the next process; without `power_lost` all is as the last one left it.
+  // Prepares the disk for the next process. Without `power_lost`, no data is lost.
   void reboot(bool power_lost);
-  /// A new machine.
+  // Erases the disk.
   void wipe();
   bool exists(const std::string& path) const { return entries_.contains(path); }
-  /// Whether a file has this text in it.
+  // Returns true if any file contains the text.
   bool contains_text(std::string_view text) const;
 
  private:
   struct Inode {
     std::string cache, disk;
-    size_t clean_bytes = 0;  // so much of the cache is on the disk, or will never be
+    size_t clean_bytes = 0;  // This prefix of the cache is written or permanently lost.
   };
   using Directory = std::map<std::string, std::shared_ptr<Inode>>;
   class Handle;
@@ -72,7 +71,7 @@ class SimFiles final : public DurableFiles {
 
   Random random_;
   Directory entries_, synced_;
-  std::vector<std::function<void(Directory&)>> unsynced_;  // what was done to the folders since
+  std::vector<std::function<void(Directory&)>> unsynced_;  // Directory changes since the last sync.
   std::optional<uint64_t> calls_left_;
   bool frozen_ = false;
 };

@@ -1,5 +1,5 @@
-// A certificate authority outside of the swarm, as managers ask it over HTTPS. Sometimes nobody answers
-// there.
+// A simulated external CA and the HTTP client through which managers reach it. Faults can make it
+// unreachable.
 #pragma once
 #include "io/http_client.h"
 #include "sim/certificates.h"

@@ -1,3 +1,4 @@
+// Injects the faults of a FaultPlan: crashes, partitions, clock steps, stalls and disk errors.
 #include "sim/workload.h"
 
 namespace panal::sim {
@@ -58,7 +59,7 @@ void Faults::begin() {
     for (auto& n : world_.nodes) n->files->max_latency = random_.between(Duration(3ms), Duration(60ms));
   if (plan_.task_failures)
     for (auto& n : world_.nodes) n->machine->failure_rate = random_.chance(0.5) ? 0.05 : 0.2;
-  if (plan_.clock_skew)  // workers whose clocks are wrong all the time
+  if (plan_.clock_skew)  // These workers' clocks are wrong for the whole run.
     for (auto& n : world_.nodes)
       if (n->role() == NodeRole::kWorker && random_.chance(0.6)) step_clock(*n, draw_large_offset());
   world_.registry.failure_rate = 0.2;
@@ -97,7 +98,7 @@ void Faults::block_external_ca() {
                          [this] { world_.external_ca.is_reachable = true; });
 }
 
-// Now and then for longer than a certificate lasts, where they do not last long.
+// With short-lived certificates, the downtime sometimes exceeds their validity.
 Duration Faults::draw_downtime() {
   const Duration lifetime = world_.shape.certificate_validity;
   if (lifetime < 1h && random_.chance(0.2)) return random_.between(lifetime, lifetime * 2);
@@ -120,7 +121,7 @@ void Faults::step_any_clock() {
   step_clock(*random_.pick(world_.nodes), offset);
 }
 
-// systemd ends the daemon and starts another one, now and then much later.
+// Stops the daemon gracefully and starts it again, sometimes much later.
 void Faults::upgrade() { stop_temporarily(random_.pick(world_.nodes)->index); }
 
 void Faults::stop_temporarily(int victim) {
@@ -131,7 +132,7 @@ void Faults::stop_temporarily(int victim) {
   });
 }
 
-// Who is about to join finds its manager gone in the middle of it, or the one that leads.
+// Stops the contacted manager or the leader while a node is joining.
 void Faults::stop_during_join(const SimNode& manager) {
   const Duration when = random_.between(Duration(0s), Duration(random_.chance(0.5) ? 100ms : 3s));
   const bool stop_contacted = random_.chance(0.5);
@@ -170,7 +171,7 @@ void Faults::crash() {
   }
 }
 
-// In every run one manager is away for so long that the others have nothing left for it but their snapshot.
+// In every run, one manager stays down until the leader has compacted the entries that it needs.
 void Faults::force_snapshot_install() {
   if (!running_) return;
   SimNode* leader = world_.leader();
@@ -190,8 +191,7 @@ void Faults::force_snapshot_install() {
 void Faults::await_compaction(int victim, raft::Index last_index) {
   world_.loop.call_after(500ms, [this, victim, last_index] {
     if (!running_) return;
-    if (world_.is_up(victim))
-      return force_snapshot_install();  // another fault's end brought it back too early
+    if (world_.is_up(victim)) return force_snapshot_install();  // Another fault restarted it too early.
     SimNode* leader = world_.leader();
     if (leader && leader->manager()->replica().applied() > last_index &&
         !leader->manager()->replica().entry(last_index + 1)) {
@@ -202,13 +202,13 @@ void Faults::await_compaction(int victim, raft::Index last_index) {
   });
 }
 
-// For good, as far as the others know: it is back only when faults stop.
+// The manager stays down until the faults stop, so the others must replace it.
 void Faults::lose_manager() {
   std::vector<int> managers;
   for (auto& n : world_.nodes)
     if (n->manager()) managers.push_back(n->index);
   if (!running_) return;
-  if (managers.size() < 3 || !snapshot_forced_) {  // the others are to keep their majority
+  if (managers.size() < 3 || !snapshot_forced_) {  // The others must keep their quorum.
     world_.loop.call_after(1s, [this] { lose_manager(); });
     return;
   }
@@ -224,7 +224,7 @@ bool Faults::is_replaced() const {
   return leader && (!n || n->spec.role == NodeRole::kWorker);
 }
 
-// A full disk for a while, or a sync that fails: the manager goes on by itself.
+// Fills the disk temporarily or fails a sync. The manager must recover by itself.
 void Faults::disk_error() {
   auto& n = random_.pick(world_.nodes);
   if (n->role() != NodeRole::kManager) return;
@@ -263,7 +263,7 @@ void Faults::partition() {
   });
 }
 
-// An hour to ten days, either way.
+// Returns between one hour and ten days, positive or negative.
 Duration Faults::draw_large_offset() {
   const Duration offset = random_.chance(0.5) ? random_.between(Duration(1h), Duration(23h))
                                               : random_.between(Duration(24h), Duration(240h));
@@ -277,7 +277,7 @@ void Faults::step_clock(SimNode& n, Duration offset) {
               " ms");
 }
 
-// Also those whose daemon was about to end.
+// heal() calls this twice, to include daemons that were still shutting down.
 void Faults::restart_all() {
   for (auto& n : world_.nodes)
     if (!n->process) world_.restart(n->index);

@@ -64,7 +64,7 @@ void Machine::lose_power() {
   }
 }
 
-// ---- executor
+// ---- FakeExecutor
 
 Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
   if (dead_) co_return process_gone_error();
@@ -114,8 +114,8 @@ Task<Result<Executor::Exit>> FakeExecutor::wait(std::string id, std::function<vo
   }
 }
 
-// A worker waits a few seconds for its tables, so it may give up only if programming them failed or was slow,
-// or if its process hung.
+// The agent waits a few seconds for its tables before it stops a task. It may time out only if applying them
+// failed or was slow, or if its process stalled.
 void FakeExecutor::check_unrouted(const Container& c) {
   if (!machine_.tables ||
       loop_.now() < std::max(route_check_paused_until_, loop_.stalled_until() + kRouteCheckPause))

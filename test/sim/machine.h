@@ -1,7 +1,7 @@
-// A machine's fake containers, and the Executor that a process on it uses. Containers live on when the
-// process dies; a machine that loses power stops them all. What a container does stands in its image's name:
-// "app" runs, "flaky" fails now and then, "slow" passes its health check late, "broken" does not start,
-// "missing" cannot be pulled, "batch" ends with success; so does its digest: "@sha256:bad..." does not start.
+// The fake containers of a simulated machine, and the Executor that controls them. Containers survive a
+// process crash but not a power loss. The image name selects their behavior: "app" keeps running, "flaky"
+// fails after a while, "slow" becomes healthy late, "batch" exits successfully, "missing" cannot be pulled,
+// and "broken" or a digest "@sha256:bad..." fails to start.
 #pragma once
 #include "agent/executor.h"
 #include "sim/random.h"
@@ -14,11 +14,11 @@ struct Container {
   uint64_t slot = 0, spec_version = 0, run_id = 0;
   bool running = false, healthy = false;
   int exit_code = 0;
-  double cpu_ns = 0;  // used until `measured`
+  double cpu_ns = 0;  // As of `measured`.
   MonoTime measured;
 };
 
-/// Does a container of this image come up, when nothing else is in the way?
+// Returns true if a container of this image starts when no fault is injected.
 bool can_start(const std::string& image);
 
 class FakeExecutor;
@@ -29,12 +29,12 @@ class Machine {
       : world_(world), random_(random), hostname_(std::move(hostname)) {}
 
   std::map<std::string, Container> containers;
-  /// What the kernel was last told; stands while no process runs.
+  // The tables in the kernel, which outlive the process.
   std::optional<Assignments> tables;
-  /// Failures that are nobody's wish: of preparing, starting, programming, and of running containers.
+  // The probability that preparing, starting, running or applying tables fails.
   double failure_rate = 0;
   std::function<void(const std::string& what)> violate;
-  /// How much of a processor each task of this service uses.
+  // Returns the share of a CPU that each task of the service uses.
   std::function<double(const std::string& service_id)> cpu_share;
   void lose_power();
 
@@ -81,7 +81,7 @@ class FakeExecutor final : public Executor {
   NodeDescription describe() override;
   std::optional<TaskUsage> usage(const std::string& container_id) override;
 
-  /// The process is gone: nothing it asks for happens any more.
+  // Makes every further call fail, because the process has crashed.
   void die() {
     dead_ = true;
     changed_.notify(loop_);
@@ -94,7 +94,7 @@ class FakeExecutor final : public Executor {
   Machine& machine_;
   SimLoop& loop_;
   Event changed_;
-  MonoTime route_check_paused_until_;  // from check_unrouted()
+  MonoTime route_check_paused_until_;  // See check_unrouted().
   bool dead_ = false, interrupted_ = false;
 };
 

@@ -1,6 +1,9 @@
-// sim --seed N [--seeds COUNT] [--minutes M] [--verbose]: runs whole clusters on virtual time, one per seed.
-// A failing seed prints what was violated and the last lines of its trace. One seed in ten runs twice and
-// must leave the same trace; from a hundred seeds on, one in a hundred.
+// The cluster simulator runs one whole cluster per seed on virtual time:
+//
+//     sim --seed N [--seeds COUNT] [--minutes M] [--verbose] [--stats]
+//
+// A failing seed prints the violation and the end of its trace. To test determinism, every tenth seed runs
+// twice and must produce the same trace; with 100 or more seeds, every hundredth does.
 #include <unistd.h>
 #include <csignal>
 #include <cstdlib>
@@ -17,9 +20,9 @@ using namespace panal::sim;
 namespace {
 
 constexpr Duration kConvergeTimeout = 120s;
-constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // each decider had its turn
-constexpr Duration kQuiesceTimeout = 400s;     // a node is no place to move to for 5 minutes after a failure
-constexpr Duration kLeaderHangDuration = 70s;  // the longest that nodes need to notice it
+constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // Every periodic policy has run once.
+constexpr Duration kQuiesceTimeout = 400s;     // Rebalancing avoids a node for 5 minutes after a failure.
+constexpr Duration kLeaderHangDuration = 70s;  // The longest time that agents need to detect it.
 const SimWorld* g_world = nullptr;
 int g_passed = 0, g_failed = 0;
 
@@ -59,7 +62,7 @@ ClusterShape draw_shape(Random random) {
   return shape;
 }
 
-/// What is done to the cluster in one run, and who looks on.
+// The workload, faults and checkers of one run.
 struct Scenario {
   Scenario(SimWorld& world, const FaultPlan& plan)
       : world(world),
@@ -78,11 +81,12 @@ struct Scenario {
   }
 
   void inject_faults(int rounds);
-  /// Why the cluster does not settle once faults have stopped; empty when it does.
+  // Waits for convergence after the faults have stopped. Returns the problem, or an empty string.
   std::string converge();
-  /// Then, when nobody asks for anything any more: why the swarm does not come to rest.
+  // Waits until the swarm stops writing once there are no more requests. Returns the problem, or an empty
+  // string.
   std::string quiesce();
-  /// Then, when the leader's daemon hangs while its machine answers: whom the next leader gives up for it.
+  // Hangs the leader's daemon while its machine stays up. The next leader must not mark any other node down.
   std::string hang_leader();
 
   SimWorld& world;
@@ -172,7 +176,7 @@ Outcome run(uint64_t seed, bool verbose) {
   Random plans = world.random.fork(10);
   FaultPlan plan = plans.chance(0.1) ? FaultPlan{} : FaultPlan::draw(plans);
   const bool short_certificates = shape.certificate_validity < 1h;
-  if (short_certificates) {  // none is valid by a clock that is hours off
+  if (short_certificates) {  // A short-lived certificate is never valid on a clock that is hours off.
     plan.clock_steps = false;
     plan.clock_skew = false;
   }
@@ -187,7 +191,8 @@ Outcome run(uint64_t seed, bool verbose) {
     const MonoTime healed = world.timeline.now;
     reason = scenario.converge();
     if (reason.empty()) reason = scenario.quiesce();
-    // A certificate lasts an hour at least. A brief one would end while its renewal waits for the leader.
+    // Real certificates last at least an hour. A short-lived one would expire while its renewal waits for the
+    // leader.
     if (reason.empty() && shape.heartbeat_scale_nodes == 1 && !short_certificates)
       reason = scenario.hang_leader();
     out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;

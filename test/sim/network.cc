@@ -4,7 +4,7 @@
 
 namespace panal::sim {
 
-static constexpr Duration kTcpUserTimeout = 11s, kDialTimeout = 5s;  // as sys/rpc tunes its sockets
+static constexpr Duration kTcpUserTimeout = 11s, kDialTimeout = 5s;  // The same values as in sys/rpc.
 static constexpr Duration kRevocationDelay = 5s, kLinger = 30s;
 static constexpr size_t kMaxQueued = 256 << 10;
 
@@ -15,9 +15,9 @@ struct SimStream {
   struct End {
     std::deque<std::string> inbox;
     bool closed = false, remote_done = false, local_done = false;
-    bool read_closed = false;        // nobody reads it any more
-    std::optional<Result<>> status;  // client: how the server ended
-    size_t queued = 0;               // written here, not yet read there
+    bool read_closed = false;
+    std::optional<Result<>> status;  // On the client: the server's result.
+    size_t queued = 0;               // Bytes that the peer has not read yet.
     Event event;
   };
   std::string method;
@@ -31,12 +31,12 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
   int node[2];
   bool closed[2] = {false, false};
   Peer client;
-  std::string server_role;  // by its certificate
+  std::string server_role;  // From its certificate.
   struct Packet {
     MonoTime due;
     std::function<void()> deliver;
   };
-  std::deque<Packet> queue[2];  // by sending side
+  std::deque<Packet> queue[2];  // By sending side.
   bool pumping[2] = {false, false};
   std::vector<std::weak_ptr<SimStream>> streams;
 
@@ -80,7 +80,7 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
     if (closed[other(side)]) queue[side].clear();
   }
 
-  /// What `side` sees of the connection ends here.
+  // Closes the connection on one side only.
   void close(int side) {
     if (std::exchange(closed[side], true)) return;
     for (auto& weak : streams)
@@ -195,7 +195,7 @@ class StreamEnd final : public RpcStream {
 
 }  // namespace
 
-// ---- network
+// ---- SimNetwork
 
 int SimNetwork::node_of(const std::string& address) {
   const size_t dot = address.rfind('.');
@@ -229,7 +229,7 @@ void SimNetwork::heal() {
   cut_since_.clear();
 }
 
-// The kernels at both ends give up what crossed the link.
+// Times out all connections between the two nodes, at both ends.
 void SimNetwork::expire(int a, int b) {
   std::erase_if(connections_, [](const auto& weak) { return weak.expired(); });
   for (auto& weak : std::vector(connections_)) {
@@ -247,7 +247,7 @@ void SimNetwork::set_power(int node, bool on) {
     off_.insert(node);
 }
 
-// ---- transport
+// ---- SimTransport
 
 SimTransport::SimTransport(SimNetwork& network, SimLoop& loop, int node)
     : network_(network), loop_(loop), node_(node) {}
@@ -271,7 +271,7 @@ void SimTransport::stop_listening() {
       network_.listeners_.erase(it);
 }
 
-// New calls go under the new name; those that run may end under the old one.
+// New calls use the new identity. Calls in progress may finish with the old one.
 Result<> SimTransport::set_identity(const std::string& certificate, const std::string&,
                                     const std::string& ca) {
   auto own = SimCertificate::read(certificate);
@@ -349,8 +349,8 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connection_to(std::st
   co_return connection;
 }
 
-// Both sides look at what the other one shows, by their own clocks. Who pins shows nothing, and looks only
-// who has signed for the server.
+// Each side verifies the other's certificate with its own clock. A client with a pin presents no certificate
+// and checks only the server's issuer and role.
 Result<> SimTransport::handshake(SimConnection& c, const std::string& pin) const {
   const SimTransport& server = *c.transport[kServer];
   if (!server.identity_) return fail(Code::kUnavailable, "tls handshake: connection closed");

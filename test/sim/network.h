@@ -1,7 +1,7 @@
-// The network between sim nodes, shaped like the real transport: one connection per pair of process and
-// address, ordered streams on it, calls as streams of one message each way. Packets are late, connections are
-// reset, links are cut one way or both ways; a cut longer than the kernel's patience breaks the connection at
-// both ends. A process that dies resets its connections, a machine that dies says nothing.
+// The simulated network. Like the real transport, it has one connection per process and address, with ordered
+// streams; a unary call is a stream with one message in each direction. It delays packets, resets connections
+// and cuts links in one or both directions. A cut that outlasts the TCP timeout breaks the connection. A
+// process crash resets its connections, while a machine crash is silent.
 #pragma once
 #include <deque>
 #include <set>
@@ -19,7 +19,7 @@ struct SimConnection;
 
 struct LinkConditions {
   Duration min_latency = 100us, max_latency = 2ms;
-  double retransmit_rate = 0, reset_rate = 0;  // per packet: a retransmission; the connection's end
+  double retransmit_rate = 0, reset_rate = 0;  // Probabilities per packet.
 };
 
 class SimNetwork {
@@ -49,7 +49,7 @@ class SimNetwork {
   std::set<std::pair<int, int>> cuts_;
   std::map<std::pair<int, int>, MonoTime> cut_since_;
   std::set<int> off_;
-  std::map<std::string, SimTransport*> listeners_;  // address -> process
+  std::map<std::string, SimTransport*> listeners_;  // By address.
   std::vector<std::weak_ptr<SimConnection>> connections_;
 };
 
@@ -83,13 +83,13 @@ class SimTransport final : public Transport {
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
 
-  /// What this node shows others, and whom it trusts.
+  // The node's certificate and trusted roots.
   struct Identity {
     SimCertificate own;
     std::vector<SimCertificate> trusted_cas;
   };
   const std::optional<Identity>& identity() const { return identity_; }
-  /// The process is gone: everything fails from here on. `polite`: its kernel still resets its connections.
+  // After die(), every call fails. With kProcess, the kernel still resets the connections.
   enum class CrashKind { kProcess, kMachine };
   void die(CrashKind kind);
   Task<void> join() { co_await scope_.join(); }

@@ -1,3 +1,4 @@
+// Implements RaftChecker: one leader per term, matching logs, equal stores, and no lost acknowledged write.
 #include "sim/checkers.h"
 
 namespace panal::sim {
@@ -6,7 +7,7 @@ static uint64_t hash_of(const raft::Entry& e) {
   return std::hash<std::string>{}(e.data) * 31 + static_cast<uint64_t>(e.type);
 }
 
-/// A write as whoever asked for it knows it: the leader sets its time.
+// Hashes a command without its time, which the leader overwrites.
 static uint64_t request_hash(Command command) {
   command.time = {};
   return std::hash<std::string>{}(encode(command));
@@ -71,8 +72,8 @@ void RaftChecker::check_entry(SimNode& node, raft::Index index, const raft::Entr
   if (entry.type != raft::EntryType::kCommand) return;
   const auto command = decode_command(entry.data);
   if (!command) return world_.violate("a command in the log is not understood: " + command.error().message);
-  const bool is_plan = command->base_index.has_value();  // the leader's own, which nobody acknowledges
-  // Who asks for the same again may be answered by the first.
+  const bool is_plan = command->base_index.has_value();  // The leader's plans are never acknowledged.
+  // A repeated request may be acknowledged on the strength of the first.
   if (store_checker_.apply(index, *command) && !is_plan) accepted_.try_emplace(request_hash(*command), index);
 }
 

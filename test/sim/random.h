@@ -1,5 +1,5 @@
-// The seed's randomness: SplitMix64, forked by purpose so that one more draw in one place does not shift all
-// others.
+// The simulator's random numbers (SplitMix64). Each purpose forks its own generator, so that an extra draw in
+// one place does not shift all others.
 #pragma once
 #include <string>
 

@@ -1,6 +1,5 @@
-// A manager's log as checkers see it: stands before the disk that the replica writes to and keeps what
-// snapshots cut off. One event may apply a hundred entries and cut off all but the last few; afterwards the
-// replica's memory does not tell what they were.
+// Wraps a manager's Raft disk and keeps the entries that snapshots compact, for the checkers. A single event
+// can apply a hundred entries and compact most of them, so the replica's own log is not enough.
 #pragma once
 #include "base/check.h"
 #include "raft/replica.h"
@@ -11,9 +10,9 @@ class RecordedLog final : public raft::Disk {
  public:
   explicit RecordedLog(std::unique_ptr<raft::Disk> inner) : inner_(std::move(inner)) {}
 
-  /// What the log follows: cut off before this process began, or in the snapshot that a leader sent.
+  // Returns the index before the first recorded entry.
   raft::Index base() const { return base_; }
-  /// Null outside the log.
+  // Returns null for an index outside the log.
   const raft::Entry* entry(raft::Index index) const {
     return index > base_ && index - base_ <= entries_.size() ? &entries_[index - base_ - 1] : nullptr;
   }

@@ -1,3 +1,5 @@
+// Implements StoreChecker: the invariants of tasks, addresses and ports that every committed write must
+// preserve.
 #include "network/address.h"
 #include "sim/checkers.h"
 #include "swarm/orchestrator/service_update.h"
@@ -11,7 +13,7 @@ static bool should_run(const ClusterTask& t) { return t.desired_state <= TaskSta
 
 bool StoreChecker::apply(raft::Index index, const Command& command) {
   if (command.base_index && *command.base_index != store_.index)
-    return store_.apply(index, command).has_value();  // overtaken: nothing of it happens
+    return store_.apply(index, command).has_value();  // The plan is stale and has no effect.
   const Store& old = store_;
   for (const auto& c : command.changes) {
     const auto* object = c.object ? std::get_if<ClusterTask>(&*c.object) : nullptr;
@@ -61,11 +63,13 @@ void StoreChecker::check_task_update(const ClusterTask& old, const ClusterTask& 
   check_timing(old, next, written);
 }
 
-// The only replica of a stop-first service gets a node when all others are over, or lost with theirs.
+// The only replica of a stop-first service is assigned only after all other tasks have finished or their
+// nodes are down.
 void StoreChecker::check_placement(const ClusterTask& old, const ClusterTask& next, const Command& command) {
   if (old.status.state >= TaskState::kAssigned || next.status.state != TaskState::kAssigned) return;
   const Service* s = store_.service(next.service_id);
-  for (const auto& c : command.changes)  // a rollback, with its own order, may end in the same write
+  // A rollback, which has its own update order, may finish in the same write.
+  for (const auto& c : command.changes)
     if (c.id == next.service_id && c.object) s = std::get_if<Service>(&*c.object);
   if (!s || !is_singleton(*s)) return;
   for (const auto& [id, t] : store_.tasks) {
@@ -87,8 +91,7 @@ static bool routes_to(const Assignments& tables, const std::string& task) {
   return false;
 }
 
-// A running task is told to stop when no ready node's kernel sends to it any more, or five seconds after it
-// left the tables.
+// A running task is shut down only when no ready node routes to it, or five seconds after it left the tables.
 void StoreChecker::check_drain(const ClusterTask& old, const ClusterTask& next) {
   const std::string& id = next.meta.id;
   const MonoTime now = world_.timeline.now;
@@ -102,8 +105,8 @@ void StoreChecker::check_drain(const ClusterTask& old, const ClusterTask& next) 
   for (const auto& n : world_.nodes) {
     const Node* object = store_.node(n->node_id());
     if (!n->machine->tables) continue;
-    // Who has just come up goes by the tables that it kept, and not by those that it had said to have. They
-    // have no index.
+    // A node that has just restarted uses its saved tables, which have index 0 and may be older than those it
+    // acknowledged.
     const bool uses_saved_tables =
         n->process && (!n->process->swarm.is_connected() || n->machine->tables->index == 0);
     const bool just_restarted = uses_saved_tables && now - n->booted < kDrainTimeout;
@@ -113,9 +116,8 @@ void StoreChecker::check_drain(const ClusterTask& old, const ClusterTask& next) 
   }
 }
 
-// A status carries the time of the leader that wrote it, however much later a majority came to have it; and a
-// task that follows one that ended by itself waits for the restart delay, as long as the managers' own clocks
-// are right.
+// A status carries the time of the leader that proposed it, however late it was committed. While the
+// managers' clocks are accurate, a restarted task also waits for the restart delay.
 void StoreChecker::check_timing(const ClusterTask& old, const ClusterTask& next, WallTime written) {
   const bool stamped = !(next.status.time == old.status.time);
   if (stamped && !(next.status.time == written))
@@ -153,10 +155,10 @@ void StoreChecker::check_after_write(const Command& command) {
   if (may_change_addresses) check_addresses();
 }
 
-// A second task in a slot is made only for one that is on its way out, dead, of another version, or on a node
-// that should be empty.
+// A slot gets a second task only if the first is stopping, finished, outdated, or on a node that cannot run
+// it.
 void StoreChecker::check_new_task(const ClusterTask& task) {
-  if (!task.replaces.empty()) return;  // it has a better node
+  if (!task.replaces.empty()) return;  // It moves the slot to a better node.
   for (const auto& [id, t] : store_.tasks) {
     if (id == task.meta.id || t.service_id != task.service_id || t.slot != task.slot ||
         (t.slot == 0 && t.node_id != task.node_id))
@@ -166,7 +168,7 @@ void StoreChecker::check_new_task(const ClusterTask& task) {
     const Service* s = store_.service(t.service_id);
     const bool fits = n && s && n->state != NodeState::kDown &&
                       n->spec.availability != Availability::kDrain && satisfies_constraints(t.spec, *n);
-    // The plan may have been made before a write that another proposer brought in first.
+    // The plan may predate a write by another proposer.
     const auto since = available_since_.find(t.node_id);
     if (since != available_since_.end() && since->second + 20 > store_.index) continue;
     if (t.node_id.empty() || fits)

@@ -1,7 +1,6 @@
-// Virtual time. Every process has a SimLoop, the world has one of its own; the Timeline runs whichever event
-// is due first (ties in order of creation). Nothing happens between events. A crashed process is drained
-// alone: its clock runs ahead while every port refuses, so that its coroutines end by their own code and can
-// be destroyed.
+// Virtual time. Each process has a SimLoop, and so does the world. The Timeline runs the earliest event of
+// all loops, breaking ties by creation order. A crashed process is drained in isolation: its clock runs ahead
+// while all its I/O fails, so that its coroutines finish and it can be destroyed.
 #pragma once
 #include <map>
 #include <unordered_map>
@@ -15,7 +14,7 @@ class Timeline;
 
 class SimLoop final : public Loop {
  public:
-  /// `wall_offset`: how far this machine's wall clock is off; outlives the loop.
+  // `wall_offset` is the error of the machine's wall clock. It must outlive the loop.
   SimLoop(Timeline& timeline, int id, const Duration* wall_offset);
   ~SimLoop() override;
 
@@ -28,13 +27,13 @@ class SimLoop final : public Loop {
   void offload(std::function<void()> work, std::function<void()> done, Lane lane) override;
 
   int id() const { return id_; }
-  /// Nothing runs before `until`: a paused virtual machine, a hung kernel.
+  // Runs no event before `until`, like a paused virtual machine.
   void stall(MonoTime until) { stalled_until_ = until; }
   MonoTime stalled_until() const { return stalled_until_; }
-  /// How long work on the pool takes.
+  // Returns the duration of one background job.
   std::function<Duration()> work_duration = [] { return Duration(100us); };
-  /// Cuts the loop off from the world and runs it by itself until `done`; false when it is not done within
-  /// `limit`.
+  // Detaches the loop from the timeline and runs it until `done`. Returns false if that takes longer than
+  // `limit`.
   bool drain_isolated(const std::function<bool()>& done, Duration limit);
 
  private:
@@ -49,18 +48,18 @@ class SimLoop final : public Loop {
   std::map<Key, std::function<void()>> queue_;
   std::unordered_map<TimerId, MonoTime> timers_;
   MonoTime stalled_until_{};
-  std::optional<MonoTime> isolated_now_;  // set once cut off
+  std::optional<MonoTime> isolated_now_;  // Set by drain_isolated().
 };
 
 class Timeline {
  public:
   MonoTime now{};
   uint64_t events = 0;
-  /// Loop whose event runs now, or ran last.
+  // The loop of the current or last event.
   int current = -1;
   std::function<void(int loop, uint64_t key)> on_event;
 
-  /// Runs the next event if it is due by `until`; otherwise moves to `until`.
+  // Runs the next event if it is due by `until`. Otherwise, advances the time to `until` and returns false.
   bool step(MonoTime until);
   uint64_t next_sequence() { return ++sequence_; }
 

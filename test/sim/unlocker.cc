@@ -14,7 +14,7 @@ void Unlocker::poll() {
     if (now < attempt.when && !immediate_) continue;
     attempt.when = now + 2s;
     n->process->scope.spawn(unlock_node(n.get()));
-    if (random_.chance(0.1)) n->process->scope.spawn(unlock_node(n.get()));  // two of them at once
+    if (random_.chance(0.1)) n->process->scope.spawn(unlock_node(n.get()));  // Two concurrent requests.
   }
   world_.loop.call_after(500ms, [this] { poll(); });
 }
@@ -42,7 +42,7 @@ Task<void> Unlocker::unlock_node(SimNode* n) {
       if (!valid_keys.contains(key)) world_.violate(label + " opens with a key that it should not know");
       co_return;
     }
-    // Any other answer says that this is not the time for it.
+    // Any other error is temporary.
     if (unlocked.error().code != Code::kInvalid)
       co_return world_.note(label + ": " + unlocked.error().message);
   }

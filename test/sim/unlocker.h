@@ -1,5 +1,5 @@
-// Users who unlock managers after a restart, sooner or later. They have written down every unlock key that
-// the swarm ever showed, and try a wrong one now and then.
+// Simulates users who unlock restarted managers after a random delay. They know every unlock key that the
+// swarm has had, and sometimes try a wrong one.
 #pragma once
 #include "sim/autolock_checker.h"
 
@@ -10,7 +10,7 @@ class Unlocker {
   Unlocker(SimWorld& world, AutolockChecker& checker)
       : world_(world), checker_(checker), random_(world.random.fork(13)) {}
   void begin() { poll(); }
-  /// Faults have stopped: nobody waits long from here on.
+  // Unlocks without a delay from now on.
   void stop_delaying() { immediate_ = true; }
 
  private:
@@ -26,7 +26,7 @@ class Unlocker {
   AutolockChecker& checker_;
   Random random_;
   bool immediate_ = false;
-  std::map<int, Attempt> attempts_;  // by node
+  std::map<int, Attempt> attempts_;  // By node.
 };
 
 }  // namespace panal::sim

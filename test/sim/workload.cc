@@ -66,7 +66,7 @@ std::optional<Command> Workload::change_service(SimNode& manager_node) {
     next.replicas = random_.below(8);
   } else if (roll == 5 && s.previous) {
     next = *s.previous;
-  } else if (roll == 6) {  // takes up what was paused; --force replaces all tasks
+  } else if (roll == 6) {  // Resumes a paused update, or forces a new one.
     next.task.force_update += random_.chance(0.5);
   } else {
     next = random_spec(random_, store);
@@ -98,7 +98,7 @@ std::optional<Command> Workload::change_node(SimNode& manager_node) {
   return c;
 }
 
-// A node that left is demoted, and removed once it is known to be down: as the API allows it.
+// As the API requires, a node that has left is first demoted, and removed once it is down.
 std::optional<Change> Workload::remove_departed(const Node& node) {
   Command c;
   if (node.spec.role == NodeRole::kManager) {
@@ -111,7 +111,7 @@ std::optional<Change> Workload::remove_departed(const Node& node) {
   return c.empty() ? std::nullopt : std::optional(c.changes.front());
 }
 
-// A majority of the managers' group stays, whether or not it hears in time that this one has gone.
+// Returns true if a majority of the voters remains, even if they do not learn that this manager has left.
 bool Workload::can_remove(const SimNode& leaver) const {
   const auto stays = [&](raft::Id id) {
     return std::ranges::any_of(world_.nodes, [&](const auto& n) {
@@ -130,7 +130,7 @@ bool Workload::can_remove(const SimNode& leaver) const {
   });
 }
 
-// Managers are demoted before they leave; by force they go where nothing else happens to the others.
+// A manager is normally demoted before it leaves. It leaves by force only if no fault can affect the others.
 void Workload::leave(SimNode& n, size_t managers) {
   if (!n.process) return;
   if (n.role() == NodeRole::kWorker && !n.manager()) return world_.leave(n, false);
@@ -167,7 +167,7 @@ std::optional<Command> Workload::change_members(SimNode& manager_node) {
   if (std::ranges::none_of(members, [&](const SimNode* m) { return m->node_id() == n.meta.id; })) {
     if (auto change = remove_departed(n)) c.changes.push_back(std::move(*change));
   } else if (roll == 2 && n.spec.role == NodeRole::kWorker && n.raft_id == 0 && members.size() > 3) {
-    c.remove(Kind::kNode, n.meta.id);  // docker node rm --force
+    c.remove(Kind::kNode, n.meta.id);  // Like `docker node rm --force`.
   } else if (n.spec.role == NodeRole::kWorker ? managers < 5
                                               : manager_node.manager()->check_can_demote(n).has_value()) {
     n.spec.role = n.spec.role == NodeRole::kWorker ? NodeRole::kManager : NodeRole::kWorker;
@@ -176,10 +176,10 @@ std::optional<Command> Workload::change_members(SimNode& manager_node) {
   return c.empty() ? std::nullopt : std::optional(std::move(c));
 }
 
-// docker swarm ca --rotate: to one of the swarm's own, or to the one outside.
+// Like `docker swarm ca --rotate`, to a generated root or to the external CA.
 std::optional<Command> Workload::rotate_ca(SimNode& manager_node) {
   ClusterSettings next = manager_node.manager()->store().cluster;
-  if (next.meta.version == 0) return std::nullopt;  // it has not caught up, which the API waits for
+  if (next.meta.version == 0) return std::nullopt;  // The API would wait for this manager to catch up.
   CaConfig config{{}, next.external_cas, true};
   if (random_.chance(0.4)) {
     const std::string& external_root = world_.external_ca.ca.certificate;
@@ -192,10 +192,10 @@ std::optional<Command> Workload::rotate_ca(SimNode& manager_node) {
   return c;
 }
 
-// docker swarm update --autolock, and docker swarm unlock-key --rotate.
+// Like `docker swarm update --autolock` and `docker swarm unlock-key --rotate`.
 std::optional<Command> Workload::change_autolock(SimNode& manager_node) {
   ClusterSettings next = manager_node.manager()->store().cluster;
-  if (next.meta.version == 0) return std::nullopt;  // as above
+  if (next.meta.version == 0) return std::nullopt;  // The manager has not caught up.
   const bool enable = next.unlock_key.empty() || random_.chance(0.6);
   next.unlock_key = enable ? make_unlock_key(manager_node.process->entropy) : "";
   Command c;
@@ -218,7 +218,7 @@ std::optional<Command> Workload::create_network(SimNode& manager_node) {
   return c;
 }
 
-// What Swarm does not have (sim/asking/).
+// Uses the features that Panal adds to Docker Swarm.
 std::optional<Command> Workload::use_extensions(SimNode& manager_node) {
   if (plan_.manager_loss && !manager_node.manager()->store().cluster.labels.contains(kManagersLabel))
     return make_all_nodes_candidates(manager_node.manager()->store());
@@ -258,8 +258,7 @@ void Workload::send_random_request(SimNode& manager_node) {
 
 void Workload::submit(SimNode& manager_node, Command command, std::string label) {
   ++submitted;
-  command.time =
-      manager_node.process->loop.wall_now() + Duration(submitted);  // no two requests are the same bytes
+  command.time = manager_node.process->loop.wall_now() + Duration(submitted);  // Makes every request unique.
   manager_node.process->scope.spawn(run_request(&manager_node, std::move(command), std::move(label)));
 }
 
@@ -271,21 +270,21 @@ Task<void> Workload::run_request(SimNode* manager_node, Command command, std::st
   const MonoTime submitted_at = manager_node->process->loop.now();
   auto done = co_await m->propose(command);
   if (label == "repair") repairing_ = false;
-  if (manager_node->process->dying) co_return;  // nobody is there to hear the answer
+  if (manager_node->process->dying) co_return;  // The client's connection is gone.
   log::info("{} {} {}", label, number, done ? "acknowledged" : "refused: " + done.error().message);
   if (!done) {
     ++rejected;
     co_return;
   }
   ++acknowledged;
-  // After its deadline a manager may confirm what the leader has done without having it here yet.
+  // After its deadline, a manager may acknowledge a write that it has not applied yet.
   raft_.record_ack(
       *manager_node, command,
       manager_node->process->loop.now() - submitted_at < 15s ? m->replica().applied() : UINT64_MAX);
 }
 
-// It was removed; or all managers it knew have gone or are workers now, and nobody tells it of others, as in
-// Swarm. Its user takes it out.
+// Returns true if the node was removed, or if none of the managers that it knows is still a manager. As in
+// Docker Swarm, a user must make such a node leave.
 bool Workload::is_stranded(const SimNode& n, const SimNode& leader) const {
   if (!n.process || !n.is_member() || n.is_joining() || n.process->swarm.is_connected()) return false;
   if (!leader.manager()->store().node(n.node_id())) return true;
@@ -309,8 +308,7 @@ bool Workload::repair() {
       requested_at = world_.timeline.now;
       world_.leave(*n, true);
     }
-  // All were demoted at once, each while the others still managed: the one that could not go is promoted
-  // again.
+  // Concurrent demotions can leave no manager in the store. Promote the leader, which could not step down.
   const auto& nodes = leader->manager()->store().nodes;
   if (std::ranges::none_of(nodes, [](const auto& n) {
         return n.second.spec.role == NodeRole::kManager && n.second.raft_id != 0;

@@ -1,5 +1,5 @@
-// What users do to the cluster, and what happens to it: requests at random managers, and faults. Both stop on
-// command.
+// The inputs of a simulation: Workload sends users' requests to random managers, and Faults injects the
+// failures of a FaultPlan. Both can be stopped, so that the cluster can converge.
 #pragma once
 #include "sim/checkers.h"
 
@@ -8,15 +8,14 @@ namespace panal::sim {
 struct FaultPlan {
   bool crashes = false, partitions = false, packet_loss = false, clock_steps = false, clock_skew = false,
        stalls = false, slow_disks = false, disk_errors = false, task_failures = false;
-  bool membership = false;  // nodes join, leave, are promoted, demoted and removed
-  bool ca_rotation =
-      false;              // the swarm's certificate authority changes, and the one outside is silent at times
-  bool autolock = false;  // managers ask for the swarm's unlock key when they start, which changes
-  bool stop_during_join = false;  // managers stop while others join
-  bool manager_loss = false;      // a manager stays away until another one has its place
-  Duration mean_interval = 4s;    // between faults, on average
+  bool membership = false;        // Nodes join, leave, change roles and are removed.
+  bool ca_rotation = false;       // The root CA rotates, and the external CA has outages.
+  bool autolock = false;          // Autolock is toggled, and the unlock key rotates.
+  bool stop_during_join = false;  // Managers stop while nodes join.
+  bool manager_loss = false;      // A manager stays down until it is replaced.
+  Duration mean_interval = 4s;    // Between two faults.
   static FaultPlan draw(Random& random);
-  /// Nothing that keeps a manager from answering.
+  // Returns true if no fault can make a manager unresponsive.
   bool keeps_managers_available() const {
     return !crashes && !partitions && !stalls && !disk_errors && !slow_disks && !autolock &&
            !stop_during_join;
@@ -24,16 +23,15 @@ struct FaultPlan {
   std::string text() const;
 };
 
-/// Services come, change and go, as api/cluster/services.cc writes them.
+// Creates, updates and removes services, networks and nodes, as users do through the API.
 class Workload {
  public:
   Workload(SimWorld& world, RaftChecker& raft, const FaultPlan& plan);
   void begin();
   void stop() { running_ = false; }
-  /// Once faults have stopped: makes every node active again. True when nothing is left to ask for.
+  // Makes every node active again after the faults have stopped. Returns true when nothing is left to repair.
   bool repair();
-  /// Then: takes away the services whose tasks end by themselves, but for a timetable's. True when none is
-  /// left.
+  // Removes the services whose tasks keep exiting, except scheduled jobs. Returns true when none is left.
   bool remove_unstable_services();
   int submitted = 0, acknowledged = 0, rejected = 0;
 
@@ -61,7 +59,7 @@ class Workload {
   Random random_;
   bool running_ = false, repairing_ = false;
   int names_ = 0;
-  std::map<int, MonoTime> leave_requested_at_;  // by node
+  std::map<int, MonoTime> leave_requested_at_;  // By node.
   std::set<int> forced_out_;
 };
 
@@ -69,12 +67,12 @@ class Faults {
  public:
   Faults(SimWorld& world, FaultPlan plan);
   void begin();
-  /// Whoever is lost stays lost, and no other fault begins: the swarm has its time to replace it.
+  // After the loss of a manager, starts no more faults, so that the swarm has time to replace it.
   void stop_new_faults() { paused_ = plan_.manager_loss; }
-  /// The manager that was kept away is back, and a lost one is replaced. Asked before heal(), so that every
-  /// run installs a snapshot.
+  // Returns true once the lagging manager has restarted and a lost one is replaced. Waiting for this before
+  // heal() makes every run install a snapshot.
   bool is_done() const { return snapshot_forced_ && is_replaced(); }
-  /// Everything works again from here on; one manager starts anew from its snapshot.
+  // Removes all faults, and restarts one manager from its snapshot.
   void heal();
 
  private:
@@ -102,7 +100,7 @@ class Faults {
   const FaultPlan plan_;
   Random random_;
   bool running_ = false, paused_ = false, snapshot_forced_ = false;
-  std::optional<int> lost_;  // a manager
+  std::optional<int> lost_;  // A node index.
 };
 
 }  // namespace panal::sim

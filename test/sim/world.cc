@@ -140,7 +140,7 @@ void SimWorld::violate(const std::string& what) {
   note("VIOLATION: " + what);
 }
 
-// ---- processes
+// ---- Processes
 
 void SimWorld::start_process(SimNode& n) {
   CHECK(!n.process);
@@ -149,10 +149,10 @@ void SimWorld::start_process(SimNode& n) {
   network.set_power(n.index, true);
   n.process = std::make_unique<Process>(*this, n);
   n.process->scope.spawn(resume(&n));
-  if (on_event) on_event(n);  // the start of a lone manager applies its log
+  if (on_event) on_event(n);  // A single manager applies its log on start.
 }
 
-// A daemon that does not start is started again, by systemd.
+// Like systemd, the world restarts a daemon that fails to start.
 Task<void> SimWorld::resume(SimNode* n) {
   const int errors = n->files->errors;
   SwarmNode& swarm = n->process->swarm;
@@ -168,7 +168,7 @@ Task<void> SimWorld::resume(SimNode* n) {
   n->files->freeze();
 }
 
-// The process's own code runs to its end in a world where nothing answers; then it can be destroyed.
+// Runs the process's coroutines to completion with all I/O failing, and then destroys it.
 void SimWorld::destroy_process(SimNode& n, SimTransport::CrashKind kind) {
   Process& p = *n.process;
   n.last = {n.node_id(), n.raft_id(), n.role()};
@@ -245,7 +245,7 @@ SimNode* SimWorld::leader() {
   return best;
 }
 
-// ---- running
+// ---- Running
 
 void SimWorld::run_for(Duration d) {
   const MonoTime end = timeline.now + d;
@@ -263,7 +263,7 @@ bool SimWorld::run_until(const std::function<bool()>& done, Duration limit) {
   return false;
 }
 
-// ---- users begin a swarm, join and leave
+// ---- Init, join and leave
 
 Task<void> SimWorld::init_swarm(SimNode* n) {
   InitOptions options;

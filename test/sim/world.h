@@ -1,7 +1,7 @@
-// SimWorld: a whole cluster in one thread. Each node is a machine (clock, disk, containers, address) and,
-// while it is up, a process on it: the production SwarmNode over simulated ports. A crash ends the process
-// without notice; what it had not written is gone. The world records what happened and the first thing that
-// must not happen; checkers and faults stand apart.
+// SimWorld runs a whole cluster in one thread. Each node is a machine with a clock, a disk and containers.
+// While it is up, it runs a process with the production SwarmNode on simulated I/O, and a crash loses
+// whatever that process had not written. The world records the trace and the first violation; checkers and
+// faults are separate.
 #pragma once
 #include <functional>
 #include <set>
@@ -26,24 +26,24 @@ struct Process {
   SimTransport transport;
   FakeExecutor executor;
   SimExternalCaClient http;
-  std::weak_ptr<RecordedLog> log;  // of the manager, as long as there is one
-  const Vault* vault = nullptr;    // the node's
+  std::weak_ptr<RecordedLog> log;  // Expired unless the node is a manager.
+  const Vault* vault = nullptr;    // Owned by `swarm`.
   SwarmNode swarm;
-  Scope scope;  // users' requests at this node
+  Scope scope;  // Runs users' requests.
   bool dying = false;
 };
 
 struct SimNode {
   int index = 0;
-  std::string address;  // "10.1.0.1"
+  std::string address;  // For example "10.1.0.1".
   Duration wall_offset{};
   std::shared_ptr<SimFiles> files;
-  bool loses_power = false;  // when its disk stops
+  bool loses_power = false;  // Whether a frozen disk means a power loss.
   std::unique_ptr<Machine> machine;
-  std::unique_ptr<Process> process;  // null while it is down
+  std::unique_ptr<Process> process;  // Null while the node is down.
   int boots = 0;
   MonoTime booted{};
-  /// Its part in the swarm; while it is down, as the last process knew it.
+  // The node's membership when its last process ended.
   struct Membership {
     std::string node_id;
     uint64_t raft_id = 0;
@@ -59,10 +59,10 @@ struct SimNode {
 };
 
 struct ClusterShape {
-  int managers = 3, workers = 2, spares = 0;  // spares: machines that may join later
+  int managers = 3, workers = 2, spares = 0;  // Spares are machines that may join later.
   raft::Retention retention{};
-  size_t heartbeat_scale_nodes = 200;          // up to so many, signs of life come at their usual pace
-  Duration certificate_validity = 3650 * 24h;  // clocks step by weeks, all in all
+  size_t heartbeat_scale_nodes = 200;          // See Manager::Deps.
+  Duration certificate_validity = 3650 * 24h;  // Clock steps add up to weeks.
 };
 
 class SimWorld {
@@ -74,7 +74,7 @@ class SimWorld {
   const ClusterShape shape;
   Timeline timeline;
   Duration world_offset{};
-  SimLoop loop;  // the world's own events: packets, faults, ends of containers
+  SimLoop loop;  // Runs packet deliveries, faults and container exits.
   Random random;
   SimNetwork network;
   SimExternalCa external_ca;
@@ -82,33 +82,33 @@ class SimWorld {
   Demand demand;
   std::vector<std::unique_ptr<SimNode>> nodes;
 
-  /// One node begins a swarm, the others join it; false when that does not succeed.
+  // Initializes a swarm on one node and joins the others. Returns false on failure.
   bool bootstrap();
   void run_for(Duration d);
-  /// Runs until `done` (looked at every 100 ms); false when `limit` passes first.
+  // Runs until `done`, which is polled every 100 ms. Returns false if `limit` passes first.
   bool run_until(const std::function<bool()>& done, Duration limit);
 
   enum class Crash { kProcess, kMachine };
-  int installs = 0;                     // of snapshots, by managers that had fallen behind
-  bool manager_clocks_accurate = true;  // so far
+  int installs = 0;                     // Snapshots installed by lagging managers.
+  bool manager_clocks_accurate = true;  // False once any has been wrong.
   WallTime true_time() const { return loop.wall_now(); }
-  int snapshot_starts = 0;  // managers that began from a snapshot of their own
+  int snapshot_starts = 0;  // Managers that started from their own snapshot.
   void crash(int node, Crash kind);
-  /// The daemon ends as it does on SIGTERM.
+  // Shuts the daemon down gracefully, as on SIGTERM.
   void stop(int node);
-  /// In the middle of what its disk does then.
+  // Crashes the node after that many more disk calls.
   void crash_after(int node, Crash kind, uint64_t disk_calls);
   void restart(int node);
-  /// `docker swarm join` on a machine that is no member, by way of a manager; `docker swarm leave`.
+  // Like `docker swarm join` and `docker swarm leave`.
   void join(SimNode& manager_node, SimNode& node, NodeRole role, bool must_succeed = false);
   void leave(SimNode& node, bool force);
   bool is_up(int node) const { return nodes[static_cast<size_t>(node)]->process != nullptr; }
-  /// The node that leads, if there is one now.
+  // Returns the leader with the highest term, or null.
   SimNode* leader();
   SimNode& node(int index) { return *nodes[static_cast<size_t>(index)]; }
 
   void note(const std::string& text);
-  /// Each node in a line, for the end of a failed run's trace.
+  // Describes each node in one line, for the report of a failed run.
   std::string describe() const;
   /// The first violation stops the run.
   void violate(const std::string& what);
@@ -117,11 +117,11 @@ class SimWorld {
   const std::deque<std::string>& trace() const { return trace_; }
   double seconds() const { return static_cast<double>(timeline.now.time_since_epoch().count()) / 1e9; }
 
-  /// After each event of a process: the node it happened on.
+  // Called after each event of a process.
   std::function<void(SimNode&)> on_event;
-  /// A member's process has begun: it has taken up its part, or is locked.
+  // Called when a member's process has resumed its membership or is locked.
   std::function<void(SimNode&)> on_resumed;
-  /// Somebody asks this manager to let another node in.
+  // Called when a node is about to join through this manager.
   std::function<void(SimNode& manager)> on_join;
 
  private:

@@ -1,4 +1,4 @@
-// What users may make the swarm's certificate authority, with real certificates.
+// Tests the validation of CA configurations and the steps of a root rotation, with real certificates.
 #include "ca/config.h"
 #include "sys/tls/openssl_crypto.h"
 
@@ -38,7 +38,7 @@ static std::string utf16(const std::string& text) {
   return out;
 }
 
-TEST_CASE("a CA's files count by what they hold, whatever an editor made of them") {
+TEST_CASE("CA files are normalized regardless of encoding, line endings and comments") {
   const KeyPair clean = make_root();
   const auto windows = [](const std::string& text) { return "\xef\xbb\xbf" + replaced(text, "\n", "\r\n"); };
   const auto commented = [](const std::string& text) { return "# our CA\n\n" + text + "\n\n"; };
@@ -53,7 +53,7 @@ TEST_CASE("a CA's files count by what they hold, whatever an editor made of them
   CHECK(normalizes({replaced(clean.certificate, "\n", "\r"), clean.key}));
 }
 
-TEST_CASE("a CA that cannot sign for the swarm is refused, and why") {
+TEST_CASE("a CA that cannot sign for the swarm is rejected with the reason") {
   const KeyPair ca = make_root();
   CHECK(rejection({ca.certificate, make_root().key}).starts_with("certificate key mismatch"));
   CHECK(rejection({"rubbish", ca.key}).starts_with("the CA certificate cannot be read"));
@@ -71,7 +71,7 @@ TEST_CASE("a CA that cannot sign for the swarm is refused, and why") {
   CHECK(rejection({leaf, csr.key}).starts_with("the certificate is not a CA certificate"));
 }
 
-TEST_CASE("an external CA is named by protocol and URL") {
+TEST_CASE("the protocol and URL of an external CA are validated") {
   const auto external_rejection = [](const ExternalCa& external) {
     const auto checked = normalize_ca_config(*kCrypto, {{}, {external}, false}, kNow);
     return checked ? "" : checked.error().message;
@@ -80,10 +80,10 @@ TEST_CASE("an external CA is named by protocol and URL") {
   CHECK(external_rejection({"acme", "https://ca.example/sign", "", {}}) == "invalid protocol: \"acme\"");
   CHECK(
       external_rejection({"cfssl", "http://ca.example/sign", "", {}}).ends_with("must begin with https://"));
-  CHECK(external_rejection({"cfssl", "https://ca.example/sign", "rubbish", {}}).empty());  // as in Docker
+  CHECK(external_rejection({"cfssl", "https://ca.example/sign", "rubbish", {}}).empty());  // As in Docker.
 }
 
-TEST_CASE("another authority signs once all trust it, and the old one is trusted until nobody needs it") {
+TEST_CASE("promoting the next root keeps the old root trusted") {
   ClusterSettings c = make_settings();
   const std::string first = c.ca_certificate;
   const KeyPair custom = make_root();
@@ -100,29 +100,30 @@ TEST_CASE("a CA rotation can start during another one") {
   const std::string first = c.ca_certificate;
   const KeyPair abandoned = make_root();
   REQUIRE(update_ca_settings(*kCrypto, {abandoned, {}, false}, "2", c).has_value());
-  REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "3", c).has_value());  // before the next CA signs
+  REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "3", c).has_value());  // Before the next root signs.
   CHECK(!ca_bundle(c).contains(abandoned.certificate));
   promote_next_root(c);
   const std::string second = c.ca_certificate;
-  REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "4", c).has_value());  // and after
+  REQUIRE(update_ca_settings(*kCrypto, {{}, {}, true}, "4", c).has_value());  // After it signs.
   promote_next_root(c);
   CHECK(c.previous_ca_certificate == second + first);
 }
 
-TEST_CASE("a change of authority can be taken back") {
+TEST_CASE("a root rotation can be reverted") {
   ClusterSettings c = make_settings();
   const KeyPair first{c.ca_certificate, c.ca_key}, custom = make_root();
   REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", c).has_value());
-  REQUIRE(update_ca_settings(*kCrypto, {first, {}, false}, "2", c).has_value());  // before it signs
+  REQUIRE(
+      update_ca_settings(*kCrypto, {first, {}, false}, "2", c).has_value());  // Before the new root signs.
   CHECK((c.next_ca_certificate.empty() && c.ca_certificate == first.certificate));
   REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", c).has_value());
   promote_next_root(c);
-  REQUIRE(update_ca_settings(*kCrypto, {first, {}, false}, "2", c).has_value());  // and after
+  REQUIRE(update_ca_settings(*kCrypto, {first, {}, false}, "2", c).has_value());  // After it signs.
   promote_next_root(c);
   CHECK((c.ca_certificate == first.certificate && c.previous_ca_certificate == custom.certificate));
 }
 
-TEST_CASE("an external CA must answer for a certificate whose key the swarm does not have") {
+TEST_CASE("a root without a private key requires an external CA") {
   ClusterSettings c = make_settings();
   const KeyPair custom = make_root();
   const ExternalCa external{"cfssl", "https://ca.example/sign", custom.certificate, {}};
@@ -134,15 +135,15 @@ TEST_CASE("an external CA must answer for a certificate whose key the swarm does
   promote_next_root(c);
   CHECK(external_ca_urls(c.external_cas, c.ca_certificate, c) ==
         std::vector<std::string>{"https://ca.example/sign"});
-  CHECK(required_external_roots(c, {{}, {external}, false}).empty());  // other settings of the swarm
+  CHECK(required_external_roots(c, {{}, {external}, false}).empty());  // An update of other settings.
   REQUIRE(required_external_roots(c, {{}, {}, false}).size() == 1);
   CHECK(required_external_roots(c, {{}, {}, false})[0].name == "current");
-  // It may be gone for good: then the swarm gets another one all the same.
+  // The external CA may be permanently lost, so rotating away from it must not need it.
   CHECK(required_external_roots(c, {{}, {external}, true}).empty());
   CHECK(update_ca_settings(*kCrypto, {{}, {external}, true}, "3", c).has_value());
 }
 
-TEST_CASE("a request proves who has the key of a certificate") {
+TEST_CASE("a CSR proves possession of a certificate's key") {
   const KeyPair custom = make_root();
   CHECK(kCrypto->csr_matches_certificate(kCrypto->create_csr(custom.key)->certificate, custom.certificate));
   CHECK(!kCrypto->csr_matches_certificate(kCrypto->create_csr("")->certificate, custom.certificate));

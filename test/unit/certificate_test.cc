@@ -1,4 +1,4 @@
-// Certificates by sys/tls, and when a node renews its own.
+// Tests the certificates that sys/tls issues, and the time at which a node renews them.
 #include "node/swarm_node.h"
 #include "sys/tls/openssl_crypto.h"
 #include "sys/tls/tls_stream.h"
@@ -16,7 +16,7 @@ static Result<Crypto::Subject> issue_subject(Duration validity, WallTime now = W
   return crypto->subject(certificate);
 }
 
-TEST_CASE("a certificate says whose it is, since when and until when") {
+TEST_CASE("a certificate contains its subject and validity period") {
   const auto s = issue_subject(90 * 24h);
   REQUIRE(s.has_value());
   CHECK(s->node_id == "node");
@@ -26,7 +26,7 @@ TEST_CASE("a certificate says whose it is, since when and until when") {
   CHECK((s->expires == WallTime(1'800'000'000s) + 90 * 24h));
 }
 
-TEST_CASE("the longest life that can be asked for ends after it began") {
+TEST_CASE("the maximum validity does not overflow") {
   const auto s = issue_subject(Duration::max());
   REQUIRE(s.has_value());
   CHECK((s->expires > s->issued));
@@ -34,7 +34,7 @@ TEST_CASE("the longest life that can be asked for ends after it began") {
   CHECK((due > s->issued && due < s->expires));
 }
 
-TEST_CASE("a certificate is renewed between half and four fifths of its life, not by all nodes at once") {
+TEST_CASE("renewal times are spread between 50% and 80% of the validity") {
   const WallTime issued(1'800'000'000s), expires = issued + 100h;
   std::set<WallTime> times;
   for (uint64_t random = 0; random < 1000; ++random) {

@@ -1,4 +1,4 @@
-// Calls to machines that do not answer.
+// Tests the gRPC transport on the loopback interface: timeouts, authorization and resource limits.
 #include "sys/rpc/grpc_transport.h"
 
 #include <arpa/inet.h>
@@ -14,7 +14,7 @@ namespace panal {
 
 namespace {
 
-// A port whose connections nobody takes, so that no handshake comes about.
+// A listening port that never accepts, so that no handshake completes.
 struct UnacceptedPort {
   Fd fd{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   std::string address;
@@ -36,7 +36,7 @@ KeyPair new_ca() {
   return *ca;
 }
 
-/// `since`: when the certificate was made, from now; it lasts an hour.
+// Issues a certificate that is valid for one hour from now plus `issued_offset`.
 void set_test_identity(GrpcTransport& transport, const std::string& role = "worker",
                        const KeyPair& root = new_ca(), Duration issued_offset = 0s) {
   const auto crypto = make_openssl_crypto();
@@ -51,7 +51,7 @@ void set_test_identity(GrpcTransport& transport, const std::string& role = "work
 
 }  // namespace
 
-TEST_CASE("calls share an attempt to connect, and each keeps its own deadline") {
+TEST_CASE("calls share a connection attempt, and each keeps its own deadline") {
   AsioLoop loop;
   GrpcTransport transport(loop);
   set_test_identity(transport);
@@ -62,7 +62,7 @@ TEST_CASE("calls share an attempt to connect, and each keeps its own deadline") 
   const auto call = [&](size_t i, Duration timeout) -> Task<void> {
     responses[i] = co_await transport.call(listener.address, "/panal.None/None", "", timeout);
     if (++ended == 2) {
-      listener.fd.reset();  // which resets what has come
+      listener.fd.reset();  // Resets the pending connections.
       responses[2] = co_await transport.call(listener.address, "/panal.None/None", "", 60s);
       loop.stop();
     }
@@ -77,7 +77,7 @@ TEST_CASE("calls share an attempt to connect, and each keeps its own deadline") 
   CHECK(responses[2].error().message.find("i/o timeout") == std::string::npos);
 }
 
-TEST_CASE("a peer without a certificate may say no more than a request to join takes") {
+TEST_CASE("a peer without a certificate may send only a request of the size of a join") {
   AsioLoop loop;
   GrpcTransport server(loop), node(loop);
   set_test_identity(server);
@@ -89,7 +89,7 @@ TEST_CASE("a peer without a certificate may say no more than a request to join t
   };
   server.serve("/panal.Test/Open", {""}, handler);
   server.serve("/panal.Test/Nodes", {"worker"}, handler);
-  UnacceptedPort port;  // for a number that is free
+  UnacceptedPort port;  // Reserves a free port number.
   const std::string address = port.address;
   const auto port_number = static_cast<uint16_t>(parse_int(address.substr(address.find(':') + 1)).value());
   port.fd.reset();
@@ -121,12 +121,12 @@ TEST_CASE("a peer without a certificate may say no more than a request to join t
 
 namespace {
 
-/// A server and a node of one cluster, and a port of the machine for them.
+// A server and a client of the same cluster.
 struct TransportPair {
   explicit TransportPair(const std::string& server_role) {
     set_test_identity(server, server_role, ca);
     set_test_identity(node, "worker", ca);
-    UnacceptedPort port;  // for a number that is free
+    UnacceptedPort port;  // Reserves a free port number.
     address = port.address;
     port_number = static_cast<uint16_t>(parse_int(address.substr(address.find(':') + 1)).value());
     port.fd.reset();
@@ -159,7 +159,7 @@ struct FixedRoster final : Roster {
 
 }  // namespace
 
-TEST_CASE("a worker at a manager's address hears nothing that is for managers") {
+TEST_CASE("a worker at a manager's address receives no request for managers") {
   TransportPair pair("worker");
   int received = 0;
   const auto handler = [&received](Peer, std::string) -> Task<Result<std::string>> {
@@ -183,7 +183,7 @@ TEST_CASE("a worker at a manager's address hears nothing that is for managers") 
   CHECK(received == 1);
 }
 
-TEST_CASE("a certificate that has ended is worth nothing, but to whose own one has ended, too") {
+TEST_CASE("an expired certificate is accepted only by a peer whose own has expired") {
   struct Case {
     Duration server, node;
     bool received;
@@ -191,8 +191,8 @@ TEST_CASE("a certificate that has ended is worth nothing, but to whose own one h
   const Case cases[] = {{0s, 0s, true},
                         {0s, -48h, false},
                         {-48h, 0s, false},
-                        {-48h, -48h, true},  // the whole swarm was off
-                        {0s, 48h, true}};    // clocks differ
+                        {-48h, -48h, true},  // The whole swarm was down.
+                        {0s, 48h, true}};    // The clocks differ.
   for (const auto& [server, node, received] : cases) {
     TransportPair pair("manager");
     set_test_identity(pair.server, "manager", pair.ca, server);
@@ -207,7 +207,7 @@ TEST_CASE("a certificate that has ended is worth nothing, but to whose own one h
   }
 }
 
-TEST_CASE("a node that is removed loses the connection it has") {
+TEST_CASE("a removed node loses its open connection") {
   TransportPair pair("manager");
   const auto roster = std::make_shared<FixedRoster>();
   pair.server.set_roster(roster);
@@ -230,7 +230,7 @@ TEST_CASE("a node that is removed loses the connection it has") {
   CHECK(ended == "connection lost");
 }
 
-TEST_CASE("silent connections do not keep others out") {
+TEST_CASE("idle connections do not block other clients") {
   TransportPair pair("manager");
   pair.server.serve("/panal.Test/Say", {"worker"},
                     [](Peer, std::string) -> Task<Result<std::string>> { co_return std::string("heard"); });
@@ -247,7 +247,7 @@ TEST_CASE("silent connections do not keep others out") {
   CHECK(response.has_value());
 }
 
-TEST_CASE("what one connection may leave unread is bounded") {
+TEST_CASE("the unread data of one connection is bounded") {
   TransportPair pair("manager");
   size_t calls = 0;
   Event resume;

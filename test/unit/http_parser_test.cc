@@ -1,4 +1,5 @@
-// sys/http/parser: the same message whatever pieces it comes in, and every end of a stream is an answer.
+// Tests that the HTTP parser gives the same result however the input is split, and handles every way in which
+// a stream can end.
 #include "sys/http/parser.h"
 
 #undef CHECK
@@ -21,7 +22,7 @@ static std::string read(HttpParser& parser, std::string_view text, size_t chunk)
   return body;
 }
 
-TEST_CASE("a chunked request in pieces of any size") {
+TEST_CASE("a chunked request is parsed from reads of any size") {
   const std::string text =
       "POST /a?b=c HTTP/1.1\r\nHost: x\r\nX-Thing:  v \r\nTransfer-Encoding: "
       "chunked\r\n\r\n5\r\nhello\r\n6\r\n world\r\n0\r\n\r\n";
@@ -37,7 +38,7 @@ TEST_CASE("a chunked request in pieces of any size") {
   }
 }
 
-TEST_CASE("an empty chunked body, and one with trailers, in pieces of any size") {
+TEST_CASE("an empty chunked body and trailers are parsed from reads of any size") {
   for (const std::string end : {"0\r\n\r\n", "0\r\nA: b\r\n\r\n", "00;x=y\r\n\r\n"}) {
     const std::string text = "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n" + end;
     for (size_t chunk = 1; chunk <= text.size(); ++chunk) {
@@ -73,7 +74,7 @@ TEST_CASE("a stream that ends too early is an error, also before its first byte"
   CHECK(!response.finish().has_value());
 }
 
-TEST_CASE("what is no HTTP, and headers without end, are refused") {
+TEST_CASE("malformed HTTP and oversized headers are rejected") {
   for (const auto& text :
        {std::string("\x16\x03\x01 tls hello\r\n\r\n"), std::string("GET / HTTP/9.9\r\n\r\n"),
         std::string("POST / HTTP/1.1\r\nContent-Length: x\r\n\r\n"),

@@ -1,6 +1,6 @@
-// sys/disk/raft_files on the simulator's disk, which dies in the middle of any call, tears what was not
-// synced, runs full and fails syncs: it always starts again, with everything that was acknowledged and
-// nothing that was never written.
+// Tests the Raft files on the simulated disk, which crashes at any call, tears unsynced data, fills up and
+// fails syncs. The log must always load again, with every acknowledged write and nothing that was never
+// written.
 #include <set>
 
 #include "base/log.h"
@@ -20,7 +20,7 @@ using raft::EntryType;
 using raft::Index;
 
 using test::ManualLoop;
-// The log as it should stand after one call.
+// The expected log after one call.
 struct Log {
   Index start = 1;
   std::vector<Entry> entries;
@@ -34,7 +34,7 @@ class Trial {
     loop_.timers = true;
   }
 
-  /// Empty, or what went wrong.
+  // Returns the first failure, or an empty string.
   std::string run() {
     open();
     for (int i = 0; i < 80 && failure_.empty(); ++i) {
@@ -45,7 +45,7 @@ class Trial {
       if (random_.chance(0.1)) files_->free_bytes.reset();
       if (files_->is_frozen() || broken_ || random_.chance(0.03)) crash();
     }
-    // Once the disk takes things again, all is written that was not.
+    // Once the disk works again, all pending writes must complete.
     files_->heal();
     for (int i = 0; i < 100 && !loop_.work.empty(); ++i) loop_.run_one();
     if (!files_->is_frozen() && acknowledged_ + 1 != logs_.size())
@@ -80,8 +80,7 @@ class Trial {
   }
   void append() {
     Log next = log();
-    // Mostly behind the end, sometimes over what was not acknowledged or even was (another leader's log is
-    // not this test's matter).
+    // Usually append at the end. Sometimes overwrite entries, even acknowledged ones, as a new leader can.
     Index from = next.end();
     const Index min_index = std::max(next.start, std::max(snapshot_, dropped_) + 1);
     if (from > min_index && random_.chance(0.2)) from = min_index + random_.below(from - min_index);
@@ -108,7 +107,7 @@ class Trial {
     else
       unlock_keys_.push_back(key);
   }
-  // Again with the daemon, from some start on for good: a release without seals has written what is there.
+  // Enables encryption at a random restart and keeps it on, like an upgrade from a release without it.
   void open_keys() {
     if (!vault_ && !random_.chance(0.3)) return;
     vault_ = open_vault(files_, "/swarm");
@@ -129,7 +128,7 @@ class Trial {
   }
   void snapshot() {
     const bool reset = random_.chance(0.3);
-    if (!reset && acknowledged_ + 1 != logs_.size()) return;  // only what is durable is taken
+    if (!reset && acknowledged_ + 1 != logs_.size()) return;  // A snapshot covers only durable entries.
     const Index min_index = std::max(snapshot_ + 1, log().start);
     if (!reset && min_index >= log().end()) return;
     const Index index =
@@ -181,7 +180,7 @@ class Trial {
     }
   }
 
-  // False when the start itself broke off.
+  // Returns false if the recovery itself was interrupted.
   bool compare(const raft::PersistentState& p) {
     if (p.term != votes_.front() && std::ranges::find(votes_, p.term) == votes_.end())
       report("vote " + std::to_string(p.term) + " was never cast, or an older one");
@@ -203,7 +202,7 @@ class Trial {
     const bool inside = snapshot_index >= p.log_start && snapshot_index < p.log_start + p.entries.size();
     if (snapshot_index && p.log_start != snapshot_index + 1 &&
         !(inside && p.entries[snapshot_index - p.log_start].term ==
-                        snapshot_term_)) {  // in the middle of an install: as Replica::start does
+                        snapshot_term_)) {  // Repair an interrupted install, like Replica::start().
       if (auto saved = disk_->save_snapshot(*p.snapshot, true); !saved) {
         attempted_snapshot_ = snapshot_index;
         return false;
@@ -237,14 +236,15 @@ class Trial {
   std::shared_ptr<sim::SimFiles> files_;
   ManualLoop loop_;
   std::unique_ptr<Vault> vault_;
-  std::vector<std::string> unlock_keys_{""};  // the durable one, and those tried since
+  std::vector<std::string> unlock_keys_{""};  // The durable key and those attempted since.
   uint64_t unlock_version_ = 0;
   std::unique_ptr<raft::Disk> disk_;
-  std::vector<Log> logs_{Log{}};  // after each call since the last start; [acknowledged_] is durable
+  // The log after each call since the last start. logs_[acknowledged_] is durable.
+  std::vector<Log> logs_{Log{}};
   size_t acknowledged_ = 0;
-  std::vector<uint64_t> votes_{0};  // the durable one, and those tried since
+  std::vector<uint64_t> votes_{0};  // The durable vote and those attempted since.
   Index snapshot_ = 0, attempted_snapshot_ = 0, dropped_ = 0;
-  std::set<Index> older_snapshots_;  // snapshots that a crash may leave instead
+  std::set<Index> older_snapshots_;  // Snapshots to which a crash may fall back.
   raft::Term term_ = 0, snapshot_term_ = 0;
   bool broken_ = false;
   std::string failure_;
@@ -252,7 +252,7 @@ class Trial {
 
 }  // namespace
 
-TEST_CASE("whatever happens to the disk, the raft log starts again with all that was acknowledged") {
+TEST_CASE("the Raft log recovers every acknowledged write after any disk fault") {
   const char* configured = std::getenv("PANAL_SEEDS");
   const uint64_t seeds = configured && *configured ? std::strtoull(configured, nullptr, 10) : 2000;
   log::set_level(log::Level::kError);

@@ -1,4 +1,4 @@
-// sys/disk/raft_files on real files: what a crash may leave, truncation, segments.
+// Tests the Raft files on a real file system: recovery after a crash, truncation and segments.
 #include "sys/disk/raft_files.h"
 #include <algorithm>
 
@@ -75,7 +75,7 @@ raft::Snapshot snapshot_at(Index index) { return {index, 1, {{1, "a", raft::Role
 
 }  // namespace
 
-TEST_CASE("an empty folder is an empty log") {
+TEST_CASE("an empty directory is an empty log") {
   TempDirectory f;
   Store s(f);
   const auto p = s.load();
@@ -85,7 +85,7 @@ TEST_CASE("an empty folder is an empty log") {
   CHECK(text(p) == "1:");
 }
 
-TEST_CASE("what was acknowledged is there after reopening, and appending goes on") {
+TEST_CASE("acknowledged writes survive reopening, and appending continues") {
   TempDirectory f;
   {
     Store s(f);
@@ -108,7 +108,7 @@ TEST_CASE("what was acknowledged is there after reopening, and appending goes on
   CHECK(text(s.load()) == "1: a b c d");
 }
 
-TEST_CASE("entries of any bytes and kinds come back") {
+TEST_CASE("entries of any content and type are read back") {
   TempDirectory f;
   std::string bytes(1000, '\0');
   for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * 7);
@@ -125,7 +125,7 @@ TEST_CASE("entries of any bytes and kinds come back") {
   CHECK(p.entries[1] == Entry{2, EntryType::kBarrier, ""});
 }
 
-TEST_CASE("a lower index cuts the log there, also across reopening") {
+TEST_CASE("appending at a lower index truncates the log, also after reopening") {
   TempDirectory f;
   {
     Store s(f);
@@ -143,7 +143,7 @@ TEST_CASE("a lower index cuts the log there, also across reopening") {
   CHECK(text(s.load()) == "1: a z");
 }
 
-TEST_CASE("a write on its way when its log is closed tells nobody") {
+TEST_CASE("a write in flight is not acknowledged after the log is closed") {
   TempDirectory f;
   Store s(f);
   s.load();
@@ -167,7 +167,7 @@ TEST_CASE("an append without entries is acknowledged after what came before it")
   CHECK(s.acknowledged == 3);
 }
 
-TEST_CASE("a torn tail is cut off at any byte, and the log goes on after it") {
+TEST_CASE("a tail torn at any byte is discarded, and the log continues") {
   TempDirectory intact;
   size_t first = 0;
   {
@@ -209,7 +209,7 @@ TEST_CASE("a flipped byte in the tail of the last segment is a torn tail") {
   CHECK(text(s.load()) == "1: a");
 }
 
-TEST_CASE("damage in the middle of the log is an error, never silence") {
+TEST_CASE("corruption in the middle of the log is an error") {
   TempDirectory f;
   {
     Store s(f);
@@ -226,7 +226,7 @@ TEST_CASE("damage in the middle of the log is an error, never silence") {
   CHECK(!s.disk->load().has_value());
 }
 
-TEST_CASE("a damaged byte before sound records of the last segment is not taken for a torn tail") {
+TEST_CASE("corruption before valid records of the last segment is not treated as a torn tail") {
   TempDirectory f;
   {
     Store s(f);
@@ -291,7 +291,7 @@ TEST_CASE("truncation into an older segment survives reopening and dropping") {
   CHECK(p.entries[p.entries.size() - 2].data == "y");
 }
 
-TEST_CASE("an install empties the log, also with a write under way") {
+TEST_CASE("an install empties the log, even with a write in flight") {
   TempDirectory f;
   {
     Store s(f);
@@ -302,7 +302,7 @@ TEST_CASE("an install empties the log, also with a write under way") {
     REQUIRE(s.disk->save_snapshot(snapshot_at(50), true).has_value());
     s.append(51, {"new"});
     s.loop.run();
-    CHECK(s.acknowledged == 2);  // the first, and the one after the install
+    CHECK(s.acknowledged == 2);  // The first write and the one after the install.
   }
   Store s(f);
   const auto p = s.load();
@@ -346,7 +346,7 @@ TEST_CASE("a damaged vote or snapshot is an error") {
   CHECK(!Store(f).disk->load().has_value());
 }
 
-TEST_CASE("a snapshot up to 0.3.0, in one record, is read, and a newer one takes its place") {
+TEST_CASE("a single-record snapshot of 0.3.0 is read and can be replaced") {
   TempDirectory f;
   REQUIRE(write_file(f.path + "/snapshot", encode_record(raft::encode_snapshot(snapshot_at(7)))).has_value());
   {
@@ -358,13 +358,13 @@ TEST_CASE("a snapshot up to 0.3.0, in one record, is read, and a newer one takes
     CHECK(state_of(*p.snapshot) == "state");
     CHECK(text(p) == "8:");
     REQUIRE(s.disk->save_snapshot(snapshot_at(8), false).has_value());
-    CHECK(state_of(*p.snapshot) == "state");  // whoever is fetching it goes on
+    CHECK(state_of(*p.snapshot) == "state");  // A download in progress can continue.
   }
   Store s(f);
   CHECK(s.load().snapshot->index == 8);
 }
 
-TEST_CASE("a snapshot written in pieces is there as a whole or not at all") {
+TEST_CASE("a snapshot written in chunks is saved atomically") {
   TempDirectory f;
   Store s(f);
   s.load();
@@ -389,7 +389,7 @@ TEST_CASE("a snapshot written in pieces is there as a whole or not at all") {
   CHECK(!Store(f).disk->load().has_value());
 }
 
-TEST_CASE("only the owner may read the folder") {
+TEST_CASE("only the owner may read the directory") {
   TempDirectory f;
   f.path += "/deeper";
   Store s(f);
@@ -405,7 +405,7 @@ TEST_CASE("only the owner may read the folder") {
   f.path = f.path.substr(0, f.path.rfind('/'));
 }
 
-TEST_CASE("under unbroken load a segment ends, too, and nothing of the log is lost") {
+TEST_CASE("segments rotate under continuous load without losing entries") {
   TempDirectory f;
   std::string last;
   Index next = 1;
@@ -414,7 +414,7 @@ TEST_CASE("under unbroken load a segment ends, too, and nothing of the log is lo
     (void)s.load();
     const auto add = [&] { s.append(next++, {last = std::to_string(next) + std::string(8 << 20, 'x')}); };
     add();
-    while (next < 22) {  // one is always on its way when the next comes
+    while (next < 22) {  // One write is always in flight when the next arrives.
       add();
       s.loop.run_one();
     }

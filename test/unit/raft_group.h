@@ -1,5 +1,5 @@
-// A group of replicas on a table for tests: the real core, disks in memory, one queue of messages, virtual
-// time.
+// A Raft group for tests. It runs the real core on virtual time, with in-memory disks and a single message
+// queue.
 #pragma once
 #include "raft/replica.h"
 
@@ -10,11 +10,11 @@
 #include "raft/codec.h"
 #include "sys/raft/libraft_core.h"
 
-#include "raft_memory.h"  // after all that has a CHECK of its own
+#include "raft_memory.h"  // Last, because it replaces the CHECK macro.
 
 namespace panal::raft::test {
 
-/// How many seeds a storm runs; PANAL_SEEDS=2000 for the long run.
+// Returns the number of seeds for randomized tests. Set PANAL_SEEDS=2000 for a long run.
 inline uint64_t fuzz_seed_count() {
   const char* configured = std::getenv("PANAL_SEEDS");
   return configured && *configured ? std::strtoull(configured, nullptr, 10) : 25;
@@ -25,20 +25,20 @@ inline std::string address(Id id) { return "192.0.2." + std::to_string(id) + ":2
 struct Member {
   MemoryDisk disk;
   ListStateMachine machine;
-  std::unique_ptr<Replica> replica;  // null: crashed
+  std::unique_ptr<Replica> replica;  // Null after a crash.
   std::shared_ptr<SnapshotDownload> download;
 };
 
 struct Group {
   std::map<Id, Member> servers;
   std::deque<Message> in_flight;
-  std::set<Id> isolated;  // nobody hears them, they hear nobody
-  std::set<Id> stalled;   // their disks take their time
+  std::set<Id> isolated;  // Servers that can neither send nor receive.
+  std::set<Id> stalled;   // Servers whose disk writes do not complete.
   std::function<bool(const Message&)> should_drop = [](const Message&) { return false; };
   std::set<std::pair<Term, Id>> leaders;
   Retention retention;
-  std::set<Id> legacy;           // as up to 0.3.0: they cannot fetch
-  size_t chunks_downloaded = 0;  // that were fetched
+  std::set<Id> legacy;  // Servers that cannot download chunks, like 0.3.0.
+  size_t chunks_downloaded = 0;
   uint64_t now = 1000;
 
   Member& at(Id id) { return servers[id]; }
@@ -88,7 +88,7 @@ struct Group {
     if (in_flight.empty()) return false;
     Message m = std::move(in_flight.front());
     in_flight.pop_front();
-    // As it would travel: through bytes.
+    // Round-trip through the wire format.
     auto decoded = decode_batch(encode_batch({m}));
     REQUIRE(decoded.has_value());
     Message in = decoded->at(0);
@@ -101,7 +101,7 @@ struct Group {
     it->second.replica->receive(now, in);
     return true;
   }
-  // One piece at a time, as long as there is a way.
+  // Downloads one chunk if the sender is reachable.
   void download_chunk(Id id, Member& s) {
     if (!s.replica || !s.download || s.replica->download() != s.download || s.download->complete) return;
     const auto& from = at(s.download->from).replica;
@@ -148,7 +148,7 @@ struct Group {
       if (until()) return;
       tick();
     }
-    FAIL("waited in vain");
+    FAIL("timed out waiting for the condition");
   }
   Id leader() {
     Id found = 0;

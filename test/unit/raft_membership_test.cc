@@ -1,5 +1,4 @@
-// raft/replica on the real core: who votes while the group's members change, and crashes in the middle of a
-// change.
+// Tests elections and crashes during membership changes, with the real Raft core.
 #include <random>
 
 #include "raft_group.h"
@@ -19,7 +18,7 @@ static Message vote_request(Id from, Id to, Term term, Index last, Term last_ter
   return m;
 }
 
-// The answer of a server to one message.
+// Returns a server's response to one message.
 static Message response_to(Group& g, const Message& m) {
   g.in_flight.clear();
   g[m.to].receive(g.now, m);
@@ -27,7 +26,7 @@ static Message response_to(Group& g, const Message& m) {
   return std::exchange(g.in_flight, {}).front();
 }
 
-TEST_CASE("a manager that crashes before the second one knows of its vote leads again") {
+TEST_CASE("a leader that crashes while promoting the second manager is elected again") {
   for (const bool has_empty_log : {false, true}) {
     CAPTURE(has_empty_log);
     Group g;
@@ -50,7 +49,7 @@ TEST_CASE("a manager that crashes before the second one knows of its vote leads 
     g.crash(1);
     g.isolated.clear();
     g.boot(1);
-    REQUIRE(!g[1].is_leader());  // it takes two votes now
+    REQUIRE(!g[1].is_leader());  // An election now needs two votes.
     CHECK(g.write("b").has_value());
     g.wait_for_agreement({1, 2});
     CHECK(g[2].configuration() ==
@@ -66,7 +65,7 @@ TEST_CASE("a manager that crashes before the second one knows of its vote leads 
 TEST_CASE(
     "who has no vote of its own votes as any other: once in a term, also across a restart, and not against "
     "its log or its leader") {
-  for (const Id voter : {Id{2}, Id{3}}) {  // a standby; one that was never heard of
+  for (const Id voter : {Id{2}, Id{3}}) {  // A standby, and a server outside the configuration.
     CAPTURE(voter);
     Group g;
     g.bootstrap(1);
@@ -78,7 +77,7 @@ TEST_CASE(
     const Term term = g[1].term();
     const Index last = g[voter].last_index();
     if (voter == 2) {
-      CHECK(!response_to(g, vote_request(9, 2, term + 5, last + 9, term)).granted);  // it hears its leader
+      CHECK(!response_to(g, vote_request(9, 2, term + 5, last + 9, term)).granted);  // It still has a leader.
       CHECK(g[2].term() == term);
     }
     g.crash(1);
@@ -90,7 +89,8 @@ TEST_CASE(
       CHECK(!response_to(g, vote_request(9, 2, term + 5, last + 9, term - 1)).granted);
     }
     CHECK(response_to(g, vote_request(9, voter, term + 6, last, term, true)).granted);
-    CHECK(response_to(g, vote_request(8, voter, term + 6, last, term, true)).granted);  // that binds nobody
+    // A pre-vote is not binding.
+    CHECK(response_to(g, vote_request(8, voter, term + 6, last, term, true)).granted);
     CHECK(response_to(g, vote_request(9, voter, term + 6, last, term)).granted);
     CHECK(g.at(voter).disk.stable.term == term + 6);
     CHECK(g.at(voter).disk.stable.vote == 9);
@@ -104,11 +104,11 @@ TEST_CASE(
     g.crash(voter);
     g.build(voter);
     CHECK(g[voter].start_alone(g.now, address(voter)).has_value() ==
-          (voter == 2));  // a vote is no cluster's state
+          (voter == 2));  // A vote alone is not a saved state.
   }
 }
 
-TEST_CASE("a standby that voted and then gets a vote of its own elects nobody else in that term") {
+TEST_CASE("a standby that has voted and is then promoted does not vote again in that term") {
   Group g;
   g.bootstrap(1);
   g.add(2, Role::kStandby);
@@ -133,8 +133,8 @@ TEST_CASE("a standby that voted and then gets a vote of its own elects nobody el
   CHECK(g.write("b").has_value());
 }
 
-// Its log would be ahead, so it would vote for nobody; without a vote it would not stand itself.
-TEST_CASE("a manager is not told of its removal before the removal stands") {
+// Otherwise its log would be ahead, so it would not vote, and as a non-voter it would not campaign either.
+TEST_CASE("a manager does not receive its removal before the removal is durable") {
   Group g;
   g.bootstrap(2);
   (void)g.write("a");
@@ -144,7 +144,7 @@ TEST_CASE("a manager is not told of its removal before the removal stands") {
   g[leader].change(g.now, {other, "", Role::kVoter}, true, [](Result<Index>) {});
   g[leader].propose(g.now, "lost", [](Result<Index>) {});
   for (int i = 0; i < 30; ++i) g.tick();
-  CHECK(g.leader() == leader);  // it goes on being heard
+  CHECK(g.leader() == leader);  // Heartbeats continue.
   g.crash(leader);
   g.stalled.clear();
   g.boot(leader);
@@ -155,14 +155,14 @@ TEST_CASE("a manager is not told of its removal before the removal stands") {
 }
 
 TEST_CASE(
-    "storms while members come and go: the group always finds a leader again, acknowledged writes stand") {
+    "under random faults and membership changes, the group elects a leader and keeps acknowledged writes") {
   for (uint64_t seed = 1; seed <= fuzz_seed_count(); ++seed) {
     CAPTURE(seed);
     std::mt19937_64 rng(seed);
     Group g;
     g.bootstrap(1 + rng() % 3);
     Id newest = g.servers.rbegin()->first;
-    std::set<Id> removed;  // for good, with their disks
+    std::set<Id> removed;  // Removed permanently, with their disks.
     std::vector<std::string> acknowledged;
     g.should_drop = [&](const Message&) { return rng() % 10 == 0; };
     const auto any = [&] {
@@ -213,7 +213,7 @@ TEST_CASE(
           s.replica->change(g.now, {newest + 1, address(newest + 1), Role::kStandby}, false,
                             [](Result<Index>) {});
           g.boot(++newest);
-          break;  // the map has changed
+          break;  // boot() has changed the map.
         }
       }
       for (const Id id : removed) g.crash(id);

@@ -1,4 +1,4 @@
-// A disk and a state machine in memory, for tests of replicas.
+// An in-memory disk and state machine for tests of raft::Replica.
 #pragma once
 #include "raft/replica.h"
 
@@ -26,9 +26,9 @@ struct MemoryWriter final : SnapshotWriter {
 
 struct MemoryDisk final : Disk {
   PersistentState stable;
-  std::deque<std::function<void()>> pending;  // appends that are not durable yet, and work aside
+  std::deque<std::function<void()>> pending;  // Appends that are not durable yet, and background work.
   size_t snapshots = 0;
-  bool full = false;  // takes no vote and no snapshot
+  bool full = false;  // Rejects votes and snapshots.
 
   Result<PersistentState> load() override {
     if (stable.snapshot && !stable.snapshot->file) attach_file(*stable.snapshot);
@@ -99,7 +99,7 @@ struct ListStateMachine final : StateMachine {
     commands.push_back(command);
     return {};
   }
-  struct Source final : SnapshotSource {  // a piece for each hundred words
+  struct Source final : SnapshotSource {  // One chunk per hundred commands.
     std::vector<std::string> commands;
     size_t at = 0;
     std::function<std::string()> next_chunk() override {

@@ -1,4 +1,5 @@
-// raft/replica on the real core: elections, crashes, snapshots, changes of membership, storms.
+// Tests raft::Replica with the real core: elections, crashes, snapshots, membership changes and random
+// faults.
 #include <random>
 
 #include "raft_group.h"
@@ -6,7 +7,7 @@
 namespace panal::raft {
 using namespace test;
 
-TEST_CASE("one manager alone: leads at once, acknowledges what is durable") {
+TEST_CASE("a single manager becomes leader at once and acknowledges durable writes") {
   Group g;
   g.bootstrap(1);
   CHECK(g.write("a").has_value());
@@ -36,7 +37,7 @@ TEST_CASE("three managers elect, write, and lose no acknowledged write with thei
   CHECK(g.at(first).machine.commands.size() == written + 1);
 }
 
-TEST_CASE("a minority writes nothing and forgets what it tried") {
+TEST_CASE("a minority commits nothing, and its uncommitted entries are discarded") {
   Group g;
   g.bootstrap(3);
   (void)g.write("a");
@@ -52,7 +53,7 @@ TEST_CASE("a minority writes nothing and forgets what it tried") {
   CHECK(g.at(old).machine.commands == std::vector<std::string>{"a", "b"});
 }
 
-TEST_CASE("a configuration that is none, from a peer or the disk, is not taken and breaks nothing") {
+TEST_CASE("a malformed configuration from a peer or the disk is rejected safely") {
   const std::string text(7, '\0');
   const std::string one = std::string("\x01\x01") + text + std::string("\x07\0\0\0\0\0\0\0", 8);
   std::vector<std::string> bad = {"",
@@ -95,7 +96,7 @@ TEST_CASE("a configuration that is none, from a peer or the disk, is not taken a
   }
 }
 
-TEST_CASE("a snapshot whose configuration names a server twice is not taken") {
+TEST_CASE("a snapshot whose configuration lists a server twice is rejected") {
   Group g;
   g.bootstrap(3);
   (void)g.write("a");
@@ -118,7 +119,7 @@ TEST_CASE("a snapshot whose configuration names a server twice is not taken") {
   g.wait_for_agreement({1, 2, 3});
 }
 
-TEST_CASE("a replica that stops tells whoever waits, and takes part no more") {
+TEST_CASE("a stopped replica fails pending and new proposals") {
   Group g;
   g.bootstrap(3);
   const Id first = g.leader();
@@ -141,7 +142,7 @@ TEST_CASE("a replica that stops tells whoever waits, and takes part no more") {
   CHECK(g.write("c").has_value());
 }
 
-TEST_CASE("a write to a follower is refused, not lost") {
+TEST_CASE("a follower rejects a write") {
   Group g;
   g.bootstrap(3);
   const Id follower = g.leader() == 1 ? 2 : 1;
@@ -152,7 +153,7 @@ TEST_CASE("a write to a follower is refused, not lost") {
   CHECK(done->error().message == "raft: not the leader");
 }
 
-TEST_CASE("a manager that missed entries catches up though answers to the leader get lost") {
+TEST_CASE("a manager that missed entries catches up although its responses are lost") {
   for (const int kind : {0, 1, 2}) {
     Group g;
     g.bootstrap(3);
@@ -161,7 +162,7 @@ TEST_CASE("a manager that missed entries catches up though answers to the leader
     g.isolated.insert(behind);
     for (int i = 0; i < 30; ++i) (void)g.write("b");
     g.isolated.clear();
-    // The first answers of the one that lags never arrive, or the first appends to it.
+    // Drop the lagging follower's first responses, or the first appends to it.
     int drops_left = 12;
     g.should_drop = [&](const Message& m) {
       const bool hit = kind == 0   ? m.from == behind && m.type == MessageType::kAppendResult
@@ -175,7 +176,7 @@ TEST_CASE("a manager that missed entries catches up though answers to the leader
   }
 }
 
-TEST_CASE("a new leader that keeps writing brings a lagging manager along") {
+TEST_CASE("a lagging manager catches up with a new leader that keeps writing") {
   Group g;
   g.bootstrap(3);
   const Id first = g.leader();
@@ -185,7 +186,7 @@ TEST_CASE("a new leader that keeps writing brings a lagging manager along") {
   g.crash(first);
   g.isolated.clear();
   g.boot(first);
-  // The one that lags answers the new leader's first appends into the void.
+  // Drop the lagging follower's first rejections to the new leader.
   std::set<Term> seen_terms;
   int drops_left = 6;
   g.should_drop = [&](const Message& m) {
@@ -220,9 +221,9 @@ TEST_CASE("a follower that lags too far gets the snapshot, and a restart finds i
   CHECK(g.at(behind).machine.commands.size() == Retention{}.snapshot_every + 202);
 }
 
-TEST_CASE("entries from the log's beginning that come late change nothing behind a snapshot") {
+TEST_CASE("delayed entries that a snapshot covers do not change the log") {
   Group g;
-  std::vector<Message> early;  // with entries, from the very first on
+  std::vector<Message> early;  // Appends that start at the first entry.
   g.should_drop = [&](const Message& m) {
     if (m.type == MessageType::kAppend && m.prev_index == 0 && !m.entries.empty()) early.push_back(m);
     return false;
@@ -236,7 +237,7 @@ TEST_CASE("entries from the log's beginning that come late change nothing behind
   g.wait_for_agreement({1, 2, 3});
   REQUIRE(!early.empty());
   for (auto m : early) {
-    REQUIRE(g[m.to].entry(1) == nullptr);  // its snapshot has cut it off
+    REQUIRE(g[m.to].entry(1) == nullptr);  // A snapshot has compacted it.
     const auto last = g[m.to].last_index();
     m.term = g[m.to].term();
     m.from = g.leader();
@@ -255,7 +256,7 @@ TEST_CASE("a crash between a received snapshot and the emptied log is repaired a
   for (int i = 0; i < 5; ++i) (void)g.write("a");
   g.crash(1);
   auto& p = g.at(1).disk.stable;
-  // As if a snapshot of index 100 had been written and the old log not yet deleted.
+  // Simulate a crash after a snapshot at index 100 was saved and before the old log was deleted.
   p.snapshot = Snapshot{100, 3, {{1, address(1), Role::kVoter}}, 1, "x\ny\n"};
   p.term = std::max<Term>(p.term, 3);
   g.boot(1);
@@ -269,7 +270,7 @@ static void dirty_the_stack() {
   for (size_t i = 0; i < sizeof junk; ++i) junk[i] = 7;
 }
 
-TEST_CASE("who refuses a leader of an earlier term claims nothing that its log does not hold") {
+TEST_CASE("the rejection of a stale leader reports the correct last index") {
   Group g;
   g.bootstrap(3);
   (void)g.write("a");
@@ -298,14 +299,14 @@ TEST_CASE("who refuses a leader of an earlier term claims nothing that its log d
   }
 }
 
-TEST_CASE("members come as standbys, vote when promoted, and leave") {
+TEST_CASE("members join as standbys, vote after promotion, and can be removed") {
   Group g;
   g.bootstrap(1);
   (void)g.write("a");
   g.add(2, Role::kStandby);
   CHECK(g[1].configuration().size() == 2);
   g.crash(2);
-  CHECK(g.write("b").has_value());  // a standby is not needed for a majority
+  CHECK(g.write("b").has_value());  // A standby does not count towards the quorum.
   g.boot(2);
   g.add(2, Role::kVoter);
   g.add(3, Role::kStandby);
@@ -323,10 +324,10 @@ TEST_CASE("members come as standbys, vote when promoted, and leave") {
   done.reset();
   g[g.leader()].change(g.now, {99, "", Role::kVoter}, true, [&](Result<Index> r) { done = r; });
   REQUIRE(done.has_value());
-  CHECK(done->has_value());  // removing who is not there has happened
+  CHECK(done->has_value());  // Removing an unknown server succeeds.
 }
 
-TEST_CASE("adding a manager that votes already takes no vote away") {
+TEST_CASE("adding an existing voter does not demote it") {
   Group g;
   g.bootstrap(3);
   const Id l = g.leader();
@@ -339,7 +340,7 @@ TEST_CASE("adding a manager that votes already takes no vote away") {
   CHECK(g[l].configuration() == before);
 }
 
-TEST_CASE("a leader that removes itself hands over") {
+TEST_CASE("a leader that removes itself steps down") {
   Group g;
   g.bootstrap(3);
   (void)g.write("a");
@@ -352,7 +353,7 @@ TEST_CASE("a leader that removes itself hands over") {
   CHECK(g[g.leader()].configuration().size() == 2);
 }
 
-TEST_CASE("two changes of membership at once: the second is told to wait") {
+TEST_CASE("the second of two concurrent membership changes fails with a conflict") {
   Group g;
   g.bootstrap(3);
   g.boot(4);
@@ -384,7 +385,7 @@ TEST_CASE("a change of membership in the middle of a batch lands under its own i
   g.isolated.clear();
   g.wait_for_agreement({1, 2, 3, 4});
   CHECK(g[behind].configuration() == g[l].configuration());
-  // The one that got it in a batch can lead and change the group again.
+  // The follower that received the change in a batch can become leader and change the group again.
   const Id other = 6 - l - behind;
   g.crash(behind);
   g.boot(behind);
@@ -399,7 +400,7 @@ TEST_CASE("a change of membership in the middle of a batch lands under its own i
   CHECK(g.write("c").has_value());
 }
 
-TEST_CASE("force-new-cluster keeps what the log holds and leads alone") {
+TEST_CASE("force-new-cluster keeps the log and makes the server the only voter") {
   Group g;
   g.bootstrap(3);
   for (int i = 0; i < 5; ++i) (void)g.write("a" + std::to_string(i));
@@ -440,7 +441,8 @@ TEST_CASE("large writes travel in several messages") {
   CHECK(largest <= Replica::kMaxMessageBytes);
 }
 
-TEST_CASE("storms of crashes, cuts and losses: acknowledged writes stand, all agree in the end") {
+TEST_CASE(
+    "under random crashes, partitions and message loss, replicas converge and keep acknowledged writes") {
   for (uint64_t seed = 1; seed <= fuzz_seed_count(); ++seed) {
     CAPTURE(seed);
     std::mt19937_64 rng(seed);

@@ -1,4 +1,4 @@
-// sys/disk/raft_files with a vault: what lies there tells nothing without the keys, whoever wrote it.
+// Tests the encryption of the Raft files, including files that earlier releases wrote.
 #include "io/loop_test.h"
 #include "raft/codec.h"
 #include "sim/disk.h"
@@ -22,7 +22,7 @@ struct Machine {
   std::unique_ptr<raft::Disk> disk;
   Machine() { loop.timers = true; }
 
-  /// The text of the log, then of the snapshot.
+  // Restarts, and returns the contents of the log followed by the snapshot.
   std::string start(bool sealed) {
     disk.reset();
     loop.work.clear();
@@ -57,7 +57,7 @@ struct Machine {
 
 }  // namespace
 
-TEST_CASE("no word of the sealed log and its snapshot can be read, and all is there after a restart") {
+TEST_CASE("the encrypted log and snapshot contain no plaintext and survive a restart") {
   Machine m;
   m.start(true);
   m.write(1, "secret-one");
@@ -70,7 +70,7 @@ TEST_CASE("no word of the sealed log and its snapshot can be read, and all is th
   CHECK(!m.contains_plaintext("secret"));
 }
 
-TEST_CASE("the first start takes over what releases up to 0.4.0 have written, and leaves nothing plain") {
+TEST_CASE("the first start encrypts the files of releases up to 0.4.0") {
   Machine m;
   m.start(false);
   m.write(1, "secret-one");
@@ -82,7 +82,7 @@ TEST_CASE("the first start takes over what releases up to 0.4.0 have written, an
   CHECK(m.start(true) == "secret-one secret-two secret-state");
 }
 
-TEST_CASE("a snapshot up to 0.3.0, in one record, is sealed as well") {
+TEST_CASE("a single-record snapshot of 0.3.0 is encrypted as well") {
   Machine m;
   const std::string old = encode_record(raft::encode_snapshot({7, 1, {}, 0, "secret-state"}));
   REQUIRE((*m.files->create("/swarm/raft/snapshot"))->write(old));
@@ -91,7 +91,7 @@ TEST_CASE("a snapshot up to 0.3.0, in one record, is sealed as well") {
   CHECK(m.start(true) == "secret-state");
 }
 
-TEST_CASE("a full disk does not keep a released log from being read") {
+TEST_CASE("an unencrypted log can be read on a full disk") {
   Machine m;
   m.start(false);
   m.write(1, "one");
@@ -105,7 +105,7 @@ TEST_CASE("a full disk does not keep a released log from being read") {
   CHECK(!m.contains_plaintext("sss"));
 }
 
-TEST_CASE("another key seals all that lies there, and the one before is gone") {
+TEST_CASE("a new key re-encrypts all files and retires the old key") {
   Machine m;
   m.start(true);
   m.write(1, "one");
@@ -133,7 +133,7 @@ TEST_CASE("another key seals all that lies there, and the one before is gone") {
   CHECK(p->entries[2].data == "three");
 }
 
-TEST_CASE("a changed bit in a sealed log is an error, also where its checksum was made to fit") {
+TEST_CASE("a flipped bit in an encrypted log is an error, even with a matching checksum") {
   Machine m;
   m.start(true);
   m.write(1, "one");

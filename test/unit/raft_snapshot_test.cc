@@ -1,4 +1,4 @@
-// Snapshots of raft/replica: written while the log goes on, fetched in pieces by who lags too far.
+// Tests Raft snapshots: writing them while the log continues, and downloading them in chunks.
 #include "raft_group.h"
 
 namespace panal::raft {
@@ -6,7 +6,8 @@ using namespace test;
 
 namespace {
 
-// Three managers that take snapshots often. One is down; its log ends where nobody's begins any more.
+// Three managers that take frequent snapshots. One is down, and the others have compacted the entries that it
+// needs.
 struct LaggingGroup : Group {
   Id behind = 0;
   size_t written = 0;
@@ -36,17 +37,17 @@ struct LaggingGroup : Group {
 
 }  // namespace
 
-TEST_CASE("a manager that lags too far fetches the state in pieces, while more is written") {
+TEST_CASE("a lagging manager downloads the snapshot in chunks while writes continue") {
   LaggingGroup g;
   g.boot(g.behind);
   g.wait([&] { return g.chunks_downloaded > 3; });
-  g.write_some(1000);  // the leader takes new snapshots meanwhile
+  g.write_some(1000);  // The leader takes new snapshots meanwhile.
   g.check_all_caught_up();
   CHECK(g.chunks_downloaded >= 10);
-  CHECK(g.chunks_downloaded < 45);  // once, not for each new snapshot
+  CHECK(g.chunks_downloaded < 45);  // The download does not restart for each of them.
 }
 
-TEST_CASE("a connection that breaks costs no piece that was fetched") {
+TEST_CASE("a download resumes after a broken connection") {
   LaggingGroup g;
   g.boot(g.behind);
   g.wait([&] { return g.chunks_downloaded == 10; });
@@ -57,7 +58,7 @@ TEST_CASE("a connection that breaks costs no piece that was fetched") {
   CHECK(g.chunks_downloaded < 45);
 }
 
-TEST_CASE("a new leader offers its own snapshot to who was fetching the old one's") {
+TEST_CASE("a new leader offers its own snapshot to a follower that was downloading the old leader's") {
   LaggingGroup g;
   g.boot(g.behind);
   g.wait([&] { return g.chunks_downloaded > 3; });
@@ -70,14 +71,14 @@ TEST_CASE("a new leader offers its own snapshot to who was fetching the old one'
   g.check_all_caught_up();
 }
 
-TEST_CASE("a manager up to 0.3.0 gets the state whole, and gives it whole") {
+TEST_CASE("managers up to 0.3.0 send and receive the snapshot in one message") {
   LaggingGroup g({1, 2, 3});
   g.boot(g.behind);
   g.check_all_caught_up();
   CHECK(g.chunks_downloaded == 0);
 }
 
-TEST_CASE("a full disk puts off a snapshot, also one that was fetched, and nothing stops for good") {
+TEST_CASE("a full disk delays taking and installing snapshots, and the group recovers") {
   LaggingGroup g;
   for (const Id id : {1, 2, 3}) g.at(id).disk.full = true;
   g.boot(g.behind);
@@ -91,7 +92,7 @@ TEST_CASE("a full disk puts off a snapshot, also one that was fetched, and nothi
   CHECK(g.at(g.leader()).disk.snapshots > before);
 }
 
-TEST_CASE("a vote that the disk does not take is told to nobody until it does") {
+TEST_CASE("a vote is not sent until it is durable") {
   Group g;
   g.bootstrap(3);
   const Id first = g.leader(), follower = first == 1 ? 2 : 1;
@@ -105,7 +106,7 @@ TEST_CASE("a vote that the disk does not take is told to nobody until it does") 
   CHECK(g[follower].write_error().empty());
 }
 
-TEST_CASE("a restart finds a snapshot that was written in pieces") {
+TEST_CASE("a restart loads a snapshot that was written in chunks") {
   LaggingGroup g;
   g.boot(g.behind);
   g.check_all_caught_up();

@@ -1,5 +1,6 @@
-// What one change costs the leader's decisions, whatever else runs in the swarm. In its whole size, with
-// milliseconds of the processor: PANAL_COST=1 build/bin/unit -tc='*costs the leader the same*'
+// Tests that the planner's cost for one change does not depend on the size of the swarm. To run it at full
+// size and print CPU times:
+// PANAL_COST=1 build/bin/unit -tc='*costs the leader the same*'
 #include <doctest/doctest.h>
 
 #include <ctime>
@@ -21,7 +22,7 @@ std::string address(size_t number) {
   return fmt::format("{}.{}.{}.{}", number >> 24, (number >> 16) & 255, (number >> 8) & 255, number & 255);
 }
 
-/// A swarm at rest. Its first service has 20 tasks, the others share the rest.
+// A converged swarm. The first service has 20 tasks, and the others share the rest.
 class IdleSwarm {
  public:
   explicit IdleSwarm(Size size) : size_(size) {
@@ -31,8 +32,8 @@ class IdleSwarm {
     planner_.watch(store_);
   }
 
-  /// Runs until there is nothing more to do. How many services that looks at; `times`: of each pass and
-  /// write.
+  // Plans until nothing is left to do, and returns the number of services visited. `times` receives the
+  // duration of each pass.
   size_t plan_until_idle(std::vector<double>& times) {
     for (size_t visited = 0;;) {
       const std::clock_t start = std::clock();

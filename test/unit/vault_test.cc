@@ -1,3 +1,4 @@
+// Tests the vault, which holds the keys that encrypt a node's files.
 #include "sys/disk/file_vault.h"
 
 #include <doctest/doctest.h>
@@ -17,7 +18,7 @@ struct Node {
     REQUIRE(vault->open());
   }
   std::string keys() const { return files->read("/swarm/keys.json", 1 << 20).value(); }
-  /// A file that was sealed with the newest key: its seal's name.
+  // Writes a file that is sealed with the newest key, and returns the name of its seal.
   std::string write_sealed_file(const std::string& name) {
     const std::string head = vault->create_seal().value()->name();
     REQUIRE((*files->create("/swarm/" + name))->write(head).value() == head.size());
@@ -27,7 +28,7 @@ struct Node {
 
 }  // namespace
 
-TEST_CASE("what a seal has closed opens in its place only, and not when a bit of it has changed") {
+TEST_CASE("sealed data opens only at its own position and only if it is unmodified") {
   Node node;
   const SealPtr seal = node.vault->create_seal().value();
   const std::string sealed = seal->encrypt(7, "secret");
@@ -45,7 +46,7 @@ TEST_CASE("what a seal has closed opens in its place only, and not when a bit of
   CHECK(seal->decrypt(0, seal->encrypt(0, "")).value_or("x").empty());
 }
 
-TEST_CASE("after a restart a file's name finds its seal again") {
+TEST_CASE("a seal is found by its name after a restart") {
   Node node;
   const SealPtr seal = node.vault->create_seal().value();
   const std::string sealed = seal->encrypt(0, "text");
@@ -60,7 +61,7 @@ TEST_CASE("a locked vault opens with the last unlock key only") {
   const SealPtr seal = node.vault->create_seal().value();
   const std::string plain = node.keys();
   REQUIRE(node.vault->set_unlock_key("first", 5));
-  CHECK(node.vault->create_seal());  // goes on
+  CHECK(node.vault->create_seal());  // The vault stays usable.
   node.start();
   CHECK(node.vault->locked());
   CHECK(!node.vault->create_seal());
@@ -78,7 +79,7 @@ TEST_CASE("a locked vault opens with the last unlock key only") {
   CHECK(node.vault->find_seal(seal->name()));
 }
 
-TEST_CASE("what the log repeats of earlier unlock keys does not count") {
+TEST_CASE("older unlock keys from a replayed log are ignored") {
   Node node;
   REQUIRE(node.vault->set_unlock_key("new", 9));
   node.start();
@@ -90,7 +91,7 @@ TEST_CASE("what the log repeats of earlier unlock keys does not count") {
   CHECK(node.vault->is_newer_unlock_key("", 10));
 }
 
-TEST_CASE("a key goes when no file names it any more") {
+TEST_CASE("a key is retired when no file uses it") {
   Node node;
   const std::string first = node.write_sealed_file("certificate.pem"),
                     log = node.write_sealed_file("raft/log-1");
@@ -109,7 +110,7 @@ TEST_CASE("a key goes when no file names it any more") {
   CHECK(node.vault->create_seal());
 }
 
-TEST_CASE("a lock that the disk does not take changes nothing") {
+TEST_CASE("a key change that cannot be written has no effect") {
   Node node;
   REQUIRE(node.vault->set_unlock_key("first", 1));
   node.files->free_bytes = 10;
@@ -120,7 +121,7 @@ TEST_CASE("a lock that the disk does not take changes nothing") {
   CHECK(node.vault->unlock("first"));
 }
 
-TEST_CASE("a damaged file of keys is an error, never a new key") {
+TEST_CASE("a corrupt key file is an error and is never replaced with a new key") {
   for (const char* text : {"", "{", "{}", R"({"Keys":[{"ID":"1","Key":"AA=="}]})", R"({"Keys":7})"}) {
     Node node;
     REQUIRE((*node.files->create("/swarm/keys.json"))->write(text));

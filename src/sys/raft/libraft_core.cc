@@ -9,7 +9,7 @@
 namespace panal::raft {
 namespace {
 
-constexpr int kNotLeader = 7, kCantChange = 11;  // raft.h's RAFT_NOTLEADER and RAFT_CANTCHANGE
+constexpr int kNotLeader = 7, kCantChange = 11;  // RAFT_NOTLEADER and RAFT_CANTCHANGE in raft.h.
 
 class LibraftCore final : public Core {
  public:
@@ -142,7 +142,7 @@ class LibraftCore final : public Core {
   }
 
  private:
-  // What another manager, or the disk, says may be anything.
+  // Data from another manager or from the disk is untrusted.
   static std::unexpected<Error> reject(const Message& m, const Error& reason) {
     log::warn("msg=\"rejected a Raft message from another manager\" raft_id={} error=\"{}\"", m.from,
               reason.message);
@@ -167,7 +167,8 @@ class LibraftCore final : public Core {
     return out;
   }
 
-  // libraft's decoder checks no bounds: version 1, count, then per server id, NUL-terminated address, role.
+  // libraft's decoder does not check bounds. The format is version 1, a count, and for each server an ID, a
+  // NUL-terminated address and a role.
   static bool is_well_formed(const std::string& bytes) {
     if (bytes.size() < 9 || bytes[0] != 1) return false;
     uint64_t remaining = 0;
@@ -182,7 +183,7 @@ class LibraftCore final : public Core {
         return false;
       offset = end + 2;
     }
-    for (; offset < bytes.size(); ++offset)  // libraft pads to whole words
+    for (; offset < bytes.size(); ++offset)  // libraft pads to a multiple of 8 bytes.
       if (bytes[offset] != 0) return false;
     return true;
   }

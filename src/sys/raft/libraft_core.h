@@ -1,11 +1,10 @@
-// raft::Core on libraft 0.22.1's raft_step(), with the workarounds that its driver owes it:
-// - a received batch is cut so that a membership change is always its first entry (0.22.1 records it under
-// the wrong index);
-// - who refuses an earlier leader says where its log ends (0.22.1 says what was on the stack);
-// - a server that is no voter in its own configuration votes all the same, and forgets a silent leader
-// (0.22.1: neither);
-// - stray vote results are dropped; - a follower that lost its log is not believed (it would be left behind
-// silently).
+// Implements raft::Core with raft_step() of libraft 0.22.1. Together with raft::Replica, it works around
+// these bugs:
+// - libraft records a membership change under the first index of its batch, so each change starts a batch.
+// - Its rejection of a stale leader contains an uninitialized last index, so the shim fills it in.
+// - A server that is not a voter in its own configuration neither votes nor forgets a silent leader, so the
+//   shim does both.
+// - It mishandles stray vote results and followers that have lost their log, so those messages are dropped.
 #pragma once
 #include "raft/core.h"
 
