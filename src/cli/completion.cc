@@ -20,7 +20,7 @@ struct NameSource {
   std::vector<std::string_view> field;
 };
 
-/// What the words in capitals of a command's arguments stand for.
+// Returns the API list that provides the names for a placeholder, or null.
 const NameSource* find_name_source(std::string_view placeholder) {
   static const NameSource kSources[] = {
       {"CONTAINER", "/containers/json?all=1", {"Names"}},
@@ -85,7 +85,7 @@ void add_commands(std::set<std::string>& out, const std::string& group) {
   if (group.empty()) out.insert({"daemon", "lab", "compose"});
 }
 
-/// Shells read what they are offered once more: a name with quotes or dollars in it is not offered.
+// Shells evaluate completions again, so a name with quotes or dollar signs is not offered.
 bool is_shell_safe(const std::string& candidate) {
   return std::ranges::all_of(candidate, [](unsigned char c) {
     return std::isalnum(c) || c >= 0x80 || std::string_view("-_.,:/@=+").contains(static_cast<char>(c));
@@ -119,7 +119,8 @@ int complete_daemon(const std::string& program, const std::string& prefix) {
   char line[4096];
   while (std::fgets(line, sizeof line, help)) {
     const std::string_view text = trim(line);
-    const size_t flag = text.starts_with("--") ? 0 : text.find(", --") + 2;  // "-H, --host"
+    // The line may start as in "-H, --host".
+    const size_t flag = text.starts_with("--") ? 0 : text.find(", --") + 2;
     if (!text.starts_with('-') || flag == 1) continue;
     const std::string_view name = text.substr(flag, text.find_first_of(" =", flag) - flag);
     if (name.starts_with(prefix)) std::printf("%.*s\n", static_cast<int>(name.size()), name.data());

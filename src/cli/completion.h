@@ -1,4 +1,4 @@
-// What may stand at the end of a line, for shells.
+// Computes shell completions from the command tables and from the names of the daemon's objects.
 #pragma once
 #include <set>
 #include <span>
@@ -9,17 +9,17 @@
 
 namespace panal::cli {
 
-/// `panal __complete WORD...`: prints a word a line for the last one, which may be empty. Names come from the
-/// engine.
+// Implements `panal __complete ARG...`. It prints the completions of the last argument, which may be empty,
+// one per line.
 int complete(std::vector<std::string> argv);
 
-/// After `daemon`: the flags of its help.
+// Completes the flags of `panal daemon` from the output of `panald --help`.
 int complete_daemon(const std::string& program, const std::string& prefix);
 
-/// What the argument with that number is called in the command's help, without brackets before it; the last
-/// one stands for all that follow.
+// Returns the placeholder of the positional argument at `index`, such as "CONTAINER", without opening
+// brackets. A variadic placeholder covers all later arguments.
 std::string find_placeholder(const Command& command, size_t index);
-/// "--all" and so on, without old names.
+// Returns the long flags, such as "--all", without their old names.
 std::set<std::string> flag_names(std::span<const Flags> flag_sets);
 
 }  // namespace panal::cli

@@ -1,5 +1,5 @@
-// Flags with pflag's semantics: --name value, --name=value, -n value, -nvalue, -abc for switches; parsing
-// stops at the first positional where asked (`interspersed` off). Unknown flags are errors in Docker's words.
+// Parses flags as pflag does: --name value, --name=value, -n value, -nvalue, and -abc for boolean flags.
+// Errors use the wording of the Docker CLI.
 #pragma once
 #include <map>
 #include <string>

@@ -1,6 +1,6 @@
-// panal: the command line. `panal daemon` becomes panald, `panal lab` is the playground, the rest speaks to
-// an engine.
-#define FMT_HEADER_ONLY  // with it inside, one library less is loaded before anything is done
+// The entry point of `panal`. It parses the global flags and dispatches to a built-in command, Compose, the
+// lab, a CLI plugin or panald.
+#define FMT_HEADER_ONLY  // Avoids loading the shared library at startup.
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/auxv.h>
@@ -28,10 +28,10 @@
 
 namespace panal::cli {
 
-/// Other files call it, and would find it in the library.
+// Emits fmt::vformat in this file, so that other files do not resolve it from the shared library.
 [[gnu::used]] static std::string (*const kFormat)(fmt::string_view, fmt::format_args) = fmt::vformat;
 
-/// To stdout; the exit code of what succeeds.
+// Prints the text to stdout and returns exit code 0.
 static int print_text(const std::string& text) {
   std::fputs(text.c_str(), stdout);
   return 0;
@@ -53,11 +53,12 @@ static int exec_daemon(std::vector<std::string> daemon_args, const std::string& 
   return 1;
 }
 
-/// Commands that end as the unknown word does: for "scale" these are "service scale".
+// Returns a "Did you mean" line for an unknown command, or an empty string. A subcommand of the same name
+// wins over a similar spelling, so "scale" suggests "service scale".
 static std::string suggest_command(const std::vector<std::string>& args, const std::string& program) {
   const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
   std::vector<std::string> candidates;
-  if (!in_group) candidates = {"compose", "daemon", "lab"};  // with tables of their own
+  if (!in_group) candidates = {"compose", "daemon", "lab"};  // These are not in the command tables.
   const std::string& unknown = args[in_group ? 1 : 0];
   for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
@@ -129,7 +130,7 @@ static int run_command(const Command& command, std::span<const std::string> argv
   return 1;
 }
 
-/// Projects have flags of their own, also before the verb.
+// Compose parses its own arguments, because it also takes flags before its subcommand.
 static int run_compose_command(const std::vector<std::string>& args, const Args& global,
                                const std::string& program, const std::string& bin_dir) {
   const Config config = Config::load(global.get("config"));
@@ -145,7 +146,8 @@ static int run_compose_command(const std::vector<std::string>& args, const Args&
                      {bin_dir + "/panal", to_command_line_flags(config, connection)});
 }
 
-/// Where Panal's programs lie; /proc may be another namespace's.
+// Returns the directory of Panal's executables. /proc may belong to another PID namespace, so AT_EXECFN is
+// the fallback.
 static std::string find_bin_dir() {
   std::error_code error;
   auto program = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -184,7 +186,7 @@ static int run(int argc, char** argv) {
     return report_usage_error(
         "invalid argument \"" + global->get("host") + "\" for \"-H, --host\" flag: specify only one -H",
         "Usage:  " + program + " [OPTIONS] COMMAND [ARG...]", program, 125);
-  // The flag overrides the variable, also for the processes that this one starts.
+  // The flag overrides the variable, also for child processes.
   if (global->has("tlsverify") && !global->get_bool("tlsverify")) ::unsetenv("DOCKER_TLS_VERIFY");
   std::vector<std::string> args = global->positional;
   if (global->get_bool("version")) return print_text(version_line() + "\n");
@@ -200,7 +202,8 @@ static int run(int argc, char** argv) {
   if (args[0] == "compose") return run_compose_command(args, *global, program, bin_dir);
 
   const Config config = args[0] == "buildx" ? Config::load(global->get("config")) : Config();
-  if (args[0] == "buildx") run_plugin(args[0], all_args, config);  // where it is installed
+  // Returns only if the plugin is not installed.
+  if (args[0] == "buildx") run_plugin(args[0], all_args, config);
   std::vector<std::string> rest = args;
   if (const Command* command = find_command(rest)) {
     std::string raw_args = program;

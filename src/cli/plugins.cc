@@ -22,7 +22,7 @@ namespace {
 
 constexpr int kMaxInterrupts = 3;
 
-/// The first executable of that name on the search path; empty if there is none.
+// Returns the first executable of that name in the plugin directories, or an empty string.
 std::string find_plugin(const std::string& name, const Config& config) {
   std::vector<std::string> directories;
   for (const auto& directory : array_at(config.values(), {"cliPluginsExtraDirs"}))
@@ -36,7 +36,8 @@ std::string find_plugin(const std::string& name, const Config& config) {
   return "";
 }
 
-/// `capture`: a descriptor that receives standard output, with no input and no error output; -1 inherits all.
+// If `capture` is a descriptor, it receives the child's stdout, and stdin and stderr are /dev/null. With -1,
+// the child inherits all three.
 Result<pid_t> spawn(std::string program, std::vector<std::string> arguments, int capture) {
   std::vector<char*> argv = {program.data()};
   for (auto& argument : arguments) argv.push_back(argument.data());

@@ -1,4 +1,5 @@
-// Programs that add commands to Docker's client, such as compose and buildx, where they are installed.
+// Runs Docker CLI plugins, such as buildx. A plugin is an executable named docker-NAME in one of Docker's
+// plugin directories.
 #pragma once
 #include "client/config.h"
 

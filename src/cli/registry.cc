@@ -1,3 +1,4 @@
+// Combines the command tables of all groups, and finds commands by name.
 #include <algorithm>
 
 #include "base/text.h"
@@ -40,7 +41,7 @@ std::string_view group_description(std::string_view group) {
   return found == std::end(kGroups) ? "" : found->second;
 }
 
-/// How many of the words are this command's name, as it is or by an alias.
+// Returns how many arguments spell the command's name or one of its aliases: 0, 1 or 2.
 static size_t count_matching_args(const Command& command, const std::string& one_word,
                                   const std::string& two_words) {
   const auto match_length = [&](std::string_view name) -> size_t {

@@ -37,7 +37,7 @@ Code error_code_for_status(int status) {
   }
 }
 
-// "client version 1.51 is too new. Maximum supported API version is 1.43"
+// Extracts the version from "client version 1.51 is too new. Maximum supported API version is 1.43".
 std::string parse_max_api_version(const std::string& message) {
   constexpr std::string_view kMarker = "Maximum supported API version is ";
   const size_t position = message.find(kMarker);
@@ -84,15 +84,15 @@ struct Client::Request {
   const Headers& headers;
   const BodySink* sink = nullptr;
   int upload_fd = -1;
-  std::string upgrade = {};  // the protocol that is wanted
+  std::string upgrade = {};  // the protocol to upgrade to, if any
 };
 
 struct Client::Response {
   int status = 0;
   std::string body;
   Headers headers;
-  Fd fd;                 // of an upgrade
-  std::string buffered;  // and what came with it
+  Fd fd;                 // set if the connection was upgraded
+  std::string buffered;  // stream data that arrived with the header
 };
 
 Client::Client(Address address, Headers headers, std::string version)
@@ -146,7 +146,8 @@ std::string Client::format_request_head(const Request& request) const {
 Result<Client::Response> Client::round_trip_once(const Request& request) {
   TRY(Fd fd, connect_for_request(*this, request.upgrade));
   auto sent = write_all(fd.get(), format_request_head(request) + request.body);
-  // The engine may refuse in the middle of an upload: what it says counts, not the broken pipe.
+  // The daemon may reject a request during the upload. Its response then takes precedence over the write
+  // error.
   if (sent && request.upload_fd >= 0) {
     TRY(sent, send_chunked(fd.get(), request.upload_fd));
   }
@@ -201,7 +202,7 @@ Result<Client::Response> Client::read_response(Fd fd, const Request& request, Re
   return response;
 }
 
-// Engines name the commands that help as Docker's, which may not be here.
+// Error messages from the daemon suggest docker commands, but the Docker CLI may not be installed.
 std::string Client::format_daemon_error(const std::string& message) const {
   std::string out = "Error response from daemon: " + message;
   if (address_.docker_wording) return out;
@@ -271,7 +272,7 @@ Result<> Client::stream(const std::string& method, const std::string& path, cons
 
 Result<> Client::upload(const std::string& method, const std::string& path, int input_fd,
                         const BodySink& sink, const Headers& headers) {
-  TRYV(negotiate_version());  // what is sent from a pipe cannot be sent again
+  TRYV(negotiate_version());  // A body from a pipe cannot be sent a second time.
   TRYV(round_trip({method, path, "", headers, &sink, input_fd}));
   return {};
 }
@@ -295,8 +296,8 @@ Result<HijackedConnection> Client::upgrade_to(const std::string& path, const std
   return HijackedConnection{std::move(response.fd), std::move(response.buffered), false};
 }
 
-// What came with the head is kept whole: finish() reads the answer from its begin. The version is settled by
-// then: nobody waits for something that was not asked for before.
+// The buffer keeps the header, because finish_post() parses the response from its start. An earlier request
+// has always settled the API version.
 Result<PendingResponse> Client::begin_post(const std::string& path) {
   static const Headers kEmpty;
   const Request request{"POST", path, "", kEmpty};

@@ -1,4 +1,5 @@
-// The engine's API as the command line uses it: one request at a time, each on a connection of its own.
+// A blocking client for the Engine API. Each request uses a new connection. If the daemon is older than the
+// client, the client falls back to the daemon's API version.
 #pragma once
 #include <functional>
 #include <string>
@@ -11,54 +12,54 @@
 namespace panal::cli {
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
-/// Takes what comes; false: no more is wanted.
+// Receives a chunk of a response body. Returning false stops the transfer.
 using BodySink = std::function<bool(std::string_view)>;
 
-/// A connection that has left HTTP behind.
+// A connection that has been upgraded from HTTP to a raw stream.
 struct HijackedConnection {
   Fd fd;
-  std::string buffered;     // what came with the answer's head
-  bool multiplexed = true;  // frames for two streams; else one, of a terminal
+  std::string buffered;     // stream data that arrived with the response header
+  bool multiplexed = true;  // false for the raw stream of a TTY
 };
 
-/// An answer whose head is there and whose end may take as long as a container runs.
+// A response whose header has arrived. The body can take as long as a container runs.
 struct PendingResponse {
   Fd fd;
-  std::string buffered;  // what has come of it
+  std::string buffered;  // the bytes received so far
 };
 
 class Client {
  public:
-  /// `version`: of the API; empty: the newest that both know.
+  // `version` fixes the API version. If it is empty, the client negotiates one.
   Client(Address address, Headers headers, std::string version);
 
-  /// The whole answer. A status from 400 on is an error in the engine's words.
+  // Returns the response body. A status of 400 or higher is an error with the daemon's message.
   Result<std::string> call(const std::string& method, const std::string& path, const std::string& body = {},
                            const Headers& headers = {});
   Result<Json> get(const std::string& path);
   Result<Json> post(const std::string& path, const Json& body = nullptr, const Headers& headers = {});
   Result<> remove(const std::string& path);
-  /// The answer as it comes.
+  // Passes the response body to `sink` as it arrives.
   Result<> stream(const std::string& method, const std::string& path, const BodySink& sink,
                   const std::string& body = {}, const Headers& headers = {});
-  /// Sends what a descriptor has, to its end.
+  // Sends the content of a descriptor as the request body.
   Result<> upload(const std::string& method, const std::string& path, int input_fd, const BodySink& sink,
                   const Headers& headers = {});
   Result<HijackedConnection> upgrade(const std::string& path, const std::string& body);
-  /// The same for another protocol.
+  // Upgrades a connection to another protocol, such as h2c.
   Result<HijackedConnection> upgrade_to(const std::string& path, const std::string& protocol,
                                         const Headers& headers);
-  /// Asks, and goes on as soon as the engine has understood.
+  // Sends a POST request and returns as soon as the response header has arrived.
   Result<PendingResponse> begin_post(const std::string& path);
-  /// What begin() asked for; waits for it.
+  // Waits for the body of a response from begin_post().
   Result<Json> finish_post(PendingResponse pending);
-  /// The answer's headers, names in lower case.
+  // Returns the response headers, with names in lower case.
   Result<Headers> head(const std::string& path);
-  /// A plain connection to it.
+  // Opens a connection without sending a request.
   Result<Fd> connect() const;
 
   const Address& address() const { return address_; }
-  /// What both know; asks the engine.
+  // Returns the newest API version that both sides support, asking the daemon on the first call.
   Result<std::string> negotiate_version();
 
  private:
@@ -68,7 +69,7 @@ class Client {
   Result<Response> round_trip_once(const Request& request);
   static Result<Response> read_response(Fd fd, const Request& request, Result<> sent, std::string buffer);
   std::string format_request_head(const Request& request) const;
-  /// What the engine answered in place of what was asked for.
+  // Formats an error message from the daemon for the user.
   std::string format_daemon_error(const std::string& message) const;
 
   Address address_;
@@ -77,12 +78,12 @@ class Client {
   bool is_version_fixed_ = false;
 };
 
-/// {"KEY": ["VALUE"]} as a part of a query.
+// Encodes {"KEY": ["VALUE"]} as the value of the "filters" query parameter.
 std::string encode_filter(std::string_view key, std::string_view value);
-/// A value inside of an answer as text; empty when there is none.
+// Returns the value at `path` as a string, or an empty string if it is absent.
 std::string string_at(const Json& json, std::initializer_list<std::string_view> path);
 int64_t int_at(const Json& json, std::initializer_list<std::string_view> path);
-/// Null when there is none.
+// Returns null if the path does not exist.
 const Json* find_at(const Json& json, std::initializer_list<std::string_view> path);
 const JsonArray& array_at(const Json& json, std::initializer_list<std::string_view> path);
 const JsonObject& object_at(const Json& json, std::initializer_list<std::string_view> path);

@@ -33,7 +33,7 @@ Config Config::load(const std::string& config_dir_flag) {
   return out;
 }
 
-// Written beside it and renamed. A link stays one: what it names is replaced.
+// The file is replaced atomically. If config.json is a symlink, its target is replaced.
 Result<> Config::save() const {
   TRYV(make_dirs(dir_));
   std::string file = dir_ + "/config.json";
@@ -49,7 +49,7 @@ Headers Config::headers() const {
   Headers out;
   for (const auto& [name, value] : object_at(values_, {"HttpHeaders"}))
     if (lower(name) != "user-agent") out.emplace_back(std::string(name), str(value));
-  // NAME=VALUE pairs with commas between, and quotes around a pair that has one.
+  // The variable is a comma-separated list of NAME=VALUE pairs. A pair that contains a comma is quoted.
   std::string entry;
   bool quoted = false;
   const auto add_entry = [&] {
@@ -82,7 +82,7 @@ Result<std::string> normalize_host(const std::string& host, bool tls) {
                                   "`: the address must begin with unix://, tcp:// or ssh://");
 }
 
-// Panal's own socket; where there is none, Docker's.
+// Prefers Panal's socket, and uses Docker's only if that one alone exists.
 static std::string default_socket() {
   const std::string panal_socket = "/var/run/panal.sock", docker_socket = "/var/run/docker.sock";
   return "unix://" + (exists(panal_socket) || !exists(docker_socket) ? panal_socket : docker_socket);
@@ -97,7 +97,7 @@ std::string current_context(const Config& config, const ConnectionOptions& optio
   return from_config.empty() ? "default" : from_config;
 }
 
-// Without names of files, those in the folder for certificates count, as far as they are there.
+// A file that no flag names defaults to the one in the certificate directory, if it exists there.
 static void add_certificates(const Config& config, const ConnectionOptions& options, Address& address) {
   std::string dir = get_env("DOCKER_CERT_PATH");
   if (dir.empty()) dir = config.dir();

@@ -1,5 +1,5 @@
-// The user's settings, in Docker's folder and Docker's form. What Panal does not know in the file stays in
-// it.
+// Loads and saves the client's configuration, and selects the daemon to connect to. The directory and the
+// file formats are those of the Docker CLI. Saving preserves the keys that Panal does not know.
 #pragma once
 #include <optional>
 #include <string>
@@ -12,7 +12,7 @@ namespace panal::cli {
 
 class Config {
  public:
-  /// A broken file is told on stderr and counts as empty.
+  // An invalid file causes a warning on stderr and is treated as empty.
   static Config load(const std::string& config_dir_flag);
 
   const std::string& dir() const { return dir_; }
@@ -31,7 +31,7 @@ class Config {
 
 std::string get_env(const char* name);
 
-/// What one context says of its engine.
+// A stored context and the daemon address that it resolves to.
 struct ContextEntry {
   std::string name, description;
   Address address;
@@ -41,18 +41,19 @@ std::string context_dir(const Config& config, std::string_view kind, const std::
 Result<ContextEntry> read_context(const Config& config, const std::string& name);
 std::vector<std::string> context_names(const Config& config);
 
-/// Where the engine is, from the first that says so: flags, environment, context, this machine's sockets.
+// The global flags that select the daemon. They take precedence over the environment, then comes the current
+// context, and then the local socket.
 struct ConnectionOptions {
-  std::string host, context;  // of flags
+  std::string host, context;  // --host and --context
   bool tls = false, verify = false;
   std::string ca, certificate, key;
 };
 Result<Address> resolve_address(const Config& config, const ConnectionOptions& options);
-/// The same choice as words of a command line.
+// Returns the global flags that make a child process connect to the same daemon.
 std::vector<std::string> to_command_line_flags(const Config& config, const ConnectionOptions& options);
-/// "default" unless a context is in force.
+// Returns "default" if no context is selected.
 std::string current_context(const Config& config, const ConnectionOptions& options);
-/// "host:1" and "1.2.3.4" become tcp:// addresses; what no client can reach is an error.
+// Adds the missing scheme: tcp:// for "host:2375", or unix:// for a path. An unsupported scheme is an error.
 Result<std::string> normalize_host(const std::string& host, bool tls);
 
 }  // namespace panal::cli

@@ -1,5 +1,5 @@
-// Contexts on the disk: contexts/meta/HASH/meta.json and contexts/tls/HASH/docker/*.pem, HASH being that of
-// the name.
+// Reads stored contexts. A context consists of contexts/meta/HASH/meta.json and
+// contexts/tls/HASH/docker/*.pem, where HASH is the SHA-256 of its name.
 #include <algorithm>
 
 #include "base/fd.h"

@@ -21,7 +21,8 @@ Error helper_error(const std::string& program, std::string_view verb, const std:
                                     "\": " + reason + ", out: `" + std::string(trim(output)) + "`"};
 }
 
-/// docker-credential-NAME VERB, fed with `input`: what it answers. A failure has its reason on stdout.
+// Runs `docker-credential-NAME VERB` with `input` on stdin, and returns its stdout. A helper also prints its
+// errors there.
 Result<std::string> run_credential_helper(const std::string& name, const char* verb,
                                           const std::string& input) {
   const std::string program = "docker-credential-" + name;
@@ -37,7 +38,7 @@ Result<std::string> run_credential_helper(const std::string& name, const char* v
   }
   stdin_pipe.first.reset();
   stdout_pipe.second.reset();
-  (void)write_all(stdin_pipe.second.get(), input);  // A helper that exits early reports why in its status.
+  (void)write_all(stdin_pipe.second.get(), input);  // The exit status reports a helper that exits early.
   stdin_pipe.second.reset();
   const auto output = read_all(stdout_pipe.first.get(), 1 << 20);
   int status = 0;
@@ -74,7 +75,7 @@ std::string registry_host(std::string_view key) {
   return std::string(key.substr(0, key.find('/')));
 }
 
-/// By its key, else by the host in a key that was written with a scheme or a path.
+// Looks up the exact key first, and then any key with the same host but a scheme or a path.
 Credentials find_in_auths(const JsonObject& auths, const std::string& registry) {
   if (const Json* entry = auths.if_contains(registry)) return parse_auth_entry(*entry);
   for (const auto& [key, entry] : auths)
@@ -175,12 +176,11 @@ std::string encode_auth(const Credentials& credentials, const std::string& regis
   return encode_base64url(auth_json(credentials, registry));
 }
 
-/// Most images need no login, so a helper program that fails, or that went with another vendor's client, is
-/// told and stops nothing.
+// Most images need no credentials, so a helper that fails or has been uninstalled causes only a warning.
 static Credentials load_credentials_or_warn(const Config& config, const std::string& registry) {
   auto credentials = load_credentials(config, registry);
   if (credentials) return std::move(*credentials);
-  static std::string last_warning;  // a service asks for its image and for its nodes
+  static std::string last_warning;  // One command can look up credentials several times.
   if (last_warning != credentials.error().message) print_error("WARNING: " + credentials.error().message);
   last_warning = credentials.error().message;
   return {};

@@ -1,5 +1,5 @@
-// Who the user is at a registry. Names and passwords stay where Docker keeps them: with a helper program, or
-// in config.json.
+// Loads and stores registry credentials, and encodes them for API requests. As in the Docker CLI, they are
+// kept by a credential helper or in config.json. DOCKER_AUTH_CONFIG takes precedence over both.
 #pragma once
 #include "client/config.h"
 
@@ -12,23 +12,24 @@ struct Credentials {
 
 inline constexpr std::string_view kDockerHub = "https://index.docker.io/v1/";
 
-/// The key under which a registry's credentials stand: that of an image's name, or of `login`.
+// These return the key under which credentials are stored, for an image reference or for the argument of
+// `login`.
 std::string registry_for_image(std::string_view image);
 std::string registry_key(std::string_view server);
 
 Result<Credentials> load_credentials(const Config& config, const std::string& registry);
 Result<> store_credentials(Config& config, const std::string& registry, const Credentials& credentials);
 Result<> erase_credentials(Config& config, const std::string& registry);
-/// Whether they would lie in config.json, readable.
+// Reports whether the registry's credentials go to config.json instead of a credential helper.
 bool is_stored_unencrypted(const Config& config, const std::string& registry);
 
-/// The header for the engine: X-Registry-Auth.
-/// Without a login where a helper program fails, which is told.
+// Returns the X-Registry-Auth header for an image, or no header if there are no credentials. A failing
+// credential helper causes only a warning.
 Headers auth_header_for_image(const Config& config, std::string_view image);
 std::string encode_auth(const Credentials& credentials, const std::string& registry);
-/// Everything known, by registries.
+// Returns all credentials, keyed by registry.
 JsonObject load_all_credentials(const Config& config);
-/// It, for builds: X-Registry-Config.
+// Returns the X-Registry-Config header, which carries all credentials.
 Headers auth_header_for_build(const Config& config);
 
 }  // namespace panal::cli

@@ -35,7 +35,7 @@ struct HostUrl {
   std::string user, host, port, path;
 };
 
-// "user@name:port/path", and [::1] for an address of IPv6.
+// Parses "USER@HOST:PORT/PATH". An IPv6 host is enclosed in brackets.
 static HostUrl parse_host_url(std::string text) {
   HostUrl out;
   if (const size_t slash = text.find('/'); slash != text.npos) {
@@ -55,7 +55,8 @@ static HostUrl parse_host_url(std::string text) {
   return out;
 }
 
-// The other side has Docker's client, or Panal's alone. Its user's shell may be any.
+// The remote host may have the Docker CLI or only Panal. The command runs under sh, because the login shell
+// is unknown.
 static std::string remote_command(const std::string& path) {
   const std::string host = path.empty() || path == "/" ? "" : "--host=unix://" + path + " ";
   const std::string arguments = host + "system dial-stdio";
@@ -85,8 +86,8 @@ static Result<Fd> dial_ssh(const std::string& url) {
   const pid_t child = ::fork();
   if (child < 0) return fail(sys_error(errno, "fork"));
   if (child == 0) {
-    if (::fork() != 0) ::_exit(0);  // ssh is nobody's child: some clients open many and never wait for one
-    ::setsid();                     // ^C ends this client, not its connection
+    if (::fork() != 0) ::_exit(0);  // The second fork orphans ssh, so the client need not reap it.
+    ::setsid();                     // Ctrl-C must not terminate the connection.
     ::dup2(ssh_end.get(), 0);
     ::dup2(ssh_end.get(), 1);
     ::execvp(argv[0], argv.data());

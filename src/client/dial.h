@@ -1,5 +1,5 @@
-// A connection to an engine: always a descriptor that is read, written and half closed as a socket. What lies
-// behind it, TLS or ssh, is somebody else's business: a thread's or a program's.
+// Opens connections to the daemon. The result is always a socket that carries plain HTTP and supports
+// half-close. For TLS or SSH, a thread or an ssh process relays the data behind that socket.
 #pragma once
 #include <string>
 
@@ -8,14 +8,14 @@
 namespace panal::cli {
 
 struct Address {
-  std::string host;  // unix:///path, tcp://name:port, ssh://user@name
+  std::string host;  // unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST
   bool tls = false, verify = true;
-  std::string ca, certificate, key;  // PEM files; empty: none
-  bool docker_wording = false;       // errors have the words of Docker's client
+  std::string ca, certificate, key;  // paths of PEM files; may be empty
+  bool docker_wording = false;       // Error messages match those of the Docker CLI.
 };
 
 Result<Fd> dial(const Address& address);
-/// Encrypts what goes over `plain`; the other end of what is returned.
+// Performs a TLS handshake on `socket` and returns a new socket for the plaintext.
 Result<Fd> start_tls(Fd socket, const Address& address, const std::string& server_name);
 
 }  // namespace panal::cli

@@ -8,7 +8,7 @@
 
 namespace panal::cli {
 
-// libssl brings libcrypto with it.
+// Loading libssl also loads libcrypto.
 static void* load_library() {
   const std::string name = "libssl.so." + std::to_string(OPENSSL_SHLIB_VERSION);
   if (void* loaded = ::dlopen(name.c_str(), RTLD_NOW | RTLD_LOCAL)) return loaded;

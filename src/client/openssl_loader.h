@@ -1,5 +1,5 @@
-// OpenSSL's functions, found when they are first called: its two libraries take longer to load than most
-// commands need. Write LATE(SSL_new)(context) for SSL_new(context).
+// Loads OpenSSL functions on first use, because loading its two libraries takes longer than most commands
+// run. Write LATE(SSL_new)(context) instead of SSL_new(context).
 #pragma once
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -8,7 +8,7 @@
 
 namespace panal::cli {
 
-/// Ends the program when the library is not there: the package asks for it.
+// Exits the process if the library is missing. The package depends on it.
 void* load_openssl_function(const char* name);
 
 }  // namespace panal::cli

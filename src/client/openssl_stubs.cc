@@ -1,7 +1,6 @@
-// OpenSSL's functions that others call in `panal`: the seal of a swarm's backup (sys/disk/aes_seal.cc)
-// and the server behind `panal ui` (sys/tls/tls_stream.cc). Linked as usual they would load the libraries at
-// each start; here they are found when they are called. A call that lacks its line brings the libraries back:
-// test_package.StartTest.
+// Defines lazy stubs for the OpenSSL functions that code shared with the daemon calls: the encryption of
+// swarm backups, and the TLS server of `panal ui`. A call without a stub makes the linker add the libraries,
+// which then load at every start. test_package.StartTest detects that.
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 

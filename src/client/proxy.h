@@ -1,4 +1,4 @@
-// HTTP_PROXY, HTTPS_PROXY and NO_PROXY for connections to a daemon at a tcp:// address.
+// Applies HTTP_PROXY, HTTPS_PROXY and NO_PROXY to connections to a daemon at a tcp:// address.
 #pragma once
 #include <optional>
 #include <string>
@@ -21,7 +21,7 @@ std::optional<HostPort> tcp_endpoint(const Address& address);
 Result<std::optional<Proxy>> find_proxy(const Address& address);
 /// As in Docker, the TLS settings for the daemon also apply to an https:// proxy.
 Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon);
-/// Asks the proxy at the other end of `fd` for a tunnel to `target`.
+// Requests a tunnel to `target` from the proxy at the other end of `fd`.
 Result<> open_tunnel(int fd, const Proxy& proxy, const HostPort& target);
 
 }  // namespace panal::cli

@@ -1,4 +1,4 @@
-// SHA-256 of texts and of what comes in pieces, in hexadecimal.
+// Computes SHA-256 digests, incrementally or in one call, and returns them in hexadecimal.
 #pragma once
 #include <memory>
 #include <string>
@@ -12,7 +12,7 @@ class Sha256 {
  public:
   Sha256();
   void update(std::string_view data);
-  /// Once.
+  // Returns the digest. It may be called only once.
   std::string finish();
 
  private:

@@ -1,4 +1,5 @@
-// TLS behind a descriptor: a thread carries between the two until both sides have ended.
+// Wraps a socket in TLS. A thread relays data between the TLS connection and a socket pair until the daemon
+// closes the connection.
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -42,7 +43,7 @@ Result<SslContextPtr> make_context(const Address& address) {
   return context;
 }
 
-/// Between our end of a pair of sockets and the session, one direction at a time, never waiting in either.
+// Relays data in both directions between the local socket and the non-blocking TLS connection.
 class TlsRelay {
  public:
   TlsRelay(SslContextPtr context, SslPtr session, Fd socket, Fd local)

@@ -74,7 +74,7 @@ class StreamRelay {
     if (n > 0) pending_input_.erase(0, static_cast<size_t>(n));
     if (n < 0 && errno != EAGAIN && errno != EINTR) {
       pending_input_.clear();
-      stdin_open_ = false;  // the program reads no more
+      stdin_open_ = false;  // The process has closed its stdin.
     }
   }
 

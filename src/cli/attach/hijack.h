@@ -1,4 +1,5 @@
-// Between this side's stdin, stdout and stderr and a program in a container.
+// Relays stdin, stdout and stderr between the client and a process in a container, over a hijacked
+// connection.
 #pragma once
 #include <functional>
 
@@ -9,20 +10,21 @@ namespace panal::cli {
 
 struct StreamOptions {
   bool send_stdin = false;
-  bool has_tty = false;          // the program has one
-  std::string detach_keys = {};  // as bytes; empty: nothing leaves
+  bool has_tty = false;          // The remote process has a TTY.
+  std::string detach_keys = {};  // as bytes; empty disables detaching
   SignalPipe::Set signals = SignalPipe::Set::kResize;
-  std::function<void(int)> on_signal = {};  // without it INT and TERM end as they always do
+  std::function<void(int)> on_signal = {};  // called for each caught signal except SIGWINCH
   std::function<void()> on_resize = {};
 };
 
 enum class StreamEnd { kClosed, kDetached };
 
-/// Until the program's output ends or the user leaves it alone. An error is the engine's own.
+// Relays until the process closes its output or the user detaches. An error comes from the daemon or from
+// writing the output.
 Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptions& options);
 
-/// Tells the engine the size of this side's terminal; a program that just starts may need some tries. `more`:
-/// rows and columns that it does not have.
+// Sends the terminal's size to the daemon. A process that is still starting can need several attempts.
+// `extra` is added to the rows and columns.
 void resize_tty(Client& client, const std::string& path, int attempts, int extra = 0);
 
 }  // namespace panal::cli

@@ -1,4 +1,5 @@
-// What a program wrote, as the engine sends it: frames with the number of a stream, or plain from a terminal.
+// Copies a container's output to stdout and stderr. The daemon multiplexes both streams into frames with an
+// 8-byte header, unless the container has a TTY.
 #pragma once
 #include <string>
 #include <string_view>
@@ -20,11 +21,11 @@ class StreamCopier {
 
   bool multiplexed_;
   std::string header_, error_;
-  size_t remaining_ = 0;  // bytes of this frame that are still to come
+  size_t remaining_ = 0;  // payload bytes left in the current frame
   char stream_ = 0;
 };
 
-/// &since= and &until= of logs and events, reckoned by this machine's clock.
+// Returns the "&since=" and "&until=" query parameters. Relative times use the client's clock.
 Result<std::string> make_time_query(const Args& args);
 
 }  // namespace panal::cli

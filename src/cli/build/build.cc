@@ -17,7 +17,7 @@ namespace panal::cli {
 
 namespace {
 
-/// What has become of it, for programs.
+// Returns the content of --metadata-file.
 std::string format_metadata(const BuildResult& build_result) {
   JsonObject out{{"buildx.build.ref", "default/default/" + build_result.ref}};
   for (const auto& [name, value] : build_result.exported) {
@@ -100,7 +100,7 @@ Result<int> build_with_buildkit(Session& session, HijackedConnection connection)
 
 }  // namespace
 
-// Docker's clients take the classic route, too, when DOCKER_BUILDKIT says so.
+// Like the Docker CLI, the client selects the classic builder if DOCKER_BUILDKIT is false.
 Result<int> build_image(Session& session) {
   const std::string buildkit_setting = get_env("DOCKER_BUILDKIT");
   const std::string classic_flag = find_classic_only_flag(session.args),

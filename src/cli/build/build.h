@@ -1,18 +1,18 @@
-// What `panal build` consists of, by file.
+// Implements `panal build`. It uses the BuildKit protocol where possible, and the classic POST /build
+// endpoint otherwise.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-// build.cc: by BuildKit's protocol, or by the classic route where only that knows what is asked for
+// Selects the builder and runs the build.
 Result<int> build_image(Session& session);
-// flags.cc
 Flags build_flags();
-/// The first flag that only the classic route knows; empty: there is none.
+// Returns the first given flag that only the classic builder supports, or an empty string.
 std::string find_classic_only_flag(const Args& args);
-/// The first flag that the classic route does not know.
+// Returns the first given flag that only BuildKit supports, or an empty string.
 std::string find_buildkit_only_flag(const Args& args);
-// classic.cc
+// Runs the build with the classic builder.
 Result<int> build_classic(Session& session);
 
 }  // namespace panal::cli

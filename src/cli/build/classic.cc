@@ -1,5 +1,5 @@
-// build, by the classic route: the folder goes to the engine as a tar archive, without what .dockerignore
-// names.
+// Builds with the classic builder. The client uploads the build context as a tar archive, without the files
+// that .dockerignore excludes.
 #include <fcntl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -89,12 +89,12 @@ Result<std::string> build_query(const Session& session, const std::string& docke
 
 struct BuildContext {
   TarOptions tar_options;
-  std::string dockerfile;  // its name inside
+  std::string dockerfile;  // its path in the archive
   std::optional<PathPatterns> ignore_patterns;
-  std::string temp_file;  // a file to remove afterwards
+  std::string temp_file;  // removed after the upload
 };
 
-/// What stdin has, after what is read of it already, in a file.
+// Writes `prefix` and the rest of stdin to a temporary file, and returns its path.
 Result<std::string> save_stdin(const std::string& prefix = {}) {
   TRY(const std::string rest, read_all(0, 64 << 20));
   const std::string text = prefix + rest;
@@ -105,7 +105,7 @@ Result<std::string> save_stdin(const std::string& prefix = {}) {
   return file;
 }
 
-// A Dockerfile from elsewhere is sent along under a name that no other file has.
+// A Dockerfile outside the context directory is added to the archive under a random name.
 Result<BuildContext> prepare_directory_context(const Session& session, const std::string& dir) {
   BuildContext out;
   std::error_code error;
@@ -129,8 +129,7 @@ Result<BuildContext> prepare_directory_context(const Session& session, const std
   if (out.dockerfile.starts_with("..")) {
     std::string name(10, '\0');
     CHECK(::getrandom(name.data(), name.size(), 0) == static_cast<ssize_t>(name.size()));
-    out.dockerfile =
-        ".dockerfile." + hex(name);  // engines know this form, and call it Dockerfile in messages
+    out.dockerfile = ".dockerfile." + hex(name);  // The daemon reports a name of this form as "Dockerfile".
     out.tar_options.extra_path = path.string();
     out.tar_options.extra_name = out.dockerfile;
   }
@@ -144,7 +143,7 @@ Result<BuildContext> prepare_directory_context(const Session& session, const std
   return out;
 }
 
-/// What comes from stdin is an archive, or a Dockerfile alone.
+// Uploads the archive, prints the build output and returns the exit code.
 Result<int> upload_context(Session& session, const std::string& query, int archive_fd,
                            JsonProgressPrinter& progress) {
   Headers headers = auth_header_for_build(session.config);
@@ -182,6 +181,7 @@ Result<int> upload_directory(Session& session, BuildContext& context, JsonProgre
   return upload_result;
 }
 
+// Stdin contains either a tar archive of the context or a Dockerfile without a context.
 Result<int> upload_stdin(Session& session, JsonProgressPrinter& progress) {
   const std::string prefix = read_stdin_prefix(512);
   if (!is_archive(prefix)) {

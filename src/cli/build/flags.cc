@@ -1,3 +1,4 @@
+// Defines the flags of `panal build`, and which of them require a particular builder.
 #include <algorithm>
 
 #include "cli/build/build.h"

@@ -14,9 +14,9 @@ namespace panal::cli {
 
 namespace {
 
-constexpr Duration kRedrawInterval = 100ms;   // between two pictures
-constexpr Duration kStatusDrainTimeout = 5s;  // for the last words about a build that has ended
-constexpr size_t kIdLength = 25;              // as BuildKit's clients have them
+constexpr Duration kRedrawInterval = 100ms;
+constexpr Duration kStatusDrainTimeout = 5s;  // for status messages after the build ends
+constexpr size_t kIdLength = 25;              // the same as in BuildKit's client
 constexpr const char* kControlService = "/moby.buildkit.v1.Control/";
 constexpr const char* kBridgeService = "/moby.buildkit.v1.frontend.LLBBridge/";
 
@@ -28,7 +28,8 @@ std::string generate_id() {
   return out;
 }
 
-/// A connection that has left HTTP/1 behind, with what came before we looked.
+// Adapts an upgraded connection to Stream. Reads first return the bytes that arrived with the response
+// header.
 class UpgradedStream final : public panal::Stream {
  public:
   UpgradedStream(AsioLoop& loop, cli::HijackedConnection stream)
@@ -53,12 +54,14 @@ class UpgradedStream final : public panal::Stream {
   FdStream stream_;
 };
 
-/// How a call of ours has ended.
+// The outcome of a gRPC call to the builder.
 struct CallResult {
-  int status = -1;  // gRPC's; below 0: the connection broke
+  int status = -1;  // the gRPC status; negative if the connection broke
   std::string message, details, response;
 };
 
+// Runs the concurrent parts of one build: the calls to the builder, the session server, the display and
+// signal handling.
 class Solver {
  public:
   Solver(AsioLoop& loop, BuildRequest& request, Trace& trace, BuildDisplay& display,
@@ -129,7 +132,7 @@ class Solver {
     const CallResult call_result = co_await call(std::string(kControlService) + "Solve",
                                                  request_.solve_request.SerializeAsString(), &solve_stream_);
     solve_stream_.reset();
-    if (frontend_stream_) control_->cancel(*frontend_stream_);  // nobody waits for it any more
+    if (frontend_stream_) control_->cancel(*frontend_stream_);  // The frontend's result is no longer needed.
     kit::SolveResponse response;
     if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
       result.exported = {response.exported().begin(), response.exported().end()};
@@ -160,7 +163,8 @@ class Solver {
     }
   }
 
-  // The builder does nothing without what we return: also that the Dockerfile cannot be read.
+  // The builder waits until the client returns the frontend's result, so a frontend error must be returned
+  // too.
   Task<void> run_frontend() {
     kit::FrontendRequest frontend_request;
     frontend_request.set_frontend("dockerfile.v0");
@@ -209,7 +213,8 @@ class Solver {
     display_.refresh(true);
   }
 
-  // The first time the builder is told to stop, and says how that went. The second time nobody waits for it.
+  // The first interrupt cancels the build and waits for the builder's response. The second one exits
+  // immediately.
   Task<void> handle_signals(AsyncFd& signals) {
     while (co_await signals.readable() == AsyncFd::Ready::kYes) {
       while (signals_.next() != 0) {
@@ -231,8 +236,8 @@ class Solver {
   std::shared_ptr<H2Stream> solve_stream_, frontend_stream_;
   Event redraw_event_;
   bool cancelled_ = false;
-  bool build_finished_ = false;   // the build
-  bool status_complete_ = false;  // and all about it has come
+  bool build_finished_ = false;   // Control.Solve has returned.
+  bool status_complete_ = false;  // The last status message has arrived.
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The table of commands: what is typed, which flags it takes, what it does. Parsing, help, completion and the
-// manual are made from it.
+// Defines commands, flags and parsed arguments. Parsing, help, shell completion and the CLI reference are all
+// derived from the same command tables.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -13,19 +13,19 @@
 
 namespace panal::cli {
 
-/// What a flag's value is. All are checked while parsing, so that what runs may trust them.
+// The type of a flag's value. The parser validates each value, so handlers can rely on its syntax.
 enum class FlagType : uint8_t {
   kBool,
   kString,
-  kStringList,  // may be given several times
-  kCommaList,   // as kList, and each value is a list itself, with commas
+  kStringList,  // repeatable
+  kCommaList,   // repeatable, and each value is split at commas
   kInt,
-  kUint,      // not below 0
-  kDuration,  // 1m30s
-  kBytes,     // 64m
-  kCpus,      // 1.5
+  kUint,      // not negative
+  kDuration,  // such as 1m30s
+  kBytes,     // such as 64m
+  kCpus,      // such as 1.5
   kFloat,
-  kFilter,  // key=value, several times
+  kFilter,  // KEY=VALUE, repeatable
 };
 
 struct Flag {
@@ -33,8 +33,8 @@ struct Flag {
   char shorthand = 0;
   FlagType type = FlagType::kString;
   std::string_view help;
-  std::string_view default_value = {};  // its value when it is not given; help shows it
-  std::string_view replaced_by = {};    // an old name that still works
+  std::string_view default_value = {};  // also shown in the help
+  std::string_view replaced_by = {};    // set if this is an old name of another flag
 };
 
 using Flags = std::span<const Flag>;
@@ -43,10 +43,10 @@ class Args {
  public:
   bool has(std::string_view name) const { return values_.contains(name); }
   bool get_bool(std::string_view name) const { return get(name) == "true"; }
-  /// The last value that was given, else the flag's own default.
+  // Returns the last given value, or the flag's default.
   std::string get(std::string_view name) const;
   const std::vector<std::string>& get_list(std::string_view name) const;
-  /// 0 if there is none.
+  // Returns 0 if the flag has no value.
   int64_t get_int(std::string_view name) const;
   void add(const Flag& flag, std::string value);
   void set_defaults(std::span<const Flags> flag_sets);
@@ -61,24 +61,25 @@ class Args {
 struct Session;
 
 struct Command {
-  std::string_view name;       // "container ls"
-  std::string_view aliases;    // every other way to type it: "ps, container list"
-  std::string_view arguments;  // "CONTAINER [CONTAINER...]"; says how many there may be
+  std::string_view name;       // such as "container ls"
+  std::string_view aliases;    // such as "ps, container list"
+  std::string_view arguments;  // such as "CONTAINER [CONTAINER...]"; determines the argument count
   std::string_view help;
   std::array<Flags, 4> flags;
   Result<int> (*run)(Session&);
-  bool stops_at_positional = false;  // after the first word all belongs to another program
+  bool stops_at_positional = false;  // Flag parsing stops at the first positional argument.
 };
 
 using CommandTable = std::span<const Command>;
-/// One table for each noun.
+// Returns the command tables of all groups.
 std::span<const CommandTable> all_commands();
-/// "containers" for "container": a sentence for help; empty: no such group.
+// Returns the description of a group such as "container", or an empty string if there is no such group.
 std::string_view group_description(std::string_view group);
 
-/// Commands whose name or alias the first words are; takes these words away. Null: none.
+// Finds the command whose name or alias the first arguments spell, and removes these arguments. Returns null
+// if there is none.
 const Command* find_command(std::vector<std::string>& args);
-/// How it is typed shortest: "ps" for "container ls".
+// Returns the one-word alias if there is one, such as "ps" for "container ls", and the full name otherwise.
 std::string shortest_name(const Command& command);
 
 struct ArgumentCount {

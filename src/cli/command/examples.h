@@ -1,4 +1,4 @@
-// The examples and notes that `--help` and the CLI reference show for the main commands.
+// Provides the examples and notes that `--help` and the CLI reference show for the main commands.
 #pragma once
 #include <string>
 #include <string_view>
@@ -13,10 +13,10 @@ struct Example {
 };
 
 std::vector<Example> find_examples(std::string_view command);
-/// The example as a user types it. `typed` is the program and the command, such as "panal run".
+// Formats the example as a user types it. `command_path` is the program and the command, such as "panal run".
 std::string format_example(const Example& example, const std::string& command_path);
 
-/// A paragraph that follows the command's one-line description. Most commands have none.
+// Returns the paragraph that follows the command's one-line description. Most commands have none.
 std::string_view find_note(std::string_view command);
 
 }  // namespace panal::cli

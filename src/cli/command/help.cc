@@ -162,7 +162,7 @@ std::string group_help(std::string_view group, const std::string& program) {
   return out + "\nRun '" + name + " COMMAND --help' for more information on a command.\n";
 }
 
-/// The description of everything that can follow the program's name.
+// Returns the description of each word that can follow the program's name.
 static std::map<std::string, std::string_view> top_level_commands() {
   std::map<std::string, std::string_view> out = {
       {"compose", "Run multi-container applications from Compose files"},

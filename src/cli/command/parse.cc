@@ -45,7 +45,7 @@ std::string check_cpus(const std::string& value) {
   return is_number ? "value is too precise" : "failed to parse " + value + " as a rational number";
 }
 
-/// What is wrong with a value; empty: nothing.
+// Returns the reason why the value is invalid for the flag, or an empty string.
 std::string check_flag_value(const Flag& flag, const std::string& value) {
   switch (flag.type) {
     case FlagType::kBool:
@@ -130,7 +130,8 @@ class ArgParser {
                                     (suggestion.empty() ? "" : "\nDid you mean --" + suggestion + "?"));
   }
 
-  // Switches may stand together; the first letter that wants a value takes the rest.
+  // Boolean shorthands can be combined. The first shorthand that takes a value consumes the rest of the
+  // argument.
   Result<> parse_shorthands(const std::string& arg) {
     for (size_t i = 1; i < arg.size(); ++i) {
       const char shorthand = arg[i];
@@ -162,7 +163,7 @@ class ArgParser {
       args_.add(flag, std::move(value));
       return {};
     }
-    if (!flag.help.empty())  // without help it is only another word for the same
+    if (!flag.help.empty())  // An old name without help text is a silent alias.
       deprecation_notices_ += "Flag --" + std::string(flag.name) + " has been deprecated, use --" +
                               std::string(flag.replaced_by) + " instead\n";
     const Flag* replacement =

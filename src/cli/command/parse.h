@@ -1,15 +1,16 @@
-// Words become flags and arguments, by the rules and in the words of Docker's clients.
+// Parses command-line arguments into flags and positional arguments. The syntax and the error messages are
+// those of the Docker CLI.
 #pragma once
 #include "cli/command/command.h"
 
 namespace panal::cli {
 
-/// Goes on to the first word that is no flag if `stops` is set, else over all of them. `notes`: what to tell
-/// about old names.
+// With `stop_at_positional`, everything from the first positional argument on is positional. Warnings about
+// deprecated flags are appended to `deprecation_notices`.
 Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags> flag_sets,
                         bool stop_at_positional, std::string& deprecation_notices);
 
-/// "requires at least 1 argument"; empty: the number is right.
+// Returns a message such as "requires at least 1 argument", or an empty string if the count is valid.
 std::string check_argument_count(const Command& command, size_t count);
 
 }  // namespace panal::cli

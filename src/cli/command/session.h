@@ -1,4 +1,5 @@
-// What a command gets: its words, the user's settings, the engine.
+// Defines the state that a command runs with: its parsed arguments, the user's configuration and the API
+// client. Also declares the prompts and error output that all commands share.
 #pragma once
 #include <memory>
 #include <string>
@@ -9,9 +10,9 @@
 namespace panal::cli {
 
 struct Session {
-  std::string program;       // as it was called: "panal", or "docker" by a link or a copy
-  std::string command_path;  // "panal ps"
-  std::string bin_dir;       // where Panal's programs are
+  std::string program;       // "panal", or "docker" if invoked under that name
+  std::string command_path;  // as the user typed it, such as "panal ps"
+  std::string bin_dir;       // the directory of Panal's executables
   const Command& command;
   Args args;
   Config config;
@@ -19,11 +20,12 @@ struct Session {
   Client client;
 };
 
-/// Prints an error as Docker's clients do; what it holds is shown, not obeyed.
+// Prints a line to stderr, with control characters escaped.
 void print_error(const std::string& message);
-/// Asks on stdout; true for "y" alone. No terminal and no answer: false.
+// Prompts on stdout and returns true if the user enters "y" or "Y". End of input counts as no.
 bool confirm(const std::string& question);
-/// Runs something for each word: names on stdout as it goes, errors at the end, 1 if there were any.
+// Calls `action` for each positional argument and prints the argument if it succeeds. Prints all errors at
+// the end, and returns exit code 1 if there were any.
 Result<int> for_each_argument(const Session& session,
                               const std::function<Result<>(const std::string&)>& action);
 

@@ -8,7 +8,7 @@
 
 namespace panal::cli {
 
-/// Letters that must be put in, taken out, changed or swapped with their neighbour.
+// Counts insertions, deletions, substitutions and transpositions of adjacent characters.
 static size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<size_t> two_rows_back(b.size() + 1), previous_row(b.size() + 1), current_row(b.size() + 1);
   std::iota(previous_row.begin(), previous_row.end(), 0);
@@ -28,7 +28,7 @@ static size_t edit_distance(std::string_view a, std::string_view b) {
 
 std::string find_closest(std::string_view typed, std::span<const std::string> candidates) {
   std::string best;
-  size_t min_distance = std::max<size_t>(2, typed.size() / 4 + 1);  // a third of a short word is another word
+  size_t min_distance = std::max<size_t>(2, typed.size() / 4 + 1);  // Short words allow only one edit.
   for (const auto& word : candidates) {
     const size_t edits = edit_distance(lower(typed), word);
     if (edits < min_distance) {

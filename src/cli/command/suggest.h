@@ -1,4 +1,4 @@
-// What a mistyped word may have been meant to be, and numbers that only the command line writes.
+// Suggests corrections for mistyped commands and flags, and parses CPU counts.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -8,10 +8,11 @@
 
 namespace panal::cli {
 
-/// The known word that differs in the fewest letters; empty: none is near enough to be meant.
+// Returns the candidate with the smallest edit distance, or an empty string if none is close enough.
 std::string find_closest(std::string_view typed, std::span<const std::string> candidates);
 
-/// "1.5" or "3/2" in billionths; none: no such number, or one with more than nine decimals.
+// Converts "1.5" or "3/2" to nano-CPUs. Returns nullopt if the number is invalid or has more than nine
+// decimals.
 std::optional<int64_t> parse_cpus(std::string_view text);
 
 }  // namespace panal::cli

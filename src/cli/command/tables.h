@@ -1,4 +1,4 @@
-// The tables that make up the one table of commands; each stands beside what its commands do.
+// Declares the command table of each group. Each table is defined next to its handlers.
 #pragma once
 #include "cli/command/command.h"
 

@@ -1,4 +1,5 @@
-// Words of Docker's client that Panal does not have, and why, or what does it here.
+// Explains the commands and flags of the Docker CLI that Panal does not support, and names an alternative for
+// each.
 #pragma once
 #include <string>
 #include <string_view>
@@ -6,10 +7,11 @@
 
 namespace panal::cli {
 
-/// Empty: it is no such word.
+// Returns an empty string if the arguments name no such command.
 std::string_view explain_unsupported_command(const std::vector<std::string>& args);
 
-/// What parsing a line complains of; with the reason if it is a flag of Docker's client that is left out.
+// Replaces an "unknown flag" error with an explanation if the Docker CLI has that flag. Returns any other
+// error unchanged.
 std::string explain_unsupported_flag(std::string_view command, const std::string& parse_error);
 
 }  // namespace panal::cli

@@ -18,7 +18,8 @@ Result<std::string> resolve_detach_keys(const Session& session) {
   return parse_detach_keys(keys.empty() ? "ctrl-p,ctrl-q" : keys);
 }
 
-/// Passes a signal on to the program; the third that asks to end ends this client.
+// Returns a handler that forwards signals to the container. The third SIGINT or SIGTERM terminates the
+// client.
 static std::function<void(int)> make_signal_forwarder(Session& session, const std::string& id) {
   return [&session, id, interrupts = 0](int signal_number) mutable {
     if ((signal_number == SIGINT || signal_number == SIGTERM) && ++interrupts >= 3) {
@@ -60,8 +61,8 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
       session.client.begin_post(container_path(options.id, "/wait?condition=" + condition)));
   if (options.start) TRYV(session.client.call("POST", container_path(options.id, "/start")));
   if (options.has_tty && ::isatty(1)) {
-    if (!options.start)
-      resize_tty(session.client, container_path(options.id), 1, 1);  // a change makes programs draw anew
+    // A size change makes full-screen programs redraw.
+    if (!options.start) resize_tty(session.client, container_path(options.id), 1, 1);
     resize_tty(session.client, container_path(options.id), 10);
   }
   if (has_streams) {

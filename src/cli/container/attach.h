@@ -1,4 +1,5 @@
-// Attaching to containers: for run, start and attach.
+// Attaches the terminal to a container and waits for its exit. `run`, `start` and `attach` share this
+// sequence.
 #pragma once
 #include "cli/command/session.h"
 
@@ -7,14 +8,15 @@ namespace panal::cli {
 struct AttachOptions {
   std::string id;
   bool attach_stdin = false, attach_stdout = true, attach_stderr = true;
-  bool has_tty = false;      // the program has one
-  bool auto_remove = false;  // the container is removed when it ends
-  bool start = false;        // it does not run yet
+  bool has_tty = false;
+  bool auto_remove = false;  // The daemon removes the container when it exits.
+  bool start = false;        // The client starts the container after attaching.
 };
 
-/// The program's exit code; 0 if the user leaves it alone. An error is the engine's when it does not start.
+// Returns the container's exit code. If the user detaches, the result is 0 when `start` is set, and
+// kCancelled otherwise.
 Result<int> attach_and_wait(Session& session, const AttachOptions& options);
-/// --detach-keys, the settings' or ctrl-p,ctrl-q.
+// Returns the detach sequence from --detach-keys, from config.json, or the default ctrl-p,ctrl-q.
 Result<std::string> resolve_detach_keys(const Session& session);
 std::string resolve_platform(const Args& args);
 

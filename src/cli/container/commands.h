@@ -1,10 +1,10 @@
-// What the commands on containers do, by file.
+// Declares the handlers of the `container` commands, grouped by the file that defines them.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-// life.cc
+// lifecycle.cc
 Result<int> stop_containers(Session& session);
 Result<int> restart_containers(Session& session);
 Result<int> kill_containers(Session& session);
@@ -14,7 +14,7 @@ Result<int> unpause_containers(Session& session);
 Result<int> wait_containers(Session& session);
 Result<int> rename_container(Session& session);
 Result<int> update_containers(Session& session);
-// look.cc
+// inspect.cc
 Result<int> show_logs(Session& session);
 Result<int> show_top(Session& session);
 Result<int> show_diff(Session& session);
@@ -22,18 +22,18 @@ Result<int> show_ports(Session& session);
 Result<int> inspect_containers(Session& session);
 // stats.cc
 Result<int> show_stats(Session& session);
-// files.cc, commit.cc
+// copy.cc, commit.cc
 Result<int> copy_files(Session& session);
 Result<int> export_container(Session& session);
 Result<int> commit_container(Session& session);
-// run.cc, start.cc, exec.cc
+// run.cc, start.cc
 Result<int> run_container(Session& session);
 Result<int> create_container(Session& session);
 Result<int> start_containers(Session& session);
 Result<int> attach_container(Session& session);
 Result<int> exec_in_container(Session& session);
 
-/// The flags of create and run, and those for the resources that update changes, too.
+// The flags of `create` and `run`. `update` shares the resource flags.
 Flags create_flags();
 Flags resource_flags();
 

@@ -1,3 +1,4 @@
+// Implements `container commit`.
 #include "cli/container/commands.h"
 #include "cli/image/reference.h"
 #include "cli/options/key_values.h"

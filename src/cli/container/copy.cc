@@ -1,4 +1,4 @@
-// cp and export.
+// Implements `container cp` and `container export`.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -23,7 +23,7 @@ struct CopyPath {
   std::string container, path;
 };
 
-// "web:/x"; a path that begins with a dot or slash is one of this machine, whatever follows.
+// Parses "CONTAINER:PATH" or a local path. An argument that starts with a dot or a slash is always local.
 CopyPath parse_copy_path(const std::string& text) {
   const size_t colon = text.find(':');
   if (text.starts_with('/') || text.starts_with('.') || colon == text.npos || colon == 0) return {"", text};
@@ -40,7 +40,7 @@ struct PathStat {
 Result<PathStat> stat_container_path(Session& session, const CopyPath& copy_path) {
   const std::string path = container_path(copy_path.container, "/archive?path=" + url_encode(copy_path.path));
   const auto headers = session.client.head(path);
-  if (!headers) {  // an answer to HEAD has no words; to GET it has
+  if (!headers) {  // A HEAD response has no body, so a GET fetches the error message.
     TRYV(session.client.stream("GET", path, [](std::string_view) { return false; }));
     return fail(headers.error());
   }

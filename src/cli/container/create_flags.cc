@@ -1,3 +1,4 @@
+// Defines the flags of `container create` and `container run`.
 #include "cli/container/commands.h"
 
 namespace panal::cli {

@@ -35,7 +35,8 @@ void copy_list_flags(const Args& args, JsonObject& object,
     if (args.has(flag)) object[key] = to_json_array(args.get_list(flag));
 }
 
-/// Which streams this client wants: those of -a, else all that are there.
+// Selects the streams to attach: those that --attach names, or stdout and stderr unless the container is
+// detached.
 Result<> add_streams(const Args& args, JsonObject& body) {
   bool attach_stdin = false, attach_stdout = false, attach_stderr = false;
   for (const auto& name : args.get_list("attach")) {
@@ -102,7 +103,7 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
   return {};
 }
 
-/// Of the engine that this program speaks to, as the engine's machine has it.
+// Returns the path of the API socket on the daemon's host.
 std::string daemon_socket_path(const Address& address) {
   constexpr std::string_view kUnix = "unix://";
   return address.host.starts_with(kUnix) ? address.host.substr(kUnix.size()) : kDockerSocket;
@@ -117,7 +118,8 @@ Result<> validate_volume(const std::string& text) {
   return {};
 }
 
-// "./data:/data" is meant from here; a path alone is a volume without a name.
+// A source such as "./data" is relative to the working directory. A path without a source is an anonymous
+// volume.
 Result<> add_mounts(const Session& session, JsonObject& body, JsonObject& host) {
   const Args& args = session.args;
   JsonArray binds, mounts;
@@ -165,7 +167,7 @@ Result<> add_ports(const Args& args, JsonObject& body, JsonObject& host) {
   return {};
 }
 
-bool is_user_defined_network(const std::string& network) {  // one that somebody made
+bool is_user_defined_network(const std::string& network) {
   return network != "default" && network != "bridge" && network != "host" && network != "none" &&
          !network.starts_with("container:");
 }
@@ -183,7 +185,7 @@ JsonObject make_endpoint_settings(const NetworkAttachmentOptions& attachment) {
   return out;
 }
 
-// What stands in flags of its own belongs to the first network.
+// Flags such as --ip and --network-alias apply to the first network.
 Result<> add_networks(const Args& args, JsonObject& body, JsonObject& host) {
   std::vector<NetworkAttachmentOptions> attachments;
   for (const auto& text : args.get_list("network")) {
@@ -235,7 +237,7 @@ Result<> add_security_options(const Args& args, JsonObject& host) {
   for (const auto& text : args.get_list("security-opt")) {
     std::string option = text;
     const size_t separator = text.find_first_of("=:");
-    // A profile is a file of this machine; the engine gets its text.
+    // A seccomp profile is a local file, so the client sends its content.
     const std::string file = separator == text.npos ? "" : text.substr(separator + 1);
     if (file.empty() && !text.starts_with("no-new-privileges") && text != "writable-cgroups" &&
         text != "disable")

@@ -1,15 +1,15 @@
-// The body of POST /containers/create, from the flags of create and run.
+// Builds the body of POST /containers/create from the flags of `create` and `run`.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-/// The folder of config.json there, with --use-api-socket.
+// The directory in the container that receives config.json with --use-api-socket.
 inline constexpr std::string_view kContainerConfigDir = "/run/secrets/docker";
 
 Result<JsonObject> make_create_body(const Session& session);
 
-/// The proxies that the settings name for containers and builds, as variables in both cases.
+// Returns the proxy variables that config.json sets for containers and builds, in upper and lower case.
 std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host);
 
 }  // namespace panal::cli

@@ -35,7 +35,7 @@ Result<Json> parse_device(const std::string& text) {
       JsonObject{{"PathOnHost", parts[0]}, {"PathInContainer", container_path}, {"CgroupPermissions", mode}});
 }
 
-/// "DEVICE:NUMBER".
+// Parses "DEVICE:NUMBER".
 Result<Json> parse_device_rate(const std::string& text, const char* key, bool in_bytes) {
   const size_t colon = text.rfind(':');
   if (colon == text.npos) return fail(Code::kInvalid, "bad format: " + text);
@@ -82,7 +82,7 @@ Result<Json> parse_gpu_request(const std::string& text) {
     }
   }
   if (!out.contains("Count") && !out.contains("DeviceIDs")) out["Count"] = 1;
-  JsonArray alternatives;  // any of them will do
+  JsonArray alternatives;  // The API takes a list of alternative capability sets.
   alternatives.push_back(std::move(capabilities));
   out["Capabilities"] = alternatives;
   return Json(out);

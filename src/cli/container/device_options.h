@@ -1,4 +1,4 @@
-// Flags for devices, disks and graphics cards.
+// Applies --device, --gpus and the block I/O flags to a HostConfig.
 #pragma once
 #include "base/json.h"
 #include "cli/command/command.h"

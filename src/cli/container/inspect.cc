@@ -1,3 +1,4 @@
+// Implements the commands that read a container's state: inspect, logs, top, diff and port.
 #include <unistd.h>
 
 #include <algorithm>
@@ -54,7 +55,7 @@ Result<std::string> make_time_query(const Args& args) {
   return out;
 }
 
-// Columns are wider than those of lists, as in Docker's.
+// As in the Docker CLI, these columns are wider than those of other lists.
 Result<int> show_top(Session& session) {
   if (session.args.positional.empty()) return run_cluster_top(session);
   const std::vector<std::string> ps_args(session.args.positional.begin() + 1, session.args.positional.end());

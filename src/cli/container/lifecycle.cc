@@ -1,3 +1,5 @@
+// Implements the commands that change the state of existing containers: stop, restart, pause, unpause, kill,
+// rm, wait, rename and update.
 #include "cli/container/commands.h"
 #include "cli/options/resources.h"
 
@@ -32,7 +34,7 @@ Result<int> kill_containers(Session& session) {
   return post_to_each(session, "/kill" + (signal.empty() ? "" : "?signal=" + url_encode(signal)));
 }
 
-// With --force one that is not there is told, but no failure.
+// With --force, a missing container is reported but does not fail the command.
 Result<int> remove_containers(Session& session) {
   const bool force = session.args.get_bool("force");
   std::string query = "?";

@@ -20,7 +20,8 @@ std::string encode_filters(const Args& args) {
   return out.empty() ? "" : url_encode(dump(out));
 }
 
-// The tag without its digest. An engine names by id what has no tag any more.
+// Returns the image reference without its digest. The daemon reports the image ID if the tag no longer refers
+// to that image.
 static std::string format_image(const Json& container, bool no_trunc) {
   const std::string image = string_at(container, {"Image"});
   if (image.empty()) return "<no image>";
@@ -34,7 +35,7 @@ static std::string format_names(const Json& container, bool no_trunc) {
   std::vector<std::string> out;
   for (const auto& name : array_at(container, {"Names"})) {
     const std::string text = str(name).substr(str(name).starts_with('/'));
-    if (no_trunc || !text.contains('/')) out.push_back(text);  // others are links'
+    if (no_trunc || !text.contains('/')) out.push_back(text);  // A name with a slash is a link alias.
   }
   return join(out, ",");
 }

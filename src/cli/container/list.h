@@ -1,4 +1,4 @@
-// Containers as a list's rows.
+// Implements `container ls`, and formats containers as list rows.
 #pragma once
 #include "cli/format/list.h"
 
@@ -7,7 +7,8 @@ namespace panal::cli {
 JsonObject container_row(const Json& container, bool no_trunc);
 Result<int> list_containers(Session& session);
 
-/// {"key": ["value"]} of all --filter flags, ready for a query; empty: none given.
+// Encodes all --filter flags as the value of the "filters" query parameter. Returns an empty string if there
+// are none.
 std::string encode_filters(const Args& args);
 
 }  // namespace panal::cli

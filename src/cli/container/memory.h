@@ -1,10 +1,10 @@
-// What a container uses, of an answer of the engine's statistics.
+// Computes a container's memory usage from a stats response.
 #pragma once
 #include "base/json.h"
 
 namespace panal::cli {
 
-/// Bytes, without what the kernel would drop from its cache of files at once.
+// Excludes the inactive page cache, which the kernel can reclaim at any time.
 double memory_usage_bytes(const Json& stats);
 
 }  // namespace panal::cli

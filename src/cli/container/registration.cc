@@ -1,4 +1,4 @@
-// The table of commands on containers.
+// Registers the `container` commands and their flags.
 #include "cli/command/tables.h"
 #include "cli/container/commands.h"
 #include "cli/container/list.h"

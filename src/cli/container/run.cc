@@ -1,4 +1,5 @@
-// run and create. What fails before the program has run ends with 125, 126 or 127.
+// Implements `container run` and `container create`. If `run` fails before the process starts, it exits with
+// 125, 126 or 127, as the Docker CLI does.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -25,7 +26,7 @@ int exit_code_for_start_error(const std::string& message) {
 }
 
 int report_run_error(const Session& session, const std::string& message, int exit_code) {
-  if (message.starts_with("invalid argument"))  // as of any flag
+  if (message.starts_with("invalid argument"))  // This is formatted like a flag parsing error.
     print_error(message + "\n\n" + usage_line(session.command, session.command_path) + "\n\nRun '" +
                 session.command_path + " --help' for more information");
   else
@@ -43,7 +44,7 @@ Result<Json> try_create(Session& session, const JsonObject& body) {
   return session.client.post("/containers/create" + query, body);
 }
 
-/// The new container's id; fetches its image if need be.
+// Creates the container, pulling its image as --pull specifies, and returns its ID.
 Result<std::string> create_with_pull(Session& session, const JsonObject& body) {
   const std::string image = session.args.positional[0], pull_policy = session.args.get("pull");
   const auto pull_now = [&] {
@@ -70,7 +71,7 @@ Result<> write_cidfile(const std::string& file, const std::string& id) {
   return write_all(fd.get(), id);
 }
 
-/// What `login` has left here, where the container's own client looks for it.
+// Copies the user's registry credentials to the path where a client in the container reads them.
 Result<> copy_credentials(Session& session, const std::string& id) {
   const std::string config = dump(JsonObject{{"auths", load_all_credentials(session.config)}});
   const std::string archive = compose::make_tar_archive(
@@ -84,7 +85,7 @@ struct CreatedContainer {
   JsonObject body;
 };
 
-// A file for the id that is there already means that its container may be, too.
+// If the --cidfile exists, its container may still exist too, so the command refuses to create another one.
 Result<CreatedContainer> create_from_flags(Session& session, int& exit_code) {
   CreatedContainer out;
   exit_code = 125;

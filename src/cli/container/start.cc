@@ -1,4 +1,4 @@
-// start, attach and exec.
+// Implements `container start`, `container attach` and `container exec`.
 #include <unistd.h>
 
 #include <cstdio>
@@ -95,7 +95,7 @@ static Result<int> wait_for_exec_exit(Session& session, const std::string& path)
   return fail(Code::kUnavailable, "unexpected EOF: the connection closed while the command was running");
 }
 
-// No signal is passed on: ^C ends this client alone, as with Docker's.
+// As in the Docker CLI, signals are not forwarded: Ctrl-C terminates only the client.
 Result<int> exec_in_container(Session& session) {
   const bool has_tty = session.args.get_bool("tty"),
              attach_stdin = session.args.get_bool("interactive") && !session.args.get_bool("detach");

@@ -1,4 +1,5 @@
-// stats: what containers use, reckoned from two looks at each.
+// Implements `container stats`. Each sample contains the previous CPU counters, from which the client
+// computes the CPU usage.
 #include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
@@ -95,7 +96,8 @@ Result<std::vector<std::string>> select_containers(Session& session) {
   return out;
 }
 
-/// Looks at every container at once, each by a thread of its own, since a look takes a second.
+// Collects the latest sample of each container. A sample takes a second, so each container has its own
+// thread.
 class StatsCollector {
  public:
   StatsCollector(const Client& client, bool one_shot) : client_(client), one_shot_(one_shot) {}
@@ -103,7 +105,7 @@ class StatsCollector {
     for (auto& thread : threads_) thread.join();
   }
 
-  /// From now on these.
+  // Replaces the list of containers to show, and starts a stream for each new one.
   void set_containers(std::vector<std::string> names) {
     const std::lock_guard lock(mutex_);
     containers_ = std::move(names);
@@ -149,7 +151,7 @@ class StatsCollector {
 
   const Client& client_;
   const bool one_shot_;
-  std::mutex mutex_;  // over all below
+  std::mutex mutex_;  // guards all members below
   std::vector<std::string> containers_;
   std::set<std::string> streaming_;
   std::map<std::string, Json> latest_;
@@ -157,7 +159,7 @@ class StatsCollector {
   std::vector<std::thread> threads_;
 };
 
-// Returning an error would wait for the threads of Watch, which read for as long as the containers run.
+// Returning an error would wait for the collector's threads, which read for as long as the containers run.
 template <class T>
 T value_or_exit(Result<T> result) {
   if (result) return std::move(*result);

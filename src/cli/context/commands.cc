@@ -1,4 +1,5 @@
-// Contexts: engines with names, in the user's folder.
+// Implements the `context` commands. A context is a named daemon connection that is stored in the
+// configuration directory.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -227,7 +228,7 @@ Result<int> inspect_contexts(Session& session) {
       session, [&](const std::string& name) { return describe_context(session, name); }, RawFallback::kNo);
 }
 
-/// meta.json, and the certificates below tls/.
+// The archive contains meta.json, and the certificates under tls/.
 Result<int> export_context(Session& session) {
   const std::string name = session.args.positional[0], to = session.args.positional.size() > 1
                                                                 ? session.args.positional[1]

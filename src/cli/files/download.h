@@ -1,11 +1,11 @@
-// What save and export have in common.
+// Downloads an archive for `image save` and `container export`.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-/// The answer to a GET goes into the file of --output, whole or not at all, or to stdout if that is no
-/// terminal.
+// Writes the body of a GET request to the --output file, atomically, or to stdout. It refuses to write to a
+// terminal.
 Result<int> download(Session& session, const std::string& path);
 
 }  // namespace panal::cli

@@ -23,7 +23,7 @@ std::string_view file_type(mode_t mode) {
   return S_ISFIFO(mode) ? "a named pipe (FIFO)" : "a socket";
 }
 
-/// The path to rename over.
+// Returns the path that the temporary file will replace.
 Result<std::string> resolve_destination(const std::string& path) {
   const auto invalid = [&](std::string_view what) {
     return fail(Code::kInvalid, "invalid output path \"" + path + "\": cannot write to " + std::string(what));

@@ -1,4 +1,4 @@
-// A file that the user names as a command's output. It appears complete or not at all.
+// Writes a file that the user names as a command's output. The file appears complete or not at all.
 #pragma once
 #include <functional>
 #include <string>

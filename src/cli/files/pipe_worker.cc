@@ -16,7 +16,7 @@ PipeWorker::PipeWorker(Direction direction, std::function<Result<int64_t>(int)> 
       });
 }
 
-// A caller that did not ask for the result is already returning another error.
+// A caller that did not call finish() is already returning another error.
 PipeWorker::~PipeWorker() { (void)finish(); }
 
 Result<int64_t> PipeWorker::finish() {

@@ -1,4 +1,5 @@
-// One side of a pipe worked by a thread, for what only reads from or writes to descriptors.
+// Connects a producer and a consumer that both work on descriptors. One of them runs on a thread at the other
+// end of a pipe.
 #pragma once
 #include <functional>
 #include <optional>
@@ -8,7 +9,7 @@
 
 namespace panal::cli {
 
-/// Runs `work` on the other end of a pipe. result() waits for it.
+// Runs `work` on a thread with one end of a pipe. The caller uses the other end, fd().
 class PipeWorker {
  public:
   enum class Direction { kWorkerWrites, kWorkerReads };
@@ -16,7 +17,7 @@ class PipeWorker {
   ~PipeWorker();
   PipeWorker(const PipeWorker&) = delete;
   int fd() const { return caller_end_.get(); }
-  /// Closes our end first.
+  // Closes the caller's end, waits for the thread and returns its result.
   Result<int64_t> finish();
 
  private:

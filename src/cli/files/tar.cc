@@ -25,7 +25,7 @@ std::unexpected<Error> archive_error(archive* handle, const std::string& what) {
   return fail(Code::kInternal, what + ": " + (reason ? reason : "the archive is corrupt"));
 }
 
-/// Walks a tree in the order of its names.
+// Archives a directory tree in the order of its file names.
 class TarWriter {
  public:
   TarWriter(const TarOptions& options, int output_fd)
@@ -94,7 +94,7 @@ class TarWriter {
     return {};
   }
 
-  // A file that shrinks meanwhile is filled up with zeros by the library.
+  // If the file shrinks while it is read, libarchive pads it with zeros.
   Result<> write_content(int file, const std::string& path, int64_t size) {
     std::string data(1 << 18, '\0');
     while (size > 0) {

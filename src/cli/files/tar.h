@@ -1,4 +1,5 @@
-// Files of this machine to and from tar archives, for cp and build.
+// Writes local files to tar archives and extracts them, for `cp`, `build` and `context`. Extraction never
+// writes outside the destination directory.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -9,21 +10,21 @@
 namespace panal::cli {
 
 struct TarOptions {
-  std::string path;  // what is packed: a file, or a folder with all in it
-  std::string name;  // what it is called inside; empty: only what is in the folder, at the archive's top
-  bool follow_root_symlink = false;  // a link that `path` itself is
-  bool preserve_owner = true;        // else all belongs to root
-  /// Of a path below `path`, and whether it is a folder: whether it is left out.
+  std::string path;  // a file, or a directory that is archived recursively
+  std::string name;  // its name in the archive; if empty, only the directory's contents are archived
+  bool follow_root_symlink = false;  // applies if `path` itself is a symlink
+  bool preserve_owner = true;        // If false, all entries belong to root.
+  // Receives a path relative to `path` and whether it is a directory. Returns true to exclude it.
   std::function<bool(const std::string&, bool)> is_excluded = {};
-  /// Of a folder that is left out: whether something below it may be wanted.
+  // Receives an excluded directory. Returns true if it may contain files that are not excluded.
   std::function<bool(const std::string&)> should_descend = {};
-  std::string extra_path = {}, extra_name = {};  // a further file from elsewhere
+  std::string extra_path = {}, extra_name = {};  // an additional file or directory
 };
-/// Writes to a descriptor; the sum of the files' sizes.
+// Writes the archive to a descriptor and returns the total size of the files.
 Result<int64_t> write_tar(const TarOptions& options, int output_fd);
 
-/// Reads an archive from a descriptor into a folder. The first name, `top`, becomes `name`. Nothing is
-/// written outside of the folder, whatever the archive says.
+// Extracts an archive into `dir`, renaming the top-level entry `archive_root` to `name`. Returns the total
+// size of the files.
 Result<int64_t> extract_tar(int input_fd, const std::string& dir, const std::string& archive_root,
                             const std::string& name, bool preserve_owner);
 

@@ -1,5 +1,5 @@
-// An archive's files into a folder. The engine may be somebody else's: no name and no link of an archive
-// leads out of the folder.
+// Extracts a tar archive into a directory. The daemon is not trusted, so no path or link in the archive can
+// lead outside that directory.
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -123,7 +123,8 @@ class TarExtractor {
     }
   }
 
-  // Last of all, since writing into a folder changes its time, and its mode may forbid it.
+  // This runs last, because creating files changes a directory's modification time, and its mode may forbid
+  // writing.
   void apply_directory_metadata(const DeferredDirectory& dir) const {
     const auto fd = open_in_root(root_, dir.path, O_RDONLY | O_DIRECTORY);
     if (!fd || dir.path.empty()) return;

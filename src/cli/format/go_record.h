@@ -1,4 +1,4 @@
-// Converts an API object to the value that a template sees in Docker's client.
+// Converts an API object to the value that a template sees in the Docker CLI.
 #pragma once
 #include "base/json.h"
 
@@ -6,8 +6,8 @@ namespace panal::cli {
 
 /// Fields get their Go names and zero values. The JSON keys stay usable as field names.
 Json to_go_record(const Json& object);
-/// The Labels column of a list. It prints as "k=v,k=v" and keeps the map for `.Label KEY`, because a value
-/// can contain commas.
+// Returns the Labels column of a list. It prints as "k=v,k=v" and keeps the map for `.Label KEY`, because a
+// value can contain commas.
 Json labels_column(const JsonObject& labels);
 
 }  // namespace panal::cli

@@ -1,5 +1,5 @@
-// The shape of the Engine API's objects as Docker's templates see them: Go structs, whose field names can
-// differ from the JSON keys and whose fields exist even when the JSON omits them.
+// Describes the Engine API's objects as Docker's templates see them. They are Go structs, whose field names
+// can differ from the JSON keys and whose fields exist even when the JSON omits them.
 #pragma once
 #include <string>
 #include <vector>
@@ -8,7 +8,7 @@ namespace panal::cli {
 
 struct GoField {
   std::string name;
-  std::string key;  // in JSON
+  std::string key;  // the JSON key
   /// A struct's name, or string, number, bool, time, duration, mode, bytes or any. The prefixes `*`, `[]` and
   /// `{}` make a pointer, a slice and a map.
   std::string type;
@@ -16,7 +16,7 @@ struct GoField {
   bool omits_empty = false;
 };
 
-/// Null if `type` is not a struct.
+// Returns null if `type` is not a struct.
 const std::vector<GoField>* go_fields(std::string_view type);
 
 }  // namespace panal::cli

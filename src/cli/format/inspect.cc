@@ -11,7 +11,7 @@ namespace panal::cli {
 
 namespace {
 
-// Docker's second try reads the JSON without types: numbers stay as they are written.
+// The Docker CLI's fallback decodes the JSON without types, so numbers print exactly as they were sent.
 Json stringify_numbers(const Json& value) {
   if (value.is_number()) return Json(std::string_view(dump(value)));
   if (value.is_array()) {

@@ -1,4 +1,4 @@
-// `inspect` of every noun: whole objects as JSON, or a template on each.
+// Implements the output of all `inspect` commands: the objects as JSON, or a template applied to each.
 #pragma once
 #include <functional>
 
@@ -10,14 +10,15 @@ class Template;
 
 namespace panal::cli {
 
-/// An object by its name. `typed`: whether templates may also name its fields as the API's JSON does, which
-/// Docker tries second for some nouns only.
+// Fetches an object by its name.
 using Lookup = std::function<Result<Json>(const std::string&)>;
+// Whether a template that fails on the Go struct is run again on the raw JSON. The Docker CLI does that only
+// for some object types.
 enum class RawFallback { kYes, kNo };
 
 Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fallback = RawFallback::kYes);
 
-/// One template on one object.
+// Applies a template to one object.
 Result<std::string> render_inspect_template(const Template& parsed_template, const Json& object,
                                             RawFallback fallback);
 

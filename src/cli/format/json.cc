@@ -55,7 +55,7 @@ static std::string escape_html_characters(std::string text) {
   return out;
 }
 
-// A record keeps the order of its members, a map is sorted by its keys, as in Go.
+// As in Go, a struct keeps the order of its fields, and a map is sorted by its keys.
 static void append_compact(std::string& out, const Json& value) {
   if (value.is_array()) {
     out += '[';
@@ -76,8 +76,7 @@ static void append_compact(std::string& out, const Json& value) {
   std::vector<std::pair<std::string_view, const Json*>> members;
   for (const auto& [key, item] : value.get_object())
     if (std::string_view(key) != kTemplateRecord) members.emplace_back(key, &item);
-  if (key_overrides &&
-      key_overrides->is_object()) {  // fields whose names in JSON are others, or that JSON leaves out
+  if (key_overrides && key_overrides->is_object()) {  // Some fields are renamed or omitted in JSON.
     const auto find_override = [key_overrides](std::string_view key) {
       return key_overrides->get_object().if_contains(key);
     };

@@ -1,4 +1,5 @@
-// What the engine tells while it fetches, sends, loads or builds: JSON, a line each, shown as Docker does.
+// Prints the stream of JSON messages that the daemon sends during a pull, push, load or classic build. On a
+// terminal, each layer has a row that is updated in place.
 #pragma once
 #include <cstdio>
 #include <functional>
@@ -13,10 +14,10 @@ class JsonProgressPrinter {
  public:
   explicit JsonProgressPrinter(FILE* out, bool quiet = false);
   bool feed(std::string_view data);
-  /// What went wrong, in the engine's words; its code for a command that failed, else 1.
+  // Returns the first error that the daemon reported, or an error if the stream was cut off.
   Result<> result() const;
   int exit_code() const { return exit_code_; }
-  /// Takes the `aux` of messages, such as the id of what was built.
+  // Receives the `aux` field of messages, such as the ID of a built image.
   std::function<void(const Json&)> on_aux;
 
  private:
@@ -28,7 +29,7 @@ class JsonProgressPrinter {
   bool quiet_, is_terminal_;
   std::string buffer_, error_;
   int exit_code_ = 1;
-  std::map<std::string, size_t> rows_;  // of each id, from the top of the block
+  std::map<std::string, size_t> rows_;  // the row of each ID, counted from the top of the block
 };
 
 }  // namespace panal::cli

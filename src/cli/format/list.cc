@@ -13,7 +13,7 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMinColumnWidth = 10, kColumnGap = 3;  // of Docker's columns
+constexpr size_t kMinColumnWidth = 10, kColumnGap = 3;  // as in the Docker CLI
 
 std::string field_name(std::string_view field) {
   if (!field.starts_with("{{.")) return std::string(field);
@@ -38,7 +38,7 @@ Json make_header_row(const ListSpec& list_spec) {
   return out;
 }
 
-// A tab and a newline may be written as in C.
+// Expands the escape sequences for a tab and a newline.
 std::string expand_escapes(std::string text) {
   for (const auto& [escape, replacement] : {std::pair{"\\t", "\t"}, {"\\n", "\n"}})
     for (size_t position; (position = text.find(escape)) != text.npos;)

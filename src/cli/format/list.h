@@ -1,4 +1,4 @@
-// Lists as tables, JSON or by the user's template.
+// Prints lists as a table, as JSON or with the user's template. The output matches that of the Docker CLI.
 #pragma once
 #include <string>
 #include <string_view>
@@ -11,30 +11,30 @@ namespace panal::cli {
 
 struct Column {
   std::string_view heading;
-  std::string_view field;  // its name; or a template, when a cell is more than one field
+  std::string_view field;  // a field name, or a template that combines several fields
 };
 
 struct ListSpec {
-  std::string_view config_key;          // config.json's name for the user's own default
-  std::string_view go_type;             // Go's, which errors name
-  std::vector<Column> columns;          // of the table
-  std::vector<Column> extra_columns;    // headings of the other fields
-  std::string_view quiet_field = "ID";  // the field that -q shows
-  std::string_view raw_template = {};   // the template that `--format raw` stands for
-  bool uses_ps_errors = false;          // its errors have words of their own
+  std::string_view config_key;          // the key of the default format in config.json
+  std::string_view go_type;             // the Go type that template errors name
+  std::vector<Column> columns;          // the columns of the default table
+  std::vector<Column> extra_columns;    // the headings of the other fields
+  std::string_view quiet_field = "ID";  // the field that --quiet prints
+  std::string_view raw_template = {};   // the template for `--format raw`
+  bool uses_ps_errors = false;          // `ps` words its template errors differently.
 };
 
-/// By a field, as people count: a2 before a10.
+// Sorts the rows by a field in natural order, so "a2" comes before "a10".
 void sort_rows(std::vector<JsonObject>& rows, std::string_view field = "Name");
-/// What --format or the settings say; "" for the table as it is.
+// Returns the format from --format or config.json, or an empty string for the default table.
 std::string resolve_list_format(const Session& session, const ListSpec& list_spec);
-/// Prints the rows as asked for by -q and --format.
+// Prints the rows as --quiet and --format specify.
 Result<int> print_list(const Session& session, const ListSpec& list_spec,
                        const std::vector<JsonObject>& rows);
-/// The same into a text.
+// Renders the rows in the given format.
 Result<std::string> format_list(const ListSpec& list_spec, const std::string& format,
                                 const std::vector<JsonObject>& rows);
-/// Lines with tabs between cells become columns.
+// Aligns tab-separated cells into columns.
 std::string align_columns(const std::string& lines);
 
 }  // namespace panal::cli

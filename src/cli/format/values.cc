@@ -52,7 +52,7 @@ size_t display_width(std::string_view text) {
   return width;
 }
 
-// As Go's %.Ng: an exponent from as many digits on as are asked for.
+// Formats the number as Go's %.Ng does, which uses an exponent if the integer part has more than N digits.
 static std::string format_with_units(double value, double base, const std::vector<std::string_view>& units,
                                      int digits) {
   size_t unit = 0;

@@ -1,4 +1,4 @@
-// How values are written: Docker's units, cuts and words.
+// Formats sizes, times, IDs and strings as the Docker CLI does.
 #pragma once
 #include <string>
 #include <string_view>
@@ -8,37 +8,37 @@
 
 namespace panal::cli {
 
-/// Control characters as they are written in C, but for the ends of lines and tabs: a name cannot move the
-/// cursor, nor hide what stands beside it.
+// Escapes all control characters except newline and tab, so that untrusted text cannot move the cursor or
+// hide other output.
 std::string escape_control_characters(std::string_view text);
-/// Its length on a screen.
+// Returns the number of terminal columns that the text occupies.
 size_t display_width(std::string_view text);
 
-/// Powers of 1000 with so many digits: "1.98MB".
+// Formats a size in powers of 1000 with `digits` significant digits, such as "1.98MB".
 std::string format_size(double bytes, int digits);
-/// Powers of 1024 with four digits: "23.54GiB".
+// Formats a size in powers of 1024 with four significant digits, such as "23.54GiB".
 std::string format_binary_size(double bytes);
-/// "2 hours": since then, by this machine's clock.
+// Formats the time since `then` by the client's clock, such as "2 hours".
 std::string format_time_since(WallTime then);
 std::string format_time_since(const std::string& rfc3339);
-/// "2026-12-18 16:50:45 +0000 UTC", in this machine's zone.
+// Formats a time in the local time zone, such as "2026-12-18 16:50:45 +0000 UTC".
 std::string format_go_time(WallTime time);
-/// The same of RFC 3339, with its decimals and zone as they are.
+// Converts an RFC 3339 time to the same layout, keeping its fraction and its zone offset.
 std::string rfc3339_to_go_time(const std::string& rfc3339);
-/// RFC 3339 to the second in this machine's zone.
+// Formats a time as RFC 3339 in the local time zone, with whole seconds.
 std::string format_local_rfc3339(WallTime time);
 WallTime wall_time_now();
 
-/// Without "sha256:", the first 12 characters.
+// Returns the first 12 characters of an ID, without a prefix such as "sha256:".
 std::string short_id(std::string_view id);
-/// At most n characters, the last of which is the sign that something is missing.
+// Truncates the text to at most `max_characters`, the last of which is then an ellipsis.
 std::string ellipsize(std::string_view text, size_t max_characters);
 std::string capitalize(std::string_view text);
-/// In quotes, as Go's %q.
+// Quotes the text as Go's %q does.
 std::string go_quote(std::string_view text);
-/// "a2" before "a10".
+// Compares runs of digits by their value, so "a2" comes before "a10".
 bool natural_less(std::string_view a, std::string_view b);
-/// "k=v,k=v", sorted.
+// Formats labels as a sorted list such as "k=v,k=v".
 std::string format_labels(const JsonObject& labels);
 
 }  // namespace panal::cli

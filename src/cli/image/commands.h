@@ -1,4 +1,4 @@
-// What the commands on images do, by file.
+// Declares the handlers of the `image` commands, grouped by the file that defines them.
 #pragma once
 #include "cli/command/session.h"
 
@@ -23,7 +23,7 @@ Result<int> log_in(Session& session);
 Result<int> log_out(Session& session);
 
 std::string image_path(const std::string& name, std::string_view rest = {});
-/// An image under one of its names, as a list's row.
+// Formats an image under one of its references as a list row.
 JsonObject image_row(const Json& image, const std::string& repository, const std::string& tag,
                      const std::string& digest, bool no_trunc);
 

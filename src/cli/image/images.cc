@@ -1,4 +1,4 @@
-// Images: list, history, tag, remove, inspect, search.
+// Implements the image commands ls, history, tag, rm, inspect and search.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -37,7 +37,7 @@ JsonObject image_row(const Json& image, const std::string& repository, const std
   };
 }
 
-/// A row for each name; with digests one for each digest, too.
+// Adds one row per tag. With `show_digests`, it adds one row per tag and digest.
 static void add_image_rows(std::vector<JsonObject>& rows, const Json& image, bool show_digests,
                            bool no_trunc) {
   std::map<std::string, std::vector<std::string>> tags, repo_digests;

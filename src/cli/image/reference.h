@@ -1,4 +1,4 @@
-// Names of images as people write them.
+// Splits image references as users write them, and pulls and loads images for other commands.
 #pragma once
 #include <string>
 
@@ -10,20 +10,20 @@ struct ImageReference {
   std::string repository, tag, digest;
   std::string to_string() const;
 };
-/// "alpine:3" -> {"alpine", "3"}; the tag stays empty if none is given.
+// Splits "alpine:3" into {"alpine", "3"}. The tag is empty if the reference has none.
 ImageReference split_reference(const std::string& text);
-/// With docker.io/ and library/ where they are left out.
+// Adds the implied "docker.io/" and "library/" prefixes.
 std::string qualify_repository(const std::string& repository);
 
-/// "&NAME={"os":...}" of --platform, as part of a query; empty: not given.
+// Encodes each --platform flag as a query parameter "&NAME={"os":...}".
 std::string make_platform_query(const Args& args, std::string_view name = "platform");
 
-/// Fetches an image; its progress goes to `out`.
+// Pulls an image and prints the progress to `out`.
 Result<> pull_image(Client& client, const Config& config, const std::string& image,
                     const std::string& platform, bool all_tags, FILE* out, bool quiet);
-/// Tells on stderr that the engine has no such image and that it will be fetched.
+// Prints to stderr that the image is not available locally.
 void report_missing_image(const std::string& image);
-/// The engine takes the images of a tar archive, read to its end from `archive`; its progress goes to stdout.
+// Uploads a tar archive of images from the descriptor `archive`, and prints the progress to stdout.
 Result<> load_archive(Client& client, int archive, bool quiet, const std::string& extra_query = {});
 
 }  // namespace panal::cli

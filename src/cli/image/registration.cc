@@ -1,4 +1,4 @@
-// The table of commands on images.
+// Registers the `image`, `builder` and registry commands and their flags.
 #include "cli/build/build.h"
 #include "cli/command/tables.h"
 #include "cli/image/commands.h"

@@ -1,4 +1,4 @@
-// Images on their way: pull, push, save, load, import; and who the user is at a registry.
+// Implements pull, push, save, load, import, login and logout.
 #include <fcntl.h>
 #include <termios.h>
 #include <unistd.h>
@@ -49,7 +49,8 @@ Result<int> push_images(Session& session) {
       "/push?" + (all_tags ? "" : "tag=" + url_encode(name.tag.empty() ? "latest" : name.tag));
   query += make_platform_query(session.args);
   Headers auth = auth_header_for_image(session.config, name.repository);
-  if (auth.empty()) auth = {{"X-Registry-Auth", "e30="}};  // {}: the engine wants one
+  // The daemon requires the header; this encodes "{}".
+  if (auth.empty()) auth = {{"X-Registry-Auth", "e30="}};
   JsonProgressPrinter progress(stdout, quiet);
   TRYV(session.client.stream(
       "POST", image_path(name.repository, query), [&](std::string_view data) { return progress.feed(data); },

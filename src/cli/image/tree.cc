@@ -1,5 +1,5 @@
-// `images --tree`: each image with the platforms that it has, what they take on the disk, and whether a
-// container uses them. An engine that keeps one platform of an image has no branches.
+// Implements `images --tree`, which lists each image with its platforms, their disk usage and whether
+// containers use them. If the daemon reports no manifests, an image has no platform rows.
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace {
 
 struct Row {
   std::string name;
-  std::array<std::string, 4> cells;  // id, size on the disk, size of what was pulled, "U" if it is used
+  std::array<std::string, 4> cells;  // ID, disk usage, content size, and "U" if in use
 };
 
 struct ColumnLayout {
@@ -39,7 +39,7 @@ std::string format_platform(const Json& manifest) {
   return field("os") + "/" + field("architecture") + (variant.empty() ? "" : "/" + variant);
 }
 
-/// Longest first, so that the last stands beside the numbers.
+// Sorts the longest tag first. The last tag shares its row with the other columns.
 std::vector<std::string> sorted_tags(const Json& image) {
   std::vector<std::string> out;
   for (const auto& name : array_at(image, {"RepoTags"}))

@@ -1,4 +1,4 @@
-// Networks.
+// Implements the `network` commands.
 #include <algorithm>
 #include <cstdio>
 
@@ -160,7 +160,7 @@ Result<int> create_network(Session& session) {
   return 0;
 }
 
-// One that is missing ends in "exit status 1", as Docker's client has it.
+// As in the Docker CLI, a failure ends with the line "exit status 1".
 Result<int> remove_networks(Session& session) {
   bool failed = false;
   for (const auto& name : session.args.positional) {

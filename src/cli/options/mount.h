@@ -1,12 +1,12 @@
-// --mount, -v and --tmpfs of containers, --mount of services.
+// Parses the --mount option of containers and services.
 #pragma once
 #include "base/json.h"
 
 namespace panal::cli {
 
-/// "type=bind,source=/x,target=/y,readonly" as the API's Mount.
+// Converts a value such as "type=bind,source=/x,target=/y,readonly" to the API's Mount.
 Result<Json> parse_mount(const std::string& text);
-/// Fields with commas between them; one with a comma inside stands in quotes.
+// Splits comma-separated fields. A field that contains a comma is quoted, as in CSV.
 Result<std::vector<std::string>> split_csv_fields(const std::string& text);
 /// Resolves a source that begins with a dot against the working directory.
 std::string resolve_relative_source(const std::string& source);

@@ -1,4 +1,4 @@
-// --network, short or long, for containers and services.
+// Parses the --network option of containers and services.
 #pragma once
 #include <string>
 #include <vector>
@@ -14,7 +14,7 @@ struct NetworkAttachmentOptions {
   int64_t gateway_priority = 0;
 };
 
-/// "red", or "name=red,alias=a,ip=10.0.0.9".
+// Parses the short syntax "red" or the long syntax "name=red,alias=a,ip=10.0.0.9".
 Result<NetworkAttachmentOptions> parse_network(const std::string& text);
 
 }  // namespace panal::cli

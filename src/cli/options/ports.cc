@@ -23,7 +23,7 @@ static Result<std::string> take_protocol(std::string& text) {
   return protocol;
 }
 
-// "published=7,target=8,protocol=udp" is the same as "7:8/udp"; its other keys have no meaning here.
+// Converts "published=7,target=8,protocol=udp" to "7:8/udp". Other keys do not apply to containers.
 static std::string to_short_syntax(const std::string& text) {
   std::string target, published, protocol = "tcp";
   for (const auto& field : split(text, ',')) {
@@ -53,7 +53,8 @@ Result<> add_published_port(const std::string& spec, JsonObject& bindings, JsonO
   if (!container_range) return fail(Code::kInvalid, "Invalid containerPort: " + container_ports);
   const auto host_range = host_ports.empty() ? std::optional(PortRange{}) : parse_port_range(host_ports);
   if (!host_range) return fail(Code::kInvalid, "Invalid hostPort: " + host_ports);
-  const bool is_dynamic_range = container_range->size() == 1 && host_range->size() > 1;  // one of these
+  // The daemon picks one port of the host range.
+  const bool is_dynamic_range = container_range->size() == 1 && host_range->size() > 1;
   if (!host_ports.empty() && !is_dynamic_range && host_range->size() != container_range->size())
     return fail(Code::kInvalid, "invalid ranges specified for container and host Ports: " + container_ports +
                                     " and " + host_ports);

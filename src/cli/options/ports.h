@@ -1,4 +1,4 @@
-// -p and --expose of containers.
+// Parses the --publish and --expose options of containers.
 #pragma once
 #include "base/json.h"
 
@@ -8,10 +8,10 @@ struct PortRange {
   int64_t first = 0, last = 0;
   size_t size() const { return static_cast<size_t>(last - first + 1); }
 };
-/// "80" or "80-90".
+// Parses "80" or "80-90".
 std::optional<PortRange> parse_port_range(std::string_view text);
 
-/// Adds to PortBindings and ExposedPorts what "[IP:][OUTSIDE:]INSIDE[/PROTOCOL]" asks for.
+// Adds "[IP:][HOST_PORT:]CONTAINER_PORT[/PROTOCOL]" to PortBindings and ExposedPorts.
 Result<> add_published_port(const std::string& text, JsonObject& bindings, JsonObject& exposed);
 Result<> add_exposed_port(const std::string& text, JsonObject& exposed);
 

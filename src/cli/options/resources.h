@@ -1,16 +1,16 @@
-// Flags of limits and restarts as the API's HostConfig has them.
+// Converts the resource limit and restart flags to the fields of a HostConfig.
 #pragma once
 #include "base/json.h"
 #include "cli/command/command.h"
 
 namespace panal::cli {
 
-/// What `run` and `update` share; only what is given.
+// Applies the resource flags that `run` and `update` share. It sets only the fields whose flags are given.
 Result<> add_resources(const Args& args, JsonObject& host);
-/// "on-failure:3".
+// Parses a policy such as "on-failure:3".
 Result<Json> parse_restart_policy(const std::string& text);
 
-/// Of flags whose values the parser has checked.
+// These convert flag values that the parser has already validated.
 int64_t flag_bytes(const std::string& text);
 int64_t flag_nanoseconds(const std::string& text);
 

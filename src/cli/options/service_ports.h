@@ -1,14 +1,14 @@
-// Published ports of services.
+// Parses and formats the published ports of services.
 #pragma once
 #include "base/json.h"
 
 namespace panal::cli {
 
-/// "8080:80", "7000-7001:70-71/udp" or "published=80,target=80,mode=host": a PortConfig for each.
+// Parses "8080:80", "7000-7001:70-71/udp" or "published=80,target=80,mode=host" into one PortConfig per port.
 Result<JsonArray> parse_service_port(const std::string& text);
-/// Takes what "80[/udp]" names, or the long form with its mode.
+// Removes the ports with the target port, protocol and publish mode that `text` specifies.
 Result<> remove_port(const std::string& text, JsonArray& ports);
-/// "*:8080->80/tcp" of those that the whole swarm publishes.
+// Formats the ingress ports as in "*:8080->80/tcp", merging consecutive ports into ranges.
 std::string format_service_ports(const JsonArray& ports);
 
 }  // namespace panal::cli

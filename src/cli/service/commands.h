@@ -1,10 +1,10 @@
-// What the commands on services and stacks do, by file.
+// Declares the handlers of the `service` commands, grouped by the file that defines them.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-// change.cc
+// lifecycle.cc
 Result<int> create_service(Session& session);
 Result<int> update_service(Session& session);
 Result<int> roll_back_service(Session& session);
@@ -12,13 +12,13 @@ Result<int> scale_services(Session& session);
 Result<int> remove_services(Session& session);
 // list.cc
 Result<int> list_services(Session& session);
-/// Of the services that /services answers, with their status.
+// Prints a response of GET /services?status=true.
 Result<int> print_services(Session& session, const Json& services);
 // tasks.cc
 Result<int> list_service_tasks(Session& session);
 // logs.cc
 Result<int> show_service_logs(Session& session);
-// pretty.cc
+// inspect.cc
 Result<int> inspect_services(Session& session);
 
 // flags.cc

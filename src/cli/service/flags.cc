@@ -1,3 +1,4 @@
+// Defines the flags of `service create` and `service update`.
 #include "cli/service/commands.h"
 
 namespace panal::cli {
@@ -179,7 +180,7 @@ static constexpr Flag kUpdateFlags[] = {
     {"sysctl-rm", 0, FlagType::kStringList, "Remove a kernel parameter by its name"},
     {"ulimit-add", 0, FlagType::kStringList, "Add or change a ulimit (NAME=SOFT[:HARD])"},
     {"ulimit-rm", 0, FlagType::kStringList, "Remove a ulimit by its name"},
-    // What earlier releases took here, too.
+    // Earlier releases accepted these names for `service update`.
     {"env", 'e', FlagType::kStringList, "", "", "env-add"},
     {"constraint", 0, FlagType::kStringList, "", "", "constraint-add"},
     {"label", 'l', FlagType::kStringList, "", "", "label-add"},

@@ -1,4 +1,4 @@
-// A service's image is pinned to what the registry has now, so that every node runs the same.
+// Pins a service's image to its current digest in the registry, so that every node runs the same image.
 #include "cli/image/reference.h"
 #include "cli/service/spec.h"
 #include "client/credentials.h"

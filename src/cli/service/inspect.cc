@@ -1,4 +1,4 @@
-// service inspect, for people with --pretty.
+// Implements `service inspect`, including the summary that --pretty prints.
 #include <cstdio>
 
 #include "cli/format/inspect.h"
@@ -230,7 +230,7 @@ class ServiceSummary {
   std::string out_;
 };
 
-// Networks by their names, which the spec has as ids.
+// Replaces the network IDs in the spec with names.
 void resolve_network_names(Session& session, Json& service) {
   JsonObject& task = ensure_object(ensure_object(service.as_object(), "Spec"), "TaskTemplate");
   JsonArray networks = array_at(task, {"Networks"});

@@ -1,4 +1,4 @@
-// create, update, rollback, scale, rm.
+// Implements the service commands create, update, rollback, scale and rm.
 #include <algorithm>
 #include <cstdio>
 
@@ -54,7 +54,8 @@ Result<int> wait_unless_detached(Session& session, const std::string& id) {
   return wait_for_service(session.client, id, options);
 }
 
-/// Edits the spec that the swarm has. Somebody else's change in between is an error, as with Docker's client.
+// Reads the service's spec, edits it and writes it back, and returns the service's ID. As in the Docker CLI,
+// a concurrent update is an error.
 Result<std::string> update_spec(Session& session, const std::string& name,
                                 const std::function<Result<>(JsonObject&)>& edit, const std::string& query) {
   TRY(const Json service, session.client.get(service_path(name, "?insertDefaults=false")));

@@ -1,3 +1,4 @@
+// Implements `service ls`.
 #include <algorithm>
 
 #include "cli/container/list.h"

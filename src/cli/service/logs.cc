@@ -1,4 +1,4 @@
-// Logs of a service or one of its tasks: before each line whose it is.
+// Implements `service logs`, which prefixes each line with its task and node.
 #include <algorithm>
 #include <cstdio>
 
@@ -13,7 +13,8 @@ namespace panal::cli {
 
 namespace {
 
-/// The details that the engine puts before each line: "com.docker.swarm.node.id=x,...task.id=y ".
+// The attributes that the daemon puts before each line, such as
+// "com.docker.swarm.node.id=x,com.docker.swarm.task.id=y".
 struct LogDetails {
   std::string node, service, task, others;
 };
@@ -43,7 +44,7 @@ class PrefixCache {
   PrefixCache(Session& session, size_t slots)
       : session_(session), names_(session.client), slot_width_(std::to_string(slots).size()) {}
 
-  /// "web.1.abcdef123456@node1    | ".
+  // Returns a prefix such as "web.1.abcdef123456@node1    | ".
   const std::string& prefix_for(const LogDetails& origin) {
     std::string& prefix = prefixes_[origin.task];
     if (!prefix.empty()) return prefix;
@@ -68,7 +69,7 @@ class PrefixCache {
   std::map<std::string, std::string> prefixes_;
 };
 
-/// Lines out of frames.
+// Splits the multiplexed stream into frames, and prints each as one prefixed line.
 class LogPrinter {
  public:
   LogPrinter(Session& session, PrefixCache& prefixes) : session_(session), prefixes_(prefixes) {}

@@ -15,7 +15,7 @@ struct Slot {
   int64_t task_count = 0;
 };
 
-/// Tasks by slot, or by node for a global service. A job counts only its current iteration.
+// Groups tasks by slot, or by node for a global service. A job counts only its current iteration.
 std::map<std::string, Slot> group_by_slot(const Json& service, const Json& tasks) {
   const bool is_job = find_at(service, {"JobStatus"}) != nullptr;
   std::map<std::string, Slot> out;

@@ -1,4 +1,4 @@
-// Decides whether a service will stay as it is until someone changes it.
+// Decides whether a service has reached a state that only an update can change.
 #pragma once
 #include <optional>
 

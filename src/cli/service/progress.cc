@@ -23,17 +23,17 @@ constexpr std::array<std::string_view, 9> kTaskStates = {
     "new", "allocated", "pending", "assigned", "accepted", "preparing", "ready", "starting", "running"};
 constexpr size_t kMaxRows = 20;
 constexpr int kFinalPolls = 5;
-constexpr int64_t kDefaultMonitorNs = 5'000'000'000;  // nanoseconds; a service without a monitor of its own
+constexpr int64_t kDefaultMonitorNs = 5'000'000'000;  // for a service without a monitor period
 
-/// How far all is, from one look at service, tasks and nodes.
+// The progress of a service, computed from one poll of the service, its tasks and the nodes.
 struct ServiceProgress {
   std::string headline;
   std::vector<std::string> rows;
-  std::string error;  // of a task that should run and does not
+  std::string error;  // of a task that should be running but is not
   size_t running = 0, desired = 0;
   bool is_job = false;
-  bool has_no_tasks = false;  // a global service that no node has a task of
-  /// Tasks that are still to end, after a smaller number was wished, count as well.
+  bool has_no_tasks = false;  // A global service has no task on any node.
+  // After a scale-down, the service is complete only when the surplus tasks are gone.
   bool is_complete() const { return is_job ? running >= desired : running == desired; }
 };
 
@@ -53,7 +53,7 @@ bool is_newer(const Json& a, const Json& b) {
   return string_at(a, {"CreatedAt"}) > string_at(b, {"CreatedAt"});
 }
 
-/// The newest task of each slot, or of each node.
+// Returns the newest task of each slot, or of each node for a global service.
 std::map<std::string, const Json*> newest_task_per_slot(const Json& tasks) {
   std::map<std::string, const Json*> out;
   for (const auto& task : array_at(tasks, {})) {
@@ -67,7 +67,7 @@ std::map<std::string, const Json*> newest_task_per_slot(const Json& tasks) {
   return out;
 }
 
-/// Of the task that failed last: " (task: non-zero exit (1))".
+// Returns the error of the most recent failed task, such as " (task: non-zero exit (1))".
 std::string describe_last_failure(const Json& tasks) {
   const Json* last = nullptr;
   for (const auto& task : array_at(tasks, {})) {
@@ -103,7 +103,7 @@ ServiceProgress measure_progress(const Json& service, const Json& tasks, const J
     return out;
   }
   const Json* replicas = find_at(service, {"Spec", "Mode", "Replicated", "Replicas"});
-  // Of a global service the swarm itself says on how many nodes it belongs.
+  // For a global service, the orchestrator determines the desired count by the tasks that it creates.
   const size_t scheduled_nodes =
       static_cast<size_t>(std::ranges::count_if(newest_tasks, [](const auto& entry) {
         return string_at(*entry.second, {"DesiredState"}) == "running";
@@ -123,7 +123,7 @@ ServiceProgress measure_progress(const Json& service, const Json& tasks, const J
   while (out.rows.size() < std::min(out.desired, kMaxRows))
     out.rows.push_back(format_task_row(out.rows.size() + 1, out.desired, nullptr));
   if (out.desired > kMaxRows) out.rows.clear();
-  if (!replicas && newest_tasks.empty()) {  // the swarm has not yet looked at it
+  if (!replicas && newest_tasks.empty()) {  // The orchestrator has not created tasks yet.
     out.desired = 1;
     out.has_no_tasks = true;
     out.headline = "overall progress: waiting for new tasks";
@@ -134,7 +134,8 @@ ServiceProgress measure_progress(const Json& service, const Json& tasks, const J
   return out;
 }
 
-/// The same block of lines again and again on a terminal; elsewhere each line once.
+// Redraws a block of lines on a terminal. Otherwise, it prints the first and the last line whenever they
+// change.
 class ProgressPrinter {
  public:
   explicit ProgressPrinter(bool quiet) : quiet_(quiet), is_terminal_(::isatty(2)) {}
@@ -252,7 +253,7 @@ class ServiceWaiter {
     return verify_stable(service, state, message, std::move(lines));
   }
 
-  /// All run; they must go on doing so for as long as the service's updates are watched.
+  // All tasks are running. The service has converged once they have kept running for its monitor period.
   Result<ExitCode> verify_stable(const Json& service, const std::string& state, const std::string& message,
                                  std::vector<std::string> lines) {
     const int64_t monitor = int_at(service, {"Spec", "UpdateConfig", "Monitor"});

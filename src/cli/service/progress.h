@@ -1,4 +1,5 @@
-// Waiting until a service is as it was wished, and telling how far it is.
+// Waits until a service has converged, and prints its progress to stderr. An interrupt ends the wait but not
+// the operation.
 #pragma once
 #include <functional>
 
@@ -8,13 +9,15 @@ namespace panal::cli {
 
 struct ServiceWaitOptions {
   bool quiet = false;
-  bool strict = false;  // 2 for what was rolled back, and no further trust in tasks that will not run
-  bool expects_rollback = false;  // a rollback is what was asked for
-  /// What else is waited for, once all tasks run: how far that is; empty: it is over.
+  bool strict = false;            // Gives up on stalled tasks, and exits with 2 after an automatic rollback.
+  bool expects_rollback = false;  // The user requested a rollback.
+  // An additional condition to wait for. It returns a progress line, or an empty string once the condition
+  // holds.
   std::function<Result<std::string>(const Json& service)> extra_condition = nullptr;
 };
 
-/// 0: all tasks run. 1: it was paused, or rolled back.
+// Returns 0 if the service converged, and 1 after an automatic rollback (2 if `strict`). A paused update is
+// an error.
 Result<int> wait_for_service(Client& client, const std::string& id, const ServiceWaitOptions& options);
 
 }  // namespace panal::cli

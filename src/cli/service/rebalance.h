@@ -1,14 +1,14 @@
-// `service update --rebalance`: the tasks are spread over the nodes again, once.
+// Implements `service update --rebalance`, which spreads a service's tasks evenly over the nodes once.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-/// Does any of the flags change the service itself?
+// Reports whether any given flag changes the service's spec.
 bool has_spec_flags(const Args& args);
-/// The service's id.
+// Starts the rebalance and returns the service's ID.
 Result<std::string> start_rebalance(Session& session, const std::string& service);
-/// How far that is; empty: it is over.
+// Returns a progress line, or an empty string if the rebalance has finished.
 Result<std::string> describe_rebalance(const Json& service);
 
 }  // namespace panal::cli

@@ -1,4 +1,4 @@
-// The tables of commands on services and stacks.
+// Registers the `service` commands and their flags.
 #include "cli/command/tables.h"
 #include "cli/service/commands.h"
 

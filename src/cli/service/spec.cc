@@ -25,7 +25,7 @@ static bool has_any_flag(const Args& args, std::initializer_list<std::string> fl
   return false;
 }
 
-// One flag of the group makes the whole block with its defaults.
+// The first flag of the group creates the whole UpdateConfig or RollbackConfig with its defaults.
 static void set_update_config(const Args& args, const std::string& prefix, const char* key,
                               JsonObject& spec) {
   const auto flag = [&](const char* name) { return prefix + "-" + name; };

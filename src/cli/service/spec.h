@@ -1,30 +1,32 @@
-// A service's spec as flags change it: for create from nothing, for update from what the swarm has.
+// Applies command-line flags to a service spec. `create` starts from an empty spec, and `update` from the
+// current one.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-/// Room for every member of a spec: references to members stay good while others are added.
+// These return the member `key`, creating it if necessary. They reserve capacity in `parent`, so that
+// references to its members stay valid while more are added.
 JsonObject& ensure_object(JsonObject& parent, std::string_view key);
 JsonArray& ensure_array(JsonObject& parent, std::string_view key);
 
-/// Flags that create and update share and that set one value. spec.cc
+// Applies the single-valued flags that `create` and `update` share.
 Result<> apply_scalar_flags(const Args& args, JsonObject& spec);
-/// Lists: `--env` of create, `--env-add` and `--env-rm` of update. lists.cc
+// Applies the list flags, such as --env for `create`, and --env-add and --env-rm for `update`.
 Result<> apply_list_flags(Session& session, JsonObject& spec);
-/// Networks, secrets and configs, whose ids the engine is asked for. references.cc
+// Applies the flags for networks, secrets and configs, asking the daemon for their IDs.
 Result<> apply_reference_flags(Session& session, JsonObject& spec);
-/// Who asks for an image's digest.
+// Controls how an image reference is resolved to a digest.
 struct ImageResolveOptions {
   Client& client;
   const Config& config;
   bool query_registry = true;
-  bool send_credentials = false;  // the user's, to the registry
+  bool send_credentials = false;  // sends the user's registry credentials
 };
-/// The image with its tag and, if a registry knows it, its digest and platforms. image.cc
+// Sets the image, adding its digest and platforms if the registry provides them.
 Result<> set_image(const ImageResolveOptions& options, const std::string& image, JsonObject& spec,
                    const std::function<void(const std::string&)>& warn);
-/// As the command's flags say.
+// Sets the image as --no-resolve-image and --with-registry-auth specify.
 Result<> set_image(Session& session, const std::string& image, JsonObject& spec);
 
 }  // namespace panal::cli

@@ -1,4 +1,5 @@
-// Lists of a spec. What --X-rm names goes before --X-add adds, so that an entry can be changed in one go.
+// Applies the flags that edit lists and maps in a service spec. Removals apply before additions, so that one
+// command can replace an entry.
 #include <algorithm>
 #include <functional>
 #include <set>
@@ -15,7 +16,7 @@ namespace {
 
 using KeyFunction = std::function<std::string(const Json&)>;
 
-/// `--env` of create or `--env-add` of update.
+// Returns the values of a flag such as --env for `create`, or of --env-add for `update`.
 const std::vector<std::string>& values_to_add(const Args& args, const std::string& flag) {
   return args.has(flag + "-add") ? args.get_list(flag + "-add") : args.get_list(flag);
 }
@@ -65,8 +66,8 @@ Capabilities normalize_capabilities(const Json& names) {
   return out;
 }
 
-// Adding a capability that the spec drops only takes back the drop, and the other way round. If both flags
-// name one, adding wins. RESET empties the list, and ALL replaces its other entries.
+// Adding a capability that the spec drops only cancels the drop, and vice versa. If both flags name a
+// capability, adding wins. RESET empties the list, and ALL replaces its other entries.
 void update_capabilities(const Session& session, JsonObject& container) {
   const Args& args = session.args;
   if (!args.has("cap-add") && !args.has("cap-drop")) return;

@@ -1,4 +1,5 @@
-// Networks, secrets and configs are named by people and known to the swarm by their ids.
+// Applies the flags that attach networks, secrets and configs to a service. Users give names, which the
+// client resolves to the IDs that the spec needs.
 #include <algorithm>
 
 #include "cli/options/key_values.h"
@@ -16,7 +17,7 @@ struct ReferenceKind {
 constexpr ReferenceKind kSecrets = {"secret", "/secrets", "Secrets", "SecretID", "SecretName", "secret"};
 constexpr ReferenceKind kConfigs = {"config", "/configs", "Configs", "ConfigID", "ConfigName", "config"};
 
-/// "NAME" or "source=NAME,target=FILE,uid=0,gid=0,mode=0444", without the id.
+// Parses "NAME" or "source=NAME,target=FILE,uid=0,gid=0,mode=0444". The caller adds the ID.
 Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& kind) {
   std::string source = text, target = text;
   JsonObject file{{"UID", "0"}, {"GID", "0"}, {"Mode", 0444}};

@@ -7,18 +7,17 @@
 
 namespace panal::cli {
 
-static constexpr size_t kMaxNewFailures = 3;  // since the wait began: its tasks will not run
-static constexpr int64_t kDefaultMonitorNs =
-    5'000'000'000;  // nanoseconds; of a service without one of its own
-static constexpr int64_t kDefaultStopGraceNs = 10'000'000'000;  // the same: time that a task has to end
+static constexpr size_t kMaxNewFailures = 3;                    // since the wait began
+static constexpr int64_t kDefaultMonitorNs = 5'000'000'000;     // for a service without a monitor period
+static constexpr int64_t kDefaultStopGraceNs = 10'000'000'000;  // for a service without a stop grace period
 
 namespace {
 
 struct TaskSummary {
   std::set<std::string> failed;
-  std::string last_error;          // of one of these
-  std::string scheduling_error;    // why no node takes a task
-  bool has_starting_task = false;  // a task is on its way
+  std::string last_error;        // of a failed task
+  std::string scheduling_error;  // why no node can run a task
+  bool has_starting_task = false;
 };
 
 }  // namespace
@@ -46,7 +45,7 @@ static TaskSummary summarize_tasks(const Json& tasks, bool is_job) {
   return out;
 }
 
-// A task before it may still have to end, and an update's turn to come.
+// A replacement may wait for the old task to stop and for the monitor period of the previous batch.
 static Duration stall_timeout(const Json& service) {
   const int64_t monitor = int_at(service, {"Spec", "UpdateConfig", "Monitor"});
   const Json* stop_grace = find_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "StopGracePeriod"});
@@ -59,8 +58,8 @@ std::string StallDetector::observe(const Json& service, const Json& tasks, bool 
   const TaskSummary summary = summarize_tasks(tasks, is_job);
   if (!initial_failures_) initial_failures_ = summary.failed;
   const std::string state = string_at(service, {"UpdateStatus", "State"});
-  const bool is_rolling_out =
-      state == "updating" || state == "rollback_started";  // it counts failures itself
+  // A rollout handles failures itself.
+  const bool is_rolling_out = state == "updating" || state == "rollback_started";
   const auto is_new = [this](const std::string& id) { return !initial_failures_->contains(id); };
   const std::string reason = summary.last_error.empty()
                                  ? "its tasks did not start; use `panal service ps` to see their state"

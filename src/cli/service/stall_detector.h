@@ -1,5 +1,5 @@
-// Whether there is any use in waiting on for a service's tasks: for those who wait for a verdict (--wait),
-// not for a swarm that gets another node some day.
+// Decides when --wait gives up on a service's tasks. The swarm keeps trying forever, because a suitable node
+// may join later, but a script needs a result.
 #pragma once
 #include <optional>
 #include <set>
@@ -12,13 +12,13 @@ namespace panal::cli {
 
 class StallDetector {
  public:
-  /// After each look at a service and its tasks of today's spec. Why they will not run; empty: they may.
-  /// `complete`: they do.
+  // Takes one poll of a service and of its tasks with the current spec. Returns the reason why they will not
+  // run, or an empty string if they still may. `is_complete` means that they all run.
   std::string observe(const Json& service, const Json& tasks, bool is_complete);
 
  private:
-  std::optional<std::set<std::string>> initial_failures_;  // tasks that had failed when the wait began
-  std::optional<WallTime> stalled_since_;                  // nothing comes that could change anything
+  std::optional<std::set<std::string>> initial_failures_;  // tasks that had failed before the wait began
+  std::optional<WallTime> stalled_since_;                  // when the service last stopped making progress
 };
 
 }  // namespace panal::cli

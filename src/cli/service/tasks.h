@@ -1,16 +1,17 @@
-// Tasks as lists show them, for services, stacks and nodes.
+// Prints task lists for `service ps`, `stack ps` and `node ps`.
 #pragma once
 #include "cli/command/session.h"
 
 namespace panal::cli {
 
-/// Names of services and nodes by their ids, asked for once.
+// Resolves service and node IDs to names and caches the results. An ID that cannot be resolved is its own
+// name.
 class NameResolver {
  public:
   explicit NameResolver(Client& client) : client_(client) {}
   std::string service_name(const std::string& id);
   std::string node_name(const std::string& id);
-  /// "web.1", or "web.NODEID" of a global service.
+  // Returns a name such as "web.1", or "web.NODEID" for a task of a global service.
   std::string task_name(const Json& task, bool resolve);
 
  private:
@@ -18,7 +19,7 @@ class NameResolver {
   std::map<std::string, std::string> services_, nodes_;
 };
 
-enum class TaskIdFormat { kFull, kShort };  // what -q shows
+enum class TaskIdFormat { kFull, kShort };  // how --quiet prints IDs
 Result<int> print_tasks(Session& session, std::vector<Json> tasks, TaskIdFormat quiet_format);
 
 }  // namespace panal::cli

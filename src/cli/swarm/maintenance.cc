@@ -1,7 +1,8 @@
-// The swarm saved to a file and begun anew from it, and how many managers it should have.
+// Implements Panal's swarm extensions: backup, restore, the manager count, and versions of secrets and
+// configs.
 //
-// The file's first line says what it is. Where managers need a key after a restart, the rest is sealed with
-// that key: the seal's name on a line of its own, then the sealed text.
+// The first line of a backup file identifies its format. With autolock, the rest is encrypted with the unlock
+// key: one line with the name of the seal, followed by the ciphertext.
 #include <unistd.h>
 
 #include <cstdio>
@@ -120,8 +121,6 @@ Result<int> set_managers(Session& session) {
   TRYV(session.client.post("/swarm/update?version=" + string_at(swarm, {"Version", "Index"}), spec));
   return 0;
 }
-
-// ---- secrets and configs with versions
 
 std::string versioned_object_path(const Session& session) {
   return (session.command.name.starts_with("secret") ? "/secrets/" : "/configs/") +

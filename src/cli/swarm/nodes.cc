@@ -1,4 +1,4 @@
-// The swarm's nodes.
+// Implements the `node` commands.
 #include <algorithm>
 #include <cstdio>
 
@@ -39,13 +39,13 @@ std::string node_path(const std::string& name, std::string_view suffix = {}) {
   return "/nodes/" + url_encode(name) + std::string(suffix);
 }
 
-/// "self" is the node that is asked.
+// The name "self" refers to the node that the client is connected to.
 Result<Json> find_node(Session& session, const std::string& name) {
   if (name != "self") return session.client.get(node_path(name));
   TRY(const Json info, session.client.get("/info"));
   const std::string id = string_at(info, {"Swarm", "NodeID"});
   if (!id.empty()) return session.client.get(node_path(id));
-  TRYV(session.client.get("/nodes"));  // says why not, in the engine's words
+  TRYV(session.client.get("/nodes"));  // This fails with the daemon's own explanation.
   return fail(Code::kUnavailable,
               "this node is not part of a swarm; run `panal swarm init` or `panal swarm join` first");
 }

@@ -1,4 +1,4 @@
-// Secrets and configs: the same verbs on the swarm's two kinds of files.
+// Implements the `secret` and `config` commands, which share their handlers.
 #include <algorithm>
 #include <cstdio>
 
@@ -87,7 +87,7 @@ Result<int> remove_objects(Session& session) {
 }
 
 void print_summary(const Json& object, bool is_secret) {
-  // The columns of the two differ in Docker's client.
+  // The Docker CLI aligns secrets and configs differently.
   const char* id = is_secret ? "ID:              " : "ID:\t\t\t";
   const char* name = is_secret ? "Name:              " : "Name:\t\t\t";
   const char* gap = is_secret ? "" : "\t";

@@ -1,4 +1,4 @@
-// The swarm as a whole.
+// Implements the `swarm` commands.
 #include <unistd.h>
 
 #include <cstdio>
@@ -100,7 +100,7 @@ Result<Json> parse_external_ca(const std::string& text) {
   return Json(out);
 }
 
-/// Only what is given.
+// Changes only the settings whose flags are given.
 Result<> apply_spec_flags(const Args& args, JsonObject& spec) {
   const auto set = [&](const char* flag, const char* group, const char* key, int64_t value) {
     if (args.has(flag)) ensure_object(spec, group)[key] = value;
@@ -206,7 +206,8 @@ Result<int> leave_swarm(Session& session) {
   return 0;
 }
 
-/// The spec that the swarm has, changed, with parts of the query for what is made anew.
+// Reads the swarm's spec, edits it and writes it back. `query` holds additional parameters, such as those
+// that rotate a token.
 Result<> update_swarm_spec(Session& session, const std::function<Result<>(JsonObject&)>& edit,
                            const std::string& query) {
   TRY(const Json swarm, session.client.get("/swarm"));

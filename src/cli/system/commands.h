@@ -1,4 +1,4 @@
-// What the commands on the engine as a whole do, by file.
+// Declares the handlers of the `system` commands, grouped by the file that defines them.
 #pragma once
 #include "cli/command/session.h"
 
@@ -9,12 +9,12 @@ Result<int> inspect_any_object(Session& session);
 // info.cc, version.cc
 Result<int> show_info(Session& session);
 Result<int> show_version(Session& session);
-// usage.cc
+// disk_usage.cc
 Result<int> show_disk_usage(Session& session);
 // events.cc
 Result<int> show_events(Session& session);
 Result<int> dial_stdio(Session& session);
-// line/shells.cc
+// completion_scripts.cc
 Result<int> print_completion(Session& session);
 
 }  // namespace panal::cli

@@ -1,5 +1,5 @@
-// What makes a shell complete the words of this program: it asks `panal __complete`, so it knows what the
-// installed one knows.
+// Implements `panal completion`. The scripts call `panal __complete`, so they always match the installed
+// version.
 #include <cstdio>
 
 #include "cli/system/commands.h"
@@ -7,7 +7,7 @@
 namespace panal::cli {
 namespace {
 
-// Readline takes `alpine:3` for two words and replaces only the last one.
+// Readline treats `alpine:3` as two words and replaces only the last one.
 constexpr std::string_view kBash = R"sh(_panal() {
   local line=${COMP_LINE:0:COMP_POINT} words word
   read -ra words <<< "$line"
@@ -20,7 +20,8 @@ constexpr std::string_view kBash = R"sh(_panal() {
 complete -o default -F _panal panal
 )sh";
 
-// A file in $fpath is the function's body; read otherwise, it only says what completes the program.
+// zsh runs a file in $fpath as the function's body. When the file is sourced instead, it only registers the
+// function.
 constexpr std::string_view kZsh = R"sh(#compdef panal
 _panal() {
   local -a following

@@ -1,4 +1,4 @@
-// system df: what the engine keeps on the disk.
+// Implements `system df`, which reports the daemon's disk usage.
 #include <cstdio>
 
 #include "cli/container/list.h"

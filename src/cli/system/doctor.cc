@@ -1,4 +1,4 @@
-// `panal doctor`: prints the problems of the host and the swarm, each with its fix.
+// Implements `panal doctor`, which prints the problems of the host and the swarm, each with its fix.
 #include <poll.h>
 #include <sys/wait.h>
 

@@ -1,4 +1,4 @@
-// events, and the plain connection that other machines' clients use over ssh.
+// Implements `system events`, and `system dial-stdio`, which remote clients run over SSH.
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -68,7 +68,7 @@ Result<int> show_events(Session& session) {
   return 0;
 }
 
-// The end of stdin closes one half; the engine may still have something to say.
+// The end of stdin only half-closes the connection, because the daemon may still be responding.
 Result<int> dial_stdio(Session& session) {
   TRY(const Fd connection, session.client.connect());
   std::string data(65536, '\0');

@@ -1,4 +1,4 @@
-// info, in the order and words of Docker's client.
+// Implements `system info`, with the order and wording of the Docker CLI.
 #include <algorithm>
 #include <cstdio>
 
@@ -106,7 +106,7 @@ void print_runtimes(const Json& info) {
     print_line(" " + std::string(name) + " version: " + string_at(info, {key, "ID"}));
   const auto& options = array_at(info, {"SecurityOptions"});
   if (!options.empty()) print_line(" Security Options:");
-  for (const auto& option : options) {  // "name=seccomp,profile=builtin"
+  for (const auto& option : options) {  // such as "name=seccomp,profile=builtin"
     for (const auto& field : split(str(option), ',')) {
       const std::string key = field.substr(0, field.find('=')),
                         value = field.contains('=') ? field.substr(field.find('=') + 1) : "";

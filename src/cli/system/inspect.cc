@@ -1,4 +1,4 @@
-// `inspect` of a name that may be anything's.
+// Implements `panal inspect`, which looks up a name among all object types.
 #include "cli/format/inspect.h"
 
 #include "cli/system/commands.h"

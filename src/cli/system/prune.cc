@@ -19,7 +19,7 @@ struct PruneKind {
   const char *path, *title, *deleted_key;
 };
 
-/// With the filters of --filter and those of the settings.
+// Combines the filters from --filter, from config.json and from the caller into a query string.
 std::string make_filter_query(const Session& session,
                               std::initializer_list<std::pair<const char*, const char*>> extra_filters) {
   Args args = session.args;
@@ -45,7 +45,7 @@ void print_deleted(const Json& response, const PruneKind& kind) {
   std::puts("");
 }
 
-/// Bytes that are free again.
+// Prunes one type of object, prints what was deleted and returns the number of reclaimed bytes.
 Result<int64_t> prune(Session& session, const PruneKind& kind,
                       std::initializer_list<std::pair<const char*, const char*>> filters) {
   TRY(const Json response, session.client.post(kind.path + make_filter_query(session, filters)));
@@ -119,7 +119,7 @@ Result<int> prune_build_cache(Session& session) {
       query += "&" + field + "=" + std::to_string(parse_bytes(session.args.get(flag)).value_or(0));
   };
   add_limit("reserved-space", "reserved-space");
-  add_limit("reserved-space", "keep-storage");  // its name before API 1.48
+  add_limit("reserved-space", "keep-storage");  // the name before API 1.48
   add_limit("max-used-space", "max-used-space");
   add_limit("min-free-space", "min-free-space");
   TRY(const Json response, session.client.post("/build/prune" + query));

@@ -1,4 +1,4 @@
-// Removing what nobody uses, of each noun and of all.
+// Implements the `prune` commands, which remove unused objects of one type or of all types.
 #pragma once
 #include "cli/command/session.h"
 

@@ -1,4 +1,4 @@
-// The table of commands on the engine as a whole.
+// Registers the `system` commands and their flags.
 #include "cli/command/tables.h"
 #include "cli/system/commands.h"
 #include "cli/system/prune.h"

@@ -1,3 +1,4 @@
+// Implements `panal version`.
 #include <cstdio>
 
 #include "base/version.h"

@@ -21,7 +21,7 @@ static void write_signal(int signal_number) {
 
 SignalPipe::SignalPipe(Set set) {
   if (pipe_fds[0] < 0 && ::pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) != 0) return;
-  // Those of faults, of children and of the terminal's jobs are this program's own affair.
+  // Signals for faults, child processes and job control concern only the client itself.
   constexpr std::array kNeverForwarded = {SIGKILL, SIGSTOP, SIGCHLD, SIGPIPE, SIGURG,  SIGSEGV, SIGBUS,
                                           SIGFPE,  SIGILL,  SIGTTIN, SIGTTOU, SIGTSTP, SIGCONT};
   for (int signal_number = 1; signal_number < 32; ++signal_number) {

@@ -1,30 +1,30 @@
-// Signals of this process as a descriptor that can be waited on.
+// Delivers signals through a pipe, so that a loop can poll for them together with other descriptors.
 #pragma once
 #include <functional>
 #include <string>
 
 namespace panal::cli {
 
-/// While it lives, the signals that end or resize a program come as bytes, their numbers, out of fd().
+// Catches a set of signals for its lifetime, and makes fd() readable when one arrives.
 class SignalPipe {
  public:
   enum class Set {
     kAll,
     kInterrupts,
     kResize
-  };  // kEnds: INT and TERM; the size of the terminal is always among them
+  };  // kInterrupts is SIGINT and SIGTERM. Every set includes SIGWINCH.
   explicit SignalPipe(Set set);
   ~SignalPipe();
   SignalPipe(const SignalPipe&) = delete;
   int fd() const;
-  /// 0: none.
+  // Returns the next pending signal, or 0 if there is none.
   int next();
 
  private:
   std::string caught_;
 };
 
-/// "INT" of SIGINT.
+// Returns a name such as "INT" for SIGINT.
 std::string signal_name(int signal_number);
 
 }  // namespace panal::cli

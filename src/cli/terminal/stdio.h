@@ -1,5 +1,5 @@
-// Standard output and error of commands that stream. The client ignores SIGPIPE so that a broken connection
-// is an ordinary error; these functions restore the shell's convention for the two output streams.
+// Writes to stdout and stderr for commands that stream. The client ignores SIGPIPE so that a broken
+// connection is an ordinary error; these functions restore the shell's convention for the two output streams.
 #pragma once
 #include <string_view>
 

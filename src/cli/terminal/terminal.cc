@@ -75,7 +75,7 @@ std::string DetachFilter::filter(std::string_view input, bool& detached) {
       detached = true;
       return out;
     }
-    out.append(keys_, 0, matched_);  // it was no sequence after all
+    out.append(keys_, 0, matched_);  // The held-back prefix was ordinary input.
     matched_ = c == keys_[0] ? 1 : 0;
     if (matched_ == 0) out += c;
     if (keys_.size() == 1 && matched_ == 1) {

@@ -1,4 +1,4 @@
-// This side's terminal: its mode, its size, the keys that leave a container alone.
+// Controls the client's terminal: raw mode, prompts, its size and the detach key sequence.
 #pragma once
 #include <termios.h>
 
@@ -10,7 +10,7 @@
 
 namespace panal::cli {
 
-/// While it lives every key goes to the program as it is typed.
+// Keeps stdin in raw mode for its lifetime, so that each key reaches the container as it is typed.
 class RawTerminal {
  public:
   explicit RawTerminal(bool enable);
@@ -23,7 +23,7 @@ class RawTerminal {
   termios saved_{};
 };
 
-/// What is typed until the line ends; `hidden`: a terminal does not show it.
+// Prints the prompt and reads one line. With `hide_input`, a terminal does not echo it.
 std::string prompt_line(const std::string& prompt, bool hide_input);
 
 struct TerminalSize {
@@ -31,14 +31,14 @@ struct TerminalSize {
 };
 TerminalSize terminal_size();
 
-/// "ctrl-p,ctrl-q", "a", "DEL" as bytes.
+// Converts a list such as "ctrl-p,ctrl-q", "a" or "DEL" to bytes.
 Result<std::string> parse_detach_keys(const std::string& text);
 
-/// Lets typed bytes through, but for a sequence that was agreed on.
+// Passes input through until it contains the detach sequence.
 class DetachFilter {
  public:
   explicit DetachFilter(std::string keys) : keys_(std::move(keys)) {}
-  /// What is meant for the program; true in `detached` when the sequence is complete.
+  // Returns the bytes to forward, and sets `detached` when the sequence is complete.
   std::string filter(std::string_view input, bool& detached);
 
  private:

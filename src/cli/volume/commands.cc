@@ -1,4 +1,4 @@
-// Volumes.
+// Implements the `volume` commands.
 #include <algorithm>
 #include <cstdio>
 

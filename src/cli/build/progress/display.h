@@ -1,4 +1,5 @@
-// How a build is shown while it goes on.
+// Displays the progress of a build in one of the --progress modes, and its errors and warnings afterwards.
+// All output goes to stderr.
 #pragma once
 #include <cstdio>
 #include <memory>
@@ -11,25 +12,25 @@ namespace panal::cli {
 class BuildDisplay {
  public:
   virtual ~BuildDisplay() = default;
-  /// Every message, before the trace knows it.
+  // Receives each status message before the trace does.
   virtual void on_status(const kit::Status&) {}
-  /// Some times a second, and when the build has ended.
+  // Called several times per second, and once with `is_final` set after the build has finished.
   virtual void refresh(bool is_final) = 0;
 };
 
-/// By --progress: auto, plain, tty, rawjson, quiet. All write to stderr, which may be a terminal.
+// Creates the display for a --progress mode: auto, plain, tty, rawjson or quiet.
 Result<std::unique_ptr<BuildDisplay>> make_display(std::string mode, const Trace& trace);
 
 std::unique_ptr<BuildDisplay> make_plain_display(const Trace& trace);
 std::unique_ptr<BuildDisplay> make_tty_display(const Trace& trace);
 
-/// The last output of what has failed. `all`: not only the last lines.
+// Prints the log of the failed step. Without `full_log`, it prints only the last lines.
 void print_failed_step(const Trace& trace, bool full_log);
-/// Warnings once more, at the end. `whole`: with what they mean, and where.
+// Repeats the warnings after the build. `verbose` adds their details and source locations.
 void print_warnings(const Trace& trace, bool verbose);
-/// Lines of a file around those that are meant.
+// Formats the lines from `first` to `last` of a file with markers, and some lines of context.
 std::string format_source_excerpt(const std::string& name, const std::string& text, int first, int last);
-/// Whether what goes to this file may have colours.
+// Reports whether the file is a terminal and NO_COLOR is unset.
 bool supports_color(FILE* file);
 
 }  // namespace panal::cli

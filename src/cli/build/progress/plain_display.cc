@@ -1,4 +1,5 @@
-// Steps as lines of text: one at a time has the word, and each line says by a number whose it is.
+// Implements --progress=plain. The display follows one step at a time, and prefixes each line with the number
+// of its step.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,8 +15,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kStepSwitchDelay(
-    5);  // then another step that has something to say gets the word
-constexpr int64_t kProgressIntervalNs = 5'000'000'000;  // between two lines about the same part
+    5);  // After this time, another step with new output takes over.
+constexpr int64_t kProgressIntervalNs = 5'000'000'000;  // between two lines about one transfer
 
 class PlainDisplay final : public BuildDisplay {
  public:
@@ -36,7 +37,7 @@ class PlainDisplay final : public BuildDisplay {
  private:
   struct PrintState {
     int number = 0;
-    size_t lines = 0, partial_line_bytes = 0;  // of its output; letters: of the line that is not whole
+    size_t lines = 0, partial_line_bytes = 0;  // the log output printed so far
     size_t warnings = 0;
     std::map<std::string, Transfer> transfers;
   };
@@ -75,7 +76,7 @@ class PlainDisplay final : public BuildDisplay {
     current_since_ = Clock::now();
   }
 
-  // Not every packet: one line for each 5 percent, or each 5 seconds.
+  // Limits the output to one line per 5 percent of progress or per 5 seconds.
   bool should_print_progress(const Transfer& transfer, const PrintState& state) const {
     const auto previous = state.transfers.find(transfer.id);
     if (previous == state.transfers.end() || transfer.end_ns != 0) return true;
@@ -136,7 +137,7 @@ class PlainDisplay final : public BuildDisplay {
 
   const Trace& trace_;
   std::map<const Step*, PrintState> print_states_;
-  Step* current_ = nullptr;  // it has the word
+  Step* current_ = nullptr;  // the step that is being followed
   Clock::time_point current_since_;
   int last_number_ = 0;
 };

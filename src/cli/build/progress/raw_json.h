@@ -1,4 +1,4 @@
-// What a builder tells, as JSON with buildx's names: --progress=rawjson.
+// Converts BuildKit status messages to the JSON that buildx prints for --progress=rawjson.
 #pragma once
 #include "base/json.h"
 #include "kit.pb.h"

@@ -1,11 +1,11 @@
-// What a builder says about a Dockerfile: --check and --call.
+// Prints the result of a frontend subrequest, which --check and --call send instead of a build.
 #pragma once
 #include <map>
 #include <string>
 
 namespace panal::cli {
 
-/// To stdout; the exit code. `dockerfile`: as the user knows it.
+// Prints to stdout and returns the exit code. `dockerfile` is the path to show to the user.
 int print_subrequest_result(const std::map<std::string, std::string>& metadata,
                             const std::string& dockerfile);
 

@@ -9,7 +9,7 @@
 
 namespace panal::cli {
 
-static constexpr size_t kMaxLogLines = 5000;  // of one step, for who wants to see why it failed
+static constexpr size_t kMaxLogLines = 5000;  // per step, kept for the failure report
 static constexpr size_t kMaxLineBytes = 64 << 10;
 
 static int64_t to_nanoseconds(const kit::Time& time) { return time.seconds() * 1'000'000'000 + time.nanos(); }
@@ -30,8 +30,8 @@ Step* Trace::find_step(const std::string& digest) const {
   return found == steps_.end() ? nullptr : found->second.get();
 }
 
-// A step may be told again before it begins, and begin again after it has ended: first its cache is looked
-// for, then it is done.
+// The builder can announce a step several times before it starts. A step can also start again after it has
+// completed, because the cache lookup and the execution are separate intervals.
 void Trace::update_vertex(const kit::Vertex& vertex) {
   auto& step = steps_[vertex.digest()];
   if (!step) step = std::make_unique<Step>();

@@ -1,4 +1,5 @@
-// What a build has told of its steps so far: the one source of all displays.
+// Accumulates the builder's status messages into the current state of each build step. All progress displays
+// read from this state.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -11,11 +12,11 @@
 
 namespace panal::cli {
 
-/// Bytes that go somewhere, or something else inside of a step that takes its time.
+// A transfer or another long operation within a step. BuildKit calls it a vertex status.
 struct Transfer {
   std::string id;
   int64_t current = 0, total = 0;
-  int64_t start_ns = 0, end_ns = 0, updated_ns = 0;  // nanoseconds since 1970; 0: not yet
+  int64_t start_ns = 0, end_ns = 0, updated_ns = 0;  // Unix time; 0 if not yet known
   bool is_dirty = false;
 };
 
@@ -23,31 +24,31 @@ struct Step {
   std::string digest, name, error;
   bool cached = false;
   bool completed = false;
-  std::map<int64_t, int64_t> intervals;  // in which it was worked on: ends by begins, 0: it still is
+  std::map<int64_t, int64_t> intervals;  // maps start to end times; the end is 0 while the step runs
   std::vector<Transfer> transfers;
   std::vector<std::string> warnings;
-  std::deque<std::string> log_lines;  // the last of its output, each behind the second in which it came
-  size_t dropped_lines = 0;           // of the output's begin
-  bool has_partial_line = false;      // the last one has no end yet
-  bool is_dirty = false;              // since a display has cleared it
+  std::deque<std::string> log_lines;  // the most recent lines, prefixed with the elapsed time
+  size_t dropped_lines = 0;           // removed from the front of log_lines
+  bool has_partial_line = false;      // The last line has no newline yet.
+  bool is_dirty = false;              // A display clears it after printing the changes.
 
   bool is_cancelled() const { return error.ends_with("context canceled"); }
   int64_t last_start_ns() const { return intervals.empty() ? 0 : intervals.rbegin()->first; }
   int64_t last_end_ns() const { return intervals.empty() ? 0 : intervals.rbegin()->second; }
-  /// Time that was spent on it; what is not done counts up to `now`.
+  // Returns the total running time. An unfinished interval counts up to `now`.
   double seconds(int64_t now) const;
 };
 
 class Trace {
  public:
   void update(const kit::Status& status);
-  /// In the order in which they began.
+  // Returns the steps in the order in which they started.
   const std::vector<Step*>& started_steps() const { return started_; }
   size_t step_count() const { return steps_.size(); }
   const std::vector<kit::VertexWarning>& warnings() const { return warnings_; }
-  /// Of the builder's clock.
+  // Returns the start of the first step, by the builder's clock.
   int64_t start_ns() const { return start_ns_; }
-  /// What has failed, but for what was cancelled because of it.
+  // Returns the first step that failed, ignoring steps that were cancelled. Returns null if there is none.
   const Step* failed_step() const;
 
  private:
@@ -62,9 +63,9 @@ class Trace {
   int64_t start_ns_ = 0;
 };
 
-/// "366B", "100.29kB".
+// Formats a size such as "366B" or "100.29kB".
 std::string format_bytes(int64_t bytes);
-/// "1.05MB / 7.34MB"; empty: nothing was counted.
+// Formats progress such as "1.05MB / 7.34MB". Returns an empty string if no bytes were counted.
 std::string format_transfer_size(const Transfer& transfer);
 
 }  // namespace panal::cli

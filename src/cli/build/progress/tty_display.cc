@@ -1,5 +1,5 @@
-// Steps on a terminal: a line each, with the time that it takes, drawn anew some times a second. What runs
-// now shows its last words below.
+// Implements --progress=tty. The display redraws one line per step with its elapsed time, and shows the last
+// log lines below each running step.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,15 +15,15 @@ namespace panal::cli {
 namespace {
 
 constexpr size_t kLogTailLines = 6;
-constexpr int kMinNameWidth = 20;  // columns for a name; on a smaller screen there is nothing to see
+constexpr int kMinNameWidth = 20;  // in columns
 
 struct Row {
   std::string text, time;
   int color = 0;
-  bool is_active = false;  // goes on
+  bool is_active = false;  // The step or transfer is still running.
 };
 
-/// So many columns of it at most.
+// Returns the longest prefix of the text that fits into `columns`.
 std::string truncate_to_width(const std::string& text, size_t columns) {
   std::string out;
   for (size_t offset = 0; offset < text.size();) {
@@ -64,7 +64,8 @@ class TtyDisplay final : public BuildDisplay {
                        is_final && completed == trace_.step_count() ? " FINISHED" : "");
   }
 
-  // The builder's clock may be another machine's: what goes on is counted from when it was first seen.
+  // The builder may use another machine's clock, so a running step is timed from the moment when the client
+  // first saw it.
   double elapsed_seconds(const Step& step) {
     if (step.completed) return step.seconds(0);
     const auto [seen, is_new] =
@@ -105,7 +106,7 @@ class TtyDisplay final : public BuildDisplay {
     return out;
   }
 
-  /// Where there is no room for all, the last ones, and what goes on before what is done.
+  // If the rows do not fit, drops the oldest finished rows first, and then the oldest active rows.
   static std::vector<Row> select_visible_rows(std::vector<Row> lines, size_t capacity) {
     for (const bool active : {false, true}) {
       size_t excess = lines.size() - std::min(lines.size(), capacity);

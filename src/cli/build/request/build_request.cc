@@ -25,7 +25,8 @@ std::string find_attribute(const Attributes& attributes, std::initializer_list<c
   return "";
 }
 
-// An argument without a value has the shell's, or is left to the Dockerfile.
+// A build argument without a value takes it from the environment. If the variable is unset, the Dockerfile's
+// default applies.
 void add_build_args(const Session& session, BuildRequest& build) {
   for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
     build.set_attribute("build-arg:" + name, value);
@@ -44,7 +45,8 @@ void add_build_args(const Session& session, BuildRequest& build) {
   }
 }
 
-/// "id=x,src=file", "id=x,env=NAME"; "id=x" alone is the variable of this name, or the file.
+// Parses "id=x,src=FILE" or "id=x,env=NAME". With only an ID, the source is the variable of that name if it
+// is set, and the file of that name otherwise.
 Result<> add_secret(const std::string& text, BuildRequest& build) {
   TRY(const Attributes attributes, parse_attributes(text));
   for (const auto& [name, value] : attributes) {
@@ -72,7 +74,7 @@ Result<bool> is_socket(const std::string& path) {
   return S_ISSOCK(info.st_mode);
 }
 
-/// "default", "default=SOCKET", "default=KEY,KEY".
+// Parses "default", "default=SOCKET" or "default=KEY,KEY".
 Result<> add_ssh_agent(const std::string& text, BuildRequest& build) {
   const size_t equals = text.find('=');
   const std::string id = text.substr(0, equals);
@@ -95,7 +97,7 @@ Result<> add_ssh_agent(const std::string& text, BuildRequest& build) {
   return {};
 }
 
-/// `place`: "DIRECTORY[:TAG][@DIGEST]".
+// `source` has the form "DIRECTORY[:TAG][@DIGEST]".
 Result<> add_layout_context(const std::string& name, std::string source, BuildRequest& build) {
   const auto split_suffix = [&source](size_t position) {
     if (position == source.npos) return std::string();
@@ -114,7 +116,7 @@ Result<> add_layout_context(const std::string& name, std::string source, BuildRe
   return {};
 }
 
-/// "name=folder", "name=docker-image://x", "name=https://host/file"
+// Parses "NAME=DIRECTORY", "NAME=docker-image://IMAGE", "NAME=oci-layout://DIRECTORY" or "NAME=URL".
 Result<> add_named_context(const std::string& text, BuildRequest& build) {
   const size_t equals = text.find('=');
   if (equals == text.npos || equals == 0)
@@ -165,7 +167,7 @@ Result<> add_run_options(const Args& args, BuildRequest& build) {
   return {};
 }
 
-/// What is asked instead of a build.
+// With --check or --call, the frontend analyzes the Dockerfile instead of building it.
 Result<> add_subrequest(const Args& args, BuildRequest& build) {
   std::string subrequest = args.get_bool("check") ? "check" : args.get("call");
   if (subrequest.empty() || subrequest == "build") return {};

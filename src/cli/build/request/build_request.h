@@ -1,4 +1,5 @@
-// What `panal build` is asked for, as BuildKit's protocol has it.
+// Translates the flags of `panal build` into a BuildKit solve request and the resources that the session
+// offers. A BuildRequest owns the temporary directories and SSH agents that the build needs.
 #pragma once
 #include "base/archive_magic.h"
 #include "cli/build/session/session_server.h"
@@ -13,12 +14,12 @@ struct BuildRequest {
   ~BuildRequest();
   BuildRequest(BuildRequest&&) = default;
 
-  kit::SolveRequest solve_request;  // but for the names of the build and its session
+  kit::SolveRequest solve_request;  // run_build() adds the build and session IDs.
   SessionResources resources;
-  std::string dockerfile;                         // as the user knows it
-  std::vector<std::string> temp_dirs;             // folders that go with the wish
+  std::string dockerfile;                         // the path to show to the user
+  std::vector<std::string> temp_dirs;             // removed by the destructor
   std::vector<SshKeyAgent> ssh_agents;            // for --ssh with key files
-  std::map<std::string, std::string> cache_tags;  // of folders that get the steps
+  std::map<std::string, std::string> cache_tags;  // the tag of each local cache export, by directory
 
   void set_attribute(const std::string& name, const std::string& value) {
     (*solve_request.mutable_attributes())[name] = value;
@@ -28,17 +29,17 @@ struct BuildRequest {
 
 Result<BuildRequest> make_build_request(const Session& session);
 
-/// The folder or address, and the Dockerfile.
+// Adds the build context and the Dockerfile.
 Result<> add_context(const Session& session, BuildRequest& build);
-/// --output, --push, --tag, --cache-to, --cache-from.
+// Applies --output, --push, --tag, --cache-to and --cache-from.
 Result<> add_outputs(const Args& args, BuildRequest& build);
-/// "type=local,dest=x" with names in small letters.
+// Parses a list such as "type=local,dest=x". The keys are converted to lower case.
 Result<std::map<std::string, std::string>> parse_attributes(const std::string& text);
-/// Of a context: anything but a folder of this machine.
+// Reports whether a build context is a URL or a Git repository.
 bool is_remote_context(const std::string& location);
-/// A folder that goes with the wish.
+// Creates a directory that is removed together with the request.
 Result<std::string> make_temp_dir(BuildRequest& build);
-/// Up to so many bytes of stdin.
+// Reads up to `bytes` bytes from stdin.
 std::string read_stdin_prefix(size_t bytes);
 
 }  // namespace panal::cli

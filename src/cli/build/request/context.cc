@@ -1,3 +1,5 @@
+// Adds the build context and the Dockerfile to a build request. The context is a local directory, a URL or
+// stdin.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -44,7 +46,7 @@ Result<std::string> make_temp_dir(BuildRequest& build) {
   return dir;
 }
 
-/// A Dockerfile that is no file of its own becomes one.
+// Saves a Dockerfile from stdin to a temporary directory, which the builder then reads.
 static Result<> save_stdin_dockerfile(const std::string& prefix, BuildRequest& build) {
   TRY(const std::string rest, read_all(0, kMaxDockerfileBytes));
   TRY(const std::string dir, make_temp_dir(build));
@@ -104,7 +106,7 @@ static Result<> add_directory_context(const std::string& location, const std::st
   return {};
 }
 
-// The Dockerfile is looked for there, unless its path begins at this machine's root.
+// The builder looks for the Dockerfile in the remote context, unless its path is absolute.
 static Result<> add_remote_context(const std::string& location, const std::string& file,
                                    BuildRequest& build) {
   build.set_attribute("context", location);

@@ -1,3 +1,4 @@
+// Adds the exporters and the cache imports and exports to a build request.
 #include <unistd.h>
 
 #include <algorithm>
@@ -27,7 +28,7 @@ static std::string extract_attribute(Attributes& attributes, const std::string& 
   return node ? node.mapped() : "";
 }
 
-/// "DEST" alone is a folder, "-" an archive on stdout.
+// A value without attributes is a destination directory, and "-" is a tar archive on stdout.
 static Result<Attributes> parse_output(const std::string& text) {
   if (text == "-") return Attributes{{"type", "tar"}, {"dest", "-"}};
   if (!text.contains('=') && !text.contains(',')) return Attributes{{"type", "local"}, {"dest", text}};
@@ -36,7 +37,7 @@ static Result<Attributes> parse_output(const std::string& text) {
   return out;
 }
 
-/// "KEY=VALUE", "manifest:KEY=VALUE", "manifest[linux/arm64]:KEY=VALUE", as the builder has them.
+// Converts "KEY=VALUE", "manifest:KEY=VALUE" and "manifest[linux/arm64]:KEY=VALUE" to exporter attributes.
 static Result<Attributes> parse_annotations(const Args& args) {
   Attributes out;
   for (const auto& text : args.get_list("annotation")) {
@@ -65,7 +66,7 @@ static Result<> validate_destination(const std::string& type, const std::string&
   return {};
 }
 
-// Images stay at the engine, which is what "docker" without a place means, too.
+// The "moby" exporter stores the image in the daemon. It also serves the type "docker" without a destination.
 static Result<> add_output(Attributes output, const std::string& tags, const Attributes& annotations,
                            BuildRequest& build) {
   std::string type = extract_attribute(output, "type");
@@ -93,7 +94,8 @@ static Result<> add_output(Attributes output, const std::string& tags, const Att
   return {};
 }
 
-/// A cache in a folder here: the builder gets its name and, to read it, the digest.
+// Offers a local cache directory to the builder. For an import, the builder also needs the digest of the
+// tagged manifest.
 static Result<> add_local_cache(Attributes& attributes, bool is_import, BuildRequest& build) {
   const std::string field = is_import ? "src" : "dest", dir = attributes[field];
   const std::string tag = attributes["tag"].empty() ? "latest" : attributes["tag"];
@@ -111,8 +113,8 @@ static Result<> add_local_cache(Attributes& attributes, bool is_import, BuildReq
   return {};
 }
 
-// Like buildx, the client builds without a cache service that the engine's builder cannot use. Outside GitHub
-// Actions a cache of type gha is not expected to work, so it needs no warning there.
+// Like buildx, the client skips a cache backend that the daemon's builder does not support. A cache of type
+// gha is not expected to work outside GitHub Actions, so it causes no warning there.
 static bool is_skipped_cache(const std::string& type, const Attributes& attributes) {
   if (type != "gha" && type != "s3") return false;
   if (type == "s3" || attributes.contains("token") || !get_env("ACTIONS_RUNTIME_TOKEN").empty())
@@ -134,7 +136,8 @@ static Result<> add_caches(const Args& args, BuildRequest& build) {
       if (is_skipped_cache(type, attributes)) continue;
       if (type == "local") {
         const auto added = add_local_cache(attributes, is_import, build);
-        if (!added && is_import && added.error().code == Code::kNotFound) {  // the first build of all
+        // The first build has no cache yet.
+        if (!added && is_import && added.error().code == Code::kNotFound) {
           print_error("WARN: " + added.error().message);
           continue;
         }

@@ -28,7 +28,7 @@ Task<Result<M>> read_request(RpcStream& stream) {
   co_return out;
 }
 
-/// A blob that is not whole yet; it gets its name with its last byte, or goes.
+// A blob that is being received. commit() renames it to its digest; otherwise the destructor removes it.
 class PendingBlob {
  public:
   explicit PendingBlob(std::string path) : path_(std::move(path)) {}
@@ -103,7 +103,7 @@ Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
   co_return Result<>{};
 }
 
-// Each message is answered, with how much is there.
+// The client acknowledges each message with the number of bytes that it has received.
 Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
   const std::string blobs_dir = dir_ + "/blobs/sha256/";
   CO_TRYV(make_dirs(blobs_dir, 0755));
@@ -135,8 +135,6 @@ Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
     CO_TRYV(co_await stream.write(response.SerializeAsString()));
   }
 }
-
-// ---- the index
 
 static std::string get_tag(const Json& descriptor) {
   return string_at(descriptor, {"annotations", kRefNameAnnotation});

@@ -1,5 +1,6 @@
-// A build's cache in a folder of this machine, as an OCI layout: --cache-to and --cache-from with type=local.
-// The calls are those of containerd's content service.
+// Serves a local OCI layout directory to the builder through containerd's content service. It backs local
+// build caches, OCI layout outputs and oci-layout:// contexts. A blob appears under its digest only after its
+// content has been verified.
 #pragma once
 #include <string>
 
@@ -16,9 +17,9 @@ class ContentStore {
   Task<Result<>> serve_read(RpcStream& stream) const;
   Task<Result<>> serve_write(RpcStream& stream) const;
 
-  /// The digest of what has this tag; kNotFound: nothing has.
+  // Returns the digest of the manifest with this tag, or kNotFound.
   Result<std::string> resolve_tag(const std::string& tag) const;
-  /// `descriptor`: JSON.
+  // Points the tag at `descriptor`, which is an OCI descriptor in JSON.
   Result<> tag(const std::string& descriptor, const std::string& tag) const;
 
  private:

@@ -16,15 +16,15 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMaxSymlinks = 255;  // on the way to one file, as the kernel has it
+constexpr size_t kMaxSymlinks = 255;  // while resolving one path
 
-/// Finds what patterns lead to: each link on the way is wanted itself, and so is its target.
+// Resolves path patterns. The result contains each symlink that a pattern passes through, and its target.
 class SymlinkResolver {
  public:
   explicit SymlinkResolver(std::string root) : root_(std::move(root)) {}
 
   void add(const std::string& pattern) { resolve("", split(clean_path(pattern), '/'), 0); }
-  /// Paths below the root; empty: the whole folder.
+  // Returns paths relative to the root. An empty result selects the whole directory.
   std::vector<std::string> resolved_paths() const {
     if (resolved_.contains("")) return {};
     return {resolved_.begin(), resolved_.end()};
@@ -45,8 +45,7 @@ class SymlinkResolver {
     remaining.erase(remaining.begin());
     if (component.find_first_of("*?[\\") == component.npos)
       return resolve_entry(dir, component, remaining, link_count);
-    if (component ==
-        "**") {  // any number of folders: what is in them is looked through by the pattern itself
+    if (component == "**") {  // The walker matches "**" itself, so the pattern is kept.
       resolved_.insert(join_path(dir, component + (remaining.empty() ? "" : "/" + join(remaining, "/"))));
       return;
     }
@@ -94,7 +93,7 @@ class DirectoryWalker {
       const std::string path = dir.empty() ? name : dir + "/" + name, file = root_ + "/" + path;
       struct stat info{};
       if (::lstat(file.c_str(), &info) != 0) {
-        if (errno == ENOENT) continue;  // gone since
+        if (errno == ENOENT) continue;  // The file was removed meanwhile.
         return fail(sys_error(errno, "lstat", file));
       }
       if (S_ISSOCK(info.st_mode)) continue;
@@ -113,7 +112,7 @@ class DirectoryWalker {
            (!excluded_.matches(dir) || excluded_.may_include_descendant(dir));
   }
 
-  // A folder that is not wanted itself comes with the first file in it that is.
+  // A directory that is not included itself is listed before the first included file in it.
   Result<> add_parents(const std::string& path) {
     for (size_t slash = path.find('/'); slash != path.npos; slash = path.find('/', slash + 1)) {
       const std::string dir = path.substr(0, slash), file = root_ + "/" + dir;
@@ -148,7 +147,7 @@ class DirectoryWalker {
   }
 
   std::string root_;
-  PathPatterns unrequested_, excluded_;  // not asked for; asked for, but not to be given
+  PathPatterns unrequested_, excluded_;
   FileList files_;
   std::set<std::string> listed_dirs_;
   std::map<std::pair<dev_t, ino_t>, std::string> hard_links_;

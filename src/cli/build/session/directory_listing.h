@@ -1,16 +1,17 @@
-// A folder as a builder may see it: what it asks for, without what .dockerignore names.
+// Lists the files of a local directory that the builder requests. The listing applies the request's include
+// patterns and the exclusions of .dockerignore.
 #pragma once
 #include "filesync/send.h"
 
 namespace panal::cli {
 
 struct DirectoryFilter {
-  std::vector<std::string> follow_paths;      // paths or patterns, and what their links lead to; none: all
-  std::vector<std::string> include_patterns;  // only what matches; none: all
-  std::vector<std::string> exclude_patterns;  // lines of .dockerignore
+  std::vector<std::string> follow_paths;      // paths whose symlinks are followed; empty means all
+  std::vector<std::string> include_patterns;  // empty means all
+  std::vector<std::string> exclude_patterns;  // the lines of .dockerignore
 };
 
-/// Owners and groups stay here: everything belongs to root.
+// All entries belong to root, whatever their local owner is.
 Result<FileList> list_directory(const std::string& root, const DirectoryFilter& filter);
 
 }  // namespace panal::cli

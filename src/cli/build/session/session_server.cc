@@ -19,7 +19,7 @@
 
 namespace panal::cli {
 
-static constexpr size_t kMaxSecretBytes = 500'000;  // as buildx has it
+static constexpr size_t kMaxSecretBytes = 500'000;  // the same limit as in buildx
 
 struct MethodTable {
   using Handler = Task<RpcStatus> (SessionServer::*)(IncomingCall&);
@@ -46,7 +46,8 @@ std::vector<std::string> session_methods() {
   return out;
 }
 
-// With other codes than these the builder puts the code's name in front of the message.
+// The builder prefixes the message with the name of most status codes, so all other errors are sent as
+// UNKNOWN (2).
 static RpcStatus to_rpc_status(const Result<>& result) {
   if (result) return {};
   const Code code = result.error().code;
@@ -79,9 +80,7 @@ Task<RpcStatus> SessionServer::serve_health(IncomingCall& call) {
   co_return to_rpc_status(co_await call.stream.write(response.SerializeAsString()));
 }
 
-// ---- files
-
-// All values of a name; where one is not ASCII, the builder has encoded them.
+// Returns all values of a header. The builder URL-encodes the values if one of them is not ASCII.
 static std::vector<std::string> header_values(const IncomingCall& call, const std::string& name) {
   const bool is_encoded = call.headers.contains(name + "-encoded");
   std::vector<std::string> out;
@@ -130,8 +129,8 @@ Task<RpcStatus> SessionServer::receive_output(IncomingCall& call) {
   co_return received ? RpcStatus{} : to_rpc_status(std::unexpected(received.error()));
 }
 
-// Standard input may say nothing for a long time: the thread looks up now and then whether anybody still
-// waits.
+// Stdin can stay silent for a long time, so the worker polls it with a timeout and the loop checks for
+// cancellation in between.
 Task<RpcStatus> SessionServer::serve_upload(IncomingCall& call) {
   if (resources_.upload_path.empty() || call.header("urlpath") != "/" + resources_.upload_path)
     co_return rpc_error(Code::kNotFound, "the builder requested an unknown build context upload");
@@ -170,8 +169,6 @@ Task<RpcStatus> SessionServer::serve_content(IncomingCall& call) {
   co_return to_rpc_status(co_await store.serve_write(call.stream));
 }
 
-// ---- secrets
-
 static Result<std::string> read_secret(const std::string& id, const SecretSource& source) {
   if (!source.variable.empty()) return get_env(source.variable.c_str());
   auto text = read_file(source.file, kMaxSecretBytes);
@@ -193,7 +190,7 @@ Task<RpcStatus> SessionServer::serve_secret(IncomingCall& call) {
   co_return to_rpc_status(co_await call.stream.write(out.SerializeAsString()));
 }
 
-// Who the user is at a registry may be known by a program, which takes its time.
+// A credential helper can be slow, so it runs on a worker thread.
 Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
   const auto request = co_await read_request<kit::CredentialsRequest>(call);
   if (!request) co_return to_rpc_status(std::unexpected(request.error()));
@@ -207,7 +204,8 @@ Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
 }
 
 Task<RpcStatus> SessionServer::check_ssh_agent(IncomingCall& call) {
-  const auto request = co_await read_request<kit::SecretRequest>(call);  // of the same form
+  // Both requests have the same wire format.
+  const auto request = co_await read_request<kit::SecretRequest>(call);
   if (!request) co_return to_rpc_status(std::unexpected(request.error()));
   const std::string id = request->id().empty() ? "default" : request->id();
   if (!resources_.ssh_sockets.contains(id))
@@ -215,7 +213,7 @@ Task<RpcStatus> SessionServer::check_ssh_agent(IncomingCall& call) {
   co_return to_rpc_status(co_await call.stream.write(""));
 }
 
-// A connection of a program in the build to the user's agent, byte for byte.
+// Relays one connection between a process in the build and the user's SSH agent.
 Task<RpcStatus> SessionServer::forward_ssh_agent(IncomingCall& call) {
   const std::string id = call.header("buildkit.ssh.id");
   const auto agent = resources_.ssh_sockets.find(id.empty() ? "default" : id);

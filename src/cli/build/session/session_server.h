@@ -1,4 +1,5 @@
-// What a builder may ask the client of a build for, and nothing else.
+// Implements the client's side of a BuildKit session. The builder can reach only the directories, secrets,
+// agents and outputs that SessionResources lists, and the user's registry credentials.
 #pragma once
 #include <map>
 #include <string>
@@ -10,31 +11,30 @@
 namespace panal::cli {
 
 struct SecretSource {
-  std::string file, variable;  // one of them
+  std::string file, variable;  // Exactly one is used.
 };
 
-/// Where --output puts what comes of the build.
+// Where the client writes one output of the build.
 struct OutputDestination {
-  std::string dir, file;  // one of them, or none: it stays at the engine. "-": stdout
+  std::string dir, file;  // Both are empty if the output stays in the daemon. The file "-" is stdout.
 };
 
 struct SessionResources {
   const Config& config;
-  std::string shared_key;                         // names the context's folder among others
-  std::map<std::string, std::string> local_dirs;  // by the names that the build has for them
+  std::string shared_key;                         // identifies the builder's cached copy of the context
+  std::map<std::string, std::string> local_dirs;  // by their names in the build
   std::map<std::string, SecretSource> secrets;
-  std::map<std::string, std::string> ssh_sockets;  // sockets of SSH agents
-  std::vector<OutputDestination> outputs;          // by the number of the output
-  std::string upload_path;    // the path under which stdin may be fetched; empty: it may not
-  std::string upload_prefix;  // what has been read of it
-  std::map<std::string, std::string>
-      content_stores;  // folders of caches, by the names that the builder has for them
+  std::map<std::string, std::string> ssh_sockets;     // by their --ssh IDs
+  std::vector<OutputDestination> outputs;             // by exporter index
+  std::string upload_path;                            // the URL path that serves stdin; empty if none does
+  std::string upload_prefix;                          // the bytes already read from stdin
+  std::map<std::string, std::string> content_stores;  // OCI layout directories by store ID
 };
 
-/// The calls that answer() knows.
+// Returns the gRPC methods that SessionServer implements.
 std::vector<std::string> session_methods();
 
-/// Answers the builder's calls.
+// Handles the builder's calls on the session connection.
 class SessionServer {
  public:
   SessionServer(AsioLoop& loop, const SessionResources& resources) : loop_(loop), resources_(resources) {}

@@ -12,12 +12,12 @@ extern char** environ;
 
 namespace panal::cli {
 
-// An agent that is given a command ends with it. This one ends when the other side of its input is gone,
-// however that came about.
+// ssh-agent exits together with the command that it runs. This command ends when its stdin closes, which also
+// happens if the client is killed.
 constexpr const char* kExitOnStdinClose = "cat > /dev/null; kill $SSH_AGENT_PID";
-constexpr int kMaxSocketPolls = 500;  // for its socket, 10 ms apart
+constexpr int kMaxSocketPolls = 500;  // 10 ms apart
 
-/// `input` below 0: this program's.
+// If `input` is negative, the child inherits stdin and stdout.
 static Result<pid_t> spawn(std::vector<std::string> command, int input) {
   std::vector<char*> argv;
   for (auto& arg : command) argv.push_back(arg.data());

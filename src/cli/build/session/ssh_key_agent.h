@@ -1,4 +1,5 @@
-// An SSH agent for key files that --ssh names: the user's own one need not know them.
+// Runs a private ssh-agent for the key files that --ssh names, so that the user's own agent does not need
+// those keys.
 #pragma once
 #include <string>
 #include <vector>
@@ -7,13 +8,14 @@
 
 namespace panal::cli {
 
-/// Ends with this, or with this program.
+// The agent exits when this object is destroyed or when the process exits.
 class SshKeyAgent {
  public:
   SshKeyAgent(SshKeyAgent&& other) noexcept;
   SshKeyAgent(const SshKeyAgent&) = delete;
   ~SshKeyAgent();
-  /// `socket`: where it will listen. ssh-add asks for passphrases on the terminal.
+  // Starts an agent that listens on `socket`, and loads the keys. ssh-add prompts for passphrases on the
+  // terminal.
   static Result<SshKeyAgent> start(const std::string& socket, const std::vector<std::string>& keys);
 
  private:
