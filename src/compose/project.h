@@ -1,4 +1,6 @@
-// A compose project: what its files say together, in long form, with all defaults.
+// Loads a Compose project. The result is one model of all its files: interpolated, merged, in the long syntax
+// and with defaults filled in. The loader performs no I/O of its own; it reads every file through the
+// caller's function.
 #pragma once
 #include <functional>
 #include <set>
@@ -11,23 +13,23 @@
 
 namespace panal::compose {
 
-/// What the command line and its surroundings say about a project.
+// The command-line flags and the process environment that affect loading.
 struct LoadOptions {
   std::vector<std::string> files;      // -f; "-" is standard input
   std::vector<std::string> env_files;  // --env-file
   std::vector<std::string> profiles;   // --profile
-  std::vector<std::string> services;   // named on the command line: their profiles are on
+  std::vector<std::string> services;   // services named on the command line enable their profiles
   std::string name;                    // -p
   std::string project_dir;             // --project-directory
-  std::string working_dir;             // where the command runs
+  std::string working_dir;
   Variables environment;
   bool skip_interpolation = false;      // --no-interpolate
-  bool skip_path_resolution = false;    // --no-path-resolution: as they are written
-  bool skip_env_resolution = false;     // --no-env-resolution: services name them, and lack what they say
-  bool skip_normalization = false;      // --no-normalize: names and other defaults are left out
-  bool skip_consistency_check = false;  // --no-consistency: what is named need not exist
-  bool keep_unused_resources = false;   // --all-resources: also networks and the like that no service uses
-  bool is_stack_name = false;           // `name` is a stack's, which may have upper-case letters
+  bool skip_path_resolution = false;    // --no-path-resolution
+  bool skip_env_resolution = false;     // --no-env-resolution
+  bool skip_normalization = false;      // --no-normalize
+  bool skip_consistency_check = false;  // --no-consistency
+  bool keep_unused_resources = false;   // --all-resources
+  bool is_stack_name = false;           // stack names may contain upper-case letters
   Dialect dialect = Dialect::kCompose;
 };
 
@@ -40,29 +42,30 @@ ReadFile with_cache(ReadFile read);
 struct Project {
   std::string name;
   std::string dir;
-  std::vector<std::string> files;      // whole paths
-  std::vector<std::string> env_files;  // whole paths, of those that the command line names
-  Variables variables;                 // the shell's and those of .env
-  YamlNode model;                      // name, services, networks, volumes, and so on
-  YamlNode disabled_services;          // services whose profiles are off
+  std::vector<std::string> files;      // absolute paths
+  std::vector<std::string> env_files;  // absolute paths of the --env-file files
+  Variables variables;                 // the process environment and the env files
+  YamlNode model;                      // the top-level map: name, services, networks and so on
+  YamlNode disabled_services;          // services whose profiles are not enabled
   std::vector<std::string> warnings;
   Dialect dialect = Dialect::kCompose;
-  /// Services that others depend on with `service_completed_successfully`.
+  // The services that others depend on with `service_completed_successfully`.
   std::set<std::string> awaited_services;
-  /// The files that `security_opt` names, by the path as written. An error matters only when it is needed.
+  // The contents of the seccomp profiles in `security_opt`, by the path as written. A read error is reported
+  // only when a container needs the profile.
   std::map<std::string, Result<std::string>> seccomp_profiles;
   /// Variables that every container gets unless its service sets them: the client's proxy settings.
   Variables default_environment;
 
-  /// Of a section such as "services"; an empty map where there is none.
+  // Returns a top-level section such as "services", or an empty map if the project has none.
   const YamlNode& section(std::string_view name) const;
 };
 
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read);
 
-/// Names of services, each after those that it depends on.
+// Returns the service names, sorted so that each service follows its dependencies.
 std::vector<std::string> dependency_order(const YamlNode& services);
-/// Two of those that are named cannot have one `container_name`.
+// Fails if two of the named services have the same `container_name`.
 Result<> check_container_names(const YamlNode& services, const std::vector<std::string>& names);
 
 }  // namespace panal::compose

@@ -1,4 +1,4 @@
-// panal lab: the playground's commands.
+// Implements the subcommands of `panal lab`.
 #include <signal.h>
 #include <unistd.h>
 
@@ -21,7 +21,7 @@ namespace {
 
 struct LabCommandContext {
   Lab& lab;
-  Argv argv;  // after the command's name
+  Argv argv;  // the arguments after the subcommand
   const GlobalOptions& globals;
 };
 
@@ -75,7 +75,7 @@ Result<int> show_node_log(const LabCommandContext& ctx) {
   return 0;
 }
 
-/// The socket of a node that speaks for the playground.
+// Returns the API address of a reachable node, preferably a manager.
 Result<std::string> reachable_daemon_host(const Lab& lab) {
   const auto node = lab.find_reachable_node();
   if (!node) return fail(Code::kUnavailable, "no lab node is running; start one with `panal lab start NODE`");
@@ -92,7 +92,7 @@ Result<ImageSource> host_image_source(const Lab& lab, const GlobalOptions& globa
   return ImageSource{std::move(config), std::move(engine)};
 }
 
-/// One node gets them: the others take them from there when a service needs them.
+// Loads the images into one node. The other nodes fetch them from it when a service needs them.
 Result<int> load_images(const LabCommandContext& ctx) {
   TRY(const auto args, parse_flags(ctx.argv, {{"input", 'i'}}));
   if (args.has("input") != args.positional.empty())
@@ -110,7 +110,7 @@ Result<int> load_images(const LabCommandContext& ctx) {
   return 0;
 }
 
-/// The page needs an engine that has it: here that of the playground itself.
+// Replaces this process with `panal ui`, connected to a node of the lab.
 Result<int> open_ui(const LabCommandContext& ctx) {
   const Lab& lab = ctx.lab;
   TRY(const std::string host, reachable_daemon_host(lab));
@@ -123,7 +123,7 @@ Result<int> open_ui(const LabCommandContext& ctx) {
   return fail(sys_error(errno, "exec", command_line[0]));
 }
 
-/// For what has nothing to say when it is done.
+// Adapts an action on one node to a subcommand without output.
 template <class F>
 auto node_command(F action) {
   return [action](const LabCommandContext& ctx) -> Result<int> {

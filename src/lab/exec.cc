@@ -1,4 +1,4 @@
-// Programs inside a node: commands, and the user's shell.
+// Runs commands and interactive shells in the namespaces of a lab node.
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/wait.h>
@@ -13,7 +13,8 @@
 
 namespace panal {
 
-// Where the machine has no docker, Panal's own client answers to that name.
+// Creates a `docker` link to the Panal CLI. Its directory is last in PATH, so an installed docker takes
+// precedence.
 static Result<std::string> make_tools_dir(const std::string& dir, const std::string& bin) {
   const std::string tools = dir + "/tools";
   TRYV(make_dirs(tools, 0755));
@@ -44,7 +45,7 @@ Result<int> Lab::exec(const std::string& name, const std::vector<std::string>& a
       std::perror("panal lab exec");
       ::_exit(126);
     }
-    (void)!::chdir(cwd.c_str());  // another mount namespace begins at its root
+    (void)!::chdir(cwd.c_str());  // setns() has reset the working directory.
     if (!host.empty()) ::setenv("DOCKER_HOST", host.c_str(), 1);
     const char* path = std::getenv("PATH");
     ::setenv("PATH", (bin_dir_ + ":" + (path ? path : "/usr/bin:/bin") + ":" + tools).c_str(), 1);
@@ -61,8 +62,8 @@ Result<int> Lab::exec(const std::string& name, const std::vector<std::string>& a
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-// A prompt from the environment holds in plain shells; bash takes its own files' word for it, so ours is read
-// after them.
+// Most shells take PS1 from the environment. Bash overrides it in its startup files, so it gets an rcfile
+// that sets the prompt after reading them.
 Result<int> Lab::shell(const std::string& name) {
   std::string node_name = name;
   if (name != "switch") {

@@ -63,8 +63,8 @@ Result<> Lab::load() {
 
 Result<> Lab::save() { return write_file_atomic(dir_ + "/" + kStateFile, encode_json(nodes_)); }
 
-// One command at a time changes which nodes there are; the kernel lets go when its process ends. The file
-// goes with the playground, so who has waited for it looks whether it is still the one.
+// Serializes the commands that add or remove nodes. The kernel releases the lock when the process exits.
+// Removing the lab unlinks the lock file, so a waiter checks that it has locked the current file.
 Result<Fd> Lab::lock_changes() {
   TRYV(make_dirs(kLabsDir));
   const std::string file = kLabsDir + "." + name_;
@@ -79,7 +79,7 @@ Result<Fd> Lab::lock_changes() {
 
 void Lab::unlock_changes() { ::unlink((kLabsDir + "." + name_).c_str()); }
 
-// Another command may start another node meanwhile.
+// Reloads the state under a lock, because another command may be starting or stopping another node.
 Result<> Lab::update_nodes(const std::function<void(std::vector<LabNode>&)>& change) {
   const std::string file = dir_ + "/lock";
   const Fd lock(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
@@ -124,7 +124,7 @@ Result<> Lab::up(int managers, int workers) {
                                          "\" is already running; use `panal lab ls` to list its nodes or "
                                          "`panal lab down` to remove it");
   }
-  TRYV(destroy());  // what an earlier life left
+  TRYV(destroy());  // leftovers of an earlier lab
   TRYV(make_dirs(dir_, 0700));
   nodes_.clear();
   for (int k = 1; k <= managers + workers; ++k)
@@ -156,7 +156,7 @@ Result<> Lab::down() {
   return result;
 }
 
-// What `up` has made carries lab.json to the end, so that a removal that was cut short can go on.
+// Removes lab.json last, so that an interrupted removal still recognizes the directory and can resume.
 Result<> Lab::remove_state_dir() {
   for (const auto& name : list_dir(dir_))
     if (name != kStateFile) TRYV(remove_tree(dir_ + "/" + name));
@@ -166,7 +166,7 @@ Result<> Lab::remove_state_dir() {
 bool Lab::owns_namespace(const std::string& file) const {
   const std::string prefix = netns_name("");
   if (!file.starts_with(prefix)) return false;
-  const std::string part = file.substr(prefix.size());  // "x-switch" belongs to the playground NAME-x
+  const std::string part = file.substr(prefix.size());  // "x-switch" belongs to the lab NAME-x
   return part == "switch" || (part.starts_with("node") && parse_int(part.substr(4)));
 }
 
@@ -186,8 +186,7 @@ Result<> Lab::destroy() {
     if (owns_namespace(entry.path().filename())) (void)remove_net_namespace(entry.path());
   }
   Result<> removed;
-  for (int attempt = 0; attempt < 50;
-       ++attempt) {  // a namespace's last processes may still be on their way out
+  for (int attempt = 0; attempt < 50; ++attempt) {  // The last processes in a namespace may still be exiting.
     removed = remove_state_dir();
     if (removed) break;
     ::usleep(50'000);
@@ -207,7 +206,7 @@ Result<> Lab::stop(const std::string& name, int signal) {
   TRY(LabNode node, find(name));
   if (!is_running(node)) return fail(Code::kConflict, node.name + " is not running");
   terminate_process(node.daemon_pid, node.daemon_start_time, signal);
-  if (signal == SIGKILL) kill_containers(node);  // as when a machine loses power
+  if (signal == SIGKILL) kill_containers(node);  // simulates a power loss
   node.daemon_pid = 0;
   return save_node(node);
 }

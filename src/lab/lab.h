@@ -1,7 +1,6 @@
-// The playground: several nodes on this machine, each a panald in network and mount namespaces of its own, on
-// a switch that has no way out. State stands in a folder, so that any later call finds the nodes, and a call
-// after a kill -9 of an earlier one cleans up first. Nothing of the machine's own network namespace is
-// touched.
+// A lab is a swarm of several nodes on one machine. Each node is a panald in its own network and mount
+// namespaces, attached to an isolated bridge; the host's network namespace is never changed. The state is
+// stored in a directory, so any later command can find the nodes or clean up after one that was killed.
 #pragma once
 #include <functional>
 #include <optional>
@@ -15,25 +14,25 @@ namespace panal {
 
 struct LabNode {
   int number = 0;
-  std::string name;  // "node1"
+  std::string name;  // such as "node1"
   bool is_manager = false;
-  int holder_pid = 0, daemon_pid = 0;  // pids: keeper of the mount namespace, panald
+  int holder_pid = 0, daemon_pid = 0;  // the holder keeps the node's mount namespace alive
   uint64_t holder_start_time = 0, daemon_start_time = 0;
-  bool is_unfinished = false;    // is being added or removed, or was when that was killed
-  bool is_standalone = false;    // was added without joining the swarm
-  bool is_disconnected = false;  // its network cable is pulled
+  bool is_unfinished = false;    // an add or remove is in progress or was interrupted
+  bool is_standalone = false;    // added without joining the swarm
+  bool is_disconnected = false;  // its switch port is down
 };
 
-/// What a command that takes its time is doing. Left behind by one that was killed: `process` is gone.
+// The progress of `up` or `down`. The record is stale if its process no longer exists.
 struct LabProgress {
-  std::string name;  // "nodes", "swarm", "images", "end"
+  std::string name;  // "nodes", "swarm", "images" or "end"
   int pid = 0;
   uint64_t pid_start_time = 0;
 };
 
 struct NodeOptions {
   bool is_manager = false;
-  bool is_standalone = false;  // for who wants to join it by hand
+  bool is_standalone = false;  // do not join the swarm
 };
 
 class Lab {
@@ -42,42 +41,42 @@ class Lab {
 
   Lab(std::string name, std::string bin_dir);
 
-  /// Reads what there is now. Without a playground there are no nodes, and it is an error.
+  // Reads the stored state. If the lab does not exist, it fails and leaves the node list empty.
   Result<> load();
   Result<> up(int managers, int workers);
   Result<> down();
-  /// Its name.
+  // Returns the name of the new node.
   Result<std::string> add(const NodeOptions& options);
   Result<> remove(const std::string& node);
   Result<> start(const std::string& node);
   Result<> stop(const std::string& node, int signal);
   Result<> set_link(const std::string& node, bool up);
-  /// Runs a program inside a node ("switch": on the switch, as a client of the published ports would); its
-  /// exit status.
+  // Runs a command on a node and returns its exit status. The name "switch" selects the bridge's namespace,
+  // from which published ports are reached as by an external client.
   Result<int> exec(const std::string& node, const std::vector<std::string>& args);
-  /// The user's shell there, whose prompt has the node's name.
+  // Runs the user's shell on a node, with the node's name as the prompt.
   Result<int> shell(const std::string& node);
 
   const std::string& name() const { return name_; }
-  /// This command line itself.
+  // Returns the path of the `panal` executable.
   std::string program() const { return bin_dir_ + "/panal"; }
   const std::vector<LabNode>& nodes() const { return nodes_; }
   bool is_running(const LabNode& node) const;
-  /// One that runs and can be reached: a manager, if there is one.
+  // Returns a node that is running and connected, preferably a manager.
   std::optional<LabNode> find_reachable_node() const;
-  /// What up() or down() is at now; empty: neither runs.
+  // Returns the current step of up() or down(), or "" if neither is running.
   std::string current_step() const;
   std::string dir() const { return dir_; }
   std::string socket_path(const LabNode& node) const { return dir_ + "/" + node.name + "/docker.sock"; }
   std::string log_path(const LabNode& node) const { return dir_ + "/" + node.name + "/log"; }
   std::string address(const LabNode& node) const { return "10.88.0." + std::to_string(node.number); }
-  /// The file of the network namespace of a node, or of the "switch".
+  // Returns the path of the network namespace of a node or of the "switch".
   std::string netns_path(const std::string& part) const;
   Result<LabNode> find(const std::string& name) const;
 
  private:
   std::string netns_name(const std::string& part) const { return "panal-" + name_ + "-" + part; }
-  // ---- state (lab.cc)
+  // Stored state (lab.cc).
   Result<Fd> lock_changes();
   void unlock_changes();
   Result<> save();
@@ -85,7 +84,7 @@ class Lab {
   Result<> save_node(const LabNode& node);
   Result<> publish_step(const std::string& name);
   Result<> destroy();
-  // ---- machines (machine.cc)
+  // Namespaces and processes (machine.cc).
   Result<> create_switch();
   Result<> create_node(LabNode& node);
   Result<> spawn_holder(LabNode& node);
@@ -93,7 +92,7 @@ class Lab {
   Result<> wait_ready(const LabNode& node);
   void kill_containers(const LabNode& node);
   Result<> destroy_node(const LabNode& node);
-  // ---- who belongs to it (members.cc)
+  // Swarm membership (membership.cc).
   Result<> init_swarm();
   Result<> join(const LabNode& node, const LabNode& manager);
   std::optional<LabNode> find_other_manager(const LabNode& node) const;

@@ -1,4 +1,5 @@
-// A node's machine: its namespaces, its cable to the switch, the daemon in it, and the end of all that.
+// Creates and destroys the simulated machine of a lab node: its namespaces, its link to the switch, its
+// holder process and its daemon.
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -20,8 +21,8 @@
 
 namespace panal {
 
-// A mount of its own, as `ip netns add` makes it. If that came later, it would cover the namespaces that
-// stand here, and down() could not take them away.
+// Makes /run/netns a shared mount point, as `ip netns add` does. If that command created the mount later, it
+// would hide the lab's namespaces, and down() could not remove them.
 static Result<> prepare_namespaces() {
   const char* dir = "/run/netns";
   TRYV(make_dirs(dir, 0755));
@@ -52,7 +53,8 @@ Result<> Lab::create_node(LabNode& node) {
   Fd target(::open(ns.c_str(), O_RDONLY | O_CLOEXEC));
   if (!target) return fail(sys_error(errno, "open", ns));
   {
-    // By its number: the others go on reaching a node that takes the place of one that was removed.
+    // The MAC address depends only on the node number, so neighbor caches stay valid when a node replaces a
+    // removed one.
     std::string mac = "02:50:4c:00:00:00";
     const std::string_view digits = "0123456789abcdef";
     mac[15] = digits[static_cast<size_t>(node.number) >> 4 & 15];
@@ -79,8 +81,8 @@ static void redirect_to_null(int fd) {
   if (null != fd) ::close(null);
 }
 
-/// A process that is to outlive this command waits until it is written down: if the command is killed before,
-/// it ends, and nobody is left whom no later command knows.
+// Blocks a child that will outlive this command until its PID has been stored. If the command is killed
+// before that, the child exits, so no untracked process remains.
 class StartGate {
  public:
   static Result<StartGate> make() {
@@ -99,7 +101,8 @@ class StartGate {
   std::pair<Fd, Fd> pipe_;
 };
 
-// The mounts of a node live in its holder's namespace: they outlive every panald, and go with the holder.
+// The holder owns the node's mount namespace. Its mounts therefore survive daemon restarts and disappear when
+// the holder exits.
 Result<> Lab::spawn_holder(LabNode& node) {
   TRY(auto ready, make_pipe());
   TRY(auto gate, StartGate::make());
@@ -122,12 +125,12 @@ Result<> Lab::spawn_holder(LabNode& node) {
     (void)!::write(ready.second.get(), status.data(), status.size());
     ready.second.reset();
     gate.wait_or_exit();
-    // It lives on without exec, and would keep whatever its maker had open: locks, others' pipes.
+    // The holder never calls exec, so it must close the inherited locks and pipes itself.
     ::close_range(3, ~0U, 0);
     for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
     ::prctl(PR_SET_NAME, "panal-lab-node");
     if (!result) ::_exit(1);
-    // Init of its node: conmon and panald are its children by adoption, and are reaped here.
+    // The holder acts as the node's init process and reaps any orphaned descendants.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     for (;;) {
       if (::waitpid(-1, nullptr, 0) < 0) ::usleep(500'000);
@@ -158,7 +161,7 @@ Result<> Lab::spawn_daemon(LabNode& node) {
     if (!mnt || !net || ::setns(net.get(), CLONE_NEWNET) != 0 || ::setns(mnt.get(), CLONE_NEWNS) != 0)
       ::_exit(1);
     const pid_t pid = ::fork();
-    if (pid != 0) {  // the middle ends: the daemon belongs to init
+    if (pid != 0) {  // The intermediate process exits, so init adopts the daemon.
       const std::string text = std::to_string(pid);
       (void)!::write(pid_pipe.second.get(), text.data(), text.size());
       ::_exit(0);
@@ -190,7 +193,7 @@ Result<> Lab::spawn_daemon(LabNode& node) {
 }
 
 Result<> Lab::wait_ready(const LabNode& node) {
-  for (int attempt = 0; attempt < 3000; ++attempt) {  // a minute: a busy machine takes its time
+  for (int attempt = 0; attempt < 3000; ++attempt) {  // up to a minute, for a busy machine
     cli::Client client({.host = "unix://" + socket_path(node)}, {}, "");
     if (exists(socket_path(node)) && client.call("GET", "/_ping")) return {};
     if (!is_running(node)) break;
@@ -203,7 +206,8 @@ Result<> Lab::wait_ready(const LabNode& node) {
                   std::string(trim(text->substr(text->size() > 400 ? text->size() - 400 : 0))));
 }
 
-// Everything of this node's containers: their processes by cgroup, their cgroups.
+// Kills the node's conmon processes, then the processes in its containers' cgroups, and removes those
+// cgroups.
 void Lab::kill_containers(const LabNode& node) {
   std::vector<std::string> ids;
   std::error_code error;
@@ -228,7 +232,7 @@ void Lab::kill_containers(const LabNode& node) {
           (pass == 1 && text->find("/panal/") != std::string::npos && mentions_container(*text)))
         ::kill(std::atoi(name.c_str()), SIGKILL);
     }
-  bool busy = true;  // a group is, until the last process in it is gone
+  bool busy = true;  // A cgroup is busy until its last process has exited.
   for (int attempt = 0; busy && attempt < 100; ++attempt) {
     ::usleep(20'000);
     busy = false;
@@ -249,7 +253,7 @@ Result<> Lab::destroy_node(const LabNode& node) {
   }
   if (exists(netns_path(node.name))) TRYV(remove_net_namespace(netns_path(node.name)));
   Result<> removed;
-  for (int attempt = 0; attempt < 50; ++attempt) {  // its last processes may still be on their way out
+  for (int attempt = 0; attempt < 50; ++attempt) {  // The node's last processes may still be exiting.
     removed = remove_tree(dir_ + "/" + node.name);
     if (removed) break;
     ::usleep(50'000);

@@ -1,4 +1,4 @@
-// Who belongs to the playground's swarm: the first nodes, those that are added later, those that are removed.
+// Manages the membership of the lab's swarm: it creates the swarm, and adds and removes nodes.
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,13 +10,14 @@
 
 namespace panal {
 
-static constexpr int kMaxPolls = 3000;  // of 20 ms: a busy machine takes its time
-// Who pulls a plug in a playground wants to see what follows: a node counts as down after three of these.
-static constexpr int64_t kHeartbeatNanos = 2'000'000'000;  // ns
+static constexpr int kMaxPolls = 3000;  // 20 ms each: a minute, for a busy machine
+// The heartbeat is short so that a simulated failure shows quickly. A node is down after three missed
+// heartbeats.
+static constexpr int64_t kHeartbeatNanos = 2'000'000'000;
 
 static cli::Client client_for(const std::string& socket) { return {{.host = "unix://" + socket}, {}, ""}; }
 
-/// Asks until it is so, for a minute.
+// Polls the condition for up to a minute.
 template <class F>
 static bool poll_until(F condition) {
   for (int attempt = 0; attempt < kMaxPolls; ++attempt) {
@@ -26,7 +27,7 @@ static bool poll_until(F condition) {
   return false;
 }
 
-/// The swarm's nodes of that name: several, if it has joined more than once.
+// Returns the swarm nodes with this hostname. There are several if the node has joined more than once.
 static std::vector<Json> find_swarm_nodes(cli::Client& manager, const std::string& name) {
   std::vector<Json> out;
   const auto nodes = manager.get("/nodes");
@@ -86,7 +87,7 @@ std::optional<LabNode> Lab::find_reachable_node() const {
   return fallback == nodes_.end() ? std::nullopt : std::optional(*fallback);
 }
 
-// Of a node that is off nobody can say that it has left.
+// A stopped node counts as a member, because its state is unknown.
 bool Lab::has_other_swarm_member(const LabNode& node) const {
   return std::ranges::any_of(nodes_, [&](const LabNode& other) {
     if (other.number == node.number) return false;
@@ -151,7 +152,8 @@ Result<std::string> Lab::add(const NodeOptions& options) {
   return node.name;
 }
 
-// A manager leaves the others' vote before its machine goes: of two, one alone could decide nothing any more.
+// A manager must leave the Raft group before it is destroyed. Otherwise, a swarm with two managers would lose
+// its quorum.
 Result<> Lab::demote(const LabNode& lab_node) {
   const auto manager = find_other_manager(lab_node);
   if (!manager && has_other_swarm_member(lab_node))

@@ -22,7 +22,7 @@ Result<> mount_tmpfs(const std::string& name, const std::string& target) {
 
 Result<> bind_mount(const std::string& source, const std::string& target) {
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0) return {};
-  if (errno == ENOENT) return {};  // others' files come and go in /run
+  if (errno == ENOENT) return {};  // Entries of /run can vanish at any time.
   return fail(sys_error(errno, "mount", source));
 }
 

@@ -1,5 +1,5 @@
-// What a node of the playground has of its own in its mount namespace. Called inside that namespace; nothing
-// of it is seen outside.
+// Sets up the private mounts of a lab node. These functions must run in the node's mount namespace, and they
+// have no effect outside it.
 #pragma once
 #include <string>
 
@@ -7,11 +7,11 @@
 
 namespace panal {
 
-/// panald's cgroup view is made here once, so that each life of it finds the same. `dir` is the node's
-/// folder.
+// On a host with hybrid cgroups, hides the unified hierarchy once, so that every run of the node's daemon
+// sees the same mounts. `dir` is the node's directory.
 Result<> mount_private_cgroup_view(const std::string& dir);
 
-/// A folder /run that has what the machine's has, but for /run/docker.sock: that is the node's own socket.
+// Replaces /run with a mirror of the host's in which docker.sock links to the node's socket.
 Result<> mount_private_run_dir(const std::string& dir, const std::string& socket);
 
 }  // namespace panal

@@ -1,14 +1,14 @@
-// Processes that a later command knows again: by their number and the moment they started at.
+// Identifies a process by its PID and start time, so that a later command never mistakes a reused PID for it.
 #pragma once
 #include <cstdint>
 
 namespace panal {
 
-/// In the kernel's ticks; 0: there is none with that number, or it has ended.
+// Returns the start time in clock ticks since boot, or 0 if the process does not exist or has exited.
 uint64_t process_start_time(int pid);
 bool is_process_alive(int pid, uint64_t start);
-/// Sends the signal and waits until the process is gone; after 2 s it is killed. Another process that has got
-/// its number since is left alone.
+// Sends the signal and waits for the process to exit, with SIGKILL after 2 seconds. It does nothing if the
+// PID has been reused.
 void terminate_process(int pid, uint64_t start, int signal);
 
 }  // namespace panal

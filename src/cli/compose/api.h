@@ -1,4 +1,4 @@
-// The engine's API as projects use it, whatever connects to it.
+// The transport through which the Compose commands call the daemon. A dry run substitutes its own functions.
 #pragma once
 #include <functional>
 #include <string>
@@ -15,15 +15,15 @@ class Api {
   using StreamFn = std::function<Result<>(const std::string& method, const std::string& path,
                                           const std::string& body, const Sink& sink)>;
 
-  /// Both are called from several threads at the same time.
+  // Both functions must be thread-safe.
   Api(CallFn call, StreamFn stream) : call_(std::move(call)), stream_(std::move(stream)) {}
 
-  /// The whole answer; a status of 400 and above is an error with the engine's message.
+  // Returns the response body. A status of 400 or above is an error with the daemon's message.
   Result<std::string> call(const std::string& method, const std::string& path,
                            const std::string& body = {}) const {
     return call_(method, path, body);
   }
-  /// The answer as it comes.
+  // Passes the response body to `sink` as it arrives.
   Result<> stream(const std::string& method, const std::string& path, const std::string& body,
                   const Sink& sink) const {
     return stream_(method, path, body, sink);

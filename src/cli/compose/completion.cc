@@ -8,12 +8,12 @@
 
 namespace panal::compose {
 
-// Of the project that a command here would be about; of none if its files are not right.
+// Returns the services of the project that the command line selects, or none if it cannot be loaded.
 static std::set<std::string> service_names(const Args& global, const std::string& subcommand) {
   std::set<std::string> out;
   const LoadOptions options = load_options_from(global);
   if (std::ranges::find(options.files, "-") != options.files.end())
-    return out;  // it is not there before the line is whole
+    return out;  // Standard input is not available during completion.
   const auto project = load_project(options, read_project_file);
   if (!project) return out;
   for (const YamlNode* services : {&project->section("services"), &project->disabled_services}) {

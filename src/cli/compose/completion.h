@@ -1,4 +1,4 @@
-// What may stand at the end of a line behind `compose`.
+// Shell completion for `panal compose`.
 #pragma once
 #include <set>
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace panal::compose {
 
-/// `words`: those between "compose" and the last one, which is not yet whole.
+// `args` are the complete arguments after "compose", and `last` is the partial one.
 std::set<std::string> completions(const std::vector<std::string>& arguments, const std::string& last);
 
 }  // namespace panal::compose

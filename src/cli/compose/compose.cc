@@ -39,12 +39,12 @@ constexpr Flag kGlobalFlags[] = {
     {"version", 'v', FlagType::kBool, "Show the Compose version"},
 };
 
-// What each command has beside its own.
+// Every subcommand accepts these flags in addition to its own.
 constexpr Flag kCommonFlags[] = {
     {"dry-run", 0, FlagType::kBool, "Show what the command would do without changing anything"},
     {"help", 'h', FlagType::kBool, "Show this help"},
 };
-// They are about programs that run, which nobody can rehearse.
+// These commands need running processes, so --dry-run does not apply.
 constexpr std::string_view kNoDryRunCommands[] = {"attach", "exec", "run", "wait", "watch"};
 
 std::string help(const std::string& program) {
@@ -125,7 +125,7 @@ static int run_subcommand(const Subcommand& subcommand, const std::vector<std::s
   return result ? *result : fail_with_message(result.error().message);
 }
 
-// What stands before the command and is about all of it.
+// Applies the global flags that control output and concurrency, or their COMPOSE_* variables.
 static Result<> apply_global_flags(const Args& global, CommandContext& ctx) {
   const auto flag_or_variable = [&](const char* flag, const char* variable) {
     const auto variable_entry = ctx.load_options.environment.find(variable);
@@ -143,7 +143,7 @@ static Result<> apply_global_flags(const Args& global, CommandContext& ctx) {
                                     "\": must be auto, tty, plain, json or quiet");
   global_options().is_quiet = progress == "quiet";
   global_options().json_progress = progress == "json";
-  // Builds are programs of their own, and find out about terminals themselves.
+  // Builds run as child processes and detect the terminal themselves.
   if (progress == "plain" || progress == "json" || progress == "quiet")
     ::setenv("BUILDKIT_PROGRESS", progress == "json" ? "rawjson" : progress.c_str(), 1);
   const auto limit = parse_int(flag_or_variable("parallel", "COMPOSE_PARALLEL_LIMIT")).value_or(-1);

@@ -1,5 +1,5 @@
-// `panal compose`: projects of several containers. What a project is stands in src/compose/; here is what its
-// commands do with files, terminals and the engine.
+// The entry point of `panal compose`, its table of subcommands and their shared context. src/compose/ loads
+// projects and builds requests; this directory does the I/O with files, the terminal and the daemon.
 #pragma once
 #include <functional>
 
@@ -9,54 +9,53 @@
 
 namespace panal::compose {
 
-/// This program, for the commands that it starts again.
+// Describes how to run this CLI as a child process.
 struct ParentCli {
-  std::string program;                        // a path
-  std::vector<std::string> connection_flags;  // flags that lead to the same engine
+  std::string program;                        // path of the executable
+  std::vector<std::string> connection_flags;  // flags that select the same daemon
   Variables proxy_variables = {};  // HTTP_PROXY and related variables from the client's config.json
 };
 
-/// The words after `compose`; an exit code.
+// Runs the command for the arguments after `compose` and returns its exit code.
 int run_compose(const Api& api, const std::vector<std::string>& argv, const ParentCli& parent_cli);
 
 using cli::Args;
 
-/// What a command gets.
+// The inputs of a subcommand.
 struct CommandContext {
   const Api& api;
-  LoadOptions load_options;  // as the flags before the command say
+  LoadOptions load_options;  // from the global flags
   Args args;
   ParentCli parent_cli;
-  std::string ansi;  // --ansi: "never", "always"; else as it fits
+  std::string ansi;  // --ansi: "never", "always", "auto" or empty
 };
 
 struct Subcommand {
   std::string_view name;
-  std::string_view arguments;  // "SERVICE [ARG...]"; says how many there may be
+  std::string_view arguments;  // such as "SERVICE [ARG...]"; also defines the allowed count
   std::string_view help;
   std::array<cli::Flags, 4> flags;
   Result<int> (*run)(CommandContext& ctx);
-  bool stops_at_first_arg = false;  // after the first word all belongs to another program
+  bool stops_at_first_arg = false;  // the remaining arguments form a container's command
 };
 
 const std::vector<Subcommand>& subcommands();
-/// Help of all commands, for the manual.
+// Returns the help text of all subcommands, for the reference manual.
 std::string reference_text();
 cli::Command to_cli_command(const Subcommand& subcommand);
-/// With those that every command has.
+// Returns the subcommand's flags, including those common to all subcommands.
 std::vector<cli::Flags> flags_of(const Subcommand& subcommand);
-/// That stand before every command.
+// Returns the flags that precede the subcommand.
 cli::Flags global_flags();
 
-/// Whether what is printed may have colours.
 bool should_use_colors(const CommandContext& ctx);
-/// Without flags: where the command runs, and the shell's variables.
+// Returns load options with only the working directory and the environment set.
 LoadOptions default_load_options();
-/// `global`: the flags before the command.
+// Returns the load options for the global flags.
 LoadOptions load_options_from(const Args& global);
-/// From this machine's disk; "-" is standard input.
+// Reads a local file, or standard input for "-".
 Result<std::string> read_project_file(const std::string& path);
-/// The project of the call, with its warnings told.
+// Loads the command's project and prints its warnings.
 Result<Project> load_command_project(const CommandContext& ctx, std::vector<std::string> services = {});
 void warn(const std::string& text);
 std::string sha256(std::string_view text);

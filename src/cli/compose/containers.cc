@@ -43,7 +43,8 @@ Result<std::vector<ProjectContainer>> list_project_containers(const Api& api, co
   if (!listed.is_array()) return out;
   for (const Json& summary : listed.get_array()) {
     ProjectContainer container = parse_project_container(summary);
-    // Without a hash it was not made by Compose, whatever else it says.
+    // A container without a config hash was not created by Compose, even if it inherited other labels from
+    // its image.
     if (!container.hash.empty()) out.push_back(std::move(container));
   }
   std::ranges::sort(out, [](const ProjectContainer& a, const ProjectContainer& b) {

@@ -1,4 +1,4 @@
-// The engine as a project's commands see it.
+// The API requests that most Compose commands share, and their progress messages.
 #pragma once
 #include <functional>
 
@@ -10,43 +10,43 @@ namespace panal::compose {
 
 Result<Json> get(const Api& api, const std::string& path);
 Result<Json> post(const Api& api, const std::string& path, const Json& body = nullptr);
-/// What is not there is removed already.
+// Succeeds if the resource does not exist.
 Result<> remove(const Api& api, const std::string& path);
 
-/// {"label": [...]} as a part of a query.
+// Returns the query parameter filters={"label": [...]}.
 std::string label_filter(const std::vector<std::string>& labels);
 
-/// Containers of a project, those of `run` among them.
+// Returns all containers of a project, including one-off containers.
 Result<std::vector<ProjectContainer>> list_project_containers(const Api& api, const std::string& project);
 Result<std::vector<ProjectContainer>> list_service_containers(const Api& api, const std::string& project,
                                                               const std::string& service);
 
-/// The containers of each service, without those of `run`, from a single request.
+// The containers of each service, without one-off containers.
 using ContainersByService = std::map<std::string, std::vector<ProjectContainer>>;
 Result<ContainersByService> list_containers_by_service(const Api& api, const std::string& project);
 
-/// State of a container as inspect tells it.
+// The state of a container, from its inspect response.
 struct ContainerStatus {
-  std::string status;  // "running", "exited" and so on
-  std::string health;  // empty: no health check
+  std::string status;  // such as "running" or "exited"
+  std::string health;  // empty without a health check
   int exit_code = 0;
 };
 Result<ContainerStatus> inspect_status(const Api& api, const std::string& id);
 
-/// Runs something for each at the same time; the first error, after all have ended.
+// Runs `action` for all containers concurrently. Returns the first error after all have finished.
 Result<> for_each_parallel(const std::vector<ProjectContainer>& containers,
                            const std::function<Result<>(const ProjectContainer&)>& action);
 
-/// What is said before a command and is about all of it; set once, before it begins.
+// The global flags of `panal compose`. They are set once, before the subcommand runs.
 struct GlobalOptions {
-  bool is_quiet = false;       // tell() tells nothing
-  bool json_progress = false;  // tell() tells it to programs
-  bool dry_run = false;        // --dry-run: nothing changes, so nothing is waited for
-  size_t max_parallel = 0;     // requests of for_each_parallel(); 0 has no limit
+  bool is_quiet = false;       // --progress quiet
+  bool json_progress = false;  // --progress json
+  bool dry_run = false;        // --dry-run: nothing changes, so nothing is awaited
+  size_t max_parallel = 0;     // --parallel; 0 is unlimited
 };
 GlobalOptions& global_options();
 
-/// " Container shop-web-1  Started" on standard error.
+// Prints a line such as " Container shop-web-1  Started" to standard error.
 void report_progress(const std::string& kind, const std::string& name, const std::string& status);
 
 }  // namespace panal::compose

@@ -1,4 +1,4 @@
-// A command's view of this machine: where it runs, files, time, warnings.
+// Provides the loader with the local environment, working directory and files, and prints its warnings.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -45,7 +45,7 @@ LoadOptions load_options_from(const Args& global) {
   return out;
 }
 
-constexpr size_t kMaxProjectFileBytes = 16 << 20;  // nobody writes a larger file of these by hand
+constexpr size_t kMaxProjectFileBytes = 16 << 20;
 
 Result<std::string> read_project_file(const std::string& path) {
   const Fd file(path == "-" ? ::dup(0) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
@@ -86,7 +86,8 @@ Result<Project> load_command_project(const CommandContext& ctx, std::vector<std:
   options.skip_env_resolution = ctx.args.get_bool("no-env-resolution") || ctx.args.has("hash");
   options.skip_normalization = ctx.args.get_bool("no-normalize");
   options.skip_consistency_check = ctx.args.get_bool("no-consistency");
-  if (options.skip_interpolation) {  // nothing can be chosen or found by a name that is still open
+  // Profiles and references cannot be evaluated while names contain variables.
+  if (options.skip_interpolation) {
     options.profiles = {"*"};
     options.keep_unused_resources = true;
     options.skip_consistency_check = true;

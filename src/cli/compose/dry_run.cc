@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kCreate = "/containers/create";
 
-// "?name=" of a request.
+// Returns the value of the `name` query parameter.
 std::string name_parameter(const std::string& path) {
   const size_t pos = path.find("?name=");
   if (pos == std::string::npos) return "";

@@ -1,5 +1,5 @@
-// --dry-run: what would change something is not done, but answered as if it were; reading goes to the engine,
-// and finds what was answered.
+// Implements --dry-run. Mutating requests get simulated responses and never reach the daemon. Read requests
+// do, and container lists include the simulated changes.
 #pragma once
 #include <map>
 #include <mutex>
@@ -15,7 +15,7 @@ class DryRunApi {
   explicit DryRunApi(const Api& daemon);
   DryRunApi(const DryRunApi&) = delete;
   DryRunApi& operator=(const DryRunApi&) = delete;
-  /// Lives as long as this.
+  // The result is valid for the lifetime of this object.
   const Api& api() const { return api_; }
 
  private:
@@ -26,10 +26,10 @@ class DryRunApi {
 
   const Api& daemon_;
   Api api_;
-  std::mutex mutex_;  // commands ask from several threads
+  std::mutex mutex_;  // guards the members below
   std::vector<JsonObject> created_;
-  std::map<std::string, std::string> states_;  // of containers that would be in another one; empty: removed
-  std::map<std::string, std::string> names_;   // of those that would have another one
+  std::map<std::string, std::string> states_;  // simulated states by ID; empty means removed
+  std::map<std::string, std::string> names_;   // simulated names by ID
 };
 
 }  // namespace panal::compose

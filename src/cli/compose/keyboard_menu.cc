@@ -21,7 +21,7 @@ KeyboardMenu::KeyboardMenu(bool enabled) {
   if (!enabled || term.empty() || term == "dumb" || !::isatty(1)) return;
   if (::tcgetpgrp(0) != ::getpgrp() || ::tcgetattr(0, &saved_termios_) != 0) return;
   termios raw = saved_termios_;
-  raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);  // Ctrl+C stays a signal
+  raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);  // Ctrl+C still sends SIGINT.
   is_active_ = ::tcsetattr(0, TCSANOW, &raw) == 0;
 }
 
@@ -33,7 +33,7 @@ char KeyboardMenu::read_key() const {
 }
 
 void KeyboardMenu::show(const std::string& text) const {
-  // A line that goes on below itself could not be taken away again.
+  // A status line that wraps could not be erased.
   const int columns = cli::terminal_size().columns;
   if (is_active_) set_status_line(columns > static_cast<int>(text.size()) ? text : "");
 }

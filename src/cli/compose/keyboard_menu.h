@@ -1,4 +1,4 @@
-// Single keys that a user presses while a command shows what containers print.
+// Reads the keyboard shortcuts of `compose up` while logs are printed, and restores the terminal afterwards.
 #pragma once
 #include <termios.h>
 
@@ -8,7 +8,7 @@
 
 namespace panal::compose {
 
-/// None where there is no terminal, or another program has it.
+// The menu is inactive without a terminal or when the process is in the background.
 class KeyboardMenu {
  public:
   explicit KeyboardMenu(bool enabled);
@@ -17,11 +17,10 @@ class KeyboardMenu {
   KeyboardMenu& operator=(const KeyboardMenu&) = delete;
 
   bool is_active() const { return is_active_; }
-  /// 0: nothing was pressed.
+  // Returns the key that was pressed, or 0. It does not block.
   char read_key() const;
-  /// What they are for, below all that is printed.
+  // Shows the menu text in the status line below the logs.
   void show(const std::string& text) const;
-  /// The terminal is as it was before.
   void restore_terminal();
 
  private:
@@ -29,7 +28,7 @@ class KeyboardMenu {
   termios saved_termios_{};
 };
 
-/// --menu, else COMPOSE_MENU, else yes.
+// Reads --menu, then COMPOSE_MENU. The default is true.
 bool wants_menu(const cli::Args& args);
 
 }  // namespace panal::compose

@@ -101,7 +101,7 @@ void LogFollower::start_reader(const std::string& id, TrackedContainer& containe
   std::thread([this, id, query] { read_log(id, query); }).detach();
 }
 
-// In follow mode the request always asks for timestamps. They tell the next request where to continue,
+// In follow mode, the request always includes timestamps. They determine where the next request continues,
 // whether or not the daemon ends a log stream when the container restarts.
 Result<> LogFollower::print_log(const std::string& id, const std::string& query) {
   TRY(const Json found, get(api_, "/containers/" + id + "/json"));

@@ -10,7 +10,7 @@
 
 namespace panal::compose {
 
-/// "web-1" of "shop-web-1"; a name of the file's own stays.
+// Removes the project prefix, so that "shop-web-1" becomes "web-1". A custom `container_name` is unchanged.
 std::string short_name(const std::string& container, const std::string& project);
 
 struct ContainerExit {
@@ -41,15 +41,15 @@ class LogFollower {
   /// For `up`: prints each running container's current run, and expects all others to start.
   Result<> start_attached();
 
-  /// No container is running and every log has been printed.
+  // Whether no container is running and every log has been printed.
   bool is_drained() const;
-  /// Drained, and no container is about to start.
+  // Whether the follower is drained and no container is about to start.
   bool has_finished() const;
-  /// The logs of all containers that have exited have been printed.
+  // Whether the logs of all exited containers have been printed.
   bool has_printed_exited_logs() const;
-  /// An error if a connection to the daemon broke.
+  // Returns an error if a connection to the daemon broke.
   Result<> status() const;
-  /// The first container that exited, or the first that exited with a code other than 0.
+  // Return the first container that exited, and the first that exited with a nonzero code.
   std::optional<ContainerExit> first_exit() const;
   std::optional<ContainerExit> first_failure() const;
 
@@ -74,7 +74,7 @@ class LogFollower {
   bool restarts_by_policy(const std::string& id, WallTime exited) const;
   Result<> print_log(const std::string& id, const std::string& query);
   void read_log(const std::string& id, std::string query);
-  // The caller of these holds mutex_.
+  // The caller must hold mutex_ for these functions.
   TrackedContainer& track(const std::string& id, const std::string& name, const std::string& service);
   void start_reader(const std::string& id, TrackedContainer& container, const std::string& query);
   void report_exit(TrackedContainer& container);

@@ -10,7 +10,7 @@ namespace panal::compose {
 namespace {
 
 constexpr std::string_view kColors[] = {"36", "33", "32", "35", "34", "36;1", "33;1", "32;1", "35;1", "34;1"};
-constexpr size_t kMaxLineBytes = 1 << 20;  // then it is printed in pieces
+constexpr size_t kMaxLineBytes = 1 << 20;  // a longer line is printed in chunks
 constexpr size_t kTimestampLength = 30;    // RFC 3339 in UTC, with nine decimals
 constexpr size_t kMessageLength = 16384;   // Daemons split longer lines.
 
@@ -19,7 +19,7 @@ std::mutex& output_mutex() {
   return mutex;
 }
 
-std::string status_line;  // guarded by it
+std::string status_line;  // guarded by output_mutex()
 
 void draw_status_line(const char* prefix) {
   std::fflush(stderr);

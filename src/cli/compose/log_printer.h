@@ -1,4 +1,5 @@
-// What containers print, line by line behind the name of who prints it.
+// Prints container logs line by line, prefixed with the container name. All output of a Compose command takes
+// one lock, so lines from different threads never mix and the status line stays at the bottom.
 #pragma once
 #include <map>
 #include <string>
@@ -9,10 +10,11 @@
 
 namespace panal::compose {
 
-/// Stands below all that is printed on the terminal until there is another; empty: nothing. The one before.
+// Sets the line that stays below all other output on a terminal, and returns the previous one. An empty text
+// removes it.
 std::string set_status_line(std::string text);
 
-/// While it lives nobody else prints, and the last line is out of the way.
+// Gives the thread exclusive access to the output and hides the status line for the object's lifetime.
 class OutputLock {
  public:
   OutputLock();
@@ -21,17 +23,16 @@ class OutputLock {
   OutputLock& operator=(const OutputLock&) = delete;
 };
 
-/// Names as wide as the widest so far, each in its own colour on a terminal. One for a whole command; its
-/// lines come from several threads.
+// Prints lines with name prefixes that are padded to the longest name so far and colored on a terminal. It is
+// thread-safe.
 class LogPrinter {
  public:
   LogPrinter(bool has_names, bool has_colors) : has_names_(has_names), has_colors_(has_colors) {}
   void add(const std::string& name);
-  /// A whole line without its end.
+  // `line` has no trailing newline.
   void print(const std::string& name, std::string_view line, bool to_stderr);
-  /// "web-1 exited with code 3".
+  // Prints a line such as "web-1 exited with code 3".
   void print_exit(const std::string& name, int code, bool is_restarting);
-  /// For a user who wants room between what was and what comes.
   void print_blank_line();
 
  private:
@@ -41,17 +42,18 @@ class LogPrinter {
   std::map<std::string, std::string> colors_;
 };
 
-/// The engine's frames of one container: a stream's number, a length, text; or plain text of a terminal.
+// Splits one container's log stream into lines. The stream is multiplexed, with an 8-byte header per frame,
+// unless the container has a TTY.
 class LogDecoder {
  public:
-  /// To standard output and error, each line behind `prefix` and a bar.
+  // Prints directly to standard output and standard error, with `prefix` and a bar before each line.
   explicit LogDecoder(std::string prefix);
   LogDecoder(std::string name, LogPrinter& printer, bool is_terminal);
   ~LogDecoder();
   LogDecoder(const LogDecoder&) = delete;
   LogDecoder& operator=(const LogDecoder&) = delete;
   void feed(std::string_view data);
-  /// The daemon prefixes each message with a timestamp. `keeps`: whether it is printed.
+  // Expects a timestamp before each message. `keep` selects whether it is also printed.
   void track_timestamps(bool keep);
   WallTime last_timestamp() const { return last_timestamp_; }
 

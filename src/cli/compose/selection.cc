@@ -9,7 +9,7 @@
 
 namespace panal::compose {
 
-// Nothing on this machine may mean that `up --swarm` made it.
+// A project without local containers may have been deployed with `up --swarm`.
 static void warn_if_deployed_as_stack(const Api& api, const std::string& name) {
   const auto services = get(api, "/services?" + label_filter({kStackLabel + "=" + name}));
   if (!services || !services->is_array() || services->get_array().empty()) return;

@@ -1,10 +1,11 @@
-// Which containers a command is about.
+// Selects the services and containers that a Compose command applies to, from its arguments and flags.
 #pragma once
 #include "cli/compose/operations/lifecycle.h"
 
 namespace panal::compose {
 
-/// A project as its files say; or, with -p alone and no file, as the engine knows it.
+// A project and its existing containers. With -p and no Compose file, the project has only a name, and
+// `has_files` is false.
 struct ProjectState {
   Project project;
   bool has_files = true;
@@ -13,14 +14,15 @@ struct ProjectState {
 Result<ProjectState> load_project_state(CommandContext& ctx);
 
 enum class Dependencies { kExcluded, kIncluded };
-/// Services of a project in the order of what depends on what: those that are named, all without names.
+// Returns the named services, or all services if `names` is empty, in dependency order.
 Result<std::vector<std::string>> select_services(const Project& project,
                                                  const std::vector<std::string>& names,
                                                  Dependencies dependencies);
 
-/// Those of the services that are named, all without names; none of `run`.
+// Returns the containers of the services on the command line, or of all services. One-off containers are
+// excluded.
 Result<std::vector<ProjectContainer>> select_containers(CommandContext& ctx, const ProjectState& state);
-/// One of a service: --index, or the lowest number that runs.
+// Returns the container that --index selects, or else the running one with the lowest number.
 Result<ProjectContainer> select_one_container(CommandContext& ctx, const ProjectState& state,
                                               const std::string& service);
 

@@ -7,7 +7,7 @@
 
 namespace panal::compose {
 
-// "--file", "--file=x", "-f", "-fx".
+// Recognizes the forms "--file", "--file=x", "-f" and "-fx".
 static const cli::Flag* find_flag(const std::string& arg, cli::Flags known) {
   const std::string name = arg.substr(0, arg.find('='));
   const auto found = std::ranges::find_if(known, [&](const cli::Flag& flag) {

@@ -1,4 +1,4 @@
-// `docker-compose`: Compose where it is a program of its own.
+// Supports running the CLI under the name `docker-compose`.
 #pragma once
 #include <span>
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace panal::compose {
 
-/// Its words as `docker` takes them. Flags that lead to an engine stand among its own there:
-/// "-H ssh://a -f x.yaml up" is "-H ssh://a compose -f x.yaml up".
+// Converts the arguments of `docker-compose` to those of `docker`. The former mixes connection flags with
+// Compose flags, so "-H ssh://a -f x.yaml up" becomes "-H ssh://a compose -f x.yaml up".
 std::vector<std::string> translate_standalone_args(std::span<const std::string> args);
 
 }  // namespace panal::compose

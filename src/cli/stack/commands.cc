@@ -1,4 +1,5 @@
-// Stacks: services, networks, secrets and configs with the same label.
+// Implements `panal stack`. A stack is the set of services, networks, secrets and configs that share a
+// namespace label.
 #include <unistd.h>
 
 #include <algorithm>
@@ -53,7 +54,7 @@ constexpr Flag kRemove[] = {
 
 std::string stack_label_filter(const std::string& stack) { return std::string(kLabel) + "=" + stack; }
 
-/// What of a kind belongs to a stack, by the filters that the user gave, too.
+// Lists the stack's objects at `path`, and also applies the user's --filter flags.
 Result<Json> list_stack_objects(Session& session, const std::string& stack, const std::string& path) {
   Args args = session.args;
   args.add({"filter", 0, FlagType::kFilter, ""}, "label=" + stack_label_filter(stack));

@@ -12,7 +12,7 @@
 
 namespace panal::cli {
 
-// Projects speak to the engine from several threads at once, so its version is settled before.
+// Compose sends requests from several threads, so the API version is negotiated in advance.
 static compose::Api make_compose_api(Client& engine) {
   (void)engine.negotiate_version();
   return {[&engine](const std::string& method, const std::string& path, const std::string& body) {
@@ -26,7 +26,7 @@ static compose::ParentCli parent_cli_of(const Session& session) {
   return {session.bin_dir + "/panal", to_command_line_flags(session.config, session.connection)};
 }
 
-/// Built or loaded here, and no registry has it.
+// Whether the image was built or loaded locally and has never been pushed or pulled.
 static bool is_local_only_image(Client& engine, const std::string& image) {
   const auto inspected = engine.get("/images/" + url_encode(image) + "/json");
   return inspected && array_at(*inspected, {"RepoDigests"}).empty();
@@ -37,15 +37,15 @@ static bool is_image_id(std::string_view image) {
   return image.size() == 64 && image.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-/// How services of projects get their images.
+// The settings for resolving the images of services.
 struct ImageResolution {
   ImageResolveOptions lookup;
   std::string policy = "always";  // --resolve-image
   compose::MessageSink warn = print_error;
 };
 
-// A service gets what its image's name means at the registry now: so every node runs the same, and a new
-// image of the old name is a change.
+// Pins the service's image to its current digest in the registry. All nodes then run the same image, and a
+// new image with the same tag counts as a change.
 static Result<> resolve_service_image(const ImageResolution& resolution, const std::string& path,
                                       JsonObject& spec) {
   const std::string image = string_at(spec, {"TaskTemplate", "ContainerSpec", "Image"});
@@ -77,8 +77,7 @@ static Result<std::string> send_service_spec(const ImageResolution& resolution, 
   return resolution.lookup.client.call("POST", path, dump(spec), auth);
 }
 
-constexpr std::string_view kDistributionPrefix =
-    "/distribution/";  // begins questions about an image's registry
+constexpr std::string_view kDistributionPrefix = "/distribution/";
 
 static Result<std::string> query_registry(const ImageResolveOptions& lookup, const std::string& path) {
   const std::string image =
@@ -86,8 +85,8 @@ static Result<std::string> query_registry(const ImageResolveOptions& lookup, con
   return lookup.client.call("GET", path, "", auth_header_for_image(lookup.config, image));
 }
 
-/// The engine's API, but for services, which get their images and logins on the way, and for questions to
-/// registries, which go with the user's login.
+// Wraps the API so that service specs get resolved images and credentials, and registry queries get
+// credentials.
 static compose::Api make_service_api(const ImageResolution& resolution) {
   const compose::Api base_api = make_compose_api(resolution.lookup.client);
   return {
@@ -100,7 +99,7 @@ static compose::Api make_service_api(const ImageResolution& resolution) {
                  const compose::Api::Sink& sink) { return base_api.stream(method, path, body, sink); }};
 }
 
-/// As the flags of `stack deploy` say.
+// Like make_service_api(), configured by the flags of `stack deploy`.
 static compose::Api make_stack_api(Session& session, const compose::MessageSink& warn) {
   const ImageResolveOptions lookup{.client = session.client,
                                    .config = session.config,
@@ -108,7 +107,7 @@ static compose::Api make_stack_api(Session& session, const compose::MessageSink&
   return make_service_api({lookup, session.args.get("resolve-image"), warn});
 }
 
-// Compose pulls with the user's login, so the nodes of `up --swarm` do, too.
+// Compose pulls with the user's credentials, so `up --swarm` also sends them to the nodes.
 int run_compose(Client& engine, const Config& config, const std::vector<std::string>& args,
                 const compose::ParentCli& parent_cli) {
   const ImageResolveOptions lookup{.client = engine, .config = config, .send_credentials = true};

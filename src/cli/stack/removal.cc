@@ -11,7 +11,7 @@ namespace {
 struct StackResourceKind {
   const char *title, *path;
 };
-// Services first: the others are in use until these are gone.
+// Services come first, because they keep the other resources in use.
 constexpr StackResourceKind kRemovalOrder[] = {
     {"service", "/services"}, {"secret", "/secrets"}, {"config", "/configs"}, {"network", "/networks"}};
 

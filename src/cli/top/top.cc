@@ -19,12 +19,12 @@ namespace panal::cli {
 
 namespace {
 
-constexpr std::chrono::milliseconds kRefreshInterval(1000);  // between two looks
-constexpr const char* kEnterAlternateScreen =
-    "\x1b[?1049h\x1b[?25l";  // a screen of its own, without a cursor
+constexpr std::chrono::milliseconds kRefreshInterval(1000);
+constexpr const char* kEnterAlternateScreen = "\x1b[?1049h\x1b[?25l";  // also hides the cursor
 constexpr const char* kLeaveAlternateScreen = "\x1b[?25h\x1b[?1049l";
 
-/// Looks again and again beside the terminal, which must answer keys while nodes take their time.
+// Refreshes the view on a background thread, so that the terminal handles keys while nodes are slow to
+// respond.
 class ViewPoller {
  public:
   ViewPoller(Client engine, int wake_fd) : engine_(std::move(engine)), wake_fd_(wake_fd) {
@@ -73,7 +73,7 @@ void draw_view(const TopView& view, SortOrder order) {
   std::fflush(stdout);
 }
 
-/// False: enough seen.
+// Returns false if the user wants to quit.
 bool handle_top_key(SortOrder& order) {
   char key = 0;
   if (::read(0, &key, 1) != 1 || key == 'q' || key == 3 || key == 4) return false;
@@ -85,7 +85,7 @@ bool handle_top_key(SortOrder& order) {
 
 Result<int> print_view_once(Session& session) {
   UsageSampler sampler(session.client);
-  TRYV(collect_view(session.client, sampler));  // what is used is known from the second look on
+  TRYV(collect_view(session.client, sampler));  // CPU usage needs two samples.
   std::this_thread::sleep_for(kRefreshInterval);
   TRY(const TopView view, collect_view(session.client, sampler));
   std::puts(render_view(view, SortOrder::kName, 0).c_str());
@@ -116,7 +116,7 @@ Result<int> run_cluster_top(Session& session) {
   std::fputs(kLeaveAlternateScreen, stdout);
   std::fflush(stdout);
   raw.restore();
-  ::_exit(0);  // nobody waits for what nodes still have to say
+  ::_exit(0);  // The poller may be blocked in a request.
 }
 
 }  // namespace panal::cli

@@ -1,3 +1,4 @@
+// Samples the CPU and memory usage of containers for `panal top`.
 #include <algorithm>
 #include <atomic>
 #include <thread>
@@ -30,7 +31,7 @@ void UsageSampler::sample(const std::vector<std::string>& containers) {
   std::vector<Json> responses(count);
   std::atomic<size_t> next = 0;
   const auto worker = [&] {
-    Client engine = engine_;  // one request at a time
+    Client engine = engine_;  // Each thread needs its own client.
     for (size_t i = next++; i < count; i = next++) {
       const std::string& id = containers[(first + i) % containers.size()];
       if (auto response = engine.get("/containers/" + url_encode(id) + "/stats?stream=0&one-shot=1"))

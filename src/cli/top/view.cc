@@ -17,7 +17,7 @@ std::string format_count(size_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
-/// Puts together what the swarm's lists say.
+// Builds the view from the lists of nodes, services and tasks.
 class SwarmViewBuilder {
  public:
   SwarmViewBuilder(const Json& nodes, const Json& services, const Json& tasks, const UsageSampler& sampler)
@@ -168,13 +168,13 @@ std::string render_section(const TopSection& section, size_t max_rows) {
   return out;
 }
 
-/// How many rows each section may show.
+// Returns the number of rows that each section may show.
 std::vector<size_t> allocate_rows(const std::vector<TopSection>& sections, size_t max_lines) {
   std::vector<size_t> out;
   size_t used = 1;
   for (const TopSection& section : sections) {
     out.push_back(section.rows.size());
-    used += section.rows.size() + 3;  // a blank line, the heading, and what is left out
+    used += section.rows.size() + 3;  // a blank line, the heading and the "more" line
   }
   for (; used > max_lines && max_lines > 0; --used) {
     const auto longest = std::ranges::max_element(out);

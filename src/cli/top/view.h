@@ -1,4 +1,5 @@
-// What `panal top` shows: sections of rows, as the engine has them now.
+// Collects and renders the tables of `panal top`. On a manager they show the swarm's nodes and services, and
+// elsewhere the local containers.
 #pragma once
 #include <map>
 #include <string>
@@ -8,9 +9,9 @@
 
 namespace panal::cli {
 
-/// Of a container, or of all that a node or service has.
+// The usage of one container, or the sum over a node or service.
 struct ResourceUsage {
-  double cpus = 0;    // 1: one of them all the time
+  double cpus = 0;    // 1.0 is one fully used CPU
   double memory = 0;  // bytes
   ResourceUsage& operator+=(const ResourceUsage& other) {
     cpus += other.cpus;
@@ -26,7 +27,7 @@ struct TopRow {
 };
 
 struct TopSection {
-  std::string title;  // of the first column
+  std::string title;  // heading of the first column
   std::vector<std::string> headings;
   std::vector<TopRow> rows;
   bool has_usage = true;
@@ -35,21 +36,22 @@ struct TopSection {
 struct TopView {
   std::string summary;
   std::vector<TopSection> sections;
-  std::string error;  // why there is nothing new
+  std::string error;  // set if the last refresh failed
 };
 
-/// What containers use, reckoned from two looks at each. On a manager those of other nodes answer, too.
+// Computes the usage of containers from consecutive stats samples. A manager also returns the stats of
+// containers on other nodes.
 class UsageSampler {
  public:
   explicit UsageSampler(const Client& engine) : engine_(engine) {}
-  /// Several at once; of very many only some each time, in turn.
+  // Samples the containers concurrently. If there are very many, each call covers the next part of the list.
   void sample(const std::vector<std::string>& containers);
   ResourceUsage usage_of(const std::string& container) const;
 
  private:
   struct Sample {
-    double cpu_seconds = 0;   // seconds of processors since its start
-    double time_seconds = 0;  // seconds, by the clock of its node
+    double cpu_seconds = 0;   // since the container started
+    double time_seconds = 0;  // by the clock of the container's node
     ResourceUsage usage;
   };
   static Sample parse_sample(const Json& stats, const Sample& previous);
@@ -59,11 +61,11 @@ class UsageSampler {
   size_t next_index_ = 0;
 };
 
-/// The swarm, or what this node has where it is in none.
+// Returns the view of the swarm, or of the local containers if the daemon is not a manager.
 Result<TopView> collect_view(Client& engine, UsageSampler& sampler);
 
 enum class SortOrder { kName, kCpu, kMemory };
-/// At most so many lines, by taking from the longest sections; 0: all.
+// Shortens the longest sections to fit into `max_lines`. A limit of 0 shows everything.
 std::string render_view(const TopView& view, SortOrder order, size_t max_lines);
 
 }  // namespace panal::cli

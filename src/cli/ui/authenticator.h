@@ -1,5 +1,5 @@
-// Who may use the page: what the terminal shows is typed once and becomes a token, which every request
-// carries.
+// Authenticates browsers for the web UI. A browser exchanges a single-use access code or login key for a
+// session token, which it sends with every request. Tokens are kept only in memory.
 #pragma once
 #include <deque>
 #include <optional>
@@ -8,26 +8,27 @@
 
 namespace panal::cli {
 
-/// Letters and digits for typing, 5 bits each; none looks like another.
+// Returns random letters and digits with 5 bits of entropy each. The alphabet has no look-alike characters.
 std::string random_typable_key(size_t length);
 bool is_typable_key(std::string_view text, size_t length);
-/// Takes as long for a text that is nearly right as for any other. Nothing is the same as an empty secret.
+// Compares in constant time. An empty secret never matches.
 bool secrets_match(std::string_view secret, std::string_view given);
 
 class Authenticator {
  public:
-  static constexpr int kMaxAttempts = 5;      // a code of 40 bits is not found by guessing so often
-  static constexpr size_t kMaxSessions = 32;  // more browsers than that: the oldest has to enter again
+  static constexpr int kMaxAttempts = 5;      // too few to guess a 40-bit code
+  static constexpr size_t kMaxSessions = 32;  // a further login evicts the oldest session
 
-  /// 8 letters and digits, for typing. The one before no longer counts.
+  // Returns a new code of 8 characters and invalidates the previous one.
   std::string new_code();
-  /// For the file that opens the browser: too long to be guessed, so wrong ones cost nobody a try.
+  // Returns a key for the browser launcher. It is too long to guess, so a wrong key does not count as an
+  // attempt.
   std::string new_key();
 
-  /// The token for a code in any letter case, with or without dashes and spaces.
+  // Returns a token if the code matches, ignoring letter case, dashes and spaces.
   std::optional<std::string> log_in_with_code(std::string_view typed);
   std::optional<std::string> log_in_with_key(std::string_view key);
-  /// Whether there is one that nobody has used, or guessed at too often.
+  // Whether a code is valid: it has been neither used nor invalidated by wrong attempts.
   bool has_code() const { return !code_.empty(); }
   bool is_valid_token(std::string_view token) const;
 

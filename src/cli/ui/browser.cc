@@ -28,7 +28,7 @@ static std::string login_form_html(const std::string& address, const std::string
          "\">\n<button>Panal</button>\n</form>\n<script>document.forms[0].submit()</script>\n";
 }
 
-/// Whose browser it is: under sudo that of the user who typed it, since browsers refuse to run as root.
+// The user who runs the browser. Under sudo it is the invoking user, because browsers refuse to run as root.
 struct BrowserUser {
   uid_t uid = 0;
   gid_t gid = 0;
@@ -47,7 +47,8 @@ static bool switch_to_user(const BrowserUser& user) {
   return ::setgroups(0, nullptr) == 0 && ::setgid(user.gid) == 0 && ::setuid(user.uid) == 0;
 }
 
-/// Runs the first of these that there is, apart from this terminal, and as nobody's child.
+// Runs the first opener that exists. The double fork and setsid() detach it from this process and its
+// terminal.
 static Result<> run_opener(const std::string& file, const std::optional<BrowserUser>& user) {
   std::vector<std::string> openers = {"xdg-open", "sensible-browser", "x-www-browser"};
   const std::string preferred = get_env("BROWSER");
@@ -74,7 +75,7 @@ Result<> BrowserLauncher::open(const std::string& address, const std::string& ke
   const auto user = sudo_user();
   const std::string runtime = user ? "" : get_env("XDG_RUNTIME_DIR");
   std::string path = (runtime.empty() ? "/tmp" : runtime) + "/panal-ui-XXXXXX.html";
-  const Fd file(::mkostemps(path.data(), 5, O_CLOEXEC));  // readable by its owner alone
+  const Fd file(::mkostemps(path.data(), 5, O_CLOEXEC));  // mode 0600
   if (!file) return fail(sys_error(errno, "create", path));
   path_ = path;
   TRYV(write_all(file.get(), login_form_html(address, key)));

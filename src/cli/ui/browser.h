@@ -1,5 +1,5 @@
-// Opens a browser that has already entered: with a private file that posts the key by itself, since an
-// address would stand in the history and in the list of processes.
+// Opens a browser that logs in to the web UI automatically. The login key is in a private HTML file that
+// posts it, because a URL would appear in the browser history and the process list.
 #pragma once
 #include <string>
 
@@ -13,10 +13,10 @@ class BrowserLauncher {
   ~BrowserLauncher() { remove_login_file(); }
   BrowserLauncher(const BrowserLauncher&) = delete;
 
-  /// False where there is no screen to open it on.
+  // Whether a graphical session or $BROWSER is available.
   static bool can_open();
   Result<> open(const std::string& address, const std::string& key);
-  /// Once the key has been used, or nobody will.
+  // Call this once the key has been used or has expired.
   void remove_login_file();
 
  private:

@@ -1,4 +1,5 @@
-// The playground's part of the page. The floor above this one has it (src/lab/serve/): main() hands it over.
+// The interface through which the UI server reaches the lab. src/lab/ is a higher layer, so main() registers
+// its implementation.
 #pragma once
 #include <memory>
 #include <string>
@@ -11,28 +12,28 @@ namespace panal::cli {
 class LabHandler {
  public:
   virtual ~LabHandler() = default;
-  /// Answers a request whose path is "/lab" or below it. Whoever calls has checked that the page may ask.
+  // Handles a request under /lab. The caller has already authenticated it.
   virtual Task<void> handle(HttpExchange& http) = 0;
-  /// Ends streams and terminals, and waits for them; the playground's nodes go on.
+  // Closes all streams and terminals and waits for them. The lab's nodes keep running.
   virtual Task<void> shut_down() = 0;
 };
 
 struct LabHandlerOptions {
   std::string name;         // --lab NAME
-  std::string bin_dir;      // where Panal's programs are
-  std::string daemon_host;  // whose cluster the page shows besides: it may be the playground's own
+  std::string bin_dir;      // contains the Panal executables
+  std::string daemon_host;  // the UI's daemon, which may be a node of this lab
 };
 using LabHandlerFactory = std::unique_ptr<LabHandler> (*)(AsioLoop& loop, const LabHandlerOptions& options);
-/// The address of an engine of the playground that is there; empty: there is none.
+// Returns the address of a running daemon in the lab, or "" if there is none.
 using LabHostFinder = std::string (*)(const std::string& name, const std::string& bin_dir);
 
 }  // namespace panal::cli
 
 namespace panal {
 
-/// A cli::LabHandlerFactory, in src/lab/serve/.
+// The LabHandlerFactory of src/lab/ui/.
 std::unique_ptr<cli::LabHandler> make_lab_handler(AsioLoop& loop, const cli::LabHandlerOptions& options);
-/// A cli::LabHostFinder, beside it.
+// The LabHostFinder of src/lab/ui/.
 std::string find_lab_host(const std::string& name, const std::string& dir);
 
 }  // namespace panal

@@ -1,3 +1,4 @@
+// Opens the listening sockets of the web UI.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -10,7 +11,7 @@ struct ListeningSocket {
   Fd socket;
   uint16_t port = 0;
 };
-/// On an IP address of this machine; port 0: any that is free.
+// Listens on a local IP address. Port 0 selects any free port.
 Result<ListeningSocket> listen_on(const std::string& address, uint16_t port);
 
 }  // namespace panal::cli

@@ -14,7 +14,7 @@
 namespace panal::cli {
 
 static constexpr size_t kProxyChunkBytes = 32 << 10, kMaxResponseHeadBytes = 128 << 10;
-static constexpr Duration kCloseTimeout = 2s;  // in which a client reads the end of an answer
+static constexpr Duration kCloseTimeout = 2s;  // for the client to read the end of a response
 
 std::string daemon_target(const HttpRequest& request, std::string_view prefix) {
   std::string out;
@@ -29,7 +29,7 @@ std::string daemon_target(const HttpRequest& request, std::string_view prefix) {
   return out;
 }
 
-/// What is said to this server alone, or is the engine's connection's own business.
+// Whether a header is meant for the UI server or is specific to the client's connection.
 static bool is_dropped_header(const std::string& header) {
   constexpr std::array<std::string_view, 9> kDropped = {
       "connection",    "cookie",         "expect", "host", "origin", "referer", "sec-websocket-protocol",
@@ -57,15 +57,15 @@ static std::string extra_response_headers(const HttpRequest& request) {
 
 namespace {
 
-/// The client's connection and the engine's, joined until both have ended.
+// Copies bytes between the client and the daemon until both directions have ended.
 class Tunnel {
  public:
-  /// A client may end what it says and still listen: `half`; not one that speaks WebSocket.
+  // An HTTP client may half-close its connection and keep reading. A WebSocket client may not.
   enum class CloseMode { kHalf, kFull };
   Tunnel(AsioLoop& loop, panal::Stream& client, panal::Stream& daemon, CloseMode close_mode, bool may_upgrade)
       : loop_(loop), client_(client), daemon_(daemon), close_mode_(close_mode), may_upgrade_(may_upgrade) {}
 
-  /// `refuse` answers the client where the engine has not.
+  // `on_error` responds to the client if the daemon sends no acceptable response.
   Task<void> run(std::string head, std::string response_headers, std::function<Task<void>(Error)> on_error) {
     Scope scope;
     scope.spawn(copy_to_daemon(std::move(head)));
@@ -82,7 +82,8 @@ class Tunnel {
   }
 
  private:
-  /// What comes after the engine has gone is read and dropped, so that the client comes to read the answer.
+  // After the daemon closes, further input is read and discarded, so that the client gets to read the
+  // response.
   Task<void> copy_to_daemon(std::string head) {
     auto sent = co_await daemon_.write(head);
     std::string chunk(kProxyChunkBytes, '\0');
@@ -114,7 +115,8 @@ class Tunnel {
     co_return Result<>{};
   }
 
-  /// The begin of the answer, with more headers; "100 Continue" and its like go before it.
+  // Reads the response head and inserts `response_headers`. Informational responses such as "100 Continue"
+  // are kept before it.
   Task<Result<std::string>> read_response_head(std::string_view response_headers) {
     std::string received, chunk(kProxyChunkBytes, '\0');
     size_t begin = 0;
@@ -132,7 +134,7 @@ class Tunnel {
         co_return fail(Code::kUnavailable, "closed the connection");
       received.append(chunk, 0, *n);
     }
-    // If the browser reused this connection, the daemon could answer its request for a script.
+    // If the browser reused this connection, the daemon could respond to its request for a script.
     const std::string closing = status == 101 && may_upgrade_ ? "" : "Connection: close\r\n";
     received.insert(received.find("\r\n", begin) + 2, closing + std::string(response_headers));
     co_return received;
@@ -142,7 +144,7 @@ class Tunnel {
   panal::Stream &client_, &daemon_;
   const CloseMode close_mode_;
   const bool may_upgrade_;
-  bool request_done_ = false, response_done_ = false;  // what the client says; what the engine answers
+  bool request_done_ = false, response_done_ = false;
 };
 
 }  // namespace
@@ -151,7 +153,8 @@ static std::string error_body(const std::string& message) {
   return dump(JsonObject{{"message", message}}) + "\n";
 }
 
-/// The engine's answer, piece by piece, to whoever may have it in another form.
+// Parses the daemon's response and writes its body to the exchange chunk by chunk, through the optional
+// filter.
 static Task<void> copy_response(HttpExchange& http, panal::Stream& daemon, std::string head,
                                 ChunkFilter filter = nullptr) {
   http.on_close([&daemon] { daemon.close(); });
@@ -181,7 +184,7 @@ Task<void> reply_error(HttpExchange& http, Error error) {
   co_await http.reply(http_status(error.code), error_body(error.message));
 }
 
-/// Null where the engine does not answer: the client has heard of it then.
+// Returns null if the daemon is unreachable, after sending the error to the client.
 static Task<std::unique_ptr<FdStream>> connect_to_daemon(AsioLoop& loop, HttpExchange& http, Address daemon) {
   const std::string host = daemon.host;
   const std::function<Result<Fd>()> connect = [daemon = std::move(daemon)] { return dial(daemon); };

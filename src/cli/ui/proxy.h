@@ -1,4 +1,5 @@
-// Requests that go on to an engine as they are: streams, upgrades and WebSockets included.
+// Proxies browser requests to a daemon, including streams, upgrades and WebSockets. The proxy removes the
+// session headers from requests and adds security headers to responses.
 #pragma once
 #include <functional>
 #include <string>
@@ -10,22 +11,22 @@
 
 namespace panal::cli {
 
-/// Path and query for the engine, without the `prefix` under which it is reached here.
+// Returns the path and query for the daemon, without the `prefix` under which the UI server exposes it.
 std::string daemon_target(const HttpRequest& request, std::string_view prefix);
 
-/// Joins the exchange to a new connection to `engine` until either side ends. `more`: headers that the engine
-/// gets besides the client's. Answers get those that protect the page. Where the engine does not answer, the
-/// answer says why.
+// Connects the exchange to a new daemon connection until either side closes. `extra_headers` are added to the
+// request. If the daemon is unreachable, the client gets an error response.
 Task<void> proxy_request(AsioLoop& loop, HttpExchange& http, Address daemon, std::string target,
                          Headers extra_headers = {});
 
-/// What becomes of each piece of an answer.
+// Transforms each chunk of a response body.
 using ChunkFilter = std::function<std::string(std::string)>;
-/// GETs `target` and gives the answer on as it comes. Nothing of the client's own request reaches the engine.
+// Sends GET `target` to the daemon and streams the filtered response to the client. No part of the client's
+// request reaches the daemon.
 Task<void> relay_stream(AsioLoop& loop, HttpExchange& http, Address daemon, std::string target,
                         ChunkFilter filter);
 
-/// Answers with an error, in the engine's form.
+// Sends an error response in the format of the Docker API.
 Task<void> reply_error(HttpExchange& http, Error error);
 
 }  // namespace panal::cli

@@ -1,5 +1,5 @@
-// The user's login at a registry, for what the page asks of the engine. It goes from this program to the
-// engine: the browser never has it.
+// Adds the user's registry credentials to the web UI's requests. The UI server sends them directly to the
+// daemon, so the browser never sees them.
 #pragma once
 #include <optional>
 #include <string>
@@ -9,17 +9,18 @@
 
 namespace panal::cli {
 
-/// For whose registry a request wants the login.
+// Identifies the image whose registry credentials a request needs.
 struct CredentialRequest {
   std::string image;
-  bool is_required = false;  // by the user, who must hear that there is none
+  bool is_required = false;  // missing credentials are an error
 };
 
-/// Clients log in whenever the engine asks a registry about an image. For a service the page says so, as
-/// `--with-registry-auth` does: `X-Panal-Login: IMAGE`, percent-encoded.
+// Pulls and registry queries always get credentials. For a service, the web UI requests them with the header
+// `X-Panal-Login: IMAGE` (percent-encoded), the equivalent of --with-registry-auth.
 std::optional<CredentialRequest> find_credential_request(const HttpRequest& request);
 
-/// X-Registry-Auth, from what `panal login` has stored by now in the user's `settings` folder. Runs programs.
+// Returns the X-Registry-Auth header from the current configuration in `config_dir`. It blocks, because it
+// may run a credential helper.
 Result<Headers> registry_auth_headers(const CredentialRequest& credentials, const std::string& config_dir);
 
 }  // namespace panal::cli

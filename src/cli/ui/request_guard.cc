@@ -28,7 +28,7 @@ std::vector<std::string> host_header_values(const std::string& address, uint16_t
   return out;
 }
 
-// Browsers let a page choose the protocols of a WebSocket, but none of its headers.
+// A script cannot set the headers of a WebSocket handshake, so the token is sent as a subprotocol.
 std::string session_token(const HttpRequest& request) {
   if (!is_websocket(request)) return request.header("x-panal-session");
   const auto protocols = split(request.header("sec-websocket-protocol"), ',');
@@ -36,7 +36,7 @@ std::string session_token(const HttpRequest& request) {
   return has_token ? std::string(trim(protocols[1])) : "";
 }
 
-// A name that somebody else has pointed at this machine is none of the hosts.
+// Prevents DNS rebinding: another name that resolves to this machine is not in `hosts`.
 static std::optional<Error> check_host(const HttpRequest& request, const std::vector<std::string>& hosts) {
   if (std::ranges::find(hosts, lower(request.header("host"))) != hosts.end()) return std::nullopt;
   return Error{Code::kForbidden, "invalid Host header: open the web UI at http://" + hosts.front()};
@@ -58,8 +58,8 @@ std::optional<Error> check_request(const HttpRequest& request, uint16_t port,
                                    const Authenticator& authenticator) {
   auto hosts = host_header_values("127.0.0.1", port);
   for (const auto& host : host_header_values("localhost", port)) hosts.push_back(host);
-  // The private file that opens the browser has no origin. Nor have forms that others may make: they know no
-  // key.
+  // The launcher's local file has the origin "null". Other sites can send that origin too, but they do not
+  // know the key.
   const bool is_launcher_form = request.header("origin") == "null" && request.path == "/session" &&
                                 request.method == "POST" && is_form(request);
   if (auto error = is_launcher_form ? check_host(request, hosts) : check_host_and_origin(request, hosts))

@@ -1,5 +1,5 @@
-// What keeps other sites' pages, and other programs of this machine, away from the engine behind the page
-// (docs/web-ui.md). Pure.
+// Decides which requests the UI server accepts. The checks keep other websites and other local users away
+// from the daemon; docs/web-ui.md describes the threat model. All functions are pure.
 #pragma once
 #include <array>
 #include <optional>
@@ -12,7 +12,8 @@
 
 namespace panal::cli {
 
-/// Of every answer: the page may load and ask nothing but this server, and nobody may embed or read it.
+// Every response has these headers. The web UI can only load from and connect to this server, and other
+// origins cannot embed or read it.
 inline constexpr std::array<std::pair<const char*, const char*>, 5> kSecurityHeaders = {{
     {"Content-Security-Policy",
      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
@@ -23,18 +24,19 @@ inline constexpr std::array<std::pair<const char*, const char*>, 5> kSecurityHea
     {"Cache-Control", "no-cache"},
 }};
 
-/// Below /engine, /lab and /stacks: what takes a token.
+// Whether the path is under /engine, /lab or /stacks.
 bool needs_token(const HttpRequest& request);
 bool is_websocket(const HttpRequest& request);
-/// A key comes as a form, a code as JSON.
+// The login key is posted as a form, and the access code as JSON.
 bool is_form(const HttpRequest& request);
-/// The token, or the key, that a request carries.
+// Returns the session token or viewer key of a request.
 std::string session_token(const HttpRequest& request);
-/// As browsers write a server in `Host`.
+// Returns the `Host` header values that browsers send for this address and port.
 std::vector<std::string> host_header_values(const std::string& address, uint16_t port);
-/// Whether a request names this server, the first of `hosts`, and comes from its own page, if from any.
+// Returns an error unless `Host` is one of `hosts` and `Origin` is absent or names this server. The message
+// suggests the first of `hosts`.
 std::optional<Error> check_host_and_origin(const HttpRequest& request, const std::vector<std::string>& hosts);
-/// Why a request is refused; none: it may pass.
+// Returns the reason to reject a request, or nullopt if it is allowed.
 std::optional<Error> check_request(const HttpRequest& request, uint16_t port,
                                    const Authenticator& authenticator);
 

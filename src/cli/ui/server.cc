@@ -17,7 +17,8 @@ Task<void> UiServer::handle(HttpExchange& http) {
   const HttpRequest& request = http.request();
   for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
   const auto error = check_request(request, deps_.port, authenticator_);
-  // A page sees nothing of a refused handshake. That its token has ended it must see.
+  // A script cannot see why a WebSocket handshake failed. To report an expired token, the server accepts the
+  // handshake and sends the error in the close frame.
   const bool is_logged_out = error && error->code == Code::kUnauthorized;
   if (error && !(is_logged_out && is_websocket(request))) co_return co_await reply_error(http, *error);
   if (request.path == "/session") co_return co_await log_in(http);
@@ -65,9 +66,7 @@ Task<void> UiServer::send_file(HttpExchange& http) {
   if (!sent) co_await reply_error(http, sent.error());
 }
 
-// ---- entering
-
-/// 410: the right one would do no more, either.
+// Responds with 410 if the code has expired, because then even the correct code would fail.
 static Task<void> reject_code(HttpExchange& http, const Authenticator& authenticator) {
   if (authenticator.has_code())
     co_return co_await reply_error(
@@ -98,14 +97,14 @@ Task<void> UiServer::log_in(HttpExchange& http) {
   co_await reject_code(http, authenticator_);
 }
 
-/// The value of "code=...".
+// Returns the value of the form field "code".
 static std::string code_from_form(const std::string& form) {
   for (const auto& field : split(form, '&'))
     if (field.starts_with("code=")) return url_decode(std::string_view(field).substr(5), true);
   return "";
 }
 
-// From the private file that opens the browser. The answer is the page itself, with its token.
+// Handles the launcher's form. The response is index.html with the session token inserted.
 Task<void> UiServer::log_in_with_form(HttpExchange& http, const std::string& form) {
   const auto token = authenticator_.log_in_with_key(code_from_form(form));
   if (!token) co_return co_await reject_code(http, authenticator_);

@@ -1,4 +1,5 @@
-// The page's server: on this machine's loopback, for one user, as long as `panal ui` runs.
+// The HTTP server of `panal ui`. It serves the embedded web UI on the loopback interface, logs browsers in,
+// and routes their requests to the daemon, the stack handler or the lab.
 #pragma once
 #include <functional>
 #include <memory>
@@ -17,12 +18,12 @@ class UiServer {
   struct Deps {
     AsioLoop& loop;
     Address daemon;
-    uint16_t port = 0;                // that it listens on
-    std::unique_ptr<LabHandler> lab;  // null: there is none
+    uint16_t port = 0;                // the listening port
+    std::unique_ptr<LabHandler> lab;  // null if labs are not available
     std::unique_ptr<StackHandler> stacks;
-    std::string config_dir;                         // the user's folder, with the logins at registries
-    std::function<void(const std::string&)> print;  // a line for the terminal
-    std::function<void()> on_browser_login;         // the browser that was opened has entered
+    std::string config_dir;                         // holds the registry credentials
+    std::function<void(const std::string&)> print;  // prints a line to the terminal
+    std::function<void()> on_browser_login;         // called when the launched browser has logged in
   };
   explicit UiServer(Deps deps) : deps_(std::move(deps)) {}
 

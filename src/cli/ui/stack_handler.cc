@@ -14,9 +14,8 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMaxBodyBytes = 2 << 20;  // a file of 1 MB, with its quotes and line ends escaped
-constexpr Duration kKeepAliveInterval =
-    30s;  // an empty line, so that the page knows that the connection lives
+constexpr size_t kMaxBodyBytes = 2 << 20;     // a 1 MB file after JSON escaping
+constexpr Duration kKeepAliveInterval = 30s;  // between empty objects on an idle stream
 
 struct StackRequest {
   compose::UploadedFile upload;
@@ -36,7 +35,8 @@ Result<StackRequest> parse_stack_request(const std::string& body) {
   return out;
 }
 
-/// As if `panal stack deploy` had been typed. A session of its own: its engine is used on another thread.
+// Returns a session for `panal stack deploy`. It has its own client, because the deployment runs on another
+// thread.
 Session make_deploy_session(const Session& ui_session, const StackRequest& stack_request) {
   std::vector<std::string> command_path = {"stack", "deploy"};
   const Command& command = *find_command(command_path);
@@ -44,7 +44,7 @@ Session make_deploy_session(const Session& ui_session, const StackRequest& stack
   args.set_defaults(command.flags);
   args.positional = {stack_request.upload.stack};
   if (stack_request.with_registry_auth) args.add({"with-registry-auth", 0, FlagType::kBool, ""}, "true");
-  const Config config = Config::load(ui_session.config.dir());  // with logins that came since
+  const Config config = Config::load(ui_session.config.dir());  // Reloading picks up recent logins.
   return {ui_session.program,
           "panal stack deploy",
           ui_session.bin_dir,
@@ -93,7 +93,7 @@ std::string preview_stack(Session session, const StackRequest& stack_request) {
 
 }  // namespace
 
-/// One deployment or removal: its thread writes lines, the loop sends them.
+// One deployment or removal. Its worker thread emits lines, and the event loop sends them.
 struct StackHandler::Operation {
   explicit Operation(AsioLoop& loop) : loop(loop) {}
   void emit(const char* kind, Json value) {
@@ -117,12 +117,12 @@ Task<void> StackHandler::run_operation(std::shared_ptr<Operation> operation, Wor
   const std::function<Result<>()> run = [&] { return work(*operation); };
   const auto result = co_await blocking(loop_, run, Lane::kLong);
   operation->emit(result ? "done" : "fault", result ? Json(true) : Json(diagnostic_json(result.error())));
-  co_await loop_.yield();  // behind the last line
+  co_await loop_.yield();  // lets the last line be queued first
   operation->is_finished = true;
   operation->changed.notify(loop_);
 }
 
-// A page that has gone stops what only waits; what is being changed is changed to its end.
+// If the browser disconnects, waits are cancelled, but changes in progress run to completion.
 Task<Result<>> StackHandler::stream_operation(HttpExchange& http, Work work) {
   const auto operation = std::make_shared<Operation>(loop_);
   http.on_close([operation] { operation->is_cancelled = true; });

@@ -1,6 +1,6 @@
-// Stacks by clicks: what `panal ui` answers below /stacks. The text comes from the browser and is deployed by
-// the code of `panal stack deploy`, on the page's engine. Nothing of this machine gets into it: no file, no
-// variable (compose/stack/).
+// Handles the /stacks routes of the web UI. It deploys a Compose file from the browser with the code of
+// `panal stack deploy`. The file cannot read local files or environment variables; see
+// compose/stack/upload.h.
 #pragma once
 #include "cli/command/session.h"
 #include "io/stream.h"
@@ -10,14 +10,13 @@ namespace panal::cli {
 
 class StackHandler {
  public:
-  /// `session`: of the command that serves the page; it must live longer.
+  // `session` belongs to the `ui` command and must outlive the handler.
   StackHandler(AsioLoop& loop, const Session& session) : loop_(loop), session_(session) {}
 
-  /// Whoever calls has checked that the page may ask.
-  ///   POST /stacks/look {stack, text, values}: what the text asks for, what is wrong with it, what it would
-  ///     change
-  ///   POST /stacks/deploy {stack, text, values, prune, login}, /stacks/remove {stack}: a line for each step
-  ///     {told} or {warning}; the last one is {done} or {fault}
+  // Handles a request that the caller has authenticated:
+  //   POST /stacks/look {stack, text, values} returns the variables, errors and planned changes.
+  //   POST /stacks/deploy {stack, text, values, prune, login} and POST /stacks/remove {stack} stream a
+  //   {told} or {warning} line for each step, and end with {done} or {fault}.
   Task<void> handle(HttpExchange& http);
 
  private:

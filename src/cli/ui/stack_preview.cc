@@ -9,7 +9,7 @@ namespace panal::cli {
 
 namespace {
 
-/// Answers in the engine's stead, and notes what it was asked for.
+// Records mutating requests and responds in place of the daemon.
 class ChangeRecorder {
  public:
   explicit ChangeRecorder(Client& engine) : engine_(engine) {}
@@ -44,7 +44,7 @@ class ChangeRecorder {
     TRY(const Json current, engine_.get("/" + collection + "/" + id));
     const std::string name = string_at(request, {"Name"});
     if (kind != "service") {
-      // Nobody is told what is in a secret: the engine compares it when it is deployed.
+      // The API never returns the data of a secret, so only the real deployment can detect a change.
       const bool is_same =
           kind == "secret" || string_at(current, {"Spec", "Data"}) == string_at(request, {"Data"});
       add_change(is_same ? "keep" : "stuck", kind, name);
@@ -60,7 +60,7 @@ class ChangeRecorder {
     return "{}";
   }
 
-  /// The swarm has a network's id where the file has its name.
+  // The swarm stores the ID of a network where the file has its name.
   Result<> resolve_network_names(Json& task) {
     Json* networks = task.is_object() ? task.get_object().if_contains("Networks") : nullptr;
     if (!networks || !networks->is_array()) return {};
@@ -77,7 +77,7 @@ class ChangeRecorder {
   }
 
   Client& engine_;
-  std::map<std::string, std::string> networks_;  // names by ids
+  std::map<std::string, std::string> networks_;  // names by ID
   JsonArray changes_;
 };
 

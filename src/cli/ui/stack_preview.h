@@ -1,13 +1,13 @@
-// What deploying a stack would do, found by a rehearsal of the deployment itself.
+// Previews a stack deployment by running the real deployment code as a dry run and recording its requests.
 #pragma once
 #include "cli/command/session.h"
 #include "compose/project.h"
 
 namespace panal::cli {
 
-/// Objects {act, kind, name}, with the service's image, and `changes` {field, before, after} of an update.
-/// `act`: create, update, keep, remove (only if services are pruned), or stuck: a config whose content would
-/// change, which the engine refuses.
+// Returns objects {act, kind, name}. A new service also has `image`, and an updated one has `changes`, a list
+// of {field, before, after}. `act` is "create", "update", "keep", "remove" (applies only with pruning) or
+// "stuck", which is a config whose content the daemon would refuse to change.
 Result<JsonArray> preview_deployment(Session& session, const compose::Project& project,
                                      const std::function<void(const std::string&)>& warn);
 

@@ -21,7 +21,7 @@ namespace {
 LabHandlerFactory lab_handler_factory = nullptr;  // NOLINT: set once, before anything runs
 LabHostFinder lab_host_finder = nullptr;          // NOLINT: with it
 
-constexpr Duration kBrowserStartTimeout = 60s;  // in which a browser starts and reads its file
+constexpr Duration kBrowserStartTimeout = 60s;  // for the browser to read its login file
 
 void print_status(const std::string& line) {
   std::puts(line.c_str());
@@ -37,7 +37,7 @@ Result<> check_daemon(Client& engine) {
                                       " does not support the web UI, which requires Panal 0.5.0 or later");
 }
 
-/// Who names no engine, and has none on this machine, sees the playground's cluster.
+// Falls back to the lab's cluster if the user selected no daemon and the default one is not running.
 Result<> select_daemon(Session& session) {
   auto found = check_daemon(session.client);
   const bool is_explicit = !session.connection.host.empty() || !get_env("DOCKER_HOST").empty() ||
@@ -54,7 +54,7 @@ Result<> select_daemon(Session& session) {
   return check_daemon(session.client);
 }
 
-/// One server from its start to Ctrl-C.
+// Owns the server and the browser launcher from startup until Ctrl+C.
 class UiSession {
  public:
   UiSession(AsioLoop& loop, const Session& session, uint16_t port, std::unique_ptr<LabHandler> lab)
@@ -66,7 +66,7 @@ class UiSession {
 
   UiServer& server() { return server_; }
 
-  /// `viewers`: the address for those who may only look; empty: there is none.
+  // Prints the URL and the access code, and optionally opens a browser. `viewer_url` is empty without --show.
   void announce(const std::string& viewer_url, bool with_browser) {
     print_status("Web UI:  " + address_);
     show_code();
@@ -86,7 +86,7 @@ class UiSession {
 
   void show_code() { print_status("Code:    " + server_.authenticator().new_code()); }
 
-  /// Returns when the loop may end.
+  // The event loop may stop after this returns.
   Task<void> shut_down() {
     launcher_.remove_login_file();
     if (server_.lab()) co_await server_.lab()->shut_down();
@@ -99,7 +99,8 @@ class UiSession {
   BrowserLauncher launcher_;
 };
 
-/// Each line that is typed. In the background a terminal gives none, and reading would stop this program.
+// Calls `on_line` on the loop for each line of input. SIGTTIN is ignored, so that a background process is not
+// stopped by the read.
 void watch_stdin_lines(AsioLoop& loop, const std::function<void()>& on_line) {
   ::signal(SIGTTIN, SIG_IGN);
   std::thread([&loop, on_line] {
@@ -113,7 +114,7 @@ void watch_stdin_lines(AsioLoop& loop, const std::function<void()>& on_line) {
   }).detach();
 }
 
-constexpr Duration kShutdownTimeout = 5s;  // for what the playground has open
+constexpr Duration kShutdownTimeout = 5s;  // for the lab's open streams and terminals
 
 Task<void> shut_down_on_signal(AsioLoop& loop, UiSession& ui, SignalPipe& signals) {
   AsyncFd signal_fd(loop, Fd(::dup(signals.fd())));
@@ -152,7 +153,7 @@ Result<int> run_ui(Session& session) {
   watch_stdin_lines(loop, [&ui] { ui.show_code(); });
   loop.run();
   print_status("\nThe web UI has stopped.");
-  ::_exit(0);  // nobody waits for what is still open
+  ::_exit(0);  // The input thread and open connections are not awaited.
 }
 
 constexpr Flag kUiFlags[] = {

@@ -6,8 +6,8 @@
 namespace panal::cli {
 
 static constexpr int kCloseOpcode = 8;
-static constexpr Duration kCloseHandshakeTimeout = 2s;  // in which a browser says goodbye, too
-static constexpr size_t kMaxCloseReasonBytes = 123;     // RFC 6455, 5.5
+static constexpr Duration kCloseHandshakeTimeout = 2s;
+static constexpr size_t kMaxCloseReasonBytes = 123;  // RFC 6455, section 5.5
 
 bool wants_websocket_response(const HttpRequest& request) {
   return is_websocket(request) && !request.path.ends_with("/ws") && !request.path.ends_with("/terminal");
@@ -20,7 +20,7 @@ Task<Result<>> WebSocketExchange::open() {
   co_return Result<>{};
 }
 
-// What the page sends is dropped; its end ends the answer.
+// Discards the browser's messages. When the browser closes the socket, the response is cancelled.
 Task<void> WebSocketExchange::discard_input() {
   std::string chunk(4096, '\0');
   for (;;) {
@@ -34,7 +34,7 @@ Task<void> WebSocketExchange::discard_input() {
 Task<void> WebSocketExchange::close() {
   on_close_ = nullptr;
   if (!socket_) co_return;
-  (void)co_await end_chunked();  // A write fails only when the browser has gone.
+  (void)co_await end_chunked();  // A write fails only if the browser has disconnected.
   transport_->close_write();
   const TimerId timeout = loop_.call_after(kCloseHandshakeTimeout, [this] { transport_->close(); });
   co_await scope_.join();
@@ -53,7 +53,7 @@ static std::string close_frame(int status, const std::string& body) {
   const auto json = parse_json(body);
   const Json* message = json && json->is_object() ? json->get_object().if_contains("message") : nullptr;
   std::string reason = to_utf8(message ? str(*message) : "").substr(0, kMaxCloseReasonBytes);
-  while (to_utf8(reason) != reason) reason.pop_back();  // no half character at its end
+  while (to_utf8(reason) != reason) reason.pop_back();  // Do not split a UTF-8 sequence.
   const int code = 4000 + status;
   const std::string number = {static_cast<char>(code >> 8), static_cast<char>(code & 0xff)};
   return websocket_frame(kCloseOpcode, number + reason);
@@ -61,7 +61,7 @@ static std::string close_frame(int status, const std::string& body) {
 
 Task<void> WebSocketExchange::reply(int status, std::string body, std::string) {
   if (!co_await open()) co_return co_await inner_.reply(400, "");
-  // These are the last writes, and they fail only when the browser has gone.
+  // These are the last writes, and they fail only if the browser has disconnected.
   if (status < 400) {
     (void)co_await write(body);
     (void)co_await end_chunked();

@@ -1,6 +1,6 @@
-// An answer that goes on and on, as a WebSocket: browsers open few other connections to one server, and count
-// these apart. Binary frames are the pieces of the answer's body. An error closes it with the code 4000 +
-// status and the message as the reason.
+// Sends a streaming HTTP response over a WebSocket, because browsers allow only a few HTTP connections per
+// server and count WebSockets separately. Each binary frame is a chunk of the body. An error closes the
+// socket with the code 4000 + status and the message as the reason.
 #pragma once
 #include <memory>
 
@@ -10,13 +10,14 @@
 
 namespace panal::cli {
 
-/// Whether a WebSocket is wanted where there is an ordinary answer: terminals speak the protocol themselves.
+// Whether the client wants an ordinary response wrapped in a WebSocket. Attach and terminal endpoints
+// implement the protocol themselves.
 bool wants_websocket_response(const HttpRequest& request);
 
 class WebSocketExchange final : public HttpExchange {
  public:
   WebSocketExchange(Loop& loop, HttpExchange& inner) : loop_(loop), inner_(inner) {}
-  /// Must be waited for once the answer is given.
+  // The caller must await this after the response is complete.
   Task<void> close();
 
   const HttpRequest& request() const override { return inner_.request(); }

@@ -1,3 +1,5 @@
+// Checks a merged model for contradictions, references to undefined resources and dependency cycles. Where
+// Docker Compose has the same check, the message is the same.
 #include <algorithm>
 
 #include "base/suggest.h"
@@ -9,7 +11,8 @@
 namespace panal::compose {
 namespace {
 
-// A name of one or two letters is near to every other.
+// Very short names get no suggestion, because they are within a small edit distance of every other short
+// name.
 std::string suggest_name(const std::string& name, const std::vector<std::string>& names) {
   return name.size() > 2 ? did_you_mean(name, names) : "";
 }
@@ -59,7 +62,7 @@ class ConsistencyChecker {
     return {};
   }
 
-  // Conflicts between fields that a stack ignores.
+  // Checks for conflicts between fields that only apply to a single host. A stack ignores these fields.
   Result<> check_single_host_fields(const YamlEntry& entry) const {
     const YamlNode& service = entry.value;
     const YamlNode* networks = service.find("networks");
@@ -84,7 +87,7 @@ class ConsistencyChecker {
     for (const YamlEntry& dependency : dependencies->entries) {
       const YamlNode* required = dependency.value.find("required");
       if (find_sorted(services, dependency.key) || (required && required->text == "false")) continue;
-      // One that a profile switches off is missed where the service starts.
+      // A dependency on a disabled service is reported later, when the dependent service starts.
       if (find_sorted(disabled_, dependency.key)) continue;
       return invalid(dependency.mark.line ? dependency.mark : entry.mark,
                      "service \"" + entry.key + "\" depends on undefined service \"" + dependency.key + "\"" +
@@ -115,7 +118,7 @@ class ConsistencyChecker {
     return {};
   }
 
-  // Where a secret's or config's content is from: one way, or another tool's.
+  // Each secret or config needs exactly one source of content, unless it is external or has a driver.
   Result<> check_content_sources(std::string_view section,
                                  const std::vector<std::string>& source_fields) const {
     const YamlNode* definitions = model_.find(section);

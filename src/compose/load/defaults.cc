@@ -1,3 +1,5 @@
+// Completes a merged model: fills in default values and implicit dependencies, applies profiles, and removes
+// unused resources.
 #include <algorithm>
 
 #include "base/text.h"
@@ -10,7 +12,7 @@ namespace {
 
 constexpr std::string_view kSections[] = {"networks", "volumes", "secrets", "configs"};
 
-// A folder that a volume stands for, as `driver_opts: {o: bind, device: ./x}` has it.
+// Resolves the host path of a local volume that is a bind mount, as in `driver_opts: {o: bind, device: ./x}`.
 void resolve_bind_device(YamlNode& volume, const PathContext& paths) {
   YamlNode* options = volume.find("driver_opts");
   const std::string driver = volume.text_of("driver");
@@ -29,7 +31,7 @@ void name_resources(YamlNode& model, const std::string& project, const PathConte
     for (YamlEntry& entry : resources->entries) {
       YamlNode& resource = entry.value;
       if (resource.is_null()) resource = YamlNode::map(entry.mark);
-      if (!resource.is_map()) continue;  // an extension
+      if (!resource.is_map()) continue;  // an x- extension
       const YamlNode* external = resource.find("external");
       if (external && external->is_map()) {
         sources.warn(std::string(section) + "." + entry.key +
@@ -46,7 +48,8 @@ void name_resources(YamlNode& model, const std::string& project, const PathConte
   }
 }
 
-// Who shares another's namespace, volumes or links starts after it.
+// A service implicitly depends on the services whose namespaces or volumes it shares, and on those it links
+// to. An explicit `depends_on` entry takes precedence.
 void add_dependency(YamlNode& service, const std::string& other, bool restart) {
   YamlNode& dependencies = service.at("depends_on");
   if (dependencies.is_null()) dependencies = YamlNode::map(service.mark);
@@ -85,7 +88,7 @@ const YamlNode* find_nested(const YamlNode& node, const std::vector<std::string>
   return current;
 }
 
-// Old and new names for the same thing must not disagree.
+// A legacy field and its counterpart in `deploy` must not have different values.
 Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceFiles& sources) {
   static const std::pair<std::string_view, std::vector<std::string>> kLegacyFields[] = {
       {"scale", {"deploy", "replicas"}},
@@ -107,7 +110,7 @@ Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceF
   return {};
 }
 
-// The names that the services use from a top-level section.
+// Returns the keys of a top-level section that at least one service refers to.
 std::set<std::string> used_names(const YamlNode* services, std::string_view section) {
   std::set<std::string> out;
   if (!services) return out;
@@ -152,7 +155,8 @@ void fill_required_defaults(YamlNode& model) {
 Result<> fill_defaults(YamlNode& model, const std::string& project, const PathContext& paths,
                        SourceFiles& sources) {
   YamlNode* services = model.find("services");
-  const bool is_stack = paths.dialect == Dialect::kStack;  // it ignores links and shared namespaces
+  // A stack ignores links and shared namespaces.
+  const bool is_stack = paths.dialect == Dialect::kStack;
   bool needs_default = false;
   if (services) {
     for (YamlEntry& entry : services->entries) {

@@ -1,4 +1,6 @@
-// Which files a project has, where it lies, what it is called, and the variables that its files see.
+// Finds a project's Compose files, its directory and the variables for interpolation. The search follows
+// Docker Compose: flags first, then COMPOSE_* variables, then the default file names in the working directory
+// and its parents.
 #pragma once
 #include "compose/project.h"
 
@@ -17,16 +19,19 @@ Result<ProjectFiles> discover_project_files(const LoadOptions& options, const Re
 /// Adds the files' variables that `variables` does not have yet. A later file can use and override the
 /// variables of an earlier one.
 Result<> add_env_files(Variables& variables, const std::vector<std::string>& paths, const ReadFile& read);
-/// The same for the `.env` file in `directory`, which may be absent or a directory itself.
+// Adds the variables of the `.env` file in `directory`. It is not an error if the file is absent or is a
+// directory.
 Result<> add_dot_env(Variables& variables, const std::string& directory, const ReadFile& read);
 
-/// From -p and the like, which must fit; from a file or a folder, which is made to fit.
+// A name from -p or COMPOSE_PROJECT_NAME must already be valid. A name from the file or the directory is
+// normalized instead.
 Result<std::string> validate_project_name(const std::string& name);
 std::string normalize_project_name(std::string_view name);
 
-/// A file as text in UTF-8 with \n at the ends of its lines.
+// Reads a file as UTF-8 text with LF line endings.
 Result<std::string> read_utf8_text(const ReadFile& read, const std::string& path);
-/// The same without the check for UTF-8, which env files need only outside their comments.
+// Like read_utf8_text(), but does not validate the encoding. Env files may have other encodings in their
+// comments.
 Result<std::string> read_normalized_text(const ReadFile& read, const std::string& path);
 
 }  // namespace panal::compose

@@ -9,9 +9,9 @@
 namespace panal::compose {
 namespace {
 
-constexpr size_t kMaxTotalBytes = 32 << 20;  // of all values of a file, after expansion
+constexpr size_t kMaxTotalBytes = 32 << 20;  // all values of one file, after interpolation
 
-// Comments may have any encoding, but names and values are sent to the engine as JSON.
+// Comments may have any encoding, but names and values are sent to the daemon as JSON.
 Result<> check_encoding(const EnvEntry& entry, int number) {
   if (locate_invalid_utf8(entry.name).empty() && locate_invalid_utf8(entry.value).empty()) return {};
   return fail(Code::kInvalid, "line " + std::to_string(number) + ": the variable " + to_utf8(entry.name) +
@@ -33,7 +33,8 @@ std::string_view skip_blanks(std::string_view text) {
   return text;
 }
 
-/// What stands between double quotes, with its escapes read. `\$` becomes `$$`, which variables leave alone.
+// Resolves the escape sequences in a double-quoted value. `\$` becomes `$$`, which interpolation turns into a
+// literal dollar sign.
 std::string unescape(std::string_view text) {
   std::string out;
   for (size_t pos = 0; pos < text.size(); ++pos) {
@@ -170,7 +171,7 @@ class EnvFileParser {
   VariableLookup lookup_;
   int line_number_ = 1;
   std::vector<EnvEntry> entries_;
-  std::unordered_map<std::string, size_t> positions_;  // of the last line with each name
+  std::unordered_map<std::string, size_t> positions_;  // index of the last entry with each name
   size_t total_bytes_ = 0;
 };
 

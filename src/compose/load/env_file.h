@@ -1,4 +1,5 @@
-// The lines of .env files and of what `env_file` names.
+// Parses env files: `.env`, `--env-file`, and the files in a service's `env_file` and `label_file`. Compose
+// and `docker run` have different syntaxes for them, so there are two parsers.
 #pragma once
 #include <optional>
 #include <string>
@@ -14,12 +15,13 @@ struct EnvEntry {
   std::string value;
 };
 
-/// With quotes, comments and variables. Values may name variables of earlier lines; `outside` knows the
-/// others and counts before them. A name alone takes its value from there, or is left out. Errors begin with
-/// "line N: ". `earlier` has the variables of the files before this one, which its own lines override.
+// Parses Compose's syntax, which has quotes, comments and interpolation. A variable is looked up in `outer`,
+// then in the preceding lines, and then in `earlier`, which holds the variables of the files before this one.
+// A name without a value takes its value from the same places, or is omitted. Error messages start with "line
+// N: ".
 Result<std::vector<EnvEntry>> parse_env_file(std::string_view text, const VariableLookup& outer,
                                              const Variables& earlier = {});
-/// As `docker run --env-file`: all after the "=" is the value.
+// Parses the syntax of `docker run --env-file`, in which everything after the "=" is the value.
 Result<std::vector<EnvEntry>> parse_raw_env_file(std::string_view text, const VariableLookup& outer);
 
 }  // namespace panal::compose

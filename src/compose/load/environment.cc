@@ -1,3 +1,4 @@
+// Resolves the `environment`, `env_file`, `label_file` and `build.args` fields of services into plain maps.
 #include <algorithm>
 
 #include "compose/load/discovery.h"
@@ -32,7 +33,7 @@ class EnvironmentResolver {
     return {};
   }
 
-  // The paths stay: Docker Compose counts them in a service's hash.
+  // The `label_file` field stays in the model, because Docker Compose includes it in the config hash.
   Result<> resolve_labels(YamlNode& service) {
     const YamlNode* files = service.find("label_file");
     if (!files) return {};

@@ -13,7 +13,7 @@
 namespace panal::compose {
 namespace {
 
-constexpr size_t kMaxNestingDepth = 50;  // includes and extended services on one way
+constexpr size_t kMaxNestingDepth = 50;  // for chains of `include` or `extends`
 
 std::string parent_dir(const std::string& path) {
   const size_t slash = path.rfind('/');
@@ -25,7 +25,7 @@ std::string home_dir(const Variables& variables) {
   return home == variables.end() ? "/" : home->second;
 }
 
-// Values only, never keys.
+// Interpolates all values below `node`. Keys are never interpolated.
 Result<> interpolate_tree(YamlNode& node, const std::string& path, const VariableLookup& lookup,
                           SourceFiles& sources) {
   const auto child_path = [&](const std::string& name) { return path.empty() ? name : path + "." + name; };
@@ -94,7 +94,8 @@ class FileLoader {
     auto documents = parse_yaml_tree(*text, file);
     if (!documents) return fail(Code::kInvalid, sources_.path_of(file) + ":" + documents.error().message);
     std::erase_if(*documents, &YamlNode::is_null);
-    // Files that are reached through `extends` and `include` can be loaded any number of times.
+    // Files that are reached through `extends` and `include` can be loaded any number of times, so they count
+    // toward the expansion limit.
     if (!include_chain_.empty() || extended_file_dirs_.contains(path)) {
       for (const YamlNode& document : *documents) TRYV(sources_.charge(document.mark, document));
     }
@@ -133,8 +134,8 @@ class FileLoader {
     return {};
   }
 
-  // The service with all that it extends below it. `before`: services of earlier files, for names that
-  // `services` lacks.
+  // Returns the service merged over the chain of services that it extends. If `services` lacks the name, the
+  // function looks in `earlier`, the services of the files before this one.
   Result<YamlNode> resolve_extends(const std::string& name, const YamlNode& services, const YamlNode* earlier,
                                    const std::string& path, std::vector<std::string> chain) {
     const YamlNode* found = find_sorted(services, name);
@@ -166,7 +167,8 @@ class FileLoader {
     return std::move(*base);
   }
 
-  // Paths of a project's own files start at its folder, those of others at theirs.
+  // Relative paths in the project's own files start at the project directory. Those in an extended file start
+  // at that file's directory.
   std::string base_dir_of(const std::string& path) const {
     const auto found = extended_file_dirs_.find(path);
     return found == extended_file_dirs_.end() ? scope_.dir : found->second;
@@ -242,7 +244,8 @@ class FileLoader {
     return model;
   }
 
-  // What both have must be the same; another file may still change it.
+  // A resource that both the including and the included file define must be identical. A later override file
+  // may still change it.
   Result<> check_conflicts(const YamlNode& document, const YamlNode& model, const YamlMark& mark) const {
     for (const YamlEntry& section : model.entries) {
       const YamlNode* local_section = document.find(section.key);
@@ -261,7 +264,7 @@ class FileLoader {
   SourceFiles& sources_;
   std::vector<std::string> include_chain_;
   Variables extended_file_dirs_;
-  std::map<std::string, YamlNode> extended_files_;  // their services, by path
+  std::map<std::string, YamlNode> extended_files_;  // services by file path
 };
 
 }  // namespace

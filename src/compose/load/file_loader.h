@@ -1,25 +1,26 @@
-// From a project's files to one model: variables, long forms, `extends`, `include`, and the files on top of
-// each other.
+// Reads a list of Compose files into one model. Each file is interpolated and normalized, its `extends` and
+// `include` entries are resolved, and it is then merged over the earlier files.
 #pragma once
 #include "compose/normalize/normalize.h"
 #include "compose/project.h"
 
 namespace panal::compose {
 
-/// What holds for the files that are read together.
+// The settings shared by files that are loaded together. Each `include` entry gets its own scope.
 struct LoadScope {
   std::string dir;
   Variables variables;
   bool skip_interpolation = false;
-  bool skip_path_resolution = false;  // those that begin at `folder`
+  bool skip_path_resolution = false;  // applies only to paths relative to `dir`
   Dialect dialect = Dialect::kCompose;
 };
 
-/// `trail`: the files on the way here, so that a circle is found.
+// `include_chain` lists the files that led to this call through `include`, and is used to detect cycles.
 Result<YamlNode> load_files(const std::vector<std::string>& files, const LoadScope& scope,
                             const ReadFile& read, SourceFiles& sources,
                             std::vector<std::string> include_chain = {});
 
+// Returns a lookup that reads `variables` and adds a warning to `sources` for each unset variable.
 VariableLookup make_lookup(const Variables& variables, SourceFiles& sources);
 
 }  // namespace panal::compose

@@ -1,11 +1,11 @@
-// Which files a project has, and files as people save them.
+// Tests how the loader finds a project's files and name, and which encodings and line endings it accepts.
 #include "compose/load/project_test.h"
 
 namespace panal::compose {
 
 static const std::string kMinimalFile = "services: {s: {image: busybox}}\n";
 
-TEST_CASE("a project's name comes from -p, the surroundings, its file or its folder") {
+TEST_CASE("the project name comes from -p, the environment, the file or the directory") {
   const std::string named = "name: \"My App-${X:-1}\"\n" + kMinimalFile;
   CHECK(load_test_project(named).value().name == "myapp-1");
   CHECK(load_test_project(named, {{"X", "2"}}).value().name == "myapp-2");
@@ -24,7 +24,7 @@ TEST_CASE("a project's name comes from -p, the surroundings, its file or its fol
   CHECK(load_test_project(TestFiles{{"/p/shop/compose.yaml", named}}, options).value().name == "app");
 }
 
-TEST_CASE("without -f the file is looked for here and above, with an override beside it") {
+TEST_CASE("without -f, the loader searches parent directories and adds the override file") {
   const TestFiles files = {{"/p/compose.yml", kMinimalFile},
                            {"/p/docker-compose.yml", "services: {old: {image: x}}"},
                            {"/p/compose.override.yaml", "services: {s: {tty: true}}"}};
@@ -42,7 +42,7 @@ TEST_CASE("without -f the file is looked for here and above, with an override be
                        "docker-compose.yml, or pass -f Docker-Compose.yml"));
 }
 
-TEST_CASE("paths of every file start at the project's folder") {
+TEST_CASE("relative paths in all files start at the project directory") {
   LoadOptions options;
   options.files = {"a/one.yaml", "b/two.yaml"};
   const auto project =
@@ -52,7 +52,7 @@ TEST_CASE("paths of every file start at the project's folder") {
   CHECK(service_yaml(project, "s").find("source: /p/shop/a/d\n") != std::string::npos);
 }
 
-TEST_CASE("COMPOSE_FILE and COMPOSE_PROFILES may stand in .env, and the shell wins") {
+TEST_CASE(".env can set COMPOSE_FILE and COMPOSE_PROFILES, and the environment overrides it") {
   const TestFiles files = {
       {"/p/shop/.env",
        "COMPOSE_FILE=x.yaml,y.yaml\nCOMPOSE_PATH_SEPARATOR=,\nCOMPOSE_PROFILES=dbg\nTAG=env\n"},
@@ -66,7 +66,7 @@ TEST_CASE("COMPOSE_FILE and COMPOSE_PROFILES may stand in .env, and the shell wi
   CHECK(service_yaml(load_test_project(files, options), "d") == "no such service");
 }
 
-TEST_CASE("--env-file takes the place of .env, and of several the last wins") {
+TEST_CASE("--env-file replaces .env, and a later file overrides an earlier one") {
   LoadOptions options;
   options.env_files = {"a.env", "b.env"};
   const TestFiles files = {{"/p/shop/compose.yaml", "services: {s: {image: \"$A$B$C\"}}"},
@@ -86,7 +86,7 @@ static std::string utf16(std::string_view text, bool little) {
   return out;
 }
 
-TEST_CASE("files of other editors give the same project") {
+TEST_CASE("line endings, byte order marks and UTF-16 do not change the project") {
   const std::string text = "services:\n  s:\n    image: busybox\n    command: [a, b]\n";
   const std::string expected = service_yaml(load_test_project(text), "s");
   std::string windows;
@@ -103,7 +103,7 @@ TEST_CASE("files of other editors give the same project") {
                      "s") == expected);
 }
 
-TEST_CASE("what cannot be read says where and what helps") {
+TEST_CASE("a syntax or encoding error includes its position and a hint") {
   CHECK(load_error(load_test_project("services:\n  s: {image: b\xfcro}\n")) ==
         "/p/shop/compose.yaml: line 2, column 15: byte 0xfc is not valid UTF-8: save the file as UTF-8");
   CHECK(load_error(load_test_project("services:\n\ts:\n"))
@@ -113,7 +113,7 @@ TEST_CASE("what cannot be read says where and what helps") {
         "/p/shop/compose.yaml:4:5: mapping key \"image\" already defined at line 3");
 }
 
-TEST_CASE("a small file of nested aliases takes no memory and is refused at once") {
+TEST_CASE("deeply nested YAML aliases are rejected before they expand") {
   std::string bomb = "x-a: &a [x, x, x, x, x, x, x, x, x]\n";
   for (char c = 'b'; c < 'k'; ++c) {
     const std::string before = std::string("*") + static_cast<char>(c - 1);

@@ -1,17 +1,19 @@
-// What a model needs after all files are together: defaults, variables of containers, profiles, and that all
-// that is named exists.
+// The steps that turn the merged files into the final model: defaults, container environments, profiles and
+// consistency checks. load_project() decides which steps run and in which order.
 #pragma once
 #include "compose/load/file_loader.h"
 
 namespace panal::compose {
 
-/// `env_file` and `label_file` are read into the services; variables without a value get the surroundings'.
+// The inputs for resolving `env_file`, `label_file` and variables that have no value.
 struct EnvContext {
   const Variables& variables;
-  const std::string& dir;  // where relative paths begin
+  const std::string& dir;  // base of relative paths
   bool skip_env_resolution = false;
   Dialect dialect = Dialect::kCompose;
 };
+// Reads each service's `env_file` and `label_file` into `environment` and `labels`. A variable without a
+// value takes it from `context.variables`.
 Result<> resolve_environment(YamlNode& model, const EnvContext& context, const ReadFile& read,
                              SourceFiles& sources);
 /// `docker stack deploy` resolves the environment of each file before it merges the files, so a later
@@ -19,14 +21,16 @@ Result<> resolve_environment(YamlNode& model, const EnvContext& context, const R
 Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context, const ReadFile& read,
                                    SourceFiles& sources);
 
-/// What long forms may leave out.
+// Fills in the defaults that apply even with --no-normalize, such as the build context and the condition of a
+// dependency.
 void fill_required_defaults(YamlNode& model);
 
-/// Names of networks and the like, dependencies that follow from shared namespaces, and other defaults.
+// Fills in resource names, the default network, implicit dependencies and other defaults.
 Result<> fill_defaults(YamlNode& model, const std::string& project, const PathContext& paths,
                        SourceFiles& sources);
 
-/// Moves services whose profiles are off to the result. `named`: those of the command line.
+// Removes the services whose profiles are not enabled from the model and returns them. A service in
+// `named_services` enables its own profiles.
 Result<YamlNode> extract_disabled_services(YamlNode& model, const std::vector<std::string>& profiles,
                                            const std::vector<std::string>& named_services);
 

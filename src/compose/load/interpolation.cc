@@ -5,7 +5,7 @@
 namespace panal::compose {
 namespace {
 
-// Each level is a call; nobody nests deeper by hand.
+// Limits the recursion for nested defaults.
 constexpr int kMaxInterpolationDepth = 32;
 constexpr size_t kMaxGrowthBytes = 1 << 20;
 
@@ -17,7 +17,7 @@ size_t name_length(std::string_view text) {
   return static_cast<size_t>(end - text.begin());
 }
 
-/// Where the brace closes that opens at 0; npos: nowhere.
+// Returns the position of the brace that matches the one at position 0, or npos.
 size_t closing_brace(std::string_view text) {
   int depth = 0;
   for (size_t pos = 0; pos < text.size(); ++pos) {
@@ -68,7 +68,7 @@ class Interpolator {
     return value.value_or("");
   }
 
-  // NAME, or NAME, an operator and a word.
+  // Expands the body of ${...}, which is a name, optionally followed by an operator and its operand.
   Result<std::string> expand_braced(std::string_view body) const {
     const size_t length = name_length(body);
     const std::string name(body.substr(0, length));

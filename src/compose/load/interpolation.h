@@ -1,4 +1,5 @@
-// Variables in the text of compose files and .env files: $A, ${A:-else}, ${A:?why}, ${A:+instead}, $$.
+// Interpolates variables in Compose files and env files. The supported forms are $A, ${A}, ${A:-default},
+// ${A:?message} and ${A:+alternate}, the last three also without the colon, and $$ for a literal dollar sign.
 #pragma once
 #include <functional>
 #include <map>
@@ -15,9 +16,9 @@ using Variables = std::map<std::string, std::string>;
 
 struct VariableLookup {
   std::function<std::optional<std::string>(const std::string&)> value;
-  /// Told of each variable that has no value and nothing in its place.
+  // Called for each variable that is unset and has no default.
   std::function<void(const std::string&)> on_missing = [](const std::string&) {};
-  /// Told of each that has no value, and of what the text has in its place.
+  // Called for each unset variable that has a default, with the text that replaces it.
   std::function<void(const std::string& name, const std::string& operand)> on_default =
       [](const std::string&, const std::string&) {};
   /// `docker stack deploy` does not expand the default in ${NAME:-default}. A nested ${...} is still
@@ -25,19 +26,19 @@ struct VariableLookup {
   bool has_literal_defaults = false;
 };
 
-/// The text with its variables' values. A form that does not exist is `kInvalid` with the text as the
-/// message; a value that is asked for and missing `kNotFound`. Variables may add 1 MiB to the text; more is
-/// `kTooLarge`.
+// Returns the text with its variables substituted. Invalid syntax fails with `kInvalid` and the offending
+// text as the message. A missing required variable fails with `kNotFound`. If the text grows by more than 1
+// MiB, the error is `kTooLarge`.
 Result<std::string> interpolate(std::string_view text, const VariableLookup& lookup);
 
-/// A variable as a text asks for it.
+// One use of a variable in a text.
 struct VariableReference {
   std::string name;
-  std::string default_value;    // "x" of ${NAME:-x}
-  std::string alternate_value;  // "x" of ${NAME:+x}
-  bool is_required = false;     // ${NAME:?why}
+  std::string default_value;    // the x in ${NAME:-x}
+  std::string alternate_value;  // the x in ${NAME:+x}
+  bool is_required = false;     // ${NAME:?message}
 };
-/// In the order of the text, those inside of others' words among them.
+// Returns the references in order of appearance, including those nested in a default or alternate value.
 std::vector<VariableReference> find_variable_references(std::string_view text);
 
 }  // namespace panal::compose

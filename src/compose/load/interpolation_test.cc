@@ -22,7 +22,7 @@ static std::string interpolated(std::string_view text) {
   return result ? *result : "ERROR " + result.error().message;
 }
 
-TEST_CASE("variables in compose files take the forms that Docker Compose knows") {
+TEST_CASE("interpolation supports the forms of Docker Compose") {
   CHECK(interpolated("$A ${A} $$A $${A} $ $1 $") == "a a $A ${A} $ $1 $");
   CHECK(interpolated("${U-d} ${EMPTY-d} ${A-d}") == "d  a");
   CHECK(interpolated("${U:-d} ${EMPTY:-d} ${A:-d}") == "d d a");
@@ -32,8 +32,7 @@ TEST_CASE("variables in compose files take the forms that Docker Compose knows")
   CHECK(interpolated("$A-$Ab ${A}${U:-}}x") == "a- a}x");
 }
 
-TEST_CASE(
-    "a variable that has no value is an empty text with a warning, or the error that the file asks for") {
+TEST_CASE("an unset variable is empty with a warning, or an error if it is required") {
   std::vector<std::string> missing;
   CHECK(interpolate("$U ${V-} ${W}", test_lookup(&missing)).value() == "  ");
   CHECK(missing == std::vector<std::string>{"U", "W"});
@@ -42,7 +41,7 @@ TEST_CASE(
   CHECK(interpolated("${EMPTY?no}").empty());
 }
 
-TEST_CASE("forms of other shells are refused with the text that has them") {
+TEST_CASE("unsupported shell syntax is rejected, and the error quotes it") {
   for (const std::string text : {"${}", "${A", "${A:=x}", "${A/x/y}", "${1}", "${A:}"})
     CHECK(interpolated("b " + text).starts_with("ERROR ${"));
   std::string deep = "x";
@@ -50,7 +49,7 @@ TEST_CASE("forms of other shells are refused with the text that has them") {
   CHECK(interpolated(deep).starts_with("ERROR"));
 }
 
-TEST_CASE("which variables a text asks for, and what it has in their place") {
+TEST_CASE("variable references are listed with their default and alternate values") {
   std::string out;
   for (const VariableReference& reference :
        find_variable_references("$A $$B ${C:-c${D?why}} ${E+e} ${} $ ${F"))
@@ -67,20 +66,20 @@ static std::string parsed_env(std::string_view text, bool is_raw = false) {
   return out;
 }
 
-TEST_CASE(".env files: comments, spaces, export and both signs between name and value") {
+TEST_CASE(".env files: comments, whitespace, export, and = or : as the separator") {
   CHECK(parsed_env("# c\n\nP=a b  # cut\nH=a#b\nexport E=1\nC: yaml\nS = x\n  I=1") ==
         "<P=a b><H=a#b><E=1><C=yaml><S=x><I=1>");
   CHECK(parsed_env("E=\nA\nU\nD=1\nD=2") == "<E=><A=a><D=1><D=2>");
 }
 
-TEST_CASE(".env files: quotes keep what stands in them, and double ones read escapes") {
+TEST_CASE(".env files: single quotes are literal, and double quotes allow escapes") {
   CHECK(parsed_env(R"(S='$A \n "q" \' ')") == R"(<S=$A \n "q" ' >)");
   CHECK(parsed_env("D=\"l1\nl2\\tT \\\"q\\\" $A \\$X ${NO:-d}\\041\" # c\nN=1") ==
         "<D=l1\nl2\tT \"q\" a $X d!><N=1>");
   CHECK(parsed_env("P=x\nDOLLAR=$$5 b$P\nBACK=a\\nb") == "<P=x><DOLLAR=$5 bx><BACK=a\\nb>");
 }
 
-TEST_CASE(".env files: what cannot be meant names its line") {
+TEST_CASE(".env files: a syntax error includes the line number") {
   CHECK(parsed_env("A=1\nA B=1") == "line 2: expected NAME=VALUE, but found \"A B=1\"");
   CHECK(parsed_env("\"A\"=1").starts_with("line 1: "));
   CHECK(parsed_env("A!=1").starts_with("line 1: "));
@@ -89,7 +88,7 @@ TEST_CASE(".env files: what cannot be meant names its line") {
   CHECK(parsed_env("A=${X") == "line 1: invalid variable in ${X");
 }
 
-TEST_CASE("raw env files are read as by docker run: all after the sign is the value") {
+TEST_CASE("raw env files: everything after the = is the value, as in docker run") {
   CHECK(parsed_env("B=file2\nC=\"x\"\n# c\nQ=\"a\nA\nU\nE=a # b\nV=$A\r\n", true) ==
         "<B=file2><C=\"x\"><Q=\"a><A=a><E=a # b><V=$A>");
   CHECK(parsed_env("A B=1", true) == "line 1: variable 'A B' contains whitespaces");

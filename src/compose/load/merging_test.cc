@@ -1,4 +1,4 @@
-// Several files, `extends`, `include`, `profiles`.
+// Tests override files, `extends`, `include` and profiles.
 #include "compose/load/project_test.h"
 
 namespace panal::compose {
@@ -12,7 +12,7 @@ static std::string merged_service(const std::string& base, const std::string& ov
       load_with_override("services: {s: {image: b, " + base + "}}", "services: {s: {" + overlay + "}}"), "s");
 }
 
-TEST_CASE("an override file replaces single values and commands, and joins maps by key") {
+TEST_CASE("an override file replaces scalars and commands, and merges maps by key") {
   CHECK(merged_service("command: [one, two], tty: true", "command: three") ==
         "command:\n  - three\nimage: b\ntty: true\n");
   CHECK(merged_service("environment: {A: 1, B: 1}", "environment: [B=2, C]") ==
@@ -27,7 +27,7 @@ TEST_CASE("an override file replaces single values and commands, and joins maps 
         "build:\n  context: /p/shop\n  dockerfile: Dockerfile\n  args:\n    X: \"1\"\nimage: b\n");
 }
 
-TEST_CASE("lists are appended, and what is the same thing is replaced") {
+TEST_CASE("lists are appended, and items with the same merge key are replaced") {
   CHECK(merged_service("cap_add: [A], dns: 1.1.1.1", "cap_add: [B, A], dns: [2.2.2.2]") ==
         "cap_add:\n  - A\n  - B\ndns:\n  - 1.1.1.1\n  - 2.2.2.2\nimage: b\n");
   CHECK(merged_service("devices: [\"/dev/null:/dev/a\"]", "devices: [\"/dev/zero:/dev/a\"]") ==
@@ -47,14 +47,14 @@ TEST_CASE("lists are appended, and what is the same thing is replaced") {
   CHECK(volumes->section("volumes").entries.size() == 1);
 }
 
-TEST_CASE("options of a log driver do not go to another one") {
+TEST_CASE("changing the log driver discards the earlier options") {
   CHECK(merged_service("logging: {driver: json-file, options: {max-size: 1m}}",
                        "logging: {driver: syslog}") == "image: b\nlogging:\n  driver: syslog\n");
   CHECK(merged_service("logging: {driver: json-file, options: {a: 1}}", "logging: {options: {b: 2}}") ==
         "image: b\nlogging:\n  driver: json-file\n  options:\n    a: \"1\"\n    b: \"2\"\n");
 }
 
-TEST_CASE("!override replaces whole fields and !reset takes them away") {
+TEST_CASE("!override replaces a field and !reset removes it") {
   CHECK(
       merged_service("ports: [\"1:1\"], labels: {x: y}", "ports: !override [\"2:2\"], labels: !reset null") ==
       "image: b\nports:\n  - mode: ingress\n    target: 2\n    published: \"2\"\n    protocol: tcp\n");
@@ -62,7 +62,7 @@ TEST_CASE("!override replaces whole fields and !reset takes them away") {
         "environment:\n  B: \"2\"\nimage: b\n");
 }
 
-TEST_CASE("a service extends another: its paths start at the other's file") {
+TEST_CASE("paths in an extended service are relative to the file that defines it") {
   const TestFiles files = {{"/p/shop/.env", "WHO=dotenv"},
                            {"/p/shop/compose.yaml",
                             "services:\n  s:\n    extends: {file: base/common.yaml, service: web}\n    "
@@ -83,7 +83,7 @@ TEST_CASE("a service extends another: its paths start at the other's file") {
   CHECK(text.find("ports") == std::string::npos);
 }
 
-TEST_CASE("a circle of extended services, and one that is not there, are named") {
+TEST_CASE("a cycle in extends and a missing extended file are reported") {
   CHECK(load_error(load_test_project("services:\n  a: {extends: b}\n  b: {extends: a}\n"))
             .find("a in /p/shop/compose.yaml -> b in /p/shop/compose.yaml -> a in") != std::string::npos);
   CHECK(load_error(load_test_project("services:\n  a: {extends: {file: x.yaml, service: b}}\n")) ==
@@ -102,7 +102,7 @@ static const TestFiles kIncluding = {
     {"/p/shop/main.env", "TAG=main2"},
     {"/p/shop/over.yaml", "services: {db: {hostname: \"h-$TAG\"}}"}};
 
-TEST_CASE("an included project keeps its own folder and variables") {
+TEST_CASE("an included project has its own directory and variables") {
   const auto project = load_test_project(kIncluding);
   CHECK(service_yaml(project, "app").find("image: b:main\n") != std::string::npos);
   const std::string db = service_yaml(project, "db");
@@ -115,7 +115,7 @@ TEST_CASE("an included project keeps its own folder and variables") {
   CHECK(service_yaml(load_test_project(files), "db").find("image: b:fromdb\n") != std::string::npos);
 }
 
-TEST_CASE("what is included may be changed by another file, not by the including one") {
+TEST_CASE("an override file can change an included service, but the including file cannot") {
   TestFiles files = kIncluding;
   files["/p/shop/compose.yaml"] += "  db: {tty: true}\n";
   CHECK(load_error(load_test_project(files)) ==
@@ -143,7 +143,7 @@ static std::string enabled_services(const std::vector<std::string>& profiles,
   return out;
 }
 
-TEST_CASE("profiles switch services on, and so does naming one") {
+TEST_CASE("a service is enabled by its profile or by naming it") {
   CHECK(enabled_services({}) == "a ");
   CHECK(enabled_services({"debug"}) == "a tool dbg ");
   CHECK(enabled_services({"tools"}) == "a tool ");
@@ -151,7 +151,7 @@ TEST_CASE("profiles switch services on, and so does naming one") {
   CHECK(enabled_services({}, {"lone"}) == "a lone ");
 }
 
-TEST_CASE("services start after those that they share something with") {
+TEST_CASE("shared namespaces, volumes_from and links imply dependencies") {
   const auto project = load_test_project(
       "services:\n  a: {image: b, network_mode: \"service:c\"}\n  b: {image: b, volumes_from: [\"a:ro\"]}\n  "
       "c: {image: b, links: [\"d:x\"]}\n  d: {image: b}\n");

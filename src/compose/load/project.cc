@@ -1,3 +1,4 @@
+// Runs the stages of loading a project: file discovery, naming, merging and finalization.
 #include "compose/project.h"
 
 #include <algorithm>
@@ -16,7 +17,8 @@ namespace {
 
 std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-// The name is needed before the files are read, since they may ask for it.
+// Returns the top-level `name` of the last file that has one. It is needed before the files are loaded,
+// because they can refer to COMPOSE_PROJECT_NAME.
 Result<std::string> find_declared_name(const ProjectFiles& files, const ReadFile& read) {
   std::string name;
   SourceFiles ignored;
@@ -25,7 +27,7 @@ Result<std::string> find_declared_name(const ProjectFiles& files, const ReadFile
     const auto text = read_normalized_text(read, path);
     if (!text || !text->contains("name")) continue;
     const auto documents = parse_yaml_tree(*text);
-    if (!documents) continue;  // said when the file is loaded
+    if (!documents) continue;  // load_files() reports the error
     for (const YamlNode& document : *documents) {
       const std::string declared = document.text_of("name");
       const auto interpolated = interpolate(declared, lookup);

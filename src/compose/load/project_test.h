@@ -1,4 +1,4 @@
-// Projects of files that exist only in a test.
+// Loads projects from in-memory files, for tests.
 #pragma once
 #include <doctest/doctest.h>
 
@@ -22,14 +22,14 @@ inline Result<Project> load_test_project(const TestFiles& files, LoadOptions opt
   return load_project(options, make_test_reader(files));
 }
 
-/// One file, in a folder named `shop`.
+// Loads a project with a single file in a directory named `shop`.
 inline Result<Project> load_test_project(const std::string& text, Variables environment = {}) {
   LoadOptions options;
   options.environment = std::move(environment);
   return load_test_project(TestFiles{{"/p/shop/compose.yaml", text}}, options);
 }
 
-/// What `config` shows of one service: YAML without the network that every service has.
+// Returns one service as YAML, without the default network, or the error message if loading failed.
 inline std::string service_yaml(const Result<Project>& project, const std::string& service) {
   if (!project) return project.error().message;
   const YamlNode* found = project->section("services").find(service);

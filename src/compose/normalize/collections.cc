@@ -1,3 +1,4 @@
+// Normalizes the fields whose values are lists or maps of strings.
 #include <algorithm>
 
 #include "base/text.h"
@@ -58,7 +59,7 @@ Result<> normalize_command(YamlNode& node, const FieldContext& ctx) {
   return check_string_items(node, ctx);
 }
 
-// The health check's command: CMD and words, CMD-SHELL and a line, or NONE.
+// A health check is ["CMD", args...], ["CMD-SHELL", line] or ["NONE"]. A string is short for the second form.
 Result<> normalize_health_test(YamlNode& node, const FieldContext& ctx) {
   if (node.is_string()) {
     YamlNode list = YamlNode::list(node.mark);
@@ -73,7 +74,8 @@ Result<> normalize_health_test(YamlNode& node, const FieldContext& ctx) {
   return ctx.invalid(node.items[0], "must start either by \"CMD\", \"CMD-SHELL\" or \"NONE\"");
 }
 
-// "name:address", "name=address" or a map; the last so that it can be told apart from IPv6 addresses.
+// Converts "name:address", "name=address" or a map to a list of "name=address", which is unambiguous for IPv6
+// addresses.
 Result<> normalize_extra_hosts(YamlNode& node, const FieldContext& ctx) {
   YamlNode list = YamlNode::list(node.mark);
   list.tag = node.tag;
@@ -104,7 +106,7 @@ Result<> normalize_extra_hosts(YamlNode& node, const FieldContext& ctx) {
   return {};
 }
 
-// ssh: "default", "id=path", or a map of them.
+// Converts `build.ssh` to a list of "default" or "id=path" items.
 Result<> normalize_ssh_keys(YamlNode& node, const FieldContext& ctx) {
   if (!node.is_map()) {
     TRYV(wrap_in_list(node, ctx));

@@ -15,13 +15,14 @@ void merge_value(YamlNode& base, YamlNode overlay, const Field& field);
 
 std::string identity(const YamlNode& node, const std::vector<std::string>& names) {
   std::string out =
-      node.text;  // a short form that --no-interpolate has kept, or an env file's path as written
+      node.text;  // short syntax that --no-interpolate has kept, or an env file's path as written
   for (const std::string& name : names) {
     std::string part = node.text_of(name);
     // A config or a device without a target is mounted at its own name.
     if (name == "target") part = clean_path(part.empty() ? node.text_of("source") : part);
     if (part.empty() && name == "host_ip") part = "0.0.0.0";
-    if (name == "published" && !node.find(name)) part = "absent";  // Compose tells it from an empty one
+    // Compose distinguishes absent from empty.
+    if (name == "published" && !node.find(name)) part = "absent";
     out += part + '\n';
   }
   return out;
@@ -83,7 +84,7 @@ void merge_any(YamlNode& base, YamlNode& overlay) {
 
 void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
   const bool is_replaced = !overlay.tag.empty() || base.is_null() || base.tag == "!reset";
-  // A log driver's options say nothing to another one.
+  // The options of one log driver do not apply to another.
   const bool changes_driver = field.name == "logging" && overlay.find("driver") && base.find("driver") &&
                               overlay.text_of("driver") != base.text_of("driver");
   if (is_replaced || changes_driver || field.type == FieldType::kCommand) {

@@ -1,4 +1,6 @@
-// Several files that say something about the same project.
+// Merges normalized Compose files. The field tables decide whether a later value replaces, extends or is
+// merged into the earlier one. Compose and `docker stack deploy` have different rules, so each has its own
+// entry point.
 #pragma once
 #include <functional>
 
@@ -7,20 +9,20 @@
 
 namespace panal::compose {
 
-/// Puts `over` on top of `base`; both are shaped. Tags of `over` stay, since they count for what lies further
-/// below.
+// Merges `overlay` into `base`; both must be normalized. The `!reset` and `!override` tags of `overlay` are
+// kept, because they also apply when the result is merged over another file.
 void merge_object(YamlNode& base, YamlNode overlay, Fields fields);
-/// Merges two shaped files as `docker stack deploy` does with several --compose-file options.
+// Merges two normalized files as `docker stack deploy` does with several --compose-file options.
 void merge_stack_files(YamlNode& base, YamlNode overlay);
 /// Of the objects with the same identity, keeps the last one at the position of the first.
 void drop_replaced(std::vector<YamlNode>& items, const std::function<std::string(const YamlNode&)>& identity);
-/// The same, with the identity that `Field::same` describes.
+// Like the above, with the identity that `Field::merge_key` describes.
 void drop_replaced(std::vector<YamlNode>& items, const Field& field);
 /// Compares two values, ignoring their tags and their positions in the files.
 bool has_same_content(const YamlNode& a, const YamlNode& b);
-/// Takes out what `!reset` left, and the tags.
+// Removes the values that are tagged `!reset`, and clears all other tags.
 void drop_resets(YamlNode& node);
-/// Takes out what says nothing: `dns: []`, `tty: false`.
+// Removes fields with empty values, such as `dns: []` and `tty: false`.
 void omit_empty_fields(YamlNode& node, Fields fields);
 
 }  // namespace panal::compose

@@ -130,7 +130,7 @@ class Normalizer {
     }
   }
 
-  // The merged model is shaped again, which reports an invalid value unless a later file has replaced it.
+  // The merged model is normalized again, which reports an invalid value unless a later file has replaced it.
   Result<> unless_replaceable(const YamlNode& node, const Result<>& result) const {
     return paths_.is_partial && node.is_scalar() ? Result<>() : result;
   }
@@ -219,7 +219,8 @@ class Normalizer {
     return {};
   }
 
-  // What follows from the other fields of an object that is merged as a whole.
+  // Fills in the defaults of a list item. This happens before merging, because the defaults are part of the
+  // item's merge key.
   Result<> fill_item_defaults(YamlNode& node, const Field& field, const std::string& path) const {
     const auto fill = [&](std::string_view name, const std::string& text) {
       if (!node.find(name)) node.at(name) = YamlNode::string(text, node.mark);
@@ -284,7 +285,8 @@ class Normalizer {
     return {};
   }
 
-  // In a map of names, `x-ui` is a name. Outside `services`, it is an extension if it is no valid definition.
+  // In a map of names, `x-ui` can be a name. Outside `services`, such a key is an extension if its value is
+  // not a valid definition.
   bool is_extension(const YamlEntry& entry, const FieldContext& ctx) {
     if (!entry.key.starts_with("x-") || ctx.field.name == "services") return false;
     YamlNode copy = entry.value;

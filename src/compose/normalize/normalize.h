@@ -1,5 +1,6 @@
-// Checks a file against what may stand in it, and makes the long form of all that is short. Done twice it
-// changes nothing more, so it also puts a merged project in order.
+// Validates a Compose file against the field tables, expands the short syntax, and sorts the fields into
+// Compose's order. Normalization is idempotent, so the loader applies it to each file and again to the merged
+// model.
 #pragma once
 #include <string>
 
@@ -9,12 +10,12 @@
 
 namespace panal::compose {
 
-/// Where relative paths begin, and whose home "~" is.
+// The settings that control normalization, above all how relative paths and "~" are resolved.
 struct PathContext {
   std::string base_dir;
   std::string home_dir;
-  bool skip_interpolation = false;    // texts with a "$" may become anything
-  bool skip_path_resolution = false;  // relative ones stay so
+  bool skip_interpolation = false;    // strings that contain "$" are not validated
+  bool skip_path_resolution = false;  // relative paths stay relative
   Dialect dialect = Dialect::kCompose;
   /// The file is not merged yet. Nulls and invalid scalars pass, because another file may replace them.
   bool is_partial = false;
@@ -22,7 +23,7 @@ struct PathContext {
   std::string resolve(std::string_view path) const;
 };
 
-/// `path` names the value in messages: "services.web".
+// Normalizes `node` in place. `path` identifies it in error messages, as in "services.web".
 Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path, const PathContext& paths,
                           SourceFiles& sources);
 

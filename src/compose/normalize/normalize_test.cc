@@ -1,4 +1,4 @@
-// Short forms, checks, and what is said about mistakes.
+// Tests the short syntax, validation and error messages.
 #include "compose/load/project_test.h"
 
 namespace panal::compose {
@@ -11,7 +11,7 @@ static std::string service_error(const std::string& text) {
   return load_error(load_test_project("services:\n  web:\n    image: b\n    " + text + "\n"));
 }
 
-TEST_CASE("ports in short form") {
+TEST_CASE("the short syntax of ports") {
   const auto port = [](const std::string& text) {
     const auto project = load_test_project("services: {s: {image: b, ports: [\"" + text + "\"]}}");
     if (!project) return project.error().message;
@@ -32,7 +32,7 @@ TEST_CASE("ports in short form") {
   CHECK(port("1-99999:80").find("up to 65535") != std::string::npos);
 }
 
-TEST_CASE("short forms with variables in them stay as they are with --no-interpolate") {
+TEST_CASE("--no-interpolate keeps short syntax that contains variables") {
   LoadOptions options;
   options.skip_interpolation = true;
   const std::string text =
@@ -43,13 +43,13 @@ TEST_CASE("short forms with variables in them stay as they are with --no-interpo
   CHECK(service_yaml(load_test_project(files, options), "s") == text);
 }
 
-TEST_CASE("a restart policy that does not exist") {
+TEST_CASE("an unknown restart policy is rejected") {
   CHECK(service_error("restart: allways")
             .find("compose.yaml:4:14: services.web.restart must be no, always, ") != std::string::npos);
   CHECK(service_error("restart: \"on-failure:3\"").empty());
 }
 
-TEST_CASE("mounts in short form") {
+TEST_CASE("the short syntax of mounts") {
   CHECK(field("volumes: [\"./a:/b:ro,z\"]") ==
         "image: b\nvolumes:\n  - type: bind\n    source: /p/shop/a\n    target: /b\n    read_only: true\n    "
         "bind:\n"
@@ -59,7 +59,7 @@ TEST_CASE("mounts in short form") {
   CHECK(field("volumes: [\"data:/d:nocopy\"]", "volumes: {data: }")
             .ends_with("source: data\n    target: /d\n    volume:\n      nocopy: true\n"));
   CHECK(field("volumes: [\"C:\\\\x:/c\"]").find("source: C:\\x\n    target: /c\n") != std::string::npos);
-  // Docker Compose takes a volume with a one-letter name for a drive.
+  // Docker Compose mistakes a volume with a one-letter name for a Windows drive.
   CHECK(field("volumes: [\"v:/b\"]", "volumes: {v: }").find("source: v\n    target: /b\n") !=
         std::string::npos);
 }
@@ -80,7 +80,7 @@ TEST_CASE("commands are split as by a shell, and nothing in them is expanded") {
   CHECK(known_names("a \"b").find("services.s.command has an unterminated quote") != std::string::npos);
 }
 
-TEST_CASE("numbers, sizes, times and modes have one form") {
+TEST_CASE("numbers, sizes, durations and file modes are normalized") {
   CHECK(field("mem_limit: 1.5g, shm_size: 64, cpus: \"0.25\", stop_grace_period: 1d90s, scale: \"2\"") ==
         "cpus: 0.25\nimage: b\nmem_limit: \"1610612736\"\nscale: 2\nshm_size: \"64\"\nstop_grace_period: "
         "24h1m30s\n");
@@ -95,7 +95,7 @@ TEST_CASE("numbers, sizes, times and modes have one form") {
         "extra_hosts:\n  - a=::1\n  - b=1.1.1.1\nimage: b\n");
 }
 
-TEST_CASE("mistakes are told with file, line, column and the nearest right word") {
+TEST_CASE("errors include the file, line, column and a spelling suggestion") {
   CHECK(load_error(load_test_project("services:\n  web:\n    imge: x\n")) ==
         "/p/shop/compose.yaml:3:5: services.web additional properties 'imge' not allowed (did you mean "
         "image?)");
@@ -125,7 +125,7 @@ TEST_CASE("mistakes are told with file, line, column and the nearest right word"
                        "$ with another $.\n${U"));
 }
 
-TEST_CASE("what contradicts itself is refused") {
+TEST_CASE("contradictory fields are rejected") {
   CHECK(service_error("network_mode: host\n    networks: [default]")
             .find("declares mutually exclusive `network_mode` and `networks`") != std::string::npos);
   CHECK(service_error("scale: 1\n    deploy: {replicas: 2}")

@@ -1,3 +1,4 @@
+// Removes the fields of a model that Docker Compose omits because they are empty.
 #include <algorithm>
 
 #include "compose/normalize/merge.h"

@@ -1,5 +1,5 @@
-// The merge rules of `docker stack deploy`. It decodes each file before it merges them, so it cannot tell
-// `false`, `0` or `""` from an absent field, and it sorts the lists that it merges by key.
+// The merge rules of `docker stack deploy`. It decodes each file before it merges them, so it cannot
+// distinguish `false`, `0` or `""` from an absent field, and it sorts the lists that it merges by key.
 //
 // Three of its rules lose data, and Panal does not follow them. Docker appends `healthcheck.test` to the
 // earlier command, keeps one port for each published number whatever the protocol, and drops
@@ -34,7 +34,7 @@ std::string port_identity(const YamlNode& port) {
          lower(port.text_of("protocol"));
 }
 
-// The key by which Docker merges and sorts a list; empty for a list that it only appends to.
+// Returns the key by which Docker merges and sorts a list, or "" for a list that it only appends to.
 std::string_view list_key(std::string_view field) {
   if (field == "secrets" || field == "configs") return "source";
   return field == "volumes" ? "target" : "";

@@ -109,7 +109,7 @@ Result<> normalize_duration(YamlNode& node, const FieldContext& ctx) {
   return {};
 }
 
-// YAML has made a number of 0440; in quotes it is still octal.
+// The YAML parser has already converted an unquoted 0440 to decimal. A quoted mode is still octal.
 Result<> normalize_file_mode(YamlNode& node, const FieldContext& ctx) {
   const int base = node.is_string() ? 8 : 10;
   uint32_t mode = 0;

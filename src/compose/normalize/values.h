@@ -1,20 +1,21 @@
-// Single values and lists of them; see shape.h.
+// Normalizes the fields that contain no nested objects: scalars, lists of strings and maps of strings. Only
+// normalize.cc uses these functions.
 #pragma once
 #include "compose/normalize/normalize.h"
 
 namespace panal::compose {
 
+// The field that is being normalized, and what is needed to report an error in it.
 struct FieldContext {
   const Field& field;
   const std::string& path;
   const PathContext& paths;
   SourceFiles& sources;
 
-  /// "FILE:3:5: services.web.user must be a string".
+  // Returns an error such as "FILE:3:5: services.web.user must be a string".
   std::unexpected<Error> invalid(const YamlNode& node, const std::string& reason) const;
 };
 
-/// A value whose form holds no further objects.
 Result<> normalize_scalar(YamlNode& node, const FieldContext& ctx);
 Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx);
 Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx);

@@ -1,3 +1,5 @@
+// Builds the body of POST /containers/create for a service. make_host_config.cc and mounts.cc add most of
+// HostConfig.
 #include <algorithm>
 
 #include "base/text.h"
@@ -9,7 +11,7 @@
 namespace panal::compose {
 namespace {
 
-// What Panal cannot do on one machine; ignored it would be a surprise.
+// Panal rejects these fields, because ignoring them would silently change how the service runs.
 constexpr std::pair<std::string_view, std::string_view> kUnsupportedServiceFields[] = {
     {"provider", "provider services are not supported"},
     {"models", "AI models are not supported"},
@@ -77,7 +79,8 @@ JsonObject container_config(const Project& project, const YamlNode& service, con
   return out;
 }
 
-// Networks by priority, then by name: the first is the container's own.
+// Sorts the service's networks by descending priority, then by name. The first one becomes the container's
+// NetworkMode.
 std::vector<std::string> networks_by_priority(const YamlNode& service) {
   std::vector<std::string> out;
   const YamlNode* networks = service.find("networks");
@@ -91,7 +94,7 @@ std::vector<std::string> networks_by_priority(const YamlNode& service) {
   return out;
 }
 
-// "CONTAINER:ALIAS" for each link. Compose adds two numbered aliases, such as db-1 and shop-db-1.
+// Returns "CONTAINER:ALIAS" for each link. Compose adds two numbered aliases, such as db-1 and shop-db-1.
 JsonArray container_links(const Project& project, const YamlNode& service, const ContainerParams& params,
                           const ContainerRefsByService& running) {
   JsonArray out;
@@ -112,7 +115,7 @@ JsonArray container_links(const Project& project, const YamlNode& service, const
   return out;
 }
 
-// The EndpointSettings for one of the service's networks; `wanted` may be null.
+// Returns the EndpointSettings for one of the service's networks. `attachment` may be a null node.
 JsonObject endpoint_request(const YamlNode& attachment, const ContainerParams& params) {
   JsonArray aliases{Json(params.name)};
   if (params.slug.empty() || params.use_aliases) {
@@ -156,7 +159,7 @@ JsonObject add_networks(JsonObject& host, const Project& project, const YamlNode
     endpoints[name] = std::move(endpoint);
   }
   host["NetworkMode"] = mode.empty() ? "none" : mode;
-  // The engine rejects links for a container that has no network namespace of its own.
+  // The daemon rejects links for a container that has no network namespace of its own.
   if (!links.empty() && mode != "host" && !mode.starts_with("container:")) host["Links"] = links;
   return endpoints;
 }

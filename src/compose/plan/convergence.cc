@@ -34,7 +34,7 @@ ProjectContainer parse_project_container(const Json& summary) {
   out.state = string_member(object, "State");
   const Json* names = object.if_contains("Names");
   if (names && names->is_array()) {
-    // Others are names that links gave it: "/web/db".
+    // A name with a second slash, such as "/web/db", is a link alias.
     for (const Json& name : names->get_array()) {
       if (str(name).rfind('/') == 0) out.name = str(name).substr(1);
     }
@@ -53,7 +53,8 @@ ProjectContainer parse_project_container(const Json& summary) {
 
 ContainerChanges plan_container_changes(std::vector<ProjectContainer> existing,
                                         const DesiredService& desired) {
-  // First those that stay longest: what is up to date, then low numbers.
+  // Surplus containers are removed from the end, so sort those to keep first: up to date before outdated,
+  // then by replica number.
   std::ranges::sort(existing, [&](const ProjectContainer& a, const ProjectContainer& b) {
     const bool a_is_outdated = is_outdated(a, desired);
     const bool b_is_outdated = is_outdated(b, desired);

@@ -1,4 +1,5 @@
-// What the engine has of a project, and what has to change so that a service is as its file says.
+// Compares the existing containers of a service with its desired state, and decides which to keep, recreate,
+// remove and create. The planner is pure; the caller applies the changes.
 #pragma once
 #include <string>
 #include <vector>
@@ -7,36 +8,37 @@
 
 namespace panal::compose {
 
+// A container of a project, as described by its Compose labels.
 struct ProjectContainer {
   std::string id;
   std::string name;
   std::string service;
   std::string hash;
-  std::string version;   // of the program that made it
-  std::string image_id;  // that it was made from
-  std::string state;     // "running", "exited", "created", "paused" and others
+  std::string version;  // of the Compose that created it
+  std::string image_id;
+  std::string state;  // such as "running", "exited", "created" or "paused"
   int number = 0;
   bool is_one_off = false;
 };
-/// An element of GET /containers/json.
+// Parses one element of the response to GET /containers/json.
 ProjectContainer parse_project_container(const Json& summary);
 
 enum class RecreatePolicy { kIfChanged, kNever, kAlways };
 
 struct DesiredService {
   int count = 1;
-  std::string hash;           // as Docker Compose 2 makes it
-  std::string compose5_hash;  // as Compose 5 does
+  std::string hash;           // the config hash of Docker Compose 2
+  std::string compose5_hash;  // the config hash of Docker Compose 5
   std::string image_id;
   RecreatePolicy recreate = RecreatePolicy::kIfChanged;
-  std::string panal05_hash = {};  // as Panal 0.5.0 made it
+  std::string panal05_hash = {};  // the config hash of Panal 0.5.0
 };
 
 struct ContainerChanges {
   std::vector<ProjectContainer> keep;
   std::vector<ProjectContainer> recreate;
   std::vector<ProjectContainer> remove;
-  std::vector<int> create;  // numbers
+  std::vector<int> create;  // replica numbers
 };
 ContainerChanges plan_container_changes(std::vector<ProjectContainer> existing,
                                         const DesiredService& desired);

@@ -1,23 +1,25 @@
-// Pieces of a model as the engine's API wants them.
+// Converts values of a normalized model to their representation in the Docker API. The model has already been
+// validated, so these functions cannot fail.
 #pragma once
 #include "base/json.h"
 #include "base/yaml_tree.h"
 
 namespace panal::compose {
 
-/// Null: nothing there. Lists and maps of texts, numbers, truth.
+// A null pointer or an absent field gives an empty, zero or false result.
 JsonArray to_string_array(const YamlNode* list);
 JsonObject to_string_map(const YamlNode* map);
 int64_t to_integer(const YamlNode& node);
 int64_t integer_field(const YamlNode& node, std::string_view name);
 int64_t nanoseconds_field(const YamlNode& node, std::string_view name);
 bool is_enabled(const YamlNode& node, std::string_view name);
-/// "A=1" of each; a name alone takes a variable of the image away.
+// Returns "NAME=VALUE" for each entry. An entry without a value becomes "NAME", which unsets the image's
+// variable.
 JsonArray to_env_list(const YamlNode* map);
 JsonObject to_healthcheck(const YamlNode& check);
 JsonArray to_ulimits(const YamlNode& limits);
 int64_t to_nano_cpus(const YamlNode& cpus);
-/// Of objects in objects; null: one of them is not there.
+// Follows a path of keys through nested maps. Returns null if any key is absent.
 const YamlNode* find_path(const YamlNode& node, std::initializer_list<std::string_view> path);
 
 }  // namespace panal::compose

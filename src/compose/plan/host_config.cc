@@ -13,7 +13,7 @@ namespace {
 enum class ValueType { kString, kInteger, kBool, kStringList, kStringMap };
 struct HostConfigField {
   std::string_view field;
-  std::string_view name;  // in HostConfig
+  std::string_view name;  // the key in HostConfig
   ValueType type = ValueType::kString;
 };
 constexpr HostConfigField kHostConfigFields[] = {
@@ -78,7 +78,8 @@ int64_t scale_as_float(const YamlNode& number, float factor) {
   return std::abs(product) < 9e18f ? static_cast<int64_t>(product) : std::numeric_limits<int64_t>::max();
 }
 
-// What `deploy` says of one machine counts, too.
+// The limits and reservations in `deploy.resources` also apply on a single host, and override the legacy
+// fields.
 void add_resource_limits(JsonObject& host, const YamlNode& service) {
   if (const YamlNode* cpus = service.find("cpus")) host["NanoCpus"] = scale_as_float(*cpus, 1e9f);
   if (const YamlNode* percent = service.find("cpu_percent"))
@@ -97,7 +98,7 @@ void add_device_requests(JsonArray& requests, const YamlNode* devices, bool are_
   for (const YamlNode& device : devices->items) {
     JsonArray capabilities = to_string_array(device.find("capabilities"));
     if (are_gpus) capabilities.emplace_back("gpu");
-    JsonArray alternatives;  // the engine needs a driver that has all capabilities of any one inner list
+    JsonArray alternatives;  // The daemon needs a driver that has all capabilities of any one inner list.
     alternatives.emplace_back(std::move(capabilities));
     requests.push_back(JsonObject{{"Driver", device.text_of("driver")},
                                   {"Count", integer_field(device, "count")},

@@ -1,10 +1,11 @@
-// The parts of a container's HostConfig.
+// Converts the fields of a service to a container's HostConfig. Each function adds its members to `host` and
+// leaves the others unchanged.
 #pragma once
 #include "compose/plan/requests.h"
 
 namespace panal::compose {
 
-/// Limits, devices, namespaces, log driver: all that follows from single fields.
+// Adds resource limits, devices, namespaces, the log driver and the restart policy.
 Result<> add_host_fields(JsonObject& host, const YamlNode& service);
 Result<> add_security_options(JsonObject& host, const Project& project, const YamlNode& service);
 Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& service,

@@ -1,3 +1,4 @@
+// Collects the secrets and configs that the client copies into a container, and writes them as a tar archive.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -9,7 +10,7 @@ namespace panal::compose {
 namespace {
 
 constexpr size_t kTarBlockBytes = 512;
-constexpr size_t kTarNameBytes = 100;  // what a header has room for
+constexpr size_t kTarNameBytes = 100;  // size of the name field in a header
 
 uint32_t parse_unsigned(const std::string& text, int base, uint32_t fallback) {
   uint32_t out = fallback;
@@ -21,7 +22,7 @@ void put_field(std::string& header, size_t pos, const std::string& text) {
   header.replace(pos, text.size(), text);
 }
 
-// ustar: name, mode, owner, group, size, time, checksum, kind, each as octal text at its place.
+// Returns a ustar header. Its numeric fields are octal text at fixed offsets.
 std::string tar_header(const InjectedFile& file, const std::string& name, size_t size, char kind) {
   std::string out(kTarBlockBytes, '\0');
   put_field(out, 0, name);
@@ -85,7 +86,7 @@ std::string make_tar_archive(const std::vector<InjectedFile>& files) {
   std::string out;
   for (const InjectedFile& file : files) {
     const std::string name = file.path.substr(1);
-    // A longer one stands in an entry of its own before, as GNU tar has it.
+    // As in GNU tar, a long name is stored in an extra entry before the file.
     if (name.size() > kTarNameBytes)
       append_tar_entry(out, tar_header(file, "././@LongLink", name.size() + 1, 'L'), name + '\0');
     append_tar_entry(out, tar_header(file, name.substr(0, kTarNameBytes), file.content.size(), '0'),

@@ -1,5 +1,5 @@
-// The labels by which Docker Compose knows what belongs to a project. Panal writes the same, so that projects
-// can be taken over and given back.
+// The labels with which Docker Compose identifies the resources of a project. Panal writes the same labels,
+// so either tool can manage a project that the other one created.
 #pragma once
 #include <string>
 
@@ -22,7 +22,7 @@ inline const std::string kSlug = kPrefix + "slug";
 inline const std::string kNetwork = kPrefix + "network";
 inline const std::string kVolume = kPrefix + "volume";
 
-/// Whose rules the hashes follow.
+// The version of Docker Compose whose config hashes Panal reproduces.
 inline const std::string kComposeVersion = "2.40.3";
 
 }  // namespace panal::compose::label

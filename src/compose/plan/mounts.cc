@@ -1,3 +1,5 @@
+// Converts the volumes, tmpfs entries, secrets and configs of a service to the Binds, Mounts and Tmpfs of a
+// container.
 #include <set>
 
 #include "base/text.h"
@@ -27,14 +29,16 @@ class MountBuilder {
     return {};
   }
 
-  // Of the replaced container, also those that only its image asks for.
+  // Reuses the anonymous volumes of the replaced container that the service does not mention, such as those
+  // that its image declares.
   void keep_anonymous_volumes() {
     for (const auto& [target, name] : params_.anonymous_volumes) {
       if (!targets_.contains(target)) binds.emplace_back(name + ":" + target + ":rw");
     }
   }
 
-  // A secret or config with a file.
+  // Bind-mounts a secret or config that has a `file`. Those with other sources are injected before the
+  // container starts.
   Result<> add_file(const YamlNode& reference, std::string_view section) {
     const std::string source = reference.text_of("source");
     const YamlNode* definition = find_sorted(project_.section(section), source);
@@ -57,8 +61,8 @@ class MountBuilder {
   JsonArray mounts;
 
  private:
-  // The engine creates a missing source for "SOURCE:TARGET:OPTIONS", but not for a mount. Docker Compose uses
-  // that notation also for the long syntax without `bind`.
+  // The daemon creates a missing source for "SOURCE:TARGET:OPTIONS", but not for a mount. Docker Compose also
+  // uses that notation for the long syntax without `bind`.
   void add_bind(const YamlNode& mount) {
     const YamlNode* type_options = mount.find("bind");
     const std::string source = mount.text_of("source");

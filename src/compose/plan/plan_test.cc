@@ -30,7 +30,7 @@ static std::string host_config_field(const std::string& text, const std::string&
   return found ? dump(*found) : "none";
 }
 
-TEST_CASE("a container carries the labels by which Docker Compose knows it") {
+TEST_CASE("a container has the labels that Docker Compose expects") {
   const JsonObject body = container_body("labels: {own: 1}, tty: true", "", {});
   const JsonObject& labels = body.at("Labels").as_object();
   CHECK(str(labels.at("own")) == "1");
@@ -42,7 +42,7 @@ TEST_CASE("a container carries the labels by which Docker Compose knows it") {
   CHECK(str(labels.at("com.docker.compose.project.config_files")) == "/p/shop/compose.yaml");
 }
 
-TEST_CASE("mounts: what a short line can say goes as one, the rest as mounts") {
+TEST_CASE("simple mounts become Binds, and all others become Mounts") {
   CHECK(host_config_field("volumes: [\"./a:/b:ro,z\", \"data:/d\", /anon]", "Binds", "volumes: {data: }") ==
         R"(["/p/shop/a:/b:ro,z","shop_data:/d:rw","0123:/anon:rw"])");
   CHECK(host_config_field("tty: true", "Binds") == R"(["0123:/anon:rw"])");
@@ -84,7 +84,7 @@ TEST_CASE("GPUs, CDI devices, links and unconfined system paths") {
   CHECK(host_config_field("security_opt: [systempaths=unconfined]", "MaskedPaths") == "[]");
 }
 
-TEST_CASE("the network with the highest priority is the container's own; all carry its names") {
+TEST_CASE("the network with the highest priority is the network mode, and endpoints have aliases") {
   const JsonObject body = container_body(
       "networks: {a: , b: {priority: 5, aliases: [x], ipv4_address: 10.0.0.5}}", "networks: {a: , b: }");
   CHECK(str(body.at("HostConfig").at("NetworkMode")) == "shop_b");
@@ -92,7 +92,7 @@ TEST_CASE("the network with the highest priority is the container's own; all car
         R"({"Aliases":["shop-s-1","s","x"],"IPAMConfig":{"IPv4Address":"10.0.0.5"}})");
 }
 
-TEST_CASE("networks and volumes are asked for under the project's name") {
+TEST_CASE("network and volume names have the project name as a prefix") {
   const auto project = load_test_project(
       "services: {s: {image: b, volumes: [\"d:/d\"]}}\nvolumes: {d: {driver_opts: {size: 1}}}\nnetworks: "
       "{default: {internal: true}}\n");
@@ -103,7 +103,7 @@ TEST_CASE("networks and volumes are asked for under the project's name") {
             .starts_with(R"({"Name":"shop_d","DriverOpts":{"size":"1"})"));
 }
 
-TEST_CASE("secrets from variables and configs with content are put into the container") {
+TEST_CASE("secrets from variables and inline configs are injected into the container") {
   const auto project = load_test_project(
       "services: {s: {image: b, secrets: [e], configs: [{source: c, target: /etc/c, mode: 0400}]}}\n"
       "secrets: {e: {environment: SE}}\nconfigs: {c: {content: hi}}\n",
@@ -142,7 +142,7 @@ static std::string describe_changes(const ContainerChanges& changes) {
   return out;
 }
 
-TEST_CASE("only what changed is made anew; new ones get the next number, and outdated ones go first") {
+TEST_CASE("only outdated containers are recreated, and scaling down removes them first") {
   const DesiredService two_replicas{2, "new", "new5", "i"};
   CHECK(describe_changes(plan_container_changes({}, two_replicas)) == "+1 +2 ");
   CHECK(describe_changes(plan_container_changes({make_container(1, "new"), make_container(2, "old")},

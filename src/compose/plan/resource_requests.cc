@@ -1,3 +1,4 @@
+// Builds the requests that create a project's networks and volumes on a single host.
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/plan/requests.h"

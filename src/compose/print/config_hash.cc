@@ -30,7 +30,7 @@ bool is_zero_value(const YamlNode& node) {
   return true;
 }
 
-// What has no fields of its own: maps by key.
+// Writes a value that has no field table. Maps keep their order, which is sorted by key.
 std::string write_untyped(const YamlNode& node) {
   std::string out;
   const auto add = [&](const std::string& text) { out += (out.empty() ? "" : ",") + text; };

@@ -1,5 +1,6 @@
-// What Docker Compose hashes to see whether a service, a network or a volume has changed: compact JSON in an
-// order and with omissions of its own. The same text gives the same hash, so projects can change hands.
+// Produces the text that Docker Compose hashes to detect changes to a service, network or volume. It is
+// compact JSON with Compose's field order and omission rules. The text must match byte for byte, or switching
+// between the two tools would recreate containers.
 #pragma once
 #include <string>
 
@@ -18,7 +19,7 @@ std::string service_hash_input(const YamlNode& service, HashVariant variant = Ha
 std::string network_hash_input(const YamlNode& network, HashVariant variant = HashVariant::kCompose2);
 std::string volume_hash_input(const YamlNode& volume);
 
-/// A JSON string as Go writes it.
+// Returns a JSON string with the escapes of Go's encoding/json.
 std::string go_json_string(std::string_view text);
 
 }  // namespace panal::compose

@@ -22,14 +22,14 @@ bool is_keyword(std::string_view lower_case) {
   return lower_case.size() <= 5 && std::ranges::find(kKeywords, lower_case) != std::end(kKeywords);
 }
 
-/// Whether a plain word would be another value, in today's YAML or in that of 2005.
+// Whether a parser for YAML 1.1 or 1.2 would read the unquoted text as something other than a string.
 bool is_ambiguous_scalar(const std::string& text) {
   if (is_keyword(lower(text))) return true;
   const auto parsed = parse_yaml_tree(text);
   if (parsed && parsed->size() == 1 && (*parsed)[0].is_scalar() && !(*parsed)[0].is_string() &&
       !(*parsed)[0].is_null())
     return true;
-  // Numbers to the base of 60, and dates.
+  // YAML 1.1 also has base-60 numbers and dates.
   const std::vector<std::string> base60_parts = split(text, ':');
   const auto is_number = [](std::string_view part) {
     return !part.empty() && part.find_first_not_of("0123456789") == std::string_view::npos;
@@ -61,7 +61,8 @@ std::string in_single_quotes(std::string_view text) {
   return out + "'";
 }
 
-// In double quotes what would be another value, in single ones what would be no text at all.
+// Uses double quotes for text that would parse as another type, and single quotes for text that is not a
+// valid plain scalar.
 std::string format_scalar(const std::string& text) {
   // Most keys and values are decided without the parser.
   if (text.find_first_not_of("0123456789") == std::string::npos) return '"' + text + '"';
@@ -75,7 +76,7 @@ std::string format_scalar(const std::string& text) {
   return round_trips ? text : in_single_quotes(text);
 }
 
-// Text of several lines stands below its key, as it is.
+// Formats multi-line text as a literal block scalar, or in double quotes if a block cannot represent it.
 std::string format_block_scalar(const std::string& text, const std::string& indent) {
   const bool is_plain = is_printable(text) && text.find_first_not_of('\n') != std::string::npos &&
                         text.find(" \n") == std::string::npos && !text.ends_with(' ');
@@ -96,7 +97,7 @@ class YamlWriter {
  public:
   std::string out;
 
-  // After a key or a dash: on the same line what is single or empty, below it the rest.
+  // Writes the value that follows a key or a dash. Scalars and empty collections stay on the same line.
   void write_value(const YamlNode& node, const std::string& indent, bool in_list) {
     if (node.is_map() && !node.entries.empty()) {
       write_map(node, indent, in_list);

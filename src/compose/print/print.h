@@ -1,4 +1,5 @@
-// A project's model as text: what `config` shows.
+// Prints a project's model as YAML or JSON, for `compose config` and `stack config`. Loading the output again
+// gives the same model.
 #pragma once
 #include <string>
 
@@ -6,14 +7,14 @@
 
 namespace panal::compose {
 
-/// YAML that Docker Compose writes for the same model, and that gives the same model when it is read.
+// Returns the YAML that Docker Compose writes for the same model.
 std::string to_yaml(const YamlNode& node);
 std::string to_indented_json(const YamlNode& node);
 
-/// The model as `config` shows it: without what says nothing, and so that it can be read again. Where
-/// variables are filled in, a `$` that is left is written as `$$`.
 enum class OutputFormat { kYaml, kJson };
 enum class Interpolation { kApplied, kSkipped };
+// Prepares a model for printing by removing internal fields. If interpolation was applied, each remaining `$`
+// is escaped as `$$`.
 YamlNode printable_model(const YamlNode& model, OutputFormat format,
                          Interpolation interpolation = Interpolation::kApplied);
 

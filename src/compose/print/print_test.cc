@@ -7,7 +7,7 @@ static std::string config_output(const Result<Project>& project) {
   return project ? to_yaml(printable_model(project->model, OutputFormat::kYaml)) : project.error().message;
 }
 
-TEST_CASE("config shows the whole project, in a form that gives the same project again") {
+TEST_CASE("the output of config loads as the same project") {
   const std::string text =
       "name: demo\nservices:\n  web:\n    image: b\n    command: [echo, $$HOME, 'a: b', '- c', '12', yes, "
       "'@x', '']\n "
@@ -32,7 +32,7 @@ static std::string hash_input(const std::string& text, HashVariant variant = Has
       *load_test_project("services: {s: {" + text + "}}\n").value().section("services").find("s"), variant);
 }
 
-TEST_CASE("a service's hash is made of the text that Docker Compose hashes") {
+TEST_CASE("the hash input of a service matches that of Docker Compose") {
   CHECK(hash_input("image: busybox, tty: true, x-note: y, profiles: []") ==
         R"({"command":null,"entrypoint":null,"image":"busybox","networks":{"default":null},"tty":true})");
   CHECK(
@@ -46,7 +46,7 @@ TEST_CASE("a service's hash is made of the text that Docker Compose hashes") {
       R"("environment":{"H":"\u003c\u0026\u003eé","U":null},"image":"b","init":false,"network_mode":"none","stop_grace_period":"0s"})");
 }
 
-TEST_CASE("Compose 5 hashes the folder that a bind mount may make the other way round") {
+TEST_CASE("Compose 5 omits create_host_path from the hash input when it is true") {
   const std::string mount = "image: b, network_mode: none, volumes: [\"/a:/b\"]";
   CHECK(hash_input(mount).find(R"("bind":{"create_host_path":true})") != std::string::npos);
   CHECK(hash_input(mount, HashVariant::kCompose5).find(R"("bind":{})") != std::string::npos);
@@ -59,7 +59,7 @@ TEST_CASE("a bind source is hashed as written, and the hash of Panal 0.5.0 is st
         hash_input("image: b, network_mode: none, volumes: [\"/a:/b\"]"));
 }
 
-TEST_CASE("networks and volumes have hashes, too") {
+TEST_CASE("the hash inputs of networks and volumes match those of Docker Compose") {
   const auto project = load_test_project(
       "services: {s: {image: b, networks: [default, back], volumes: [\"data:/d\"]}}\nvolumes: {data: }\n"
       "networks: {back: {driver: bridge, ipam: {config: [{subnet: 10.77.0.0/24}]}, labels: [l=1]}}\n");

@@ -1,3 +1,4 @@
+// Adapts a model to the output of `compose config`.
 #include <algorithm>
 
 #include "compose/print/print.h"
@@ -31,7 +32,7 @@ void sort_keys(YamlNode& node) {
   for (YamlEntry& entry : node.entries) sort_keys(entry.value);
 }
 
-// JSON has the fields that are always there, too.
+// Go's JSON encoder writes the fields without `omitempty` even if they are absent from the file.
 void add_always_emitted_fields(YamlNode& node, Fields fields) {
   for (const Field& field : fields) {
     YamlNode* member = node.find(field.name);
@@ -63,7 +64,7 @@ void add_always_emitted_fields(YamlNode& node, Fields fields) {
 YamlNode printable_model(const YamlNode& model, OutputFormat format, Interpolation interpolation) {
   YamlNode out = model;
   for (YamlEntry& section : out.entries) {
-    // What label files say stands in the labels already.
+    // The contents of the label files have already been merged into `labels`.
     for (YamlEntry& entry : section.value.entries)
       if (interpolation == Interpolation::kApplied) entry.value.erase("label_file");
     if (section.key == "services") {

@@ -6,7 +6,7 @@ namespace panal::compose {
 
 enum class Dialect : uint8_t {
   kCompose,  // the rules of `docker compose`
-  kStack,    // the rules of `docker stack deploy`; fields that it does not know follow Compose's rules
+  kStack,    // the rules of `docker stack deploy`, with Compose's rules for fields that it lacks
 };
 
 }  // namespace panal::compose

@@ -1,6 +1,6 @@
-// What may stand in a compose file: one table for each kind of object. From it follow what is refused, how
-// short forms become long ones, how files are merged, in which order a project is printed, and what its hash
-// covers.
+// Describes the Compose file format, with one table of fields for each kind of object. The tables drive
+// validation, the expansion of short syntax, merging, the output order and the config hash, so a new field is
+// usually one new row.
 #pragma once
 #include <cstdint>
 #include <span>
@@ -8,51 +8,52 @@
 
 namespace panal::compose {
 
-/// What a value may be, and what it becomes.
+// The values that a field accepts, and their normalized form.
 enum class FieldType : uint8_t {
   kString,
-  kPath,          // text; a whole path afterwards
-  kBuildContext,  // a path, or where a repository is
+  kPath,          // a path; normalized to an absolute path
+  kBuildContext,  // a path or a remote build context
   kBool,
-  kInteger,  // a whole number
+  kInteger,
   kNumber,
-  kCount,           // a whole number, or "all", which is -1
-  kSize,            // "1m", 1048576 -> "1048576"
-  kDuration,        // "90s" -> "1m30s"
-  kFileMode,        // 0440 -> "0440"
-  kFileModeNumber,  // 0440 -> 288
-  kStringSet,       // one text or a list; of equal ones the first stays
-  kStringList,      // a list whose texts may repeat
-  kPathList,        // as kTexts
-  kMapping,         // a map, or a list of "a=b"
-  kEnvMapping,      // the same; a name alone has no value yet
-  kSshKeys,         // the same, written as a list
-  kBuildContexts,   // a map of names to kBuildContext
-  kExtraHosts,      // a map, or a list of "name:address", written as a sorted list
-  kUlimits,         // a map of names to a number or {soft, hard}
-  kCommand,         // a list, or one text that is split as by a shell
-  kHealthTest,      // a list, or one text for the container's shell
-  kExternal,        // a boolean, or {name}
+  kCount,           // an integer, or "all" for -1
+  kSize,            // "1m" or 1048576 becomes "1048576"
+  kDuration,        // "90s" becomes "1m30s"
+  kFileMode,        // 0440 becomes "0440"
+  kFileModeNumber,  // 0440 becomes 288
+  kStringSet,       // a string or a list of strings, without duplicates
+  kStringList,      // a list of strings that may have duplicates
+  kPathList,        // a path or a list of paths
+  kMapping,         // a map, or a list of "KEY=VALUE"
+  kEnvMapping,      // like kMapping, but a key without a value stays null
+  kSshKeys,         // a map or a list; normalized to a list
+  kBuildContexts,   // a map of names to build contexts
+  kExtraHosts,      // a map or a list of "NAME:ADDRESS"; normalized to a sorted list
+  kUlimits,         // a map of names to a number or to {soft, hard}
+  kCommand,         // a list, or a string that is split with shell rules
+  kHealthTest,      // a list, or a command line for the container's shell
+  kExternal,        // a boolean or {name}
   kObject,
-  kObjectList,  // a list of objects
-  kObjectMap,   // a map of names to objects
+  kObjectList,
+  kObjectMap,  // a map of names to objects
   kAny,
 };
 
-/// When a value that says nothing (null, false, 0, "", empty) is written.
+// When a field is written to the output and the config hash. An empty value is null, false, 0, "" or an empty
+// collection.
 enum class Emit : uint8_t { kIfNonEmpty, kIfSet, kAlways };
 
-/// What one text stands for in place of an object.
+// Selects how a string is expanded where the field expects an object.
 enum class ShortSyntax : uint8_t {
   kNone,
   kBuild,
-  kDependency,  // in a list of names
+  kDependency,  // a list of service names
   kDevice,
   kEnvFile,
   kExtends,
   kGpus,
   kInclude,
-  kName,  // {source: NAME}; in a list for a map, the map's keys
+  kName,  // {source: NAME}; for a map, a list of its keys
   kPort,
   kSecret,
   kVolumeSchema,
@@ -61,22 +62,23 @@ enum class ShortSyntax : uint8_t {
 struct Field {
   std::string_view name;
   FieldType type = FieldType::kString;
-  std::span<const Field> fields = {};  // of objects
+  std::span<const Field> fields = {};  // the schema of nested objects
   ShortSyntax short_syntax = ShortSyntax::kNone;
-  /// Of objects in a list: a later one that is the same in these replaces an earlier one. None: all stay.
+  // For a list of objects, the space-separated fields that identify an item. A later item replaces an earlier
+  // one with the same identity. If this is empty, all items are kept.
   std::string_view merge_key = {};
-  std::string_view allowed_values = {};  // the only ones allowed
-  std::string_view hash_name = {};       // its name in the hash, where it has another
+  std::string_view allowed_values = {};  // space-separated; empty allows any value
+  std::string_view hash_name = {};       // the key in the hash input, if it differs from `name`
   Emit emit = Emit::kIfNonEmpty;
   bool is_required = false;
   bool is_hashed = true;
-  bool accepts_numbers = false;       // where text is wanted
+  bool accepts_numbers = false;       // a number is converted to a string
   bool is_nullable = false;           // null means that the field is absent
   bool is_lenient_in_stacks = false;  // `docker stack deploy` ignores unknown keys in this object
 };
 using Fields = std::span<const Field>;
 
-extern const Fields kFileSchema;  // a whole file
+extern const Fields kFileSchema;  // the top level of a file
 extern const Fields kServiceSchema;
 extern const Fields kNetworkSchema;
 extern const Fields kVolumeSchema;

@@ -1,4 +1,5 @@
-// In the order in which Docker Compose writes them: hashes depend on it.
+// The fields of the top level and of networks, volumes, secrets and configs. The order is that of Docker
+// Compose, and the config hash depends on it.
 #include "compose/spec/service_fields.h"
 
 namespace panal::compose {

@@ -22,7 +22,8 @@ class MapIndex {
   std::unordered_map<std::string, size_t> positions_;
 };
 
-/// A binary search, for the sorted sections of a shaped model. It falls back to a linear search on a miss.
+// Searches a sorted section of a normalized model in logarithmic time. It falls back to a linear search on a
+// miss.
 const YamlNode* find_sorted(const YamlNode& map, std::string_view key);
 
 }  // namespace panal::compose

@@ -1,4 +1,5 @@
-// Objects inside of services, in the order in which Docker Compose writes them: hashes depend on it.
+// The fields of the objects that are nested in a service. The order is that of Docker Compose, and the config
+// hash depends on it.
 #pragma once
 #include "compose/spec/fields.h"
 

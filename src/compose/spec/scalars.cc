@@ -13,7 +13,7 @@ struct Unit {
   std::string_view name;
   double nanoseconds;
 };
-// Longer names first: "ms" is no "m".
+// The first match wins, so "ms" must precede "m".
 constexpr Unit kUnits[] = {{"ns", 1},   {"us", 1e3},   {"\u00b5s", 1e3}, {"ms", 1e6},    {"s", 1e9},
                            {"m", 60e9}, {"h", 3600e9}, {"d", 86400e9},   {"w", 604800e9}};
 

@@ -1,4 +1,4 @@
-// A service, in the order in which Docker Compose writes it: hashes depend on it.
+// The fields of a service. The order is that of Docker Compose, and the config hash depends on it.
 #pragma once
 #include "compose/spec/nested_fields.h"
 

@@ -1,3 +1,4 @@
+// Splits the string form of `command` and `entrypoint` into arguments, by the rules of either dialect.
 #include <algorithm>
 
 #include "compose/spec/dialect.h"
@@ -18,7 +19,7 @@ class CommandSplitter {
       } else if (dialect_ == Dialect::kStack && c == '#' && !has_word_) {
         pos_ = std::min(text_.find('\n', pos_), text_.size());
       } else if (dialect_ == Dialect::kCompose && std::string_view(";&|<>").contains(c)) {
-        // What stands before > is a stream's number, no word.
+        // A digit before ">" is a file descriptor, not an argument.
         if (c == '>' && !word_.empty() && isdigit(static_cast<unsigned char>(word_[0]))) has_word_ = false;
         break;
       } else if (!consume(c)) {
@@ -36,7 +37,7 @@ class CommandSplitter {
     has_word_ = false;
   }
 
-  // One character or one quoted piece; false: what it opens has no end.
+  // Consumes one character or one quoted section. Returns false if the section is not terminated.
   bool consume(char c) {
     has_word_ = true;
     if (c == '\\') {
@@ -63,7 +64,7 @@ class CommandSplitter {
     return false;
   }
 
-  // `x` and $(x) stay one word, with their marks.
+  // Copies `x` or $(x) into the current word, including the delimiters.
   bool consume_verbatim(char end) {
     const size_t stop = text_.find(end, pos_ + 1);
     if (stop == std::string_view::npos) return false;

@@ -42,7 +42,7 @@ YamlNode make_port(const YamlMark& mark, const std::string& host, int target, co
   return out;
 }
 
-// [HOST:][PUBLISHED:]TARGET[/PROTOCOL], where HOST may be an address in brackets.
+// Expands [HOST:][PUBLISHED:]TARGET[/PROTOCOL], where HOST may be an IPv6 address in brackets.
 Result<Nodes> expand_ports(const YamlNode& node) {
   std::string_view text = node.text;
   const auto invalid = [&](const std::string& reason) {
@@ -109,8 +109,8 @@ void apply_mount_options(YamlNode& out, const std::string& options) {
   }
 }
 
-// SOURCE:TARGET[:OPTIONS], or TARGET. A letter and a colon before a path may be a drive of Windows; where
-// only one more path follows it is a volume with a short name.
+// Expands SOURCE:TARGET[:OPTIONS] or TARGET. A leading letter and colon is a Windows drive, unless only one
+// path follows; then it is a volume with a one-letter name.
 Result<Nodes> expand_volume(const YamlNode& node) {
   const std::string& text = node.text;
   if (text.empty()) return fail(Code::kInvalid, "invalid empty volume spec");
@@ -119,7 +119,7 @@ Result<Nodes> expand_volume(const YamlNode& node) {
   const size_t after_source = text.find(':', has_drive ? 2 : 0);
   if (after_source == std::string::npos) {
     YamlNode out = make_string_map(node.mark, {{"type", "volume"}, {"target", text}});
-    // Docker Compose leaves the options out of its shortest targets, and so out of their hash.
+    // Docker Compose omits `volume` for a target of up to two characters, which affects the config hash.
     if (text.size() > 2) out.at("volume") = YamlNode::map(node.mark);
     return Nodes{out};
   }

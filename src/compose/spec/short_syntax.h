@@ -1,5 +1,5 @@
-// What a short form stands for: "8080-8081:80-81" are two ports, "./a:/b:ro" is a bind mount. Paths stay as
-// they are.
+// Expands the short syntax of Compose files into the long syntax. For example, "8080-8081:80-81" becomes two
+// ports, and "./a:/b:ro" becomes a bind mount. Paths are not resolved.
 #pragma once
 #include <vector>
 
@@ -8,7 +8,7 @@
 
 namespace panal::compose {
 
-/// The objects that `text` stands for. The message of an error says what is wrong with it, not where it is.
+// Returns the objects that `text` expands to. An error message has no position; the caller adds it.
 Result<std::vector<YamlNode>> expand_short_syntax(ShortSyntax syntax, const YamlNode& text);
 
 }  // namespace panal::compose

@@ -1,4 +1,5 @@
-// The files of a project, and what is said about a place in them.
+// Tracks the files of a project while it is loaded. It turns YAML positions into error messages, collects
+// distinct warnings, and limits how far the files can expand in memory.
 #pragma once
 #include <set>
 #include <string>
@@ -10,9 +11,9 @@ namespace panal::compose {
 
 class SourceFiles {
  public:
-  /// The number that marks in this file carry.
+  // Registers a file and returns the number for its `YamlMark::file`.
   int add(std::string path);
-  /// "FILE:LINE:COLUMN: "; empty for what was made and not read.
+  // Returns "FILE:LINE:COLUMN: ", or "" for a generated node.
   std::string format_position(const YamlMark& mark) const;
   const std::string& path_of(int file) const { return paths_[file]; }
 

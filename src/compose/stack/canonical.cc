@@ -23,7 +23,7 @@ void drop_default(JsonObject& object, std::string_view key, const Json& value) {
   if (const Json* member = object.if_contains(key); member && *member == value) object.erase(key);
 }
 
-// For these, the engine tells zero from absent.
+// For these members, the daemon distinguishes zero from absent.
 bool keeps_zero(std::string_view parent, std::string_view key) {
   return key == "StopGracePeriod" || key == "Init" || (parent == "RestartPolicy" && key == "Delay");
 }
@@ -101,8 +101,8 @@ void normalize_container(JsonObject& container) {
   });
 }
 
-// The parts of a canonical spec that decide whether tasks are replaced, except those that the client sets
-// last.
+// Returns the parts of a canonical spec that decide whether tasks are replaced. The image and its platforms
+// are excluded, because the client resolves them later.
 Json task_definition(const Json& spec) {
   JsonObject canonical = std::move(canonical_spec(spec).get_object());
   JsonObject task = std::move(ensure_object(canonical, "TaskTemplate"));

@@ -1,3 +1,5 @@
+// Lists the Compose fields that swarm services cannot express, and decides for each whether a deployment
+// rejects it, warns about it or ignores it.
 #include <algorithm>
 
 #include "compose/plan/convert.h"
@@ -45,7 +47,7 @@ constexpr FieldRestriction kRejectedFields[] = {
     {"volumes_from", "mount the same named volume in both services"},
 };
 
-// `docker stack deploy` deploys the service without these.
+// `docker stack deploy` deploys the service without these fields, so the stack dialect only warns about them.
 constexpr FieldRestriction kUnsupportedInStacks[] = {
     {"cgroup_parent", "each task has its own cgroup"},
     {"devices", "tasks cannot use devices; see deploy.resources.reservations.generic_resources"},
@@ -69,7 +71,7 @@ constexpr std::string_view kIgnoredFields[] = {
 constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_name", "ipv4_address",
                                                    "ipv6_address", "link_local_ips", "mac_address"};
 
-constexpr size_t kMaxListedPorts = 10;  // of one service, in the warning about addresses
+constexpr size_t kMaxListedPorts = 10;  // per service, in the warning about host addresses
 
 bool shares_network_namespace(const YamlNode& service) {
   const std::string mode = service.text_of("network_mode");

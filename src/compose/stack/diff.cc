@@ -9,7 +9,7 @@ namespace panal::compose {
 namespace {
 
 struct SpecField {
-  std::string_view path;  // in the spec
+  std::string_view path;  // in the service spec
   std::string_view field;
 };
 constexpr SpecField kSpecFields[] = {
@@ -52,7 +52,8 @@ constexpr SpecField kSpecFields[] = {
     {"TaskTemplate.ContainerSpec.OomScoreAdj", "oom_score_adj"},
     {"TaskTemplate.ContainerSpec.Privileges", "security_opt"},
 };
-// The image stands in a label as it was asked for, the rest is what a registry made of it.
+// These paths do not come from the file. The requested image is compared through its label, because the spec
+// has the digest and platforms from the registry.
 constexpr std::string_view kIgnoredSpecPaths[] = {"Name",
                                                   "TaskTemplate.ForceUpdate",
                                                   "TaskTemplate.Runtime",
@@ -69,7 +70,7 @@ bool is_zero_json(const Json& value) {
   return value.get_object().empty();
 }
 
-// What the swarm puts in for what a file does not say.
+// The values that the swarm fills in for omitted fields.
 constexpr std::pair<std::string_view, std::string_view> kSwarmDefaults[] = {
     {"EndpointSpec.Mode", "vip"},
     {"UpdateConfig.FailureAction", "pause"},
@@ -82,7 +83,7 @@ constexpr std::pair<std::string_view, std::string_view> kSwarmDefaults[] = {
     {"TaskTemplate.RestartPolicy.Delay", "5000000000"},
 };
 
-/// The same text for the same content: without what says nothing, and sorted by names.
+// Returns a text that is equal for equal content: empty members are omitted, and keys are sorted.
 std::string comparable_text(const Json& value) {
   if (value.is_string()) return std::string(value.get_string());
   std::string out;
@@ -98,9 +99,9 @@ std::string comparable_text(const Json& value) {
   return out;
 }
 
-using ValuesByPath = std::map<std::string, std::string>;  // by their paths
+using ValuesByPath = std::map<std::string, std::string>;
 
-// Lists are one value each: what is before and after in them matters.
+// Flattens a spec into values by dotted path. A list counts as one value, because its order matters.
 void collect_values(const Json& value, const std::string& path, ValuesByPath& out) {
   if (is_zero_json(value) || std::ranges::find(kIgnoredSpecPaths, path) != std::end(kIgnoredSpecPaths))
     return;
@@ -143,7 +144,7 @@ std::vector<FieldChange> diff_service_specs(const Json& before, const Json& afte
     const bool is_new = std::ranges::find(out, change.field, &FieldChange::field) == out.end();
     if (is_new) out.push_back(std::move(change));
   }
-  // What people look for first.
+  // The image and the replica count come first, because users look for them most.
   std::ranges::stable_partition(out, [](const FieldChange& entry) {
     return entry.field == "image" || entry.field == "deploy.replicas";
   });

@@ -1,15 +1,17 @@
-// What a stack's file changes in a service that the swarm has, in the names of compose files.
+// Compares two service specs and reports the changes under the field names of the Compose file. Differences
+// in notation and defaults that the swarm fills in are not changes.
 #pragma once
 #include "base/json.h"
 
 namespace panal::compose {
 
 struct FieldChange {
-  std::string field;          // "deploy.replicas"
-  std::string before, after;  // of single values; else empty
+  std::string field;          // such as "deploy.replicas"
+  std::string before, after;  // set only for `image` and `deploy.replicas`
 };
 
-/// Both are specs of Docker's API: `before` without defaults that somebody filled in.
+// Both arguments are service specs in the format of the Docker API. `before` must be fetched without
+// `insertDefaults`.
 std::vector<FieldChange> diff_service_specs(const Json& before, const Json& after);
 
 }  // namespace panal::compose

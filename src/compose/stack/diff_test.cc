@@ -14,7 +14,7 @@ std::string describe_diff(const char* before, const char* after) {
 
 }  // namespace
 
-TEST_CASE("what a stack's file changes: image and replicas with their values, the rest by name") {
+TEST_CASE("spec diff: the image and replicas have values, and other fields only names") {
   CHECK(describe_diff(
             R"({"Labels": {"com.docker.stack.image": "a:1"}, "Mode": {"Replicated": {"Replicas": 1}}})",
             R"({"Labels": {"com.docker.stack.image": "a:2"}, "Mode": {"Replicated": {"Replicas": 3}},
@@ -22,7 +22,7 @@ TEST_CASE("what a stack's file changes: image and replicas with their values, th
         "image(a:1>a:2) deploy.replicas(1>3) command(>) environment(>) ");
 }
 
-TEST_CASE("what a stack's file changes: not what is empty, forced, or made of an image's name") {
+TEST_CASE("spec diff: empty values, ForceUpdate and resolved digests are not changes") {
   CHECK(describe_diff(R"({"Name": "shop_web", "TaskTemplate": {"ForceUpdate": 2, "ContainerSpec":
                     {"Image": "a:1@sha256:00", "Init": false}, "Placement": {"Platforms": [{"OS": "linux"}]}}})",
                       R"({"Name": "shop_web", "TaskTemplate": {"ContainerSpec": {"Image": "a:1", "Env": [],
@@ -33,7 +33,7 @@ TEST_CASE("what a stack's file changes: not what is empty, forced, or made of an
                     [{"File": {"UID": "0", "Name": "s"}, "SecretID": "1"}]}}})") == "");
 }
 
-TEST_CASE("what a stack's file changes: what it no longer says") {
+TEST_CASE("spec diff: a removed field is a change") {
   CHECK(describe_diff(R"({"EndpointSpec": {"Ports": [{"TargetPort": 80}]}})", "{}") == "ports(>) ");
 }
 

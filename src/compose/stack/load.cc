@@ -53,21 +53,21 @@ void compare_services(const Project& stack, const Project& other, std::vector<st
                                               service_image(stack, service.key), stack_ids);
     const auto b = make_stack_service_request(other, stack.name, service.key,
                                               service_image(other, service.key), other_ids);
-    if (!a || !b) continue;  // the deployment reports it
+    if (!a || !b) continue;  // the deployment reports the error
     const std::string prefix = "services." + service.key + ".";
     for (const FieldChange& difference : diff_service_specs(*a, *b)) {
       if (difference.field == "environment") {
         for (const std::string& name : differing_variables(service.value, *counterpart))
           paths.push_back(prefix + "environment." + name);
-      } else if (difference.field != "networks" ||
-                 !counterpart->find("network_mode")) {  // that has its own warning
+        // network_mode has its own warning
+      } else if (difference.field != "networks" || !counterpart->find("network_mode")) {
         paths.push_back(prefix + difference.field);
       }
     }
   }
 }
 
-// The fields whose values differ between two readings of the same files.
+// Returns the fields whose values differ between two readings of the same files.
 std::vector<std::string> differing_fields(const Project& stack, Project other) {
   other.dialect = stack.dialect;  // the options that a stack ignores have their own warnings
   std::vector<std::string> paths;

@@ -1,4 +1,4 @@
-// The rules of `docker stack deploy`, and the warnings where Compose's rules differ.
+// Tests the rules of `docker stack deploy`, and the warnings where Compose's rules differ.
 #include "compose/load/project_test.h"
 #include "compose/stack/canonical.h"
 #include "compose/stack/stack.h"

@@ -1,4 +1,4 @@
-// The mounts of a stack's service.
+// Converts the volumes of a Compose service to the mounts of a swarm service.
 #pragma once
 #include "base/json.h"
 #include "compose/project.h"

@@ -6,15 +6,16 @@
 
 namespace panal::compose {
 
-constexpr Duration kTransientPlacementTimeout = 60s;  // tasks of others end, nodes come back
-constexpr Duration kPermanentPlacementTimeout = 5s;   // a label that somebody is about to set
+constexpr Duration kTransientPlacementTimeout = 60s;  // other tasks may exit, or nodes may return
+constexpr Duration kPermanentPlacementTimeout = 5s;   // allows for a label that is about to be set
 
 std::string placement_failure(const std::string& state, const std::string& error) {
   return state == "pending" && error.starts_with("no suitable node") ? error : "";
 }
 
-// "no suitable node: ... (scheduling constraints not satisfied on 2 nodes; insufficient resources on 1
-// node)": what a node is does not change by itself.
+// Constraints and platforms do not change without an operator, unlike free resources. The daemon reports the
+// causes only as text, as in "no suitable node: ... (scheduling constraints not satisfied on 2 nodes;
+// insufficient resources on 1 node)".
 static bool is_permanent_reason(const std::string& reason) {
   const size_t open = reason.rfind('(');
   if (open == std::string::npos) return false;

@@ -1,5 +1,5 @@
-// When a task that waits for a node waits in vain. Engines say why none takes it, and never give up
-// themselves.
+// Decides how long a client waits for a task that cannot be scheduled. The scheduler reports why no node fits
+// but keeps trying forever, so the client needs its own timeout.
 #pragma once
 #include <string>
 
@@ -7,13 +7,14 @@
 
 namespace panal::compose {
 
-/// Of a task's status; empty: it has a node, or waits for something else.
+// Returns the scheduler's explanation from a task's status, or "" if the task is not waiting for a suitable
+// node.
 std::string placement_failure(const std::string& state, const std::string& error);
 
 class PlacementWait {
  public:
-  /// To be called now and then. `reason`: from placement_failure(). True: it will stay
-  /// so.
+  // Call this on every poll with the result of placement_failure(). Returns true once the same reason has
+  // persisted for its timeout.
   bool has_timed_out(const std::string& reason, MonoTime now);
 
  private:

@@ -1,4 +1,4 @@
-// The parts of a service's container spec that confine its processes.
+// Converts the security options and capabilities of a Compose service to those of a swarm service.
 #pragma once
 #include "base/json.h"
 #include "compose/project.h"
@@ -12,7 +12,8 @@ struct Capabilities {
   JsonArray added;
   JsonArray dropped;
 };
-/// The notation of Docker's client: sorted, in upper case, with "CAP_", and without redundant entries.
+// Returns the lists in the notation of the Docker CLI: sorted, in upper case, with "CAP_", and without
+// redundant entries.
 Capabilities normalized_capabilities(const JsonArray& added, const JsonArray& dropped);
 
 }  // namespace panal::compose

@@ -1,4 +1,4 @@
-// Networks, secrets and configs of a stack.
+// Builds the requests that create the networks, secrets and configs of a stack.
 #include "base/text.h"
 #include "compose/plan/convert.h"
 #include "compose/stack/stack.h"

@@ -1,3 +1,4 @@
+// Converts a Compose service to the spec of a swarm service.
 #include <algorithm>
 #include <cmath>
 
@@ -11,7 +12,7 @@
 namespace panal::compose {
 namespace {
 
-constexpr int64_t kPortLimit = 65536;  // bounds a range; the engine rejects this port
+constexpr int64_t kPortLimit = 65536;  // bounds a range; the daemon rejects this port
 
 // The order of a list is part of the spec, and the swarm replaces the tasks when it changes. Lists are
 // therefore ordered as Docker's client orders them.
@@ -90,7 +91,7 @@ class ServiceSpecBuilder {
                                     {"Options", to_string_array(service_.find("dns_opt"))}};
     if (service_.text_of("isolation") == "default") out["Isolation"] = "default";
     TRY(out["Privileges"], is_stack() ? Result<JsonObject>() : stack_privileges(project_, service_));
-    // The swarm has other names for them than a container.
+    // In a service spec, Command is the entrypoint and Args is the command.
     if (service_.find("entrypoint")) out["Command"] = to_string_array(service_.find("entrypoint"));
     if (service_.find("command")) out["Args"] = to_string_array(service_.find("command"));
     if (service_.find("init")) out["Init"] = is_enabled(service_, "init");
@@ -106,7 +107,7 @@ class ServiceSpecBuilder {
     return out;
   }
 
-  // "1.2.3.4 name", as in /etc/hosts.
+  // Returns entries in the format of /etc/hosts, such as "1.2.3.4 name".
   JsonArray extra_hosts() const {
     JsonArray out;
     const YamlNode* entries = service_.find("extra_hosts");
@@ -146,7 +147,7 @@ class ServiceSpecBuilder {
     return sorted_by(std::move(out), is_secret ? "SecretName" : "ConfigName");
   }
 
-  // What older files say of one machine means the same here.
+  // The legacy fields such as `mem_limit` also apply, unless `deploy.resources` overrides them.
   JsonObject resources() const {
     JsonObject limits;
     JsonObject reservations;
@@ -183,8 +184,8 @@ class ServiceSpecBuilder {
     return out;
   }
 
-  // Without `deploy.restart_policy` the older `restart` counts; without both a task is replaced whenever it
-  // ends. `docker stack deploy` treats `restart: "no"` like no policy.
+  // Without `deploy.restart_policy`, the `restart` field applies. Without either, the swarm replaces a task
+  // whenever it exits. `docker stack deploy` treats `restart: "no"` like no policy.
   JsonObject restart_policy() const {
     if (const YamlNode* config = find_path(service_, {"deploy", "restart_policy"})) {
       JsonObject out{{"Condition", config->find("condition") ? config->text_of("condition") : "any"}};
@@ -246,7 +247,8 @@ class ServiceSpecBuilder {
     return sorted_by(std::move(out), "Target");
   }
 
-  // One that others wait for to end well is a job, unless the file says what it is.
+  // A service that others wait for with `service_completed_successfully` becomes a job, unless the file sets
+  // its mode or a restart policy.
   bool is_job() const {
     const std::string restart = service_.text_of("restart");
     if ((!restart.empty() && restart != "no") || find_path(service_, {"deploy", "mode"})) return false;
@@ -298,7 +300,7 @@ class ServiceSpecBuilder {
         const int64_t last = dash == std::string::npos
                                  ? first
                                  : std::min(parse_int(published.substr(dash + 1)).value_or(0), kPortLimit);
-        // Of a range each port leads to all tasks.
+        // Each port of a published range is routed to the same target port.
         for (int64_t number = first; number <= std::max(first, last); ++number)
           port_configs.push_back(
               JsonObject{{"Protocol", port.find("protocol") ? lower(port.text_of("protocol")) : "tcp"},

@@ -1,12 +1,12 @@
-// A project as a stack: what a swarm is asked to make for it. Names and labels are those of `docker stack
-// deploy`.
+// Loads a project as a swarm stack and builds the API requests that deploy it. Names and labels are the same
+// as those of `docker stack deploy`. The functions here perform no I/O.
 #pragma once
 #include "base/json.h"
 #include "compose/project.h"
 
 namespace panal::compose {
 
-/// Ids that the engine has for what services refer to, by the name on the engine.
+// The IDs of the secrets and configs that services can refer to, by their names in the swarm.
 struct StackIds {
   std::map<std::string, std::string> secrets;
   std::map<std::string, std::string> configs;
@@ -21,22 +21,23 @@ Result<Project> load_stack(LoadOptions options, const ReadFile& read);
 /// Whether every node has this network, so that a stack neither creates it nor has aliases in it.
 bool is_node_network(std::string_view name);
 
-/// "shop_web"; a name of the file's own stays.
+// Returns the name of a resource in the swarm, such as "shop_web".
 std::string scoped_name(const std::string& stack, const std::string& key);
 
-/// What a swarm cannot do for a service, each with its field: "services.web.privileged: why". Empty: nothing.
+// Returns a message such as "services.web.privileged: REASON" for each field that prevents the deployment.
 std::vector<std::string> rejected_stack_fields(const Project& project);
-/// Fields without a meaning there, which change nothing that a user would miss.
+// Returns the fields that have no meaning in a swarm and that are safe to ignore.
 std::vector<std::string> ignored_stack_fields(const Project& project);
-/// A warning for each field that the project's dialect ignores although it would change how a task runs.
+// Returns a warning for each field that the project's dialect ignores although it would change how a task
+// runs.
 std::vector<std::string> unsupported_stack_field_warnings(const Project& project);
 
 Result<JsonObject> make_stack_network_request(const Project& project, const std::string& stack,
                                               const std::string& key);
-/// `section`: "secrets" or "configs"; `content` as it is.
+// `section` is "secrets" or "configs". `content` is the raw data; the function encodes it.
 JsonObject make_stack_file_request(const Project& project, const std::string& stack, std::string_view section,
                                    const std::string& key, std::string_view content);
-/// Of POST /services/create.
+// Returns the body of POST /services/create.
 Result<JsonObject> make_stack_service_request(const Project& project, const std::string& stack,
                                               const std::string& service, const std::string& image,
                                               const StackIds& ids);

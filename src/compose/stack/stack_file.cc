@@ -9,7 +9,8 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
-// Calls `change` for every value at the path. Lists on the way are entered; a list at the end is not.
+// Calls `transform` for every value at the dotted path. It descends into lists along the path, but not into a
+// list at its end.
 template <class Change>
 void transform_at(YamlNode& node, std::string_view path, const Change& transform) {
   for (YamlNode& item : node.items) transform_at(item, path, transform);
@@ -25,7 +26,7 @@ void make_integer(YamlNode& value) {
 
 void make_string(YamlNode& value) { value.kind = Kind::kString; }
 
-// The long form has no address and no range.
+// The long syntax of a stack file has neither host addresses nor port ranges.
 void shorten_ports(YamlNode& ports) {
   for (YamlNode& port : ports.items) {
     if (port.text_of("mode") == "ingress" &&
@@ -68,7 +69,7 @@ void rewrite_service(YamlNode& service) {
   transform_at(service, "devices", shorten_devices);
   transform_at(service, "depends_on", shorten_dependencies);
   transform_at(service, "env_file", shorten_env_files);
-  // A mode such as 0440 is then an octal number.
+  // Without quotes, a mode such as 0440 is an octal number.
   for (const char* path : {"ports.published", "secrets.mode", "configs.mode", "volumes.tmpfs.size"})
     transform_at(service, path, make_integer);
   for (const char* path : {"deploy.resources.limits.cpus", "deploy.resources.reservations.cpus"})

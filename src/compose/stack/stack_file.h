@@ -1,4 +1,4 @@
-// The output of `panal stack config`.
+// Converts a model to the output of `panal stack config`.
 #pragma once
 #include "base/yaml_tree.h"
 

@@ -61,7 +61,7 @@ TEST_CASE("secrets, configs, volumes and networks of a stack") {
         R"([{"Protocol":"tcp","TargetPort":90,"PublishedPort":80,"PublishMode":"ingress"}])");
 }
 
-TEST_CASE("each port of a published range leads to all tasks, and an address has no meaning there") {
+TEST_CASE("each port of a published range is routed to the target, and host addresses are ignored") {
   CHECK(dump(service_request("ports: [\"80-81:90\"]").at("EndpointSpec").at("Ports")) ==
         R"([{"Protocol":"tcp","TargetPort":90,"PublishedPort":80,"PublishMode":"ingress"},)"
         R"({"Protocol":"tcp","TargetPort":90,"PublishedPort":81,"PublishMode":"ingress"}])");
@@ -72,7 +72,7 @@ TEST_CASE("each port of a published range leads to all tasks, and an address has
             "services.web.ports: 127.0.0.1 (port 80 is published on every address of every node)"});
 }
 
-TEST_CASE("what a file says of one machine means the same in a swarm") {
+TEST_CASE("single-host limits and restart policies also apply in a swarm") {
   CHECK(task_template_field("mem_limit: 1m, cpus: 0.5", "Resources") ==
         R"({"Limits":{"NanoCPUs":500000000,"MemoryBytes":1048576}})");
   CHECK(task_template_field("restart: \"on-failure:2\"", "RestartPolicy") ==
@@ -90,7 +90,7 @@ TEST_CASE("up --swarm applies the security options that a service spec can expre
       "services.s.security_opt: systempaths=unconfined is not supported"));
 }
 
-TEST_CASE("a service whose end others wait for is a job") {
+TEST_CASE("a service that others wait for to complete becomes a job") {
   const auto project = load_test_project(
       "services:\n  setup: {image: b}\n  web: {image: b, depends_on: {setup: {condition: "
       "service_completed_successfully}}}\n");
@@ -98,7 +98,7 @@ TEST_CASE("a service whose end others wait for is a job") {
         R"({"ReplicatedJob":{"MaxConcurrent":1,"TotalCompletions":1}})");
 }
 
-TEST_CASE("who waits for a node that does not exist is told soon, who waits for room later") {
+TEST_CASE("unmet constraints time out sooner than insufficient resources") {
   const std::string no_match =
       "no suitable node: 2 nodes do not have hostname n9 (scheduling constraints not satisfied on 2 nodes)";
   const std::string no_capacity =
@@ -119,7 +119,7 @@ TEST_CASE("who waits for a node that does not exist is told soon, who waits for 
   CHECK(!wait.has_timed_out("no suitable node", begin + 90s));
 }
 
-TEST_CASE("what a swarm cannot do is refused by name, with what helps") {
+TEST_CASE("fields that a swarm does not support are rejected with a hint") {
   const auto project = load_test_project(
       "services:\n  web: {image: b, privileged: true, container_name: own, network_mode: \"service:db\"}\n  "
       "db: {image: b, cpuset: \"0\"}\n");

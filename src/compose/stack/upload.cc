@@ -9,7 +9,8 @@
 namespace panal::compose {
 namespace {
 
-// Where a relative path would begin. Deep enough that no "../.." leads out of it.
+// The base directory for relative paths, which lets check_host_paths() recognize them. It is deep enough that
+// a path such as "../.." stays below the prefix.
 constexpr std::string_view kVirtualDir = "/no folder/0/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15";
 constexpr std::string_view kVirtualDirPrefix = "/no folder/";
 constexpr std::string_view kStdinName = "(standard input)";
@@ -22,7 +23,7 @@ std::unexpected<Error> file_reference_error(const YamlMark& mark, const std::str
                                     "\"panal stack deploy\" in the directory that contains them");
 }
 
-// They read files while the text is loaded or deployed.
+// Rejects the service fields that read files during loading or deployment.
 Result<> check_service_file_references(const YamlNode& services) {
   constexpr std::array<std::string_view, 3> kFileFieldNames = {"build", "env_file", "label_file"};
   for (const YamlEntry& service : services.entries) {
@@ -39,7 +40,7 @@ Result<> check_service_file_references(const YamlNode& services) {
 
 Result<> check_file_references(const std::string& text) {
   const auto documents = parse_yaml_tree(text);
-  if (!documents) return {};  // said when it is loaded
+  if (!documents) return {};  // load_stack() reports the error
   for (const YamlNode& document : *documents) {
     if (const YamlNode* include = document.find("include"))
       return file_reference_error(include->mark, "include");
@@ -55,7 +56,8 @@ Result<> check_file_references(const std::string& text) {
   return {};
 }
 
-// Folders of nodes have whole paths. Variables may hide others until they are filled in.
+// Host paths must be absolute. This check runs after interpolation, because a variable can expand to a
+// relative path.
 Result<> check_host_paths(const Project& project) {
   for (const YamlEntry& service : project.section("services").entries) {
     const YamlNode* mounts = service.value.find("volumes");
@@ -94,7 +96,8 @@ Result<Project> load_upload(const UploadedFile& upload) {
     if (path == dot_env_path) return fail(Code::kNotFound, path);
     return file_reference_error({}, path);
   };
-  // A typo is said first: what is wrong whatever the values are.
+  // If variables are missing, load without interpolation, so that errors in the file itself are reported
+  // first.
   options.skip_interpolation = !missing.empty();
   TRY(Project project, load_stack(options, read));
   if (!missing.empty()) return fail(Code::kInvalid, "required variables are not set: " + join(missing, ", "));

@@ -1,5 +1,6 @@
-// A compose file that came as text alone, from a page: it has no folder around it, and sees no file, variable
-// or home of the machine that reads it. What names a file is refused; what asks for a variable is asked back.
+// Loads a stack from a Compose file that was submitted through the web UI. The file has no access to the
+// files, environment or home directory of the machine that loads it. References to files are rejected, and
+// variables must come with the upload.
 #pragma once
 #include <optional>
 
@@ -9,28 +10,29 @@ namespace panal::compose {
 
 struct UploadedFile {
   std::string text;
-  std::string stack;  // its name
-  Variables values;   // that the sender gives
+  std::string stack;  // the stack name
+  Variables values;   // the variables that the user entered
 };
 
-/// A variable that the text wants, "${NAME}" or "environment: [NAME]".
+// A variable that the file uses, as in "${NAME}" or "environment: [NAME]".
 struct UploadVariable {
   std::string name;
-  std::optional<std::string> default_value;  // what the text has in its place; none: it needs a value
-  bool is_missing = false;                   // it needs one, and none was given
-  bool is_secret = false;                    // the content of a secret
+  std::optional<std::string> default_value;  // nullopt if the variable is required
+  bool is_missing = false;                   // required, but not provided
+  bool is_secret = false;                    // provides the content of a secret
 };
 
-/// In the order of the text. None if it is no YAML: loading it says why.
+// Returns the variables in order of appearance. The result is empty for invalid YAML, which load_upload()
+// reports.
 std::vector<UploadVariable> list_upload_variables(const UploadedFile& upload);
 
-/// `kForbidden`: the text names a file, which only a command on its own machine can find.
+// Fails with `kForbidden` if the text refers to a file, which only `panal stack deploy` can read.
 Result<Project> load_upload(const UploadedFile& upload);
 
-/// What is said about a place in the text.
+// An error message with its position in the uploaded text.
 struct Diagnostic {
   std::string message;
-  int line = 0, column = 0;  // 0: about no place
+  int line = 0, column = 0;  // 0 if the error has no position
 };
 Diagnostic parse_diagnostic(const std::string& message);
 

@@ -22,7 +22,7 @@ const std::string kWeb = "services:\n  web:\n    image: nginx\n";
 
 }  // namespace
 
-TEST_CASE("a sent compose file: what names a file is refused with its place, relative or absolute") {
+TEST_CASE("uploaded file: a reference to a file is rejected with its position") {
   for (const char* field :
        {"env_file: /etc/shadow", "env_file: [{path: a.env, required: false}]", "env_file: ${X:-/etc/shadow}",
         "label_file: ./labels", "build: .", "build: {context: 'https://example.org/a.git'}",
@@ -38,7 +38,7 @@ TEST_CASE("a sent compose file: what names a file is refused with its place, rel
   CHECK(rejection_of(kWeb + "    <<: {env_file: /etc/shadow}\n").contains("env_file"));
 }
 
-TEST_CASE("a sent compose file: folders of nodes have whole paths") {
+TEST_CASE("uploaded file: host paths must be absolute") {
   CHECK(load_text(kWeb + "    volumes: ['/srv/data:/data', 'data:/more']\nvolumes: {data: {}}\n"));
   for (const char* path : {"./data", "../data", "../../../data", "~/data"})
     CHECK(rejection_of(kWeb + "    volumes: ['" + path + ":/data']\n").contains("services.web.volumes"));
@@ -48,7 +48,7 @@ TEST_CASE("a sent compose file: folders of nodes have whole paths") {
   CHECK(rejection_of(kWeb + "    volumes: ['d:/data']\n" + bind).contains("volumes.d.driver_opts.device"));
 }
 
-TEST_CASE("a sent compose file: variables come from its sender alone") {
+TEST_CASE("uploaded file: variables come only from the upload") {
   REQUIRE(::setenv("PANAL_TEST_SECRET", "of this machine", 1) == 0);
   const std::string text = kWeb + "    environment: {A: '${PANAL_TEST_SECRET}', B: '${B:-two}'}\n";
   CHECK(rejection_of(text) == "required variables are not set: PANAL_TEST_SECRET");
@@ -58,7 +58,7 @@ TEST_CASE("a sent compose file: variables come from its sender alone") {
         "(unset)");
 }
 
-TEST_CASE("a sent compose file: what it asks for, in its order") {
+TEST_CASE("uploaded file: variables are listed in order of appearance") {
   const std::string text =
       "services:\n  web:\n    image: nginx:${TAG:-1}\n    environment: [TOKEN, 'U=${USER_NAME:?who}', "
       "'X=${DB:-${HOST}}']\nsecrets: {p: {environment: PASSWORD}}\n";
@@ -75,13 +75,13 @@ TEST_CASE("a sent compose file: what it asks for, in its order") {
   CHECK(variables[4].is_secret);
   CHECK(variables[5].name == "TOKEN");
   CHECK_FALSE(variables[5].is_missing);
-  // One that is given makes the one in its place needless.
+  // If a variable has a value, the variables in its default are not required.
   const auto with_values =
       list_upload_variables({text, "shop", {{"DB", "db"}, {"USER_NAME", "ana"}, {"PASSWORD", "x"}}});
   for (const UploadVariable& variable : with_values) CHECK_FALSE_MESSAGE(variable.is_missing, variable.name);
 }
 
-TEST_CASE("a sent compose file: its errors say line and column") {
+TEST_CASE("uploaded file: errors have a line and a column") {
   const Diagnostic typo = parse_diagnostic(rejection_of("services:\n  web:\n    imagee: nginx\n"));
   CHECK(typo.line == 3);
   CHECK(typo.column == 5);

@@ -1,4 +1,5 @@
-// Which variables a text wants: found by filling them in, once without values and once with those given.
+// Finds the variables of an uploaded file by interpolating it twice: without values to list them all, and
+// with the provided values to find the missing ones.
 #include <algorithm>
 
 #include "base/text.h"
@@ -29,7 +30,7 @@ class VariableCollector {
   }
 
   std::vector<UploadVariable> take_variables() {
-    // "~" in a path is the same home, so a default is not enough.
+    // HOME also replaces "~" in paths, where a default would not apply, so it is always required.
     for (UploadVariable& variable : variables_)
       if (variable.name == "HOME") require("HOME");
     return std::move(variables_);
@@ -65,7 +66,7 @@ class VariableCollector {
         recorded = default_value;
     };
     (void)interpolate(node.text, without_values);
-    // A value that is given may make others needless, or needed.
+    // A provided value decides whether the variables in its default or alternate value are required.
     VariableLookup with_values;
     with_values.has_literal_defaults = true;
     with_values.value = [&](const std::string& name) -> std::optional<std::string> {
@@ -76,7 +77,7 @@ class VariableCollector {
     (void)interpolate(node.text, with_values);
   }
 
-  // A name alone takes what the surroundings have; without that it stays unset.
+  // A name without a value is optional: it stays unset unless the user provides it.
   void add_bare_names(const YamlNode& environment) {
     for (const YamlNode& item : environment.items)
       if (item.is_string() && !item.text.contains('=') && !item.text.contains('$')) find_or_add(item.text);

@@ -14,12 +14,12 @@
 
 namespace panal {
 
-/// Under what name the source has it now. With a tag where it has one: Docker's engines would else give all
-/// of the repository's.
+// Pulls the image if necessary and returns the name to export. It adds the default tag, because Docker would
+// otherwise export every tag of the repository.
 static Result<std::string> ensure_image(ImageSource& source, const std::string& image) {
   const cli::ImageReference name = cli::split_reference(image);
   const std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
-  for (const std::string& candidate : {tagged, image}) {  // the second one may be an id
+  for (const std::string& candidate : {tagged, image}) {  // the second may be an image ID
     const auto inspected = source.engine.get(cli::image_path(candidate, "/json"));
     if (inspected) return candidate;
     if (inspected.error().code != Code::kNotFound) return fail(inspected.error());
@@ -29,7 +29,7 @@ static Result<std::string> ensure_image(ImageSource& source, const std::string& 
   return tagged;
 }
 
-/// Without a name: it goes with its last descriptor, whatever ends this program.
+// The file is unlinked at once, so it disappears however the process exits.
 static Result<Fd> make_unlinked_file(const std::string& scratch_dir) {
   std::string name = scratch_dir + "/images.XXXXXX";
   Fd file(::mkostemp(name.data(), O_CLOEXEC));

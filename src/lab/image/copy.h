@@ -1,4 +1,4 @@
-// Images of this machine on their way into a playground, whose nodes reach no registry.
+// Copies images from the host into a lab, whose nodes cannot reach a registry.
 #pragma once
 #include <string>
 #include <vector>
@@ -8,14 +8,14 @@
 namespace panal {
 
 struct ImageSource {
-  cli::Config config;  // has the credentials for registries
+  cli::Config config;  // provides registry credentials
   cli::Client engine;
 };
 
-/// What the source has not it fetches first. `room`: a folder with space for all the images once more.
+// Pulls the images that the source lacks first. `scratch_dir` needs room for an archive of all the images.
 Result<> copy_images(ImageSource& source, const std::vector<std::string>& images, cli::Client& target,
                      const std::string& scratch_dir);
-/// The same from an archive, as `save` writes it.
+// Loads an archive in the format of `panal save`.
 Result<> load_image_file(const std::string& file, cli::Client& target);
 
 }  // namespace panal

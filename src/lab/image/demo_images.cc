@@ -16,7 +16,7 @@
 #include "cli/files/tar.h"
 #include "client/client.h"
 
-// greeter.c as a program that needs no library: put there by the build (CMakeLists.txt).
+// The statically linked build of greeter.c, embedded by CMakeLists.txt.
 extern "C" {
 extern const char panal_greeter[];
 extern const char panal_greeter_end[];
@@ -26,10 +26,10 @@ namespace panal {
 
 namespace fs = std::filesystem;
 
-/// This machine's, so that `docker exec -it ... sh` finds something.
+// These programs are copied from the host, so that `docker exec -it ... sh` works.
 static constexpr const char* kPrograms[] = {"sh", "ls", "cat", "env", "hostname", "id", "sleep"};
 
-/// The libraries that a program is started with.
+// Returns the shared libraries that a program needs.
 static std::set<std::string> libraries_of(const std::string& program) {
   std::set<std::string> out;
   const std::unique_ptr<FILE, int (*)(FILE*)> list(::popen(("ldd " + program + " 2>/dev/null").c_str(), "r"),

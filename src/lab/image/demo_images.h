@@ -1,6 +1,5 @@
-// Images that a playground has from its start, since its nodes reach no registry: "saludos", a web
-// application that greets with its host's name, in three versions. The third one does not start: a bad update
-// to roll back.
+// Creates the demo images of a lab, whose nodes cannot reach a registry. "saludos" is a web server that
+// responds with its hostname and version. Version 3 crashes at startup, to demonstrate a rollback.
 #pragma once
 #include <string>
 
@@ -8,8 +7,8 @@
 
 namespace panal {
 
-/// `engine`: unix://PATH; the other nodes of its swarm get them from there. `room`: a folder to be made and
-/// removed.
+// Imports the images into the daemon at `host` (unix://PATH); the other nodes fetch them from it. The
+// function creates and removes `scratch_dir`.
 Result<> load_demo_images(const std::string& host, const std::string& scratch_dir);
 
 }  // namespace panal

@@ -1,5 +1,5 @@
-// The playground by clicks: what `panal ui` answers below /lab. Whatever changes a playground is done by the
-// command `panal lab`, as a program of its own, so that a click and a line in a terminal are the same.
+// Handles the /lab routes of the web UI. Every change runs `panal lab` as a child process, so the web UI and
+// the command line behave identically.
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,9 +21,8 @@ namespace panal {
 
 namespace {
 
-constexpr Duration kKeepAliveInterval =
-    30s;                                    // an empty line, so that the page knows that the connection lives
-constexpr Duration kCommandTimeout = 600s;  // for sixty nodes on a slow machine
+constexpr Duration kKeepAliveInterval = 30s;  // between empty objects on an idle stream
+constexpr Duration kCommandTimeout = 600s;    // enough for 60 nodes on a slow machine
 constexpr Duration kProbeInterval = 500ms;
 constexpr size_t kMaxBodyBytes = 4096;
 
@@ -48,7 +47,7 @@ class LabUiHandler final : public cli::LabHandler {
 
  private:
   struct NodeRoute {
-    std::string node, rest;  // of /lab/nodes/NODE/REST
+    std::string node, rest;  // from /lab/nodes/NODE/REST
   };
   Task<Result<>> dispatch(HttpExchange& http);
   Task<Result<>> proxy_to_cluster(HttpExchange& http);
@@ -69,23 +68,20 @@ class LabUiHandler final : public cli::LabHandler {
   AsioLoop& loop_;
   const std::string name_, program_;
   Lab lab_;
-  const bool is_ui_cluster_;  // the page's first tab has its cluster, too
+  const bool is_ui_cluster_;  // the UI's own daemon is a node of this lab
   LabWatcher watch_;
   PortForwarder ports_;
   LabActivity activity_;
-  std::map<std::string, int>
-      terminals_;           // that are open: the leading process, by node and the page's name for it
-  std::string state_line_;  // what the page is told
+  std::map<std::string, int> terminals_;  // session leaders by node and terminal name
+  std::string state_line_;                // the current state, as sent to browsers
   Event changed_;
   bool is_watching_ = false, is_stopping_ = false;
   Scope scope_;
 };
 
-// ---- what it is like now
-
 void LabUiHandler::refresh() {
   (void)lab_.load();
-  if (lab_.nodes().empty()) activity_.image.clear();  // it went with the playground
+  if (lab_.nodes().empty()) activity_.image.clear();  // The image was deleted with the lab.
   std::string line = lab_state_line(lab_, activity_);
   if (line == state_line_) return;
   state_line_ = std::move(line);
@@ -119,8 +115,6 @@ Task<Result<>> LabUiHandler::stream_state(HttpExchange& http) {
   co_return co_await http.end_chunked();
 }
 
-// ---- what changes it
-
 Task<void> LabUiHandler::run_command(std::vector<std::string> args) {
   const std::string command = args[0];
   activity_.error.clear();
@@ -144,7 +138,8 @@ Task<Result<>> LabUiHandler::start_command(HttpExchange& http, std::vector<std::
   co_return co_await reply_line(http, 202, "{}");
 }
 
-/// The image comes from the engine that `panal lab load` finds from where the page was started.
+// `panal lab load` copies the image from the default daemon of the environment in which the web UI was
+// started.
 Task<void> LabUiHandler::load_image(std::string image) {
   activity_.image = image;
   activity_.is_image_loaded = false;
@@ -152,8 +147,7 @@ Task<void> LabUiHandler::load_image(std::string image) {
   activity_.is_image_loaded = activity_.error.empty();
   if (!activity_.is_image_loaded) {
     activity_.image.clear();
-    activity_.error.erase(
-        0, activity_.error.rfind('\n') + 1);  // before the reason stands how far a pull has come
+    activity_.error.erase(0, activity_.error.rfind('\n') + 1);  // Pull progress precedes the error message.
   }
   refresh();
 }
@@ -167,8 +161,6 @@ Task<Result<>> LabUiHandler::accept_image(HttpExchange& http, const Json& json) 
   scope_.spawn(load_image(image));
   co_return co_await reply_line(http, 202, "{}");
 }
-
-// ---- terminals, and files for the folder that one is in
 
 std::string terminal_name(const HttpRequest& request, const LabNode& node) {
   return node.name + "/" + request.param("terminal");
@@ -203,8 +195,6 @@ Task<Result<>> LabUiHandler::accept_file(HttpExchange& http, const LabNode& node
   co_return co_await reply_line(http, 200, dump(JsonObject{{"folder", dir}}));
 }
 
-// ---- ports of services
-
 std::vector<std::string> LabUiHandler::reachable_addresses() const {
   std::vector<std::string> out;
   for (const LabNode& node : lab_.nodes())
@@ -212,7 +202,7 @@ std::vector<std::string> LabUiHandler::reachable_addresses() const {
   return out;
 }
 
-// One node after the other, for as long as the page listens: a port of the mesh is on all of them.
+// Probes the nodes in turn until the browser disconnects. The routing mesh publishes the port on all of them.
 Task<Result<>> LabUiHandler::stream_probes(HttpExchange& http, uint16_t port) {
   http.on_close([] {});
   CO_TRYV(co_await http.begin_chunked(200, "application/json"));
@@ -238,7 +228,7 @@ Result<uint16_t> parse_lab_port(const std::string& text) {
   return static_cast<uint16_t>(*port);
 }
 
-/// "true" as {"name": true} has it; anything else but false is refused.
+// Returns false if the member is absent, and fails if it is not a boolean.
 Result<bool> parse_bool_member(const Json& json, std::string_view name) {
   const Json* found = cli::find_at(json, {name});
   if (!found || (found->is_bool() && !found->get_bool())) return false;
@@ -256,8 +246,6 @@ Task<Result<>> LabUiHandler::open_port(HttpExchange& http) {
   CO_TRY(const uint16_t local_port, ports_.open(port, reachable_addresses()));
   co_return co_await reply_line(http, 200, dump(JsonObject{{"port", local_port}}));
 }
-
-// ---- routes
 
 Result<std::vector<std::string>> up_args(const Json& json) {
   std::vector<std::string> out = {"up"};
@@ -280,7 +268,7 @@ Result<std::vector<std::string>> add_args(const Json& json) {
   return out;
 }
 
-// Any node that speaks for the swarm; without a swarm the first one that runs.
+// Proxies to a reachable manager, or to the first running node if there is none.
 Task<Result<>> LabUiHandler::proxy_to_cluster(HttpExchange& http) {
   const std::function<std::optional<LabNode>()> choose = [lab = lab_] { return lab.find_reachable_node(); };
   const auto node = co_await blocking(loop_, choose, Lane::kRemote);

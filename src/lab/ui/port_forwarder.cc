@@ -14,7 +14,7 @@ Result<Fd> connect_in_netns(const std::string& netns, const std::string& address
   TRY(const auto inside, NamespaceGuard::enter(netns));
   Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!socket) return fail(sys_error(errno, "socket"));
-  const timeval timeout{.tv_sec = 2, .tv_usec = 0};  // connect() keeps it, too
+  const timeval timeout{.tv_sec = 2, .tv_usec = 0};  // also applies to connect()
   ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   sockaddr_in peer{};

@@ -1,4 +1,5 @@
-// Ports that the playground's services publish, seen from this machine: the playground itself has no way out.
+// Makes the published ports of a lab reachable from the host. The lab's network is isolated, so each
+// connection is opened from inside the switch's namespace.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -10,22 +11,22 @@
 
 namespace panal {
 
-/// A connection from a client on the playground's switch. Blocks, for 2 s at most.
+// Connects from the network namespace at `netns`. It blocks for up to 2 seconds.
 Result<Fd> connect_in_netns(const std::string& netns, const std::string& address, uint16_t port);
 
 struct ProbeResult {
   bool responded = false;
-  std::string text;  // the answer's first line, or why there was none
+  std::string text;  // the first line of the body, or the error
 };
-/// GET / on that port; blocks, for some seconds at most.
+// Sends GET / to the port. It blocks for up to a few seconds.
 ProbeResult probe_http(const std::string& netns, const std::string& address, uint16_t port);
 
 class PortForwarder {
  public:
   PortForwarder(AsioLoop& loop, std::string netns) : loop_(loop), netns_(std::move(netns)) {}
 
-  /// A port on this machine's loopback that leads to one of the playground: the same number where it is free.
-  /// `addresses`: of the nodes that run now.
+  // Forwards a loopback port to `port` on the first of `addresses` that accepts a connection, and returns the
+  // local port. It has the same number if that is free.
   Result<uint16_t> open(uint16_t port, std::vector<std::string> addresses);
   Task<void> shut_down();
 

@@ -21,7 +21,7 @@ static JsonObject node_row(const Lab& lab, const LabNode& node) {
 static std::string_view lab_phase(const Lab& lab, const std::string& step, const LabActivity& activity) {
   if (step == "end" || activity.is_stopping) return "stopping";
   if (!step.empty() || activity.is_starting) return "starting";
-  // After a restart of the machine the folder is all that is left of it.
+  // After a reboot, the state directory remains but the namespaces do not.
   return lab.nodes().empty() || !is_namespace(lab.netns_path("switch")) ? "none" : "up";
 }
 

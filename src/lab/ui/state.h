@@ -1,4 +1,4 @@
-// What the page is told of a playground: one line of JSON.
+// Serializes the state of a lab for the web UI, as one line of JSON.
 #pragma once
 #include <string>
 
@@ -6,12 +6,12 @@
 
 namespace panal {
 
-/// What was asked for by the page and is not done.
+// The operations that the web UI has started, and their outcome.
 struct LabActivity {
   bool is_starting = false, is_stopping = false;
-  std::string image;  // the last one that was to be brought
+  std::string image;  // the most recently requested image
   bool is_image_loaded = false;
-  std::string error;  // of the last thing that failed
+  std::string error;  // of the last failed operation
 };
 
 std::string lab_state_line(const Lab& lab, const LabActivity& activity);

@@ -17,8 +17,7 @@
 
 namespace panal {
 
-static constexpr Duration kTerminalCloseTimeout =
-    2s;  // for a program that was told to end, and for a page to hear of it
+static constexpr Duration kTerminalCloseTimeout = 2s;  // for the process to exit and the browser to close
 
 static void set_terminal_size(int terminal, int64_t rows, int64_t columns) {
   if (rows <= 0 || columns <= 0) return;
@@ -38,7 +37,7 @@ static int64_t int_member(const Json& json, std::string_view name) {
 namespace {
 
 struct TerminalProcess {
-  Fd terminal;  // our side
+  Fd terminal;  // the master side
   int pid = 0;
 };
 

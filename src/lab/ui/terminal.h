@@ -1,4 +1,4 @@
-// A terminal on a page: a program on a pseudo terminal of its own, joined to a WebSocket.
+// Runs a process on a pseudo-terminal and connects it to a WebSocket, for the terminals of the web UI.
 #pragma once
 #include <functional>
 #include <string>
@@ -12,11 +12,11 @@ namespace panal {
 struct TerminalOptions {
   std::vector<std::string> argv, env;
   int rows = 0, columns = 0;
-  std::function<void(int)> on_start = [](int) {};  // with the process that leads the terminal
+  std::function<void(int)> on_start = [](int) {};  // receives the session leader's PID
 };
 
-/// Returns when the program has ended or the page has gone; then the program is told as by a terminal that
-/// was closed. Binary frames are bytes, text frames {"rows": 24, "cols": 80}.
+// Returns when the process exits or the browser disconnects, in which case the process gets SIGHUP. Binary
+// frames carry terminal data, and text frames carry a size such as {"rows": 24, "cols": 80}.
 Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalOptions options);
 
 }  // namespace panal

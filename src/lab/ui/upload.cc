@@ -13,10 +13,10 @@
 
 namespace panal {
 
-/// The process group that a terminal listens to: its shell, or what runs in it now.
+// Returns the terminal's foreground process group: the shell or the command that it is running.
 static Result<int64_t> foreground_process_group(int leader) {
   TRY(const std::string stat, read_file("/proc/" + std::to_string(leader) + "/stat", 4096));
-  // After the name in brackets: state, parent, group, session, terminal, the group in front.
+  // The fields after the command name are state, ppid, pgrp, session, tty_nr and tpgid.
   const auto fields = split(stat.substr(stat.rfind(')') + 1), ' ');
   const auto group = fields.size() > 6 ? parse_int(fields[6]) : std::nullopt;
   if (!group || *group <= 0) return fail(Code::kNotFound, "the terminal session has ended");
@@ -29,7 +29,7 @@ static Result<Fd> open_directory(const std::string& path) {
   return dir;
 }
 
-// Through /proc a folder is found in the machine's own mounts.
+// Paths through /proc/PID resolve in the node's mount namespace.
 static Result<Fd> open_upload_dir(const FileUpload& upload) {
   const auto group =
       upload.terminal_pid > 0 ? foreground_process_group(upload.terminal_pid) : fail(Code::kNotFound, "");

@@ -1,4 +1,4 @@
-// Files that the page sends to a machine: they land in the folder that its terminal is in.
+// Receives files that the web UI uploads to a lab node, and stores them in the terminal's working directory.
 #pragma once
 #include <string>
 
@@ -7,17 +7,17 @@
 
 namespace panal {
 
-inline constexpr int64_t kMaxUploadBytes = 100 << 20;  // images come as images: `panal lab load`
+inline constexpr int64_t kMaxUploadBytes = 100 << 20;  // `panal lab load` handles images
 
 struct FileUpload {
   std::string name;
-  bool overwrite = false;  // one that is there
-  int terminal_pid = 0;    // the process that leads it; 0: there is none
-  int node_pid = 0;        // a process of the machine, for its home folder then
+  bool overwrite = false;
+  int terminal_pid = 0;  // the terminal's session leader, or 0
+  int node_pid = 0;      // any process of the node, to find its home directory
 };
 
-/// Reads the request's body into the file; the folder where it is now. It is there whole or not at all.
-/// kConflict: one of that name is there, and stays.
+// Writes the request body to the file atomically and returns its directory. Fails with `kConflict` if the
+// file exists and `overwrite` is false.
 Task<Result<std::string>> receive_upload(AsioLoop& loop, HttpExchange& http, FileUpload upload);
 
 }  // namespace panal

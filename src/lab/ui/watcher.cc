@@ -25,7 +25,7 @@ LabWatcher::LabWatcher(AsioLoop& loop)
 void LabWatcher::watch(const std::string& dir, const std::vector<LabNode>& nodes) {
   const std::string parent = std::filesystem::path(dir).parent_path();
   (void)make_dirs(parent);
-  // Files are replaced, never written in place.
+  // State files are replaced atomically, never modified in place.
   constexpr uint32_t kEvents = IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_ONLYDIR;
   ::inotify_add_watch(inotify_.get(), parent.c_str(), kEvents);
   ::inotify_add_watch(inotify_.get(), dir.c_str(), kEvents);

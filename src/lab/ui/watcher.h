@@ -1,5 +1,5 @@
-// Tells when a playground may have changed, whoever changed it: its files, and the ends of its daemons. While
-// nothing happens it costs nothing.
+// Detects possible changes to a lab, whichever process makes them. It watches the state files with inotify
+// and the daemons with pidfds, so it does not poll.
 #pragma once
 #include <string>
 #include <vector>
@@ -13,17 +13,17 @@ class LabWatcher {
  public:
   explicit LabWatcher(AsioLoop& loop);
 
-  /// Looks from now on at these nodes and this folder, which need not be there yet. What changes later wakes
-  /// changed(), so the state is to be read after this.
+  // Starts watching these nodes and this directory, which need not exist yet. Read the state after this call,
+  // so that no change is missed.
   void watch(const std::string& dir, const std::vector<LabNode>& nodes);
-  /// False once it is closed.
+  // Returns false after close().
   Task<bool> wait_for_change();
   void close() { epoll_.close(); }
 
  private:
   Fd inotify_;
   std::vector<Fd> daemons_;
-  AsyncFd epoll_;  // an epoll instance: ready when one of the others is
+  AsyncFd epoll_;  // ready when any of the other descriptors is
 };
 
 }  // namespace panal

@@ -1,3 +1,4 @@
+// Implements `compose config`, which prints the merged project or a part of it.
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
@@ -65,7 +66,7 @@ void collect_variable_references(const YamlNode& node, std::map<std::string, Var
     out.insert_or_assign(reference.name, reference);
 }
 
-// `format`: empty is a table.
+// An empty `format` selects a table.
 Result<std::string> variable_report(const Project& project, const std::string& format) {
   const bool is_json = format == "json";
   if (!format.empty() && !is_json && format != "yaml")
@@ -96,7 +97,7 @@ std::string model_lines(const Project& project) {
   return out;
 }
 
-// "docker.io/library/alpine:latest@sha256:..."
+// Returns a reference such as "docker.io/library/alpine:latest@sha256:...".
 Result<std::string> pin_image(const Api& api, const std::string& image) {
   cli::ImageReference name = cli::split_reference(image);
   name.repository = cli::qualify_repository(name.repository);
@@ -121,7 +122,7 @@ Result<> pin_images(const Api& api, YamlNode& services) {
   return {};
 }
 
-// Services with their images, and nothing else.
+// Returns an override file that contains only the image of each service.
 YamlNode image_overrides(const YamlNode& services) {
   YamlNode out = YamlNode::map();
   YamlNode& overrides = out.at("services") = YamlNode::map();

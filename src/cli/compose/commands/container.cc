@@ -1,4 +1,4 @@
-// Commands about one container of a service, and about how containers end.
+// Implements attach, commit, export, stats, events and wait.
 #include <algorithm>
 #include <atomic>
 #include <cstdio>
@@ -17,7 +17,8 @@
 namespace panal::compose {
 namespace {
 
-// `panal VERB FLAGS... CONTAINER WORDS...`, with those flags of the call that have the same name there.
+// Runs `panal COMMAND FLAGS... CONTAINER ARGS...` for one container of a service, and passes on the listed
+// flags.
 Result<int> delegate_to_container_command(CommandContext& ctx, const std::string& command_name,
                                           std::initializer_list<const char*> flags,
                                           const std::vector<std::string>& extra_args = {}) {
@@ -72,7 +73,7 @@ Result<int> stats_command(CommandContext& ctx) {
 
 namespace {
 
-// "2026-05-01 10:20:30.123456", as the clock on the wall has it.
+// Formats a time in the local zone, as in "2026-05-01 10:20:30.123456".
 std::string format_local_time(WallTime time) {
   const auto micros = std::chrono::floor<std::chrono::microseconds>(time).time_since_epoch().count();
   const time_t seconds = micros / 1'000'000;
@@ -85,7 +86,7 @@ std::string format_local_time(WallTime time) {
   return text + fraction;
 }
 
-// Without zeros at the end of the fraction.
+// Formats a time as Go's RFC3339Nano, without trailing zeros.
 std::string format_go_time(WallTime time) {
   std::string out = rfc3339_nano(time);
   const size_t end = out.find_last_not_of("0Z");
@@ -93,7 +94,7 @@ std::string format_go_time(WallTime time) {
   return out;
 }
 
-// What happened to a container, in one line.
+// Formats a container event as one line.
 std::string format_event(const Json& event, bool as_json) {
   using cli::string_at;
   JsonObject attributes;
@@ -129,7 +130,7 @@ Result<int> events_command(CommandContext& ctx) {
   for (const char* flag : {"since", "until"}) {
     if (ctx.args.has(flag)) path += std::string("&") + flag + "=" + url_encode(ctx.args.get(flag));
   }
-  std::string pending;  // the begin of a line
+  std::string pending;  // an incomplete line
   TRYV(ctx.api.stream("GET", path, "", [&](std::string_view data) {
     pending += data;
     for (size_t end = pending.find('\n'); end != std::string::npos; end = pending.find('\n')) {
@@ -158,7 +159,7 @@ Result<int> wait_command(CommandContext& ctx) {
   TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) -> Result<> {
     const auto response = post(ctx.api, "/containers/" + container.id + "/wait");
     const std::lock_guard lock(mutex);
-    // With --down-project the others are gone before they are asked.
+    // With --down-project, the other containers may be removed before their requests arrive.
     if (!response) return has_exited ? Result<>() : Result<>(fail(response.error()));
     const int exit_code = static_cast<int>(cli::int_at(*response, {"StatusCode"}));
     if (has_exited && ctx.args.get_bool("down-project")) return {};

@@ -1,4 +1,5 @@
-// Commands that stop, start and remove.
+// Implements the commands that start, stop and remove existing containers: down, stop, start, restart, kill,
+// pause, unpause and rm.
 #include <algorithm>
 #include <cstdio>
 #include <set>
@@ -12,7 +13,7 @@
 namespace panal::compose {
 namespace {
 
-// The same request for each container in one of these states.
+// Sends the same request for each selected container that is in one of `states`.
 Result<int> apply_to_containers(CommandContext& ctx, const std::string& action,
                                 std::initializer_list<std::string_view> states, const std::string& status) {
   TRY(const ProjectState state, load_project_state(ctx));
@@ -41,7 +42,8 @@ Result<> remove_images(CommandContext& ctx, const Project& project, const std::s
   return {};
 }
 
-// By labels, so that it works without files, too; `kind`: "networks" or "volumes".
+// Finds the project's resources by label, which also works without a Compose file. `kind` is "networks" or
+// "volumes".
 Result<std::vector<std::string>> list_resource_names(CommandContext& ctx, const std::string& kind,
                                                      const std::string& project) {
   TRY(const Json response, get(ctx.api, "/" + kind + "?" + label_filter({label::kProject + "=" + project})));
@@ -111,7 +113,7 @@ Result<int> down_command(CommandContext& ctx) {
     if (!result) warn("failed to remove network " + name + ": " + result.error().message);
   }
   if (!args.get_bool("volumes")) return 0;
-  // Only what carries the project's own label: another's volume that the file names stays.
+  // Only volumes with the project's label are removed, so external volumes are kept.
   TRY(const std::vector<std::string> volumes, list_resource_names(ctx, "volumes", state.project.name));
   for (const std::string& name : volumes) {
     const auto result = remove(ctx.api, "/volumes/" + url_encode(name));

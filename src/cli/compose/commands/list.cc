@@ -1,4 +1,4 @@
-// Commands that show what there is.
+// Implements the commands that print information: ps, ls, images, port, volumes and version.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -21,7 +21,7 @@ using Rows = std::vector<std::vector<std::string>>;
 
 using cli::string_at;
 
-// "0.0.0.0:8080->80/tcp", addresses first as docker ps has them.
+// Formats ports as `docker ps` does, such as "0.0.0.0:8080->80/tcp".
 std::string format_ports(const Json& container) {
   std::vector<std::string> out;
   const Json* ports = container.get_object().if_contains("Ports");
@@ -122,7 +122,7 @@ Result<int> ps_command(CommandContext& ctx) {
   TRYV(select_containers(ctx, project_state));
   const std::string format = ctx.args.get("format");
   const bool is_template = format != "table" && format != "json";
-  std::vector<JsonObject> template_rows;  // for a template
+  std::vector<JsonObject> template_rows;
   TRY(const Json listed,
       get(ctx.api,
           "/containers/json?all=1&" + label_filter({label::kProject + "=" + project_state.project.name})));
@@ -254,7 +254,7 @@ Result<int> port_command(CommandContext& ctx) {
   return 0;
 }
 
-// The fields that `volume ls` has.
+// Returns the same fields as `volume ls`.
 static JsonObject volume_row(const Json& volume) {
   std::vector<std::string> labels;
   for (const auto& [name, value] : cli::object_at(volume, {"Labels"}))
@@ -276,7 +276,7 @@ static const cli::ListSpec& volumes_format() {
   return kFormat;
 }
 
-// Without files: what carries the project's label.
+// Lists volumes by the project label, so it also works without a Compose file.
 Result<int> volumes_command(CommandContext& ctx) {
   TRY(const ProjectState project_state, load_project_state(ctx));
   TRYV(select_containers(ctx, project_state));

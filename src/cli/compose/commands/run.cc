@@ -1,4 +1,5 @@
-// Commands that another command of `panal` carries out, once the container or image is known.
+// Implements exec, cp, top, pull, push, build, logs and run. Most of them select a container or image and
+// then delegate to the corresponding `panal` command.
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,7 +26,7 @@
 namespace panal::compose {
 namespace {
 
-// The service and what follows it, which is not for us.
+// Removes and returns the arguments after the service name, which form the container's command.
 Result<std::vector<std::string>> take_container_command(CommandContext& ctx,
                                                         const std::string& command_name) {
   if (ctx.args.positional.empty()) return fail(Code::kInvalid, command_name + " requires a service name");
@@ -67,12 +68,12 @@ Result<int> exec_command(CommandContext& ctx) {
   return run_cli(ctx, argv);
 }
 
-// SERVICE:PATH, and no path of this machine.
+// Whether the argument has the form SERVICE:PATH instead of being a local path.
 static bool is_container_path(const std::string& path) {
   return path.contains(':') && !path.starts_with('/') && !path.starts_with('.');
 }
 
-// Into a service means into all its containers, out of it: out of one.
+// An upload goes to all containers of the service, and a download comes from one.
 static Result<std::vector<ProjectContainer>> select_copy_targets(const CommandContext& ctx,
                                                                  const ProjectState& state,
                                                                  const std::string& service, bool is_upload) {
@@ -168,7 +169,7 @@ Result<int> pull_command(CommandContext& ctx) {
 
 namespace {
 
-// What is built here and has a name of its own.
+// Pushes the images of the services that have both `build` and `image`.
 Result<> push_images(CommandContext& ctx, const Project& project, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const YamlNode& service = *project.section("services").find(name);
@@ -269,7 +270,7 @@ Result<> add_short_syntax(YamlNode& service, std::string_view field, ShortSyntax
   return {};
 }
 
-// What the flags of `run` change in the service, and nothing of it in the file.
+// Applies the flags of `run` to the in-memory definition of the service.
 Result<> apply_run_flags(YamlNode& service, const Args& args, const std::vector<std::string>& command,
                          const Project& project) {
   const auto list = [](const std::vector<std::string>& argv) {
@@ -323,7 +324,7 @@ Result<> apply_run_flags(YamlNode& service, const Args& args, const std::vector<
   else
     service.at("tty") = YamlNode::boolean(true);
   service.at("stdin_open") = YamlNode::boolean(args.get_bool("interactive"));
-  // Beside the service's own container its ports are taken.
+  // The service's regular container may already publish the ports.
   if (!args.get_bool("service-ports")) service.erase("ports");
   TRYV(add_short_syntax(service, "ports", ShortSyntax::kPort, args.get_list("publish")));
   TRYV(add_short_syntax(service, "volumes", ShortSyntax::kVolumeSchema, args.get_list("volume")));
@@ -361,7 +362,7 @@ Result<int> run_command(CommandContext& ctx) {
     TRYV(dependencies.start());
     TRYV(wait_for_dependencies(ctx.api, project, name));
   }
-  // Only the image, and networks and volumes of its own.
+  // Prepares only the service's image, networks and volumes.
   UpOptions service_options;
   service_options.services = {name};
   service_options.include_dependencies = false;
@@ -386,7 +387,8 @@ Result<int> run_command(CommandContext& ctx) {
   const auto code = run_cli(ctx, args.get_bool("interactive")
                                      ? std::vector<std::string>{"start", "--attach", "--interactive", id}
                                      : std::vector<std::string>{"start", "--attach", id});
-  // This removes a container that failed to start. One that is still running refuses, and removes itself.
+  // This removes a container that failed to start. The request fails for one that is still running, which
+  // AutoRemove then removes.
   if (args.get_bool("rm")) (void)remove(ctx.api, "/containers/" + id + "?v=1");
   return code;
 }

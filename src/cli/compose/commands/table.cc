@@ -1,4 +1,4 @@
-// The table of a project's commands.
+// The subcommands of `panal compose`, with their flags and help texts.
 #include "cli/compose/compose.h"
 
 namespace panal::compose {

@@ -1,3 +1,4 @@
+// Implements up, create, scale and watch.
 #include <signal.h>
 #include <unistd.h>
 
@@ -26,7 +27,7 @@ void catch_signals() {
   ::signal(SIGTERM, count_signal);
 }
 
-// "web=3" of each.
+// Parses arguments such as "web=3".
 Result<std::map<std::string, int>> parse_scale_args(const std::vector<std::string>& args) {
   std::map<std::string, int> out;
   for (const std::string& arg : args) {
@@ -97,8 +98,8 @@ std::set<std::string> attached_services(const Args& args, const Project& project
   return out;
 }
 
-/// `up` in the foreground. Services start on a second thread, so that logs, keys and signals work while they
-/// wait for their dependencies.
+// Runs `up` in the foreground. Services start on a second thread, so that logs, keys and signals work while
+// they wait for their dependencies.
 class ForegroundUp {
  public:
   ForegroundUp(CommandContext& ctx, const Project& project, const Converger& converger)
@@ -190,7 +191,7 @@ class ForegroundUp {
     }
   }
 
-  // A further signal kills the containers, and the one after that gives up.
+  // Stops the containers gracefully. A second interrupt kills them, and a third exits immediately.
   Result<> shut_down(const char* message) {
     menu_->restore_terminal();
     std::fprintf(stderr, "%s\n", message);

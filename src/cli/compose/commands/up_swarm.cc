@@ -1,5 +1,5 @@
-// `panal compose up --swarm`: what the flags of `up` mean for a stack. Those that are about containers of one
-// machine are refused by name, and so is every flag that stands in neither of the two lists.
+// Maps the flags of `up` to a stack deployment. Flags that only apply to local containers are rejected with a
+// hint, and a flag that is in neither list is rejected without one.
 #include <algorithm>
 
 #include "base/text.h"
@@ -9,7 +9,8 @@
 namespace panal::compose {
 namespace {
 
-// A task always has volumes without a name of its own, and nodes do not show how far a pull is.
+// The flags that --swarm accepts. Two have no effect: a task always gets new anonymous volumes, and nodes do
+// not report pull progress.
 constexpr std::string_view kSwarmUpFlags[] = {"always-recreate-deps",
                                               "build",
                                               "detach",

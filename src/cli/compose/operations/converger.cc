@@ -95,7 +95,7 @@ Result<> Converger::ensure_network(const std::string& key) {
            "\".\nSet `external: true` to use an existing network");
     const std::string hash = resource_label(*found, label::kConfigHash);
     if (hash.empty() || is_current_network(project_, key, hash, sha256)) return {};
-    // Its containers are made anew: an address or an alias may be another one now.
+    // The network's containers are recreated too, because their addresses or aliases may have changed.
     TRY(const std::vector<ProjectContainer> containers, list_project_containers(api_, project_.name));
     for (const ProjectContainer& container : containers) {
       const YamlNode* service = project_.section("services").find(container.service);
@@ -271,7 +271,8 @@ Result<> Converger::stop_dependents(const std::string& name) {
   return {};
 }
 
-// The new one is made beside the old one, so that a request that is refused leaves all as it was.
+// A replacement is created under a temporary name before the old container is removed. If the daemon rejects
+// the request, the old container keeps running.
 Result<ProjectContainer> Converger::create_container(const std::string& name, int number,
                                                      const ProjectContainer* replaced) {
   ContainerParams params;

@@ -1,4 +1,5 @@
-// Makes what the engine has equal to what a project's files say.
+// Converges the images, networks, volumes and containers on one daemon to a project's definition. Resources
+// whose config hash is unchanged are left alone, so running it twice changes nothing.
 #pragma once
 #include <atomic>
 #include <set>
@@ -9,26 +10,26 @@
 namespace panal::compose {
 
 struct UpOptions {
-  std::vector<std::string> services;  // empty: all
+  std::vector<std::string> services;  // empty selects all
   bool include_dependencies = true;
   RecreatePolicy recreate = RecreatePolicy::kIfChanged;
   RecreatePolicy recreate_dependencies = RecreatePolicy::kIfChanged;
   bool renew_anonymous_volumes = false;
   bool remove_orphans = false;
-  bool recreate_volumes = false;  // whose settings changed; their data is lost
+  bool recreate_volumes = false;  // if their configuration changed; this deletes their data
   std::map<std::string, int> scale;
   std::string stop_timeout;
   bool quiet_pull = false;
   bool quiet_build = false;
-  std::string pull;  // "always", "missing", "never"; empty: as the services say
+  std::string pull;  // "always", "missing" or "never"; empty uses pull_policy
   bool force_build = false;
   bool allow_build = true;
-  bool create_containers = true;  // else only what they need
-  bool start_containers = true;   // start() follows make()
+  bool create_containers = true;  // if false, only images, networks and volumes
+  bool start_containers = true;   // the caller will call start()
   int wait_timeout_seconds = 0;   // 0 is unlimited
 };
 
-/// --pull; an error if it is none of the words for it.
+// Validates and returns the value of --pull.
 Result<std::string> parse_pull_policy(const Args& args);
 
 class Converger {
@@ -36,15 +37,15 @@ class Converger {
   Converger(CommandContext& ctx, const Project& project, UpOptions options)
       : ctx_(ctx), api_(ctx.api), project_(project), options_(std::move(options)) {}
 
-  /// Images, networks, volumes and containers; nothing is started.
+  // Creates or updates images, networks, volumes and containers. It starts nothing.
   Result<> create_resources();
-  /// A container of `run`; its id. `wish`: its service and slug, and what the flags say.
+  // Creates a container for `compose run` and returns its ID. `params` must have the service and the slug.
   Result<std::string> create_one_off(ContainerParams params);
   /// Starts the containers in dependency order. Setting `cancelled` ends all waits.
   Result<> start(const std::atomic<bool>* cancelled = nullptr) const;
-  /// Waits until all are healthy, or running if they have no health check.
+  // Waits until all containers are healthy, or running if they have no health check.
   Result<> wait() const;
-  /// In the order of their start.
+  // Returns the selected services in dependency order.
   const std::vector<std::string>& services() const { return selected_; }
 
  private:
@@ -69,13 +70,13 @@ class Converger {
   const Project& project_;
   UpOptions options_;
   std::vector<std::string> selected_;
-  std::set<std::string> requested_;  // named, not only needed by those
+  std::set<std::string> requested_;  // selected by name, not only as a dependency
   std::set<std::string> recreated_;
   std::map<std::string, std::string> images_;
   ContainerRefsByService running_;
-  ContainersByService containers_;  // as make() found them, with the states that it changed
+  ContainersByService containers_;  // as listed at the start, with later state changes
   std::multimap<std::string, std::string>
-      restarts_with_;                 // a service and each selected one that restarts with it
+      restarts_with_;                 // from a service to the selected services that restart with it
   std::vector<std::string> adopted_;  // not selected, but recreated because they share a namespace
 };
 

@@ -10,8 +10,7 @@ namespace {
 
 using BuildArgv = std::vector<std::string>;
 
-constexpr std::string_view kServiceContextPrefix =
-    "service:";  // begins a context that another service's image is
+constexpr std::string_view kServiceContextPrefix = "service:";  // a context that is another service's image
 
 void add_flag(BuildArgv& argv, const std::string& flag, const std::string& value) {
   argv.insert(argv.end(), {flag, value});

@@ -1,4 +1,5 @@
-// Images of a project's services, built by `panal build`.
+// Builds the images of a project's services with the same builder as `panal build`. Each service is built at
+// most once per instance.
 #pragma once
 #include <set>
 
@@ -8,11 +9,11 @@ namespace panal::compose {
 
 class ImageBuilder {
  public:
-  /// `flags`: of the command line, such as --no-cache.
+  // `flags` are additional build flags, such as --no-cache.
   ImageBuilder(const CommandContext& ctx, const Project& project, std::vector<std::string> flags = {})
       : ctx_(ctx), project_(project), flags_(std::move(flags)) {}
 
-  /// Those that it takes as contexts come before it; each is built once.
+  // First builds the services that this one uses as additional contexts.
   Result<> build(const std::string& service);
 
  private:

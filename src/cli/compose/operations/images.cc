@@ -46,7 +46,7 @@ class ImageProvider {
     return {};
   }
 
-  /// Empty if the image does not exist.
+  // Returns "" if the image does not exist.
   Result<std::string> id_of(const std::string& name) {
     const std::string image = service_image(project_, name);
     if (const auto cached = ids_.find(image); cached != ids_.end()) return cached->second;

@@ -9,7 +9,7 @@ namespace panal::compose {
 Result<std::map<std::string, std::string>> ensure_images(const CommandContext& ctx, const Project& project,
                                                          const std::vector<std::string>& services,
                                                          const UpOptions& options);
-/// The name of a service's image, with the tag "latest" if it has none.
+// Returns the name of a service's image, with the tag "latest" if it has none.
 std::string tagged_service_image(const Project& project, const std::string& service);
 
 }  // namespace panal::compose

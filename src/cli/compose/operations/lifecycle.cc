@@ -69,7 +69,7 @@ Result<> start_container(const Api& api, const ProjectContainer& container, cons
   return service ? run_hooks(api, container, service->find("post_start")) : Result<>();
 }
 
-/// For each service, the length of the longest chain of dependencies below it.
+// Returns the length of the longest chain of dependencies below each service.
 static std::map<std::string, size_t> dependency_depths(const YamlNode& services) {
   std::map<std::string, size_t> out;
   for (const std::string& name : dependency_order(services)) {

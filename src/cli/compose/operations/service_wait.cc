@@ -99,14 +99,16 @@ Result<bool> ServiceWait::has_converged(const Json& service, const Json& tasks,
     return fail(Code::kInternal, "the update of service " + name_ +
                                      (is_rolled_back_ ? " was rolled back: " : " failed: ") +
                                      string_at(service, {"UpdateStatus", "Message"}));
-  if (update == "updating" || update == "rollback_started") return false;  // it counts failures itself
+  // The updater counts failures itself.
+  if (update == "updating" || update == "rollback_started") return false;
   const int64_t desired = count("DesiredTasks");
   if (must_exit ? desired == 0 && array_at(tasks, {}).empty() : count("RunningTasks") >= desired) return true;
   TRYV(check_failures(service, tasks));
   return false;
 }
 
-// A scheduled job that waits for its time, and tasks that have exited and will not be restarted.
+// Detects services that can make no more progress: a scheduled job that waits for its next run, or tasks that
+// have exited and will not be restarted.
 Result<bool> ServiceWait::has_finished(const Json& service, const Json& tasks) {
   const auto outcome = cli::final_outcome(service, tasks);
   final_polls_ = outcome ? final_polls_ + 1 : 0;

@@ -19,8 +19,8 @@ namespace {
 constexpr int kMaxUpdateAttempts = 5;
 constexpr int kRolledBack = 2;  // exit code
 
-using ObjectsByName = std::map<std::string, Json>;     // by name
-using IdsByName = std::map<std::string, std::string>;  // to ids
+using ObjectsByName = std::map<std::string, Json>;
+using IdsByName = std::map<std::string, std::string>;
 
 using cli::array_at;
 using cli::string_at;
@@ -62,7 +62,7 @@ class StackDeployer {
     return {};
   }
 
-  // It comes first so that a renamed service can take over the ports of the old one.
+  // Pruning comes first, so that a renamed service can take over the ports of the old one.
   Result<> prune() {
     TRY(ObjectsByName existing, list_services());
     for (const YamlEntry& service : project_.section("services").entries)
@@ -126,7 +126,7 @@ class StackDeployer {
                 std::string(section) + "." + file.key + ": environment variable " + name + " is not set");
   }
 
-  // Returns the ID that the name had before the update. The engine rejects new content for an existing secret
+  // Returns the ID that the name had before the update. The daemon rejects new content for an existing secret
   // or config, unless it has the label `panal.versions`.
   Result<std::string> ensure_file(const std::string& section, const YamlEntry& file,
                                   const ObjectsByName& existing) {
@@ -201,7 +201,8 @@ class StackDeployer {
     return out;
   }
 
-  // What others have made is left to the nodes, which pull it.
+  // Builds or pulls the image of a service that has a `build` section. The nodes pull all other images
+  // themselves.
   Result<> prepare_image(const std::string& service, const std::string& image) {
     const YamlNode& node = service_node(service);
     if (!node.find("build")) return {};
@@ -219,7 +220,7 @@ class StackDeployer {
   }
 
   // `docker stack deploy` ignores `build`. Building is a fallback for an image that the registry does not
-  // have, and the deployment goes on without it, since the nodes may be able to pull the image.
+  // have. If the build fails, the deployment continues, because the nodes may be able to pull the image.
   Result<> build_if_unavailable(const std::string& service, const std::string& image) {
     if (options_.check_registry && get(api_, "/distribution/" + image + "/json")) return {};
     if (const auto built = builder_.build(service); !built)
@@ -253,8 +254,8 @@ class StackDeployer {
           string_at(spec, {"TaskTemplate", "ContainerSpec", "Image"});
   }
 
-  // The swarm changes a service while a rollout is in progress, such as the one that a new secret has
-  // started.
+  // Retries on a version conflict. The swarm changes a service during a rollout, such as the one that a new
+  // secret has just started.
   Result<Json> update_service(const std::string& service, Json current, const JsonObject& request) {
     const std::string path = "/services/" + string_at(current, {"ID"});
     for (int attempt = 1;; ++attempt) {
@@ -317,7 +318,7 @@ class StackDeployer {
   ImageBuilder builder_;
   StackIds ids_;
   std::map<std::string, std::string> network_names_;  // by ID
-  bool is_rolled_back_ = false;                       // the service that was waited for last
+  bool is_rolled_back_ = false;                       // the last awaited service was rolled back
 };
 
 }  // namespace
@@ -332,7 +333,7 @@ Result<int> deploy_stack(CommandContext& ctx, const Project& project, const std:
   return StackDeployer(ctx, project, stack, options).deploy();
 }
 
-// What `stack rm` would take away.
+// Reports the resources that `stack rm` would remove.
 static Result<int> report_stack_removal(const Api& api, const std::string& stack) {
   constexpr std::pair<const char*, const char*> kKinds[] = {
       {"Service", "/services?"}, {"Secret", "/secrets?"}, {"Config", "/configs?"}, {"Network", "/networks?"}};

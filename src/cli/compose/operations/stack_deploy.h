@@ -6,28 +6,28 @@
 namespace panal::compose {
 
 using MessageSink = std::function<void(const std::string&)>;
-/// A line on standard output, at once.
+// Prints a line to standard output and flushes it.
 void print_line(const std::string& line);
 
 struct DeployOptions {
-  bool prune = false;            // services that the file does not have any more
-  bool wait = false;             // until all tasks are as wanted
-  int wait_timeout_seconds = 0;  // the longest wait; 0 has no end
-  bool force_build = false;      // also what has an image already
-  bool dry_run = false;          // the engine changes nothing, so nothing is waited for
-  bool allow_build = true;       // else a missing image is an error
+  bool prune = false;            // remove services that are no longer in the file
+  bool wait = false;             // wait until all services have converged
+  int wait_timeout_seconds = 0;  // 0 is unlimited
+  bool force_build = false;      // build images even if they exist
+  bool dry_run = false;          // nothing changes, so nothing is awaited
+  bool allow_build = true;       // if false, a missing image is an error
   bool quiet_build = false;
-  bool check_registry = true;         // whether it has the image of a service that could also be built
-  std::string pull;                   // "missing": an image that a service has is not looked up again
-  bool include_dependencies = true;   // else nothing waits for them
-  std::vector<std::string> services;  // in the order in which they are made; empty: all
-  std::map<std::string, RecreatePolicy> recreate;  // by service; without an entry: if it changed
-  MessageSink report = print_line;                 // "Creating service shop_web"
+  bool check_registry = true;                      // look for a buildable image in the registry first
+  std::string pull;                                // "missing" keeps the digest of an unchanged image
+  bool include_dependencies = true;                // if false, dependencies are not awaited
+  std::vector<std::string> services;               // in deployment order; empty selects all
+  std::map<std::string, RecreatePolicy> recreate;  // by service; the default is kIfChanged
+  MessageSink report = print_line;                 // progress messages
   MessageSink warn = compose::warn;
-  ReadFile read = read_project_file;                          // contents of secrets and configs
-  std::function<bool()> is_cancelled = [] { return false; };  // asked while it waits
+  ReadFile read = read_project_file;                          // reads secrets and configs
+  std::function<bool()> is_cancelled = [] { return false; };  // polled during waits
 };
-/// 0; 2 when a service that is waited for was rolled back, with a warning that says why.
+// Returns the exit code: 0, or 2 if an awaited service was rolled back. A warning then gives the reason.
 Result<int> deploy_stack(CommandContext& ctx, const Project& project, const std::string& stack,
                          const DeployOptions& options);
 Result<int> remove_stack(CommandContext& ctx, const std::string& stack);

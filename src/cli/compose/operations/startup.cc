@@ -24,7 +24,7 @@ const std::vector<YamlEntry>& dependencies_of(const YamlNode* service) {
   return depends_on ? depends_on->entries : kNone;
 }
 
-/// False while the condition may still become true; an error once it cannot.
+// Returns false while the condition may still become true, and an error once it cannot.
 Result<bool> is_condition_met(const Api& api, const std::string& condition,
                               const ProjectContainer& container) {
   TRY(const ContainerStatus state, inspect_status(api, container.id));
@@ -198,7 +198,7 @@ class StartupScheduler {
   ContainersByService containers_;
   std::map<std::string, size_t> pending_;                     // unmet dependencies of each service to start
   std::map<std::string, std::map<std::string, Gate>> gates_;  // by service and condition
-  std::vector<Gate*> open_;                                   // their service has started
+  std::vector<Gate*> open_;                                   // gates whose service has started
   std::deque<std::string> ready_;
   std::map<std::string, std::thread> workers_;
   Result<> result_;

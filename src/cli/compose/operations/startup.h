@@ -19,8 +19,8 @@ struct StartOptions {
 Result<> start_services(const Api& api, const Project& project, const StartOptions& options);
 /// Waits until the `depends_on` conditions of one service are met. Starts nothing.
 Result<> wait_for_dependencies(const Api& api, const Project& project, const std::string& service);
-/// Waits until the containers of these services are healthy, or running if they have no health check.
-/// `seconds`: 0 is unlimited.
+// Waits until the containers of these services are healthy, or running if they have no health check. A
+// timeout of 0 is unlimited.
 Result<> wait_until_ready(const Api& api, const Project& project, const std::vector<std::string>& names,
                           int timeout_seconds);
 

@@ -17,7 +17,7 @@ extern char** environ;
 namespace panal::compose {
 namespace {
 
-// A file without a name, read from its begin.
+// Returns an in-memory file with the text, positioned at its start.
 Result<Fd> make_input_file(const std::string& text) {
   Fd file(::memfd_create("input", MFD_CLOEXEC));
   if (!file) return fail(sys_error(errno, "memfd_create"));
@@ -31,8 +31,8 @@ void forward_signal(int number) {
   if (const pid_t pid = child_pid) ::kill(pid, number);
 }
 
-// Ctrl+C is the program's alone meanwhile, as with system(3): what follows its end is still done. It also
-// gets what is sent to this process alone. Who has a plan of its own for a signal keeps that.
+// While a child runs, this process ignores SIGINT and SIGQUIT, as system(3) does, so that it can clean up
+// afterwards. It forwards SIGTERM to the child. A signal that already has a handler is left alone.
 class ChildSignalGuard {
  public:
   ChildSignalGuard() {
@@ -85,7 +85,7 @@ Result<int> run_cli(const CommandContext& ctx, const std::vector<std::string>& a
   if (input_fd) ::posix_spawn_file_actions_adddup2(&actions, input_fd.get(), 0);
   pid_t pid = 0;
   const ChildSignalGuard signals;
-  const std::string status_line = set_status_line("");  // it may draw on the terminal itself
+  const std::string status_line = set_status_line("");  // The child may draw on the terminal.
   const int error = ::posix_spawnp(&pid, argv[0], &actions, signals.attributes(), argv.data(), environ);
   ::posix_spawn_file_actions_destroy(&actions);
   if (error) return fail(sys_error(error, "start", command_line[0]));

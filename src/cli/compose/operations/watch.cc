@@ -22,8 +22,8 @@ namespace panal::compose {
 namespace {
 
 namespace fs = std::filesystem;
-using FileStamps =
-    std::map<std::string, std::pair<fs::file_time_type, uintmax_t>>;  // files by their path below the rule's
+// by path relative to the rule's path
+using FileStamps = std::map<std::string, std::pair<fs::file_time_type, uintmax_t>>;
 
 constexpr auto kScanInterval = std::chrono::milliseconds(500);
 constexpr size_t kMaxSyncedFileBytes = 1 << 30;
@@ -35,12 +35,13 @@ Result<PathPatterns> parse_watch_patterns(const YamlNode* list) {
   return out;
 }
 
-/// What no container is told of: .git, the rule's `ignore`, and what a build would not see.
+// Selects the files that a rule watches. It excludes .git, the rule's `ignore` patterns and the build
+// context's .dockerignore patterns.
 struct WatchFilter {
-  PathPatterns ignored;       // below the rule's path
-  PathPatterns included;      // empty: all
-  std::string context;        // of the service's build; empty: it has none
-  PathPatterns dockerignore;  // below the context
+  PathPatterns ignored;       // relative to the rule's path
+  PathPatterns included;      // empty includes everything
+  std::string context;        // the build context, or empty
+  PathPatterns dockerignore;  // relative to the build context
 };
 
 Result<WatchFilter> make_watch_filter(const YamlNode& service, const YamlNode& rule) {
@@ -69,7 +70,7 @@ class WatchRule {
   const YamlNode* hook() const { return rule_.find("exec"); }
   bool has_initial_sync() const { return is_enabled(rule_, "initial_sync"); }
 
-  /// What is new, other or gone since the last call.
+  // Returns the files that were added, modified or deleted since the last call.
   std::set<std::string> poll_changes() {
     FileStamps current = scan();
     std::set<std::string> out;
@@ -96,7 +97,7 @@ class WatchRule {
   }
 
  private:
-  // A rule for one file has it under the empty path.
+  // If the rule's path is a regular file, its key is the empty string.
   FileStamps scan() const {
     FileStamps out;
     std::error_code error;
@@ -172,7 +173,7 @@ class WatchActions {
     TRYV(converger.create_resources());
     TRYV(converger.start());
     if (ctx_.args.has("prune") && !ctx_.args.get_bool("prune")) return {};
-    // The image that stood here before has no name any more.
+    // The rebuild has left the previous image dangling.
     const JsonObject replaced{{"dangling", JsonArray{"true"}},
                               {"label", JsonArray{Json(label::kProject + "=" + project_.name)}}};
     TRYV(post(ctx_.api, "/images/prune?filters=" + url_encode(dump(replaced))));
@@ -251,7 +252,7 @@ Result<> watch_files(CommandContext& ctx, const Project& project, const std::vec
     for (WatchRule& rule : rules) {
       const std::set<std::string> changes = rule.poll_changes();
       if (changes.empty()) continue;
-      // A mistake in a file must not end the watch.
+      // An error, such as a failed build, must not end the watch.
       if (const auto result = actions.handle(rule, changes); !result)
         warn(rule.service() + ": " + result.error().message);
     }

@@ -1,4 +1,5 @@
-// Brings changed files into running containers, as `develop.watch` of the services says.
+// Implements `develop.watch`: it polls the watched paths, and syncs files into containers, restarts them or
+// rebuilds their image.
 #pragma once
 #include <atomic>
 #include <thread>
@@ -7,12 +8,12 @@
 
 namespace panal::compose {
 
-/// Until `ends` is true. Looks twice a second; what changes in between is handled together.
+// Runs until `stop_requested` is set. It scans twice a second and handles the changes of each scan together.
 Result<> watch_files(CommandContext& ctx, const Project& project, const std::vector<std::string>& services,
                      const std::atomic<bool>& stop_requested);
 bool has_watched_files(const Project& project);
 
-/// The same beside something else, switched on and off.
+// Runs watch_files() on a background thread that can be started and stopped repeatedly.
 class BackgroundWatch {
  public:
   BackgroundWatch(CommandContext& ctx, const Project& project) : ctx_(ctx), project_(project) {}
@@ -22,7 +23,7 @@ class BackgroundWatch {
 
   bool is_running() const { return thread_.joinable(); }
   void start();
-  /// Ends what it is at.
+  // Waits for the current action to finish.
   void stop();
 
  private:

@@ -12,8 +12,7 @@ namespace {
 
 struct AllowedField {
   std::string_view name;
-  std::span<const AllowedField> children =
-      {};  // of the object, or of each object in the list; none: plain values
+  std::span<const AllowedField> children = {};  // the allowed fields of an object; empty for scalars
 };
 
 constexpr AllowedField kNode[] = {{"id"},    {"name"},         {"role"},    {"leader"}, {"reachable"},
@@ -47,7 +46,7 @@ constexpr AllowedField kLine[] = {{"all"},
 
 bool is_scalar(const Json& value) { return !value.is_object() && !value.is_array(); }
 
-/// The words for what the page tells by itself; others may repeat a command line.
+// Returns the well-known phrase in a task error, if any. The rest of the message may quote a command line.
 std::string_view public_error(std::string_view error) {
   constexpr std::array<std::string_view, 2> kPublicErrors = {"out of memory", "unhealthy"};
   const auto found =
@@ -64,7 +63,7 @@ void hide_requirement(JsonObject& obstacle) {
 
 JsonObject keep_allowed(const JsonObject& object, std::span<const AllowedField> fields);
 
-/// Null: nothing of it may be seen.
+// Returns null if no part of the value is allowed.
 Json keep_allowed(const Json& value, const AllowedField& field) {
   if (value.is_array()) {
     JsonArray out;

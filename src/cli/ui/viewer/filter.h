@@ -1,21 +1,22 @@
-// The cluster's rows for those who may only look: names, states and numbers. Texts that may hold a password,
-// such as labels, commands and errors, stay here, and so does any field that a later engine adds. Pure.
+// Filters the cluster state for the read-only view. An allowlist keeps names, states and numbers. It drops
+// text that may contain a password, such as labels, commands and errors, and any field that a newer daemon
+// adds.
 #pragma once
 #include <string>
 #include <string_view>
 
 namespace panal::cli {
 
-/// A line of GET /panal/changes without the rest; empty where it is no JSON object.
+// Filters one line of GET /panal/changes. Returns "" if the line is not a JSON object.
 std::string filter_viewer_line(std::string_view line);
 
-/// The same for pieces of that answer as they come.
+// Applies filter_viewer_line() to a stream that arrives in arbitrary chunks.
 class ViewerFilter {
  public:
   std::string feed(std::string_view chunk);
 
  private:
-  std::string partial_line_;  // a line whose end has not come
+  std::string partial_line_;
 };
 
 }  // namespace panal::cli

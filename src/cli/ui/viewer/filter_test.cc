@@ -17,7 +17,7 @@ TEST_CASE("viewers: rows keep names, states and numbers") {
   CHECK(filter_viewer_line("{}") == "{}\n");
 }
 
-TEST_CASE("viewers: texts of users and programs, and what nobody knows yet, stay behind") {
+TEST_CASE("viewers: free text and unknown fields are removed") {
   const std::string line =
       R"({"secrets":[{"id":"a","name":"HIDDEN"}],"configs":[{"name":"HIDDEN"}],"volumes":[{"name":"HIDDEN"}],)"
       R"("later":"HIDDEN","cluster":"HIDDEN","gone":{"secrets":["HIDDEN"]},)"
@@ -44,12 +44,12 @@ TEST_CASE("viewers: the reason why a task is pending does not quote its constrai
   CHECK(visible(R"({"reason":"port","what":"80/tcp"})").contains("80/tcp"));
 }
 
-TEST_CASE("viewers: errors that the page has words for are told by these alone") {
+TEST_CASE("viewers: a task error is reduced to its well-known phrase") {
   CHECK(filter_viewer_line(R"({"tasks":[{"error":"task: non-zero exit (137): out of memory, HIDDEN"}]})") ==
         "{\"tasks\":[{\"error\":\"out of memory\"}]}\n");
 }
 
-TEST_CASE("viewers: an answer that comes in pieces is told line by line") {
+TEST_CASE("viewers: a chunked response is filtered line by line") {
   ViewerFilter filter;
   CHECK(filter.feed("{\"now\":1}\n{\"no").compare("{\"now\":1}\n") == 0);
   CHECK(filter.feed("w\":2").empty());

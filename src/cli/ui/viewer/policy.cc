@@ -7,7 +7,7 @@
 
 namespace panal::cli {
 
-/// The tasks of one service or node: anything else about them is none of the viewers' business.
+// Viewers may request the task stats of exactly one service or node, with no other parameters.
 static std::string stats_target(const HttpRequest& request) {
   const bool has_one_selector =
       request.query.size() == 1 && (request.query.contains("service") || request.query.contains("node"));

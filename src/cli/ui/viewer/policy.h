@@ -1,5 +1,5 @@
-// What those get who may only look at the cluster (docs/web-ui.md): a list of what passes, and nothing else
-// does. Pure.
+// The access policy of the read-only view (docs/web-ui.md). It is an allowlist: every request that it does
+// not recognize is rejected. All functions are pure.
 #pragma once
 #include <array>
 #include <string>
@@ -11,23 +11,23 @@
 
 namespace panal::cli {
 
-/// Besides the page itself: those of a page without a terminal.
+// The static files that viewers may load besides index.html. The terminal's script is not among them.
 inline constexpr std::array<std::string_view, 4> kViewerFiles = {"app.css", "app.js", "icon.svg",
                                                                  "licenses.txt"};
 
 struct ViewerAccess {
-  std::vector<std::string> hosts;  // as browsers write the server
-  std::string key;                 // that follows the # of its address
+  std::vector<std::string> hosts;  // the accepted Host headers
+  std::string key;                 // the fragment of the viewer URL
 };
 
-/// What a request is for. Only this goes on, never the request itself.
+// An allowed request. The server acts only on these fields and never forwards the original request.
 struct ViewerRequest {
-  std::string file;    // of the page; "index.html" is the page itself
-  std::string target;  // else what the engine is asked for: the path of a stream
+  std::string file;    // a static file, or empty
+  std::string target;  // otherwise, the daemon's stream to relay
   bool needs_filter = false;
 };
 
-/// Why not, where it is for anything else. kUnauthorized: it lacks the key alone.
+// Fails with `kUnauthorized` if only the key is wrong, and with `kForbidden` otherwise.
 Result<ViewerRequest> authorize_viewer(const HttpRequest& make_request, const ViewerAccess& access);
 
 }  // namespace panal::cli

@@ -26,7 +26,7 @@ static Code rejection_code(const HttpRequest& request) {
   return allowed ? Code::kInternal : allowed.error().code;
 }
 
-TEST_CASE("viewers: the page's files need no key, its streams do") {
+TEST_CASE("viewers: static files need no key, but streams do") {
   CHECK(authorize_viewer(make_request("/"), kAccess)->file == "index.html");
   CHECK(authorize_viewer(make_request("/app.js"), kAccess)->file == "app.js");
   const auto changes = authorize_viewer(make_websocket_request("/engine/panal/changes"), kAccess);
@@ -39,7 +39,7 @@ TEST_CASE("viewers: the page's files need no key, its streams do") {
     CHECK(rejection_code(make_websocket_request("/engine/panal/changes", key)) == Code::kUnauthorized);
 }
 
-TEST_CASE("viewers: with the key, everything else is refused by method and path") {
+TEST_CASE("viewers: other methods and paths are rejected even with the key") {
   for (const std::string path : {"/engine/info",
                                  "/engine/services",
                                  "/engine/services/web/logs",
@@ -71,7 +71,7 @@ TEST_CASE("viewers: with the key, everything else is refused by method and path"
     changes.method = method;
     CHECK(rejection_code(changes) == Code::kForbidden);
   }
-  CHECK(rejection_code(make_request("/engine/panal/changes")) == Code::kForbidden);  // no WebSocket
+  CHECK(rejection_code(make_request("/engine/panal/changes")) == Code::kForbidden);  // not a WebSocket
   HttpRequest with_body = make_request("/");
   with_body.has_body = true;
   CHECK(rejection_code(with_body) == Code::kForbidden);
@@ -81,7 +81,7 @@ TEST_CASE("viewers: with the key, everything else is refused by method and path"
   CHECK(rejection_code(stats) == Code::kForbidden);
 }
 
-TEST_CASE("viewers: other names of the server and other sites' pages are refused") {
+TEST_CASE("viewers: foreign Host and Origin headers are rejected") {
   for (const std::string host :
        {"", "192.168.1.5", "192.168.1.5:80", "wall.example:7262", "127.0.0.1:7262"}) {
     CAPTURE(host);

@@ -22,7 +22,7 @@
 
 namespace panal::cli {
 
-/// Where others may reach this machine: "192.168.1.5, 10.0.0.2".
+// Returns this machine's external IPv4 addresses, such as "192.168.1.5, 10.0.0.2".
 static std::string local_addresses() {
   ifaddrs* interfaces = nullptr;
   if (::getifaddrs(&interfaces) != 0) return "";
@@ -39,7 +39,7 @@ static std::string local_addresses() {
   return out;
 }
 
-/// Browsers name the server as its address does, so that one must be a single address.
+// The address must be a specific IP address, because the server checks the Host header against it.
 static Result<HostPort> parse_viewer_address(const std::string& text) {
   const auto address = parse_host_port(text, ViewerServer::kDefaultPort);
   if (address && is_ip(address->host) && !is_unspecified_ip(address->host)) return *address;
@@ -50,9 +50,9 @@ static Result<HostPort> parse_viewer_address(const std::string& text) {
           local_addresses());
 }
 
-static constexpr size_t kKeyLength = 16;  // of 80 bits, which nobody finds by asking
+static constexpr size_t kKeyLength = 16;  // 80 bits
 
-/// The file is made where there is none, for its user alone.
+// Creates the file with mode 0600 and a new key if it does not exist.
 static Result<std::string> load_or_create_key(const std::string& path) {
   Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file) {
@@ -104,13 +104,12 @@ Task<void> ViewerServer::send_file(HttpExchange& http, const std::string& name) 
   if (const auto sent = co_await send_ui_file(http, name); !sent) co_await reply_error(http, sent.error());
 }
 
-// ---- requests
-
 Task<void> ViewerServer::handle(HttpExchange& http) {
   const HttpRequest& request = http.request();
   for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
   const auto allowed = authorize_viewer(request, access_);
-  // A page sees nothing of a refused handshake. That its key has ended it must see.
+  // A script cannot see why a WebSocket handshake failed. To report a wrong key, the server accepts the
+  // handshake and sends the error in the close frame.
   const bool lacks_key = !allowed && allowed.error().code == Code::kUnauthorized;
   if (!allowed && !lacks_key) co_return co_await reply_error(http, allowed.error());
   if (allowed && !allowed->file.empty()) co_return co_await send_file(http, allowed->file);

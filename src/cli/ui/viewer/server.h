@@ -1,5 +1,5 @@
-// The page for others, to look only: a server of its own, which knows two routes of the engine and no more.
-// It speaks plain HTTP and stands as long as `panal ui` runs.
+// Serves the read-only view of `panal ui --show` over plain HTTP. It is separate from the UI server and
+// reaches only two streaming routes of the daemon.
 #pragma once
 #include <memory>
 #include <string>
@@ -13,16 +13,16 @@ namespace panal::cli {
 class ViewerServer {
  public:
   static constexpr uint16_t kDefaultPort = 7262;
-  // Each is a connection to the engine. A page has one, and one more while somebody looks at a service.
+  // Each stream is a connection to the daemon. A browser has one, and a second while it shows a service.
   static constexpr int kMaxStreams = 200;
 
   struct Options {
-    std::string address;   // "192.168.1.5" or "192.168.1.5:8090", as others type it
-    std::string key_file;  // that keeps the key from one start to the next; empty: each has its own
+    std::string address;   // such as "192.168.1.5" or "192.168.1.5:8090"
+    std::string key_file;  // persists the key; if empty, each run has a new key
   };
   static Result<std::unique_ptr<ViewerServer>> open(AsioLoop& loop, Client& engine, const Options& options);
 
-  /// With the key: whoever has it may look.
+  // The URL includes the key, so anyone who has it can see the view.
   std::string url() const { return "http://" + access_.hosts.front() + "/#" + access_.key; }
 
  private:
