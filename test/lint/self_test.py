@@ -55,7 +55,7 @@ class Floors(Tree):
     def test_good_tree(self):
         self.write("src/base/result.h", "#pragma once\n#include <expected>\n")
         self.write("src/model/service.h", '#include "base/result.h"\n#include "model/id.h"\n')
-        self.write("src/sys/rpc/server.cc", '#include "ports/rpc/transport.h"\n#include <boost/asio/ip/tcp.hpp>\n')
+        self.write("src/sys/rpc/server.cc", '#include "io/rpc/transport.h"\n#include <boost/asio/ip/tcp.hpp>\n')
         self.write("src/daemon/main.cc", '#include "sys/rpc/server.h"\n#include "node/cluster/worker.h"\n#include <thread>\n')
         self.write("src/store/table.cc", '#include "table.h"\n#include "raft/log.h"\n#include "table.pb.h"\n')
         self.write("src/store/table.h", "#pragma once\n")
@@ -65,7 +65,7 @@ class Floors(Tree):
         self.assert_arrow("src/model/a.cc", '// top\n#include "swarm/plan.h"\n', "src/model/a.cc:2: model -> swarm")
 
     def test_sideways(self):
-        self.assert_arrow("src/engine/a.h", '#include "network/ipam.h"\n', "src/engine/a.h:1: engine -> network")
+        self.assert_arrow("src/container/a.h", '#include "network/ipam.h"\n', "src/container/a.h:1: container -> network")
 
     def test_swarm_and_build_do_not_know_each_other(self):
         self.assert_arrow("src/swarm/a.cc", '#include "dockerfile/b.h"\n', "swarm -> dockerfile")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the Markdown pages: every link, anchor and file name that a page mentions must exist.
 
-    test/house/pages.py [--root DIR]
+    test/lint/pages.py [--root DIR]
 """
 import argparse
 import collections

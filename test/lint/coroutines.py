@@ -2,7 +2,7 @@
 """Coroutines: a lambda that is one keeps its captures in the lambda, not in the coroutine. Called where it stands, [this] { ... }(), it is
 gone at the first wait. So such a lambda has a name that outlives the call, or captures nothing and takes parameters.
 
-    test/house/coroutines.py [--root DIR]
+    test/lint/coroutines.py [--root DIR]
 """
 import argparse
 import os

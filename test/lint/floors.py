@@ -2,7 +2,7 @@
 """Floors: an include may only run down the house (docs/internals/architecture.md), and sockets, threads and big libraries stay in
 the rooms made for them. The two tables below are the law; unit tests (*_test.cc) obey it like everything else.
 
-    test/house/floors.py [--root DIR]
+    test/lint/floors.py [--root DIR]
 """
 import argparse
 import glob
@@ -15,35 +15,41 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cpp_text  # noqa: E402
 
 # Folder of src/ -> what it may include besides itself. "sys/http" grants that subfolder only; "*" is everything.
-_LOW = ["base", "model", "ports"]
-_MIDDLE = ["raft", "store", "engine", "image", "network"]
+_LOW = ["base", "model", "io"]
+_MIDDLE = ["raft", "store", "container", "image", "network"]
 FLOORS = {
     "base": [],
     "model": ["base"],
-    "ports": ["base", "model"],
+    "io": ["base", "model"],
     "raft": _LOW,
     "store": _LOW + ["raft"],
-    "engine": _LOW,
+    "container": _LOW,
     "image": _LOW,
     "network": _LOW,
     "swarm": _LOW + _MIDDLE,
     "dockerfile": _LOW + _MIDDLE,
-    "node": _LOW + _MIDDLE + ["swarm", "dockerfile"],
-    "kit": _LOW,
-    "build": _LOW + _MIDDLE + ["dockerfile", "node", "kit"],
+    "engine": _LOW + ["container", "image", "network", "dockerfile"],
+    "ca": _LOW + _MIDDLE + ["swarm"],
+    "manager": _LOW + _MIDDLE + ["swarm", "ca"],
+    "agent": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager"],
+    "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
+    "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
+    "filesync": _LOW,
+    "build": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats
     "sys": _LOW + ["raft", "image"],
-    "api": _LOW + ["node", "build", "engine", "image", "network", "swarm", "store"],
+    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "manager", "agent", "node", "doctor", "build"],
     "compose": ["base", "model"],
-    "unpack": ["base", "image", "dockerfile", "ports", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
+    "unpack": ["base", "image", "dockerfile", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone
-    "cli": ["base", "model", "compose", "dockerfile", "kit", "ports", "sys"],
-    "lab": ["base", "ports", "sys", "cli"],
+    "client": ["base", "model", "io", "sys"],
+    "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client"],
+    "lab": ["base", "model", "io", "sys", "client", "cli"],
     "daemon": ["*"],
 }
 
 # Headers of libraries (regular expressions on what stands between <>) -> the floors that may include them.
-_IO = ["sys", "daemon", "unpack", "cli", "lab"]
+_IO = ["sys", "daemon", "unpack", "client", "cli", "lab"]
 LIBRARIES = {
     r"boost/asio(\.hpp|/.*)": _IO,
     r"boost/beast(\.hpp|/.*)": _IO,
@@ -162,7 +168,7 @@ def check(root):
             error = check_include(root, path, line, form, target)
             if error:
                 errors.append(error)
-    errors += [f"src/{name}: unknown floor; add it to FLOORS in test/house/floors.py" for name in sorted(unknown)]
+    errors += [f"src/{name}: unknown floor; add it to FLOORS in test/lint/floors.py" for name in sorted(unknown)]
     if not files:
         errors.append("src: no C++ file found, nothing was checked")
     return len(files), errors

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Checks the list of differences from Docker, and that the compatibility page shows exactly that list.
 
-    test/house/compatibility.py            check
-    test/house/compatibility.py --update   rewrite the generated part of the page
+    test/lint/compatibility.py            check
+    test/lint/compatibility.py --update   rewrite the generated part of the page
 """
 import argparse
 import collections
@@ -78,7 +78,7 @@ def check(root: str) -> tuple[int, list[str]]:
     errors += [f"{LIST}: {name} is listed {count} times" for name, count in counts.items() if count > 1]
     page = read(root, PAGE)
     if not errors and (not GENERATED.search(page) or page != expected_page(root, entries)):
-        errors.append(f"{PAGE} does not match {LIST}; run test/house/compatibility.py --update")
+        errors.append(f"{PAGE} does not match {LIST}; run test/lint/compatibility.py --update")
     return len(entries), errors
 
 

@@ -2,7 +2,7 @@
 """Names: no host of a package registry stands anywhere in the repository (where packages come from is the machine's
 business, not ours), and sources are ASCII; docs and tests may be anything.
 
-    test/house/names.py [--root DIR]
+    test/lint/names.py [--root DIR]
 """
 import argparse
 import os

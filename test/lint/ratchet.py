@@ -3,9 +3,9 @@
 ratchet.json and may only shrink; nothing new may go over. The same for commas that string expressions together, which are
 statements of their own. Type names may not contain the words that say nothing.
 
-    test/house/ratchet.py                         check
-    test/house/ratchet.py --update                lower or drop entries that shrank
-    test/house/ratchet.py --update --allow-new    also write down what is newly over or grew (say why in the commit)
+    test/lint/ratchet.py                         check
+    test/lint/ratchet.py --update                lower or drop entries that shrank
+    test/lint/ratchet.py --update --allow-new    also write down what is newly over or grew (say why in the commit)
 """
 import argparse
 import bisect
@@ -266,7 +266,7 @@ def compare(over, known):
             elif size < was[key]:
                 shrunk.append(key)
         shrunk += [key for key in sorted(was) if key not in over[kind]]
-    notes = [f"{len(shrunk)} sizes shrank, {shrunk[0]} for one: test/house/ratchet.py --update keeps them so"] if shrunk else []
+    notes = [f"{len(shrunk)} sizes shrank, {shrunk[0]} for one: test/lint/ratchet.py --update keeps them so"] if shrunk else []
     return errors, notes
 
 

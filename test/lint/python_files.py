@@ -2,7 +2,7 @@
 """Python: files newer than this check pass pyflakes, and those that are no tests have types that mypy agrees with. Older ones stand
 in older_python.txt, which only gets shorter.
 
-    test/house/python_files.py [--root DIR]
+    test/lint/python_files.py [--root DIR]
 """
 import argparse
 import os
@@ -30,7 +30,7 @@ def is_python(root: str, path: str) -> bool:
 
 def is_typed(path: str) -> bool:
     """Tests say what they expect by failing; the tools of this folder are no tests."""
-    return not path.startswith("test/") or path.startswith("test/house/")
+    return not path.startswith("test/") or path.startswith("test/lint/")
 
 
 def complaints(root: str, command: list[str], files: list[str]) -> list[str]:
