@@ -16,7 +16,7 @@ void fields(A& a, VolumeCreateRequest& request) {
   a("Driver", request.driver);
   a("DriverOpts", request.options);
   a("Labels", request.labels);
-  a.refuse("ClusterVolumeSpec");
+  a.reject("ClusterVolumeSpec");
 }
 
 static Json volume_json(const Volume& volume) {

@@ -32,7 +32,7 @@ void fields(A& a, Outer& outer) {
   a.opt("Maybe", outer.maybe);
   a("List", outer.list);
   a("Map", outer.map);
-  a.refuse("Exotic", "not today");
+  a.reject("Exotic", "not today");
   a.reject_if_set("Level");
   a.reject_if_nonempty("Options");
 }

@@ -73,8 +73,8 @@ void fields(A& a, Profile& p) {
   a("flags", p.flags);
   a("archMap", p.arch_map);
   a("syscalls", p.rules);
-  a.refuse("listenerPath");
-  a.refuse("listenerMetadata");
+  a.reject("listenerPath");
+  a.reject("listenerMetadata");
 }
 
 constexpr size_t kMaxRules = 4096, kMaxNames = 65536;

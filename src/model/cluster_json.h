@@ -41,7 +41,7 @@ void fields(A& a, ConfigReference& r) {
   a("File", file);
   a("ConfigID", r.id);
   a("ConfigName", r.name);
-  a.refuse("Runtime", "it applies only to Windows");
+  a.reject("Runtime", "it applies only to Windows");
 }
 // Reads or writes a list of references with the keys of `R`, which is SecretReference or ConfigReference.
 template <class R, class A>
@@ -103,7 +103,7 @@ void fields(A& a, LimitsSection& p) {
   a.opt("NanoCPUs", p.limits.nano_cpus);
   a.opt("MemoryBytes", p.limits.memory_bytes);
   a.opt("Pids", p.limits.pids);
-  a.refuse("GenericResources", "generic resources can be reserved, but not limited");
+  a.reject("GenericResources", "generic resources can be reserved, but not limited");
 }
 struct ReservationsSection {
   ResourceLimits limits;
@@ -194,8 +194,8 @@ void fields(A& a, TaskSpec& t) {
   a.opt("Networks", t.networks);
   a.opt("LogDriver", t.log_driver);
   a.opt("Runtime", t.runtime);
-  a.refuse("PluginSpec");
-  a.refuse("NetworkAttachmentSpec");
+  a.reject("PluginSpec");
+  a.reject("NetworkAttachmentSpec");
 }
 template <class A>
 void fields(A& a, UpdateConfig& u) {
@@ -264,12 +264,12 @@ void fields(A& a, ModeSection& m) {
     a("Global", m.global);
     if (m.replicated || m.global) {
       constexpr const char* kOneMode = "must specify only one service mode";
-      a.refuse("ReplicatedJob", kOneMode);
-      a.refuse("GlobalJob", kOneMode);
+      a.reject("ReplicatedJob", kOneMode);
+      a.reject("GlobalJob", kOneMode);
     } else {
       a("ReplicatedJob", m.replicated_job);
       if (m.replicated_job)
-        a.refuse("GlobalJob", "must specify only one service mode");
+        a.reject("GlobalJob", "must specify only one service mode");
       else
         a("GlobalJob", m.global_job);
     }

@@ -161,7 +161,7 @@ void fields(A& a, Mount& m) {
   a.opt("VolumeOptions", volume);
   a.opt("TmpfsOptions", tmpfs);
   a.opt("ImageOptions", image);
-  a.refuse("ClusterOptions");
+  a.reject("ClusterOptions");
 }
 
 template <class A>
@@ -227,7 +227,7 @@ void fields(A& a, HostConfig& h) {
   a.opt("StorageOpt", h.storage_opt);
   for (const char* name :
        {"Cgroup", "KernelMemoryTCP", "CpuCount", "CpuPercent", "IOMaximumIOps", "IOMaximumBandwidth"})
-    a.refuse(name);
+    a.reject(name);
 }
 
 template <class A>

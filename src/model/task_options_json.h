@@ -52,7 +52,7 @@ template <class A>
 void fields(A& a, SelinuxContext& s) {
   constexpr const char* kReason = "Panal runs containers without SELinux labels";
   a.opt("Disable", s.disable);
-  for (const char* name : {"User", "Role", "Type", "Level"}) a.refuse(name, kReason);
+  for (const char* name : {"User", "Role", "Type", "Level"}) a.reject(name, kReason);
 }
 template <class A>
 void fields(A& a, Privileges& p) {
@@ -60,7 +60,7 @@ void fields(A& a, Privileges& p) {
   a.opt("AppArmor", p.apparmor);
   a.opt("SELinuxContext", p.selinux);
   a.opt("NoNewPrivileges", p.no_new_privileges);
-  a.refuse("CredentialSpec", "it applies only to Windows");
+  a.reject("CredentialSpec", "it applies only to Windows");
 }
 
 }  // namespace panal

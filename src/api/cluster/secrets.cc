@@ -44,7 +44,7 @@ void fields(A& a, SecretSpec& s) {
   a("Labels", s.labels);
   a("Data", s.data);
   a("Templating", s.templating);
-  a.refuse("Driver");
+  a.reject("Driver");
 }
 
 static Json secret_json(const SecretKind& kind, const SecretObject& secret) {

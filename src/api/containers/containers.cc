@@ -344,7 +344,7 @@ void fields(A& a, UpdateRequest& request) {
   a("BlkioDeviceReadIOps", request.read_iops);
   a("BlkioDeviceWriteIOps", request.write_iops);
   for (const char* name : kImmutableFields)
-    a.refuse(name, "it cannot be changed after the container is created");
+    a.reject(name, "it cannot be changed after the container is created");
 }
 
 // A client that changes one limit may send back everything that inspect returned, including the immutable
