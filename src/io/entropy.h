@@ -12,8 +12,14 @@ class Entropy {
   virtual ~Entropy() = default;
   virtual std::string bytes(size_t count) = 0;
 
-  // Returns 64 hex digits, like Docker's container and network IDs.
-  std::string hex_id() { return hex(bytes(32)); }
+  // Returns 64 hex digits, like Docker's container and network IDs. The first 12 are a container's default
+  // hostname, so they always contain a letter: resolvers treat a name of only digits as an IP address.
+  std::string hex_id() {
+    while (true) {
+      std::string id = hex(bytes(32));
+      if (id.find_first_not_of("0123456789") < 12) return id;
+    }
+  }
   // Returns 25 base-36 digits, like SwarmKit's IDs.
   std::string swarm_id() {
     static constexpr char kDigits[] = "0123456789abcdefghijklmnopqrstuvwxyz";
