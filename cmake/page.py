@@ -41,7 +41,7 @@ def source(folder: str) -> str:
         texts.append(f"static constexpr char k{number}[] =\n{literal(packed)};")
         tag = hashlib.sha256(data).hexdigest()[:20]
         rows.append(f'      {{"{name}", "{kind}", "{tag}", {{k{number}, sizeof k{number} - 1}}, {len(data)}}},')
-    return "\n".join(['#include "ports/web/page_files.h"', "", "namespace panal {", "", *texts, "", "std::span<const PageFile> page_files() {",
+    return "\n".join(['#include "io/ui_files.h"', "", "namespace panal {", "", *texts, "", "std::span<const PageFile> page_files() {",
                       "  static constexpr PageFile kAll[] = {", *rows, "  };", "  return kAll;", "}", "", "}  // namespace panal", ""])
 
 
