@@ -127,6 +127,41 @@ std::string format_line(Format format, std::string_view time, Level level, std::
   return out += format == Format::kJson ? "}\n" : "\n";
 }
 
+static void append_fields(std::string& out, Format format, std::string_view message, Fields fields) {
+  append_field(out, format, "msg", message);
+  for (const Field& field : fields) append_field(out, format, field.key(), field.value());
+}
+
+std::string format_record(Format format, std::string_view time, Level level, std::string_view message,
+                          Fields fields) {
+  static constexpr std::string_view kLevelNames[] = {"debug", "info", "warning", "error"};
+  std::string out;
+  append_field(out, format, "time", time);
+  append_field(out, format, "level", kLevelNames[static_cast<int>(level)]);
+  append_fields(out, format, message, fields);
+  out += format == Format::kJson ? "}\n" : "\n";
+  return out;
+}
+
+static void write_record(Level level, std::string_view message, Fields fields) {
+  if (!enabled(level)) return;
+  if (sink_fn) {
+    std::string text;
+    append_fields(text, Format::kText, message, fields);
+    sink_fn(level, text);
+    return;
+  }
+  const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
+  const std::string line = format_record(format_, rfc3339(now), level, message, fields);
+  // A single write keeps the lines of different threads apart.
+  std::fwrite(line.data(), 1, line.size(), stderr);
+}
+
+void debug(std::string_view message, Fields fields) { write_record(Level::kDebug, message, fields); }
+void info(std::string_view message, Fields fields) { write_record(Level::kInfo, message, fields); }
+void warn(std::string_view message, Fields fields) { write_record(Level::kWarn, message, fields); }
+void error(std::string_view message, Fields fields) { write_record(Level::kError, message, fields); }
+
 void write(Level level, fmt::string_view fields, fmt::format_args args) {
   if (sink_fn) return sink_fn(level, fmt::vformat(fields, args));
   const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());

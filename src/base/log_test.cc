@@ -50,4 +50,13 @@ TEST_CASE("log: control characters are escaped in values without spaces") {
         "time=\"T\" level=info name=\"a\\u001b[2J\\u000d\\u007f\\u009b\"\n");
 }
 
+TEST_CASE("log: fields") {
+  const std::string s = "a b";
+  const char* c = "x";
+  CHECK(format_record(Format::kText, "T", Level::kInfo, "m", {{"a", s}, {"c", c}, {"n", 7}}) ==
+        "time=\"T\" level=info msg=\"m\" a=\"a b\" c=x n=7\n");
+  debug("m", {{"one", "literal"}});
+  debug("m", {{"one", s}});
+}
+
 }  // namespace panal::log

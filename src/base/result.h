@@ -4,6 +4,7 @@
 #pragma once
 #include <expected>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace panal {
@@ -23,9 +24,28 @@ enum class Code {
   kCancelled,     // 500: the client has left or the daemon is stopping
 };
 
+// A specific cause that callers branch on, so that no code has to inspect a message. The component that
+// reports the error declares the reason in its header, and reasons are compared by identity:
+//
+//   inline constexpr ErrorReason kNotLeader{"not the leader"};
+//   return fail(Code::kUnavailable, kNotLeader, "this node is not the leader");
+//   if (result.error().is(kNotLeader)) ...
+//
+// A reason survives wrap() and TRY, but it is not stored or sent to other processes.
+struct ErrorReason {
+  constexpr explicit ErrorReason(std::string_view name) : name(name) {}
+  ErrorReason(const ErrorReason&) = delete;
+  ErrorReason& operator=(const ErrorReason&) = delete;
+
+  std::string_view name;  // for debugging only
+};
+
 struct Error {
   Code code = Code::kInternal;
   std::string message;
+  const ErrorReason* reason = nullptr;
+
+  bool is(const ErrorReason& other) const { return reason == &other; }
 };
 
 template <class T = void>
@@ -34,11 +54,19 @@ using Result = std::expected<T, Error>;
 inline std::unexpected<Error> fail(Code code, std::string message) {
   return std::unexpected(Error{code, std::move(message)});
 }
+inline std::unexpected<Error> fail(Code code, const ErrorReason& reason, std::string message) {
+  return std::unexpected(Error{code, std::move(message), &reason});
+}
 inline std::unexpected<Error> fail(Error error) { return std::unexpected(std::move(error)); }
 
 // Prepends context, as in "load image: open /x: no such file or directory".
 inline Error wrap(std::string_view context, Error error) {
   error.message = std::string(context) + ": " + error.message;
+  return error;
+}
+
+inline Error with_reason(const ErrorReason& reason, Error error) {
+  error.reason = &reason;
   return error;
 }
 

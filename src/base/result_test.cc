@@ -31,6 +31,19 @@ TEST_CASE("wrap prepends context and TRY propagates errors") {
   CHECK(quarter(6).error().message == "odd");
 }
 
+TEST_CASE("a reason identifies an error regardless of its message and context") {
+  static constexpr ErrorReason kBusy{"busy"};
+  static constexpr ErrorReason kSameName{"busy"};
+  const auto load = []() -> Result<> {
+    TRYV(Result<>(fail(Code::kConflict, kBusy, "try again")));
+    return {};
+  };
+  CHECK(wrap("load", load().error()).is(kBusy));
+  CHECK(!load().error().is(kSameName));
+  CHECK(!sys_error(EBUSY, "mount").is(kBusy));
+  CHECK(with_reason(kBusy, sys_error(EBUSY, "mount")).is(kBusy));
+}
+
 TEST_CASE("every code has a status") {
   CHECK(http_status(Code::kNotFound) == 404);
   CHECK(http_status(Code::kConflict) == 409);
