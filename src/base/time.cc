@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include <fmt/format.h>
+#include <algorithm>
 
 namespace panal {
 
@@ -90,46 +91,44 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
   return WallTime(Duration(ns));
 }
 
-std::optional<Duration> parse_duration(std::string_view text) {
-  bool negative = false;
-  if (!text.empty() && (text[0] == '-' || text[0] == '+')) {
-    negative = text[0] == '-';
+// Removes a unit from the start of `text` and returns its length.
+static std::optional<Duration> consume_duration_unit(std::string_view& text, DurationSyntax syntax) {
+  // The first match wins, so "ms" must precede "m".
+  static constexpr std::pair<std::string_view, Duration> kUnits[] = {
+      {"ns", 1ns}, {"us", 1us}, {"\u00b5s", 1us}, {"ms", 1ms},   {"s", 1s},
+      {"m", 1min}, {"h", 1h},   {"d", 24h},       {"w", 7 * 24h}};
+  for (const auto& [name, length] : kUnits) {
+    if (!text.starts_with(name) || (length > 1h && syntax != DurationSyntax::kCompose)) continue;
+    text.remove_prefix(name.size());
+    return length;
+  }
+  return std::nullopt;
+}
+
+std::optional<Duration> parse_duration(std::string_view text, DurationSyntax syntax) {
+  constexpr double kMaxNanoseconds = 9e18;
+  const bool is_negative = text.starts_with('-');
+  if (is_negative || text.starts_with('+')) {
+    if (syntax != DurationSyntax::kGo) return std::nullopt;
     text.remove_prefix(1);
   }
   if (text == "0") return Duration(0);
   if (text.empty()) return std::nullopt;
-  double total = 0;
+
+  Duration total(0);
   while (!text.empty()) {
-    double value = 0;
+    double amount = 0;
     const auto [end, error] =
-        std::from_chars(text.data(), text.data() + text.size(), value, std::chars_format::fixed);
-    if (error != std::errc() || !(value >= 0) || text[0] == '-') return std::nullopt;
+        std::from_chars(text.data(), text.data() + text.size(), amount, std::chars_format::fixed);
+    if (error != std::errc() || !(amount >= 0) || text[0] == '-') return std::nullopt;
     text.remove_prefix(static_cast<size_t>(end - text.data()));
-    double scale;
-    if (text.starts_with("ns")) {
-      scale = 1;
-      text.remove_prefix(2);
-    } else if (text.starts_with("us")) {
-      scale = 1e3;
-      text.remove_prefix(2);
-    } else if (text.starts_with("ms")) {
-      scale = 1e6;
-      text.remove_prefix(2);
-    } else if (text.starts_with("s")) {
-      scale = 1e9;
-      text.remove_prefix(1);
-    } else if (text.starts_with("m")) {
-      scale = 60e9;
-      text.remove_prefix(1);
-    } else if (text.starts_with("h")) {
-      scale = 3600e9;
-      text.remove_prefix(1);
-    } else
-      return std::nullopt;
-    total += value * scale;
+    const auto unit = consume_duration_unit(text, syntax);
+    if (!unit) return std::nullopt;
+    const double nanoseconds = amount * static_cast<double>(unit->count());
+    if (nanoseconds + static_cast<double>(total.count()) > kMaxNanoseconds) return std::nullopt;
+    total += Duration(std::llround(nanoseconds));
   }
-  if (total > 9e18) return std::nullopt;
-  return Duration(static_cast<int64_t>(negative ? -total : total));
+  return is_negative ? -total : total;
 }
 
 // Parses "2026-11-22", "2026-11-22T10" or "2026-11-22T10:30". Without a zone suffix, the time is local.
@@ -192,10 +191,22 @@ std::string human_duration(Duration duration) {
   return with_unit(hours / 24 / 365, "years");
 }
 
+// Formats `amount / unit` as a decimal number without trailing zeros. `unit` is a power of ten.
+static std::string format_in_unit(Duration amount, Duration unit) {
+  const std::string whole = std::to_string(amount / unit);
+  std::string fraction = std::to_string((unit + amount % unit).count()).substr(1);
+  fraction.erase(fraction.find_last_not_of('0') + 1);
+  return fraction.empty() ? whole : whole + "." + fraction;
+}
+
 std::string format_go_duration(Duration duration) {
-  if (duration < 1s) return fmt::format("{}ms", static_cast<double>(duration / 1us) / 1000);
+  if (duration == 0s) return "0s";
+  if (duration < 0s) return "-" + format_go_duration(-std::max(duration, -Duration::max()));
+  if (duration < 1us) return format_in_unit(duration, 1ns) + "ns";
+  if (duration < 1ms) return format_in_unit(duration, 1us) + "\u00b5s";
+  if (duration < 1s) return format_in_unit(duration, 1ms) + "ms";
   const auto minutes = duration / 1min;
-  const std::string seconds = fmt::format("{}s", static_cast<double>(duration % 1min / 1ms) / 1000);
+  const std::string seconds = format_in_unit(duration % 1min, 1s) + "s";
   if (minutes == 0) return seconds;
   return minutes < 60 ? fmt::format("{}m{}", minutes, seconds)
                       : fmt::format("{}h{}m{}", minutes / 60, minutes % 60, seconds);

@@ -34,10 +34,13 @@ std::optional<WallTime> parse_rfc3339(std::string_view text);
 std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now);
 // Formats a duration like Docker's units.HumanDuration: "About a minute", "2 hours".
 std::string human_duration(Duration duration);
-// Parses Go's duration syntax, such as "1m30s" and "100ms".
-std::optional<Duration> parse_duration(std::string_view text);
-// Formats a duration in Go's syntax: "50ms", "1.5s", "1h0m5s". The precision is a microsecond below one
-// second, and a millisecond above.
+
+enum class DurationSyntax : uint8_t {
+  kGo,       // an optional sign and numbers with units up to hours, such as "1m30s" or "-100ms"
+  kCompose,  // no sign, but also days and weeks, such as "1d12h"
+};
+std::optional<Duration> parse_duration(std::string_view text, DurationSyntax syntax = DurationSyntax::kGo);
+// Formats a duration as Go does: "0s", "50ms", "1.5s", "1h0m5s".
 std::string format_go_duration(Duration duration);
 
 }  // namespace panal

@@ -62,12 +62,19 @@ TEST_CASE("Go durations are parsed") {
   CHECK(parse_duration("3us") == 3us);
   CHECK(parse_duration("-2s") == -2s);
   CHECK(parse_duration("0") == 0s);
+  CHECK(parse_duration("1.001s") == 1001ms);
+  CHECK(!parse_duration("1d"));
+  CHECK(parse_duration("1w1d12h", DurationSyntax::kCompose) == 204h);
+  CHECK(!parse_duration("-2s", DurationSyntax::kCompose));
   for (const auto* text :
        {"", "5", "s", "1x", "1m-3s", "nans", "infs", "--1s", "99999999999h", "-99999999999h"})
     CHECK_MESSAGE(!parse_duration(text), std::string(text));
 }
 
 TEST_CASE("durations are formatted as in Go") {
+  CHECK(format_go_duration(0s) == "0s");
+  CHECK(format_go_duration(7ns) == "7ns");
+  CHECK(format_go_duration(-1500ns) == "-1.5\u00b5s");
   CHECK(format_go_duration(50ms) == "50ms");
   CHECK(format_go_duration(1500us) == "1.5ms");
   CHECK(format_go_duration(1500ms) == "1.5s");

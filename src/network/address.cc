@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/port_range.h"
 #include "base/text.h"
 
 namespace panal {
@@ -55,12 +56,9 @@ std::optional<std::string> normalize_mac(std::string_view text) {
 }
 
 std::optional<std::pair<uint16_t, uint16_t>> parse_port_range(std::string_view text) {
-  const size_t dash = text.find('-');
-  const auto first = parse_int(text.substr(0, dash)),
-             last = dash == std::string_view::npos ? first : parse_int(text.substr(dash + 1));
-  if (!first || !last || *first < 0 || *last < *first || *last > 65535 || (*first == 0 && *last != 0))
-    return std::nullopt;
-  return std::pair{static_cast<uint16_t>(*first), static_cast<uint16_t>(*last)};
+  const auto range = PortRange::parse(text);
+  if (!range || (range->first == 0 && range->last != 0)) return std::nullopt;
+  return std::pair{static_cast<uint16_t>(range->first), static_cast<uint16_t>(range->last)};
 }
 
 std::optional<Cidr> find_free_subnet(const std::vector<Cidr>& pools, int prefix,

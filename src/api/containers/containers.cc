@@ -5,6 +5,7 @@
 #include "api/body.h"
 #include "api/containers/create_body_json.h"
 #include "api/containers/view.h"
+#include "base/port_range.h"
 #include "base/text.h"
 #include "engine/disk/disk_usage.h"
 #include "image/index.h"
@@ -91,23 +92,18 @@ static Task<Result<>> create(Api& api, Call& call) {
 }
 
 // The value of a port filter: "80", "80/udp" or "8000-8010/tcp".
-struct PortRange {
-  int first = 0, last = 0;
+struct PortFilter {
+  PortRange ports;
   std::string protocol = "tcp";
 };
-static std::optional<PortRange> parse_port_filter(const std::string& text) {
-  PortRange out;
+static std::optional<PortFilter> parse_port_filter(const std::string& text) {
+  PortFilter out;
   const size_t slash = text.find('/');
   if (slash != std::string::npos) out.protocol = lower(text.substr(slash + 1));
-  const std::string numbers = text.substr(0, slash);
-  const size_t dash = numbers.find('-');
-  const auto first = parse_int(numbers.substr(0, dash)),
-             last = dash == std::string::npos ? first : parse_int(numbers.substr(dash + 1));
-  if (!first || !last || *first < 0 || *last > 65535 || *first > *last ||
-      (out.protocol != "tcp" && out.protocol != "udp" && out.protocol != "sctp"))
+  const auto ports = PortRange::parse(text.substr(0, slash));
+  if (!ports || (out.protocol != "tcp" && out.protocol != "udp" && out.protocol != "sctp"))
     return std::nullopt;
-  out.first = static_cast<int>(*first);
-  out.last = static_cast<int>(*last);
+  out.ports = *ports;
   return out;
 }
 
@@ -137,8 +133,9 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
   if (!is_up(c.state.phase)) return false;
   const auto matches = [&](const char* key, int port, const std::string& protocol) {
     return filters.has(key) && filters.matches_any(key, [&](const std::string& value) {
-      const auto range = parse_port_filter(value);
-      return range && port >= range->first && port <= range->last && protocol == range->protocol;
+      const auto filter = parse_port_filter(value);
+      return filter && port >= filter->ports.first && port <= filter->ports.last &&
+             protocol == filter->protocol;
     });
   };
   for (const auto& port : c.ports)

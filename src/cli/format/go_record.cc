@@ -29,7 +29,7 @@ Json time_value(const Json& value) {
 }
 
 Json duration_value(int64_t nanoseconds) {
-  Json out = printed_as(nanoseconds, nanoseconds == 0 ? "0s" : format_go_duration(Duration(nanoseconds)));
+  Json out = printed_as(nanoseconds, format_go_duration(Duration(nanoseconds)));
   out.get_object()["Seconds"] = static_cast<double>(nanoseconds) / 1e9;
   return out;
 }

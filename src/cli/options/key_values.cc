@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/fd.h"
+#include "base/shell_words.h"
 #include "base/text_encoding.h"
 
 namespace panal::cli {
@@ -104,29 +105,10 @@ std::string normalize_capability(const std::string& text) {
   return name == "ALL" || name == "RESET" || name.starts_with("CAP_") ? name : "CAP_" + name;
 }
 
-Result<std::vector<std::string>> split_shell_words(const std::string& text) {
-  std::vector<std::string> out;
-  bool in_word = false;
-  char quote = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    const bool is_blank = c == ' ' || c == '\t' || c == '\n';
-    if (!in_word && is_blank) continue;
-    if (!in_word) out.emplace_back();
-    in_word = true;
-    if (c == '\\' && quote != '\'' && i + 1 < text.size())
-      out.back() += text[++i];
-    else if (quote && c == quote)
-      quote = 0;
-    else if (!quote && (c == '"' || c == '\''))
-      quote = c;
-    else if (!quote && is_blank)
-      in_word = false;
-    else
-      out.back() += c;
-  }
-  if (quote) return fail(Code::kInvalid, "invalid command line string");
-  return out;
+Result<std::vector<std::string>> parse_command_flag(const std::string& text) {
+  auto words = split_shell_words(text, ShellSyntax::kFlag);
+  if (!words) return fail(Code::kInvalid, "invalid command line string");
+  return std::move(*words);
 }
 
 }  // namespace panal::cli

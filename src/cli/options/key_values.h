@@ -17,7 +17,7 @@ Json to_json_array(const std::vector<std::string>& values);
 Result<Json> parse_ulimit(const std::string& text);
 // Converts "NET_ADMIN" or "cap_net_admin" to "CAP_NET_ADMIN".
 std::string normalize_capability(const std::string& text);
-// Splits a command line as a shell does, with quotes and backslash escapes.
-Result<std::vector<std::string>> split_shell_words(const std::string& text);
+// Splits the value of a flag such as --entrypoint into arguments.
+Result<std::vector<std::string>> parse_command_flag(const std::string& text);
 
 }  // namespace panal::cli

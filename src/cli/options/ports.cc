@@ -1,16 +1,9 @@
 #include "cli/options/ports.h"
 
 #include "base/host_port.h"
+#include "base/port_range.h"
 
 namespace panal::cli {
-
-std::optional<PortRange> parse_port_range(std::string_view text) {
-  const size_t dash = text.find('-');
-  const auto first = parse_int(text.substr(0, dash));
-  const auto last = dash == text.npos ? first : parse_int(text.substr(dash + 1));
-  if (!first || !last || *first < 0 || *last > 65535 || *last < *first) return std::nullopt;
-  return PortRange{*first, *last};
-}
 
 static Result<std::string> take_protocol(std::string& text) {
   const size_t slash = text.find('/');
@@ -49,9 +42,9 @@ Result<> add_published_port(const std::string& spec, JsonObject& bindings, JsonO
     if (!ip.empty() && !is_ip(ip)) return fail(Code::kInvalid, "invalid IP address: " + ip);
   }
   if (container_ports.empty()) return fail(Code::kInvalid, "no port specified: " + spec + "<empty>");
-  const auto container_range = parse_port_range(container_ports);
+  const auto container_range = PortRange::parse(container_ports);
   if (!container_range) return fail(Code::kInvalid, "Invalid containerPort: " + container_ports);
-  const auto host_range = host_ports.empty() ? std::optional(PortRange{}) : parse_port_range(host_ports);
+  const auto host_range = host_ports.empty() ? std::optional(PortRange{}) : PortRange::parse(host_ports);
   if (!host_range) return fail(Code::kInvalid, "Invalid hostPort: " + host_ports);
   // The daemon picks one port of the host range.
   const bool is_dynamic_range = container_range->size() == 1 && host_range->size() > 1;
@@ -74,7 +67,7 @@ Result<> add_exposed_port(const std::string& spec, JsonObject& exposed) {
   std::string text = spec;
   if (text.contains(':')) return fail(Code::kInvalid, "invalid port format for --expose: " + spec);
   TRY(const std::string protocol, take_protocol(text));
-  const auto range = parse_port_range(text);
+  const auto range = PortRange::parse(text);
   if (!range) return fail(Code::kInvalid, "invalid range format for --expose: " + spec);
   for (int64_t port = range->first; port <= range->last; ++port)
     exposed[std::to_string(port) + "/" + protocol] = JsonObject{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/port_range.h"
 #include "cli/options/mount.h"
 #include "cli/options/ports.h"
 #include "client/client.h"
@@ -34,7 +35,7 @@ static Result<JsonArray> parse_long_syntax(const std::string& text) {
                     "invalid publish mode value (" + value + "): must be either 'ingress' or 'host'");
       mode = value;
     } else if (key == "target" || key == "published") {
-      const auto range = parse_port_range(value);
+      const auto range = PortRange::parse(value);
       if (!range || range->size() > 1)
         return fail(Code::kInvalid, "invalid " + key + " port (" + value + "): value must be an integer");
       (key == "target" ? target : published) = *range;
@@ -56,7 +57,7 @@ Result<JsonArray> parse_service_port(const std::string& text) {
       const std::string port(key), host_port = string_at(binding, {"HostPort"});
       if (!string_at(binding, {"HostIp"}).empty()) return fail(Code::kInvalid, "hostip is not supported");
       const size_t slash = port.find('/');
-      const auto range = host_port.empty() ? std::optional(PortRange{}) : parse_port_range(host_port);
+      const auto range = host_port.empty() ? std::optional(PortRange{}) : PortRange::parse(host_port);
       for (int64_t published = range->first; published <= range->last; ++published)
         out.push_back(make_port_config(*parse_int(port.substr(0, slash)), published, port.substr(slash + 1),
                                        "ingress"));

@@ -84,7 +84,7 @@ static Result<> set_container_spec(const Args& args, JsonObject& container) {
     if (args.has(flag)) container[key] = args.get_bool(flag);
   for (const auto& [flag, key] : {std::pair{"entrypoint", "Command"}, {"args", "Args"}}) {
     if (!args.has(flag)) continue;
-    TRY(const auto command, split_shell_words(args.get(flag)));
+    TRY(const auto command, parse_command_flag(args.get(flag)));
     container[key] = to_json_array(command);
   }
   if (args.has("stop-grace-period"))

@@ -1,6 +1,7 @@
 // Normalizes the fields whose values are lists or maps of strings.
 #include <algorithm>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "compose/normalize/merge.h"
 #include "compose/normalize/values.h"
@@ -43,7 +44,7 @@ void drop_duplicates(YamlNode& list, const Field& field) {
 }
 
 Result<> split_command(YamlNode& node, const FieldContext& ctx) {
-  auto args = is_stack(ctx) ? split_stack_command(node.text) : split_compose_command(node.text);
+  auto args = split_shell_words(node.text, is_stack(ctx) ? ShellSyntax::kStack : ShellSyntax::kCompose);
   if (!args) return ctx.invalid(node, "has an unterminated quote or an unquoted parenthesis: " + node.text);
   YamlNode list = YamlNode::list(node.mark);
   list.tag = node.tag;

@@ -6,6 +6,7 @@
 
 #include "base/go_number.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "compose/normalize/values.h"
 #include "compose/spec/scalars.h"
 
@@ -26,7 +27,7 @@ bool is_pull_policy(const std::string& text) {
   static constexpr std::string_view kPolicies[] = {"always",  "never",   "build", "if_not_present",
                                                    "missing", "refresh", "daily", "weekly"};
   return std::ranges::find(kPolicies, text) != std::end(kPolicies) ||
-         (text.starts_with("every_") && parse_compose_duration(text.substr(6)));
+         (text.starts_with("every_") && parse_duration(text.substr(6), DurationSyntax::kCompose));
 }
 
 bool is_restart_policy(const std::string& text) {
@@ -101,11 +102,11 @@ Result<> normalize_size(YamlNode& node, const FieldContext& ctx) {
 Result<> normalize_duration(YamlNode& node, const FieldContext& ctx) {
   if (!node.is_string())
     return ctx.invalid(node, "must be a string with a unit, such as \"" + node.text + "s\"");
-  const auto duration = parse_compose_duration(node.text);
+  const auto duration = parse_duration(node.text, DurationSyntax::kCompose);
   if (!duration)
     return ctx.invalid(
         node, "has an invalid duration \"" + node.text + "\": use numbers with units, such as 1m30s");
-  node.text = format_compose_duration(*duration);
+  node.text = format_go_duration(*duration);
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/port_range.h"
 #include "base/text.h"
 #include "compose/spec/scalars.h"
 
@@ -17,20 +18,6 @@ YamlNode make_string_map(const YamlMark& mark,
     if (!text.empty()) out.at(name) = YamlNode::string(text, mark);
   }
   return out;
-}
-
-struct ShortPortRange {
-  int first = 0;
-  int last = 0;
-  int size() const { return last - first + 1; }
-};
-
-std::optional<ShortPortRange> parse_short_port_range(std::string_view text) {
-  const size_t dash = text.find('-');
-  const auto first = parse_int(text.substr(0, dash));
-  const auto last = dash == std::string_view::npos ? first : parse_int(text.substr(dash + 1));
-  if (!first || !last || *first < 0 || *last > 65535 || *first > *last) return std::nullopt;
-  return ShortPortRange{static_cast<int>(*first), static_cast<int>(*last)};
 }
 
 YamlNode make_port(const YamlMark& mark, const std::string& host, int target, const std::string& published,
@@ -57,7 +44,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
 
   const size_t before_target = text.rfind(':');
   const auto target =
-      parse_short_port_range(before_target == std::string_view::npos ? text : text.substr(before_target + 1));
+      PortRange::parse(before_target == std::string_view::npos ? text : text.substr(before_target + 1));
   if (!target || target->first == 0)
     return invalid("the container port must be a number from 1 to 65535, or a range");
   text = before_target == std::string_view::npos ? "" : text.substr(0, before_target);
@@ -70,7 +57,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
   else if (host.find(':') != std::string::npos)
     return invalid("an IPv6 address must be enclosed in brackets");
 
-  const auto published_range = parse_short_port_range(published);
+  const auto published_range = PortRange::parse(published);
   if (!published.empty() && !published_range)
     return invalid("the published port must be a number up to 65535, or a range");
   if (published_range && target->size() == 1 && published_range->size() > 1)
@@ -78,7 +65,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
   if (published_range && published_range->size() != target->size())
     return invalid("the published and container port ranges must have the same length");
   Nodes out;
-  for (int i = 0; i < target->size(); ++i) {
+  for (int i = 0; target->first + i <= target->last; ++i) {
     const std::string published_port = published_range ? std::to_string(published_range->first + i) : "";
     out.push_back(make_port(node.mark, host, target->first + i, published_port, protocol));
   }

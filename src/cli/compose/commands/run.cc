@@ -280,7 +280,7 @@ Result<> apply_run_flags(YamlNode& service, const Args& args, const std::vector<
   };
   if (!command.empty()) service.at("command") = list(command);
   if (args.has("entrypoint")) {
-    TRY(const std::vector<std::string> entrypoint, cli::split_shell_words(args.get("entrypoint")));
+    TRY(const std::vector<std::string> entrypoint, cli::parse_command_flag(args.get("entrypoint")));
     service.at("entrypoint") = list(entrypoint);
     if (command.empty()) service.erase("command");
   }

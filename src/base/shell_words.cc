@@ -1,29 +1,28 @@
-// Splits the string form of `command` and `entrypoint` into arguments, by the rules of either dialect.
+#include "base/shell_words.h"
+
 #include <algorithm>
+#include <cctype>
 
-#include "compose/spec/dialect.h"
-#include "compose/spec/scalars.h"
-
-namespace panal::compose {
+namespace panal {
 namespace {
 
 class CommandSplitter {
  public:
-  CommandSplitter(std::string_view text, Dialect dialect) : text_(text), dialect_(dialect) {}
+  CommandSplitter(std::string_view text, ShellSyntax syntax) : text_(text), syntax_(syntax) {}
 
-  Result<std::vector<std::string>> split() {
+  std::optional<std::vector<std::string>> split() {
     for (; pos_ < text_.size(); ++pos_) {
       const char c = text_[pos_];
-      if (std::string_view(" \t\r\n").contains(c)) {
+      if (is_separator(c)) {
         end_word();
-      } else if (dialect_ == Dialect::kStack && c == '#' && !has_word_) {
+      } else if (syntax_ == ShellSyntax::kStack && c == '#' && !has_word_) {
         pos_ = std::min(text_.find('\n', pos_), text_.size());
-      } else if (dialect_ == Dialect::kCompose && std::string_view(";&|<>").contains(c)) {
+      } else if (syntax_ == ShellSyntax::kCompose && std::string_view(";&|<>").contains(c)) {
         // A digit before ">" is a file descriptor, not an argument.
         if (c == '>' && !word_.empty() && isdigit(static_cast<unsigned char>(word_[0]))) has_word_ = false;
         break;
       } else if (!consume(c)) {
-        return fail(Code::kInvalid, "invalid command line string: " + std::string(text_));
+        return std::nullopt;
       }
     }
     end_word();
@@ -31,6 +30,10 @@ class CommandSplitter {
   }
 
  private:
+  bool is_separator(char c) const {
+    return c == ' ' || c == '\t' || c == '\n' || (c == '\r' && syntax_ != ShellSyntax::kFlag);
+  }
+
   void end_word() {
     if (has_word_) words_.push_back(word_);
     word_.clear();
@@ -41,12 +44,12 @@ class CommandSplitter {
   bool consume(char c) {
     has_word_ = true;
     if (c == '\\') {
-      if (++pos_ == text_.size()) return false;
-      word_ += text_[pos_];
-      return true;
+      const bool is_last = pos_ + 1 == text_.size();
+      word_ += is_last ? c : text_[++pos_];
+      return !is_last || syntax_ == ShellSyntax::kFlag;
     }
     if (c == '\'' || c == '"') return consume_quoted(c);
-    if (dialect_ == Dialect::kCompose) {
+    if (syntax_ == ShellSyntax::kCompose) {
       if (c == '`') return consume_verbatim('`');
       if (c == '(' && word_.ends_with('$')) return consume_verbatim(')');
       if (c == '(' || c == ')') return false;
@@ -74,7 +77,7 @@ class CommandSplitter {
   }
 
   std::string_view text_;
-  Dialect dialect_;
+  ShellSyntax syntax_;
   size_t pos_ = 0;
   std::vector<std::string> words_;
   std::string word_;
@@ -83,12 +86,8 @@ class CommandSplitter {
 
 }  // namespace
 
-Result<std::vector<std::string>> split_compose_command(std::string_view text) {
-  return CommandSplitter(text, Dialect::kCompose).split();
+std::optional<std::vector<std::string>> split_shell_words(std::string_view text, ShellSyntax syntax) {
+  return CommandSplitter(text, syntax).split();
 }
 
-Result<std::vector<std::string>> split_stack_command(std::string_view text) {
-  return CommandSplitter(text, Dialect::kStack).split();
-}
-
-}  // namespace panal::compose
+}  // namespace panal
