@@ -9,21 +9,20 @@
 
 namespace panal {
 
+std::optional<std::vector<std::string>> TaskExecutor::lookup_name(const std::string& network_id,
+                                                                  const NameQuery& query) const {
+  const NetworkTable* table = find_table(network_id);
+  return table ? resolve_name(*table, query, unreachable_nodes_) : std::nullopt;
+}
+
+std::optional<std::string> TaskExecutor::lookup_address(const std::string& network_id,
+                                                        const std::string& address) const {
+  const NetworkTable* table = find_table(network_id);
+  return table ? resolve_address(*table, address) : std::nullopt;
+}
+
 TaskExecutor::TaskExecutor(Deps parts) : deps_(std::move(parts)) {
-  deps_.networks.cluster_names = [this](const std::string& network, const NameQuery& query) {
-    const NetworkTable* table = find_table(network);
-    return table ? resolve_name(*table, query, unreachable_nodes_) : std::nullopt;
-  };
-  deps_.networks.cluster_name_of = [this](const std::string& network, const std::string& address) {
-    const NetworkTable* table = find_table(network);
-    return table ? resolve_address(*table, address) : std::nullopt;
-  };
-  deps_.networks.attach_cluster = [this](const Container& c, std::string network, const Endpoint& requested) {
-    return attach(c, std::move(network), requested);
-  };
-  deps_.networks.reach_cluster = [this](const Container& c) { return prepare_connectivity(c); };
-  deps_.networks.detach_cluster = [this](const std::string& id) { detach(id); };
-  deps_.networks.in_cluster = [this] { return call_leader != nullptr; };
+  deps_.networks.set_swarm(*this);
   const auto is_attached = [](const Container& c) {
     return std::ranges::any_of(c.networks, [](const auto& n) { return !n.second.attachment.empty(); });
   };

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-class TaskExecutor final : public Executor {
+class TaskExecutor final : public Executor, public SwarmNetworking {
  public:
   struct Deps {
     Loop& loop;
@@ -40,11 +40,16 @@ class TaskExecutor final : public Executor {
   std::optional<TaskUsage> usage(const std::string& container_id) override;
   std::optional<uint64_t> request_count(const std::string& container_id) override;
   // Requests an address on an attachable network for a standalone container from the leader.
-  Task<Result<Networks::ClusterAttachment>> attach(const Container& c, std::string network,
-                                                   const Endpoint& endpoint);
-  void detach(const std::string& id);
+  Task<Result<ClusterAttachment>> attach(const Container& c, std::string network,
+                                         const Endpoint& endpoint) override;
+  void detach(const std::string& id) override;
+  bool is_in_swarm() const override { return call_leader != nullptr; }
+  std::optional<std::vector<std::string>> lookup_name(const std::string& network_id,
+                                                      const NameQuery& query) const override;
+  std::optional<std::string> lookup_address(const std::string& network_id,
+                                            const std::string& address) const override;
   // Waits for the tables of the container's swarm networks, and installs their virtual IPs in its namespace.
-  Task<Result<>> prepare_connectivity(const Container& c);
+  Task<Result<>> prepare_connectivity(const Container& c) override;
   AttachmentState attachment_state(const std::string& id) override;
   NodeDescription describe() override;
 

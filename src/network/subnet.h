@@ -27,6 +27,8 @@ struct IpSubnet {
   bool overlaps(const IpSubnet& other) const { return contains(other.first()) || other.contains(first()); }
 };
 
+// Distinguishes the IP version of a valid address or CIDR without parsing it.
+inline bool is_ipv6_address(std::string_view text) { return text.contains(':'); }
 std::optional<IpAddress> parse_ip(std::string_view text);
 std::string format_ip(const IpAddress& ip);
 // Parses "10.0.0.5/24" or "fd00::1/64". The host bits are kept in `base`.

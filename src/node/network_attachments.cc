@@ -74,8 +74,8 @@ Task<Result<std::string>> Manager::on_attach(Peer peer, std::string bytes) {
 
 // ---- The requesting node
 
-Task<Result<Networks::ClusterAttachment>> TaskExecutor::attach(const Container& c, std::string network,
-                                                               const Endpoint& endpoint) {
+Task<Result<ClusterAttachment>> TaskExecutor::attach(const Container& c, std::string network,
+                                                     const Endpoint& endpoint) {
   if (!call_leader) co_return fail(Code::kNotFound, "network " + network + " not found");
   AttachRequest request{endpoint.attachment,        network,         c.id, c.name,
                         endpoint.ipam.ipv4_address, endpoint.aliases};
@@ -84,13 +84,13 @@ Task<Result<Networks::ClusterAttachment>> TaskExecutor::attach(const Container& 
     if (!name.empty() && name != c.name && std::ranges::find(request.aliases, name) == request.aliases.end())
       request.aliases.push_back(name);
   attachments_[endpoint.attachment] = "";
-  const auto request_attachment = [&]() -> Task<Result<Networks::ClusterAttachment>> {
+  const auto request_attachment = [&]() -> Task<Result<ClusterAttachment>> {
     CO_TRY(const std::string bytes, co_await call_leader(kAttachMethod, encode_json(request)));
     CO_TRY(const auto response, decode_json<AttachResponse>(bytes));
     auto lock = co_await mutex_.lock(deps_.loop);
     attachments_[endpoint.attachment] = response.network.meta.id;
     CO_TRYV(co_await ensure_overlay(response.network));
-    co_return Networks::ClusterAttachment{response.network.network.name, response.address};
+    co_return ClusterAttachment{response.network.network.name, response.address};
   };
   auto attachment = co_await request_attachment();
   if (!attachment) detach(endpoint.attachment);

@@ -17,9 +17,9 @@ Task<void> Containers::adopt(std::optional<int> stop_within_seconds) {
   for (const auto& [id, live] : containers_) {
     const Container& c = live->record;
     if (!is_up(c.state.phase)) continue;
-    for (const auto& [name, e] : c.networks) networks_.adopt(c, name, e);
-    networks_.adopt_ports(c.ports);
-    networks_.adopt_builtin(c);
+    for (const auto& [name, e] : c.networks) networks_.endpoints().adopt(c, name, e);
+    networks_.ports().adopt(c.ports);
+    networks_.endpoints().adopt_builtin(c);
   }
   co_await remove_unrecorded_interfaces();
   std::vector<LivePtr> all;
@@ -81,18 +81,18 @@ Task<void> Containers::remove_unrecorded_interfaces() {
     ids.insert(id);
     if (is_up(live->record.state.phase))
       for (const auto& [name, e] : live->record.networks)
-        if (e.index >= 0) host_interfaces.insert(Networks::host_interface_name(live->record, e.index));
+        if (e.index >= 0) host_interfaces.insert(host_interface_name(live->record, e.index));
   }
-  co_await networks_.remove_stale_veths(ids, host_interfaces);
+  co_await networks_.endpoints().remove_stale_veths(ids, host_interfaces);
 }
 
 Task<void> Containers::adopt_running(LivePtr live) {
   const Container& c = live->record;
   Container draft = c;
   bool reconnected = false;
-  co_await networks_.remove_stale_subinterfaces(c);
+  co_await networks_.endpoints().remove_stale_subinterfaces(c);
   for (auto& [name, e] : draft.networks) {
-    const auto restored = co_await networks_.restore(draft, name, e);
+    const auto restored = co_await networks_.endpoints().restore(draft, name, e);
     if (!restored)
       log::warn(
           "msg=\"failed to reconnect the container to its network\" container={} network={} error=\"{}\"",
@@ -123,7 +123,7 @@ Task<void> Containers::adopt_running(LivePtr live) {
   // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
   if (uses_embedded_resolver(resolver_of(c, networks_)) ||
       read_file(dir(c) + "/resolv.conf").value_or("").contains("nameserver 127.0.0.11"))
-    (void)co_await networks_.start_resolver(c);
+    (void)co_await networks_.resolver().start(c);
   if (has_health_check(c)) scope_.spawn(health_loop(live, live->exit_count));
   adopt_pause(live);
   log::info("msg=\"reattached to a running container\" container={} pid={}", c.id, c.state.pid);

@@ -32,8 +32,8 @@ Containers::Containers(Loop& loop, Entropy& entropy, Runtime& runtime, LayerStor
   runtime_.on_log_rotation([this](std::string id) {
     if (const auto it = containers_.find(id); it != containers_.end()) logs_.on_rotated(it->second);
   });
-  networks_.linked_addresses = [this](auto& id, auto& name) { return linked_addresses(id, name); };
-  register_fixed_reservations();
+  networks_.set_link_resolver(*this);
+  networks_.set_static_allocations(*this);
 }
 Containers::~Containers() = default;
 
@@ -233,7 +233,7 @@ Task<Result<>> Containers::rename(LivePtr live, std::string name) {
   }));
   names_.erase(old);
   names_[name] = live->record.id;
-  networks_.rename_container(live->record, old);
+  networks_.endpoints().rename_container(live->record, old);
   for (const auto& [id, other] : containers_)
     if (refers_to(other->record, old))
       records_.update_best_effort(

@@ -18,7 +18,7 @@
 
 namespace panal {
 
-class Containers {
+class Containers : private LinkResolver, private StaticAllocations {
  public:
   Containers(Loop& loop, Entropy& entropy, Runtime& runtime, LayerStore& layers, RootfsFiles& files,
              Database& db, Events& events, Images& images, Networks& networks, Volumes& volumes,
@@ -138,7 +138,8 @@ class Containers {
   Task<void> tear_down_network(Container& c);
   Task<Leftovers> tear_down(LivePtr live, Container& c);
   Task<Leftovers> tear_down(LivePtr live, Records::Write write);
-  void register_fixed_reservations();
+  std::set<std::string> static_addresses(const std::string& network) const override;
+  std::set<std::pair<std::string, uint16_t>> static_ports() const override;
   Task<Result<>> stop_locked(LivePtr live, std::optional<int> timeout_seconds, std::string signal,
                              std::optional<DesiredState> desired_state, AsyncMutex::Guard& lock);
   Task<Result<>> remove_files(std::string dir);
@@ -172,7 +173,7 @@ class Containers {
   Result<> resolve_links(Container& c) const;
   Result<> check_links(const Container& c) const;
   std::vector<LinkedContainer> linked_containers(const Container& c) const;
-  std::set<std::string> linked_addresses(const std::string& id, const std::string& name) const;
+  std::set<std::string> linked_addresses(const std::string& id, const std::string& name) const override;
   std::vector<std::string> link_env(const Container& c) const;
   void update_linking_containers(const Container& notify_changed);
   Result<std::string> shared_shm_path(const Container& c) const;

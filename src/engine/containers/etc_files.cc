@@ -101,7 +101,7 @@ Result<> Containers::write_etc_files(const Container& c) {
   if (std::ranges::any_of(c.host.extra_hosts, uses_host_gateway) && networks_.host_gateways().empty())
     return fail(Code::kInvalid, "unable to derive the IP value for host-gateway");
   const auto resolv_text = [this](const Container& container) {
-    return networks_.resolv_conf(container, resolver_of(container, networks_));
+    return networks_.resolver().resolv_conf(container, resolver_of(container, networks_));
   };
   const std::string hosts = dir(c) + "/hosts";
   const std::string resolv = dir(c) + "/resolv.conf";

@@ -38,7 +38,7 @@ Result<> check_endpoint_on(const Network& n, const Endpoint& e) {
 
 ResolverMode resolver_of(const Container& c, const Networks& networks) {
   if (network_mode(c) == "host") return ResolverMode::kHostNetwork;
-  return has_embedded_dns(c) ? ResolverMode::kEmbedded : networks.default_bridge_resolver_mode(c);
+  return has_embedded_dns(c) ? ResolverMode::kEmbedded : networks.resolver().default_bridge_mode(c);
 }
 
 static std::vector<PortRequest> requested_ports(const Container& c) {
@@ -65,47 +65,44 @@ static std::vector<PortRequest> requested_ports(const Container& c) {
   return out;
 }
 
-// Fixed addresses and host ports stay reserved while their container is stopped.
-void Containers::register_fixed_reservations() {
-  networks_.fixed_addresses = [this](const std::string& network) {
-    std::set<std::string> out;
-    for (const auto& [id, live] : containers_)
-      if (const auto e = live->record.networks.find(network); e != live->record.networks.end())
-        out.insert({e->second.ipam.ipv4_address, e->second.ipam.ipv6_address});
-    return out;
-  };
-  networks_.fixed_ports = [this] {
-    std::set<std::pair<std::string, uint16_t>> out;
-    for (const auto& [id, live] : containers_)
-      for (const auto& request : requested_ports(live->record))
-        if (request.first != 0 && request.first == request.last)
-          out.insert({request.protocol, request.first});
-    return out;
-  };
+std::set<std::string> Containers::static_addresses(const std::string& network) const {
+  std::set<std::string> out;
+  for (const auto& [id, live] : containers_)
+    if (const auto e = live->record.networks.find(network); e != live->record.networks.end())
+      out.insert({e->second.ipam.ipv4_address, e->second.ipam.ipv6_address});
+  return out;
+}
+
+std::set<std::pair<std::string, uint16_t>> Containers::static_ports() const {
+  std::set<std::pair<std::string, uint16_t>> out;
+  for (const auto& [id, live] : containers_)
+    for (const auto& request : requested_ports(live->record))
+      if (request.first != 0 && request.first == request.last) out.insert({request.protocol, request.first});
+  return out;
 }
 
 Task<Result<>> Containers::publish_ports(LivePtr live, Container& c, std::vector<PortRequest> requests) {
-  const auto target = networks_.port_target(c);
+  const auto target = networks_.ports().target_of(c);
   if (requests.empty() || !target.has_address()) co_return Result<>{};
-  CO_TRY(c.ports, networks_.reserve_ports(c, target, requests));
+  CO_TRY(c.ports, networks_.ports().reserve(c, target, requests));
   // The ports are stored before they are published, so that they can be unpublished after a crash.
   CO_TRYV(records_.update(live, [&c](Container& record) { copy_network_state(record, c); }));
   co_return co_await networks_.kernel().publish(c.ports);
 }
 
 Task<Result<>> Containers::set_up_network(LivePtr live, Container& c) {
-  networks_.connect_builtin(c);
+  networks_.endpoints().connect_builtin(c);
   if (network_mode(c) == "host" || joins_network(c)) co_return Result<>{};
   const std::string ns = networks_.namespace_path(c.id);
   CO_TRY(auto owner, namespace_owner(c));
   CO_TRYV(co_await networks_.kernel().create_namespace(ns, std::move(owner)));
   int index = 0;
-  Networks::DefaultRoutes missing_routes{true, true};
+  DefaultRoutes missing_routes{true, true};
   bool needs_egress = false;  // an overlay network has no gateway
-  for (const auto& name : networks_.gateway_order(c)) {
+  for (const auto& name : networks_.registry().gateway_order(c)) {
     if (networks_.is_disabled(name)) continue;
     Endpoint& e = c.networks[name];
-    CO_TRYV(co_await networks_.connect(c, name, e, index++, missing_routes));
+    CO_TRYV(co_await networks_.endpoints().connect(c, name, e, index++, missing_routes));
     auto n = networks_.find(name);
     if (n && (!default_gateway_of(**n, e, false).empty() || (*n)->ingress)) missing_routes.ipv4 = false;
     if (n && !default_gateway_of(**n, e, true).empty()) missing_routes.ipv6 = false;
@@ -114,20 +111,21 @@ Task<Result<>> Containers::set_up_network(LivePtr live, Container& c) {
   if (needs_egress && missing_routes.ipv4 && !c.networks.contains(kEgressBridge)) {
     CO_TRYV(co_await networks_.ensure_egress_bridge());
     Endpoint egress;
-    CO_TRYV(co_await networks_.connect(c, kEgressBridge, egress, index++, missing_routes));
+    CO_TRYV(co_await networks_.endpoints().connect(c, kEgressBridge, egress, index++, missing_routes));
     c.networks[kEgressBridge] = std::move(egress);
   }
   CO_TRYV(co_await publish_ports(live, c, requested_ports(c)));
-  if (uses_embedded_resolver(resolver_of(c, networks_))) CO_TRYV(co_await networks_.start_resolver(c));
+  if (uses_embedded_resolver(resolver_of(c, networks_))) CO_TRYV(co_await networks_.resolver().start(c));
   co_return Result<>{};
 }
 
 Task<void> Containers::tear_down_network(Container& c) {
-  networks_.disconnect_builtin(c);
+  networks_.endpoints().disconnect_builtin(c);
   if (network_mode(c) == "host" || joins_network(c)) co_return;
-  co_await networks_.unpublish(std::exchange(c.ports, {}));
+  co_await networks_.ports().unpublish(std::exchange(c.ports, {}));
   int index = 0;
-  for (auto& [name, e] : c.networks) (void)co_await networks_.disconnect(c, name, e, index++, true);
+  for (auto& [name, e] : c.networks)
+    (void)co_await networks_.endpoints().disconnect(c, name, e, index++, true);
   if (!c.managed_by_swarm && c.host.network_mode != kEgressBridge) c.networks.erase(kEgressBridge);
   if (auto removed = co_await networks_.kernel().remove_namespace(networks_.namespace_path(c.id)); !removed)
     log::warn("msg=\"failed to remove the network namespace\" container={} error=\"{}\"", c.id,
@@ -137,10 +135,10 @@ Task<void> Containers::tear_down_network(Container& c) {
 // Updates the default routes and the published ports after a connect or disconnect. The host port numbers
 // stay the same.
 Task<Result<>> Containers::reconcile_network(LivePtr live, Container& c) {
-  CO_TRYV(co_await networks_.update_default_routes(c));
+  CO_TRYV(co_await networks_.endpoints().update_default_routes(c));
   if (uses_embedded_resolver(resolver_of(c, networks_)))
-    CO_TRYV(co_await networks_.start_resolver(c));  // the host's resolver may have changed
-  const auto target = networks_.port_target(c);
+    CO_TRYV(co_await networks_.resolver().start(c));  // the host's resolver may have changed
+  const auto target = networks_.ports().target_of(c);
   const bool ports_unchanged = std::ranges::all_of(c.ports, [&](const PublishedPort& p) {
     return p.container_ip == target.ipv4 || p.container_ip == target.ipv6;
   });
@@ -148,7 +146,7 @@ Task<Result<>> Containers::reconcile_network(LivePtr live, Container& c) {
   std::vector<PortRequest> requests;
   for (const auto& p : c.ports) requests.push_back({p.host_ip, p.protocol, p.port, p.host_port, p.host_port});
   if (requests.empty()) requests = requested_ports(c);
-  co_await networks_.unpublish(std::exchange(c.ports, {}));
+  co_await networks_.ports().unpublish(std::exchange(c.ports, {}));
   CO_TRYV(co_await publish_ports(live, c, std::move(requests)));
   co_return write_etc_files(c);
 }
@@ -167,7 +165,7 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
   CO_TRYV(check_not_removed(*live));
   CO_TRYV(check_endpoint(endpoint));
   const auto n = networks_.find(network);
-  if (!n && !networks_.in_cluster()) co_return std::unexpected(n.error());
+  if (!n && !networks_.is_in_swarm()) co_return std::unexpected(n.error());
   if (n) CO_TRYV(check_endpoint_on(**n, endpoint));
   const std::string name = n ? (*n)->name : network,
                     driver = n ? (*n)->driver : "";  // a swarm network may not exist on this node yet
@@ -194,17 +192,17 @@ Task<Result<>> Containers::connect(LivePtr live, std::string network, Endpoint e
   int index = 0;  // the first free interface number
   while (std::ranges::any_of(c.networks, [&](const auto& n) { return n.second.index == index; })) ++index;
   Container draft = c;
-  CO_TRYV(co_await networks_.connect(draft, name, endpoint, index, {}));
+  CO_TRYV(co_await networks_.endpoints().connect(draft, name, endpoint, index, {}));
   draft.networks[name] = endpoint;
   const auto finish = [&]() -> Task<Result<>> {
-    if (name != "bridge") CO_TRYV(co_await networks_.start_resolver(draft));
-    CO_TRYV(co_await networks_.reach_cluster(draft));
+    if (name != "bridge") CO_TRYV(co_await networks_.resolver().start(draft));
+    CO_TRYV(co_await networks_.wait_for_swarm_connectivity(draft));
     CO_TRYV(co_await reconcile_network(live, draft));
     co_return records_.update(live, [&](Container& record) { copy_network_state(record, draft); });
   };
   if (auto result = co_await finish(); !result) {
     draft.networks.erase(name);
-    (void)co_await networks_.disconnect(draft, name, endpoint, index, false);
+    (void)co_await networks_.endpoints().disconnect(draft, name, endpoint, index, false);
     (void)co_await reconcile_network(live, draft);
     records_.update_best_effort(live, [&](Container& record) { copy_network_state(record, draft); });
     co_return result;
@@ -224,7 +222,7 @@ Task<Result<>> Containers::disconnect(LivePtr live, std::string network, bool fo
   if (name == "none" && is_on_none_network(c) && !c.config.network_disabled && !c.managed_by_swarm) {
     const Container before = c;
     CO_TRYV(records_.update(live, [](Container& record) { record.left_none_network = true; }));
-    networks_.disconnect_builtin(before);
+    networks_.endpoints().disconnect_builtin(before);
     notify_changed(live);
     co_return co_await records_.sync(live);
   }
@@ -235,7 +233,8 @@ Task<Result<>> Containers::disconnect(LivePtr live, std::string network, bool fo
   if (!is_up(c.state.phase)) {
     CO_TRYV(records_.update(live, [&](Container& record) { record.networks.erase(name); }));
   } else {
-    (void)co_await networks_.disconnect(draft, name, removed_endpoint, removed_endpoint.index, false);
+    (void)co_await networks_.endpoints().disconnect(draft, name, removed_endpoint, removed_endpoint.index,
+                                                    false);
     if (auto settled = co_await reconcile_network(live, draft); !settled)
       log::warn(
           "msg=\"failed to update the container's network configuration after a disconnect\" container={} "

@@ -228,7 +228,7 @@ Task<Result<>> Containers::start_steps(LivePtr live, Container& c) {
   if (mapped) CO_TRYV(set_up_user_namespace(c, inputs));
 
   CO_TRYV(co_await create_process(runtime_, std::move(conmon), make_create_options(*live, c, inputs), c));
-  CO_TRYV(co_await networks_.reach_cluster(c));
+  CO_TRYV(co_await networks_.wait_for_swarm_connectivity(c));
   co_await connect_pending_attaches(runtime_, live, dir(c));
   // From here on the container counts as running, so the next daemon adopts it if this one dies before the
   // process starts.

@@ -5,6 +5,7 @@
 #include "model/container.h"
 #include "model/image.h"
 #include "network/bridge_options.h"
+#include "network/endpoint_options.h"
 #include "network/parent_options.h"
 
 namespace panal {
@@ -17,6 +18,9 @@ inline bool is_egress_endpoint(const Container& container, const std::string& ne
          (container.managed_by_swarm || container.host.network_mode != kEgressBridge);
 }
 
+inline bool is_predefined_name(const std::string& name) {
+  return name == "bridge" || name == "host" || name == "none";
+}
 // Returns whether the swarm has removed the network. See Networks::retire_cluster_network().
 inline bool is_retired(const Network& network) { return network.name == network.id; }
 // Returns the network's first pool of the IP version, or null.
@@ -24,6 +28,7 @@ const IpamPool* pool_of(const Network& network, bool ipv6);
 // These cannot fail, because the options were validated when the network was created.
 BridgeOptions bridge_options_of(const Network& network);
 ParentOptions parent_options_of(const Network& network);
+EndpointOptions endpoint_options_of(const Endpoint& endpoint);
 // Returns whether the network's containers can reach only each other.
 bool is_isolated(const Network& network);
 // Returns the gateway for a default route through this network. "0.0.0.0" or "::" means a route without a
@@ -31,5 +36,7 @@ bool is_isolated(const Network& network);
 std::string default_gateway_of(const Network& network, const Endpoint& endpoint, bool ipv6);
 // Returns the name of a container's interface on the network.
 std::string interface_name(const Network& network, const Endpoint& endpoint, int index);
+// Returns the name of the host's end of a container's veth pair.
+std::string host_interface_name(const Container& container, int index);
 
 }  // namespace panal

@@ -1,31 +1,19 @@
-// Manages the host's interface of a network: a bridge that the engine created or found, or the parent
-// interface of a macvlan or ipvlan network.
+#include "engine/networks/host_interfaces.h"
+
 #include <algorithm>
 
-#include "engine/networks/networks.h"
 #include "network/pool.h"
 
 namespace panal {
 
-ParentOptions parent_options_of(const Network& network) {
-  return parse_parent_options(network.driver, network.options).value_or(ParentOptions{});
-}
-
-bool is_isolated(const Network& network) {
-  return network.internal ||
-         (uses_parent_interface(network.driver) && parent_options_of(network).parent.empty());
-}
-
-// ---- Choosing the interface
-
-Result<> Networks::choose_parent(Network& network) const {
+Result<> HostInterfaces::choose_parent(Network& network) const {
   TRY(const ParentOptions options, parse_parent_options(network.driver, network.options));
   network.bridge = options.parent.empty() ? "dm-" + network.id.substr(0, 12) : options.parent;
   network.interface_preexists = kernel_.interface_exists(network.bridge);
-  for (const auto& [id, other] : networks_) {
+  for (const auto& [id, other] : registry_.all()) {
     if (!uses_parent_interface(other.driver) || other.bridge != network.bridge) continue;
-    if (!other.interface_preexists)
-      network.interface_preexists = false;         // The last network to be removed deletes it.
+    // If the engine created the parent, the last network that uses it deletes it.
+    if (!other.interface_preexists) network.interface_preexists = false;
     if (other.driver != network.driver) continue;  // The kernel decides between the two drivers.
     if (network.driver == "ipvlan")
       return fail(Code::kForbidden,
@@ -40,14 +28,14 @@ Result<> Networks::choose_parent(Network& network) const {
   return {};
 }
 
-Result<> Networks::choose_interface(Network& network) const {
+Result<> HostInterfaces::choose(Network& network) const {
   if (uses_parent_interface(network.driver)) return choose_parent(network);
   TRY(const BridgeOptions options, parse_bridge_options(network.options));
   for (const bool ipv6 : {false, true})
     if (options.mode(ipv6) == GatewayMode::kIsolated && !network.internal)
       return fail(Code::kInvalid, "gateway mode 'isolated' can only be used for an internal network");
   network.bridge = options.name.empty() ? "br-" + network.id.substr(0, 12) : options.name;
-  for (const auto& [id, other] : networks_)
+  for (const auto& [id, other] : registry_.all())
     if (other.driver == "bridge" && other.bridge == network.bridge)
       return fail(Code::kForbidden, "bridge " + network.bridge + " is used by network " + other.name);
   network.interface_preexists = kernel_.interface_exists(network.bridge);
@@ -58,13 +46,11 @@ Result<> Networks::choose_interface(Network& network) const {
   return {};
 }
 
-// ---- Creating and removing the interface
-
 static std::string gateway_cidr(const IpamPool& pool) {
   return pool.gateway + "/" + std::to_string(parse_subnet(pool.subnet)->prefix);
 }
 
-Task<Result<>> Networks::ensure_bridge(const Network& network) {
+Task<Result<>> HostInterfaces::ensure_bridge(const Network& network) {
   const BridgeOptions options = bridge_options_of(network);
   BridgePlan plan;
   plan.name = network.bridge;
@@ -77,6 +63,7 @@ Task<Result<>> Networks::ensure_bridge(const Network& network) {
   plan.is_external = network.interface_preexists;
   plan.snat4 = options.snat4;
   plan.snat6 = options.snat6;
+
   std::vector<std::string> assigned;
   if (network.interface_preexists) {
     CO_TRY(assigned, kernel_.bridge_addresses(network.bridge));
@@ -99,7 +86,7 @@ Task<Result<>> Networks::ensure_bridge(const Network& network) {
   co_return co_await kernel_.ensure_bridge(plan);
 }
 
-Task<Result<>> Networks::ensure_host_interface(const Network& network) {
+Task<Result<>> HostInterfaces::ensure(const Network& network) {
   if (network.driver == "bridge") co_return co_await ensure_bridge(network);
   if (!uses_parent_interface(network.driver) || kernel_.interface_exists(network.bridge))
     co_return Result<>{};
@@ -108,7 +95,7 @@ Task<Result<>> Networks::ensure_host_interface(const Network& network) {
   co_return co_await kernel_.ensure_vlan(network.bridge, vlan.parent, vlan.id);
 }
 
-Task<Result<>> Networks::remove_host_interface(const Network& network) {
+Task<Result<>> HostInterfaces::remove(const Network& network) {
   if (network.driver == "bridge" && network.interface_preexists)
     co_return co_await kernel_.release_bridge(network.bridge);
   if (network.driver == "bridge") co_return co_await kernel_.remove_bridge(network.bridge);
@@ -116,7 +103,7 @@ Task<Result<>> Networks::remove_host_interface(const Network& network) {
     return uses_parent_interface(other.second.driver) && other.second.bridge == network.bridge;
   };
   if (!uses_parent_interface(network.driver) || network.interface_preexists ||
-      std::ranges::any_of(networks_, uses_same_parent))
+      std::ranges::any_of(registry_.all(), uses_same_parent))
     co_return Result<>{};
   co_return co_await kernel_.remove_interface(network.bridge);
 }

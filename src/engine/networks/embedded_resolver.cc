@@ -1,23 +1,23 @@
-// Answers the DNS queries that containers send to 127.0.0.11, and generates their resolv.conf.
+#include "engine/networks/embedded_resolver.h"
+
 #include <algorithm>
 #include <random>
 
 #include "base/text.h"
-#include "engine/networks/networks.h"
 #include "engine/networks/service_discovery.h"
 #include "network/dns.h"
 
 namespace panal {
 
-std::string Networks::resolv_conf(const Container& container, ResolverMode resolver) const {
+std::string EmbeddedResolver::resolv_conf(const Container& container, ResolverMode mode) const {
   return container_resolv_conf(options_.host_resolver(), options_.defaults.resolv,
                                {container.host.dns, container.host.dns_search, container.host.dns_options},
-                               resolver);
+                               mode);
 }
 
-ResolverMode Networks::default_bridge_resolver_mode(const Container& container) const {
-  return panal::default_bridge_resolver_mode(options_.host_resolver(), options_.defaults.resolv,
-                                             {container.host.dns, {}, {}});
+ResolverMode EmbeddedResolver::default_bridge_mode(const Container& container) const {
+  return default_bridge_resolver_mode(options_.host_resolver(), options_.defaults.resolv,
+                                      {container.host.dns, {}, {}});
 }
 
 static bool may_change_firewall(const HostConfig& host) {
@@ -27,19 +27,19 @@ static bool may_change_firewall(const HostConfig& host) {
          });
 }
 
-Task<Result<>> Networks::start_resolver(const Container& container) {
+Task<Result<>> EmbeddedResolver::start(const Container& container) {
   const std::string id = container.id;
   if (!container.host.dns.empty()) custom_dns_[id] = container.host.dns;
   auto handler = [this, id](std::string query, KernelNetwork::DnsTransport transport) {
     return handle_query(id, std::move(query), transport);
   };
   using enum KernelNetwork::DnsIptables;
-  return kernel_.serve_dns(namespace_path(id), handler,
+  return kernel_.serve_dns(paths_.container(id), handler,
                            may_change_firewall(container.host) ? kVisible : kNone);
 }
 
-Task<std::string> Networks::handle_query(std::string container_id, std::string query,
-                                         KernelNetwork::DnsTransport transport) {
+Task<std::string> EmbeddedResolver::handle_query(std::string container_id, std::string query,
+                                                 KernelNetwork::DnsTransport transport) {
   const size_t max_size = transport == KernelNetwork::DnsTransport::kUdp ? dns_max_udp_size(query) : 65535;
   co_return truncate_dns_response(
       co_await resolve_query(std::move(container_id), std::move(query), transport), max_size);
@@ -49,18 +49,19 @@ static std::string without_prefix(const std::string& cidr) { return cidr.substr(
 
 // Omits tasks that recently refused a connection, so that a client that takes the first address does not keep
 // trying a task that has just exited.
-Task<std::vector<std::string>> Networks::filter_refusing(std::string container_id,
-                                                         std::vector<std::string> addresses) {
+Task<std::vector<std::string>> EmbeddedResolver::filter_refusing(std::string container_id,
+                                                                 std::vector<std::string> addresses) {
   if (addresses.size() < 2) co_return addresses;
-  const std::set<std::string> refusing = co_await kernel_.refusing_addresses(namespace_path(container_id));
+  const std::set<std::string> refusing = co_await kernel_.refusing_addresses(paths_.container(container_id));
   std::vector<std::string> accepting;
   for (const auto& address : addresses)
     if (!refusing.contains(address)) accepting.push_back(address);
   co_return accepting.empty() ? addresses : accepting;
 }
 
-static std::optional<std::vector<std::string>> resolve_member(
-    const Network& network, const std::map<std::string, Networks::Member>& members, const NameQuery& query) {
+static std::optional<std::vector<std::string>> resolve_member(const Network& network,
+                                                              const NetworkRegistry::Members& members,
+                                                              const NameQuery& query) {
   const auto matches = [&](const std::string& name) {
     return lower(name) == query.name || lower(name + "." + network.name) == query.name;
   };
@@ -77,21 +78,22 @@ static std::optional<std::vector<std::string>> resolve_member(
 
 // Links come first, then the container's own stack on any of its networks, then everything else. The networks
 // are searched in Docker's order: overlays first, then by gateway priority, internal ones last, then by name.
-std::optional<std::vector<std::string>> Networks::resolve(const std::string& container_id,
-                                                          const std::string& name) const {
-  const auto connected = networks_of_.find(container_id);
-  if (connected == networks_of_.end()) return std::nullopt;
-  if (auto linked = linked_addresses(container_id, name); !linked.empty()) {
+std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::string& container_id,
+                                                                  const std::string& name) const {
+  const auto& network_ids = registry_.networks_of(container_id);
+  if (network_ids.empty()) return std::nullopt;
+  auto linked = hooks_.links ? hooks_.links->linked_addresses(container_id, name) : std::set<std::string>{};
+  if (!linked.empty()) {
     linked.erase("");
     return std::vector(linked.begin(), linked.end());
   }
 
-  std::vector<std::pair<const Network*, const Member*>> memberships;
-  for (const auto& id : connected->second) {
-    const auto network = networks_.find(id);
-    const auto self = members(id).find(container_id);
-    if (network != networks_.end() && self != members(id).end() && !self->second.names.empty())
-      memberships.emplace_back(&network->second, &self->second);
+  std::vector<std::pair<const Network*, const NetworkMember*>> memberships;
+  for (const auto& id : network_ids) {
+    const Network* network = registry_.find_by_id(id);
+    const auto self = registry_.members(id).find(container_id);
+    if (network && self != registry_.members(id).end() && !self->second.names.empty())
+      memberships.emplace_back(network, &self->second);
   }
   if (memberships.empty()) return std::nullopt;
   std::ranges::sort(memberships, {}, [](const auto& membership) {
@@ -104,12 +106,13 @@ std::optional<std::vector<std::string>> Networks::resolve(const std::string& con
     std::optional<std::vector<std::string>> result;
     for (const auto& [network, self] : memberships) {
       const NameQuery query{name, stack, without_prefix(self->address_cidr)};
-      auto found =
-          cluster_names && network->driver == "overlay" ? cluster_names(network->id, query) : std::nullopt;
+      auto found = hooks_.swarm && network->driver == "overlay"
+                       ? hooks_.swarm->lookup_name(network->id, query)
+                       : std::nullopt;
       // On an overlay network, this finds containers that the leader's table does not list by this name yet.
       // It must not come before the table of a 0.5.0 leader, whose rows have no stack.
       if (!found && (stack.empty() || network->driver != "overlay"))
-        found = resolve_member(*network, members(network->id), query);
+        found = resolve_member(*network, registry_.members(network->id), query);
       if (found) result = std::move(found);
       if (result && !result->empty()) break;
     }
@@ -120,20 +123,17 @@ std::optional<std::vector<std::string>> Networks::resolve(const std::string& con
   return search("");
 }
 
-std::optional<std::string> Networks::resolve_reverse(const std::string& container_id,
-                                                     const std::string& address) const {
-  const auto connected = networks_of_.find(container_id);
-  if (connected == networks_of_.end()) return std::nullopt;
-  for (const auto& id : connected->second) {
-    const auto it = networks_.find(id);
-    if (it == networks_.end() || it->second.ingress) continue;
-    const Network& network = it->second;
-    for (const auto& [member_id, member] : members(id))
+std::optional<std::string> EmbeddedResolver::resolve_reverse(const std::string& container_id,
+                                                             const std::string& address) const {
+  for (const auto& id : registry_.networks_of(container_id)) {
+    const Network* network = registry_.find_by_id(id);
+    if (!network || network->ingress) continue;
+    for (const auto& [member_id, member] : registry_.members(id))
       if (!member.names.empty() &&
           (without_prefix(member.address_cidr) == address || without_prefix(member.address6_cidr) == address))
-        return member.names[0] + "." + network.name;
-    if (cluster_name_of && network.driver == "overlay")
-      if (const auto name = cluster_name_of(id, address)) return *name + "." + network.name;
+        return member.names[0] + "." + network->name;
+    if (hooks_.swarm && network->driver == "overlay")
+      if (const auto name = hooks_.swarm->lookup_address(id, address)) return *name + "." + network->name;
   }
   return std::nullopt;
 }
@@ -141,19 +141,20 @@ std::optional<std::string> Networks::resolve_reverse(const std::string& containe
 // Servers that the user chose are queried from the container, so that its routes and firewall apply. The
 // host's servers, and a daemon-wide one on the host's loopback, are queried from the host, but never for a
 // container that is only on internal networks.
-std::vector<KernelNetwork::DnsUpstream> Networks::upstreams(const std::string& container_id) const {
-  const auto connected = networks_of_.find(container_id);
+std::vector<KernelNetwork::DnsUpstream> EmbeddedResolver::upstreams(const std::string& container_id) const {
+  const auto& network_ids = registry_.networks_of(container_id);
   const bool has_external_network =
-      connected == networks_of_.end() || std::ranges::any_of(connected->second, [&](const auto& id) {
-        return networks_.contains(id) && !is_isolated(networks_.at(id));
+      network_ids.empty() || std::ranges::any_of(network_ids, [&](const auto& id) {
+        const Network* network = registry_.find_by_id(id);
+        return network && !is_isolated(*network);
       });
   std::vector<KernelNetwork::DnsUpstream> out;
   const auto from_host = [&](const std::string& server) {
     if (has_external_network) out.push_back({server, ""});
   };
   const auto from_container = [&](const std::string& server) {
-    // That would be a loop.
-    if (server != "127.0.0.11") out.push_back({server, namespace_path(container_id)});
+    // A query to the embedded resolver itself would loop.
+    if (server != "127.0.0.11") out.push_back({server, paths_.container(container_id)});
   };
   const auto& daemon = options_.defaults.resolv.servers;
   if (const auto own = custom_dns_.find(container_id); own != custom_dns_.end()) {
@@ -168,27 +169,29 @@ std::vector<KernelNetwork::DnsUpstream> Networks::upstreams(const std::string& c
 }
 
 // Clients that always take the first address are spread over all of them.
-static void shuffle(std::vector<std::string>& addresses, Entropy& entropy) {
+static void shuffle_addresses(std::vector<std::string>& addresses, Entropy& entropy) {
   if (addresses.size() < 2) return;
   std::ranges::shuffle(addresses, std::mt19937_64(entropy.number()));
 }
 
-Task<std::string> Networks::resolve_query(std::string container_id, std::string query,
-                                          KernelNetwork::DnsTransport transport) {
+Task<std::string> EmbeddedResolver::resolve_query(std::string container_id, std::string query,
+                                                  KernelNetwork::DnsTransport transport) {
   constexpr int kFormatError = 1;
   constexpr int kServerFailure = 2;
   constexpr int kNoSuchName = 3;
+  constexpr uint16_t kInternetClass = 1;
   const auto question = parse_dns_query(query);
   if (!question) co_return dns_error_response(query, kFormatError);
-  if (question->klass == 1) {
+  if (question->klass == kInternetClass) {
     if (const auto address =
             question->type == kDnsPtr ? address_of_reverse_name(question->name) : std::nullopt)
       if (const auto name = resolve_reverse(container_id, *address)) co_return dns_ptr_response(query, *name);
     if (auto found = resolve(container_id, question->name)) {
-      std::erase_if(*found,
-                    [&](const auto& a) { return question->type != (a.contains(':') ? kDnsAaaa : kDnsA); });
+      std::erase_if(*found, [&](const auto& address) {
+        return question->type != (is_ipv6_address(address) ? kDnsAaaa : kDnsA);
+      });
       auto addresses = co_await filter_refusing(container_id, std::move(*found));
-      shuffle(addresses, entropy_);
+      shuffle_addresses(addresses, entropy_);
       co_return dns_address_response(query, addresses);
     }
   }

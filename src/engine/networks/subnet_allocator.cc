@@ -1,30 +1,34 @@
-// Chooses the subnets of a new network: those that the user gave, or free ones that overlap no host route.
+#include "engine/networks/subnet_allocator.h"
+
 #include <algorithm>
 
-#include "engine/networks/networks.h"
 #include "network/pool.h"
 
 namespace panal {
 
-std::vector<IpSubnet> Networks::subnets_in_use() const {
+std::vector<IpSubnet> SubnetAllocator::subnets_in_use() const {
   std::vector<IpSubnet> out;
-  for (const auto& [id, network] : networks_) {
+  for (const auto& [id, network] : registry_.all()) {
     if (network.config_only) continue;  // Its subnets count once a network uses it.
     for (const auto& pool : network.pools)
-      if (auto c = parse_subnet(pool.subnet)) out.push_back(*c);
+      if (const auto subnet = parse_subnet(pool.subnet)) out.push_back(*subnet);
   }
   return out;
 }
 
-std::vector<IpSubnet> Networks::host_routes() const {
+std::vector<IpSubnet> SubnetAllocator::host_routes() const {
   std::vector<IpSubnet> out;
   if (auto routes = kernel_.host_routes())
-    for (const auto& r : *routes)
-      if (auto c = parse_subnet(r)) out.push_back(*c);
+    for (const auto& route : *routes)
+      if (const auto subnet = parse_subnet(route)) out.push_back(*subnet);
   return out;
 }
 
-std::vector<std::string> Networks::external_routes() const {
+bool SubnetAllocator::overlaps_host_route(const IpSubnet& subnet) const {
+  return std::ranges::any_of(host_routes(), [&](const IpSubnet& route) { return route.overlaps(subnet); });
+}
+
+std::vector<std::string> SubnetAllocator::external_routes() const {
   std::set<std::string> own;
   for (const auto& subnet : subnets_in_use()) own.insert(format_subnet(subnet));
   std::set<std::string> out;
@@ -33,26 +37,27 @@ std::vector<std::string> Networks::external_routes() const {
   return {out.begin(), out.end()};
 }
 
-Result<IpamPool> Networks::choose_subnet(IpamPool pool, bool ipv6, bool needs_gateway) const {
+Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool needs_gateway) const {
   auto used = subnets_in_use();
   if (pool.subnet.empty()) {
     const auto routes = host_routes();  // Routes change, so they are read each time.
     used.insert(used.end(), routes.begin(), routes.end());
-    auto found = find_free_subnet(options_.defaults.pools, ipv6, used);
+    auto found = find_free_subnet(pools_, ipv6, used);
     // A random unique local prefix (RFC 4193).
     for (int attempt = 0; ipv6 && !found && attempt < 16; ++attempt) {
       IpSubnet random{{true, 0xfd}, 64};
       for (const char c : entropy_.bytes(5))
         random.base.value = random.base.value << 8 | static_cast<uint8_t>(c);
       random.base.value <<= 80;
-      if (std::ranges::none_of(used, [&](const IpSubnet& u) { return u.overlaps(random); })) found = random;
+      if (std::ranges::none_of(used, [&](const IpSubnet& other) { return other.overlaps(random); }))
+        found = random;
     }
     if (!found) return fail(Code::kInvalid, "all predefined address pools have been fully subnetted");
     pool.subnet = format_subnet(*found);
   }
   TRYV(validate_pool(pool));
   const IpSubnet subnet = *parse_subnet(pool.subnet);
-  if (std::ranges::any_of(used, [&](const IpSubnet& u) { return u.overlaps(subnet); }))
+  if (std::ranges::any_of(used, [&](const IpSubnet& other) { return other.overlaps(subnet); }))
     return fail(Code::kForbidden, "invalid pool request: Pool overlaps with other one on this address space");
   if (pool.gateway.empty() && needs_gateway) {
     TRY(const IpAddress gateway, default_gateway(pool));
@@ -61,7 +66,7 @@ Result<IpamPool> Networks::choose_subnet(IpamPool pool, bool ipv6, bool needs_ga
   return pool;
 }
 
-Result<> Networks::choose_subnets(Network& network) const {
+Result<> SubnetAllocator::choose_subnets(Network& network) const {
   std::vector<IpamPool> requested[2];
   for (const auto& pool : network.pools) requested[is_ipv6(pool)].push_back(pool);
   const bool enabled[2] = {network.enable_ipv4, network.enable_ipv6};
@@ -77,9 +82,10 @@ Result<> Networks::choose_subnets(Network& network) const {
     if (!uses_parent) return bridge_options_of(network).mode(ipv6) != GatewayMode::kIsolated;
     return !is_isolated(network) && !parent_options_of(network).is_routed();
   };
+
   network.pools.clear();
-  const bool ipv6_first =
-      requested[0].empty() && !requested[1].empty();  // Explicit subnets are listed first.
+  // Explicit subnets are listed first.
+  const bool ipv6_first = requested[0].empty() && !requested[1].empty();
   for (const bool ipv6 : {ipv6_first, !ipv6_first}) {
     if (!enabled[ipv6]) continue;
     if (requested[ipv6].size() > 1 && !uses_parent)

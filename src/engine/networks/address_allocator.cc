@@ -1,0 +1,133 @@
+#include "engine/networks/address_allocator.h"
+
+#include <algorithm>
+
+#include "network/address.h"
+#include "network/paired_ipv6.h"
+
+namespace panal {
+
+void clear_addresses(Endpoint& endpoint) {
+  endpoint.ip_address.clear();
+  endpoint.gateway.clear();
+  endpoint.ip_prefix_len = 0;
+  endpoint.ip6_address.clear();
+  endpoint.gateway6.clear();
+  endpoint.ip6_prefix_len = 0;
+}
+
+std::set<IpAddress> AddressAllocator::used_addresses(const Network& network) const {
+  std::set<IpAddress> out;
+  const auto mark_used = [&](const std::string& text) {
+    if (auto ip = parse_ip(text.substr(0, text.find('/')))) out.insert(*ip);
+  };
+  for (const auto& pool : network.pools) {
+    if (const auto subnet = parse_subnet(pool.subnet); subnet && !subnet->base.ipv6 && subnet->prefix < 31)
+      out.insert({subnet->first(), subnet->last()});  // The network and broadcast addresses.
+    mark_used(pool.gateway);
+    for (const auto& [name, address] : pool.auxiliary) mark_used(address);
+  }
+  for (const auto& [id, member] : registry_.members(network.id)) {
+    mark_used(member.address_cidr);
+    mark_used(member.address6_cidr);
+  }
+  if (network.driver == "bridge" && network.interface_preexists)
+    for (const auto& assigned : kernel_.bridge_addresses(network.bridge).value_or(std::vector<std::string>{}))
+      mark_used(assigned);
+  return out;
+}
+
+Result<AddressAllocator::Allocation> AddressAllocator::allocate(const Network& network, bool ipv6,
+                                                                const std::string& requested,
+                                                                const std::string& previous) const {
+  struct Choice {
+    const IpamPool* pool;
+    IpSubnet subnet, range;
+  };
+  std::vector<Choice> choices;
+  for (const auto& pool : network.pools)
+    if (const auto subnet = parse_subnet(pool.subnet); subnet && subnet->base.ipv6 == ipv6)
+      choices.push_back({&pool, *subnet, parse_subnet(pool.ip_range).value_or(*subnet)});
+
+  auto used = used_addresses(network);
+  if (!requested.empty()) {
+    const auto ip = parse_ip(requested);
+    if (!ip || ip->ipv6 != ipv6)
+      return fail(Code::kInvalid, std::string("invalid IPv") + (ipv6 ? "6" : "4") + " address: " + requested);
+    const auto match =
+        std::ranges::find_if(choices, [&](const Choice& choice) { return choice.subnet.contains(*ip); });
+    if (match == choices.end())
+      return fail(Code::kInvalid, "invalid config for network " + network.name +
+                                      ": no configured subnet contains IP address " + requested);
+    if (network.driver != "overlay" && used.contains(*ip))
+      return fail(Code::kForbidden, "Address already in use");
+    return Allocation{*ip, match->pool};
+  }
+
+  // A static address stays reserved while its container is stopped.
+  if (hooks_.static_allocations)
+    for (const auto& address : hooks_.static_allocations->static_addresses(network.name))
+      if (const auto ip = parse_ip(address)) used.insert(*ip);
+  if (const auto ip = parse_ip(previous); ip && !used.contains(*ip))
+    for (const auto& choice : choices)
+      if (choice.range.contains(*ip)) return Allocation{*ip, choice.pool};
+  for (const auto& choice : choices)
+    if (const auto ip = find_free_ip(choice.subnet, choice.range, used, {}))  // The lowest, as in Docker.
+      return Allocation{*ip, choice.pool};
+  return fail(Code::kForbidden, std::string("no available IPv") + (ipv6 ? "6" : "4") +
+                                    " addresses on this network's address pools: " + network.name + " (" +
+                                    network.id + ")");
+}
+
+static bool has_ipv6_disabled(const Container& container, const Endpoint& endpoint) {
+  return disables_ipv6(container.host.sysctls) ||
+         std::ranges::any_of(endpoint_options_of(endpoint).sysctls, [](const auto& sysctl) {
+           return sysctl.first == "net/ipv6/conf/IFNAME/disable_ipv6" && sysctl.second != "0";
+         });
+}
+
+Result<> AddressAllocator::assign(const Container& container, const Network& network, Endpoint& endpoint,
+                                  const std::string& requested) const {
+  const bool has_gateway = uses_parent_interface(network.driver)
+                               ? !is_isolated(network) && !parent_options_of(network).is_routed()
+                               : network.driver == "bridge" && !network.internal;
+  clear_addresses(endpoint);
+
+  Ip4 mac_suffix = 0;  // The low 32 bits of the endpoint's first address.
+  if (pool_of(network, false) || !requested.empty()) {
+    TRY(const Allocation ipv4, allocate(network, false, requested, endpoint.previous_address));
+    mac_suffix = static_cast<Ip4>(ipv4.address.value);
+    endpoint.ip_address = format_ip(ipv4.address);
+    endpoint.ip_prefix_len = parse_subnet(ipv4.pool->subnet)->prefix;
+    if (has_gateway) endpoint.gateway = ipv4.pool->gateway;
+  }
+
+  const bool skips_ipv6 = !endpoint.ip_address.empty() && has_ipv6_disabled(container, endpoint);
+  if (!skips_ipv6 && (pool_of(network, true) || !endpoint.ipam.ipv6_address.empty())) {
+    const std::string paired =
+        network.driver == "overlay" ? paired_ipv6_address(network.pools, endpoint.ip_address) : "";
+    if (!paired.empty() && !endpoint.ipam.ipv6_address.empty())
+      return fail(Code::kUnsupported,
+                  "cannot set an IPv6 address on an overlay network, where it is derived from the IPv4 "
+                  "address; remove --ip6");
+    TRY(const Allocation ipv6, allocate(network, true, paired.empty() ? endpoint.ipam.ipv6_address : paired,
+                                        endpoint.previous_address6));
+    if (endpoint.ip_address.empty()) mac_suffix = static_cast<Ip4>(ipv6.address.value);
+    endpoint.ip6_address = format_ip(ipv6.address);
+    endpoint.ip6_prefix_len = parse_subnet(ipv6.pool->subnet)->prefix;
+    if (has_gateway) endpoint.gateway6 = ipv6.pool->gateway;
+  }
+
+  if (endpoint.requested_mac.empty() && !endpoint.mac_address.empty())
+    endpoint.requested_mac = endpoint.mac_address;
+  endpoint.mac_address = endpoint.requested_mac.empty() || network.driver == "overlay"
+                             ? mac_for_ip(mac_suffix)
+                             : endpoint.requested_mac;
+  if (network.driver != "ipvlan") return {};
+  if (!endpoint.requested_mac.empty())
+    return fail(Code::kInvalid, "ipvlan interfaces do not support custom mac address assignment");
+  endpoint.mac_address.clear();  // ipvlan interfaces use the MAC address of their parent.
+  return {};
+}
+
+}  // namespace panal

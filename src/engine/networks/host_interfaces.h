@@ -1,0 +1,30 @@
+// Manages the host's interface of each local network: a bridge, or the parent interface of a macvlan or
+// ipvlan network. An interface that existed before its network is used as it is and never deleted.
+#pragma once
+#include "engine/networks/network_registry.h"
+#include "io/kernel_network.h"
+
+namespace panal {
+
+class HostInterfaces {
+ public:
+  HostInterfaces(KernelNetwork& kernel, const NetworkRegistry& registry)
+      : kernel_(kernel), registry_(registry) {}
+
+  // Validates the driver options of a new network and chooses its interface. A network on an existing bridge
+  // adopts the bridge's addresses.
+  Result<> choose(Network& network) const;
+  // Creates the interface unless it exists. It does nothing for drivers without one.
+  Task<Result<>> ensure(const Network& network);
+  // Erase the network from the registry first: a parent interface is kept while any network uses it.
+  Task<Result<>> remove(const Network& network);
+
+ private:
+  Result<> choose_parent(Network& network) const;
+  Task<Result<>> ensure_bridge(const Network& network);
+
+  KernelNetwork& kernel_;
+  const NetworkRegistry& registry_;
+};
+
+}  // namespace panal

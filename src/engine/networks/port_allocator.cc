@@ -1,0 +1,194 @@
+#include "engine/networks/port_allocator.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "network/subnet.h"
+
+namespace panal {
+
+// Linux's default ip_local_port_range, which Docker also uses.
+static constexpr uint16_t kFirstEphemeralPort = 32768;
+static constexpr uint16_t kEphemeralPortCount = 28232;
+static constexpr int kRandomPortAttempts = 256;
+
+static bool is_dynamic(const PortRequest& request) {
+  return request.first != request.last || request.first == 0;
+}
+
+static bool is_unspecified(const std::string& ip) { return ip.empty() || ip == "0.0.0.0" || ip == "::"; }
+
+static std::string host_endpoint(const PublishedPort& port) {
+  return (is_ipv6_address(port.host_ip) ? "[" + port.host_ip + "]" : port.host_ip) + ":" +
+         std::to_string(port.host_port);
+}
+
+PortTarget PortAllocator::target_of(const Container& container) const {
+  PortTarget out;
+  for (const auto& name : registry_.gateway_order(container)) {
+    const Network* network = registry_.find(name).value_or(nullptr);
+    const Endpoint& endpoint = container.networks.at(name);
+    if (!network || network->driver != "bridge" || network->internal || endpoint.index < 0) continue;
+    const BridgeOptions options = bridge_options_of(*network);
+    if (out.ipv4.empty() && !endpoint.ip_address.empty()) {
+      out.ipv4 = endpoint.ip_address;
+      out.routed4 = options.is_routed(false);
+      out.host_binding = options.host_binding;
+    }
+    if (out.ipv6.empty() && !endpoint.ip6_address.empty()) {
+      out.ipv6 = endpoint.ip6_address;
+      out.routed6 = options.is_routed(true);
+    }
+  }
+  if (out.host_binding.empty()) out.host_binding = "0.0.0.0";
+  return out;
+}
+
+bool PortAllocator::is_reserved(const PublishedPort& port) const {
+  for (auto it = reserved_.lower_bound({port.protocol, port.host_port, ""}); it != reserved_.end(); ++it) {
+    const auto& [protocol, host_port, ip] = *it;
+    if (protocol != port.protocol || host_port != port.host_port) break;
+    if (is_ipv6_address(ip) == is_ipv6_address(port.host_ip) &&
+        (is_unspecified(ip) || is_unspecified(port.host_ip) || ip == port.host_ip))
+      return true;
+  }
+  return false;
+}
+
+Result<> PortAllocator::acquire(const PublishedPort& port) {
+  if (is_reserved(port))
+    return fail(Code::kInternal, "Bind for " + host_endpoint(port) + " failed: port is already allocated");
+  if (auto bound = kernel_.bind_host_port(port); !bound)
+    return fail(Code::kInternal, "failed to bind host port for " + host_endpoint(port) + ":" +
+                                     port.container_ip + ":" + std::to_string(port.port) + "/" +
+                                     port.protocol + ": " + bound.error().message);
+  reserved_.insert({port.protocol, port.host_port, port.host_ip});
+  return {};
+}
+
+void PortAllocator::release(const PublishedPort& port) {
+  if (port.routed) return;
+  kernel_.release_host_port(port);
+  reserved_.erase({port.protocol, port.host_port, port.host_ip});
+}
+
+// Gives all bindings the same host port, or acquires none of them.
+Result<> PortAllocator::acquire_all(std::vector<PublishedPort>& bindings, uint16_t host_port) {
+  for (size_t i = 0; i < bindings.size(); ++i) {
+    bindings[i].host_port = host_port;
+    if (auto acquired = acquire(bindings[i]); !acquired) {
+      while (i-- > 0) release(bindings[i]);
+      return acquired;
+    }
+  }
+  return {};
+}
+
+Result<> PortAllocator::choose_host_port(const PortRequest& request, std::vector<PublishedPort>& bindings,
+                                         const std::set<MeshPorts::Key>& static_ports) {
+  if (!is_dynamic(request)) return acquire_all(bindings, request.first);
+
+  const auto try_port = [&](uint16_t host_port) {
+    return !static_ports.contains({request.protocol, host_port}) && acquire_all(bindings, host_port);
+  };
+  if (request.first == 0) {
+    for (int attempt = 0; attempt < kRandomPortAttempts; ++attempt)
+      if (try_port(static_cast<uint16_t>(kFirstEphemeralPort + entropy_.number() % kEphemeralPortCount)))
+        return {};
+  } else {
+    for (int host_port = request.first; host_port <= request.last; ++host_port)
+      if (try_port(static_cast<uint16_t>(host_port))) return {};
+  }
+  return fail(Code::kInternal, "all ports are allocated");
+}
+
+// Without a host IP, the same port is bound on IPv4 and IPv6. The daemon relays IPv6 traffic to a container
+// that has no IPv6 address, except for SCTP.
+Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& request,
+                                                           const PortTarget& target,
+                                                           const std::set<MeshPorts::Key>& static_ports) {
+  std::vector<PublishedPort> routed_ports, bindings;
+  const auto add_binding = [&](const std::string& host_ip) {
+    const bool ipv6 = is_ipv6_address(host_ip);
+    const bool routed = ipv6 ? target.routed6 : target.routed4;
+    PublishedPort port;
+    port.protocol = request.protocol;
+    port.port = request.port;
+    port.host_ip = host_ip;
+    port.routed = routed;
+    port.container_ip = ipv6 && !target.ipv6.empty() ? target.ipv6 : target.ipv4;
+    (routed ? routed_ports : bindings).push_back(std::move(port));
+  };
+  if (!request.host_ip.empty()) {
+    add_binding(request.host_ip);
+  } else {
+    if (!target.ipv4.empty()) add_binding(target.host_binding);
+    if ((target.ipv4.empty() || target.host_binding == "0.0.0.0") && kernel_.has_ipv6() &&
+        (!target.ipv6.empty() || (request.protocol != "sctp" && !target.routed4)))
+      add_binding("::");
+  }
+
+  for (const auto& port : bindings)
+    if (is_ipv6_address(port.host_ip) && !is_ipv6_address(port.container_ip) && port.protocol == "sctp")
+      return fail(Code::kUnsupported, "publishing a " + port.protocol + " port on " + port.host_ip +
+                                          " is not supported yet for a container without IPv6");
+  for (const auto& port : bindings)
+    if (!is_ipv6_address(port.host_ip) && target.ipv4.empty())
+      return fail(Code::kUnsupported, "publishing a port on " + port.host_ip +
+                                          " is not supported yet for a container without IPv4");
+
+  if (!bindings.empty()) TRYV(choose_host_port(request, bindings, static_ports));
+  routed_ports.insert(routed_ports.end(), bindings.begin(), bindings.end());
+  return routed_ports;
+}
+
+MeshPorts::Deps PortAllocator::mesh_port_deps() {
+  return {[this](const PublishedPort& port) { return acquire(port); },
+          [this](const PublishedPort& port) { release(port); },
+          [this](const PublishedPort& port) { return is_reserved(port); },
+          [this] { return kernel_.has_ipv6(); }};
+}
+
+Result<std::vector<PublishedPort>> PortAllocator::reserve(const Container& container,
+                                                          const PortTarget& target,
+                                                          const std::vector<PortRequest>& requests) {
+  std::set<MeshPorts::Key> static_ports;
+  if (hooks_.static_allocations && std::ranges::any_of(requests, is_dynamic))
+    static_ports = hooks_.static_allocations->static_ports();
+
+  std::vector<PublishedPort> reserved;
+  for (const auto& request : requests) {
+    auto acquired = allocate(request, target, static_ports);
+    if (!acquired) {
+      for (const auto& port : reserved) release(port);
+      return fail(
+          wrap("failed to set up container networking: driver failed programming external connectivity on "
+               "endpoint " +
+                   container.name + " (" + container.id.substr(0, 12) + ")",
+               acquired.error()));
+    }
+    reserved.insert(reserved.end(), acquired->begin(), acquired->end());
+  }
+  return reserved;
+}
+
+Task<void> PortAllocator::unpublish(std::vector<PublishedPort> ports) {
+  if (ports.empty()) co_return;
+  if (auto done = co_await kernel_.unpublish(ports); !done)
+    log::warn("msg=\"failed to remove the rules for published ports\" error=\"{}\"", done.error().message);
+  for (const auto& port : ports) release(port);
+}
+
+void PortAllocator::adopt(const std::vector<PublishedPort>& ports) {
+  for (const auto& port : ports) {
+    if (port.routed) continue;
+    reserved_.insert({port.protocol, port.host_port, port.host_ip});
+    if (auto bound = kernel_.bind_host_port(port); !bound)
+      log::warn(
+          "msg=\"a host process bound a published port while the daemon was stopped; traffic to the port "
+          "still goes to the container\" port={}:{}/{} error=\"{}\"",
+          port.host_ip, port.host_port, port.protocol, bound.error().message);
+  }
+}
+
+}  // namespace panal

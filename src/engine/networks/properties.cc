@@ -1,0 +1,48 @@
+#include "engine/networks/properties.h"
+
+#include "network/subnet.h"
+
+namespace panal {
+
+const IpamPool* pool_of(const Network& network, bool ipv6) {
+  for (const auto& pool : network.pools)
+    if (const auto subnet = parse_subnet(pool.subnet); subnet && subnet->base.ipv6 == ipv6) return &pool;
+  return nullptr;
+}
+
+BridgeOptions bridge_options_of(const Network& network) {
+  if (network.driver != "bridge") return {};
+  return parse_bridge_options(network.options).value_or(BridgeOptions{});
+}
+
+ParentOptions parent_options_of(const Network& network) {
+  return parse_parent_options(network.driver, network.options).value_or(ParentOptions{});
+}
+
+EndpointOptions endpoint_options_of(const Endpoint& endpoint) {
+  return parse_endpoint_options(endpoint.driver_opts).value_or(EndpointOptions{});
+}
+
+bool is_isolated(const Network& network) {
+  return network.internal ||
+         (uses_parent_interface(network.driver) && parent_options_of(network).parent.empty());
+}
+
+std::string default_gateway_of(const Network& network, const Endpoint& endpoint, bool ipv6) {
+  const std::string& gateway = ipv6 ? endpoint.gateway6 : endpoint.gateway;
+  const std::string& address = ipv6 ? endpoint.ip6_address : endpoint.ip_address;
+  if (!gateway.empty() || address.empty() || !uses_parent_interface(network.driver)) return gateway;
+  if (is_isolated(network) || !parent_options_of(network).is_routed()) return "";
+  return ipv6 ? "::" : "0.0.0.0";
+}
+
+std::string interface_name(const Network& network, const Endpoint& endpoint, int index) {
+  if (const auto own = endpoint_options_of(endpoint).interface; !own.empty() && !network.ingress) return own;
+  return bridge_options_of(network).interface_prefix + std::to_string(index);
+}
+
+std::string host_interface_name(const Container& container, int index) {
+  return "veth" + container.id.substr(0, 7) + std::to_string(index);
+}
+
+}  // namespace panal
