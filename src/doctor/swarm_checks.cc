@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "model/cluster_state.h"
 #include "model/swarm_ports.h"
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/scheduler/pending_reason.h"
@@ -209,8 +210,8 @@ void check_services(const Store& store, WallTime now, Problems& out) {
   for (const auto& [id, service] : store.services) {
     if (is_job(service.spec.mode)) continue;
     if (auto problem = check_replicas(store, service, reasons)) out.push_back(std::move(*problem));
-    if (!service.update || !service.update->state.ends_with("paused")) continue;
-    const bool is_rollback = service.update->state != "paused";
+    if (!is_rollout_paused(service)) continue;
+    const bool is_rollback = is_rolling_back(service);
     out.push_back({"update",
                    fmt::format("The {} of the service {} is paused: {}.", is_rollback ? "rollback" : "update",
                                service.spec.name, service.update->message),

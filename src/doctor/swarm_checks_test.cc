@@ -90,7 +90,7 @@ TEST_CASE("doctor: a service is a problem when its tasks fail or its update paus
 
   task.status = {.state = TaskState::kRejected, .error = "No such image: web"};
   swarm.put(Kind::kTask, task);
-  service.update = UpdateStatus{.state = "paused"};
+  service.update = UpdateStatus{.state = UpdateState::kPaused};
   swarm.put(Kind::kService, service);
   CHECK(swarm.summary() == "service@ update@");
   CHECK(swarm.last_command() == "panal service rollback web");

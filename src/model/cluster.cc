@@ -27,6 +27,11 @@ static bool lookup(const std::array<std::string_view, N>& names, std::string_vie
 static constexpr std::array<std::string_view, 2> kRoles = {"worker", "manager"};
 static constexpr std::array<std::string_view, 3> kAvailabilities = {"active", "pause", "drain"};
 static constexpr std::array<std::string_view, 4> kNodeStates = {"unknown", "down", "ready", "disconnected"};
+static constexpr std::array<std::string_view, 3> kRestartConditions = {"none", "on-failure", "any"};
+static constexpr std::array<std::string_view, 3> kFailureActions = {"pause", "continue", "rollback"};
+static constexpr std::array<std::string_view, 2> kUpdateOrders = {"stop-first", "start-first"};
+static constexpr std::array<std::string_view, 6> kUpdateStates = {
+    "updating", "paused", "completed", "rollback_started", "rollback_paused", "rollback_completed"};
 static constexpr std::array<std::string_view, 14> kTaskStates = {
     "new",     "pending",  "assigned", "accepted", "preparing", "ready",  "starting",
     "running", "complete", "shutdown", "failed",   "rejected",  "remove", "orphaned"};
@@ -40,6 +45,16 @@ std::string_view name_of(Availability value) { return kAvailabilities[static_cas
 bool from_name(std::string_view name, Availability& value) { return lookup(kAvailabilities, name, value); }
 std::string_view name_of(NodeState value) { return kNodeStates[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, NodeState& value) { return lookup(kNodeStates, name, value); }
+std::string_view name_of(RestartCondition value) { return kRestartConditions[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, RestartCondition& value) {
+  return lookup(kRestartConditions, name, value);
+}
+std::string_view name_of(FailureAction value) { return kFailureActions[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, FailureAction& value) { return lookup(kFailureActions, name, value); }
+std::string_view name_of(UpdateOrder value) { return kUpdateOrders[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, UpdateOrder& value) { return lookup(kUpdateOrders, name, value); }
+std::string_view name_of(UpdateState value) { return kUpdateStates[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, UpdateState& value) { return lookup(kUpdateStates, name, value); }
 std::string_view name_of(TaskState value) { return kTaskStates[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, TaskState& value) { return lookup(kTaskStates, name, value); }
 std::string_view name_of(Verdict value) { return kVerdicts[static_cast<size_t>(value)]; }

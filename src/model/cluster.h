@@ -4,6 +4,7 @@
 #pragma once
 #include "model/container.h"
 #include "model/image.h"
+#include "model/open_enum.h"
 #include "model/task_options.h"
 
 namespace panal {
@@ -111,8 +112,12 @@ struct ResourceLimits {
   }
 };
 
+enum class RestartCondition { kNone, kOnFailure, kAny };
+std::string_view name_of(RestartCondition);
+bool from_name(std::string_view, RestartCondition&);
+
 struct TaskRestartPolicy {
-  std::string condition = "any";  // none, on-failure, any
+  OpenEnum<RestartCondition> condition = RestartCondition::kAny;
   int64_t delay = 5'000'000'000, window = 0;
   uint64_t max_attempts = 0;
   bool operator==(const TaskRestartPolicy&) const = default;
@@ -158,10 +163,19 @@ struct TaskSpec {
   bool operator==(const TaskSpec&) const = default;
 };
 
+enum class FailureAction { kPause, kContinue, kRollback };
+std::string_view name_of(FailureAction);
+bool from_name(std::string_view, FailureAction&);
+
+enum class UpdateOrder { kStopFirst, kStartFirst };
+std::string_view name_of(UpdateOrder);
+bool from_name(std::string_view, UpdateOrder&);
+
 struct UpdateConfig {
   uint64_t parallelism = 1;  // 0: update all tasks at once
   int64_t delay = 0, monitor = 5'000'000'000;
-  std::string failure_action = "pause", order = "stop-first";
+  OpenEnum<FailureAction> failure_action = FailureAction::kPause;
+  OpenEnum<UpdateOrder> order = UpdateOrder::kStopFirst;
   double max_failure_ratio = 0;
 };
 
@@ -191,9 +205,20 @@ struct ServiceSpec {
   std::optional<std::vector<std::string>> sent_sections;
 };
 
+enum class UpdateState {
+  kUpdating,
+  kPaused,
+  kCompleted,
+  kRollbackStarted,
+  kRollbackPaused,
+  kRollbackCompleted
+};
+std::string_view name_of(UpdateState);
+bool from_name(std::string_view, UpdateState&);
+
 struct UpdateStatus {
-  std::string state,
-      message;  // updating, paused, completed, rollback_started, rollback_paused, rollback_completed
+  OpenEnum<UpdateState> state;
+  std::string message;
   WallTime started, completed;
   // The spec_version that is being rolled out. 0 if an older release started the update.
   uint64_t target_version = 0;

@@ -8,6 +8,13 @@
 
 namespace panal {
 
+template <class A, class E>
+void enum_field(A& a, std::string_view key, OpenEnum<E>& value) {
+  std::string name = value.name();
+  a(key, name);
+  if constexpr (A::kReading) value = OpenEnum<E>::parse(name);
+}
+
 template <class A>
 void fields(A& a, NodeSpec& s) {
   a.opt("Name", s.name);
@@ -137,7 +144,7 @@ void fields(A& a, ResourcesSection& p) {
 }
 template <class A>
 void fields(A& a, TaskRestartPolicy& r) {
-  a("Condition", r.condition);
+  enum_field(a, "Condition", r.condition);
   a("Delay", r.delay);
   a("MaxAttempts", r.max_attempts);
   a("Window", r.window);
@@ -201,10 +208,10 @@ template <class A>
 void fields(A& a, UpdateConfig& u) {
   a("Parallelism", u.parallelism);
   a.opt("Delay", u.delay);
-  a("FailureAction", u.failure_action);
+  enum_field(a, "FailureAction", u.failure_action);
   a("Monitor", u.monitor);
   a("MaxFailureRatio", u.max_failure_ratio);
-  a("Order", u.order);
+  enum_field(a, "Order", u.order);
 }
 template <class A>
 void fields(A& a, PortConfig& p) {
@@ -309,7 +316,7 @@ void fields(A& a, ServiceSpec& s) {
 }
 template <class A>
 void fields(A& a, UpdateStatus& u) {
-  a("State", u.state);
+  enum_field(a, "State", u.state);
   a("Message", u.message);
   time_field(a, "StartedAt", u.started);
   time_field(a, "CompletedAt", u.completed);

@@ -47,4 +47,17 @@ TEST_CASE("an unsupported field is rejected by name, even if it is empty") {
           .empty());
 }
 
+TEST_CASE("an unknown or empty enum value is decoded, and is encoded unchanged") {
+  const auto spec = decode_json<ServiceSpec>(R"({"UpdateConfig":{"Order":"sideways","FailureAction":""}})");
+  REQUIRE(spec.has_value());
+  CHECK(spec->update->order.is_unknown());
+  CHECK(spec->update->order != UpdateOrder::kStartFirst);
+  CHECK(!spec->update->failure_action.is_set());
+  CHECK(spec->task.restart.condition == RestartCondition::kAny);
+
+  const Json encoded = to_json(*spec).at("UpdateConfig");
+  CHECK(str(encoded.at("Order")) == "sideways");
+  CHECK(str(encoded.at("FailureAction")).empty());
+}
+
 }  // namespace panal

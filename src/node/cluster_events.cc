@@ -29,7 +29,9 @@ void add_changes(Attributes& attributes, const Node& before, const Node& after) 
 }
 
 void add_changes(Attributes& attributes, const Service& before, const Service& after) {
-  const auto update_state = [](const Service& s) { return s.update ? s.update->state : std::string(); };
+  const auto update_state = [](const Service& s) {
+    return s.update ? s.update->state.name() : std::string();
+  };
   add_change(attributes, "image", before.spec.task.container.image, after.spec.task.container.image);
   if (before.spec.mode == ServiceMode::kReplicated && after.spec.mode == ServiceMode::kReplicated)
     add_change(attributes, "replicas", std::to_string(desired_replicas(before)),

@@ -48,7 +48,7 @@ TEST_CASE("an event reports the changed fields and the time of the write") {
 
   CHECK(t.write(Kind::kService, make_web_service(3)).empty());  // A write by the leader, not by a user.
   Service updated = make_web_service(3);
-  updated.update = UpdateStatus{.state = "updating"};
+  updated.update = UpdateStatus{.state = UpdateState::kUpdating};
   events = t.write(Kind::kService, updated);
   REQUIRE(events.size() == 1);
   CHECK(events[0].attributes.at("updatestate.new") == "updating");

@@ -73,13 +73,13 @@ ServiceSpec full_spec() {
   c.ulimits = {{"nofile", 1, -1}};
   s.task.limits = {1, 2, 3};
   s.task.reservations = {4, 5, 0};
-  s.task.restart = {"on-failure", 0, 7, 3};
+  s.task.restart = {RestartCondition::kOnFailure, 0, 7, 3};
   s.task.placement = {{"node.role==worker"}, {"node.labels.zone"}, 2};
   s.task.networks = {{"net", {"alias"}}};
   s.task.log_driver = LogDriver{"json-file", {{"max-size", "1m"}}};
   s.task.force_update = 3;
   s.task.runtime = "container";
-  s.update = UpdateConfig{0, 1, 2, "rollback", "start-first", 0.25};
+  s.update = UpdateConfig{0, 1, 2, FailureAction::kRollback, UpdateOrder::kStartFirst, 0.25};
   s.rollback = UpdateConfig{};
   s.ports = {{"p", "udp", "host", 53, 5353}, {.target = 80}};
   return s;
@@ -93,7 +93,7 @@ Service full_service() {
   s.spec_version = 4;
   s.vips = {{"net", "10.0.1.2/24"}};
   s.ports = s.spec.ports;
-  s.update = UpdateStatus{"paused", "because", kTime, kTime + 2s, 4, 12, 3};
+  s.update = UpdateStatus{UpdateState::kPaused, "because", kTime, kTime + 2s, 4, 12, 3};
   s.last_run = kTime;
   return s;
 }
@@ -262,7 +262,7 @@ TEST_CASE("jobs, also with an empty object, keep their mode and numbers") {
 TEST_CASE("an update config with only zero values is preserved") {
   ServiceSpec s;
   s.update = UpdateConfig{
-      .parallelism = 0, .delay = 0, .monitor = 0, .failure_action = "", .order = "", .max_failure_ratio = 0};
+      .parallelism = 0, .delay = 0, .monitor = 0, .failure_action = {}, .order = {}, .max_failure_ratio = 0};
   const auto decoded = decode_json<ServiceSpec>(encode_json(s));
   REQUIRE(decoded.has_value());
   CHECK(decoded->update.has_value());

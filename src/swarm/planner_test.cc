@@ -156,9 +156,10 @@ class RandomScenario {
     if (rng_.chance(40))
       spec.ports.push_back({.target = 80, .published = rng_.chance(30) ? kFirstIngressPort + nodes_ % 3 : 0});
     if (rng_.chance(15)) spec.ports.push_back({.mode = "host", .target = 81, .published = 9000});
-    spec.update = UpdateConfig{.parallelism = rng_.below(3),
-                               .failure_action = rng_.chance(50) ? "rollback" : "continue",
-                               .order = rng_.chance(40) ? "start-first" : "stop-first"};
+    spec.update =
+        UpdateConfig{.parallelism = rng_.below(3),
+                     .failure_action = rng_.chance(50) ? FailureAction::kRollback : FailureAction::kContinue,
+                     .order = rng_.chance(40) ? UpdateOrder::kStartFirst : UpdateOrder::kStopFirst};
     return spec;
   }
   void change_network() {

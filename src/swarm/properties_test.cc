@@ -47,9 +47,9 @@ class Trial {
     for (const auto& [id, s] : cluster_.store.services)
       MESSAGE(s.spec.name << " v" << s.spec_version << " replicas " << s.spec.replicas
                           << (s.spec.mode == ServiceMode::kGlobal ? " global" : "") << " "
-                          << effective_update_config(s).order << " "
-                          << effective_update_config(s).failure_action << " update "
-                          << (s.update ? s.update->state : "none"));
+                          << effective_update_config(s).order.name() << " "
+                          << effective_update_config(s).failure_action.name() << " update "
+                          << (s.update ? s.update->state.name() : "none"));
     for (const auto& [id, t] : cluster_.store.tasks)
       MESSAGE(t.service_name << "." << t.slot << " " << id.substr(0, 6) << " on " << t.node_id << " v"
                              << t.spec_version << " " << name_of(t.status.state) << " wanted "
@@ -90,8 +90,8 @@ class Trial {
     UpdateConfig u;
     u.parallelism = rng_.below(4);
     u.delay = rng_.chance(30) ? 2'000'000'000 : 0;
-    u.order = rng_.chance(40) ? "start-first" : "stop-first";
-    u.failure_action = rng_.chance(40) ? "rollback" : "continue";
+    u.order = rng_.chance(40) ? UpdateOrder::kStartFirst : UpdateOrder::kStopFirst;
+    u.failure_action = rng_.chance(40) ? FailureAction::kRollback : FailureAction::kContinue;
     if (rng_.chance(70)) {
       s.update = u;
       s.rollback = u;
@@ -264,7 +264,7 @@ class Trial {
     const auto& s = cluster_.store;
     std::map<std::string, size_t> slots, running;
     size_t waiting = 0, old = 0;
-    const bool paused = service.update && service.update->state.ends_with("paused");
+    const bool paused = is_rollout_paused(service);
     for (const auto& t : cluster_.tasks(service.meta.id)) {
       if (!is_live(t)) continue;
       const std::string slot = t.slot ? std::to_string(t.slot) : t.node_id;
@@ -295,7 +295,8 @@ class Trial {
       fail_with("wrong count of replicas");
     }
     if (service.update && waiting == 0 &&
-        (service.update->state == "updating" || service.update->state == "rollback_started"))
+        (service.update->state == UpdateState::kUpdating ||
+         service.update->state == UpdateState::kRollbackStarted))
       fail_with("an update never ends");
   }
 

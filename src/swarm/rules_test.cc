@@ -105,15 +105,16 @@ static std::string start_failing_update(Cluster& c, uint64_t replicas, const Upd
 }
 
 TEST_CASE("failure action continue updates every slot, whether failed tasks restart or not") {
-  for (const std::string order : {"stop-first", "start-first"})
-    for (const std::string condition : {"any", "none"})
+  for (const UpdateOrder order : {UpdateOrder::kStopFirst, UpdateOrder::kStartFirst})
+    for (const RestartCondition condition : {RestartCondition::kAny, RestartCondition::kNone})
       for (const int64_t history : {1, 5}) {
-        CAPTURE(order);
-        CAPTURE(condition);
+        CAPTURE(name_of(order));
+        CAPTURE(name_of(condition));
         CAPTURE(history);
         Cluster c;
         c.set_history_limit(history);
-        start_failing_update(c, 6, {.parallelism = 1, .failure_action = "continue", .order = order},
+        start_failing_update(c, 6,
+                             {.parallelism = 1, .failure_action = FailureAction::kContinue, .order = order},
                              {.condition = condition, .delay = 1});
         std::set<uint64_t> tried;
         for (int i = 0; i < 400 && tried.size() < 6; ++i) {
@@ -127,22 +128,23 @@ TEST_CASE("failure action continue updates every slot, whether failed tasks rest
 }
 
 TEST_CASE("a failure is counted before its task is pruned") {
-  for (const std::string order : {"stop-first", "start-first"})
-    for (const std::string action : {"pause", "rollback"})
+  for (const UpdateOrder order : {UpdateOrder::kStopFirst, UpdateOrder::kStartFirst})
+    for (const FailureAction action : {FailureAction::kPause, FailureAction::kRollback})
       for (const double ratio : {0.0, 0.4}) {
-        CAPTURE(order);
-        CAPTURE(action);
+        CAPTURE(name_of(order));
+        CAPTURE(name_of(action));
         CAPTURE(ratio);
         Cluster c;
         c.set_history_limit(1);
         const auto id = start_failing_update(
             c, 4, {.parallelism = 1, .failure_action = action, .order = order, .max_failure_ratio = ratio},
-            {.condition = "any", .delay = 1});
-        for (int i = 0; i < 100 && c.store.service(id)->update->state == "updating"; ++i) {
+            {.condition = RestartCondition::kAny, .delay = 1});
+        for (int i = 0; i < 100 && c.store.service(id)->update->state == UpdateState::kUpdating; ++i) {
           (void)c.reconcile_once();
           (void)c.step_agents();
         }
-        CHECK(c.store.service(id)->update->state == (action == "pause" ? "paused" : "rollback_started"));
+        CHECK(c.store.service(id)->update->state ==
+              (action == FailureAction::kPause ? UpdateState::kPaused : UpdateState::kRollbackStarted));
       }
 }
 

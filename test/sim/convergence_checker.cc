@@ -4,8 +4,8 @@
 #include "swarm/orchestrator/jobs.h"
 #include "swarm/orchestrator/orchestrator.h"
 #include "swarm/orchestrator/service_update.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/policies.h"
 
 namespace panal::sim {
 
@@ -81,8 +81,8 @@ std::string ConvergenceChecker::check_certificates() {
 // Checks that a job whose process succeeds has completed.
 static std::string check_job(const Store& store, const Service& job) {
   const ServiceSpec& spec = job.spec;
-  if (!spec.task.container.image.starts_with("batch") || spec.task.restart.condition == "none" ||
-      spec.task.restart.max_attempts > 0)
+  if (!spec.task.container.image.starts_with("batch") ||
+      spec.task.restart.condition == RestartCondition::kNone || spec.task.restart.max_attempts > 0)
     return {};
   if (has_schedule(spec)) return {};  // The next run may have started.
   uint64_t expected = spec.total_completions;
@@ -99,14 +99,15 @@ static std::string check_job(const Store& store, const Service& job) {
 
 static std::string check_service(const Store& store, const Service& s) {
   if (is_job(s.spec.mode)) return check_job(store, s);
-  const bool updating = s.update && (s.update->state == "updating" || s.update->state == "rollback_started");
+  const bool updating = s.update && (s.update->state == UpdateState::kUpdating ||
+                                     s.update->state == UpdateState::kRollbackStarted);
   const auto is_eligible = [&](const auto& n) {
     return n.second.spec.availability == Availability::kActive &&
            satisfies_constraints(s.spec.task, n.second);
   };
   const bool unschedulable =
       s.spec.mode == ServiceMode::kReplicated && std::ranges::none_of(store.nodes, is_eligible);
-  if (updating && !unschedulable) return "service " + s.spec.name + " is still " + s.update->state;
+  if (updating && !unschedulable) return "service " + s.spec.name + " is still " + s.update->state.name();
   if (!runs_indefinitely(s.spec)) return {};
   if (unschedulable) {  // No node satisfies the constraints any more.
     for (const auto& [id, t] : store.tasks)
@@ -117,7 +118,8 @@ static std::string check_service(const Store& store, const Service& s) {
                " where no node may run it";
     return {};
   }
-  const bool is_paused = s.update && (s.update->state == "paused" || s.update->state == "rollback_paused");
+  const bool is_paused = s.update && (s.update->state == UpdateState::kPaused ||
+                                      s.update->state == UpdateState::kRollbackPaused);
   std::map<std::string, int> running;
   for (const auto& [id, t] : store.tasks)
     if (t.service_id == s.meta.id && t.desired_state <= TaskState::kRunning) {
@@ -218,10 +220,11 @@ std::string describe(SimWorld& world, const Store& store) {
            ", version " + std::to_string(s.spec_version);
     const UpdateConfig u = effective_update_config(s);
     if (s.update)
-      out += ", " + s.update->state + " since " + time(s.update->started) + " (" + s.update->message + ")";
+      out += ", " + s.update->state.name() + " since " + time(s.update->started) + " (" + s.update->message +
+             ")";
     out += ", width " + std::to_string(u.parallelism) + " delay " + std::to_string(u.delay / 1'000'000'000) +
-           " monitor " + std::to_string(u.monitor / 1'000'000'000) + " " + u.order + " on failure " +
-           u.failure_action + "; restart " + s.spec.task.restart.condition + "\n";
+           " monitor " + std::to_string(u.monitor / 1'000'000'000) + " " + u.order.name() + " on failure " +
+           u.failure_action.name() + "; restart " + s.spec.task.restart.condition.name() + "\n";
     for (const auto& [task_id, t] : store.tasks) {
       if (t.service_id != id) continue;
       const Node* node = store.node(t.node_id);

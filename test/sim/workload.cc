@@ -9,8 +9,8 @@
 #include "sim/services/specs.h"
 #include "swarm/allocator/allocator.h"
 #include "swarm/orchestrator/service_update.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/policy/manager_count.h"
+#include "swarm/spec/policies.h"
 
 namespace panal::sim {
 
@@ -79,7 +79,7 @@ std::optional<Command> Workload::change_service(SimNode& manager_node) {
       next.ports = s.spec.ports;
     }
   }
-  change_spec(s, std::move(next), roll == 5 && s.previous, now);
+  change_spec(s, std::move(next), roll == 5 && s.previous ? SpecChange::kRollback : SpecChange::kUpdate, now);
   c.put(Kind::kService, std::move(s), version);
   return c;
 }

@@ -50,7 +50,7 @@ class IdleSwarm {
     Service s = store_.services.begin()->second;
     ServiceSpec next = s.spec;
     next.replicas = replicas;
-    change_spec(s, std::move(next), false, now_);
+    change_spec(s, std::move(next), SpecChange::kUpdate, now_);
     Command c;
     c.put(Kind::kService, s, s.meta.version);
     write(std::move(c));

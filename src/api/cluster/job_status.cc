@@ -2,8 +2,8 @@
 
 #include "base/time.h"
 #include "swarm/orchestrator/jobs.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/policies.h"
 
 namespace panal {
 

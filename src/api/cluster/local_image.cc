@@ -5,7 +5,7 @@
 #include "image/registry.h"
 #include "node/swarm_node.h"
 #include "swarm/orchestrator/service_update.h"
-#include "swarm/policy/job_schedule.h"
+#include "swarm/spec/policies.h"
 
 namespace panal {
 

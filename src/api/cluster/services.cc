@@ -19,7 +19,6 @@
 #include "swarm/allocator/allocator.h"
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/orchestrator/service_update.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/scheduler/constraint.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
@@ -70,16 +69,13 @@ static Result<> check_spec(ApiDeps& deps, const Manager& manager, const ServiceS
       return invalid("invalid memory value " + std::to_string(limits->memory_bytes) +
                      ": Must be at least 4MiB");
   }
-  const auto& condition = spec.task.restart.condition;
-  if (condition != "any" && condition != "none" && condition != "on-failure" && !condition.empty())
-    return invalid("invalid restart condition " + condition);
+  if (spec.task.restart.condition.is_unknown())
+    return invalid("invalid restart condition " + spec.task.restart.condition.name());
   for (const auto& config : {spec.update, spec.rollback}) {
     if (!config) continue;
-    if (config->order != "stop-first" && config->order != "start-first" && !config->order.empty())
-      return invalid("invalid update order: \"" + config->order + "\"");
-    const auto& action = config->failure_action;
-    if (action != "pause" && action != "continue" && action != "rollback" && !action.empty())
-      return invalid("unrecognized update failure action " + action);
+    if (config->order.is_unknown()) return invalid("invalid update order: \"" + config->order.name() + "\"");
+    if (config->failure_action.is_unknown())
+      return invalid("unrecognized update failure action " + config->failure_action.name());
     if (config->max_failure_ratio < 0 || config->max_failure_ratio > 1)
       return invalid("TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1");
     if (config->delay < 0 || config->monitor < 0) return invalid("TaskSpec: update-delay cannot be negative");
@@ -120,12 +116,12 @@ static Result<> check_spec(ApiDeps& deps, const Manager& manager, const ServiceS
 }
 
 static void fill_defaults(ServiceSpec& spec) {
-  if (spec.task.restart.condition.empty()) spec.task.restart.condition = "any";
+  if (!spec.task.restart.condition.is_set()) spec.task.restart.condition = RestartCondition::kAny;
   if (spec.task.runtime.empty()) spec.task.runtime = "container";
   for (auto* config : {&spec.update, &spec.rollback}) {
     if (!*config) continue;
-    if ((*config)->order.empty()) (*config)->order = "stop-first";
-    if ((*config)->failure_action.empty()) (*config)->failure_action = "pause";
+    if (!(*config)->order.is_set()) (*config)->order = UpdateOrder::kStopFirst;
+    if (!(*config)->failure_action.is_set()) (*config)->failure_action = FailureAction::kPause;
   }
   for (auto& port : spec.ports) {
     port.protocol = port.protocol.empty() ? "tcp" : lower(port.protocol);
@@ -179,7 +175,7 @@ static Json service_json(const Manager& manager, const Service& service, bool wi
   if (!vips.empty()) endpoint["VirtualIPs"] = vips;
   object["Endpoint"] = endpoint;
   if (service.update) {
-    JsonObject update_status{{"State", service.update->state},
+    JsonObject update_status{{"State", service.update->state.name()},
                              {"StartedAt", rfc3339(service.update->started)},
                              {"Message", service.update->message}};
     if (service.update->completed != WallTime{})
@@ -343,7 +339,8 @@ static Result<Service> updated_service(ApiDeps& deps, const Manager& manager, Se
   service.spec = with_network_ids(manager.store(),
                                   std::move(service.spec));  // a network's name and ID are the same value
   const std::string previous_auth = service.previous_auth;
-  change_spec(service, std::move(spec), options.rollback, deps.loop.wall_now());
+  change_spec(service, std::move(spec), options.rollback ? SpecChange::kRollback : SpecChange::kUpdate,
+              deps.loop.wall_now());
   if (!options.auth.empty())
     service.registry_auth = options.auth;
   else if (options.previous_auth)

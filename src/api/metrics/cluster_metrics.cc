@@ -68,7 +68,7 @@ void write_services(Exposition& out, const Store& store, const ClusterCounters& 
 
   out.metric("panal_service_update_state", kGauge, "1 for the state of the service's latest update.");
   for (const auto& row : rows)
-    if (row.service->update) out.sample(1, row.labels, {{"state", row.service->update->state}});
+    if (row.service->update) out.sample(1, row.labels, {{"state", row.service->update->state.name()}});
   out.metric("panal_service_last_job_success_timestamp_seconds", kGauge,
              "Unix time at which the job last completed all its tasks, or 0.");
   for (const auto& row : rows)

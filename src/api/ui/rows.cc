@@ -99,7 +99,7 @@ static Json update_json(const Store& store, const Service& service) {
   if (!service.update) return nullptr;
   const UpdateStatus& update = *service.update;
   return Row()
-      .with("state", update.state)
+      .with("state", update.state.name())
       .with("started", update.started)
       .with("completed", update.completed)
       .with("message", update.message)

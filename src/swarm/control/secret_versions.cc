@@ -69,10 +69,10 @@ static bool is_used(const Store& store, Kind kind, const std::string& id) {
 
 // One deployment may change several secrets of a service, each in its own request. A rollback must return to
 // the spec that ran before the first of them.
-static void start_rollout(Service& service, ServiceSpec spec, WallTime time) {
+static void roll_out_version(Service& service, ServiceSpec spec, WallTime time) {
   const Service before = service;
-  change_spec(service, std::move(spec), false, time);
-  if (!before.update || before.update->state != "updating" || !before.previous) return;
+  change_spec(service, std::move(spec), SpecChange::kUpdate, time);
+  if (!before.update || before.update->state != UpdateState::kUpdating || !before.previous) return;
   service.previous = before.previous;
   service.previous_auth = before.previous_auth;
 }
@@ -111,7 +111,7 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
     if (is_job(spec.mode))
       s.spec = std::move(spec);  // takes effect in its next run
     else
-      start_rollout(s, std::move(spec), time);
+      roll_out_version(s, std::move(spec), time);
     command.put(Kind::kService, std::move(s), service.meta.version);
   }
   while (earlier.size() >= *limit) {

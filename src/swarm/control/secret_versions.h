@@ -5,11 +5,9 @@
 #pragma once
 #include "io/entropy.h"
 #include "store/store.h"
+#include "swarm/spec/label_scope.h"
 
 namespace panal {
-
-constexpr const char* kVersionsLabel = "panal.versions";
-constexpr const char* kVersionOfLabel = "panal.version-of";
 
 // Returns the number of previous versions to keep, or nullopt if the object is not versioned.
 Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels);

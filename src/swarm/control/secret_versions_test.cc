@@ -63,7 +63,7 @@ TEST_CASE("versions: a rolled-back service uses the old content until the next c
   VersionedSecretCluster c;
   c.write("2");
   Service s = c.store.services.at(c.web);
-  change_spec(s, *s.previous, true, c.now);
+  change_spec(s, *s.previous, SpecChange::kRollback, c.now);
   c.put(Kind::kService, s);
   c.settle();
   CHECK(c.in_use() == "1");
@@ -86,7 +86,7 @@ TEST_CASE("versions: a removal includes the earlier versions, except those in us
   c.write("2");
   c.write("3");
   Service rolled_back = c.store.services.at(c.web);
-  change_spec(rolled_back, *rolled_back.previous, true, c.now);
+  change_spec(rolled_back, *rolled_back.previous, SpecChange::kRollback, c.now);
   c.put(Kind::kService, rolled_back);
   c.settle();
 

@@ -1,6 +1,5 @@
 #include "swarm/orchestrator/desired_slots.h"
 
-#include "swarm/orchestrator/service_update.h"
 #include "swarm/scheduler/scheduler.h"
 
 namespace panal {

@@ -7,7 +7,7 @@ using test::Cluster;
 static ServiceSpec with_host_port(Cluster& c, const std::string& name, uint64_t replicas, uint32_t port) {
   ServiceSpec s = c.make_spec(name, replicas);
   s.ports = {{"", "tcp", "host", 80, port}};
-  s.update = UpdateConfig{.order = "start-first"};
+  s.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
   return s;
 }
 

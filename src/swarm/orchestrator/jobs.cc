@@ -2,8 +2,8 @@
 
 #include "swarm/orchestrator/history.h"
 #include "swarm/orchestrator/slot_reconciler.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/policies.h"
 
 namespace panal {
 

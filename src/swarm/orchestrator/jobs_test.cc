@@ -38,8 +38,9 @@ TEST_CASE("a replicated job completes its tasks within its concurrency limit, an
 }
 
 TEST_CASE("a job retries failed tasks but never completed ones, even with the condition any") {
-  for (const std::string condition : {"any", "on-failure", "none"}) {
-    CAPTURE(condition);
+  for (const RestartCondition condition :
+       {RestartCondition::kAny, RestartCondition::kOnFailure, RestartCondition::kNone}) {
+    CAPTURE(name_of(condition));
     Cluster c;
     c.add_node("a");
     ServiceSpec s = c.make_spec("job", 1);
@@ -50,8 +51,8 @@ TEST_CASE("a job retries failed tasks but never completed ones, even with the co
     c.should_complete = [](const ClusterTask& task) { return task.slot != 2 || task.attempt >= 2; };
     const auto id = c.add_service(s);
     c.settle(5min);
-    CHECK(c.tasks(id, is_complete).size() == (condition == "none" ? 2 : 3));
-    CHECK(c.tasks(id).size() == (condition == "none" ? 3 : 5));
+    CHECK(c.tasks(id, is_complete).size() == (condition == RestartCondition::kNone ? 2 : 3));
+    CHECK(c.tasks(id).size() == (condition == RestartCondition::kNone ? 3 : 5));
   }
 }
 

@@ -197,7 +197,7 @@ TEST_CASE("max attempts counts restarts: one start and as many restarts as allow
   for (const uint64_t attempts : {1, 3, 4, 5, 8, 20}) {
     Cluster c;
     TaskRestartPolicy p;
-    p.condition = "on-failure";
+    p.condition = RestartCondition::kOnFailure;
     p.max_attempts = attempts;
     p.delay = 1'000'000'000;
     CHECK_MESSAGE(count_failing_starts(c, p, 5min) == attempts + 1, "max attempts " << attempts);
@@ -224,7 +224,7 @@ TEST_CASE("restarts wait for the delay, and never happen with the condition none
   }
   Cluster c;
   TaskRestartPolicy p;
-  p.condition = "none";
+  p.condition = RestartCondition::kNone;
   CHECK(count_failing_starts(c, p, 60s) == 1);
 }
 
@@ -253,7 +253,7 @@ TEST_CASE("a leader's clock that is set back by a day delays neither restarts no
   c.now -= 24h;
   start = c.now;
   c.settle(1min);
-  CHECK(c.store.services.at(id).update->state == "completed");
+  CHECK(c.store.services.at(id).update->state == UpdateState::kCompleted);
   CHECK(c.now - start < 1min);
 }
 
@@ -325,7 +325,7 @@ TEST_CASE("a start-first update never has a slot without a serving task") {
   c.add_node("a");
   c.add_node("b");
   ServiceSpec s = c.make_spec("web", 4);
-  s.update = UpdateConfig{.parallelism = 2, .order = "start-first"};
+  s.update = UpdateConfig{.parallelism = 2, .order = UpdateOrder::kStartFirst};
   const auto id = c.add_service(s);
   c.settle();
   const UpdateStats stats = observe_update(c, id, next_image(s));
@@ -348,7 +348,7 @@ TEST_CASE(
         c.add_node("d");
         ServiceSpec s = c.make_spec("web", 4);
         s.mode = mode;
-        s.update = UpdateConfig{.parallelism = 0, .order = "start-first"};
+        s.update = UpdateConfig{.parallelism = 0, .order = UpdateOrder::kStartFirst};
         const auto id = c.add_service(s);
         c.settle();
         const ServiceSpec superseded = next_image(s);
@@ -394,7 +394,7 @@ TEST_CASE("an update's delay passes between two batches") {
 }
 
 TEST_CASE("a failing update pauses and takes down one slot, not two") {
-  for (const auto* order : {"stop-first", "start-first"}) {
+  for (const UpdateOrder order : {UpdateOrder::kStopFirst, UpdateOrder::kStartFirst}) {
     Cluster c;
     c.add_node("a");
     c.add_node("b");
@@ -409,7 +409,7 @@ TEST_CASE("a failing update pauses and takes down one slot, not two") {
     const auto old = c.tasks(id, [](const ClusterTask& t) {
       return Cluster::is_up(t) && t.serving && t.spec.container.image == "image:1";
     });
-    CHECK_MESSAGE(old.size() == (std::string(order) == "start-first" ? 5 : 4), std::string(order));
+    CHECK_MESSAGE(old.size() == (order == UpdateOrder::kStartFirst ? 5 : 4), name_of(order));
   }
 }
 
@@ -418,7 +418,7 @@ TEST_CASE("a failing update with rollback returns to the previous spec") {
   c.add_node("a");
   c.add_node("b");
   ServiceSpec s = c.make_spec("web", 4);
-  s.update = UpdateConfig{.parallelism = 1, .failure_action = "rollback"};
+  s.update = UpdateConfig{.parallelism = 1, .failure_action = FailureAction::kRollback};
   const auto id = c.add_service(s);
   c.settle();
   c.should_fail = [](const ClusterTask& t) { return t.spec.container.image == "image:1+"; };
@@ -434,7 +434,7 @@ TEST_CASE("failure action continue finishes what can be finished") {
   Cluster c;
   c.add_node("a");
   ServiceSpec s = c.make_spec("web", 3);
-  s.update = UpdateConfig{.parallelism = 1, .failure_action = "continue"};
+  s.update = UpdateConfig{.parallelism = 1, .failure_action = FailureAction::kContinue};
   const auto id = c.add_service(s);
   c.settle();
   c.should_fail = [](const ClusterTask& t) { return t.slot == 2 && t.spec.container.image == "image:1+"; };

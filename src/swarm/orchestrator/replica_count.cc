@@ -1,6 +1,6 @@
 #include "swarm/orchestrator/replica_count.h"
 
-#include "swarm/orchestrator/service_update.h"
+#include "model/cluster_state.h"
 
 namespace panal {
 

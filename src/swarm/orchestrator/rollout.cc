@@ -6,14 +6,6 @@
 
 namespace panal {
 
-bool is_rollout_active(const Service& service) {
-  return service.update &&
-         (service.update->state == "updating" || service.update->state == "rollback_started");
-}
-bool is_rollout_paused(const Service& service) {
-  return service.update && (service.update->state == "paused" || service.update->state == "rollback_paused");
-}
-
 // Whether the slot is in the middle of an update step, or in the delay after one.
 static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
   const ClusterTask* task = slots.current_task(slot);
@@ -55,8 +47,8 @@ static Verdict evaluate_task(ServiceSlots& slots, const ClusterTask& task) {
                                                                           : Verdict::kPending;
   }
   if (!has_self_terminated(task)) return Verdict::kPending;  // its successor is evaluated instead
-  const bool completed_normally =
-      task.status.state == TaskState::kComplete && slots.service.spec.task.restart.condition != "any";
+  const bool completed_normally = task.status.state == TaskState::kComplete &&
+                                  slots.service.spec.task.restart.condition != RestartCondition::kAny;
   return completed_normally || ran_longer_than(task, monitor.count()) ? Verdict::kPassed : Verdict::kFailed;
 }
 
@@ -74,7 +66,7 @@ static void set_update(ServiceSlots& slots, UpdateStatus update) {
 }
 
 static bool exceeds_failure_ratio(const ServiceSlots& slots, const UpdateStatus& status) {
-  return slots.config.failure_action != "continue" &&
+  return slots.config.failure_action != FailureAction::kContinue &&
          static_cast<double>(status.failures) >
              slots.config.max_failure_ratio * static_cast<double>(std::max<uint64_t>(status.slot_count, 1));
 }
@@ -109,9 +101,9 @@ bool evaluate_rollout(ServiceSlots& slots) {
   const std::string cause = " due to failure or early termination of task " + failed_task_id;
   const bool is_rollback = is_rolling_back(slots.service);
   const bool wants_rollback =
-      !is_rollback && slots.config.failure_action == "rollback" && slots.service.previous;
+      !is_rollback && slots.config.failure_action == FailureAction::kRollback && slots.service.previous;
   if (!wants_rollback || is_rollback_broken(slots.draft.base, slots.service)) {
-    next.state = is_rollback ? "rollback_paused" : "paused";
+    next.state = is_rollback ? UpdateState::kRollbackPaused : UpdateState::kPaused;
     next.message = (is_rollback ? "rollback paused" : "update paused") + cause;
     if (wants_rollback)
       next.message +=
@@ -140,7 +132,7 @@ void complete_rollout(ServiceSlots& slots) {
   }
   UpdateStatus status = *slots.service.update;
   const bool is_rollback = is_rolling_back(slots.service);
-  status.state = is_rollback ? "rollback_completed" : "completed";
+  status.state = is_rollback ? UpdateState::kRollbackCompleted : UpdateState::kCompleted;
   status.message = is_rollback ? "rollback completed" : "update completed";
   status.completed = slots.draft.now;
   set_update(slots, std::move(status));

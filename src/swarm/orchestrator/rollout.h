@@ -12,9 +12,6 @@
 
 namespace panal {
 
-bool is_rollout_active(const Service& service);  // an update or a rollback is in progress
-bool is_rollout_paused(const Service& service);
-
 // Evaluates the new tasks that are due, and pauses or rolls back if too many slots have failed. Returns false
 // after a rollback: the spec has changed, so the caller must stop and leave the service to the next pass.
 bool evaluate_rollout(ServiceSlots& slots);

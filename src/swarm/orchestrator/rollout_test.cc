@@ -28,7 +28,7 @@ static void roll_back(Cluster& c, const std::string& id) {
   Service s = c.store.services.at(id);
   REQUIRE(s.previous.has_value());
   ServiceSpec previous = *s.previous;
-  change_spec(s, std::move(previous), true, c.now);
+  change_spec(s, std::move(previous), SpecChange::kRollback, c.now);
   c.put(Kind::kService, s);
 }
 
@@ -49,7 +49,8 @@ static void rewrite_as_old_manager(Cluster& c, const std::string& id) {
 TEST_CASE("an update that continues past failures completes, and old start-first tasks keep serving") {
   Cluster c;
   c.add_node("a");
-  const auto id = start_service(c, 3, {.failure_action = "continue", .order = "start-first"});
+  const auto id =
+      start_service(c, 3, {.failure_action = FailureAction::kContinue, .order = UpdateOrder::kStartFirst});
   bool broken = true;
   c.should_fail = [&](const ClusterTask& task) { return broken && is_new(task); };
   update_image(c, id);
@@ -85,7 +86,7 @@ TEST_CASE("a slot keeps its number during an update step, even if a lower one is
 TEST_CASE("an update step continues when its task is moved before it runs") {
   Cluster c;
   for (const char* node : {"a", "b", "c", "free"}) c.add_node(node);
-  const auto id = start_service(c, 3, {.order = "start-first"});
+  const auto id = start_service(c, 3, {.order = UpdateOrder::kStartFirst});
   size_t max_count = 0;
   c.on_write = [&](const Store&) {
     const auto is_starting = [](const ClusterTask& task) {
@@ -108,7 +109,7 @@ TEST_CASE("an update step continues when its task is moved before it runs") {
 TEST_CASE("an update continues while an old task serves, even if the previous version was unschedulable") {
   Cluster c;
   c.add_node("a");
-  const auto id = start_service(c, 2, {.parallelism = 2, .order = "start-first"});
+  const auto id = start_service(c, 2, {.parallelism = 2, .order = UpdateOrder::kStartFirst});
   ServiceSpec unschedulable = next_image(c.store.services.at(id).spec);
   unschedulable.task.placement.constraints = {"node.labels.zone==none"};
   c.update(id, unschedulable);
@@ -128,7 +129,7 @@ TEST_CASE("an update continues while an old task serves, even if the previous ve
 TEST_CASE("a resumed update does not count earlier failures") {
   Cluster c;
   c.add_node("a");
-  const auto id = start_service(c, 4, {.failure_action = "pause"});
+  const auto id = start_service(c, 4, {.failure_action = FailureAction::kPause});
   c.should_fail = [](const ClusterTask& task) { return task.slot == 1 && is_new(task); };
   update_image(c, id);
   c.settle(1min);
@@ -144,7 +145,7 @@ TEST_CASE("a resumed update does not count earlier failures") {
 TEST_CASE("a late failure does not count, even if an older manager recorded the start") {
   Cluster c;
   c.add_node("a");
-  const auto id = start_service(c, 2, {.delay = 3'600'000'000'000, .failure_action = "pause"});
+  const auto id = start_service(c, 2, {.delay = 3'600'000'000'000, .failure_action = FailureAction::kPause});
   update_image(c, id);
   c.settle_now();
   for (ClusterTask task : c.tasks(id, is_new)) {
@@ -165,8 +166,8 @@ TEST_CASE("a task that a rollback kept restarts by its policy") {
   Cluster c;
   c.add_node("a");
   ServiceSpec s = c.make_spec("web", 2);
-  s.update = UpdateConfig{.order = "start-first"};
-  s.task.restart.condition = "none";
+  s.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
+  s.task.restart.condition = RestartCondition::kNone;
   const auto id = c.add_service(s);
   c.settle();
   c.should_fail = is_new;
@@ -190,7 +191,7 @@ TEST_CASE("a completed task does not run again when its node goes down") {
   c.add_node("a");
   c.add_node("b");
   ServiceSpec s = c.make_spec("batch", 2);
-  s.task.restart.condition = "on-failure";
+  s.task.restart.condition = RestartCondition::kOnFailure;
   c.should_complete = [](const ClusterTask&) { return true; };
   const auto id = c.add_service(s);
   c.settle();
@@ -203,7 +204,7 @@ TEST_CASE("a completed task does not run again when its node goes down") {
 TEST_CASE("a slot that was scaled away does not make its update fail") {
   Cluster c;
   c.add_node("a");
-  const auto id = start_service(c, 5, {.failure_action = "pause", .max_failure_ratio = 0.2});
+  const auto id = start_service(c, 5, {.failure_action = FailureAction::kPause, .max_failure_ratio = 0.2});
   c.should_fail = [](const ClusterTask& task) { return task.slot == 1 && is_new(task); };
   update_image(c, id);
   c.settle_now();
@@ -218,11 +219,11 @@ TEST_CASE("a slot that was scaled away does not make its update fail") {
 TEST_CASE("an automatic rollback restores the credentials, and there is nothing else to roll back to") {
   Cluster c;
   c.add_node("a");
-  const auto id = start_service(c, 2, {.failure_action = "rollback"});
+  const auto id = start_service(c, 2, {.failure_action = FailureAction::kRollback});
   c.should_fail = is_new;
   Service s = c.store.services.at(id);
   s.registry_auth = "old";
-  change_spec(s, next_image(s.spec), false, c.now);
+  change_spec(s, next_image(s.spec), SpecChange::kUpdate, c.now);
   s.registry_auth = "new";
   c.put(Kind::kService, s);
   c.settle(1min);
@@ -237,8 +238,9 @@ TEST_CASE("an automatic rollback restores the credentials, and there is nothing 
 TEST_CASE("a change from start-first to stop-first stops no old task whose new one does not run") {
   Cluster c;
   c.add_node("a");
-  const auto id =
-      start_service(c, 4, {.parallelism = 0, .failure_action = "continue", .order = "start-first"});
+  const auto id = start_service(
+      c, 4,
+      {.parallelism = 0, .failure_action = FailureAction::kContinue, .order = UpdateOrder::kStartFirst});
   c.should_fail = is_new;
   update_image(c, id);
   c.settle(30s);
@@ -250,7 +252,7 @@ TEST_CASE("a change from start-first to stop-first stops no old task whose new o
                                              }).size());
   };
   ServiceSpec s = c.store.services.at(id).spec;
-  s.update->order = "stop-first";
+  s.update->order = UpdateOrder::kStopFirst;
   c.update(id, s);
   c.settle(30s);
   CHECK(min_count == 4);
@@ -311,8 +313,8 @@ TEST_CASE("a new placement replaces only tasks whose node does not fit it") {
 }
 
 TEST_CASE("pending replicas do not block an update") {
-  for (const std::string order : {"stop-first", "start-first"}) {
-    CAPTURE(order);
+  for (const UpdateOrder order : {UpdateOrder::kStopFirst, UpdateOrder::kStartFirst}) {
+    CAPTURE(name_of(order));
     Cluster c;
     c.add_node("a");
     c.add_node("b");
@@ -351,7 +353,7 @@ TEST_CASE("a failed update pauses with a reason if its rollback needs a removed 
   key.meta.id = "key";
   c.put(Kind::kSecret, key);
   ServiceSpec s = c.make_spec("web", 3);
-  s.update = UpdateConfig{.failure_action = "rollback"};
+  s.update = UpdateConfig{.failure_action = FailureAction::kRollback};
   s.task.container.secrets = {{.id = "key"}};
   const auto id = c.add_service(s);
   c.settle();

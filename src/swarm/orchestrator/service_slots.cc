@@ -1,20 +1,11 @@
 #include "swarm/orchestrator/service_slots.h"
 
 #include "swarm/orchestrator/service_update.h"
-#include "swarm/policy/autoscaler.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
 
 namespace panal {
-
-bool has_self_terminated(const ClusterTask& task) {
-  return task.status.state == TaskState::kComplete || task.status.state == TaskState::kFailed ||
-         task.status.state == TaskState::kRejected;
-}
-bool was_dispatched(const ClusterTask& task) {
-  return task.started_at != WallTime{} || has_self_terminated(task) ||
-         (task.status.state >= TaskState::kAssigned && !is_terminal(task.status.state));
-}
 
 ServiceSlots::ServiceSlots(Draft& target_draft, const AgentProgress& agents, const Service& reconciled)
     : draft(target_draft), service(reconciled), config(effective_update_config(reconciled)), agents_(agents) {

@@ -68,11 +68,4 @@ class ServiceSlots {
   const AgentProgress& agents_;
 };
 
-// Whether the leader wants the task to run.
-inline bool should_run(const ClusterTask& task) { return task.desired_state <= TaskState::kRunning; }
-// Whether the task completed, failed or was rejected, as opposed to being stopped.
-bool has_self_terminated(const ClusterTask& task);
-// Whether an agent has received the task.
-bool was_dispatched(const ClusterTask& task);
-
 }  // namespace panal

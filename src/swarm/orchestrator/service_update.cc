@@ -2,42 +2,10 @@
 
 #include <algorithm>
 
-#include "swarm/orchestrator/service_slots.h"
-#include "swarm/policy/autoscaler.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/policies.h"
 
 namespace panal {
-
-bool is_rolling_back(const Service& service) {
-  return service.update && service.update->state.starts_with("rollback");
-}
-
-bool has_unfinished_update(const Service& service) {
-  return service.update && service.update->completed == WallTime{};
-}
-
-UpdateConfig effective_update_config(const Service& service) {
-  const auto& chosen = is_rolling_back(service) && has_unfinished_update(service) ? service.spec.rollback
-                                                                                  : service.spec.update;
-  UpdateConfig config = chosen.value_or(UpdateConfig{});
-  if (config.monitor == 0) config.monitor = 5'000'000'000;
-  return config;
-}
-
-bool is_singleton(const Service& service) {
-  return service.spec.mode == ServiceMode::kReplicated && service.scaled_replicas == 0 &&
-         service.spec.replicas == 1 && effective_update_config(service).order != "start-first";
-}
-
-// The upper bound keeps the period finite after the clock is set back.
-bool is_in_restart_grace(const Node& node, WallTime now) {
-  return node.restart_grace_until > now && node.restart_grace_until <= now + kDaemonRestartGrace;
-}
-
-bool is_running_healthy(const ClusterTask& task) {
-  return task.status.state == TaskState::kRunning && task.status.healthy;
-}
 
 bool produce_same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_ports, const TaskSpec& b,
                         const std::vector<PortConfig>& b_ports) {
@@ -51,10 +19,6 @@ bool produce_same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_port
     return std::ranges::any_of(ports, [](const PortConfig& port) { return port.mode == "ingress"; });
   };
   return a == b && has_ingress(a_ports) == has_ingress(b_ports) && host_ports(a_ports) == host_ports(b_ports);
-}
-
-bool ran_longer_than(const ClusterTask& task, int64_t nanoseconds) {
-  return task.started_at != WallTime{} && task.status.time - task.started_at > Duration(nanoseconds);
 }
 
 bool task_matches_spec(const ClusterTask& task, const ServiceSpec& spec, const Node* node) {
@@ -79,6 +43,34 @@ void apply_task_status(ClusterTask& task, TaskStatus status, WallTime now) {
     task.first_started_at = now;
 }
 
+// Turns autoscaling on or off for a new spec, and sets the initial replica count. A count that equals the
+// current or the previous one is not a request to scale, because clients and stack files resend it.
+static void init_autoscaling(Service& service, ServiceSpec& next) {
+  const auto policy = autoscale_policy(next);
+  const uint64_t current = desired_replicas(service);
+  const bool is_unchanged = next.replicas == current || next.replicas == service.spec.replicas;
+  uint64_t requested = next.replicas;
+  if (policy && service.scaled_replicas != 0 && is_unchanged) {
+    requested = current;
+    next.replicas = service.spec.replicas;
+  }
+  service.scaled_replicas = policy ? std::clamp(requested, policy->min_replicas, policy->max_replicas) : 0;
+}
+
+// Starts the schedule at `now` after a spec was written, unless the schedule is the same as in `before`.
+static void init_schedule(Service& service, const ServiceSpec* before, WallTime now) {
+  const std::string schedule = schedule_label(service.spec);
+  if (schedule.empty())
+    service.schedule_cursor = {};
+  else if (!before || schedule_label(*before) != schedule)
+    service.schedule_cursor = now;
+}
+
+void start_job_run(Service& job, WallTime now) {
+  if (job.last_run != WallTime{}) ++job.spec_version;  // the first run uses the initial version
+  job.last_run = now;
+}
+
 void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
   init_autoscaling(service, spec);
   service.spec = std::move(spec);
@@ -99,36 +91,43 @@ static void apply_job_update(Service& job, bool is_rollback, WallTime now) {
   job.last_run = now;
 }
 
-void change_spec(Service& service, ServiceSpec next, bool is_rollback, WallTime now) {
+// Starts an update or a rollback towards the service's current spec version, with new counters.
+static void start_rollout(Service& service, UpdateState state, std::string message, WallTime started) {
+  service.update = UpdateStatus{.state = state,
+                                .message = std::move(message),
+                                .started = started,
+                                .target_version = service.spec_version};
+}
+
+void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime now) {
+  const bool is_rollback = change == SpecChange::kRollback;
   const bool replaces_tasks =
-                 !produce_same_tasks(service.spec.task, service.spec.ports, next.task, next.ports),
-             is_unfinished = has_unfinished_update(service);
+      !produce_same_tasks(service.spec.task, service.spec.ports, next.task, next.ports);
+  const bool is_unfinished = has_unfinished_update(service);
+
   init_autoscaling(service, next);
   ServiceSpec before = std::exchange(service.spec, std::move(next));
+  // A change that keeps the tasks, such as scaling, does not become the rollback target of an unfinished
+  // update.
   if (is_rollback) {
     std::swap(service.registry_auth, service.previous_auth);
     service.previous = std::move(before);
-  } else if (replaces_tasks ||
-             !is_unfinished) {  // otherwise a rollback must still undo the update in progress
+  } else if (replaces_tasks || !is_unfinished) {
     service.previous_auth = service.registry_auth;
     service.previous = std::move(before);
   }
   if (is_job(service.spec.mode)) return apply_job_update(service, is_rollback, now);
-  service.spec_version += replaces_tasks;
+
+  if (replaces_tasks) ++service.spec_version;
   if (is_rollback) {
-    service.update =
-        UpdateStatus{"rollback_started", "manually requested rollback", now, {}, service.spec_version};
-  } else if (replaces_tasks) {
-    service.update = UpdateStatus{"updating", "update in progress", now, {}, service.spec_version};
-  } else if (!is_unfinished) {
-    service.update = std::nullopt;
-  } else {  // an active update continues and a paused one resumes, with new counters
-    const bool was_rolling_back = is_rolling_back(service);
-    service.update = UpdateStatus{was_rolling_back ? "rollback_started" : "updating",
-                                  was_rolling_back ? service.update->message : "update in progress",
-                                  now,
-                                  {},
-                                  service.spec_version};
+    start_rollout(service, UpdateState::kRollbackStarted, "manually requested rollback", now);
+  } else if (!replaces_tasks && !is_unfinished) {
+    service.update.reset();  // There is nothing to roll out.
+  } else if (!replaces_tasks && is_rolling_back(service)) {
+    // An active rollback continues, and a paused one resumes.
+    start_rollout(service, UpdateState::kRollbackStarted, service.update->message, now);
+  } else {
+    start_rollout(service, UpdateState::kUpdating, "update in progress", now);
   }
 }
 
@@ -139,7 +138,7 @@ void roll_back_service(Service& service, std::string reason, WallTime now) {
   service.registry_auth = std::exchange(service.previous_auth, "");
   ++service.spec_version;
   const WallTime started = service.update ? service.update->started : now;
-  service.update = UpdateStatus{"rollback_started", std::move(reason), started, {}, service.spec_version};
+  start_rollout(service, UpdateState::kRollbackStarted, std::move(reason), started);
 }
 
 }  // namespace panal

@@ -116,7 +116,7 @@ TEST_CASE("services that are not singletons keep serving while a node is drained
     c.add_node("a");
     c.add_node("b");
     ServiceSpec s = c.make_spec("web", replicas);
-    if (replicas == 1) s.update = UpdateConfig{.order = "start-first"};
+    if (replicas == 1) s.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
     const auto id = c.add_service(s);
     c.settle();
     size_t min_count = replicas;

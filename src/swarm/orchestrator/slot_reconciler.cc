@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "swarm/orchestrator/service_update.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/restart_policy.h"
 
@@ -173,7 +172,8 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live)
   if (!is_running_healthy(current) && !slots.is_singleton_service()) {
     // With stop-first, an unschedulable task may be waiting for the old task's resources. With start-first,
     // the old task yields only its host ports.
-    if (!has_no_node || slots.config.order == "start-first") survivor = pick_survivor(live.outdated);
+    if (!has_no_node || slots.config.order == UpdateOrder::kStartFirst)
+      survivor = pick_survivor(live.outdated);
     if (survivor && !is_running_healthy(*survivor)) survivor = nullptr;
     if (survivor && has_no_node && is_blocked_by_ports_of(slots.draft, current, *survivor))
       survivor = nullptr;
@@ -200,7 +200,7 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
     fill_empty_slot(slots, slot);
   else if (!budget.try_acquire())
     return;
-  else if (slots.config.order == "start-first")
+  else if (slots.config.order == UpdateOrder::kStartFirst)
     create_next_task(slots, slot);
   else if (!slots.waits_for_prefetch(*survivor))
     slots.stop_task(slot, *survivor);

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "swarm/scheduler/scheduler.h"
-
 namespace panal {
 
 // ---- Addresses

@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "model/cluster_state.h"
 #include "network/address.h"
 #include "store/store.h"
 #include "swarm/plan/number_pool.h"
@@ -39,10 +40,6 @@ struct Reservations {
 };
 // Whether the task reserves CPU, memory, generic resources or host ports.
 bool reserves_resources(const ClusterTask& task);
-// Whether the task is assigned to a node and has not ended.
-inline bool is_placed(const ClusterTask& task) {
-  return task.status.state >= TaskState::kAssigned && !is_terminal(task.status.state);
-}
 
 class Inventory {
  public:

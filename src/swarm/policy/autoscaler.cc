@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "swarm/orchestrator/service_slots.h"
-#include "swarm/orchestrator/service_update.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -13,29 +11,6 @@ static constexpr Duration kWindow = 15s;        // the longest period that a tas
 static constexpr Duration kMinSampleSpan = 2s;  // closer samples give no reliable rate
 static constexpr double kTolerance = 0.1;       // a load this close to the target is on target
 static constexpr double kNanosPerCpu = 1e9;
-
-static std::optional<AutoscalePolicy> autoscale_policy(const ServiceSpec& spec) {
-  if (spec.mode != ServiceMode::kReplicated || !spec.labels.contains(kAutoscaleLabel)) return std::nullopt;
-  const auto policy = parse_policies(spec);
-  return policy ? policy->autoscale : std::nullopt;
-}
-
-bool counts_requests(const ServiceSpec& spec) {
-  const auto policy = autoscale_policy(spec);
-  return policy && policy->requests;
-}
-
-void init_autoscaling(Service& service, ServiceSpec& next) {
-  const auto policy = autoscale_policy(next);
-  const uint64_t current = desired_replicas(service);
-  const bool is_unchanged = next.replicas == current || next.replicas == service.spec.replicas;
-  uint64_t requested = next.replicas;
-  if (policy && service.scaled_replicas != 0 && is_unchanged) {
-    requested = current;
-    next.replicas = service.spec.replicas;
-  }
-  service.scaled_replicas = policy ? std::clamp(requested, policy->min_replicas, policy->max_replicas) : 0;
-}
 
 void Autoscaler::record_usage(const std::string& task_id, const TaskUsage& usage, MonoTime now) {
   auto& samples = samples_[task_id];

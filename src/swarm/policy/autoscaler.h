@@ -18,13 +18,6 @@ struct TaskUsage {
   std::optional<uint64_t> requests;  // counted only if the service scales by requests
 };
 
-// Whether the service scales by its request rate.
-bool counts_requests(const ServiceSpec& spec);
-
-// Turns autoscaling on or off for a new spec, and sets the initial replica count. A count that equals the
-// current or the previous one is not a request to scale, because clients and stack files resend it.
-void init_autoscaling(Service& service, ServiceSpec& next);
-
 class Autoscaler {
  public:
   void record_usage(const std::string& task_id, const TaskUsage& usage, MonoTime now);

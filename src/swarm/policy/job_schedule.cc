@@ -1,6 +1,6 @@
 #include "swarm/policy/job_schedule.h"
 
-#include "swarm/orchestrator/service_slots.h"
+#include "swarm/orchestrator/service_update.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -8,32 +8,6 @@ namespace panal {
 // Managers' clocks differ by less than this. A cursor that is further ahead means that the clock was set
 // back.
 static constexpr Duration kMaxClockSkew = 1h;
-
-static std::string schedule_label(const ServiceSpec& spec) {
-  const auto label = spec.labels.find(kScheduleLabel);
-  return label == spec.labels.end() || !is_job(spec.mode) ? "" : label->second;
-}
-
-bool has_schedule(const ServiceSpec& spec) { return !schedule_label(spec).empty(); }
-
-void init_schedule(Service& service, const ServiceSpec* before, WallTime now) {
-  const std::string schedule = schedule_label(service.spec);
-  if (schedule.empty())
-    service.schedule_cursor = {};
-  else if (!before || schedule_label(*before) != schedule)
-    service.schedule_cursor = now;
-}
-
-void start_job_run(Service& job, WallTime now) {
-  if (job.last_run != WallTime{}) ++job.spec_version;  // the first run uses the initial version
-  job.last_run = now;
-}
-
-std::optional<WallTime> next_job_run(const Service& job) {
-  if (!has_schedule(job.spec)) return std::nullopt;
-  const auto policies = parse_policies(job.spec);
-  return policies && policies->schedule ? policies->schedule->cron.next(job.schedule_cursor) : std::nullopt;
-}
 
 static bool is_run_in_progress(const Draft& draft, const Service& job) {
   return std::ranges::any_of(draft.tasks_of(job.meta.id), [&](const std::string& id) {

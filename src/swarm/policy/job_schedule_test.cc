@@ -1,4 +1,3 @@
-#include "swarm/policy/job_schedule.h"
 
 #include "swarm/spec/policies.h"
 #include "swarm/testing/fake_cluster_test.h"

@@ -3,10 +3,9 @@
 // returns as a worker.
 #pragma once
 #include "swarm/plan/draft.h"
+#include "swarm/spec/label_scope.h"
 
 namespace panal {
-
-constexpr const char *kManagersLabel = "panal.managers", *kManagerCandidateLabel = "panal.manager";
 
 // Returns 0 if the label is not set, in which case only users promote and demote nodes.
 Result<uint64_t> desired_manager_count(const Labels& swarm_labels);

@@ -1,8 +1,6 @@
 #include "swarm/policy/rebalance.h"
 
-#include "swarm/orchestrator/rollout.h"
 #include "swarm/orchestrator/service_slots.h"
-#include "swarm/orchestrator/service_update.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
 

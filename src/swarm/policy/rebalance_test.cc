@@ -54,7 +54,7 @@ TEST_CASE("start-first single tasks move to an empty node until the load is even
   c.add_node("a");
   for (const char* name : {"p", "q", "r", "s", "t", "u"}) {
     ServiceSpec s = rebalanced_spec(c, name, 1);
-    s.update = UpdateConfig{.order = "start-first"};
+    s.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
     Mount files;
     files.type = "volume";
     files.target = "/files";
@@ -196,7 +196,7 @@ TEST_CASE("manual rebalance: a task that may be a database is not moved, and the
   Service db;
   db.spec = c.make_spec("db", 1);
   CHECK(check_rebalanceable(db).error().message.contains("--update-order start-first"));
-  db.spec.update = UpdateConfig{.order = "start-first"};
+  db.spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
   CHECK(check_rebalanceable(db).has_value());
   db.spec.task.container.mounts.emplace_back().type = "volume";
   CHECK(check_rebalanceable(db).error().message.contains("it mounts files on its node"));

@@ -96,7 +96,7 @@ void TagFollower::update_services(Draft& draft) const {
       ImageRef ref = image->ref;
       ref.digest = digest;
       next.task.container.image = ref.familiar();
-      change_spec(service, std::move(next), false, draft.now);
+      change_spec(service, std::move(next), SpecChange::kUpdate, draft.now);
     }
     draft.put(std::move(service));
   }

@@ -44,7 +44,7 @@ TEST_CASE("tags: a new digest is rolled out once") {
   CHECK(c.update_state(c.id) == "completed");
   for (const auto& t : c.running(c.id)) CHECK(t.spec.container.image == "web:1@" + kNew);
   Service rolled_back = c.web();
-  change_spec(rolled_back, *c.web().previous, true, c.now);
+  change_spec(rolled_back, *c.web().previous, SpecChange::kRollback, c.now);
   c.put(Kind::kService, rolled_back);
   c.settle();
   c.resolve_to(kNew);
@@ -86,7 +86,7 @@ TEST_CASE("tags: a lookup does not apply to a spec that was written after it sta
   Service updated = c.web();
   ServiceSpec next = updated.spec;
   next.task.container.image = "web:1@" + kNew;
-  change_spec(updated, next, false, c.now);
+  change_spec(updated, next, SpecChange::kUpdate, c.now);
   Command by_user;
   by_user.put(Kind::kService, updated, updated.meta.version);
   c.apply(std::move(by_user));

@@ -6,7 +6,6 @@
 #include <cmath>
 
 #include "base/text.h"
-#include "swarm/orchestrator/service_update.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"

@@ -3,7 +3,6 @@
 #include <array>
 #include <unordered_set>
 
-#include "swarm/orchestrator/service_update.h"
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
@@ -40,10 +39,6 @@ static bool supports_platform(const std::vector<Platform>& platforms, const Node
 
 bool satisfies_placement(const TaskSpec& spec, const Node& node) {
   return supports_platform(spec.placement.platforms, node) && satisfies_constraints(spec, node);
-}
-
-bool is_schedulable(const Node& node) {
-  return node.state == NodeState::kReady && node.spec.availability == Availability::kActive;
 }
 
 namespace {

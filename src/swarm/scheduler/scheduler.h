@@ -10,7 +10,6 @@ namespace panal {
 bool satisfies_constraints(const TaskSpec& spec, const Node& node);
 // Like satisfies_constraints(), but also checks the image's platforms.
 bool satisfies_placement(const TaskSpec& spec, const Node& node);
-bool is_schedulable(const Node& node);
 // The value of ClusterTask::next_node if no node would accept the successor.
 inline constexpr const char* kNoNextNode = "none";
 

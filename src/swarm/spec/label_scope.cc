@@ -5,7 +5,6 @@
 
 #include "base/suggest.h"
 #include "base/text.h"
-#include "swarm/policy/manager_count.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -23,7 +22,7 @@ static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
       {LabelScope::kService, {"services", policy_labels()}},
       {LabelScope::kNode, {"nodes", {kManagerCandidateLabel}}},
-      {LabelScope::kSecret, {"secrets and configs", {"panal.versions", "panal.version-of"}}},
+      {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},
       {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
   };
   return kScopes;

@@ -258,4 +258,28 @@ Result<> check_policies(const Store& store, const ServiceSpec& spec, const Servi
   return !previous_result && previous_result.error().message == result.error().message ? Result<>{} : result;
 }
 
+std::optional<AutoscalePolicy> autoscale_policy(const ServiceSpec& spec) {
+  if (spec.mode != ServiceMode::kReplicated || !spec.labels.contains(kAutoscaleLabel)) return std::nullopt;
+  const auto policy = parse_policies(spec);
+  return policy ? policy->autoscale : std::nullopt;
+}
+
+bool counts_requests(const ServiceSpec& spec) {
+  const auto policy = autoscale_policy(spec);
+  return policy && policy->requests;
+}
+
+std::string schedule_label(const ServiceSpec& spec) {
+  const auto label = spec.labels.find(kScheduleLabel);
+  return label == spec.labels.end() || !is_job(spec.mode) ? "" : label->second;
+}
+
+bool has_schedule(const ServiceSpec& spec) { return !schedule_label(spec).empty(); }
+
+std::optional<WallTime> next_job_run(const Service& job) {
+  if (!has_schedule(job.spec)) return std::nullopt;
+  const auto policies = parse_policies(job.spec);
+  return policies && policies->schedule ? policies->schedule->cron.next(job.schedule_cursor) : std::nullopt;
+}
+
 }  // namespace panal

@@ -61,4 +61,16 @@ Result<Policies> parse_policies(const ServiceSpec& spec);
 // any. Older releases accepted any label, so an error that `before` already has is tolerated.
 Result<> check_policies(const Store& store, const ServiceSpec& spec, const ServiceSpec* before);
 
+// Returns nullopt unless the service is replicated and has a valid autoscaling label.
+std::optional<AutoscalePolicy> autoscale_policy(const ServiceSpec& spec);
+// Whether the service scales by its request rate.
+bool counts_requests(const ServiceSpec& spec);
+
+// Returns the value of a job's schedule label, or an empty string.
+std::string schedule_label(const ServiceSpec& spec);
+// A scheduled job runs on its schedule and on `--force`, but not on other updates.
+bool has_schedule(const ServiceSpec& spec);
+// Returns the time of the job's next scheduled run.
+std::optional<WallTime> next_job_run(const Service& job);
+
 }  // namespace panal

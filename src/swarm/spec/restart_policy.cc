@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "swarm/orchestrator/service_update.h"
+#include "model/cluster_state.h"
 
 namespace panal {
 
@@ -33,8 +33,9 @@ static uint64_t count_failures(const ClusterTask& last) {
 
 std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const ClusterTask& last) {
   const bool failed = last.status.state != TaskState::kComplete;
-  if (policy.condition == "none") return std::nullopt;
-  if (!failed && (policy.condition == "on-failure" || last.belongs_to_job)) return std::nullopt;
+  if (policy.condition == RestartCondition::kNone) return std::nullopt;
+  if (!failed && (policy.condition == RestartCondition::kOnFailure || last.belongs_to_job))
+    return std::nullopt;
   Restart next;
   next.failures = count_failures(last);
   const bool has_started = last.started_at != WallTime{};

@@ -104,7 +104,7 @@ class Cluster {
   // Does what POST /services/{id}/update does.
   void update(const std::string& id, ServiceSpec spec) {
     Service service = store.services.at(id);
-    change_spec(service, std::move(spec), false, now);
+    change_spec(service, std::move(spec), SpecChange::kUpdate, now);
     put(Kind::kService, service);
   }
   void scale(const std::string& id, uint64_t replicas) {
@@ -225,7 +225,7 @@ class Cluster {
     return out;
   }
   std::string update_state(const std::string& id) const {
-    return store.services.at(id).update.value_or(UpdateStatus{}).state;
+    return store.services.at(id).update.value_or(UpdateStatus{}).state.name();
   }
   static bool is_up(const ClusterTask& task) {
     return task.status.state == TaskState::kRunning && task.desired_state == TaskState::kRunning;

@@ -1,7 +1,6 @@
 #include "sim/policies/policy_checker.h"
 
 #include "sim/services/specs.h"
-#include "swarm/policy/job_schedule.h"
 #include "swarm/spec/policies.h"
 
 namespace panal::sim {

@@ -1,7 +1,7 @@
 #include "sim/policies/quiescence.h"
 
 #include "model/cluster_json.h"
-#include "swarm/policy/job_schedule.h"
+#include "swarm/spec/policies.h"
 
 namespace panal::sim {
 

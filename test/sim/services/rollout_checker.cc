@@ -21,11 +21,11 @@ static bool has_exited(const ClusterTask& task) {
 }
 
 static bool is_rollback(const Service& service) {
-  return service.update && service.update->state.starts_with("rollback");
+  return service.update && service.update->state.name().starts_with("rollback");
 }
 static bool is_in_progress(const Service& service) {
-  return service.update &&
-         (service.update->state == "updating" || service.update->state == "rollback_started");
+  return service.update && (service.update->state == UpdateState::kUpdating ||
+                            service.update->state == UpdateState::kRollbackStarted);
 }
 static bool has_open_rollout(const Service& service) {
   return service.update && service.update->completed == WallTime{} && !is_job(service.spec.mode);
@@ -133,8 +133,8 @@ void RolloutChecker::check_verdicts(const Store& store, const View& view, Rollou
     if (!task || task->verdict == Verdict::kPending) continue;
     const bool has_started = task->started_at != WallTime{};
     const bool outlived_monitor = has_started && task->status.time - task->started_at > monitor;
-    const bool completed_normally =
-        task->status.state == TaskState::kComplete && view.service.spec.task.restart.condition != "any";
+    const bool completed_normally = task->status.state == TaskState::kComplete &&
+                                    view.service.spec.task.restart.condition != RestartCondition::kAny;
     const bool failed = has_exited(*task) && !outlived_monitor && !completed_normally;
     const bool ran =
         is_healthy(*task) && (!world_.manager_clocks_accurate || written - task->started_at >= monitor);
@@ -153,17 +153,17 @@ void RolloutChecker::check_failure_action(const Service& current, const View& vi
   const bool rolled_back = current.spec_version != view.service.spec_version;
   const uint64_t slots = (rolled_back ? view.service : current).update->slot_count;
   if (slots == 0) return;
-  const std::string& action = view.config.failure_action;
-  const bool stops = rolled_back || current.update->state.ends_with("paused");
+  const auto& action = view.config.failure_action;
+  const bool stops = rolled_back || current.update->state.name().ends_with("paused");
   const bool too_many =
-      action != "continue" &&
+      action != FailureAction::kContinue &&
       static_cast<double>(rollout.failures) > view.config.max_failure_ratio * static_cast<double>(slots);
-  const std::string prefix = "the rollout of " + current.spec.name + " (" + view.service.update->state +
-                             ", now " + current.update->state + ", on failure " + action + ") after " +
-                             std::to_string(rollout.failures) + " failures in " + std::to_string(slots) +
-                             " slots";
+  const std::string prefix = "the rollout of " + current.spec.name + " (" +
+                             view.service.update->state.name() + ", now " + current.update->state.name() +
+                             ", on failure " + action.name() + ") after " + std::to_string(rollout.failures) +
+                             " failures in " + std::to_string(slots) + " slots";
   if (stops != too_many) world_.violate(prefix + (stops ? " has stopped" : " goes on"));
-  if (rolled_back && (action != "rollback" || is_rollback(view.service)))
+  if (rolled_back && (action != FailureAction::kRollback || is_rollback(view.service)))
     world_.violate(prefix + " goes back");
   if (!rolled_back && current.update->failures != rollout.failures)
     world_.violate(prefix + " says that " + std::to_string(current.update->failures) + " have failed");
@@ -179,7 +179,7 @@ bool RolloutChecker::is_step_open(const Store& store, const View& view, const st
 
 void RolloutChecker::check_order(const Store& store, const View& view, const std::string& name,
                                  const SlotView& slot) {
-  const bool start_first = view.config.order == "start-first";
+  const bool start_first = view.config.order == UpdateOrder::kStartFirst;
   const std::string prefix = "slot " + name + " of " + view.service.spec.name + ": ";
   if (!start_first && slot.has_current_task)
     world_.violate(prefix + "the new task exists before the old one is stopped");
@@ -211,13 +211,13 @@ void RolloutChecker::check_steps(const Store& store, const View& view, Rollout& 
       return !task || (is_healthy(*task) && !(task->serving && is_desired(*task)));
     };
     const bool is_stopping = after_write.serving.empty() && std::ranges::any_of(slot.serving, was_stopped);
-    if (slot.has_current_task && is_stopping && view.config.order == "start-first")
+    if (slot.has_current_task && is_stopping && view.config.order == UpdateOrder::kStartFirst)
       check_order(store, view, name, after_write);
     if (slot.has_current_task || (!is_stopping && !after_write.has_current_task)) continue;
     check_order(store, view, name, after_write);
     if (!is_in_progress(view.service) || !is_in_progress(current))
       world_.violate("slot " + name + " of " + current.spec.name + " has its turn while the rollout is " +
-                     current.update->state);
+                     current.update->state.name());
     rollout.steps[name].reset();
     begins = true;
   }

@@ -21,7 +21,8 @@ static std::string random_image(Random& random) {
 static TaskRestartPolicy random_restart(Random& random) {
   TaskRestartPolicy policy;
   policy.delay = static_cast<int64_t>(random.below(3)) * 2'500'000'000;
-  if (random.chance(0.15)) policy.condition = random.chance(0.5) ? "on-failure" : "none";
+  if (random.chance(0.15))
+    policy.condition = random.chance(0.5) ? RestartCondition::kOnFailure : RestartCondition::kNone;
   if (random.chance(0.1)) policy.max_attempts = 1 + random.below(3);
   if (random.chance(0.1)) policy.window = random.between(1, 20) * kSecond;
   return policy;
@@ -32,9 +33,10 @@ static UpdateConfig random_rollout(Random& random) {
   config.parallelism = random.below(4);
   config.delay = static_cast<int64_t>(random.below(3)) * kSecond;
   config.monitor = random.between(0, 5) * kSecond;
-  config.order = random.chance(0.5) ? "start-first" : "stop-first";
+  config.order = random.chance(0.5) ? UpdateOrder::kStartFirst : UpdateOrder::kStopFirst;
   if (random.chance(0.4)) config.max_failure_ratio = static_cast<double>(random.between(1, 10)) / 10;
-  static constexpr const char* kActions[] = {"pause", "continue", "rollback"};
+  static constexpr FailureAction kActions[] = {FailureAction::kPause, FailureAction::kContinue,
+                                               FailureAction::kRollback};
   config.failure_action = kActions[random.below(3)];
   return config;
 }
@@ -63,7 +65,8 @@ ServiceSpec random_spec(Random& random, const Store& store) {
   if (random.chance(0.4)) {
     spec.rollback = random_rollout(random);
     // as the API requires
-    if (spec.rollback->failure_action == "rollback") spec.rollback->failure_action = "pause";
+    if (spec.rollback->failure_action == FailureAction::kRollback)
+      spec.rollback->failure_action = FailureAction::kPause;
   }
   if (random.chance(0.1)) make_job(random, spec);
   add_random_policies(spec, random);
@@ -84,7 +87,7 @@ ServiceSpec random_spec(Random& random, const Store& store) {
 bool runs_indefinitely(const ServiceSpec& spec) {
   const std::string& image = spec.task.container.image;
   return !is_job(spec.mode) && (image.starts_with("app") || image.starts_with("slow")) && can_start(image) &&
-         spec.task.restart.condition == "any" && spec.task.restart.max_attempts == 0;
+         spec.task.restart.condition == RestartCondition::kAny && spec.task.restart.max_attempts == 0;
 }
 
 }  // namespace panal::sim
