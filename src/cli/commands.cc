@@ -3,18 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/command/session.h"
-
 namespace panal {
-
-int report_error(const Error& error) {
-  cli::print_error(error.message);
-  return 1;
-}
-int report_usage(const std::string& text) {
-  std::fprintf(stderr, "%s\n", text.c_str());
-  return 125;
-}
 
 std::string format_table(const std::vector<std::vector<std::string>>& rows) {
   std::vector<size_t> widths;

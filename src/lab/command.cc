@@ -10,8 +10,11 @@
 #include "base/fd.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "cli/command/parse.h"
+#include "cli/command/session.h"
 #include "cli/commands.h"
 #include "cli/completion.h"
+#include "lab/exec.h"
 #include "lab/image/copy.h"
 #include "lab/lab.h"
 
@@ -19,27 +22,54 @@ namespace panal {
 
 namespace {
 
+using Argv = std::vector<std::string>;
+using cli::Flag;
+using cli::FlagType;
+
+// kHelpOptions describes these flags.
+constexpr Flag kUpFlags[] = {{"managers", 0, FlagType::kString, "", "3"},
+                             {"workers", 0, FlagType::kString, "", "2"}};
+constexpr Flag kAddFlags[] = {{"alone", 0, FlagType::kBool, ""}, {"manager", 0, FlagType::kBool, ""}};
+constexpr Flag kLoadFlags[] = {{"input", 'i', FlagType::kString, ""}};
+
+Result<cli::Args> parse_lab_flags(const Argv& argv, cli::Flags flags) {
+  std::string deprecation_notices;
+  return cli::parse_args(argv, std::array{flags}, false, deprecation_notices);
+}
+
+int report_error(const Error& error) {
+  cli::print_error(error.message);
+  return 1;
+}
+
+int report_usage(const std::string& text) {
+  std::fprintf(stderr, "%s\n", text.c_str());
+  return 125;
+}
+
 struct LabCommandContext {
+  LabState& state;
   Lab& lab;
+  std::string bin_dir;
   Argv argv;  // the arguments after the subcommand
   const GlobalOptions& globals;
 };
 
 Result<int> list_nodes(const LabCommandContext& ctx) {
-  const Lab& lab = ctx.lab;
+  const LabState& lab = ctx.state;
   std::vector<std::vector<std::string>> rows = {{"NODE", "ROLE AT START", "ADDRESS", "DAEMON", "SOCKET"}};
   for (const auto& node : lab.nodes())
-    rows.push_back({node.name, node.is_manager ? "manager" : "worker", lab.address(node),
-                    lab.is_running(node) ? "pid " + std::to_string(node.daemon_pid) : "stopped",
-                    "unix://" + lab.socket_path(node)});
+    rows.push_back({node.name, node.is_manager ? "manager" : "worker", ip_address(node),
+                    is_running(node) ? "pid " + std::to_string(node.daemon_pid) : "stopped",
+                    lab.api_host(node)});
   print_table(rows);
   return 0;
 }
 
 Result<int> lab_up(const LabCommandContext& ctx) {
-  TRY(const auto args, parse_flags(ctx.argv, {{"managers"}, {"workers"}}));
-  const auto managers = parse_int(args.get("managers", "3"));
-  const auto workers = parse_int(args.get("workers", "2"));
+  TRY(const auto args, parse_lab_flags(ctx.argv, kUpFlags));
+  const auto managers = parse_int(args.get("managers"));
+  const auto workers = parse_int(args.get("workers"));
   if (!managers || !workers) return report_usage("--managers and --workers must be integers");
   TRYV(ctx.lab.up(static_cast<int>(*managers), static_cast<int>(*workers)));
   TRY(const int status, list_nodes(ctx));
@@ -53,7 +83,7 @@ Result<int> lab_down(const LabCommandContext& ctx) {
 }
 
 Result<int> add_node(const LabCommandContext& ctx) {
-  TRY(const auto args, parse_flags(ctx.argv, {{"manager", 0, true}, {"alone", 0, true}}));
+  TRY(const auto args, parse_lab_flags(ctx.argv, kAddFlags));
   TRY(const std::string name,
       ctx.lab.add({.is_manager = args.get_bool("manager"), .is_standalone = args.get_bool("alone")}));
   std::puts(name.c_str());
@@ -65,56 +95,56 @@ Result<int> exec_on_node(const LabCommandContext& ctx) {
   const bool has_separator = argv.size() > 1 && argv[1] == "--";
   const Argv command(argv.begin() + (has_separator ? 2 : 1), argv.end());
   if (command.empty()) return report_usage("usage: panal lab exec NODE COMMAND [ARG...]");
-  return ctx.lab.exec(argv[0], command);
+  return run_on_node(ctx.state, ctx.bin_dir, argv[0], command);
 }
 
 Result<int> show_node_log(const LabCommandContext& ctx) {
-  TRY(const LabNode node, ctx.lab.find(ctx.argv[0]));
-  TRY(const std::string text, read_file(ctx.lab.log_path(node), 64 << 20));
+  TRY(const LabNode node, ctx.state.find(ctx.argv[0]));
+  TRY(const std::string text, read_file(ctx.state.log_path(node), 64 << 20));
   std::fputs(text.c_str(), stdout);
   return 0;
 }
 
 // Returns the API address of a reachable node, preferably a manager.
-Result<std::string> reachable_daemon_host(const Lab& lab) {
-  const auto node = lab.find_reachable_node();
+Result<std::string> reachable_daemon_host(const LabState& lab) {
+  const auto node = LabSwarm(lab).find_reachable_node();
   if (!node) return fail(Code::kUnavailable, "no lab node is running; start one with `panal lab start NODE`");
-  return "unix://" + lab.socket_path(*node);
+  return lab.api_host(*node);
 }
 
-Result<ImageSource> host_image_source(const Lab& lab, const GlobalOptions& globals) {
+Result<ImageSource> host_image_source(const LabState& lab, const GlobalOptions& globals) {
   cli::Config config = cli::Config::load(globals.config_dir);
   TRY(const cli::Address address, cli::resolve_address(config, globals.connection));
-  if (address.host.starts_with("unix://" + lab.dir() + "/"))
+  if (lab.owns_api_host(address.host))
     return fail(Code::kInvalid,
                 "cannot load images from inside a lab node; run `panal lab load` in a shell on the host");
-  cli::Client engine(address, config.headers(), cli::get_env("DOCKER_API_VERSION"));
-  return ImageSource{std::move(config), std::move(engine)};
+  cli::Client client(address, config.headers(), cli::get_env("DOCKER_API_VERSION"));
+  return ImageSource{std::move(config), std::move(client)};
 }
 
 // Loads the images into one node. The other nodes fetch them from it when a service needs them.
 Result<int> load_images(const LabCommandContext& ctx) {
-  TRY(const auto args, parse_flags(ctx.argv, {{"input", 'i'}}));
+  TRY(const auto args, parse_lab_flags(ctx.argv, kLoadFlags));
   if (args.has("input") != args.positional.empty())
     return report_usage(
         "usage: panal lab load IMAGE...   Copy images from the host's daemon\n       panal lab load -i FILE  "
         "  Load an archive created by `panal save`");
-  TRY(const std::string host, reachable_daemon_host(ctx.lab));
+  TRY(const std::string host, reachable_daemon_host(ctx.state));
   cli::Client target({.host = host}, {}, "");
   if (args.has("input")) {
     TRYV(load_image_file(args.get("input"), target));
     return 0;
   }
-  TRY(ImageSource source, host_image_source(ctx.lab, ctx.globals));
-  TRYV(copy_images(source, args.positional, target, ctx.lab.dir()));
+  TRY(ImageSource source, host_image_source(ctx.state, ctx.globals));
+  TRYV(copy_images(source, args.positional, target, ctx.state.dir()));
   return 0;
 }
 
 // Replaces this process with `panal ui`, connected to a node of the lab.
 Result<int> open_ui(const LabCommandContext& ctx) {
-  const Lab& lab = ctx.lab;
+  const LabState& lab = ctx.state;
   TRY(const std::string host, reachable_daemon_host(lab));
-  Argv command_line = {lab.program(), "--host", host, "ui", "--lab", lab.name()};
+  Argv command_line = {ctx.bin_dir + "/panal", "--host", host, "ui", "--lab", lab.name()};
   command_line.insert(command_line.end(), ctx.argv.begin(), ctx.argv.end());
   std::vector<char*> argv;
   for (auto& arg : command_line) argv.push_back(arg.data());
@@ -154,7 +184,7 @@ const std::vector<LabCommand>& lab_commands() {
       {"exec", "NODE COMMAND [ARG...]",
        "Run a command on a node, or on \"switch\", a client outside the swarm", exec_on_node},
       {"shell", "NODE", "Open a shell on a node, with DOCKER_HOST set to its daemon",
-       [](const LabCommandContext& ctx) { return ctx.lab.shell(ctx.argv[0]); }},
+       [](const LabCommandContext& ctx) { return run_shell_on_node(ctx.state, ctx.bin_dir, ctx.argv[0]); }},
       {"logs", "NODE", "Show the log of a node's daemon", show_node_log},
       {"stop", "NODE", "Stop a node's daemon; its containers keep running",
        node_command([](Lab& lab, const std::string& node) { return lab.stop(node, SIGTERM); })},
@@ -163,9 +193,9 @@ const std::vector<LabCommand>& lab_commands() {
       {"start", "NODE", "Start a stopped or killed node",
        node_command([](Lab& lab, const std::string& node) { return lab.start(node); })},
       {"cut", "NODE", "Simulate a network failure by disconnecting a node",
-       node_command([](Lab& lab, const std::string& node) { return lab.set_link(node, false); })},
+       node_command([](Lab& lab, const std::string& node) { return lab.set_link(node, LinkState::kDown); })},
       {"heal", "NODE", "Reconnect a node that was disconnected with \"cut\"",
-       node_command([](Lab& lab, const std::string& node) { return lab.set_link(node, true); })},
+       node_command([](Lab& lab, const std::string& node) { return lab.set_link(node, LinkState::kUp); })},
       {"ui", "", "Open the lab in the web UI, with a guided tour", open_ui,
        "--no-browser --port --show --show-key"},
       {"down", "", "Stop the lab and delete its data", lab_down},
@@ -249,10 +279,11 @@ int run_lab_command(const Argv& raw_args, const std::string& bin_dir, const Glob
     return report_error(
         {Code::kForbidden,
          "panal lab must run as root, because it creates network namespaces and runs containers; use sudo"});
-  Lab lab(name, bin_dir);
+  LabState state(name);
+  Lab lab(state, bin_dir);
   if (command->name != "up" && command->name != "down")
-    if (const auto loaded = lab.load(); !loaded) return report_error(loaded.error());
-  const auto status = command->run({lab, argv, globals});
+    if (const auto loaded = state.load(); !loaded) return report_error(loaded.error());
+  const auto status = command->run({state, lab, bin_dir, argv, globals});
   return status ? *status : report_error(status.error());
 }
 
@@ -267,8 +298,8 @@ int complete_lab(Argv argv) {
   } else if (command && last.starts_with('-')) {
     out = split(command->flags, ' ');
   } else if (command && command->needs_node() && argv.size() == 1) {
-    Lab lab(name, "");
-    (void)lab.load();
+    LabState lab(name);
+    (void)lab.load();  // A lab that does not exist has no nodes to complete.
     for (const auto& node : lab.nodes()) out.push_back(node.name);
   } else if (command && command->takes_images() && !argv.back().starts_with('-')) {
     return cli::complete({"rmi", last});

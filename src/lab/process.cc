@@ -33,4 +33,12 @@ void terminate_process(int pid, uint64_t start, int signal) {
   }
 }
 
+bool poll_until(const std::function<bool()>& condition) {
+  for (int attempt = 0; attempt < 3000; ++attempt) {
+    if (condition()) return true;
+    ::usleep(20'000);
+  }
+  return false;
+}
+
 }  // namespace panal

@@ -5,6 +5,8 @@
 
 #include "cli/command/command.h"
 #include "cli/compose/api.h"
+#include "compose/dependencies.h"
+#include "compose/load/loader.h"
 #include "compose/project.h"
 
 namespace panal::compose {

@@ -25,7 +25,7 @@ struct LabHandlerOptions {
 };
 using LabHandlerFactory = std::unique_ptr<LabHandler> (*)(AsioLoop& loop, const LabHandlerOptions& options);
 // Returns the address of a running daemon in the lab, or "" if there is none.
-using LabHostFinder = std::string (*)(const std::string& name, const std::string& bin_dir);
+using LabHostFinder = std::string (*)(const std::string& name);
 
 }  // namespace panal::cli
 

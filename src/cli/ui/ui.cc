@@ -43,7 +43,7 @@ Result<> select_daemon(Session& session) {
   const bool is_explicit = !session.connection.host.empty() || !get_env("DOCKER_HOST").empty() ||
                            current_context(session.config, session.connection) != "default";
   if (found || found.error().code != Code::kUnavailable || is_explicit || !lab_host_finder) return found;
-  const std::string host = lab_host_finder(session.args.get("lab"), session.bin_dir);
+  const std::string host = lab_host_finder(session.args.get("lab"));
   if (host.empty())
     return fail(
         Code::kUnavailable,

@@ -4,7 +4,7 @@
 
 #include "base/suggest.h"
 #include "base/text.h"
-#include "compose/load/dependency_order.h"
+#include "compose/dependencies.h"
 #include "compose/load/finalize.h"
 #include "compose/spec/map_index.h"
 
@@ -183,18 +183,6 @@ class ConsistencyChecker {
 Result<> check_consistency(const YamlNode& model, const YamlNode& disabled, Dialect dialect,
                            const SourceFiles& sources) {
   return ConsistencyChecker(model, disabled, dialect, sources).check_all();
-}
-
-Result<> check_container_names(const YamlNode& services, const std::vector<std::string>& names) {
-  std::map<std::string, std::string> owners;
-  for (const std::string& name : names) {
-    const std::string container = find_sorted(services, name)->text_of("container_name");
-    const auto [owner, is_free] = owners.emplace(container, name);
-    if (!is_free && !container.empty())
-      return fail(Code::kConflict, "services." + name + ".container_name: service " + owner->second +
-                                       " already uses the container name \"" + container + "\"");
-  }
-  return {};
 }
 
 }  // namespace panal::compose

@@ -80,14 +80,6 @@ void add_dependencies(YamlNode& service) {
   }
 }
 
-const YamlNode* find_nested(const YamlNode& node, const std::vector<std::string>& path) {
-  const YamlNode* current = &node;
-  for (const std::string& name : path) {
-    if (current) current = current->find(name);
-  }
-  return current;
-}
-
 // A legacy field and its counterpart in `deploy` must not have different values.
 Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceFiles& sources) {
   static const std::pair<std::string_view, std::vector<std::string>> kLegacyFields[] = {
@@ -98,7 +90,7 @@ Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceF
       {"cpus", {"deploy", "resources", "limits", "cpus"}}};
   for (const auto& [legacy_field, path] : kLegacyFields) {
     const YamlNode* legacy = service.find(legacy_field);
-    const YamlNode* current = find_nested(service, path);
+    const YamlNode* current = find_path(service, {path.begin(), path.end()});
     if (legacy && current && legacy->text != current->text &&
         (legacy->text != "0" || legacy_field == "scale"))
       return sources.invalid(legacy->mark, "services." + name + ": can't set distinct values on '" +
@@ -123,7 +115,7 @@ std::set<std::string> used_names(const YamlNode* services, std::string_view sect
   };
   for (const YamlEntry& entry : services->entries) {
     add(entry.value.find(section));
-    if (section == "secrets") add(find_nested(entry.value, {"build", "secrets"}));
+    if (section == "secrets") add(find_path(entry.value, {"build", "secrets"}));
   }
   return out;
 }

@@ -17,11 +17,6 @@ constexpr std::string_view kOverrideFileNames[] = {"compose.override.yaml", "com
                                                    "docker-compose.override.yml",
                                                    "docker-compose.override.yaml"};
 
-std::string dir_name(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
-}
-
 class FileFinder {
  public:
   FileFinder(const LoadOptions& options, const ReadFile& read) : options_(options), read_(read) {
@@ -37,18 +32,15 @@ class FileFinder {
     if (!options_.project_dir.empty())
       out_.dir = absolute_path(options_.project_dir);
     else
-      out_.dir = out_.files.empty() || out_.files[0] == "-" ? options_.working_dir : dir_name(out_.files[0]);
+      out_.dir =
+          out_.files.empty() || out_.files[0] == "-" ? options_.working_dir : parent_dir(out_.files[0]);
     if (reads_dot_env) TRYV(add_dot_env(out_.variables, out_.dir, read_));
     return std::move(out_);
   }
 
  private:
   std::string absolute_path(std::string_view path) const {
-    return "/" + clean_path(resolve_path(options_.working_dir, path, home()));
-  }
-  std::string home() const {
-    const auto home = options_.environment.find("HOME");
-    return home == options_.environment.end() ? "/" : home->second;
+    return "/" + clean_path(resolve_path(options_.working_dir, path, home_dir_of(options_.environment)));
   }
   std::string variable(const std::string& name) const {
     const auto entry = out_.variables.find(name);
@@ -78,7 +70,7 @@ class FileFinder {
     if (!names.empty()) return {};
     for (std::string dir = options_.project_dir.empty() ? options_.working_dir
                                                         : absolute_path(options_.project_dir);
-         ; dir = dir_name(dir)) {
+         ; dir = parent_dir(dir)) {
       if (add_files_in(dir)) return {};
       if (dir == "/") break;
     }

@@ -2,7 +2,7 @@
 // Docker Compose: flags first, then COMPOSE_* variables, then the default file names in the working directory
 // and its parents.
 #pragma once
-#include "compose/project.h"
+#include "compose/load/loader.h"
 
 namespace panal::compose {
 

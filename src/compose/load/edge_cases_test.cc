@@ -1,4 +1,5 @@
 // Empty, null and unusual values that Docker Compose accepts, and inputs that must stay within limits.
+#include "compose/dependencies.h"
 #include "compose/load/project_test.h"
 
 namespace panal::compose {

@@ -116,9 +116,7 @@ class EnvironmentResolver {
 
   Result<std::string> read_file(const std::string& written_path, const YamlMark& mark,
                                 Presence presence) const {
-    const auto home = variables_.find("HOME");
-    const std::string path =
-        resolve_path(context_.dir, written_path, home == variables_.end() ? "/" : home->second);
+    const std::string path = resolve_path(context_.dir, written_path, home_dir_of(variables_));
     auto text = read_normalized_text(read_, path);
     if (text) return text;
     if (text.error().code != Code::kNotFound) return sources_.invalid(mark, text.error().message);

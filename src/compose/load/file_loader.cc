@@ -15,16 +15,6 @@ namespace {
 
 constexpr size_t kMaxNestingDepth = 50;  // for chains of `include` or `extends`
 
-std::string parent_dir(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
-}
-
-std::string home_dir(const Variables& variables) {
-  const auto home = variables.find("HOME");
-  return home == variables.end() ? "/" : home->second;
-}
-
 // Interpolates all values below `node`. Keys are never interpolated.
 Result<> interpolate_tree(YamlNode& node, const std::string& path, const VariableLookup& lookup,
                           SourceFiles& sources) {
@@ -107,7 +97,7 @@ class FileLoader {
     lookup.has_literal_defaults = is_stack();
     if (!scope_.skip_interpolation) TRYV(interpolate_tree(document, "", lookup, sources_));
     const PathContext paths{.base_dir = dir,
-                            .home_dir = home_dir(scope_.variables),
+                            .home_dir = home_dir_of(scope_.variables),
                             .skip_interpolation = scope_.skip_interpolation,
                             .skip_path_resolution = scope_.skip_path_resolution && dir == scope_.dir,
                             .dialect = scope_.dialect,
@@ -155,7 +145,7 @@ class FileLoader {
     service.erase("extends");
     auto base = file.empty() ? resolve_extends(base_name, services, earlier, path, chain)
                              : resolve_extends_from_file(
-                                   resolve_path(base_dir_of(path), file, home_dir(scope_.variables)),
+                                   resolve_path(base_dir_of(path), file, home_dir_of(scope_.variables)),
                                    base_name, chain);
     if (!base && base.error().code == Code::kNotFound)
       return sources_.invalid(mark, "services." + name + ".extends: " + base.error().message);
@@ -213,7 +203,7 @@ class FileLoader {
   }
 
   Result<YamlNode> load_include(const YamlNode& include, const std::string& path) {
-    const std::string home = home_dir(scope_.variables);
+    const std::string home = home_dir_of(scope_.variables);
     std::vector<std::string> files;
     if (!include.is_map()) return sources_.invalid(include.mark, "include requires a path");
     for (const YamlNode& item : include.find("path")->items)

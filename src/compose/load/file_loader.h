@@ -1,8 +1,9 @@
 // Reads a list of Compose files into one model. Each file is interpolated and normalized, its `extends` and
 // `include` entries are resolved, and it is then merged over the earlier files.
 #pragma once
+#include "compose/load/interpolation.h"
+#include "compose/load/loader.h"
 #include "compose/normalize/normalize.h"
-#include "compose/project.h"
 
 namespace panal::compose {
 

@@ -2,6 +2,7 @@
 // consistency checks. load_project() decides which steps run and in which order.
 #pragma once
 #include "compose/load/file_loader.h"
+#include "compose/load/loader.h"
 
 namespace panal::compose {
 

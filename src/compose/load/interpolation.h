@@ -2,17 +2,15 @@
 // ${A:?message} and ${A:+alternate}, the last three also without the colon, and $$ for a literal dollar sign.
 #pragma once
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.h"
+#include "compose/project.h"
 
 namespace panal::compose {
-
-using Variables = std::map<std::string, std::string>;
 
 struct VariableLookup {
   std::function<std::optional<std::string>(const std::string&)> value;

@@ -1,4 +1,5 @@
 // Tests override files, `extends`, `include` and profiles.
+#include "compose/dependencies.h"
 #include "compose/load/project_test.h"
 
 namespace panal::compose {

@@ -2,8 +2,8 @@
 #pragma once
 #include <doctest/doctest.h>
 
+#include "compose/load/loader.h"
 #include "compose/print/print.h"
-#include "compose/project.h"
 
 namespace panal::compose {
 

@@ -167,13 +167,13 @@ JsonObject add_networks(JsonObject& host, const Project& project, const YamlNode
 }  // namespace
 
 std::string service_image(const Project& project, const std::string& service) {
-  const YamlNode* found = find_sorted(project.section("services"), service);
+  const YamlNode* found = project.find_service(service);
   const std::string image = found ? found->text_of("image") : "";
   return image.empty() ? project.name + "-" + service : image;
 }
 
 std::string service_container_name(const Project& project, const std::string& service, int number) {
-  const YamlNode* found = find_sorted(project.section("services"), service);
+  const YamlNode* found = project.find_service(service);
   const std::string explicit_name = found ? found->text_of("container_name") : "";
   const auto compatibility = project.variables.find("COMPOSE_COMPATIBILITY");
   const std::string separator = compatibility != project.variables.end() &&

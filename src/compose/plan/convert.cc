@@ -65,13 +65,4 @@ int64_t to_nano_cpus(const YamlNode& cpus) {
   return std::llround(std::strtod(cpus.text.c_str(), nullptr) * 1e9);
 }
 
-const YamlNode* find_path(const YamlNode& node, std::initializer_list<std::string_view> path) {
-  const YamlNode* current = &node;
-  for (const std::string_view name : path) {
-    current = current->find(name);
-    if (!current) return nullptr;
-  }
-  return current;
-}
-
 }  // namespace panal::compose

@@ -3,6 +3,7 @@
 #pragma once
 #include "base/json.h"
 #include "base/yaml_tree.h"
+#include "compose/spec/map_index.h"
 
 namespace panal::compose {
 
@@ -19,7 +20,5 @@ JsonArray to_env_list(const YamlNode* map);
 JsonObject to_healthcheck(const YamlNode& check);
 JsonArray to_ulimits(const YamlNode& limits);
 int64_t to_nano_cpus(const YamlNode& cpus);
-// Follows a path of keys through nested maps. Returns null if any key is absent.
-const YamlNode* find_path(const YamlNode& node, std::initializer_list<std::string_view> path);
 
 }  // namespace panal::compose

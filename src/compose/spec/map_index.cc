@@ -24,4 +24,13 @@ const YamlNode* find_sorted(const YamlNode& map, std::string_view key) {
   return entry != map.entries.end() && entry->key == key ? &entry->value : map.find(key);
 }
 
+const YamlNode* find_path(const YamlNode& node, const std::vector<std::string_view>& path) {
+  const YamlNode* current = &node;
+  for (const std::string_view key : path) {
+    current = current->find(key);
+    if (!current) return nullptr;
+  }
+  return current;
+}
+
 }  // namespace panal::compose

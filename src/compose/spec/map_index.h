@@ -26,4 +26,7 @@ class MapIndex {
 // miss.
 const YamlNode* find_sorted(const YamlNode& map, std::string_view key);
 
+// Follows a path of keys through nested maps. Returns null if any key is absent.
+const YamlNode* find_path(const YamlNode& node, const std::vector<std::string_view>& path);
+
 }  // namespace panal::compose

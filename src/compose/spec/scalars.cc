@@ -25,6 +25,11 @@ std::string resolve_path(std::string_view base_dir, std::string_view path, std::
   return "/" + clean_path(std::string(base_dir) + "/" + std::string(path));
 }
 
+std::string parent_dir(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
+}
+
 bool is_windows_path(std::string_view path) {
   if (path.starts_with("\\\\")) return true;
   return path.size() > 2 && isalpha(static_cast<unsigned char>(path[0])) && path[1] == ':' &&

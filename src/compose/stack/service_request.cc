@@ -30,11 +30,7 @@ class ServiceSpecBuilder {
  public:
   ServiceSpecBuilder(const Project& project, const std::string& stack, const std::string& name,
                      const StackIds& ids)
-      : project_(project),
-        stack_(stack),
-        name_(name),
-        service_(*find_sorted(project.section("services"), name)),
-        ids_(ids) {}
+      : project_(project), stack_(stack), name_(name), service_(*project.find_service(name)), ids_(ids) {}
 
   Result<JsonObject> build(const std::string& image) {
     TRY(JsonObject container, this->container_spec(image));

@@ -2,7 +2,7 @@
 // as those of `docker stack deploy`. The functions here perform no I/O.
 #pragma once
 #include "base/json.h"
-#include "compose/project.h"
+#include "compose/load/loader.h"
 
 namespace panal::compose {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "compose/load/interpolation.h"
 #include "compose/stack/upload.h"
 
 namespace panal::compose {

@@ -20,12 +20,12 @@ static Result<std::string> ensure_image(ImageSource& source, const std::string& 
   const cli::ImageReference name = cli::split_reference(image);
   const std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
   for (const std::string& candidate : {tagged, image}) {  // the second may be an image ID
-    const auto inspected = source.engine.get(cli::image_path(candidate, "/json"));
+    const auto inspected = source.client.get(cli::image_path(candidate, "/json"));
     if (inspected) return candidate;
     if (inspected.error().code != Code::kNotFound) return fail(inspected.error());
   }
   cli::report_missing_image(image);
-  TRYV(cli::pull_image(source.engine, source.config, image, "", false, stderr, false));
+  TRYV(cli::pull_image(source.client, source.config, image, "", false, stderr, false));
   return tagged;
 }
 
@@ -51,7 +51,7 @@ Result<> copy_images(ImageSource& source, const std::vector<std::string>& images
   }
   TRY(const Fd archive, make_unlinked_file(scratch_dir));
   Result<> written;
-  TRYV(source.engine.stream("GET", "/images/get" + query, [&](std::string_view data) {
+  TRYV(source.client.stream("GET", "/images/get" + query, [&](std::string_view data) {
     written = write_all(archive.get(), data);
     return written.has_value();
   }));

@@ -9,7 +9,7 @@ namespace panal {
 
 struct ImageSource {
   cli::Config config;  // provides registry credentials
-  cli::Client engine;
+  cli::Client client;
 };
 
 // Pulls the images that the source lacks first. `scratch_dir` needs room for an archive of all the images.

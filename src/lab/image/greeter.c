@@ -1,7 +1,6 @@
-/* "saludos", the application of the playground's images: GET anything on port 3000 is answered with a
- * greeting that names the host it comes from, and the version. Version 3 is the one with the fault: it ends
- * at once. Each connection is a process of its own, so that an idle one keeps nobody waiting. SIGTERM: what
- * has been asked is answered, then it ends.
+/* "saludos", the web server in the demo images of a lab. It responds to any request on port 3000 with its
+ * hostname and version. Version 3 exits at startup, to demonstrate a rollback. Each connection has its own
+ * process, so an idle client blocks no other. On SIGTERM, the server finishes the open requests and exits.
  */
 #define _GNU_SOURCE
 #include <netinet/in.h>
@@ -15,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { kPort = 3000, kPatienceSeconds = 2, kRequestBytes = 8192 };
+enum { kPort = 3000, kTimeoutSeconds = 2, kRequestBytes = 8192 };
 
 static volatile sig_atomic_t stopping;
 
@@ -24,14 +23,14 @@ static void stop(int number) {
   stopping = 1;
 }
 
-static void answer(int client, const char* version) {
+static void respond(int client, const char* version) {
   char request[kRequestBytes + 1];
   char host[256] = "";
   char body[400];
   char out[600];
   size_t used = 0;
-  const struct timeval patience = {.tv_sec = kPatienceSeconds};
-  setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  const struct timeval timeout = {.tv_sec = kTimeoutSeconds};
+  setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   do {
     const ssize_t n = recv(client, request + used, kRequestBytes - used, 0);
     if (n <= 0) return;
@@ -47,19 +46,19 @@ static void answer(int client, const char* version) {
   send(client, out, strlen(out), MSG_NOSIGNAL);
 }
 
-static int listen_here(void) {
+static int open_listener(void) {
   const struct sockaddr_in6 address = {
       .sin6_family = AF_INET6, .sin6_port = htons(kPort), .sin6_addr = IN6ADDR_ANY_INIT};
-  const struct sockaddr_in plain = {.sin_family = AF_INET, .sin_port = htons(kPort)};
+  const struct sockaddr_in address_v4 = {.sin_family = AF_INET, .sin_port = htons(kPort)};
   const int one = 1;
   const int zero = 0;
   int server = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int is_both = server >= 0;
-  if (!is_both) server = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int is_dual_stack = server >= 0;
+  if (!is_dual_stack) server = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   setsockopt(server, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-  if (is_both) setsockopt(server, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
-  const int bound = is_both ? bind(server, (const struct sockaddr*)&address, sizeof address)
-                            : bind(server, (const struct sockaddr*)&plain, sizeof plain);
+  if (is_dual_stack) setsockopt(server, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
+  const int bound = is_dual_stack ? bind(server, (const struct sockaddr*)&address, sizeof address)
+                            : bind(server, (const struct sockaddr*)&address_v4, sizeof address_v4);
   if (bound || listen(server, 128)) {
     perror("saludos: listen");
     exit(1);
@@ -70,7 +69,7 @@ static int listen_here(void) {
 int main(void) {
   const char* version = getenv("VERSION") ? getenv("VERSION") : "?";
   const struct sigaction on_stop = {.sa_handler = stop};
-  sigset_t ends;
+  sigset_t stop_signals;
   sigset_t none;
   setvbuf(stdout, NULL, _IOLBF, 0);
   if (strcmp(version, "3") == 0) {
@@ -79,22 +78,22 @@ int main(void) {
   }
   signal(SIGCHLD, SIG_IGN);
   sigemptyset(&none);
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  sigaddset(&ends, SIGINT);
-  sigprocmask(SIG_BLOCK, &ends, NULL); /* they arrive while it waits, and never between two steps */
+  sigemptyset(&stop_signals);
+  sigaddset(&stop_signals, SIGTERM);
+  sigaddset(&stop_signals, SIGINT);
+  sigprocmask(SIG_BLOCK, &stop_signals, NULL); /* They are delivered only in ppoll(). */
   sigaction(SIGTERM, &on_stop, NULL);
   sigaction(SIGINT, &on_stop, NULL);
-  const int server = listen_here();
+  const int server = open_listener();
   printf("saludos, version %s, listens on port %d\n", version, kPort);
-  struct pollfd waiting = {.fd = server, .events = POLLIN};
+  struct pollfd listener = {.fd = server, .events = POLLIN};
   while (!stopping) {
-    if (ppoll(&waiting, 1, NULL, &none) <= 0) continue;
+    if (ppoll(&listener, 1, NULL, &none) <= 0) continue;
     const int client = accept(server, NULL, NULL);
     if (client < 0) continue;
     if (fork() == 0) {
       close(server);
-      answer(client, version);
+      respond(client, version);
       _exit(0);
     }
     close(client);

@@ -10,6 +10,7 @@
 #include "cli/ui/lab_handler.h"
 #include "cli/ui/proxy.h"
 #include "client/client.h"
+#include "lab/membership.h"
 #include "lab/ui/port_forwarder.h"
 #include "lab/ui/state.h"
 #include "lab/ui/terminal.h"
@@ -37,10 +38,10 @@ class LabUiHandler final : public cli::LabHandler {
       : loop_(loop),
         name_(options.name),
         program_(options.bin_dir + "/panal"),
-        lab_(options.name, options.bin_dir),
-        is_ui_cluster_(options.daemon_host.starts_with("unix://" + lab_.dir() + "/")),
+        lab_(options.name),
+        is_ui_cluster_(lab_.owns_api_host(options.daemon_host)),
         watch_(loop),
-        ports_(loop, lab_.netns_path("switch")) {}
+        ports_(loop, lab_.netns_path(kLabSwitch)) {}
 
   Task<void> handle(HttpExchange& http) override;
   Task<void> shut_down() override;
@@ -62,12 +63,13 @@ class LabUiHandler final : public cli::LabHandler {
   Task<void> load_image(std::string image);
   Task<Result<>> accept_image(HttpExchange& http, const Json& json);
   Task<void> watch_state();
+  void reload() { (void)lab_.load(); }  // A lab that does not exist has no nodes.
   void refresh();
   std::vector<std::string> reachable_addresses() const;
 
   AsioLoop& loop_;
   const std::string name_, program_;
-  Lab lab_;
+  LabState lab_;
   const bool is_ui_cluster_;  // the UI's own daemon is a node of this lab
   LabWatcher watch_;
   PortForwarder ports_;
@@ -80,7 +82,7 @@ class LabUiHandler final : public cli::LabHandler {
 };
 
 void LabUiHandler::refresh() {
-  (void)lab_.load();
+  reload();
   if (lab_.nodes().empty()) activity_.image.clear();  // The image was deleted with the lab.
   std::string line = lab_state_line(lab_, activity_);
   if (line == state_line_) return;
@@ -90,7 +92,7 @@ void LabUiHandler::refresh() {
 
 Task<void> LabUiHandler::watch_state() {
   do {
-    (void)lab_.load();
+    reload();
     watch_.watch(lab_.dir(), lab_.nodes());
     refresh();
   } while (co_await watch_.wait_for_change());
@@ -185,8 +187,7 @@ Task<Result<>> LabUiHandler::open_terminal(HttpExchange& http, const LabNode& no
 
 Task<Result<>> LabUiHandler::accept_file(HttpExchange& http, const LabNode& node) {
   const HttpRequest& request = http.request();
-  if (!lab_.is_running(node))
-    co_return fail(Code::kUnavailable, node.name + " is powered off; start it first");
+  if (!is_running(node)) co_return fail(Code::kUnavailable, node.name + " is powered off; start it first");
   const auto terminal = terminals_.find(terminal_name(request, node));
   FileUpload file{
       .name = request.param("name"), .overwrite = request.flag("replace"), .node_pid = node.holder_pid};
@@ -198,7 +199,7 @@ Task<Result<>> LabUiHandler::accept_file(HttpExchange& http, const LabNode& node
 std::vector<std::string> LabUiHandler::reachable_addresses() const {
   std::vector<std::string> out;
   for (const LabNode& node : lab_.nodes())
-    if (lab_.is_running(node) && !node.is_disconnected) out.push_back(lab_.address(node));
+    if (is_reachable(node)) out.push_back(ip_address(node));
   return out;
 }
 
@@ -210,7 +211,7 @@ Task<Result<>> LabUiHandler::stream_probes(HttpExchange& http, uint16_t port) {
     const auto addresses = reachable_addresses();
     if (addresses.empty()) break;
     const std::string address = addresses[round % addresses.size()];
-    const std::function<ProbeResult()> probe = [netns = lab_.netns_path("switch"), address, port] {
+    const std::function<ProbeResult()> probe = [netns = lab_.netns_path(kLabSwitch), address, port] {
       return probe_http(netns, address, port);
     };
     const ProbeResult result = co_await blocking(loop_, probe, Lane::kRemote);
@@ -270,10 +271,12 @@ Result<std::vector<std::string>> add_args(const Json& json) {
 
 // Proxies to a reachable manager, or to the first running node if there is none.
 Task<Result<>> LabUiHandler::proxy_to_cluster(HttpExchange& http) {
-  const std::function<std::optional<LabNode>()> choose = [lab = lab_] { return lab.find_reachable_node(); };
+  const std::function<std::optional<LabNode>()> choose = [lab = lab_] {
+    return LabSwarm(lab).find_reachable_node();
+  };
   const auto node = co_await blocking(loop_, choose, Lane::kRemote);
   if (!node) co_return fail(Code::kUnavailable, "no lab node is running");
-  co_await cli::proxy_request(loop_, http, {.host = "unix://" + lab_.socket_path(*node)},
+  co_await cli::proxy_request(loop_, http, {.host = lab_.api_host(*node)},
                               cli::daemon_target(http.request(), "/lab/engine"));
   co_return Result<>{};
 }
@@ -285,7 +288,7 @@ Task<Result<>> LabUiHandler::handle_node(HttpExchange& http, const NodeRoute& ro
     co_return co_await start_command(http, {"rm", node.name});
   if (route.rest.starts_with("engine/")) {
     const std::string prefix = "/lab/nodes/" + route.node + "/engine";
-    co_await cli::proxy_request(loop_, http, {.host = "unix://" + lab_.socket_path(node)},
+    co_await cli::proxy_request(loop_, http, {.host = lab_.api_host(node)},
                                 cli::daemon_target(request, prefix));
     co_return Result<>{};
   }
@@ -307,7 +310,7 @@ Task<Result<>> LabUiHandler::dispatch(HttpExchange& http) {
   if (request.method == "GET" && request.path == "/lab") co_return co_await stream_state(http);
   if (::geteuid() != 0)
     co_return fail(Code::kForbidden, "a lab requires root; restart the web UI with: sudo panal ui");
-  (void)lab_.load();
+  reload();
   if (request.path.starts_with("/lab/engine/")) co_return co_await proxy_to_cluster(http);
   constexpr std::string_view kNodes = "/lab/nodes/";
   if (request.path.starts_with(kNodes)) {
@@ -353,11 +356,11 @@ std::unique_ptr<cli::LabHandler> make_lab_handler(AsioLoop& loop, const cli::Lab
   return std::make_unique<LabUiHandler>(loop, options);
 }
 
-std::string find_lab_host(const std::string& name, const std::string& dir) {
-  Lab lab(name, dir);
+std::string find_lab_host(const std::string& name) {
+  LabState lab(name);
   if (!lab.load()) return "";
-  const auto node = lab.find_reachable_node();
-  return node ? "unix://" + lab.socket_path(*node) : "";
+  const auto node = LabSwarm(lab).find_reachable_node();
+  return node ? lab.api_host(*node) : "";
 }
 
 }  // namespace panal

@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 
-#include "lab/lab.h"
+#include "lab/lab_state.h"
 
 namespace panal {
 
@@ -14,6 +14,6 @@ struct LabActivity {
   std::string error;  // of the last failed operation
 };
 
-std::string lab_state_line(const Lab& lab, const LabActivity& activity);
+std::string lab_state_line(const LabState& lab, const LabActivity& activity);
 
 }  // namespace panal

@@ -24,7 +24,7 @@ LabWatcher::LabWatcher(AsioLoop& loop)
 
 void LabWatcher::watch(const std::string& dir, const std::vector<LabNode>& nodes) {
   const std::string parent = std::filesystem::path(dir).parent_path();
-  (void)make_dirs(parent);
+  (void)make_dirs(parent);  // Without this directory no lab can be created, so there is nothing to watch.
   // State files are replaced atomically, never modified in place.
   constexpr uint32_t kEvents = IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_ONLYDIR;
   ::inotify_add_watch(inotify_.get(), parent.c_str(), kEvents);

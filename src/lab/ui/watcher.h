@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "lab/lab.h"
+#include "lab/lab_state.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal {

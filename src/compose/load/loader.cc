@@ -1,11 +1,11 @@
 // Runs the stages of loading a project: file discovery, naming, merging and finalization.
-#include "compose/project.h"
+#include "compose/load/loader.h"
 
 #include <algorithm>
 #include <memory>
 
 #include "base/text.h"
-#include "compose/load/dependency_order.h"
+#include "compose/dependencies.h"
 #include "compose/load/discovery.h"
 #include "compose/load/finalize.h"
 #include "compose/normalize/merge.h"
@@ -79,12 +79,8 @@ void apply_default_platform(YamlNode& model, const Variables& variables) {
 std::set<std::string> find_awaited_services(const YamlNode& services) {
   std::set<std::string> out;
   for (const YamlEntry& service : services.entries) {
-    const YamlNode* dependencies = service.value.find("depends_on");
-    if (!dependencies) continue;
-    for (const YamlEntry& dependency : dependencies->entries) {
-      if (dependency.value.text_of("condition") == "service_completed_successfully")
-        out.insert(dependency.key);
-    }
+    for (const Dependency& dependency : dependencies_of(service.value))
+      if (dependency.condition == Condition::kCompleted) out.insert(dependency.service);
   }
   return out;
 }
@@ -106,9 +102,9 @@ void read_seccomp_profiles(Project& project, const PathContext& paths, const Rea
 Result<> finalize_model(Project& project, const LoadOptions& options, const ReadFile& read,
                         SourceFiles& sources) {
   YamlNode& model = project.model;
-  const auto home = project.variables.find("HOME");
+
   const PathContext paths{.base_dir = project.dir,
-                          .home_dir = home == project.variables.end() ? "/" : home->second,
+                          .home_dir = home_dir_of(project.variables),
                           .skip_interpolation = options.skip_interpolation,
                           .skip_path_resolution = options.skip_path_resolution,
                           .dialect = options.dialect};
@@ -144,12 +140,6 @@ ReadFile with_cache(ReadFile read) {
   };
 }
 
-const YamlNode& Project::section(std::string_view name) const {
-  static const YamlNode kNone = YamlNode::map();
-  const YamlNode* found = model.find(name);
-  return found ? *found : kNone;
-}
-
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   const ReadFile read_once = with_cache(read);
   TRY(ProjectFiles files, discover_project_files(options, read_once));
@@ -170,10 +160,6 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   TRYV(finalize_model(out, options, read_once, sources));
   out.warnings = sources.warnings();
   return out;
-}
-
-std::vector<std::string> dependency_order(const YamlNode& services) {
-  return order_services(services, DependencyEdges::kAll).names;
 }
 
 }  // namespace panal::compose

@@ -1,4 +1,4 @@
-#include "compose/load/dependency_order.h"
+#include "compose/dependencies.h"
 
 #include <algorithm>
 #include <unordered_map>
@@ -62,10 +62,29 @@ class DependencySearch {
 
 }  // namespace
 
+std::vector<Dependency> dependencies_of(const YamlNode& service) {
+  std::vector<Dependency> out;
+  const YamlNode* depends_on = service.find("depends_on");
+  if (!depends_on) return out;
+  for (const YamlEntry& entry : depends_on->entries) {
+    const std::string condition = entry.value.text_of("condition");
+    Dependency& dependency = out.emplace_back(entry.key);
+    if (condition == "service_healthy") dependency.condition = Condition::kHealthy;
+    if (condition == "service_completed_successfully") dependency.condition = Condition::kCompleted;
+    dependency.is_required = entry.value.text_of("required") != "false";
+    dependency.restart = entry.value.text_of("restart") == "true";
+  }
+  return out;
+}
+
 ServiceOrder order_services(const YamlNode& services, DependencyEdges edges) {
   DependencySearch search(services, edges);
   for (const YamlEntry& entry : services.entries) search.visit(entry.key);
   return search.take_order();
+}
+
+std::vector<std::string> dependency_order(const YamlNode& services) {
+  return order_services(services, DependencyEdges::kAll).names;
 }
 
 }  // namespace panal::compose

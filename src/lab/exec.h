@@ -1,0 +1,15 @@
+// Runs commands and interactive shells in the namespaces of a lab node. The name "switch" selects the
+// bridge's namespace, from which published ports are reached as by an external client.
+#pragma once
+#include "lab/lab_state.h"
+
+namespace panal {
+
+// Returns the command's exit status. `bin_dir` is added to its PATH, and DOCKER_HOST selects the node's
+// daemon.
+Result<int> run_on_node(const LabState& state, const std::string& bin_dir, const std::string& name,
+                        std::vector<std::string> command);
+// Runs the user's shell, with the node's name as the prompt.
+Result<int> run_shell_on_node(const LabState& state, const std::string& bin_dir, const std::string& name);
+
+}  // namespace panal

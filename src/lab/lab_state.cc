@@ -1,0 +1,154 @@
+#include "lab/lab_state.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/json.h"
+#include "base/text.h"
+#include "lab/process.h"
+
+namespace panal {
+
+static const std::string kLabsDir = "/var/lib/panal-lab/";
+static const std::string kStateFile = "lab.json";
+static const std::string kProgressFile = "step.json";
+
+// The progress of `up` or `down`. The record is stale if its process no longer exists.
+struct LabProgress {
+  std::string name;  // "nodes", "swarm", "images" or "end"
+  int pid = 0;
+  uint64_t pid_start_time = 0;
+};
+
+template <class A>
+void fields(A& a, LabNode& node) {
+  a("Number", node.number);
+  a("Name", node.name);
+  a("Manager", node.is_manager);
+  a("Holder", node.holder_pid);
+  a("Daemon", node.daemon_pid);
+  a("HolderStart", node.holder_start_time);
+  a("DaemonStart", node.daemon_start_time);
+  a.opt("Unfinished", node.is_unfinished);
+  a.opt("Alone", node.is_standalone);
+  a.opt("Cut", node.is_disconnected);
+}
+
+template <class A>
+void fields(A& a, LabProgress& progress) {
+  a("Name", progress.name);
+  a("Process", progress.pid);
+  a("ProcessStart", progress.pid_start_time);
+}
+
+static Result<Fd> lock_file(const std::string& path) {
+  Fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return fail(sys_error(errno, "lock", path));
+  return lock;
+}
+
+bool is_running(const LabNode& node) { return is_process_alive(node.daemon_pid, node.daemon_start_time); }
+
+bool is_reachable(const LabNode& node) { return is_running(node) && !node.is_disconnected; }
+
+std::string ip_address(const LabNode& node) { return "10.88.0." + std::to_string(node.number); }
+
+LabState::LabState(std::string name) : name_(std::move(name)), dir_(kLabsDir + name_) {}
+
+Result<LabNode> LabState::find(const std::string& name) const {
+  for (const LabNode& node : nodes_)
+    if (node.name == name || std::to_string(node.number) == name) return node;
+  return fail(Code::kNotFound, "no such node: " + name + "; use `panal lab ls` to list the lab's nodes");
+}
+
+std::string LabState::netns_path(const std::string& part) const {
+  return kNetnsDir + "/panal-" + name_ + "-" + part;
+}
+
+bool LabState::owns_netns(const std::string& path) const {
+  const std::string prefix = netns_path("");
+  if (!path.starts_with(prefix)) return false;
+  const std::string part = path.substr(prefix.size());  // "x-switch" belongs to the lab NAME-x
+  return part == kLabSwitch || (part.starts_with("node") && parse_int(part.substr(4)));
+}
+
+Result<> LabState::load() {
+  nodes_.clear();
+  const auto text = read_file(dir_ + "/" + kStateFile);
+  if (!text)
+    return fail(Code::kNotFound, "lab \"" + name_ + "\" does not exist; create it with `panal lab up`");
+  TRY(nodes_, decode_json<std::vector<LabNode>>(*text));
+  return {};
+}
+
+Result<> LabState::save() const { return write_file_atomic(dir_ + "/" + kStateFile, encode_json(nodes_)); }
+
+Result<> LabState::create(std::vector<LabNode> nodes) {
+  TRYV(make_dirs(dir_, 0700));
+  nodes_ = std::move(nodes);
+  return save();
+}
+
+Result<> LabState::update_nodes(const std::function<void(std::vector<LabNode>&)>& change) {
+  TRY(const Fd lock, lock_file(dir_ + "/lock"));
+  TRYV(load());
+  change(nodes_);
+  return save();
+}
+
+Result<> LabState::save_node(const LabNode& node) {
+  return update_nodes([&node](std::vector<LabNode>& nodes) {
+    for (LabNode& stored : nodes)
+      if (stored.number == node.number) stored = node;
+  });
+}
+
+Result<> LabState::check_is_lab_dir() const {
+  if (list_dir(dir_).empty() || exists(dir_ + "/" + kStateFile)) return {};
+  return fail(Code::kConflict, dir_ + " is not a lab directory (it has no " + kStateFile +
+                                   ") and was left unchanged; choose another lab with --name");
+}
+
+// Removes lab.json last, so that an interrupted removal still recognizes the directory and can resume.
+Result<> LabState::destroy() {
+  TRYV(check_is_lab_dir());
+  nodes_.clear();
+  for (const std::string& name : list_dir(dir_))
+    if (name != kStateFile) TRYV(remove_tree(dir_ + "/" + name));
+  return remove_tree(dir_);
+}
+
+// Removing the lab unlinks the lock file, so a waiter checks that it has locked the current file.
+Result<Fd> LabState::lock_changes() const {
+  TRYV(make_dirs(kLabsDir));
+  const std::string path = kLabsDir + "." + name_;
+  for (;;) {
+    TRY(Fd lock, lock_file(path));
+    struct stat held{};
+    struct stat current{};
+    const bool has_stat = ::fstat(lock.get(), &held) == 0 && ::stat(path.c_str(), &current) == 0;
+    if (has_stat && held.st_ino == current.st_ino) return lock;
+  }
+}
+
+void LabState::remove_lock_file() const { ::unlink((kLabsDir + "." + name_).c_str()); }
+
+Result<> LabState::publish_step(const std::string& step) const {
+  if (!exists(dir_ + "/" + kStateFile)) return {};
+  return write_file_atomic(dir_ + "/" + kProgressFile,
+                           encode_json(LabProgress{step, ::getpid(), process_start_time(::getpid())}));
+}
+
+Result<> LabState::clear_step() const { return remove_tree(dir_ + "/" + kProgressFile); }
+
+std::string LabState::current_step() const {
+  const auto text = read_file(dir_ + "/" + kProgressFile);
+  const auto progress = decode_json<LabProgress>(text ? *text : "{}");
+  return progress && is_process_alive(progress->pid, progress->pid_start_time) ? progress->name : "";
+}
+
+}  // namespace panal

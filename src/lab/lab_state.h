@@ -1,0 +1,88 @@
+// The stored state of a lab, and the paths and addresses that follow from it. Several commands may use one
+// lab at the same time, so each change is made under a file lock and written atomically.
+#pragma once
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/fd.h"
+#include "base/result.h"
+
+namespace panal {
+
+// The name of the bridge's network namespace. Commands accept it in place of a node name.
+inline const std::string kLabSwitch = "switch";
+inline const std::string kNetnsDir = "/run/netns";
+
+struct LabNode {
+  int number = 0;
+  std::string name;  // such as "node1"
+  bool is_manager = false;
+  int holder_pid = 0;  // the process that keeps the node's mount namespace alive
+  int daemon_pid = 0;
+  uint64_t holder_start_time = 0;
+  uint64_t daemon_start_time = 0;
+  bool is_unfinished = false;    // an add or remove is in progress or was interrupted
+  bool is_standalone = false;    // added without joining the swarm
+  bool is_disconnected = false;  // its switch port is down
+};
+
+class LabState {
+ public:
+  explicit LabState(std::string name);
+
+  const std::string& name() const { return name_; }
+  // The nodes as of the last load or change.
+  const std::vector<LabNode>& nodes() const { return nodes_; }
+  // Finds a node by its name or number.
+  Result<LabNode> find(const std::string& name) const;
+
+  const std::string& dir() const { return dir_; }
+  std::string node_dir(const LabNode& node) const { return dir_ + "/" + node.name; }
+  std::string socket_path(const LabNode& node) const { return node_dir(node) + "/docker.sock"; }
+  std::string api_host(const LabNode& node) const { return "unix://" + socket_path(node); }
+  std::string log_path(const LabNode& node) const { return node_dir(node) + "/log"; }
+  // Whether an API address is the socket of one of this lab's nodes.
+  bool owns_api_host(const std::string& host) const { return host.starts_with("unix://" + dir_ + "/"); }
+  // Returns the path of the network namespace of a node or of the switch.
+  std::string netns_path(const std::string& part) const;
+  bool owns_netns(const std::string& path) const;
+
+  // Reads the stored state. If the lab does not exist, it fails and leaves the node list empty.
+  Result<> load();
+  // Creates the state directory with these nodes.
+  Result<> create(std::vector<LabNode> nodes);
+  // Reloads the nodes under a lock, applies `change` and saves them.
+  Result<> update_nodes(const std::function<void(std::vector<LabNode>&)>& change);
+  Result<> save_node(const LabNode& node);
+  // Fails if the directory has content but is not a lab, so that destroy() never removes foreign files.
+  Result<> check_is_lab_dir() const;
+  // Removes the state directory, including the data of all nodes.
+  Result<> destroy();
+
+  // Serializes the commands that add or remove nodes, until the descriptor is closed.
+  Result<Fd> lock_changes() const;
+  // The caller must hold the lock.
+  void remove_lock_file() const;
+
+  // Records the current step of `up` or `down` for the web UI. It does nothing if the lab does not exist.
+  Result<> publish_step(const std::string& step) const;
+  Result<> clear_step() const;
+  // Returns "nodes", "swarm", "images" or "end", or "" if neither `up` nor `down` is running.
+  std::string current_step() const;
+
+ private:
+  Result<> save() const;
+
+  std::string name_;
+  std::string dir_;
+  std::vector<LabNode> nodes_;
+};
+
+bool is_running(const LabNode& node);
+// Whether the node is running and connected to the switch.
+bool is_reachable(const LabNode& node);
+// Returns the node's IPv4 address on the switch.
+std::string ip_address(const LabNode& node);
+
+}  // namespace panal

@@ -1,0 +1,319 @@
+#include "lab/machines.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "client/client.h"
+#include "lab/mounts.h"
+#include "lab/process.h"
+#include "sys/netlink/rtnl.h"
+
+namespace panal {
+namespace {
+
+constexpr const char* kBridge = "lab0";
+constexpr int kMtu = 1500;
+
+// Makes /run/netns a shared mount point, as `ip netns add` does. If that command created the mount later, it
+// would hide the lab's namespaces, and `lab down` could not remove them.
+Result<> prepare_namespaces() {
+  const char* dir = kNetnsDir.c_str();
+  TRYV(make_dirs(dir, 0755));
+  const auto share = [&] { return ::mount("", dir, "none", MS_SHARED | MS_REC, nullptr) == 0; };
+  if (share()) return {};
+  if (errno == EINVAL && ::mount(dir, dir, "none", MS_BIND | MS_REC, nullptr) == 0 && share()) return {};
+  return fail(sys_error(errno, "mount", dir));
+}
+
+void redirect_to_null(int fd) {
+  const int null = ::open("/dev/null", O_RDWR);
+  ::dup2(null, fd);
+  if (null != fd) ::close(null);
+}
+
+// Blocks a child that will outlive this command until its PID has been stored. If the command is killed
+// before that, the child exits, so no untracked process remains.
+class StartGate {
+ public:
+  static Result<StartGate> make() {
+    TRY(auto pipe, make_pipe());
+    return StartGate(std::move(pipe));
+  }
+  void wait_or_exit() {
+    char byte = 0;
+    pipe_.second.reset();
+    if (::read(pipe_.first.get(), &byte, 1) != 1) ::_exit(1);
+  }
+  void release() { (void)!::write(pipe_.second.get(), "y", 1); }
+
+ private:
+  explicit StartGate(std::pair<Fd, Fd> pipe) : pipe_(std::move(pipe)) {}
+  std::pair<Fd, Fd> pipe_;
+};
+
+std::string switch_port(const LabNode& node) { return "port" + std::to_string(node.number); }
+
+Result<> enter_namespace(const std::string& path, int type) {
+  const Fd ns(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!ns) return fail(sys_error(errno, "open", path));
+  if (::setns(ns.get(), type) != 0) return fail(sys_error(errno, "setns", path));
+  return {};
+}
+
+// The holder acts as the node's init process. It never calls exec, so it closes the inherited locks and pipes
+// itself.
+[[noreturn]] void run_holder() {
+  ::close_range(3, ~0U, 0);
+  for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
+  ::prctl(PR_SET_NAME, "panal-lab-node");
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  for (;;) {
+    if (::waitpid(-1, nullptr, 0) < 0) ::usleep(500'000);
+  }
+}
+
+// Kills each process whose file in /proc/PID satisfies `matches`.
+void kill_matching_processes(const std::string& file,
+                             const std::function<bool(const std::string&)>& matches) {
+  for (const std::string& name : list_dir("/proc")) {
+    const auto pid = parse_int(name);
+    if (!pid) continue;
+    const auto text = read_file("/proc/" + name + "/" + file, 1 << 20);
+    if (text && matches(*text)) ::kill(static_cast<pid_t>(*pid), SIGKILL);
+  }
+}
+
+// A cgroup is busy until its last process has exited, so this retries for up to 2 seconds.
+void remove_container_cgroups(const std::vector<std::string>& ids) {
+  bool is_busy = true;
+  for (int attempt = 0; is_busy && attempt < 100; ++attempt) {
+    ::usleep(20'000);
+    is_busy = false;
+    for (const std::string& controller : list_dir("/sys/fs/cgroup"))
+      for (const std::string& id : ids)
+        is_busy |= ::rmdir(("/sys/fs/cgroup/" + controller + "/panal/" + id).c_str()) != 0 && errno == EBUSY;
+  }
+}
+
+// Killed processes can keep their mounts for a moment, so a removal is retried for up to 2.5 seconds.
+Result<> retry_removal(const std::function<Result<>()>& remove) {
+  Result<> removed = remove();
+  for (int attempt = 1; !removed && attempt < 50; ++attempt) {
+    ::usleep(50'000);
+    removed = remove();
+  }
+  return removed;
+}
+
+}  // namespace
+
+bool has_switch(const LabState& state) { return is_namespace(state.netns_path(kLabSwitch)); }
+
+Result<> enter_node(const LabState& state, const LabNode& node) {
+  TRYV(enter_namespace(state.netns_path(node.name), CLONE_NEWNET));
+  return enter_namespace("/proc/" + std::to_string(node.holder_pid) + "/ns/mnt", CLONE_NEWNS);
+}
+
+Result<> enter_switch(const LabState& state) {
+  return enter_namespace(state.netns_path(kLabSwitch), CLONE_NEWNET);
+}
+
+Result<> LabMachines::create_switch() {
+  TRYV(prepare_namespaces());
+  TRYV(create_net_namespace(state_.netns_path(kLabSwitch)));
+  TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
+  // These files exist only if br_netfilter is loaded, and otherwise there is nothing to disable.
+  for (const char* table : {"iptables", "ip6tables", "arptables"})
+    (void)write_file(std::string("/proc/sys/net/bridge/bridge-nf-call-") + table, "0");
+  TRY(auto rtnl, Rtnl::open());
+  TRYV(rtnl.set_up("lo"));
+  TRYV(rtnl.add_bridge(kBridge, 0, kMtu));
+  TRYV(rtnl.add_address(kBridge, "10.88.0.254/24"));
+  return rtnl.set_up(kBridge);
+}
+
+Result<> LabMachines::create(LabNode& node) {
+  TRYV(create_network(node));
+  TRYV(make_dirs(state_.node_dir(node), 0700));
+  TRYV(spawn_holder(node));
+  return spawn_daemon(node);
+}
+
+Result<> LabMachines::create_network(const LabNode& node) {
+  const std::string netns = state_.netns_path(node.name);
+  TRYV(create_net_namespace(netns));
+  const Fd target(::open(netns.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!target) return fail(sys_error(errno, "open", netns));
+  {
+    // The MAC address depends only on the node number, so neighbor caches stay valid when a node replaces a
+    // removed one.
+    const std::string mac = fmt::format("02:50:4c:00:00:{:02x}", node.number);
+    TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
+    TRY(auto rtnl, Rtnl::open());
+    TRYV(rtnl.add_veth(switch_port(node), "eth0", target.get(), mac, kMtu, kBridge));
+  }
+  TRY(auto ns_guard, NamespaceGuard::enter(netns));
+  TRY(auto rtnl, Rtnl::open());
+  TRYV(rtnl.set_up("lo"));
+  TRYV(rtnl.add_address("eth0", ip_address(node) + "/24"));
+  return rtnl.set_up("eth0");
+}
+
+// Runs in the holder. It creates the node's mount namespace and joins its network namespace.
+Result<> LabMachines::enter_holder_namespaces(const LabNode& node) const {
+  if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare"));
+  if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
+    return fail(sys_error(errno, "mount", "/"));
+  TRYV(enter_namespace(state_.netns_path(node.name), CLONE_NEWNET));
+  TRYV(mount_private_cgroup_view(state_.node_dir(node)));
+  return mount_private_run_dir(state_.node_dir(node), state_.socket_path(node));
+}
+
+// The holder owns the node's mount namespace. Its mounts therefore survive daemon restarts and disappear when
+// the holder exits.
+Result<> LabMachines::spawn_holder(LabNode& node) {
+  TRY(auto status_pipe, make_pipe());
+  TRY(auto gate, StartGate::make());
+  const pid_t pid = ::fork();
+  if (pid < 0) return fail(sys_error(errno, "fork"));
+  if (pid == 0) {
+    ::setsid();
+    const Result<> entered = enter_holder_namespaces(node);
+    if (!write_all(status_pipe.second.get(), entered ? "ok" : entered.error().message) || !entered)
+      ::_exit(1);
+    status_pipe.second.reset();
+    gate.wait_or_exit();
+    run_holder();
+  }
+  status_pipe.second.reset();
+  TRY(const std::string status, read_all(status_pipe.first.get(), 4096));
+  if (status != "ok")
+    return fail(
+        Code::kInternal,
+        node.name + ": " + (status.empty() ? "the node's init process exited during startup" : status));
+  node.holder_pid = pid;
+  node.holder_start_time = process_start_time(pid);
+  TRYV(state_.save_node(node));
+  gate.release();
+  return {};
+}
+
+void LabMachines::exec_daemon(const LabNode& node) const {
+  ::setsid();
+  const int log = ::open(state_.log_path(node).c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+  redirect_to_null(0);
+  ::dup2(log, 1);
+  ::dup2(log, 2);
+  const std::string program = bin_dir_ + "/panald";
+  const std::string data_root = state_.node_dir(node) + "/data";
+  const std::string exec_root = state_.node_dir(node) + "/run";
+  ::execl(program.c_str(), "panald", "--config-file", "/dev/null", "--node-name", node.name.c_str(),
+          "--data-root", data_root.c_str(), "--exec-root", exec_root.c_str(), "-H",
+          state_.api_host(node).c_str(), nullptr);
+  ::dprintf(2, "%s: %s\n", program.c_str(), ::strerror(errno));
+  ::_exit(127);
+}
+
+// Forks twice, so that init adopts the daemon. The intermediate process reports the daemon's PID.
+Result<> LabMachines::spawn_daemon(LabNode& node) {
+  TRY(auto pid_pipe, make_pipe());
+  TRY(auto gate, StartGate::make());
+  const pid_t intermediate = ::fork();
+  if (intermediate < 0) return fail(sys_error(errno, "fork"));
+  if (intermediate == 0) {
+    if (!enter_node(state_, node)) ::_exit(1);
+    const pid_t pid = ::fork();
+    if (pid != 0) ::_exit(write_all(pid_pipe.second.get(), std::to_string(pid)) ? 0 : 1);
+    pid_pipe.second.reset();
+    gate.wait_or_exit();
+    exec_daemon(node);
+  }
+  pid_pipe.second.reset();
+  ::waitpid(intermediate, nullptr, 0);
+  TRY(const std::string text, read_all(pid_pipe.first.get(), 64));
+  node.daemon_pid = static_cast<int>(parse_int(text).value_or(0));
+  node.daemon_start_time = process_start_time(node.daemon_pid);
+  TRYV(state_.save_node(node));
+  gate.release();
+  return {};
+}
+
+Result<> LabMachines::wait_ready(const LabNode& node) const {
+  constexpr size_t kQuotedLogBytes = 400;
+  bool is_ready = false;
+  poll_until([&] {
+    is_ready = cli::Client({.host = state_.api_host(node)}, {}, "").call("GET", "/_ping").has_value();
+    return is_ready || !is_running(node);
+  });
+  if (is_ready) return {};
+  const auto log = read_file(state_.log_path(node));
+  if (!log) return fail(wrap(node.name + " failed to start", log.error()));
+  const std::string tail = log->substr(log->size() - std::min(log->size(), kQuotedLogBytes));
+  return fail(Code::kInternal, node.name + " failed to start: " + std::string(trim(tail)));
+}
+
+Result<> LabMachines::set_link(const LabNode& node, LinkState link) {
+  TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
+  TRY(auto rtnl, Rtnl::open());
+  return link == LinkState::kUp ? rtnl.set_up(switch_port(node)) : rtnl.set_down(switch_port(node));
+}
+
+// conmon is killed first, so that it cannot record an exit that a real power loss would not record.
+void LabMachines::kill_containers(const LabNode& node) {
+  const std::vector<std::string> ids = list_dir(state_.node_dir(node) + "/data/containers");
+  const auto mentions_container = [&](const std::string& text) {
+    return std::ranges::any_of(ids, [&](const std::string& id) { return text.contains(id); });
+  };
+  kill_matching_processes("cmdline", [&](const std::string& command) {
+    return command.contains("conmon") && command.contains(state_.dir() + "/") && mentions_container(command);
+  });
+  kill_matching_processes("cgroup", [&](const std::string& cgroups) {
+    return cgroups.contains("/panal/") && mentions_container(cgroups);
+  });
+  remove_container_cgroups(ids);
+}
+
+Result<> LabMachines::destroy(const LabNode& node) {
+  terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
+  kill_containers(node);
+  terminate_process(node.holder_pid, node.holder_start_time, SIGKILL);
+  {
+    TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
+    TRY(auto rtnl, Rtnl::open());
+    TRYV(rtnl.remove(switch_port(node)));
+  }
+  if (const std::string netns = state_.netns_path(node.name); exists(netns))
+    TRYV(remove_net_namespace(netns));
+  return retry_removal([&] { return remove_tree(state_.node_dir(node)); });
+}
+
+// All daemons stop first, so that none of them starts tasks in place of those that are killed.
+Result<> LabMachines::destroy_all() {
+  for (const LabNode& node : state_.nodes())
+    terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
+  for (const LabNode& node : state_.nodes()) {
+    kill_containers(node);
+    terminate_process(node.holder_pid, node.holder_start_time, SIGKILL);
+  }
+  for (const std::string& name : list_dir(kNetnsDir)) {
+    const std::string path = kNetnsDir + "/" + name;
+    // A namespace that remains does not prevent the cleanup, and the next `up` or `down` tries again.
+    if (state_.owns_netns(path)) (void)remove_net_namespace(path);
+  }
+  return retry_removal([this] { return state_.destroy(); });
+}
+
+}  // namespace panal
