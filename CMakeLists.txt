@@ -108,7 +108,7 @@ set(engine_headers base/json.h base/log.h base/task.h base/text.h model/cluster.
 # Unit tests and fuzzers look at little of the upper floors: at files with a _test.cc beside them, and at these. They are a library of
 # their own, so that a sanitized tree need not compile the rest. Does `unit` lack a symbol of these floors, its file belongs here.
 set(upper_floors build api client cli daemon)
-set(apart src/api/query_parameters.cc src/cli/ui/authenticator.cc src/cli/ui/request_guard.cc src/daemon/config/unsupported.cc src/daemon/config/setting_table.cc src/daemon/config/validation.cc src/daemon/config/runtimes.cc)
+set(apart src/api/query_parameters.cc src/daemon/config/unsupported.cc src/daemon/config/setting_table.cc src/daemon/config/validation.cc src/daemon/config/runtimes.cc)
 foreach(floor ${upper_floors})
   file(GLOB_RECURSE tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/src/${floor}/*_test.cc)
   foreach(test ${tests})

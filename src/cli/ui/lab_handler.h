@@ -34,6 +34,6 @@ namespace panal {
 // The LabHandlerFactory of src/lab/ui/.
 std::unique_ptr<cli::LabHandler> make_lab_handler(AsioLoop& loop, const cli::LabHandlerOptions& options);
 // The LabHostFinder of src/lab/ui/.
-std::string find_lab_host(const std::string& name, const std::string& dir);
+std::string find_lab_host(const std::string& name);
 
 }  // namespace panal

@@ -2,10 +2,10 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cli/ui/proxy.h"
+#include "cli/ui/http/proxy.h"
+#include "cli/ui/http/request_guard.h"
+#include "cli/ui/http/websocket_exchange.h"
 #include "cli/ui/registry_auth.h"
-#include "cli/ui/request_guard.h"
-#include "cli/ui/websocket_exchange.h"
 #include "client/client.h"
 #include "io/ui_files.h"
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "cli/ui/authenticator.h"
+#include "cli/ui/http/authenticator.h"
 #include "cli/ui/lab_handler.h"
 #include "cli/ui/stack_handler.h"
 #include "client/dial.h"

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "cli/stack/deploy.h"
 #include "cli/stack/removal.h"
+#include "cli/ui/http/proxy.h"
 #include "cli/ui/stack_preview.h"
 #include "compose/stack/upload.h"
 #include "io/event.h"
@@ -183,8 +184,7 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
 Task<void> StackHandler::handle(HttpExchange& http) {
   const auto result = co_await route(http);
   if (result || http.has_started()) co_return;
-  co_await http.reply(http_status(result.error().code),
-                      dump(JsonObject{{"message", result.error().message}}) + "\n");
+  co_await reply_error(http, result.error());
 }
 
 }  // namespace panal::cli

@@ -10,7 +10,7 @@
 #include "cli/command/tables.h"
 #include "cli/terminal/signals.h"
 #include "cli/ui/browser.h"
-#include "cli/ui/listen.h"
+#include "cli/ui/http/listen.h"
 #include "cli/ui/server.h"
 #include "cli/ui/viewer/server.h"
 

@@ -7,8 +7,8 @@
 #include "base/json.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "cli/ui/http/proxy.h"
 #include "cli/ui/lab_handler.h"
-#include "cli/ui/proxy.h"
 #include "client/client.h"
 #include "lab/membership.h"
 #include "lab/ui/port_forwarder.h"
@@ -338,8 +338,7 @@ Task<Result<>> LabUiHandler::dispatch(HttpExchange& http) {
 Task<void> LabUiHandler::handle(HttpExchange& http) {
   const auto result = co_await dispatch(http);
   if (result || http.has_started()) co_return;
-  co_await http.reply(http_status(result.error().code),
-                      dump(JsonObject{{"message", result.error().message}}) + "\n");
+  co_await cli::reply_error(http, result.error());
 }
 
 Task<void> LabUiHandler::shut_down() {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cli/ui/request_guard.h"
+#include "cli/ui/http/request_guard.h"
 
 namespace panal::cli {
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cli/ui/request_guard.h"
+#include "cli/ui/http/request_guard.h"
 
 namespace panal::cli {
 

@@ -13,11 +13,11 @@
 #include "base/fd.h"
 #include "base/host_port.h"
 #include "base/text.h"
-#include "cli/ui/listen.h"
-#include "cli/ui/proxy.h"
-#include "cli/ui/request_guard.h"
+#include "cli/ui/http/listen.h"
+#include "cli/ui/http/proxy.h"
+#include "cli/ui/http/request_guard.h"
+#include "cli/ui/http/websocket_exchange.h"
 #include "cli/ui/viewer/filter.h"
-#include "cli/ui/websocket_exchange.h"
 #include "io/ui_files.h"
 
 namespace panal::cli {

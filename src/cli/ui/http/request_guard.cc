@@ -1,4 +1,4 @@
-#include "cli/ui/request_guard.h"
+#include "cli/ui/http/request_guard.h"
 
 #include <algorithm>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "cli/ui/response_head.h"
+#include "cli/ui/http/response_head.h"
 
 #include "base/text.h"
 

@@ -1,13 +1,13 @@
-#include "cli/ui/proxy.h"
+#include "cli/ui/http/proxy.h"
 
 #include <algorithm>
 #include <array>
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cli/ui/request_guard.h"
-#include "cli/ui/response_head.h"
-#include "cli/ui/websocket_exchange.h"
+#include "cli/ui/http/request_guard.h"
+#include "cli/ui/http/response_head.h"
+#include "cli/ui/http/websocket_exchange.h"
 #include "sys/http/parser.h"
 #include "sys/loop/async_fd.h"
 

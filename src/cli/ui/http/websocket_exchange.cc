@@ -1,7 +1,7 @@
-#include "cli/ui/websocket_exchange.h"
+#include "cli/ui/http/websocket_exchange.h"
 
 #include "base/json.h"
-#include "cli/ui/request_guard.h"
+#include "cli/ui/http/request_guard.h"
 
 namespace panal::cli {
 

@@ -1,4 +1,4 @@
-#include "cli/ui/listen.h"
+#include "cli/ui/http/listen.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

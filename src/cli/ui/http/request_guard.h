@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/ui/authenticator.h"
+#include "cli/ui/http/authenticator.h"
 #include "io/stream.h"
 
 namespace panal::cli {

@@ -1,4 +1,4 @@
-#include "cli/ui/authenticator.h"
+#include "cli/ui/http/authenticator.h"
 
 #include <sys/random.h>
 
