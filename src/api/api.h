@@ -12,6 +12,7 @@
 #include "engine/images/push.h"
 #include "io/file_watch.h"
 #include "io/stream.h"
+#include "model/api_version.h"
 #include "model/named_runtime.h"
 #include "model/task_options.h"
 
@@ -74,7 +75,6 @@ struct ApiDeps {
   DiskUsage* disk = nullptr;
 };
 
-constexpr const char* kApiVersion = "1.51";
 // Returns the minor version in the request's path (41 for "/v1.41/..."), or the newest if the path has none.
 int api_minor_version(const HttpRequest& request);
 constexpr const char* kMinApiVersion = "1.24";

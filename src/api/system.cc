@@ -17,7 +17,6 @@ namespace panal {
 // The Docker release that corresponds to kApiVersion. Tools compare it with their minimum Docker version. It
 // has no suffix, because cAdvisor rejects a string with two version numbers and minikube parses each part as
 // a number.
-static constexpr const char* kDockerRelease = "28.5.2";
 
 static Task<Result<>> ping(Api& api, Call& call) {
   // Every docker command starts with a ping, so a container start or an exec may follow.

@@ -1,91 +1,123 @@
-// A blocking client for the Engine API. Each request uses a new connection. If the daemon is older than the
-// client, the client falls back to the daemon's API version.
+// The Engine API client of the CLI, Compose, the web UI server and the lab. It works with Panal and with
+// Docker, and falls back to the API version of an older daemon. Calls block, each request has its own
+// connection, and several threads may share one Client.
+//
+// Typed calls are grouped by resource, as in client.containers().list(options). Each group is declared in its
+// own header. The untyped calls below them serve endpoints that have no typed call.
 #pragma once
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "base/json.h"
+#include "base/json_path.h"
 #include "client/dial.h"
+#include "client/errors.h"
+#include "client/http.h"
+#include "client/query.h"
 
-namespace panal::cli {
+namespace panal::client {
 
-using Headers = std::vector<std::pair<std::string, std::string>>;
-// Receives a chunk of a response body. Returning false stops the transfer.
-using BodySink = std::function<bool(std::string_view)>;
+class ContainerApi;  // client/containers.h
+class ExecApi;
+class ImageApi;    // client/images.h
+class NetworkApi;  // client/networks.h
+class VolumeApi;   // client/volumes.h
+class ServiceApi;  // client/swarm.h
+class TaskApi;
+class NodeApi;
+class SecretApi;
+class SwarmApi;
+class SystemApi;  // client/system.h
 
-// A connection that has been upgraded from HTTP to a raw stream.
-struct HijackedConnection {
-  Fd fd;
-  std::string buffered;     // stream data that arrived with the response header
-  bool multiplexed = true;  // false for the raw stream of a TTY
-};
-
-// A response whose header has arrived. The body can take as long as a container runs.
-struct PendingResponse {
-  Fd fd;
-  std::string buffered;  // the bytes received so far
-};
+// Answers a request instead of the daemon, or returns nullopt to let it through.
+using Interceptor = std::function<std::optional<Result<std::string>>(
+    const std::string& method, const std::string& path, const std::string& body)>;
 
 class Client {
  public:
-  // `version` fixes the API version. If it is empty, the client negotiates one.
+  // `headers` are added to every request. `version` fixes the API version; if it is empty, the client
+  // negotiates one. Copies of a Client share the negotiated version.
   Client(Address address, Headers headers, std::string version);
 
-  // Returns the response body. A status of 400 or higher is an error with the daemon's message.
+  // Returns a copy that passes each request to `interceptor` first, except uploads and upgrades. Dry runs use
+  // this to hold back the requests that would change something.
+  Client intercepted(Interceptor interceptor) const;
+
+  // Each group refers to this Client and must not outlive it.
+  ContainerApi containers() const;
+  ExecApi execs() const;
+  ImageApi images() const;
+  NetworkApi networks() const;
+  VolumeApi volumes() const;
+  ServiceApi services() const;
+  TaskApi tasks() const;
+  NodeApi nodes() const;
+  SecretApi secrets() const;
+  SecretApi configs() const;
+  SwarmApi swarm() const;
+  SystemApi system() const;
+
+  // Sends a request whose path has no version prefix. A status of 400 or higher is an error with the daemon's
+  // message and a reason from client/errors.h.
+  Result<HttpResult> send(const HttpCall& request) const;
+  // Returns the response body.
   Result<std::string> call(const std::string& method, const std::string& path, const std::string& body = {},
-                           const Headers& headers = {});
-  Result<Json> get(const std::string& path);
-  Result<Json> post(const std::string& path, const Json& body = nullptr, const Headers& headers = {});
-  Result<> remove(const std::string& path);
+                           const Headers& headers = {}) const;
+  Result<Json> get(const std::string& path) const;
+  // Sends no body if `body` is null, and returns null if the response has no body.
+  Result<Json> post(const std::string& path, const Json& body = nullptr, const Headers& headers = {}) const;
+  Result<> remove(const std::string& path) const;
   // Passes the response body to `sink` as it arrives.
   Result<> stream(const std::string& method, const std::string& path, const BodySink& sink,
-                  const std::string& body = {}, const Headers& headers = {});
+                  const std::string& body = {}, const Headers& headers = {}) const;
   // Sends the content of a descriptor as the request body.
   Result<> upload(const std::string& method, const std::string& path, int input_fd, const BodySink& sink,
-                  const Headers& headers = {});
-  Result<HijackedConnection> upgrade(const std::string& path, const std::string& body);
-  // Upgrades a connection to another protocol, such as h2c.
-  Result<HijackedConnection> upgrade_to(const std::string& path, const std::string& protocol,
-                                        const Headers& headers);
+                  const Headers& headers = {}) const;
+  // Upgrades a connection to `protocol`: "tcp" for the streams of a process, or "h2c" for BuildKit.
+  Result<HijackedConnection> upgrade(const std::string& path, const std::string& protocol,
+                                     const std::string& body = {}, const Headers& headers = {}) const;
   // Sends a POST request and returns as soon as the response header has arrived.
-  Result<PendingResponse> begin_post(const std::string& path);
+  Result<PendingResponse> begin_post(const std::string& path) const;
   // Waits for the body of a response from begin_post().
-  Result<Json> finish_post(PendingResponse pending);
-  // Returns the response headers, with names in lower case.
-  Result<Headers> head(const std::string& path);
+  Result<Json> finish_post(PendingResponse pending) const;
+
   // Opens a connection without sending a request.
   Result<Fd> connect() const;
-
   const Address& address() const { return address_; }
   // Returns the newest API version that both sides support, asking the daemon on the first call.
-  Result<std::string> negotiate_version();
+  Result<std::string> negotiate_version() const;
 
  private:
-  struct Request;
-  struct Response;
-  Result<Response> round_trip(const Request& request);
-  Result<Response> round_trip_once(const Request& request);
-  static Result<Response> read_response(Fd fd, const Request& request, Result<> sent, std::string buffer);
-  std::string format_request_head(const Request& request) const;
-  // Formats an error message from the daemon for the user.
-  std::string format_daemon_error(const std::string& message) const;
+  class ApiVersion;
+
+  // Connects and writes the request, except for an uploaded body.
+  Result<OpenRequest> open_request(const HttpCall& request) const;
+  Error daemon_error(const HttpResult& response) const;
 
   Address address_;
   Headers headers_;
-  std::string version_;
-  bool is_version_fixed_ = false;
+  std::shared_ptr<ApiVersion> version_;
+  Interceptor interceptor_;
 };
 
-// Encodes {"KEY": ["VALUE"]} as the value of the "filters" query parameter.
-std::string encode_filter(std::string_view key, std::string_view value);
-// Returns the value at `path` as a string, or an empty string if it is absent.
-std::string string_at(const Json& json, std::initializer_list<std::string_view> path);
-int64_t int_at(const Json& json, std::initializer_list<std::string_view> path);
-// Returns null if the path does not exist.
-const Json* find_at(const Json& json, std::initializer_list<std::string_view> path);
-const JsonArray& array_at(const Json& json, std::initializer_list<std::string_view> path);
-const JsonObject& object_at(const Json& json, std::initializer_list<std::string_view> path);
+}  // namespace panal::client
 
+// COMPAT
+namespace panal::cli {
+using client::BodySink;
+using client::Client;
+using client::Headers;
+using client::HijackedConnection;
+using client::PendingResponse;
+using panal::array_at;
+using panal::find_at;
+using panal::int_at;
+using panal::object_at;
+using panal::string_at;
+inline std::string encode_filter(std::string_view key, std::string_view value) {
+  return url_encode(dump(JsonObject{{key, JsonArray{Json(value)}}}));
+}
 }  // namespace panal::cli

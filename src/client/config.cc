@@ -8,9 +8,9 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "cli/format/json.h"
+#include "base/json_indent.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 std::string get_env(const char* name) {
   const char* value = std::getenv(name);
@@ -146,4 +146,4 @@ std::vector<std::string> to_command_line_flags(const Config& config, const Conne
   return out;
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "client/client.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 class Config {
  public:
@@ -56,4 +56,18 @@ std::string current_context(const Config& config, const ConnectionOptions& optio
 // Adds the missing scheme: tcp:// for "host:2375", or unix:// for a path. An unsupported scheme is an error.
 Result<std::string> normalize_host(const std::string& host, bool tls);
 
+}  // namespace panal::client
+
+// COMPAT
+namespace panal::cli {
+using client::Config;
+using client::ConnectionOptions;
+using client::context_dir;
+using client::context_names;
+using client::current_context;
+using client::get_env;
+using client::normalize_host;
+using client::read_context;
+using client::resolve_address;
+using client::to_command_line_flags;
 }  // namespace panal::cli

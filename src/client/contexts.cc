@@ -6,7 +6,7 @@
 #include "client/config.h"
 #include "client/sha256.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 std::string context_dir(const Config& config, std::string_view kind, const std::string& name) {
   return config.dir() + "/contexts/" + std::string(kind) + "/" + sha256(name);
@@ -53,4 +53,4 @@ std::vector<std::string> context_names(const Config& config) {
   return out;
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

@@ -1,16 +1,13 @@
 #include "client/credentials.h"
 
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
+#include <mutex>
 
-#include "base/fd.h"
-#include "cli/command/session.h"
+#include "base/terminal_text.h"
+#include "client/process.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 namespace {
 
@@ -26,30 +23,18 @@ Error helper_error(const std::string& program, std::string_view verb, const std:
 Result<std::string> run_credential_helper(const std::string& name, const char* verb,
                                           const std::string& input) {
   const std::string program = "docker-credential-" + name;
-  TRY(auto stdin_pipe, make_pipe());
-  TRY(auto stdout_pipe, make_pipe());
-  const pid_t child = ::fork();
-  if (child < 0) return fail(sys_error(errno, "fork"));
-  if (child == 0) {
-    ::dup2(stdin_pipe.first.get(), 0);
-    ::dup2(stdout_pipe.second.get(), 1);
-    ::execlp(program.c_str(), program.c_str(), verb, nullptr);
-    ::_exit(127);
-  }
-  stdin_pipe.first.reset();
-  stdout_pipe.second.reset();
-  (void)write_all(stdin_pipe.second.get(), input);  // The exit status reports a helper that exits early.
-  stdin_pipe.second.reset();
-  const auto output = read_all(stdout_pipe.first.get(), 1 << 20);
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 127)
+  const auto run = capture_output({.argv = {program, verb}}, input);
+  if (!run && run.error().code != Code::kNotFound) return fail(run.error());
+  if (!run || run->exit.code == 127)
     return fail(helper_error(program, verb, "executable file not found in $PATH", ""));
-  if (!output || status == 0) return output;
-  const std::string reason = WIFEXITED(status) ? "exit status " + std::to_string(WEXITSTATUS(status))
-                                               : "signal " + std::to_string(WTERMSIG(status));
-  return fail(helper_error(program, verb, reason, *output));
+  if (run->exit.code == 0) return run->output;
+
+  const std::string status = run->exit.signal != 0 ? "signal " + std::to_string(run->exit.signal)
+                                                   : "exit status " + std::to_string(run->exit.code);
+  Error error = helper_error(program, verb, status, run->output);
+  // The helper protocol has only this text to report a registry without credentials.
+  if (run->output.contains("credentials not found")) error.code = Code::kNotFound;
+  return fail(std::move(error));
 }
 
 std::string find_credential_helper(const Config& config, const std::string& registry) {
@@ -112,7 +97,7 @@ Result<Credentials> load_credentials(const Config& config, const std::string& re
   const std::string helper = find_credential_helper(config, registry);
   if (helper.empty()) return find_in_auths(object_at(config.values(), {"auths"}), registry);
   const auto output = run_credential_helper(helper, "get", registry);
-  if (!output && output.error().message.contains("credentials not found")) return Credentials{};
+  if (!output && output.error().code == Code::kNotFound) return Credentials{};
   if (!output) return fail(output.error());
   TRY(const Json entry, parse_json(*output));
   const std::string user = string_at(entry, {"Username"}), secret = string_at(entry, {"Secret"});
@@ -180,9 +165,13 @@ std::string encode_auth(const Credentials& credentials, const std::string& regis
 static Credentials load_credentials_or_warn(const Config& config, const std::string& registry) {
   auto credentials = load_credentials(config, registry);
   if (credentials) return std::move(*credentials);
-  static std::string last_warning;  // One command can look up credentials several times.
-  if (last_warning != credentials.error().message) print_error("WARNING: " + credentials.error().message);
-  last_warning = credentials.error().message;
+  // One command can look up credentials several times, also from several threads.
+  static std::mutex mutex;
+  static std::string last_warning;
+  const std::lock_guard lock(mutex);
+  const std::string& warning = credentials.error().message;
+  if (std::exchange(last_warning, warning) != warning)
+    std::fprintf(stderr, "WARNING: %s\n", escape_control_characters(warning).c_str());
   return {};
 }
 
@@ -207,4 +196,4 @@ Headers auth_header_for_build(const Config& config) {
   return {{"X-Registry-Config", encode_base64url(load_all_credentials(config))}};
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

@@ -3,7 +3,7 @@
 #pragma once
 #include "client/config.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 struct Credentials {
   std::string user, password, token;
@@ -32,4 +32,17 @@ JsonObject load_all_credentials(const Config& config);
 // Returns the X-Registry-Config header, which carries all credentials.
 Headers auth_header_for_build(const Config& config);
 
+}  // namespace panal::client
+
+// COMPAT
+namespace panal::cli {
+using client::auth_header_for_build;
+using client::auth_header_for_image;
+using client::Credentials;
+using client::erase_credentials;
+using client::is_stored_unencrypted;
+using client::load_all_credentials;
+using client::load_credentials;
+using client::registry_key;
+using client::store_credentials;
 }  // namespace panal::cli

@@ -1,8 +1,8 @@
 #include "client/dial.h"
 
+#include <fcntl.h>
 #include <netdb.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "base/text.h"
+#include "client/process.h"
 #include "client/proxy.h"
 #include "sys/loop/async_fd.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 static Result<Fd> dial_tcp(const std::string& name, const std::string& port) {
   addrinfo hints{}, *found = nullptr;
@@ -29,6 +30,13 @@ static Result<Fd> dial_tcp(const std::string& name, const std::string& port) {
     last_errno = errno;
   }
   return fail(sys_error(last_errno, "dial tcp", name + ":" + port));
+}
+
+static Result<Fd> dial_unix(const std::string& path) {
+  auto fd = connect_unix(path, SOCK_STREAM);
+  if (!fd && ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0 && errno == EACCES)
+    fd.error().code = Code::kForbidden;
+  return fd;
 }
 
 struct HostUrl {
@@ -80,25 +88,13 @@ static Result<Fd> dial_ssh(const std::string& url) {
     return fail(sys_error(errno, "socketpair"));
   Fd local_end(ends[0]);
   const Fd ssh_end(ends[1]);
-  std::vector<char*> argv;
-  for (auto& arg : command) argv.push_back(arg.data());
-  argv.push_back(nullptr);
-  const pid_t child = ::fork();
-  if (child < 0) return fail(sys_error(errno, "fork"));
-  if (child == 0) {
-    if (::fork() != 0) ::_exit(0);  // The second fork orphans ssh, so the client need not reap it.
-    ::setsid();                     // Ctrl-C must not terminate the connection.
-    ::dup2(ssh_end.get(), 0);
-    ::dup2(ssh_end.get(), 1);
-    ::execvp(argv[0], argv.data());
-    ::_exit(127);
-  }
-  (void)::waitpid(child, nullptr, 0);  // A failure of ssh shows as a closed connection.
+  // If ssh fails, it prints the reason and the connection closes.
+  TRYV(start_detached({.argv = std::move(command), .stdin_fd = ssh_end.get(), .stdout_fd = ssh_end.get()}));
   return local_end;
 }
 
 Result<Fd> dial(const Address& address) {
-  if (address.host.starts_with("unix://")) return connect_unix(address.host.substr(7), SOCK_STREAM);
+  if (address.host.starts_with("unix://")) return dial_unix(address.host.substr(7));
   if (address.host.starts_with("ssh://")) return dial_ssh(address.host.substr(6));
   const HostUrl target = parse_host_url(address.host.substr(6));
   const std::string name = target.host.empty() ? "127.0.0.1" : target.host;
@@ -110,4 +106,4 @@ Result<Fd> dial(const Address& address) {
   return start_tls(std::move(fd), address, name);
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

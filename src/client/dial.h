@@ -5,7 +5,7 @@
 
 #include "base/fd.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 struct Address {
   std::string host;  // unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST
@@ -14,8 +14,16 @@ struct Address {
   bool docker_wording = false;       // Error messages match those of the Docker CLI.
 };
 
+// Returns kForbidden if the user may not use a Unix socket.
 Result<Fd> dial(const Address& address);
 // Performs a TLS handshake on `socket` and returns a new socket for the plaintext.
 Result<Fd> start_tls(Fd socket, const Address& address, const std::string& server_name);
 
+}  // namespace panal::client
+
+// COMPAT
+namespace panal::cli {
+using client::Address;
+using client::dial;
+using client::start_tls;
 }  // namespace panal::cli

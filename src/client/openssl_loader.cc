@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <string>
 
-namespace panal::cli {
+namespace panal::client {
 
 // Loading libssl also loads libcrypto.
 static void* load_library() {
@@ -23,4 +23,4 @@ void* load_openssl_function(const char* name) {
   std::exit(1);
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

@@ -6,16 +6,16 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-namespace panal::cli {
+namespace panal::client {
 
 // Exits the process if the library is missing. The package depends on it.
 void* load_openssl_function(const char* name);
 
-}  // namespace panal::cli
+}  // namespace panal::client
 
-#define LATE(function)                                                                           \
-  ([] {                                                                                          \
-    static const auto kFunction =                                                                \
-        reinterpret_cast<decltype(&::function)>(::panal::cli::load_openssl_function(#function)); \
-    return kFunction;                                                                            \
+#define LATE(function)                                                                              \
+  ([] {                                                                                             \
+    static const auto kFunction =                                                                   \
+        reinterpret_cast<decltype(&::function)>(::panal::client::load_openssl_function(#function)); \
+    return kFunction;                                                                               \
   }())

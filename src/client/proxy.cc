@@ -2,9 +2,10 @@
 
 #include "base/text.h"
 #include "client/config.h"
+#include "io/request_head.h"
 #include "sys/http/proxy_settings.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 std::optional<HostPort> tcp_endpoint(const Address& address) {
   constexpr std::string_view kScheme = "tcp://";
@@ -25,8 +26,7 @@ Result<std::optional<Proxy>> find_proxy(const Address& address) {
                                     target->host + " to NO_PROXY");
   Proxy proxy{.address = server->address, .tls = server->scheme == "https"};
   if (server->has_credentials())
-    proxy.authorization =
-        "Proxy-Authorization: Basic " + base64_encode(server->username + ":" + server->password) + "\r\n";
+    proxy.authorization = "Basic " + base64_encode(server->username + ":" + server->password);
   return proxy;
 }
 
@@ -38,8 +38,10 @@ Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon) {
 
 Result<> open_tunnel(int fd, const Proxy& proxy, const HostPort& target) {
   const std::string host_port = target.text();
-  TRYV(write_all(fd, "CONNECT " + host_port + " HTTP/1.1\r\nHost: " + host_port + "\r\n" +
-                         proxy.authorization + "\r\n"));
+  RequestHead head("CONNECT", host_port);
+  head.add("Host", host_port);
+  if (!proxy.authorization.empty()) head.add("Proxy-Authorization", proxy.authorization);
+  TRYV(write_all(fd, head.text()));
   // Bytes after the header belong to the tunnel, so the header is read one byte at a time.
   std::string header;
   char byte = 0;
@@ -50,4 +52,4 @@ Result<> open_tunnel(int fd, const Proxy& proxy, const HostPort& target) {
   return fail(Code::kUnavailable, "proxy " + proxy.address.text() + " refused the connection: " + status);
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "client/openssl_loader.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 Sha256::Sha256() : context_(LATE(EVP_MD_CTX_new)(), LATE(EVP_MD_CTX_free)) {
   LATE(EVP_DigestInit_ex)(context_.get(), LATE(EVP_sha256)(), nullptr);
@@ -26,4 +26,4 @@ std::string sha256(std::string_view text) {
   return hash.finish();
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

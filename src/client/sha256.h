@@ -6,7 +6,7 @@
 
 struct evp_md_ctx_st;
 
-namespace panal::cli {
+namespace panal::client {
 
 class Sha256 {
  public:
@@ -21,4 +21,10 @@ class Sha256 {
 
 std::string sha256(std::string_view text);
 
+}  // namespace panal::client
+
+// COMPAT
+namespace panal::cli {
+using client::Sha256;
+using client::sha256;
 }  // namespace panal::cli

@@ -10,7 +10,7 @@
 #include "client/dial.h"
 #include "client/openssl_loader.h"
 
-namespace panal::cli {
+namespace panal::client {
 
 namespace {
 
@@ -128,4 +128,4 @@ Result<Fd> start_tls(Fd socket, const Address& address, const std::string& serve
   return Fd(ends[0]);
 }
 
-}  // namespace panal::cli
+}  // namespace panal::client

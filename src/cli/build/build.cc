@@ -5,12 +5,12 @@
 #include <cstdio>
 
 #include "base/fd.h"
+#include "base/json_indent.h"
 #include "base/text.h"
 #include "cli/build/progress/subrequest.h"
 #include "cli/build/session/content_store.h"
 #include "cli/build/solve.h"
 #include "cli/files/output_file.h"
-#include "cli/format/json.h"
 #include "cli/format/values.h"
 
 namespace panal::cli {

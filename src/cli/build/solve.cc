@@ -243,7 +243,7 @@ class Solver {
 }  // namespace
 
 Result<cli::HijackedConnection> connect_builder(Client& client) {
-  auto out = client.upgrade_to("/grpc", "h2c", {});
+  auto out = client.upgrade("/grpc", "h2c");
   const Code code = out ? Code::kUnsupported : out.error().code;
   if (out || code == Code::kUnavailable || code == Code::kForbidden) return out;
   return fail(Code::kUnsupported, out.error().message);
@@ -259,7 +259,7 @@ Result<BuildResult> run_build(Client& client, cli::HijackedConnection control, B
                   {"X-Docker-Expose-Session-Sharedkey", request.resources.shared_key}};
   for (const auto& method : session_methods())
     headers.emplace_back("X-Docker-Expose-Session-Grpc-Method", method);
-  TRY(cli::HijackedConnection session, client.upgrade_to("/session", "h2c", headers));
+  TRY(cli::HijackedConnection session, client.upgrade("/session", "h2c", "", headers));
   AsioLoop loop;
   BuildResult out;
   {

@@ -5,7 +5,8 @@
 
 #include <cstdio>
 
-#include "cli/format/values.h"
+#include "base/terminal_text.h"
+#include "base/text.h"
 
 namespace panal::cli {
 

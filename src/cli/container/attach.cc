@@ -55,7 +55,7 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
   const bool has_streams = options.attach_stdin || options.attach_stdout || options.attach_stderr;
   HijackedConnection stream;
   if (has_streams) {
-    TRY(stream, session.client.upgrade(container_path(options.id, query), ""));
+    TRY(stream, session.client.upgrade(container_path(options.id, query), "tcp"));
   }
   TRY(PendingResponse pending_wait,
       session.client.begin_post(container_path(options.id, "/wait?condition=" + condition)));

@@ -39,12 +39,12 @@ struct PathStat {
 
 Result<PathStat> stat_container_path(Session& session, const CopyPath& copy_path) {
   const std::string path = container_path(copy_path.container, "/archive?path=" + url_encode(copy_path.path));
-  const auto headers = session.client.head(path);
+  const auto headers = session.client.send({"HEAD", path});
   if (!headers) {  // A HEAD response has no body, so a GET fetches the error message.
     TRYV(session.client.stream("GET", path, [](std::string_view) { return false; }));
     return fail(headers.error());
   }
-  for (const auto& [name, value] : *headers) {
+  for (const auto& [name, value] : headers->headers) {
     if (name != "x-docker-container-path-stat") continue;
     TRY(const Json stat, parse_json(base64_decode(value).value_or("")));
     const int64_t mode = int_at(stat, {"mode"});

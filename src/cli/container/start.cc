@@ -111,7 +111,7 @@ Result<int> exec_in_container(Session& session) {
     TRYV(session.client.post(path + "/start", start));
     return 0;
   }
-  TRY(HijackedConnection stream, session.client.upgrade(path + "/start", dump(start)));
+  TRY(HijackedConnection stream, session.client.upgrade(path + "/start", "tcp", dump(start)));
   StreamOptions stream_options{
       .send_stdin = attach_stdin, .has_tty = has_tty, .detach_keys = has_tty ? keys : ""};
   if (has_tty) stream_options.on_resize = [&] { resize_tty(session.client, path, 1); };

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/json_indent.h"
 #include "cli/format/go_record.h"
-#include "cli/format/json.h"
 #include "cli/format/template_functions.h"
 
 namespace panal::cli {

@@ -2,47 +2,11 @@
 
 #include <algorithm>
 
-#include "base/go_number.h"
+#include "base/json_indent.h"
 #include "base/template/go_value.h"
 #include "base/template/template.h"
 
 namespace panal::cli {
-
-static std::string format_scalar(const Json& value) {
-  return value.is_double() ? format_go_number(value.get_double()) : dump(value);
-}
-
-static void append_indented(std::string& out, const Json& value, std::string_view indent,
-                            const std::string& newline) {
-  const std::string inner_newline = newline + std::string(indent);
-  if (value.is_object() && !value.get_object().empty()) {
-    std::string_view separator = "{";
-    for (const auto& [key, item] : value.get_object()) {
-      out += separator;
-      out += inner_newline + dump(Json(key)) + ": ";
-      append_indented(out, item, indent, inner_newline);
-      separator = ",";
-    }
-    out += newline + "}";
-  } else if (value.is_array() && !value.get_array().empty()) {
-    std::string_view separator = "[";
-    for (const auto& item : value.get_array()) {
-      out += separator;
-      out += inner_newline;
-      append_indented(out, item, indent, inner_newline);
-      separator = ",";
-    }
-    out += newline + "]";
-  } else {
-    out += format_scalar(value);
-  }
-}
-
-std::string format_json_indented(const Json& value, std::string_view indent) {
-  std::string out;
-  append_indented(out, value, indent, "\n");
-  return out;
-}
 
 static std::string escape_html_characters(std::string text) {
   std::string out;
@@ -67,7 +31,7 @@ static void append_compact(std::string& out, const Json& value) {
     return;
   }
   if (!value.is_object()) {
-    out += format_scalar(value);
+    out += format_json_indented(value, "");
     return;
   }
   if (const Json* inner = value.get_object().if_contains(kTemplateValue)) return append_compact(out, *inner);

@@ -4,15 +4,10 @@
 #include <string_view>
 
 #include "base/json.h"
+#include "base/terminal_text.h"
 #include "base/time.h"
 
 namespace panal::cli {
-
-// Escapes all control characters except newline and tab, so that untrusted text cannot move the cursor or
-// hide other output.
-std::string escape_control_characters(std::string_view text);
-// Returns the number of terminal columns that the text occupies.
-size_t display_width(std::string_view text);
 
 // Formats a size in powers of 1000 with `digits` significant digits, such as "1.98MB".
 std::string format_size(double bytes, int digits);
@@ -41,4 +36,10 @@ bool natural_less(std::string_view a, std::string_view b);
 // Formats labels as a sorted list such as "k=v,k=v".
 std::string format_labels(const JsonObject& labels);
 
+}  // namespace panal::cli
+
+// COMPAT
+namespace panal::cli {
+using panal::display_width;
+using panal::escape_control_characters;
 }  // namespace panal::cli

@@ -2,7 +2,6 @@
 #include <cstdio>
 
 #include "cli/format/inspect.h"
-#include "cli/format/json.h"
 #include "cli/format/values.h"
 #include "cli/service/commands.h"
 #include "cli/service/spec.h"

@@ -3,17 +3,16 @@
 #include <cerrno>
 
 #include "base/version.h"
+#include "model/api_version.h"
 
 namespace panal::cli {
-
-static constexpr const char* kDockerClientRelease = "28.5.2";
 
 bool is_called_as_docker() {
   const std::string_view name = program_invocation_short_name;
   return name == "docker" || name == "docker-compose";
 }
 
-std::string client_version() { return is_called_as_docker() ? kDockerClientRelease : kVersion; }
+std::string client_version() { return is_called_as_docker() ? kDockerRelease : kVersion; }
 
 std::string version_line() {
   if (!is_called_as_docker()) return "Panal version " + client_version();

@@ -3,11 +3,11 @@
 
 #include "base/version.h"
 #include "cli/format/inspect.h"
-#include "cli/format/json.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
 #include "cli/system/client_version.h"
 #include "cli/system/commands.h"
+#include "model/api_version.h"
 
 namespace panal::cli {
 
@@ -48,11 +48,11 @@ Result<int> show_version(Session& session) {
   auto server = session.client.get("/version");
   const auto api_version = session.client.negotiate_version();
   const std::string context = current_context(session.config, session.connection),
-                    version = api_version ? *api_version : "1.51";
+                    version = api_version ? *api_version : kApiVersion;
   const JsonObject client{{"Platform", JsonObject{{"Name", "Panal " + std::string(kVersion)}}},
                           {"Version", client_version()},
                           {"ApiVersion", version},
-                          {"DefaultAPIVersion", "1.51"},
+                          {"DefaultAPIVersion", kApiVersion},
                           {"GitCommit", ""},
                           {"GoVersion", ""},
                           {"Os", "linux"},

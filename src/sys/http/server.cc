@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "model/api_version.h"
 #include "sys/http/parser.h"
 
 namespace panal {
@@ -166,8 +167,8 @@ class Exchange final : public HttpExchange {
 
   std::string response_head(int status) {
     std::string out = "HTTP/1.1 " + std::to_string(status) + " " + reason_of(status) +
-                      "\r\nApi-Version: 1.51\r\nOstype: linux\r\nServer: Docker/28.5.2 (linux)\r\n" +
-                      extra_headers_;
+                      "\r\nApi-Version: " + kApiVersion + "\r\nOstype: linux\r\nServer: Docker/" +
+                      kDockerRelease + " (linux)\r\n" + extra_headers_;
     if (!extra_headers_.contains("Docker-Experimental:")) out += "Docker-Experimental: false\r\n";
     return out;
   }

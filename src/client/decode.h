@@ -1,0 +1,25 @@
+// Shared definitions for decoding API responses.
+//
+// The client's types are not those of model/, which describe what Panal stores and reject what it does not
+// support. A response can come from any release of Panal or Docker, so decoding never fails: unknown fields
+// are ignored, and a field that is missing, null or of another type has its default value.
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/json_path.h"
+
+namespace panal::client {
+
+using StringMap = std::map<std::string, std::string>;
+
+// Decodes each element of a JSON array. A daemon may send null for an empty list.
+template <class T>
+std::vector<T> decode_list(const Json& json, JsonPath path = {}) {
+  std::vector<T> out;
+  for (const Json& item : array_at(json, path)) out.push_back(T::decode(item));
+  return out;
+}
+
+}  // namespace panal::client

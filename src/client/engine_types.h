@@ -1,0 +1,277 @@
+// The responses about containers, images, networks, volumes and the daemon, with the fields that Panal's
+// clients use. client/decode.h describes how they are decoded.
+#pragma once
+#include <optional>
+
+#include "base/time.h"
+#include "client/decode.h"
+
+namespace panal::client {
+
+struct ContainerPort {
+  std::string ip;
+  int64_t container_port = 0;
+  int64_t host_port = 0;  // 0 if the port is not published
+  std::string protocol;
+
+  static ContainerPort decode(const Json& json);
+};
+
+struct ContainerMount {
+  std::string name;  // empty for a bind mount
+  std::string source;
+  std::string driver;
+
+  static ContainerMount decode(const Json& json);
+};
+
+// An entry of the container list.
+struct ContainerSummary {
+  std::string id;
+  std::vector<std::string> names;  // without the leading slash; a link alias is "PARENT/ALIAS"
+  std::string image;
+  std::string image_id;
+  std::string command;
+  WallTime created;
+  std::string state;   // such as "running"
+  std::string status;  // such as "Up 2 hours"
+  StringMap labels;
+  std::vector<ContainerPort> ports;
+  std::vector<ContainerMount> mounts;
+  std::vector<std::string> networks;  // sorted
+  int64_t writable_bytes = 0;         // The sizes are reported only on request.
+  int64_t total_bytes = 0;
+  Json platform;  // an OCI platform, or null
+
+  bool is_active() const { return state == "running" || state == "paused" || state == "restarting"; }
+  static ContainerSummary decode(const Json& json);
+};
+
+struct PortBinding {
+  std::string host_ip;
+  std::string host_port;
+
+  static PortBinding decode(const Json& json);
+};
+
+struct ContainerDetails {
+  std::string id;
+  std::string name;  // without the leading slash
+  std::string image_id;
+  std::string status;  // such as "running"
+  std::string health;  // empty if the container has no health check
+  bool is_running = false;
+  bool is_paused = false;
+  bool is_restarting = false;
+  int exit_code = 0;
+  bool has_tty = false;
+  bool open_stdin = false;
+  bool auto_remove = false;
+  std::map<std::string, std::vector<PortBinding>> ports;  // by container port, such as "80/tcp"
+
+  static ContainerDetails decode(const Json& json);
+};
+
+// One sample of a container's resource usage.
+struct ContainerStats {
+  std::string id;
+  std::string name;  // without the leading slash
+  std::optional<WallTime> time;
+  bool has_usage = false;    // If false, all counters below are zero.
+  int64_t cpu_ns = 0;        // since the container started
+  double cpu_percent = 0;    // since the previous sample; 100 is one CPU
+  int64_t memory_bytes = 0;  // without the inactive page cache, which the kernel can reclaim at any time
+  int64_t memory_limit_bytes = 0;
+  int64_t received_bytes = 0;
+  int64_t sent_bytes = 0;
+  int64_t read_bytes = 0;
+  int64_t written_bytes = 0;
+  int64_t process_count = 0;
+
+  static ContainerStats decode(const Json& json);
+};
+
+struct ProcessList {
+  std::vector<std::string> titles;
+  std::vector<std::vector<std::string>> rows;
+
+  static ProcessList decode(const Json& json);
+};
+
+struct FileChange {
+  enum class Kind { kModified, kAdded, kDeleted };
+  Kind kind = Kind::kModified;
+  std::string path;
+
+  static FileChange decode(const Json& json);
+};
+
+// The metadata of a path in a container.
+struct PathStat {
+  std::string name;
+  std::string link_target;
+  bool is_directory = false;
+  bool is_symlink = false;
+
+  static PathStat decode(const Json& json);
+};
+
+struct WaitResult {
+  int exit_code = 0;
+  std::string error;
+
+  static WaitResult decode(const Json& json);
+};
+
+struct ExecDetails {
+  bool is_running = false;
+  int exit_code = 0;
+
+  static ExecDetails decode(const Json& json);
+};
+
+// The response to a request that creates or updates an object.
+struct WriteResult {
+  std::string id;
+  std::vector<std::string> warnings;
+
+  static WriteResult decode(const Json& json);
+};
+
+struct ImagePlatform {
+  std::string os;
+  std::string architecture;
+  std::string variant;
+
+  // Parses "OS[/ARCHITECTURE[/VARIANT]]".
+  static ImagePlatform parse(std::string_view text);
+  static ImagePlatform decode(const Json& json);
+  std::string to_string() const;
+  std::string to_json() const;
+};
+
+struct ImageManifest {
+  std::string id;
+  bool is_image = false;  // false for an attestation
+  ImagePlatform platform;
+  int64_t content_bytes = 0;
+  int64_t total_bytes = 0;
+  bool has_containers = false;
+
+  static ImageManifest decode(const Json& json);
+};
+
+struct ImageSummary {
+  std::string id;
+  std::vector<std::string> tags;
+  std::vector<std::string> digests;
+  WallTime created;
+  int64_t size_bytes = 0;
+  int64_t shared_bytes = 0;     // -1 if the daemon did not compute it
+  int64_t container_count = 0;  // -1 if the daemon did not compute it
+  std::vector<ImageManifest> manifests;
+
+  static ImageSummary decode(const Json& json);
+};
+
+struct ImageLayer {
+  std::string id;
+  WallTime created;
+  std::string created_by;
+  std::string comment;
+  int64_t size_bytes = 0;
+
+  static ImageLayer decode(const Json& json);
+};
+
+struct SearchResult {
+  std::string name;
+  std::string description;
+  int64_t star_count = 0;
+  bool is_official = false;
+
+  static SearchResult decode(const Json& json);
+};
+
+// What a registry knows about an image reference.
+struct DistributionInfo {
+  std::string digest;
+  std::vector<ImagePlatform> platforms;
+
+  static DistributionInfo decode(const Json& json);
+};
+
+// One entry in the response to a removal or a prune.
+struct Deletion {
+  enum class Kind { kObject, kImageTag, kImageData };
+  Kind kind = Kind::kObject;
+  std::string name;
+
+  static Deletion decode(const Json& json);
+};
+
+struct PruneReport {
+  std::vector<Deletion> deletions;
+  int64_t reclaimed_bytes = 0;
+
+  // `list_key` names the list of deletions, such as "ImagesDeleted".
+  static PruneReport decode(const Json& json, std::string_view list_key);
+};
+
+struct NetworkSummary {
+  std::string id;
+  std::string name;
+  std::string driver;
+  std::string scope;
+  std::string created;  // RFC 3339, in the daemon's time zone
+  bool has_ipv4 = true;
+  bool has_ipv6 = false;
+  bool is_internal = false;
+  StringMap labels;
+
+  static NetworkSummary decode(const Json& json);
+};
+
+struct VolumeSummary {
+  std::string name;
+  std::string driver;
+  std::string scope;
+  std::string mountpoint;
+  StringMap labels;
+  int64_t size_bytes = 0;  // The usage is reported only in DiskUsage, and is -1 if it is unknown.
+  int64_t reference_count = 0;
+
+  static VolumeSummary decode(const Json& json);
+};
+
+struct BuildCacheRecord {
+  std::string id;
+  std::string type;
+  std::optional<WallTime> created;
+  std::optional<WallTime> last_used;
+  int64_t size_bytes = 0;
+  int64_t usage_count = 0;
+  bool is_in_use = false;
+  bool is_shared = false;
+
+  static BuildCacheRecord decode(const Json& json);
+};
+
+struct DiskUsage {
+  int64_t layer_bytes = 0;
+  std::vector<ImageSummary> images;
+  std::vector<ContainerSummary> containers;
+  std::vector<VolumeSummary> volumes;
+  std::vector<BuildCacheRecord> build_cache;
+
+  static DiskUsage decode(const Json& json);
+};
+
+struct LoginResult {
+  std::string status;
+  std::string identity_token;
+
+  static LoginResult decode(const Json& json);
+};
+
+}  // namespace panal::client

@@ -1,0 +1,200 @@
+#include "client/swarm.h"
+
+namespace panal::client {
+
+template <class T>
+static Result<std::vector<T>> fetch_list(const Client& client, Query query, const Filters& filters) {
+  TRY(const Json response, client.get(query.add_filters(filters).target()));
+  return decode_list<T>(response);
+}
+
+template <class T>
+static Result<T> decode_response(const Result<Json>& response) {
+  if (!response) return fail(response.error());
+  return T::decode(*response);
+}
+
+static Query update_query(std::string_view collection, const SwarmObject& object) {
+  return Query(object_path(collection, object.id, "update")).add("version", object.version);
+}
+
+ServiceApi Client::services() const { return ServiceApi(*this); }
+
+Result<std::vector<ServiceInfo>> ServiceApi::list(const Filters& filters) const {
+  return fetch_list<ServiceInfo>(client_, Query("/services"), filters);
+}
+
+Result<std::vector<ServiceInfo>> ServiceApi::list_with_status(const Filters& filters) const {
+  return fetch_list<ServiceInfo>(client_, Query("/services").add("status", "true"), filters);
+}
+
+Result<ServiceInfo> ServiceApi::inspect(const std::string& name) const {
+  return decode_response<ServiceInfo>(client_.get(object_path("services", name)));
+}
+
+Result<Json> ServiceApi::inspect_raw(const std::string& name) const {
+  return client_.get(Query(object_path("services", name)).add("insertDefaults", "true").target());
+}
+
+Result<WriteResult> ServiceApi::create(const JsonObject& spec, const Headers& auth) const {
+  return decode_response<WriteResult>(client_.post("/services/create", spec, auth));
+}
+
+Result<WriteResult> ServiceApi::update(const SwarmObject& service, const JsonObject& spec,
+                                       const ServiceUpdateOptions& options) const {
+  Query query = update_query("services", service);
+  if (options.auth.empty()) query.add("registryAuthFrom", "spec");
+  if (options.rollback) query.add("rollback", "previous");
+  return decode_response<WriteResult>(client_.post(query.target(), spec, options.auth));
+}
+
+Result<> ServiceApi::remove(const std::string& name) const {
+  return client_.remove(object_path("services", name));
+}
+
+Result<std::string> ServiceApi::rebalance(const std::string& name) const {
+  TRY(const Json response, client_.post(object_path("services", name, "rebalance"), JsonObject{}));
+  return WriteResult::decode(response).id;
+}
+
+Result<> ServiceApi::logs(const std::string& name, const LogOptions& options, const BodySink& sink) const {
+  return client_.stream("GET", options.to_target(object_path("services", name, "logs")), sink);
+}
+
+TaskApi Client::tasks() const { return TaskApi(*this); }
+
+Result<std::vector<TaskInfo>> TaskApi::list(const Filters& filters) const {
+  return fetch_list<TaskInfo>(client_, Query("/tasks"), filters);
+}
+
+Result<std::vector<TaskInfo>> TaskApi::list_up_to_date(const std::string& service) const {
+  return list(Filters().add("service", service).add("_up-to-date", "true"));
+}
+
+Result<TaskInfo> TaskApi::inspect(const std::string& id) const {
+  return decode_response<TaskInfo>(inspect_raw(id));
+}
+
+Result<Json> TaskApi::inspect_raw(const std::string& id) const {
+  return client_.get(object_path("tasks", id));
+}
+
+Result<> TaskApi::logs(const std::string& id, const LogOptions& options, const BodySink& sink) const {
+  return client_.stream("GET", options.to_target(object_path("tasks", id, "logs")), sink);
+}
+
+NodeApi Client::nodes() const { return NodeApi(*this); }
+
+Result<std::vector<NodeInfo>> NodeApi::list(const Filters& filters) const {
+  return fetch_list<NodeInfo>(client_, Query("/nodes"), filters);
+}
+
+Result<NodeInfo> NodeApi::inspect(const std::string& name) const {
+  return decode_response<NodeInfo>(inspect_raw(name));
+}
+
+Result<Json> NodeApi::inspect_raw(const std::string& name) const {
+  return client_.get(object_path("nodes", name));
+}
+
+Result<> NodeApi::update(const SwarmObject& node, const JsonObject& spec) const {
+  TRYV(client_.post(update_query("nodes", node).target(), spec));
+  return {};
+}
+
+Result<> NodeApi::remove(const std::string& name, bool force) const {
+  return client_.remove(Query(object_path("nodes", name)).add_flag("force", force).target());
+}
+
+SecretApi Client::secrets() const { return {*this, "secrets"}; }
+
+SecretApi Client::configs() const { return {*this, "configs"}; }
+
+Result<std::vector<SecretInfo>> SecretApi::list(const Filters& filters) const {
+  return fetch_list<SecretInfo>(client_, Query("/" + collection_), filters);
+}
+
+Result<SecretInfo> SecretApi::inspect(const std::string& name) const {
+  return decode_response<SecretInfo>(inspect_raw(name));
+}
+
+Result<Json> SecretApi::inspect_raw(const std::string& name) const {
+  return client_.get(object_path(collection_, name));
+}
+
+Result<std::string> SecretApi::create(const JsonObject& spec) const {
+  TRY(const Json response, client_.post("/" + collection_ + "/create", spec));
+  return WriteResult::decode(response).id;
+}
+
+Result<> SecretApi::update(const SwarmObject& object, const JsonObject& spec) const {
+  TRYV(client_.post(update_query(collection_, object).target(), spec));
+  return {};
+}
+
+Result<> SecretApi::roll_back(const SwarmObject& object) const {
+  TRYV(client_.post(update_query(collection_, object).add("rollback", "previous").target(), object.spec));
+  return {};
+}
+
+Result<> SecretApi::remove(const std::string& name) const {
+  return client_.remove(object_path(collection_, name));
+}
+
+SwarmApi Client::swarm() const { return SwarmApi(*this); }
+
+Result<SwarmInfo> SwarmApi::inspect() const { return decode_response<SwarmInfo>(client_.get("/swarm")); }
+
+Result<LocalNodeInfo> SwarmApi::local_node() const {
+  return decode_response<LocalNodeInfo>(client_.get("/info"));
+}
+
+Result<std::string> SwarmApi::init(const JsonObject& request) const {
+  TRY(const Json node_id, client_.post("/swarm/init", request));
+  return str(node_id);
+}
+
+Result<> SwarmApi::join(const JsonObject& request) const {
+  TRYV(client_.post("/swarm/join", request));
+  return {};
+}
+
+Result<> SwarmApi::leave(bool force) const {
+  TRYV(client_.call("POST", Query("/swarm/leave").add_bool("force", force).target()));
+  return {};
+}
+
+Result<> SwarmApi::update(const SwarmObject& swarm, const JsonObject& spec, SwarmRotation rotation) const {
+  Query query("/swarm/update");
+  query.add("version", swarm.version);
+  if (rotation == SwarmRotation::kWorkerToken) query.add("rotateWorkerToken", "true");
+  if (rotation == SwarmRotation::kManagerToken) query.add("rotateManagerToken", "true");
+  if (rotation == SwarmRotation::kUnlockKey) query.add("rotateManagerUnlockKey", "true");
+  TRYV(client_.post(query.target(), spec));
+  return {};
+}
+
+Result<std::string> SwarmApi::unlock_key() const {
+  TRY(const Json response, client_.get("/swarm/unlockkey"));
+  return string_at(response, {"UnlockKey"});
+}
+
+Result<> SwarmApi::unlock(std::string_view key) const {
+  TRYV(client_.post("/swarm/unlock", JsonObject{{"UnlockKey", key}}));
+  return {};
+}
+
+Result<> SwarmApi::back_up(const BodySink& sink) const {
+  return client_.stream("GET", "/swarm/backup", sink);
+}
+
+Result<> SwarmApi::restore(const std::string& backup, const NodeAddresses& addresses) const {
+  Query query("/swarm/restore");
+  query.add("listen", addresses.listen)
+      .add("advertise", addresses.advertise)
+      .add("datapath", addresses.data_path);
+  TRYV(client_.call("POST", query.target(), backup));
+  return {};
+}
+
+}  // namespace panal::client

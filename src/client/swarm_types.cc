@@ -1,0 +1,158 @@
+#include "client/swarm_types.h"
+
+#include <algorithm>
+#include <array>
+
+namespace panal::client {
+
+// Indexed by TaskInfo::State.
+static constexpr std::array<std::string_view, 16> kTaskStateNames = {
+    "",         "new",     "allocated", "pending",  "assigned", "accepted", "preparing", "ready",
+    "starting", "running", "complete",  "shutdown", "failed",   "rejected", "remove",    "orphaned"};
+
+// Indexed by ServiceInfo::UpdateState. A name that is not listed becomes the last enumerator, kUnknown.
+static constexpr std::array<std::string_view, 7> kUpdateStateNames = {
+    "", "updating", "paused", "completed", "rollback_started", "rollback_paused", "rollback_completed"};
+
+static TaskInfo::State parse_task_state(std::string_view name) {
+  const auto found = std::ranges::find(kTaskStateNames, name);
+  if (found == kTaskStateNames.end()) return TaskInfo::State::kUnknown;
+  return static_cast<TaskInfo::State>(found - kTaskStateNames.begin());
+}
+
+static ServiceInfo::UpdateState parse_update_state(std::string_view name) {
+  return static_cast<ServiceInfo::UpdateState>(std::ranges::find(kUpdateStateNames, name) -
+                                               kUpdateStateNames.begin());
+}
+
+static WallTime time_at(const Json& json, JsonPath path) {
+  return parse_rfc3339(string_at(json, path)).value_or(WallTime{});
+}
+
+std::string_view task_state_name(TaskInfo::State state) {
+  return kTaskStateNames[static_cast<size_t>(state)];
+}
+
+SwarmObject SwarmObject::decode(const Json& json) {
+  return {.id = string_at(json, {"ID"}),
+          .version = string_at(json, {"Version", "Index"}),
+          .name = string_at(json, {"Spec", "Name"}),
+          .labels = string_map_at(json, {"Spec", "Labels"}),
+          .created = time_at(json, {"CreatedAt"}),
+          .updated = time_at(json, {"UpdatedAt"}),
+          .spec = object_at(json, {"Spec"})};
+}
+
+PublishedPort PublishedPort::decode(const Json& json) {
+  return {.published = int_at(json, {"PublishedPort"}),
+          .target = int_at(json, {"TargetPort"}),
+          .protocol = string_at(json, {"Protocol"}),
+          .is_host_mode = string_at(json, {"PublishMode"}) == "host"};
+}
+
+static void decode_mode(const Json& json, ServiceInfo& service) {
+  const auto has_mode = [&](std::string_view name) {
+    return find_at(json, {"Spec", "Mode", name}) != nullptr;
+  };
+  if (has_mode("Global")) service.mode = ServiceInfo::Mode::kGlobal;
+  if (has_mode("GlobalJob")) service.mode = ServiceInfo::Mode::kGlobalJob;
+  if (has_mode("ReplicatedJob")) service.mode = ServiceInfo::Mode::kReplicatedJob;
+  if (const Json* replicas = find_at(json, {"Spec", "Mode", "Replicated", "Replicas"}))
+    service.replicas = int_at(*replicas, {});
+  service.total_completions = int_at(json, {"Spec", "Mode", "ReplicatedJob", "TotalCompletions"});
+  service.job_iteration = int_at(json, {"JobStatus", "JobIteration", "Index"});
+}
+
+static void decode_task_template(const Json& task, ServiceInfo& service) {
+  service.image = string_at(task, {"ContainerSpec", "Image"});
+  service.has_tty = bool_at(task, {"ContainerSpec", "TTY"});
+  if (const Json* period = find_at(task, {"ContainerSpec", "StopGracePeriod"}))
+    service.stop_grace_period = Duration(int_at(*period, {}));
+  service.max_replicas_per_node = int_at(task, {"Placement", "MaxReplicas"});
+
+  const std::string condition = string_at(task, {"RestartPolicy", "Condition"});
+  if (condition == "none") service.restart_condition = ServiceInfo::RestartCondition::kNone;
+  if (condition == "on-failure") service.restart_condition = ServiceInfo::RestartCondition::kOnFailure;
+  service.max_restart_attempts = int_at(task, {"RestartPolicy", "MaxAttempts"});
+  service.restart_window = Duration(int_at(task, {"RestartPolicy", "Window"}));
+}
+
+ServiceInfo ServiceInfo::decode(const Json& json) {
+  ServiceInfo out{SwarmObject::decode(json)};
+  decode_mode(json, out);
+  if (const Json* task = find_at(json, {"Spec", "TaskTemplate"})) decode_task_template(*task, out);
+  out.ports = decode_list<PublishedPort>(json, {"Endpoint", "Ports"});
+
+  out.update_monitor = Duration(int_at(json, {"Spec", "UpdateConfig", "Monitor"}));
+  if (out.update_monitor == Duration::zero()) out.update_monitor = 5s;
+  out.update_state = parse_update_state(string_at(json, {"UpdateStatus", "State"}));
+  out.update_message = string_at(json, {"UpdateStatus", "Message"});
+
+  out.running_tasks = int_at(json, {"ServiceStatus", "RunningTasks"});
+  out.desired_tasks = int_at(json, {"ServiceStatus", "DesiredTasks"});
+  out.completed_tasks = int_at(json, {"ServiceStatus", "CompletedTasks"});
+
+  const std::string rebalance = string_at(json, {"RebalanceStatus", "State"});
+  if (rebalance == "moving") out.rebalance_state = RebalanceState::kMoving;
+  if (rebalance == "failed") out.rebalance_state = RebalanceState::kFailed;
+  out.rebalanced_tasks = int_at(json, {"RebalanceStatus", "Moved"});
+  out.rebalance_message = string_at(json, {"RebalanceStatus", "Message"});
+  return out;
+}
+
+TaskInfo TaskInfo::decode(const Json& json) {
+  return {.id = string_at(json, {"ID"}),
+          .service_id = string_at(json, {"ServiceID"}),
+          .node_id = string_at(json, {"NodeID"}),
+          .slot = int_at(json, {"Slot"}),
+          .job_iteration = int_at(json, {"JobIteration", "Index"}),
+          .created = time_at(json, {"CreatedAt"}),
+          .image = string_at(json, {"Spec", "ContainerSpec", "Image"}),
+          .has_tty = bool_at(json, {"Spec", "ContainerSpec", "TTY"}),
+          .desired_state = parse_task_state(string_at(json, {"DesiredState"})),
+          .state = parse_task_state(string_at(json, {"Status", "State"})),
+          .state_changed = parse_rfc3339(string_at(json, {"Status", "Timestamp"})),
+          .error = string_at(json, {"Status", "Err"}),
+          .container_id = string_at(json, {"Status", "ContainerStatus", "ContainerID"}),
+          .host_ports = decode_list<PublishedPort>(json, {"Status", "PortStatus", "Ports"})};
+}
+
+NodeInfo NodeInfo::decode(const Json& json) {
+  NodeInfo out{SwarmObject::decode(json)};
+  out.hostname = string_at(json, {"Description", "Hostname"});
+  out.role = string_at(json, {"Spec", "Role"});
+  out.availability = string_at(json, {"Spec", "Availability"});
+  out.state = string_at(json, {"Status", "State"});
+  out.reachability = string_at(json, {"ManagerStatus", "Reachability"});
+  out.is_leader = bool_at(json, {"ManagerStatus", "Leader"});
+  out.engine_version = string_at(json, {"Description", "Engine", "EngineVersion"});
+  out.trust_root = string_at(json, {"Description", "TLSInfo", "TrustRoot"});
+  return out;
+}
+
+SecretInfo SecretInfo::decode(const Json& json) {
+  return {SwarmObject::decode(json), string_at(json, {"Spec", "Driver", "Name"})};
+}
+
+SwarmInfo SwarmInfo::decode(const Json& json) {
+  SwarmInfo out{SwarmObject::decode(json)};
+  out.worker_token = string_at(json, {"JoinTokens", "Worker"});
+  out.manager_token = string_at(json, {"JoinTokens", "Manager"});
+  out.trust_root = string_at(json, {"TLSInfo", "TrustRoot"});
+  out.is_rotating_root = bool_at(json, {"RootRotationInProgress"});
+  return out;
+}
+
+LocalNodeInfo LocalNodeInfo::decode(const Json& json) {
+  LocalNodeInfo out{.hostname = string_at(json, {"Name"}),
+                    .state = string_at(json, {"Swarm", "LocalNodeState"}),
+                    .node_id = string_at(json, {"Swarm", "NodeID"}),
+                    .address = string_at(json, {"Swarm", "NodeAddr"}),
+                    .is_manager = bool_at(json, {"Swarm", "ControlAvailable"}),
+                    .trust_root = string_at(json, {"Swarm", "Cluster", "TLSInfo", "TrustRoot"})};
+  for (const Json& manager : array_at(json, {"Swarm", "RemoteManagers"}))
+    out.manager_addresses[string_at(manager, {"NodeID"})] = string_at(manager, {"Addr"});
+  return out;
+}
+
+}  // namespace panal::client

@@ -1,0 +1,175 @@
+// The responses about services, tasks, nodes, secrets and the swarm, with the fields that Panal's clients
+// use. client/decode.h describes how they are decoded.
+//
+// An update replaces an object's whole spec, so each type also keeps its spec as JSON. Editing that JSON
+// preserves the fields that this client does not know.
+#pragma once
+#include <optional>
+
+#include "base/time.h"
+#include "client/decode.h"
+
+namespace panal::client {
+
+// The fields that all swarm objects have.
+struct SwarmObject {
+  std::string id;
+  std::string version;  // An update must name it, and fails if the object has changed since.
+  std::string name;
+  StringMap labels;
+  WallTime created;
+  WallTime updated;
+  JsonObject spec;
+
+  static SwarmObject decode(const Json& json);
+};
+
+struct PublishedPort {
+  int64_t published = 0;
+  int64_t target = 0;
+  std::string protocol;
+  bool is_host_mode = false;
+
+  static PublishedPort decode(const Json& json);
+};
+
+struct ServiceInfo : SwarmObject {
+  enum class Mode { kReplicated, kGlobal, kReplicatedJob, kGlobalJob };
+  enum class UpdateState {
+    kNone,
+    kUpdating,
+    kPaused,
+    kCompleted,
+    kRollbackStarted,
+    kRollbackPaused,
+    kRollbackCompleted,
+    kUnknown,
+  };
+  enum class RestartCondition { kAny, kOnFailure, kNone };
+  enum class RebalanceState { kIdle, kMoving, kFailed };
+
+  std::string image;
+  bool has_tty = false;
+  std::optional<Duration> stop_grace_period;
+  std::vector<PublishedPort> ports;
+
+  Mode mode = Mode::kReplicated;
+  std::optional<int64_t> replicas;  // set for a replicated service
+  int64_t total_completions = 0;    // of a replicated job
+  int64_t max_replicas_per_node = 0;
+  int64_t job_iteration = 0;
+
+  RestartCondition restart_condition = RestartCondition::kAny;
+  int64_t max_restart_attempts = 0;  // 0 means unlimited.
+  Duration restart_window{};
+
+  Duration update_monitor{};  // defaults to 5 seconds, as in the daemon
+  UpdateState update_state = UpdateState::kNone;
+  std::string update_message;
+
+  // The task counts are reported only on request.
+  int64_t running_tasks = 0;
+  int64_t desired_tasks = 0;
+  int64_t completed_tasks = 0;
+
+  // Rebalancing is a Panal extension.
+  RebalanceState rebalance_state = RebalanceState::kIdle;
+  int64_t rebalanced_tasks = 0;
+  std::string rebalance_message;
+
+  bool is_job() const { return mode == Mode::kReplicatedJob || mode == Mode::kGlobalJob; }
+  bool is_global() const { return mode == Mode::kGlobal || mode == Mode::kGlobalJob; }
+  static ServiceInfo decode(const Json& json);
+};
+
+struct TaskInfo {
+  // A task passes through the states in this order.
+  enum class State {
+    kUnknown,
+    kNew,
+    kAllocated,
+    kPending,
+    kAssigned,
+    kAccepted,
+    kPreparing,
+    kReady,
+    kStarting,
+    kRunning,
+    kComplete,
+    kShutdown,
+    kFailed,
+    kRejected,
+    kRemove,
+    kOrphaned,
+  };
+
+  std::string id;
+  std::string service_id;
+  std::string node_id;
+  int64_t slot = 0;  // 0 for a task of a global service
+  int64_t job_iteration = 0;
+  WallTime created;
+  std::string image;
+  bool has_tty = false;
+  State desired_state = State::kUnknown;
+  State state = State::kUnknown;
+  std::optional<WallTime> state_changed;
+  std::string error;
+  std::string container_id;
+  std::vector<PublishedPort> host_ports;
+
+  bool has_failed() const { return state == State::kFailed || state == State::kRejected; }
+  bool is_terminal() const { return state > State::kRunning; }
+  // Reports whether the scheduler has found no node for the task. The API has only the error text for this.
+  bool is_unschedulable() const { return state == State::kPending && error.starts_with("no suitable node"); }
+  static TaskInfo decode(const Json& json);
+};
+
+// Returns the API's name, such as "running", or an empty string for kUnknown.
+std::string_view task_state_name(TaskInfo::State state);
+
+struct NodeInfo : SwarmObject {
+  std::string hostname;
+  std::string role;          // "worker" or "manager"
+  std::string availability;  // "active", "pause" or "drain"
+  std::string state;         // such as "ready" or "down"
+  std::string reachability;  // empty for a worker
+  bool is_leader = false;
+  std::string engine_version;
+  std::string trust_root;  // PEM
+
+  bool accepts_tasks() const { return state != "down" && availability == "active"; }
+  static NodeInfo decode(const Json& json);
+};
+
+// A secret or a config.
+struct SecretInfo : SwarmObject {
+  std::string driver;
+
+  static SecretInfo decode(const Json& json);
+};
+
+struct SwarmInfo : SwarmObject {
+  std::string worker_token;
+  std::string manager_token;
+  std::string trust_root;  // PEM
+  bool is_rotating_root = false;
+
+  static SwarmInfo decode(const Json& json);
+};
+
+// The daemon's own membership in a swarm.
+struct LocalNodeInfo {
+  std::string hostname;
+  std::string state;    // such as "inactive", "active" or "locked"
+  std::string node_id;  // empty outside a swarm
+  std::string address;
+  bool is_manager = false;
+  std::string trust_root;       // PEM; only managers report it
+  StringMap manager_addresses;  // by node ID
+
+  // Decodes the response of GET /info.
+  static LocalNodeInfo decode(const Json& json);
+};
+
+}  // namespace panal::client

@@ -1,0 +1,10 @@
+// The Engine API version that the daemon serves and the client requests, and the Docker release that
+// introduced it.
+#pragma once
+
+namespace panal {
+
+inline constexpr const char* kApiVersion = "1.51";
+inline constexpr const char* kDockerRelease = "28.5.2";
+
+}  // namespace panal
