@@ -291,7 +291,7 @@ static Task<Result<>> prune_networks(Api& api, Call& call) {
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
   const auto is_referenced = [&deps](const Network& network) {  // A stopped container keeps its network.
     return std::ranges::any_of(deps.containers.all(), [&](const auto& entry) {
-      return entry.second->c.networks.contains(network.name);
+      return entry.second->record.networks.contains(network.name);
     });
   };
   std::vector<Network> unused;

@@ -48,7 +48,7 @@ Result<> Daemon::run() {
 
 Task<Result<>> Daemon::start_services() {
   const bool has_running_containers = std::ranges::any_of(
-      deps_.containers.all(), [](const auto& entry) { return entry.second->c.state.pid > 0; });
+      deps_.containers.all(), [](const auto& entry) { return entry.second->record.state.pid > 0; });
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
   co_await deps_.api.deps().images.recover();
   const DaemonOptions& options = deps_.options;

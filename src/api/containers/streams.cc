@@ -83,11 +83,11 @@ Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request) {
   if (request.header("user-agent").starts_with("docker-sdk-python")) co_await loop.sleep(25ms);
 }
 
-enum class Transport { kStream, kWebSocket };
+enum class AttachProtocol { kStream, kWebSocket };
 
-static Task<Result<Stream*>> hijack_connection(Call& call, Transport transport, bool tty,
+static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transport, bool tty,
                                                std::unique_ptr<WebSocketStream>& socket) {
-  if (transport == Transport::kStream) {
+  if (transport == AttachProtocol::kStream) {
     // dockerode repeats its options as a body, which is not input for the container. A chunked body is not
     // awaited: clients declare one that they never end, and send raw input after the upgrade.
     if (!call.request().header("content-length").empty()) CO_TRYV(co_await call.http.body(kMaxJsonBody));
@@ -130,7 +130,7 @@ static Task<Result<>> replay_log(ApiDeps& deps, LivePtr live, LogQuery query, St
   co_return co_await follow_log(deps, live, query, [] { return false; }, write);
 }
 
-static Task<Result<>> attach(Api& api, Call& call, Transport transport) {
+static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   const HttpRequest& request = call.request();
@@ -138,13 +138,13 @@ static Task<Result<>> attach(Api& api, Call& call, Transport transport) {
   CO_TRYV(check_can_attach(live->record));
   const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
   // these versions cannot select streams
-  const bool all_streams = transport == Transport::kWebSocket && api_minor_version(request) < 42;
+  const bool all_streams = transport == AttachProtocol::kWebSocket && api_minor_version(request) < 42;
   const bool in = (all_streams || request.flag("stdin")) && live->record.config.open_stdin;
   const bool out = all_streams || request.flag("stdout");
   const bool err = all_streams || request.flag("stderr");
   if (logs) CO_TRYV(check_log_readable(live->record));
   // As in Docker, WebSocket frames do not distinguish stdout from stderr.
-  const bool raw = tty || transport == Transport::kWebSocket;
+  const bool raw = tty || transport == AttachProtocol::kWebSocket;
   std::unique_ptr<WebSocketStream> socket;
   CO_TRY(Stream * client, co_await hijack_connection(call, transport, tty, socket));
   if (logs) {
@@ -217,11 +217,11 @@ static Task<Result<>> wait(Api& api, Call& call) {
 
 void add_container_stream_routes(Api& api) {
   api.route(
-      "POST", "/containers/{}/attach", [&api](Call& c) { return attach(api, c, Transport::kStream); },
+      "POST", "/containers/{}/attach", [&api](Call& c) { return attach(api, c, AttachProtocol::kStream); },
       RouteScope::kSwarmTasks);
   api.route(
-      "GET", "/containers/{}/attach/ws", [&api](Call& c) { return attach(api, c, Transport::kWebSocket); },
-      RouteScope::kSwarmTasks);
+      "GET", "/containers/{}/attach/ws",
+      [&api](Call& c) { return attach(api, c, AttachProtocol::kWebSocket); }, RouteScope::kSwarmTasks);
   api.route("POST", "/containers/{}/wait", [&api](Call& c) { return wait(api, c); }, RouteScope::kSwarmTasks);
 }
 

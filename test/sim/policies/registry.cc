@@ -54,7 +54,8 @@ void Registry::record_lookup(const SimNode& caller, const std::string& image) {
   const bool is_same_leader =
       last.node == lookup.node && last.boot == lookup.boot && last.term == lookup.term;
   const bool has_newer_spec = std::ranges::any_of(store.services, [&](const auto& entry) {
-    return entry.second.meta.asked > last.index && entry.second.spec.task.container.image.starts_with(image);
+    return entry.second.meta.user_version > last.index &&
+           entry.second.spec.task.container.image.starts_with(image);
   });
   if (is_same_leader && !has_newer_spec && now - last.at < kLookupInterval)
     world_.violate("the registry is asked for " + image + " again after " +
